@@ -1,6 +1,6 @@
 //! The page: it holds what the engine said and what the person looks at, and hands both down.
 
-use ringlab_sim::protocol::{Command, NodeRow, NodeState, Subject, WAITING_MAX};
+use ringlab_sim::engine::protocol::{Command, NodeRow, NodeState, Subject, WAITING_MAX};
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, MouseEvent, window};
 use yew::{

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use gloo::events::EventListener;
 use gloo::render::{AnimationFrame, request_animation_frame};
 use js_sys::Uint8Array;
-use ringlab_sim::protocol::{
+use ringlab_sim::engine::protocol::{
     Ask, Command, KeySource, Revisions, Situation, Snapshot, Subject, Trace,
 };
 use wasm_bindgen::{JsCast, JsValue};

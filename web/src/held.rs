@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use ringlab::time::Instant;
-use ringlab_sim::protocol::{
+use ringlab_sim::engine::protocol::{
     ChangeReport, Command, Deed, Flight, Inspection, NodeTable, Revisions, RingPicture,
     SettingsInForce, Situation, Snapshot, Subject, Trace, TransferProgress,
 };

@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use ringlab_sim::protocol::{Snapshot, StepKind, Trace};
+use ringlab_sim::engine::protocol::{Snapshot, StepKind, Trace};
 
 #[cfg(test)]
 mod tests;

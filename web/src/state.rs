@@ -3,9 +3,9 @@
 
 use std::rc::Rc;
 
-use ringlab::hash::Token;
 use ringlab::ring::NodeId;
-use ringlab_sim::protocol::{KeySource, User};
+use ringlab::ring::hash::Token;
+use ringlab_sim::engine::protocol::{KeySource, User};
 use yew::Reducible;
 
 use crate::pace::Pace;

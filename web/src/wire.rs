@@ -6,8 +6,8 @@
 use std::sync::Arc;
 
 use ringlab::ring::NodeSpec;
-use ringlab_sim::loading::{ImportReport, Loading};
-use ringlab_sim::protocol::{Ask, KeySource, Situation, Snapshot};
+use ringlab_sim::dataset::loading::{ImportReport, Loading};
+use ringlab_sim::engine::protocol::{Ask, KeySource, Situation, Snapshot};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 

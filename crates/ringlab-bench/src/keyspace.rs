@@ -8,10 +8,10 @@ use std::fs;
 use std::path::Path;
 
 use ringlab::keyspace::{Census, Keyspace, Load, moved_by_modulo};
-use ringlab::movement::{Movement, primary_moves};
+use ringlab::ring::movement::{Movement, primary_moves};
 use ringlab::ring::{NodeId, NodeSpec, Replication, Ring, Spread, Weight, Zone};
-use ringlab_sim::keyfile::KeyFile;
-use ringlab_sim::loading::Loaded;
+use ringlab_sim::dataset::keyfile::KeyFile;
+use ringlab_sim::dataset::loading::Loaded;
 use serde_json::json;
 
 use crate::options::Options;
@@ -117,7 +117,7 @@ fn measure(
     let mut asked = vec![[0; 3]; NODES as usize + 2];
     figures.ask_every_key.push(nanoseconds(|| {
         for row in 0..keyspace.len() {
-            let primary = after.primary(ringlab::hash::token(keyspace.key(row)));
+            let primary = after.primary(ringlab::ring::hash::token(keyspace.key(row)));
             let load = keyspace.load_of(row);
             let sums = &mut asked[primary.map_or(0, |node| node.0 as usize)];
             for (sum, more) in sums.iter_mut().zip([load.keys, load.bytes, load.requests]) {
@@ -136,7 +136,7 @@ fn measure(
     figures.modulo.push(nanoseconds(|| {
         moved_by_modulo(keyspace, 0..keyspace.len(), NODES, NODES + 1)
     }));
-    let whole = ringlab::ring::TokenRange::whole(ringlab::hash::Token(0));
+    let whole = ringlab::ring::TokenRange::whole(ringlab::ring::hash::Token(0));
     figures
         .hottest
         .push(nanoseconds(|| keyspace.hottest([whole], 10)));

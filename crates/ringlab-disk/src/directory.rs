@@ -7,7 +7,7 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
-use ringlab::disk::{Disk, DiskError, Operation};
+use ringlab::store::storage::disk::{Disk, DiskError, Operation};
 
 /// Held by the program that has the directory.
 const LOCK: &str = ".lock";

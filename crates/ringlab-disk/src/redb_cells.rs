@@ -8,10 +8,10 @@ use std::ops::{Bound, ControlFlow};
 
 use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition, WriteTransaction};
 use ringlab::codec::Malformed;
-use ringlab::pair::Key;
 use ringlab::ring::TokenRange;
-use ringlab::storage::{Cells, RangeSet, Stats, Ticket, Work};
-use ringlab::version::Siblings;
+use ringlab::store::model::pair::Key;
+use ringlab::store::model::version::Siblings;
+use ringlab::store::storage::{Cells, RangeSet, Stats, Ticket, Work};
 
 /// Keys with their tokens before them, so that they are in order of the ring.
 const CELLS: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("cells");

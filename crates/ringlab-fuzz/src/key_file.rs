@@ -7,8 +7,8 @@ use std::io::Write as _;
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use ringlab_sim::keyfile::{HEAD_BYTES, KeyFile};
-use ringlab_sim::loading::{ImportError, ImportReport};
+use ringlab_sim::dataset::keyfile::{HEAD_BYTES, KeyFile};
+use ringlab_sim::dataset::loading::{ImportError, ImportReport};
 
 use crate::INPUT_BYTES_MAX;
 

@@ -7,14 +7,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab::keyspace::KeyspaceBuilder;
-use ringlab::message::{Command, RequestId};
-use ringlab::pair::{Key, Value};
 use ringlab::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
-use ringlab::settings::Settings;
+use ringlab::store::model::pair::{Key, Value};
+use ringlab::store::model::settings::Settings;
+use ringlab::store::model::version::VersionVector;
+use ringlab::store::protocol::message::{Command, RequestId};
 use ringlab::time::Instant;
-use ringlab::version::VersionVector;
-use ringlab_sim::cluster::{Cluster, Origin, WorldOptions};
-use ringlab_sim::random::Chance;
+use ringlab_sim::world::cluster::{Cluster, Origin, WorldOptions};
+use ringlab_sim::world::random::Chance;
 
 const NODES: u32 = 50;
 const KEYS: u32 = 10_000;

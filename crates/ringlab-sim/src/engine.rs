@@ -1,9 +1,12 @@
 //! An engine: a cluster with a situation to start from, commands that change it, and snapshots of
-//! what it is. It knows no page: [`protocol`](crate::protocol) is all that others see.
+//! what it is. It knows no page: [`protocol`](crate::engine::protocol) is all that others see.
 //!
 //! Membership changes and settings of the store are carried out by the cluster itself, message by
 //! message. Other virtual nodes, other keys, undo and redo describe another situation: the cluster
 //! is made anew from it, and nothing of that counts as a move.
+
+pub mod protocol;
+pub mod spec;
 
 mod absorb;
 mod by_hand;
@@ -44,12 +47,12 @@ use self::progress::Progress;
 use self::report::{Moved, Side, report};
 use self::settings::InForce;
 use self::undo::Undo;
-use crate::cluster::{Cluster, Seen};
-use crate::protocol::{
+use crate::engine::protocol::{
     Ask, ChangeReport, Command, Deed, Flight, Inspect, KeySource, Refusal, Refused, Revisions,
     Situation, Snapshot, Subject, Trace, WAITING_MAX,
 };
-use crate::situation::Write;
+use crate::engine::spec::Write;
+use crate::world::cluster::{Cluster, Seen};
 
 #[cfg(test)]
 mod tests;

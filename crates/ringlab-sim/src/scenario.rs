@@ -13,6 +13,8 @@
 //! Lines before the first step set the world up. A step begins with `> `; what follows, up to an
 //! empty line, is expected. `#` begins a comment.
 
+pub mod diagram;
+
 mod parse;
 mod stage;
 
@@ -20,7 +22,7 @@ use std::fmt;
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
-use ringlab::settings::{Setting, Settings};
+use ringlab::store::model::settings::{Setting, Settings};
 
 /// A scenario as it was read.
 #[derive(Clone, Debug)]

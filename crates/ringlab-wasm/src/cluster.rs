@@ -7,12 +7,12 @@ mod snapshot;
 
 use std::time::Duration;
 
-use ringlab::message;
-use ringlab::pair::{Key, VALUE_BYTES_MAX};
 use ringlab::ring::{NodeId, NodeName};
+use ringlab::store::model::pair::{Key, VALUE_BYTES_MAX};
+use ringlab::store::protocol::message;
 use ringlab::time::Instant;
 use ringlab_sim::engine::Engine;
-use ringlab_sim::protocol::{
+use ringlab_sim::engine::protocol::{
     self, Command, Condition, Fault, NodeRow, Refusal, Refused, Request, Revisions, Subject, User,
 };
 use ringlab_sim::scenario::Scenario;

@@ -1,6 +1,6 @@
 //! Files of keys: plain lines, CSV, TSV or JSON lines; plain or gzip.
 
-use ringlab_sim::keyfile;
+use ringlab_sim::dataset::keyfile;
 use wasm_bindgen::prelude::*;
 
 use crate::errors::error;
@@ -48,6 +48,6 @@ impl KeyFile {
     }
 }
 
-fn bad_file(refused: &ringlab_sim::loading::ImportError) -> JsValue {
+fn bad_file(refused: &ringlab_sim::dataset::loading::ImportError) -> JsValue {
     error("BAD_FILE", &refused.to_string())
 }

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use ringlab::hash::Token;
 use ringlab::keyspace::{self, Census, Load};
+use ringlab::ring::hash::Token;
 use ringlab::ring::{NodeId, TokenRange};
 use wasm_bindgen::prelude::*;
 

@@ -1,6 +1,6 @@
 //! What changes hands between two rings, as rows of numbers: tokens first, then nodes.
 
-use ringlab::movement;
+use ringlab::ring::movement;
 use ringlab::ring::{NodeId, Replication, Ring, TokenRange};
 use wasm_bindgen::prelude::*;
 

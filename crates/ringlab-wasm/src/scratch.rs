@@ -3,7 +3,7 @@
 
 use std::cell::RefCell;
 
-use ringlab::hash::{self, Token};
+use ringlab::ring::hash::{self, Token};
 use ringlab::ring::{NodeId, PreferenceList};
 use wasm_bindgen::prelude::*;
 

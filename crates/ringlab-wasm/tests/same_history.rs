@@ -5,11 +5,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::hash::token;
 use ringlab::keyspace::Keyspace;
+use ringlab::ring::hash::token;
 use ringlab::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
 use ringlab_sim::engine::Engine;
-use ringlab_sim::protocol::{Command, Fault, KeySource, NewNode, Request, Situation, User};
+use ringlab_sim::engine::protocol::{Command, Fault, KeySource, NewNode, Request, Situation, User};
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 

@@ -29,13 +29,13 @@ pub use self::sorting::Sorting;
 use self::arena::Arena;
 use self::hottest::{Hottest, Maxima};
 use self::signposts::Signposts;
-use crate::hash::{Token, token};
 use crate::ring::TokenRange;
+use crate::ring::hash::{Token, token};
 
 /// Keys in order of their tokens, with their load. 28 bytes a key beside the key itself.
 ///
 /// ```
-/// use ringlab::hash::Token;
+/// use ringlab::ring::hash::Token;
 /// use ringlab::keyspace::{KeyError, KeyspaceBuilder};
 /// use ringlab::ring::TokenRange;
 ///
@@ -115,7 +115,7 @@ impl Keyspace {
     /// The token of a row. O(1).
     ///
     /// ```
-    /// use ringlab::{hash::token, keyspace::KeyspaceBuilder};
+    /// use ringlab::{ring::hash::token, keyspace::KeyspaceBuilder};
     /// let mut builder = KeyspaceBuilder::new(10);
     /// for key in ["left-pad", "is-odd", "ms"] {
     ///     builder.push(key.as_bytes(), 1, None)?;
@@ -222,7 +222,7 @@ impl Keyspace {
     /// The rows of a range, clockwise. O(log keys).
     ///
     /// ```
-    /// use ringlab::hash::Token;
+    /// use ringlab::ring::hash::Token;
     /// use ringlab::{keyspace::KeyspaceBuilder, ring::TokenRange};
     /// let mut builder = KeyspaceBuilder::new(100);
     /// for key in ["left-pad", "is-odd", "ms"] {
@@ -248,7 +248,7 @@ impl Keyspace {
     /// The load of a range. O(log keys).
     ///
     /// ```
-    /// use ringlab::{hash::token, keyspace::KeyspaceBuilder, ring::TokenRange};
+    /// use ringlab::{ring::hash::token, keyspace::KeyspaceBuilder, ring::TokenRange};
     /// let mut builder = KeyspaceBuilder::new(10);
     /// builder.push(b"left-pad", 40, Some(512))?;
     /// let keyspace = builder.finish();
@@ -265,7 +265,7 @@ impl Keyspace {
     /// The load of some rows of this keyspace. O(1).
     ///
     /// ```
-    /// use ringlab::{hash::Token, keyspace::KeyspaceBuilder, ring::TokenRange};
+    /// use ringlab::{ring::hash::Token, keyspace::KeyspaceBuilder, ring::TokenRange};
     /// let mut builder = KeyspaceBuilder::new(10);
     /// builder.push(b"ms", 8, None)?;
     /// let keyspace = builder.finish();
@@ -291,7 +291,7 @@ impl Keyspace {
     /// blocks that are looked through.
     ///
     /// ```
-    /// use ringlab::hash::Token;
+    /// use ringlab::ring::hash::Token;
     /// use ringlab::{keyspace::KeyspaceBuilder, ring::TokenRange};
     /// let mut builder = KeyspaceBuilder::new(100);
     /// for (key, requests) in [("left-pad", 3), ("semver", 9), ("ms", 8)] {

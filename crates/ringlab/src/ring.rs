@@ -7,6 +7,12 @@
 //! order comes first and owns the range; the other follows it at once with an empty range, and
 //! takes over when the first is gone.
 
+pub mod hash;
+pub(crate) mod hash_ring;
+pub mod movement;
+#[cfg(test)]
+pub(crate) mod vectors;
+
 mod bytes;
 mod gather;
 mod lanes;
@@ -36,7 +42,7 @@ pub use spec::{
 use self::gather::{gather, in_sight};
 use self::nodes::{Nodes, Slot, points_of};
 use self::points::{Place, Points};
-use crate::hash::Token;
+use crate::ring::hash::Token;
 use crate::sorted::sort_by_key;
 
 /// Most virtual nodes of a node of weight 1.
@@ -56,7 +62,7 @@ const AT_ONCE: usize = 32;
 /// [`HashRing`](crate::HashRing), which has one of these inside.
 ///
 /// ```
-/// use ringlab::hash::token;
+/// use ringlab::ring::hash::token;
 /// use ringlab::ring::{NodeId, NodeSpec, Replication, Ring, RingError, Spread};
 ///
 /// let node = |id, name: &str| -> Result<NodeSpec, RingError> {
@@ -83,7 +89,7 @@ impl Ring {
     /// O(1).
     ///
     /// ```
-    /// use ringlab::{hash::Token, ring::Ring};
+    /// use ringlab::{ring::hash::Token, ring::Ring};
     /// let ring = Ring::new(160)?;
     /// assert_eq!((ring.is_empty(), ring.primary(Token(7))), (true, None));
     /// assert!(Ring::new(0).is_err());
@@ -246,7 +252,7 @@ impl Ring {
     /// ring where nobody stores. O(1) on average.
     ///
     /// ```
-    /// use ringlab::{HashRing, hash::token};
+    /// use ringlab::{HashRing, ring::hash::token};
     /// let ring = HashRing::builder().nodes(["amber", "birch"]).build()?;
     /// let id = ring.ring().primary(token(b"user:42")).expect("there are nodes");
     /// assert_eq!(ring.name(id), ring.primary("user:42"));
@@ -265,7 +271,7 @@ impl Ring {
     /// [`Self::primary`], and all that the ring was told of that node. O(1) on average.
     ///
     /// ```
-    /// use ringlab::{HashRing, hash::token};
+    /// use ringlab::{HashRing, ring::hash::token};
     /// let ring = HashRing::builder().nodes(["amber", "birch"]).build()?;
     /// let owner = ring.ring().owner(token(b"user:42")).expect("there are nodes");
     /// assert_eq!(Some(owner.id), ring.ring().primary(token(b"user:42")));
@@ -286,7 +292,7 @@ impl Ring {
     /// for each.
     ///
     /// ```
-    /// use ringlab::hash::token;
+    /// use ringlab::ring::hash::token;
     /// use ringlab::ring::{NodeId, NodeSpec, Ring, RingError};
     ///
     /// let amber = NodeSpec { id: NodeId(7), name: "amber".parse()?, weight: Default::default(), zone: Default::default() };
@@ -320,7 +326,7 @@ impl Ring {
     /// be a light node, or one of a rare zone with [`Spread::Zones`], as far as that one is.
     ///
     /// ```
-    /// use ringlab::{HashRing, Node, hash::token, ring::{Replication, Spread}};
+    /// use ringlab::{HashRing, Node, ring::hash::token, ring::{Replication, Spread}};
     /// let nodes = [("amber", "eu"), ("birch", "eu"), ("cedar", "us")];
     /// let nodes = nodes.map(|(name, zone)| Node::named(name).zone(zone));
     /// let ring = HashRing::builder().nodes(nodes).build()?;

@@ -2,8 +2,8 @@
 
 use std::f64::consts::TAU;
 
-use ringlab::hash::Token;
 use ringlab::ring::NodeId;
+use ringlab::ring::hash::Token;
 
 use super::layout::{Geometry, Point, Seat, token_at};
 

@@ -5,9 +5,9 @@
 use std::f64::consts::TAU;
 use std::ops::Range;
 
-use ringlab::hash::Token;
+use ringlab::ring::hash::Token;
 use ringlab::ring::{NodeId, TokenRange};
-use ringlab_sim::protocol::{Owners, RingPicture};
+use ringlab_sim::engine::protocol::{Owners, RingPicture};
 
 #[cfg(test)]
 mod tests;

@@ -1,9 +1,9 @@
 //! What moves over the ring: keys in flight, the old ring that fades, the replicas of a request.
 //! It is pure: the caller brings the time of the frame.
 
-use ringlab::hash::Token;
 use ringlab::ring::NodeId;
-use ringlab_sim::protocol::{Flight, StepKind, Trace};
+use ringlab::ring::hash::Token;
+use ringlab_sim::engine::protocol::{Flight, StepKind, Trace};
 
 use super::layout::{Geometry, Point, Seat, along};
 

@@ -4,7 +4,7 @@
 use std::f64::consts::{FRAC_PI_2, PI, TAU};
 use std::ops::Range;
 
-use ringlab::hash::Token;
+use ringlab::ring::hash::Token;
 use ringlab::ring::{NodeId, TokenRange};
 use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, Element, HtmlCanvasElement};

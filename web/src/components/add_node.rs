@@ -3,7 +3,7 @@
 use std::str::FromStr;
 
 use ringlab::ring::RingError;
-use ringlab_sim::protocol::{Command, NewNode, Refused, Subject};
+use ringlab_sim::engine::protocol::{Command, NewNode, Refused, Subject};
 use web_sys::{HtmlInputElement, InputEvent, SubmitEvent};
 use yew::{
     AttrValue, Callback, Html, Properties, component, html, use_effect_with, use_node_ref,

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use ringlab::ring::NodeId;
-use ringlab_sim::protocol::{Command, Condition, Fault, NodeRow, NodeTable, Subject};
+use ringlab_sim::engine::protocol::{Command, Condition, Fault, NodeRow, NodeTable, Subject};
 use web_sys::{HtmlSelectElement, MouseEvent};
 use yew::{
     Callback, Event, Html, Properties, TargetCast, classes, component, html, use_effect_with,

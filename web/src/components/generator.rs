@@ -2,8 +2,8 @@
 
 use std::str::FromStr;
 
-use ringlab_sim::protocol::{KeySource, Population, Shape};
-use ringlab_sim::situation::{EXPONENT_MAX, KEYS_MAX};
+use ringlab_sim::engine::protocol::{KeySource, Population, Shape};
+use ringlab_sim::engine::spec::{EXPONENT_MAX, KEYS_MAX};
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlSelectElement, SubmitEvent};
 use yew::{Callback, Event, Html, Properties, component, html, use_effect_with, use_state_eq};

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use gloo::timers::callback::Timeout;
 use js_sys::Promise;
 use ringlab::time::Instant;
-use ringlab_sim::protocol::{Command, Deed, NodeTable, Situation, TransferProgress};
+use ringlab_sim::engine::protocol::{Command, Deed, NodeTable, Situation, TransferProgress};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::window;
 use yew::{AttrValue, Callback, Html, Properties, component, html, use_state_eq};

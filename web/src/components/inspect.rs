@@ -3,10 +3,10 @@
 
 use std::rc::Rc;
 
-use ringlab::hash::{Token, token as token_of};
 use ringlab::keyspace::Load;
+use ringlab::ring::hash::{Token, token as token_of};
 use ringlab::ring::{NodeId, TokenRange};
-use ringlab_sim::protocol::{Inspection, KeyLoad, NodeTable};
+use ringlab_sim::engine::protocol::{Inspection, KeyLoad, NodeTable};
 use web_sys::{InputEvent, MouseEvent, SubmitEvent};
 use yew::{AttrValue, Callback, Html, Properties, component, html, use_node_ref, use_state_eq};
 

@@ -3,8 +3,8 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use ringlab_sim::loading::ImportReport;
-use ringlab_sim::protocol::{KeySource, Population, Situation};
+use ringlab_sim::dataset::loading::ImportReport;
+use ringlab_sim::engine::protocol::{KeySource, Population, Situation};
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlInputElement, MouseEvent};
 use yew::{AttrValue, Callback, Children, Event, Html, Properties, component, html};

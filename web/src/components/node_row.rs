@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use ringlab::ring::{Weight, Zone};
-use ringlab_sim::protocol::{Command, NodeRow as Row, NodeState, Subject};
+use ringlab_sim::engine::protocol::{Command, NodeRow as Row, NodeState, Subject};
 use web_sys::MouseEvent;
 use yew::{AttrValue, Callback, Html, Properties, classes, component, html};
 

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use ringlab_sim::protocol::{Command, Subject};
+use ringlab_sim::engine::protocol::{Command, Subject};
 use yew::{AttrValue, Classes, Html, Properties, classes, component, html, use_state_eq};
 
 use super::once::once;

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use ringlab::hash::token;
-use ringlab_sim::protocol::{
+use ringlab::ring::hash::token;
+use ringlab_sim::engine::protocol::{
     ChangeReport, Command, KeySource, NodeTable, Request as Asked, Situation, Subject, Trace, User,
 };
 use web_sys::{InputEvent, MouseEvent, SubmitEvent};

@@ -5,7 +5,7 @@ mod stage;
 use std::rc::Rc;
 
 use ringlab::ring::{NodeId, TokenRange};
-use ringlab_sim::protocol::{
+use ringlab_sim::engine::protocol::{
     ChangeReport, Command, Condition, Flight, Inspect, Inspection, NodeTable, Owners, RingPicture,
     Trace,
 };

@@ -2,8 +2,10 @@
 
 use std::sync::Arc;
 
-use ringlab_sim::protocol::{Command, NodeTable, Setting, SettingsInForce, Situation, Subject};
-use ringlab_sim::situation::VIRTUAL_NODES_MAX;
+use ringlab_sim::engine::protocol::{
+    Command, NodeTable, Setting, SettingsInForce, Situation, Subject,
+};
+use ringlab_sim::engine::spec::VIRTUAL_NODES_MAX;
 use web_sys::MouseEvent;
 use yew::{Callback, Html, Properties, component, html};
 

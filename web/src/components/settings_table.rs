@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use ringlab_sim::protocol::{
+use ringlab_sim::engine::protocol::{
     Command, Setting, SettingInForce, SettingsInForce, Situation, Subject, Unit,
 };
 use web_sys::{Event, HtmlSelectElement};

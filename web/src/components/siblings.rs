@@ -1,7 +1,7 @@
 //! Values that stand beside each other, and what ends that: one of them, or a value that joins them,
 //! put by whoever has read them.
 
-use ringlab_sim::protocol::{Answer, Command, Request, Subject, Trace, User};
+use ringlab_sim::engine::protocol::{Answer, Command, Request, Subject, Trace, User};
 use web_sys::{InputEvent, MouseEvent, SubmitEvent};
 use yew::{
     AttrValue, Callback, Html, Properties, component, hook, html, use_effect_with, use_state_eq,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use js_sys::Uint8Array;
 use ringlab::ring::NodeSpec;
-use ringlab_sim::protocol::{Command, Situation};
+use ringlab_sim::engine::protocol::{Command, Situation};
 use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{

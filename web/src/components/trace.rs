@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use ringlab::ring::NodeId;
 use ringlab::time::Instant;
-use ringlab_sim::protocol::{Answer, ChangeReport, NodeTable, Request, Situation, StepKind, Trace};
+use ringlab_sim::engine::protocol::{
+    Answer, ChangeReport, NodeTable, Request, Situation, StepKind, Trace,
+};
 use yew::{Html, Properties, classes, component, html};
 
 use super::siblings::{Siblings, use_resolve};

@@ -1,6 +1,6 @@
 //! The data transfer under way: its step, how far it is, and a way to its end.
 
-use ringlab_sim::protocol::{Command, NodeTable, TransferProgress};
+use ringlab_sim::engine::protocol::{Command, NodeTable, TransferProgress};
 use yew::{Callback, Html, Properties, component, html};
 
 use crate::held::Section;

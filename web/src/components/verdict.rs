@@ -1,6 +1,6 @@
 //! What is said above everything: the last change in words, with its measures and figures.
 
-use ringlab_sim::protocol::{ChangeReport, NodeTable};
+use ringlab_sim::engine::protocol::{ChangeReport, NodeTable};
 use yew::{Html, Properties, component, html, use_memo};
 
 use crate::held::Section;

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use ringlab_sim::protocol::{Refusal, Subject};
+use ringlab_sim::engine::protocol::{Refusal, Subject};
 use yew::AttrValue;
 
 use crate::text::frame;

@@ -4,8 +4,8 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab::ring::NodeId;
-use ringlab_sim::loading::{Loading, Stage};
-use ringlab_sim::protocol::{Refusal, Refused, Setting};
+use ringlab_sim::dataset::loading::{Loading, Stage};
+use ringlab_sim::engine::protocol::{Refusal, Refused, Setting};
 
 use super::*;
 

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use ringlab_sim::protocol::{Command, Situation, Snapshot, Subject};
+use ringlab_sim::engine::protocol::{Command, Situation, Snapshot, Subject};
 use yew::AttrValue;
 
 use crate::view::settings::value_text;

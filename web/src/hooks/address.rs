@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use gloo::events::EventListener;
 use gloo::timers::callback::Timeout;
-use ringlab_sim::protocol::{Command, KeySource, Situation};
-use ringlab_sim::situation::{FragmentError, Write};
+use ringlab_sim::engine::protocol::{Command, KeySource, Situation};
+use ringlab_sim::engine::spec::{FragmentError, Write};
 use wasm_bindgen::JsValue;
 use web_sys::window;
 use yew::{Callback, UseStateHandle, hook, use_callback, use_effect_with, use_mut_ref, use_state};

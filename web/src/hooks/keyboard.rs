@@ -1,7 +1,7 @@
 //! Shortcuts of the whole page.
 
 use gloo::events::{EventListener, EventListenerOptions};
-use ringlab_sim::protocol::{Command, NewNode};
+use ringlab_sim::engine::protocol::{Command, NewNode};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, KeyboardEvent, window};
 use yew::{UseReducerHandle, hook, use_effect_with};

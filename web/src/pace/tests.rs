@@ -3,10 +3,10 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::hash::Token;
 use ringlab::ring::NodeId;
+use ringlab::ring::hash::Token;
 use ringlab::time::Instant;
-use ringlab_sim::protocol::{Request, Step, User};
+use ringlab_sim::engine::protocol::{Request, Step, User};
 
 use super::*;
 

@@ -1,7 +1,7 @@
 //! Words of what goes wrong.
 
-use ringlab_sim::protocol::Condition;
-use ringlab_sim::protocol::Health;
+use ringlab_sim::engine::protocol::Condition;
+use ringlab_sim::engine::protocol::Health;
 
 use super::plural;
 

@@ -1,7 +1,7 @@
 //! Words of the panel of keys.
 
-use ringlab_sim::loading::{Loading, Stage};
-use ringlab_sim::protocol::KeySource;
+use ringlab_sim::dataset::loading::{Loading, Stage};
+use ringlab_sim::engine::protocol::KeySource;
 
 use super::plural;
 use crate::state::KeyChoice;

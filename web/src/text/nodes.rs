@@ -1,6 +1,6 @@
 //! Words of the node table.
 
-use ringlab_sim::protocol::{Condition, NodeState, Phase};
+use ringlab_sim::engine::protocol::{Condition, NodeState, Phase};
 
 use super::plural;
 use crate::view::numbers::count;

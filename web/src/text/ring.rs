@@ -1,7 +1,7 @@
 //! Words of the drawing, of inspection and of requests.
 
 use ringlab::ring::NodeId;
-use ringlab_sim::protocol::{Answer, Fallback, NotTried, Request, StepKind, User};
+use ringlab_sim::engine::protocol::{Answer, Fallback, NotTried, Request, StepKind, User};
 
 use super::plural;
 

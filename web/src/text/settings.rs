@@ -1,6 +1,6 @@
 //! Words of the settings.
 
-use ringlab::settings::Setting;
+use ringlab::store::model::settings::Setting;
 
 use super::plural;
 use crate::view::numbers::count;

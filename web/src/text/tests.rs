@@ -3,8 +3,8 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab_sim::protocol::{Answer, KeySource, Refused, Request, Setting};
-use ringlab_sim::situation::{Situation, SituationError};
+use ringlab_sim::engine::protocol::{Answer, KeySource, Refused, Request, Setting};
+use ringlab_sim::engine::spec::{Situation, SituationError};
 
 use super::*;
 use crate::wire::{Moved, SystemText};
@@ -62,7 +62,8 @@ fn a_name_at_the_start_of_a_reason_keeps_its_letters() {
 #[test]
 fn a_link_that_cannot_be_opened_says_so_in_sentences() {
     let broken = Situation::from_fragment("v1.x").expect_err("one letter is no situation");
-    let impossible = ringlab_sim::situation::FragmentError::Impossible(SituationError::NoStorage);
+    let impossible =
+        ringlab_sim::engine::spec::FragmentError::Impossible(SituationError::NoStorage);
     for error in [broken, impossible] {
         let words = frame::bad_link(&error);
         assert!(words.matches(':').count() < 2, "{words}");

@@ -1,8 +1,8 @@
 //! What is wrong, as the page lists it. Pure.
 
 use ringlab::ring::NodeId;
-use ringlab_sim::protocol::Health;
-use ringlab_sim::protocol::{Condition, NodeRow, NodeState, NodeTable};
+use ringlab_sim::engine::protocol::Health;
+use ringlab_sim::engine::protocol::{Condition, NodeRow, NodeState, NodeTable};
 
 #[cfg(test)]
 mod tests;

@@ -3,7 +3,7 @@
 use std::num::ParseIntError;
 use std::time::Duration;
 
-use ringlab::hash::Token;
+use ringlab::ring::hash::Token;
 
 #[cfg(test)]
 mod tests;

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 
 use ringlab::keyspace::Load;
 use ringlab::ring::NodeId;
-use ringlab_sim::protocol::{NodeRow, NodeState, NodeTable};
+use ringlab_sim::engine::protocol::{NodeRow, NodeState, NodeTable};
 
 #[cfg(test)]
 mod tests;

@@ -1,6 +1,6 @@
 //! Settings as a reader sees them: in groups, and with values in units that are easy to read. Pure.
 
-use ringlab::settings::{Row, Setting, TABLE, Unit};
+use ringlab::store::model::settings::{Row, Setting, TABLE, Unit};
 
 use crate::text::settings::GROUPS;
 

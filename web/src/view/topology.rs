@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use ringlab_sim::protocol::Situation;
+use ringlab_sim::engine::protocol::Situation;
 
 use crate::wire::Cluster;
 

@@ -1,7 +1,7 @@
 //! What is to be said of a request's way: whether it still holds for the ring as it is, and whether
 //! its value was loaded.
 
-use ringlab_sim::protocol::{Answer, ChangeReport, Request, Situation, StepKind, Trace};
+use ringlab_sim::engine::protocol::{Answer, ChangeReport, Request, Situation, StepKind, Trace};
 
 #[cfg(test)]
 mod tests;

@@ -2,7 +2,7 @@
 //! computes; the words are in [`crate::text`].
 
 use ringlab::keyspace::{Load, Unevenness};
-use ringlab_sim::protocol::{Bereft, ChangeReport, Deed, Hottest, NodeRow, NodeTable};
+use ringlab_sim::engine::protocol::{Bereft, ChangeReport, Deed, Hottest, NodeRow, NodeTable};
 
 use super::numbers::{bytes, count, factor, percent, percent_of, ratio};
 use super::rows::{name_of, present, row_of};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
 use ringlab_sim::engine::Engine;
-use ringlab_sim::protocol::{KeySource, Situation};
+use ringlab_sim::engine::protocol::{KeySource, Situation};
 use wasm_bindgen_futures::spawn_local;
 
 use super::comparing::{self, Comparisons};

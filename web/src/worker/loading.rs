@@ -4,9 +4,9 @@
 use std::rc::Rc;
 
 use js_sys::{Reflect, Uint8Array};
-use ringlab_sim::keyfile::KeyFile;
-use ringlab_sim::loading::{Loaded, Loader, Loading};
-use ringlab_sim::protocol::KeySource;
+use ringlab_sim::dataset::keyfile::KeyFile;
+use ringlab_sim::dataset::loading::{Loaded, Loader, Loading};
+use ringlab_sim::engine::protocol::KeySource;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{File, ReadableStream, ReadableStreamDefaultReader, Response};

@@ -9,7 +9,7 @@ use std::time::Duration;
 use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
 use ringlab::ring::Weight;
 use ringlab_sim::engine::Engine;
-use ringlab_sim::protocol::{Ask, Command, NewNode, Situation};
+use ringlab_sim::engine::protocol::{Ask, Command, NewNode, Situation};
 
 use super::scope;
 use crate::wire::{FromWorker, encode};

@@ -7,8 +7,8 @@ mod memento;
 mod numbered;
 mod slots;
 
-use ringlab::hash::token;
 use ringlab::placement::{Placement, PlacementError, WeightedNode};
+use ringlab::ring::hash::token;
 
 use self::binomial::Binomial;
 use self::dx::Dx;

@@ -1,8 +1,8 @@
 //! What has to be exact: hashes, owners and movement, each compared with the simplest way to compute it. And
 //! what must not allocate. The figures count mistakes, so each limit is 0.
 
-use ringlab::hash::token;
-use ringlab::movement::{Move, Movement};
+use ringlab::ring::hash::token;
+use ringlab::ring::movement::{Move, Movement};
 use ringlab::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
 
 use super::bars::Bar;

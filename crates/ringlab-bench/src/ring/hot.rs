@@ -4,8 +4,8 @@
 use std::fs;
 use std::hint::black_box;
 
-use ringlab::hash::Token;
 use ringlab::ring::Ring;
+use ringlab::ring::hash::Token;
 
 use super::rivals::Ours;
 use crate::time::median;

@@ -12,7 +12,7 @@ mod vectors;
 use std::collections::hash_map::RandomState;
 
 use hashring::DefaultHashBuilder;
-use ringlab::hash::token;
+use ringlab::ring::hash::token;
 
 use super::population::Keys;
 use super::quantity::Quantity;

@@ -5,9 +5,9 @@ use std::path::Path;
 
 use fjall::{Keyspace, KeyspaceCreateOptions, PersistMode};
 use redb::{Database, ReadOnlyTable, ReadableDatabase, TableDefinition};
-use ringlab::pair::Key;
-use ringlab::storage::{Cells, Lsm, LsmSettings, Work};
-use ringlab::version::Siblings;
+use ringlab::store::model::pair::Key;
+use ringlab::store::model::version::Siblings;
+use ringlab::store::storage::{Cells, Lsm, LsmSettings, Work};
 use ringlab_disk::directory::Directory;
 
 /// Memory that each may keep what it read in.

@@ -1,8 +1,8 @@
 //! What every engine writes and reads. It knows no engine.
 
-use ringlab::hash::virtual_token;
-use ringlab::pair::{Key, Value};
-use ringlab::version::Siblings;
+use ringlab::ring::hash::virtual_token;
+use ringlab::store::model::pair::{Key, Value};
+use ringlab::store::model::version::Siblings;
 
 /// How many keys.
 pub(crate) const KEYS: usize = 1_000_000;

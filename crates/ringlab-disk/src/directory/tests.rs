@@ -1,8 +1,8 @@
 //! A directory as a disk, and a store on it.
 
-use ringlab::storage::conformance::{Ground, TINY, conforms, key};
-use ringlab::storage::{Cells, Lsm, LsmError};
-use ringlab::version::Siblings;
+use ringlab::store::model::version::Siblings;
+use ringlab::store::storage::conformance::{Ground, TINY, conforms, key};
+use ringlab::store::storage::{Cells, Lsm, LsmError};
 use tempfile::TempDir;
 
 use super::*;
@@ -77,7 +77,7 @@ fn a_directory_has_one_owner_at_a_time() {
 fn a_file_that_somebody_damaged_is_told_with_its_name() {
     let folder = TempDir::new().unwrap();
     let mut cells = Lsm::open(Directory::open(folder.path()).unwrap(), TINY).unwrap();
-    let cell = Siblings::loaded(ringlab::pair::Value::new(b"1").unwrap());
+    let cell = Siblings::loaded(ringlab::store::model::pair::Value::new(b"1").unwrap());
     for number in 0..10 {
         cells.put(&key(number), &cell).unwrap();
         cells.sync().unwrap();

@@ -9,8 +9,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use redb::StorageBackend;
 use redb::backends::InMemoryBackend;
-use ringlab::pair::Value;
-use ringlab::storage::conformance::{Ground, conforms};
+use ringlab::store::model::pair::Value;
+use ringlab::store::storage::conformance::{Ground, conforms};
 
 use super::*;
 

@@ -4,11 +4,11 @@
 use std::sync::Arc;
 
 use ringlab::keyspace::Load;
-use ringlab::message::{Event, Outcome};
+use ringlab::store::protocol::message::{Event, Outcome};
 
 use super::{Engine, trace};
-use crate::cluster::{Seen, WishAnswered};
-use crate::protocol::{Bereft, Deed, Flight, Situation};
+use crate::engine::protocol::{Bereft, Deed, Flight, Situation};
+use crate::world::cluster::{Seen, WishAnswered};
 
 impl Engine {
     /// Takes in what was observed and answered, and begins the next change when one ended.

@@ -11,8 +11,8 @@ use ringlab::ring::NodeSpec;
 use ringlab::time::Instant;
 
 use super::{EVENTS_TO_SETTLE_MAX, Engine};
-use crate::history::History;
-use crate::protocol::{KeySource, Refusal, Trace};
+use crate::engine::protocol::{KeySource, Refusal, Trace};
+use crate::world::history::History;
 
 impl Engine {
     /// Every node, and those that are leaving.

@@ -3,12 +3,12 @@
 use std::ops::Bound::{Excluded, Included, Unbounded};
 use std::sync::Arc;
 
-use ringlab::hash::{Token, token};
 use ringlab::keyspace::{Keyspace, Load};
 use ringlab::ring::TokenRange;
+use ringlab::ring::hash::{Token, token};
 use ringlab::sorted::{LongMap, SortedMap};
 
-use crate::situation::Write;
+use crate::engine::spec::Write;
 
 /// A population with written keys over it.
 #[derive(Clone, Debug)]

@@ -1,15 +1,15 @@
 //! What a person lets go wrong: done to the world, known to no node.
 
-use ringlab::health::Health;
-use ringlab::message::ExchangeEnd;
 use ringlab::ring::NodeId;
-use ringlab::settings::Setting;
 use ringlab::sorted::{SortedMap, SortedSet};
+use ringlab::store::model::health::Health;
+use ringlab::store::model::settings::Setting;
+use ringlab::store::protocol::message::ExchangeEnd;
 
 use super::{COORDINATOR, Engine};
-use crate::cluster::Node;
-use crate::network::Trouble;
-use crate::protocol::{Condition, Fault, Refused};
+use crate::engine::protocol::{Condition, Fault, Refused};
+use crate::world::cluster::Node;
+use crate::world::network::Trouble;
 
 /// The number of the one partition there may be.
 const PARTITION: u32 = 0;

@@ -1,11 +1,11 @@
 //! What stands at a place of the ring: the exact range, its owners, its hottest keys.
 
-use ringlab::hash::Token;
 use ringlab::keyspace::Keyspace;
+use ringlab::ring::hash::Token;
 use ringlab::ring::{NodeId, Replication, Ring, TokenRange};
 
 use super::contents::Contents;
-use crate::protocol::{Inspect, Inspection, KEYS_SHOWN_MAX, KeyLoad, TOKENS_SHOWN_MAX};
+use crate::engine::protocol::{Inspect, Inspection, KEYS_SHOWN_MAX, KeyLoad, TOKENS_SHOWN_MAX};
 
 /// Looks at a place.
 pub(super) fn inspect(

@@ -1,14 +1,14 @@
 //! From a wish to a change of the layout: which nodes come, with which ids and names, which N, R and
 //! W, and what the situation is then. It changes nothing itself.
 
-use ringlab::layout::MembershipChange;
 use ringlab::ring::{NodeId, NodeName, NodeSpec, RingError, Weight, Zone};
-use ringlab::settings::Setting;
 use ringlab::sorted::{SortedMap, SortedSet};
+use ringlab::store::model::settings::Setting;
+use ringlab::store::protocol::layout::MembershipChange;
 
 use super::{COORDINATOR_NAME, settings};
-use crate::protocol::{Command, Deed, NewNode, Refused, Situation, SituationError};
-use crate::situation::numbered_name;
+use crate::engine::protocol::{Command, Deed, NewNode, Refused, Situation, SituationError};
+use crate::engine::spec::numbered_name;
 
 /// A change that can be made: what to tell the cluster, and what comes of it.
 #[derive(Clone, Debug)]

@@ -1,9 +1,9 @@
 //! What `hash mod n` would have moved, counted key by key, some keys at a time: it is for showing
 //! only, and nobody waits for it.
 
-use ringlab::hash::Token;
 use ringlab::keyspace::{Load, moved_by_modulo};
 use ringlab::ring::Ring;
+use ringlab::ring::hash::Token;
 
 use super::contents::Contents;
 

@@ -2,13 +2,13 @@
 
 use std::cmp::Reverse;
 
-use ringlab::hash::Token;
 use ringlab::keyspace::Keyspace;
-use ringlab::movement::Move;
+use ringlab::ring::hash::Token;
+use ringlab::ring::movement::Move;
 use ringlab::ring::{NodeId, Ring, TokenRange};
 use ringlab::sorted::{SortedSet, sort_by_key};
 
-use crate::protocol::{ARCS_MAX, Owners, RingPicture};
+use crate::engine::protocol::{ARCS_MAX, Owners, RingPicture};
 
 /// Parts of the ring in which keys are counted: a power of two, so that each is equally wide.
 const DENSITY_BINS: u32 = 512;

@@ -1,13 +1,13 @@
 //! Who has what as primary on a ring: keys, requests, bytes, and the part of the ring.
 
 use ringlab::keyspace::{Census, Load, Unevenness};
-use ringlab::movement::Move;
+use ringlab::ring::movement::Move;
 use ringlab::ring::{NodeId, Ring, TokenRange};
 use ringlab::sorted::SortedMap;
 
 use super::contents::Contents;
 use super::inspect::hottest_keys;
-use crate::protocol::Hottest;
+use crate::engine::protocol::Hottest;
 
 /// The primaries of a ring.
 #[derive(Clone, Debug, Default)]

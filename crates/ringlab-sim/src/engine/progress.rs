@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use ringlab::keyspace::Load;
-use ringlab::message::Event;
 use ringlab::ring::NodeId;
 use ringlab::sorted::SortedSet;
+use ringlab::store::protocol::message::Event;
 use ringlab::time::Instant;
 
 use super::COORDINATOR;
-use crate::cluster::Seen;
-use crate::protocol::{Phase, TransferProgress};
+use crate::engine::protocol::{Phase, TransferProgress};
+use crate::world::cluster::Seen;
 
 /// What a phase takes when nothing is copied: a round trip and a sync, with room.
 const PHASE: Duration = Duration::from_millis(2);

@@ -1,15 +1,15 @@
 //! From a situation to a ring and a cluster that is settled in it.
 
-use ringlab::pair::{Key, Value};
 use ringlab::ring::{NodeSpec, Ring, RingError, Weight, Zone};
+use ringlab::store::model::pair::{Key, Value};
+use ringlab::store::model::version::{Dot, Siblings, VersionVector};
 use ringlab::time::Instant;
-use ringlab::version::{Dot, Siblings, VersionVector};
 
 use super::contents::Contents;
 use super::{COORDINATOR, COORDINATOR_NAME};
-use crate::cluster::{Cluster, Origin, WorldOptions};
-use crate::protocol::Situation;
-use crate::situation::Write;
+use crate::engine::protocol::Situation;
+use crate::engine::spec::Write;
+use crate::world::cluster::{Cluster, Origin, WorldOptions};
 
 /// The ring of a situation, with the coordinator on it.
 pub(super) fn ring_of(situation: &Situation) -> Result<Ring, RingError> {

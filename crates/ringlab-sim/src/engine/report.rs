@@ -2,16 +2,16 @@
 //! It knows rings and keys; it moves nothing.
 
 use ringlab::keyspace::Load;
-use ringlab::movement::{Movement, Transfer, exchanges};
-use ringlab::quorum::Sizes;
+use ringlab::ring::movement::{Movement, Transfer, exchanges};
 use ringlab::ring::{NodeId, Ring, TokenRange};
 use ringlab::sorted::{SortedMap, sort_by_key};
-use ringlab::storage::RangeSet;
+use ringlab::store::model::quorum::Sizes;
+use ringlab::store::storage::RangeSet;
 use ringlab::time::Instant;
 
 use super::contents::Contents;
 use super::primaries::Primaries;
-use crate::protocol::{Bereft, ChangeReport, Deed, LINKS_MAX};
+use crate::engine::protocol::{Bereft, ChangeReport, Deed, LINKS_MAX};
 
 /// One side of a change: a ring, and who has what on it as primary.
 #[derive(Clone, Copy)]

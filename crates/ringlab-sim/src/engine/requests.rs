@@ -1,12 +1,12 @@
 //! What end users ask of a cluster, and the clients that ask it for them.
 
-use ringlab::client::{Client, Wish};
-use ringlab::pair::{Key, Value};
-use ringlab::version::ClusterId;
+use ringlab::store::client::{Client, Wish};
+use ringlab::store::model::pair::{Key, Value};
+use ringlab::store::model::version::ClusterId;
 
 use super::{COORDINATOR, Engine};
-use crate::protocol::{Refused, Request, Trace, User};
-use crate::situation::WRITES_MAX;
+use crate::engine::protocol::{Refused, Request, Trace, User};
+use crate::engine::spec::WRITES_MAX;
 
 impl Engine {
     /// The client of an end user and the name of its cluster: for contexts that are carried elsewhere.
@@ -27,7 +27,7 @@ impl Engine {
         let value = value.map(|value| Value::new(value)).transpose();
         let value = value.map_err(|error| Refused::ValueTooLong {
             bytes: error.bytes,
-            limit: ringlab::pair::VALUE_BYTES_MAX as u64,
+            limit: ringlab::store::model::pair::VALUE_BYTES_MAX as u64,
         })?;
         let write = (!matches!(request, Request::Get { .. })).then(|| {
             let value = value.as_ref().map(|value| value.bytes().into());

@@ -2,13 +2,15 @@
 
 use std::sync::Arc;
 
-use ringlab::layout::{Layout, Step};
-use ringlab::settings::{Setting, TABLE};
+use ringlab::store::model::settings::{Setting, TABLE};
+use ringlab::store::protocol::layout::{Layout, Step};
 
 use super::membership::is_of_the_layout;
 use super::{COORDINATOR, Engine, State};
-use crate::cluster::{Cluster, Node};
-use crate::protocol::{Deed, Refused, SettingInForce, Settings, SettingsInForce, Situation};
+use crate::engine::protocol::{
+    Deed, Refused, SettingInForce, Settings, SettingsInForce, Situation,
+};
+use crate::world::cluster::{Cluster, Node};
 
 /// What the coordinator goes by, and since when.
 #[derive(Clone, Debug, Default)]

@@ -3,7 +3,7 @@
 use super::Engine;
 use super::picture::picture;
 use super::{inspect, table};
-use crate::protocol::{Revisions, Snapshot};
+use crate::engine::protocol::{Revisions, Snapshot};
 
 impl Engine {
     /// What it is, without the sections that the asker has seen.

@@ -2,7 +2,7 @@
 
 use ringlab::ring::RingError;
 
-use crate::protocol::{Command, Refused, Subject};
+use crate::engine::protocol::{Command, Refused, Subject};
 
 /// What a command wants.
 pub(super) fn of(command: &Command) -> Subject {

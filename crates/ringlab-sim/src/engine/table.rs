@@ -5,7 +5,7 @@ use ringlab::ring::NodeSpec;
 use ringlab::sorted::sort_by_key;
 
 use super::Engine;
-use crate::protocol::{Condition, NodeRow, NodeState, NodeTable};
+use crate::engine::protocol::{Condition, NodeRow, NodeState, NodeTable};
 
 /// All nodes by id, those that the last change removed among them. O(nodes log nodes).
 pub(super) fn table(engine: &Engine) -> NodeTable {

@@ -3,14 +3,14 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::hash::{Token, token};
 use ringlab::keyspace::{KeyspaceBuilder, Load};
-use ringlab::pair::Key;
+use ringlab::ring::hash::{Token, token};
 use ringlab::ring::{RingError, Weight};
-use ringlab::version::ContextError;
+use ringlab::store::model::pair::Key;
+use ringlab::store::model::version::ContextError;
 
 use super::*;
-use crate::protocol::{
+use crate::engine::protocol::{
     Answer, Inspection, KeyLoad, NewNode, NodeState, NodeTable, Owners, Phase, Request, Setting,
     SituationError, StepKind, User,
 };

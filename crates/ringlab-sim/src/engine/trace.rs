@@ -1,10 +1,10 @@
 //! The way of one request, put together from what nodes let be seen.
 
-use ringlab::message::{Event, Outcome, RequestKind};
+use ringlab::store::protocol::message::{Event, Outcome, RequestKind};
 use ringlab::time::Instant;
 
-use crate::cluster::Seen;
-use crate::protocol::{Answer, Request, Step, StepKind, Trace};
+use crate::engine::protocol::{Answer, Request, Step, StepKind, Trace};
+use crate::world::cluster::Seen;
 
 /// Takes an event in; whether it is one of this request.
 pub(super) fn follow(trace: &mut Trace, seen: &Seen) -> bool {

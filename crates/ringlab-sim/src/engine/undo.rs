@@ -1,6 +1,6 @@
 //! The way back: situations before each change, and after each undo. It knows no engine.
 
-use crate::protocol::{Deed, UNDO_MAX};
+use crate::engine::protocol::{Deed, UNDO_MAX};
 
 /// States to return to, with the deed that led away from each.
 #[derive(Clone, Debug)]

@@ -4,9 +4,9 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use ringlab::keyspace::KEY_BYTES_MAX;
-use ringlab::pair::VALUE_BYTES_MAX;
 use ringlab::ring::NodeId;
-use ringlab::settings::{Setting, SettingError, Settings};
+use ringlab::store::model::pair::VALUE_BYTES_MAX;
+use ringlab::store::model::settings::{Setting, SettingError, Settings};
 
 use super::{Doing, Scenario, ScenarioError, Setup, Step, User};
 

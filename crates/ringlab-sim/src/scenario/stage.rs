@@ -2,19 +2,19 @@
 
 use std::time::Duration;
 
-use ringlab::health::Health;
-use ringlab::layout::MembershipChange;
-use ringlab::message::{Command, Event, Outcome, RequestId};
-use ringlab::pair::{Key, Value};
-use ringlab::quorum::Fallback;
 use ringlab::ring::{NodeId, NodeSpec, Weight};
 use ringlab::sorted::{SortedMap, SortedSet, sort};
-use ringlab::version::{Siblings, VersionVector};
+use ringlab::store::model::health::Health;
+use ringlab::store::model::pair::{Key, Value};
+use ringlab::store::model::quorum::Fallback;
+use ringlab::store::model::version::{Siblings, VersionVector};
+use ringlab::store::protocol::layout::MembershipChange;
+use ringlab::store::protocol::message::{Command, Event, Outcome, RequestId};
 
 use super::{Doing, Setup, User};
-use crate::cluster::{Cluster, Node, Sight};
-use crate::network::{Trouble, Ways};
-use crate::run::{ring_of, spec, steady};
+use crate::campaign::run::{ring_of, spec, steady};
+use crate::world::cluster::{Cluster, Node, Sight};
+use crate::world::network::{Trouble, Ways};
 
 /// Users of a scenario.
 pub(super) const USERS: usize = 10;
@@ -126,7 +126,7 @@ impl Stage {
                 one_in: *one_in,
             },
             Doing::Slow(node, times) => Trouble::Slows {
-                ways: Ways::Of(crate::network::End::Node(*node)),
+                ways: Ways::Of(crate::world::network::End::Node(*node)),
                 times: *times,
             },
             _ => return,

@@ -1,8 +1,8 @@
 //! What a cluster is made from, as JavaScript tells it.
 
 use ringlab::ring::{NodeId, NodeSpec, RingError, Weight, Zone};
-use ringlab::settings::{Setting, SettingError};
-use ringlab_sim::protocol::{self, KeySource, Situation};
+use ringlab::store::model::settings::{Setting, SettingError};
+use ringlab_sim::engine::protocol::{self, KeySource, Situation};
 use ringlab_sim::scenario;
 use serde::Serialize;
 use wasm_bindgen::prelude::*;

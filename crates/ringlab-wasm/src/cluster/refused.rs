@@ -1,8 +1,8 @@
 //! Why a command was not carried out, with a code.
 
-use ringlab::settings::SettingError;
-use ringlab_sim::protocol::{Refused, SituationError};
-use ringlab_sim::situation::{NODE_POINTS, VIRTUAL_NODES};
+use ringlab::store::model::settings::SettingError;
+use ringlab_sim::engine::protocol::{Refused, SituationError};
+use ringlab_sim::engine::spec::{NODE_POINTS, VIRTUAL_NODES};
 use wasm_bindgen::JsValue;
 
 use crate::errors::{error, of_key, of_ring};

@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use ringlab::keyspace;
 use ringlab::ring::NodeId;
-use ringlab::settings::{TABLE, Unit};
+use ringlab::store::model::settings::{TABLE, Unit};
 use ringlab::time::Instant;
-use ringlab_sim::engine::{COORDINATOR, COORDINATOR_NAME, Engine};
-use ringlab_sim::protocol::{
+use ringlab_sim::engine::protocol::{
     self, Answer, ChangeReport, NodeRow, Refusal, SettingInForce, StepKind, Trace, TransferProgress,
 };
+use ringlab_sim::engine::{COORDINATOR, COORDINATOR_NAME, Engine};
 use serde::Serialize;
 
 /// All that there is to see.

@@ -14,7 +14,7 @@ use super::arena::{ARENA_BYTES_MAX, Arena};
 use super::column::Column;
 use super::load::{KEY_BYTES_MAX, KeyError, LOAD_MAX, Load};
 use super::{Keyspace, Sorting};
-use crate::hash::{Token, token};
+use crate::ring::hash::{Token, token};
 
 /// A [`Keyspace`] in the making.
 ///

@@ -7,7 +7,7 @@ use std::ops::Range;
 
 use super::Keyspace;
 use super::load::{Load, Unevenness};
-use crate::movement::Move;
+use crate::ring::movement::Move;
 use crate::ring::{NodeId, NodeSpec, Ring};
 use crate::sorted::SortedMap;
 
@@ -68,7 +68,7 @@ impl Census {
     ///
     /// ```
     /// use ringlab::keyspace::{Census, KeyspaceBuilder};
-    /// use ringlab::{HashRing, movement::primary_moves};
+    /// use ringlab::{HashRing, ring::movement::primary_moves};
     /// let mut builder = KeyspaceBuilder::new(1_000);
     /// (0..1_000_u32).try_for_each(|key| builder.push(&key.to_le_bytes(), 1, None))?;
     /// let keyspace = builder.finish();

@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use crate::hash::Token;
+use crate::ring::hash::Token;
 
 /// Keys that a part has on average.
 const KEYS_A_PART: usize = 8;

@@ -4,8 +4,8 @@ use super::Placement;
 use super::draws::{draw, first_by_draws, scale};
 use super::error::PlacementError;
 use super::nodes::{Nodes, WeightedNode, only_weight_one};
-use crate::hash::token;
 use crate::ring::NODES_MAX;
+use crate::ring::hash::token;
 
 const NAME: &str = "anchor";
 

@@ -5,7 +5,7 @@ use super::different::first_different;
 use super::error::PlacementError;
 use super::nodes::WeightedNode;
 use super::virtual_nodes::VirtualNodes;
-use crate::hash::token;
+use crate::ring::hash::token;
 
 /// Consistent hashing with bounded loads (Mirrokni, Thorup, Zadimoghaddam 2018,
 /// [arXiv 1608.01350]): no node has more than a chosen factor of the mean; what would be more goes

@@ -2,7 +2,7 @@
 //! knows no nodes.
 
 use super::different::first_different;
-use crate::hash::mix;
+use crate::ring::hash::mix;
 
 /// SplitMix64's step, an odd number.
 const GAMMA: u64 = 0x9e37_79b9_7f4a_7c15;

@@ -4,7 +4,7 @@ use super::Placement;
 use super::draws::first_by_draws;
 use super::error::PlacementError;
 use super::nodes::{Nodes, WeightedNode, only_weight_one};
-use crate::hash::token;
+use crate::ring::hash::token;
 
 const NAME: &str = "jump";
 

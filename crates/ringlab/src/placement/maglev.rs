@@ -8,7 +8,7 @@ use super::draws::scale;
 use super::error::PlacementError;
 use super::nodes::WeightedNode;
 use super::rebuilt::{Rebuilt, Table};
-use crate::hash::{mix, token};
+use crate::ring::hash::{mix, token};
 use crate::sorted::sort_by;
 
 /// Size of the paper's smaller table: enough for about 650 nodes at 1 % unevenness.

@@ -3,13 +3,13 @@
 use super::error::PlacementError;
 use super::nodes::{WeightedNode, only_weight_one};
 use super::rebuilt::{Rebuilt, Table};
-use crate::hash::token;
+use crate::ring::hash::token;
 
 /// The hash of a key modulo the number of nodes: as even as the hash, and nearly every key moves
 /// when the number changes. It is here to be compared with.
 ///
 /// ```
-/// use ringlab::hash::token;
+/// use ringlab::ring::hash::token;
 /// use ringlab::placement::{Modulo, Placement, PlacementError, WeightedNode};
 ///
 /// let placement = Modulo::new([WeightedNode::named("amber")?, WeightedNode::named("birch")?])?;

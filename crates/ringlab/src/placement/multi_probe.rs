@@ -6,8 +6,8 @@ use super::error::PlacementError;
 use super::nodes::WeightedNode;
 use super::rebuilt::{Rebuilt, Table};
 use super::system::{numbered, room_for, total_weight};
-use crate::hash::{token, virtual_token_of};
 use crate::ring::NODE_POINTS_MAX;
+use crate::ring::hash::{token, virtual_token_of};
 use crate::sorted::sort_by;
 
 /// The paper's choice: the busiest node has about 5 % more than the mean.

@@ -1,7 +1,7 @@
 //! The nodes of a placement: in order, no name twice. It knows no algorithm.
 
 use super::error::PlacementError;
-use crate::hash::{Token, token};
+use crate::ring::hash::{Token, token};
 use crate::ring::{NODES_MAX, NodeName};
 
 /// A node as a placement is told of it.

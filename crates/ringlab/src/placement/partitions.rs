@@ -5,7 +5,7 @@ use super::different::first_different;
 use super::draws::scale;
 use super::error::PlacementError;
 use super::nodes::{Nodes, WeightedNode};
-use crate::hash::token;
+use crate::ring::hash::token;
 use crate::sorted::sort_by_key;
 
 /// The most partitions.

@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use super::error::PlacementError;
 use super::nodes::WeightedNode;
 use super::rebuilt::{Rebuilt, Table};
-use crate::hash::{mix, token};
+use crate::ring::hash::{mix, token};
 use crate::sorted::sort;
 
 /// Rendezvous, or highest random weight (Thaler, Ravishankar 1998, "Using Name-Based Mappings to

@@ -5,7 +5,7 @@ use super::Placement;
 use super::different::first_different;
 use super::error::PlacementError;
 use super::nodes::{Nodes, WeightedNode};
-use crate::hash::{Token, token};
+use crate::ring::hash::{Token, token};
 use crate::ring::{NodeId, NodeSpec, REPLICAS_MAX, Replication, Ring, Spread, Weight, Zone};
 
 const NAME: &str = "the ring";
@@ -65,7 +65,7 @@ impl VirtualNodes {
     /// The ring itself: its ranges, and what moves from it to another. O(1).
     ///
     /// ```
-    /// use ringlab::{hash::token, ring::NodeId};
+    /// use ringlab::{ring::hash::token, ring::NodeId};
     /// use ringlab::placement::{Placement, VirtualNodes, WeightedNode};
     /// let nodes = [WeightedNode::named("amber")?, WeightedNode::named("birch")?];
     /// let mut placement = VirtualNodes::new(160, nodes)?;

@@ -4,7 +4,7 @@
 use super::nodes::{Nodes, Slot};
 use super::points::Points;
 use super::replication::{PreferenceList, REPLICAS_MAX, Spread};
-use crate::hash::Token;
+use crate::ring::hash::Token;
 
 /// The first `wanted` nodes from a token on, as far as one line tells; `None` if that does not
 /// suffice.

@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use std::ops::Range;
 
 use super::spec::{NodeId, NodeSpec, RingError, Weight, Zone};
-use crate::hash::{Token, token, virtual_token_of};
+use crate::ring::hash::{Token, token, virtual_token_of};
 use crate::sorted::SortedMap;
 
 /// Most nodes on a ring. One number of 16 bits is left over for "no slot".

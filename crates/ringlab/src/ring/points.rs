@@ -19,7 +19,7 @@ use self::around::{Clockwise, CounterClockwise};
 use super::lanes::{LANES, Lanes, with, without};
 use super::line::{LINE_POINTS_MAX, Line, REMAINDER_BITS};
 use super::nodes::{Nodes, Point, Slot};
-use crate::hash::Token;
+use crate::ring::hash::Token;
 use crate::sorted::{SortedMap, sort_by};
 
 /// Lines whose spilled points stand together: a few of them have any.

@@ -1,12 +1,12 @@
 //! A range of the ring: from after one token up to and including another. It knows no nodes.
 
-use crate::hash::Token;
+use crate::ring::hash::Token;
 
 /// The tokens after `after` up to and including `to`, clockwise; the whole ring when both are
 /// equal. A virtual node owns the range that ends at its token.
 ///
 /// ```
-/// use ringlab::hash::Token;
+/// use ringlab::ring::hash::Token;
 /// use ringlab::ring::TokenRange;
 /// let over_zero = TokenRange { after: Token(u64::MAX - 1), to: Token(3) };
 /// assert!(over_zero.contains(Token(0)) && !over_zero.contains(Token(4)));
@@ -28,7 +28,7 @@ impl TokenRange {
     /// The whole ring, cut at `token`.
     ///
     /// ```
-    /// use ringlab::{hash::Token, ring::TokenRange};
+    /// use ringlab::{ring::hash::Token, ring::TokenRange};
     /// let whole = TokenRange::whole(Token(7));
     /// assert!(whole.contains(Token(7)) && whole.contains(Token(8)));
     /// assert_eq!((whole.width(), whole.share()), (TokenRange::RING_WIDTH, 1.0));
@@ -44,7 +44,7 @@ impl TokenRange {
     /// Whether `token` lies in it. O(1).
     ///
     /// ```
-    /// use ringlab::{hash::Token, ring::TokenRange};
+    /// use ringlab::{ring::hash::Token, ring::TokenRange};
     /// let range = TokenRange { after: Token(7), to: Token(9) };
     /// assert!(!range.contains(Token(7)) && range.contains(Token(9)));
     /// ```
@@ -58,7 +58,7 @@ impl TokenRange {
     /// How many tokens it has, 1 to 2^64. O(1).
     ///
     /// ```
-    /// use ringlab::{hash::Token, ring::TokenRange};
+    /// use ringlab::{ring::hash::Token, ring::TokenRange};
     /// assert_eq!(TokenRange { after: Token(7), to: Token(9) }.width(), 2);
     /// ```
     #[must_use]
@@ -70,7 +70,7 @@ impl TokenRange {
     /// Its part of the ring, more than 0 up to 1; for showing only. O(1).
     ///
     /// ```
-    /// use ringlab::{hash::Token, ring::TokenRange};
+    /// use ringlab::{ring::hash::Token, ring::TokenRange};
     /// let range = TokenRange { after: Token(u64::MAX), to: Token(u64::MAX / 4) };
     /// assert_eq!((range.width(), range.share()), (1 << 62, 0.25));
     /// ```

@@ -2,7 +2,7 @@
 
 use super::nodes::Point;
 use super::{NodeId, Ring, TokenRange};
-use crate::hash::Token;
+use crate::ring::hash::Token;
 use crate::sorted::sort;
 
 impl Ring {
@@ -60,7 +60,7 @@ impl Ring {
     /// average for each.
     ///
     /// ```
-    /// use ringlab::{HashRing, hash::token};
+    /// use ringlab::{HashRing, ring::hash::token};
     /// let ring = HashRing::builder().nodes(["amber", "birch"]).build()?;
     /// let (ring, from) = (ring.ring(), token(b"user:42"));
     /// assert_eq!(ring.ranges_from(from).next(), ring.range_at(from));
@@ -82,7 +82,7 @@ impl Ring {
     /// average.
     ///
     /// ```
-    /// use ringlab::{HashRing, hash::token};
+    /// use ringlab::{HashRing, ring::hash::token};
     /// let ring = HashRing::builder().nodes(["amber", "birch"]).build()?;
     /// let (range, owner) = ring.ring().range_at(token(b"user:42")).expect("there are nodes");
     /// assert!(range.contains(token(b"user:42")));

@@ -5,11 +5,11 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
-use ringlab::layout::MembershipChange;
-use ringlab::merkle::FAN_OUT;
-use ringlab::message::{Event, ExchangeEnd, ExchangeTally, Unequal};
 use ringlab::ring::NodeId;
-use ringlab::settings::AntiEntropy;
+use ringlab::store::model::settings::AntiEntropy;
+use ringlab::store::protocol::layout::MembershipChange;
+use ringlab::store::protocol::merkle::FAN_OUT;
+use ringlab::store::protocol::message::{Event, ExchangeEnd, ExchangeTally, Unequal};
 
 use crate::checks::Check;
 use crate::sabotage::Sabotage;
@@ -162,7 +162,7 @@ fn another_bucket_count_reaches_all_and_replicas_end_equal() {
                 }
             }
             let refused = exchanges(&world).into_iter().any(|(end, _)| {
-                let buckets = ringlab::merkle::Incomparable::Buckets;
+                let buckets = ringlab::store::protocol::merkle::Incomparable::Buckets;
                 end == ExchangeEnd::Refused(Unequal::Trees(buckets))
             });
             assert!(refused, "in between some have the old count");

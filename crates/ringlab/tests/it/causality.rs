@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ringlab::message::{Command, Outcome, RequestId};
-use ringlab::pair::Key;
-use ringlab::version::{Dot, Siblings};
+use ringlab::store::model::pair::Key;
+use ringlab::store::model::version::{Dot, Siblings};
+use ringlab::store::protocol::message::{Command, Outcome, RequestId};
 
 #[derive(Default)]
 pub(crate) struct Causality {

@@ -3,14 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ringlab::keyspace::Keyspace;
-use ringlab::layout::{Layout, Placement, Stage, Step};
-use ringlab::message::{Command, Event, Message, NodeState, Outcome, Record, RequestId};
-use ringlab::node::held_ranges;
-use ringlab::pair::Key;
 use ringlab::ring::NodeId;
-use ringlab::settings::{Settings, Strictness};
-use ringlab::storage::{Lsm, Storage};
-use ringlab::version::{Dot, Siblings};
+use ringlab::store::model::pair::Key;
+use ringlab::store::model::settings::{Settings, Strictness};
+use ringlab::store::model::version::{Dot, Siblings};
+use ringlab::store::node::held_ranges;
+use ringlab::store::protocol::layout::{Layout, Placement, Stage, Step};
+use ringlab::store::protocol::message::{
+    Command, Event, Message, NodeState, Outcome, Record, RequestId,
+};
+use ringlab::store::storage::{Lsm, Storage};
 
 use crate::causality::Causality;
 use crate::world::{Node, WorldDisk};

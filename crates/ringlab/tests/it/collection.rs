@@ -5,11 +5,11 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
-use ringlab::client::Wish;
-use ringlab::message::{Event, Outcome};
-use ringlab::pair::Key;
 use ringlab::ring::NodeId;
-use ringlab::settings::{AntiEntropy, Strictness};
+use ringlab::store::client::Wish;
+use ringlab::store::model::pair::Key;
+use ringlab::store::model::settings::{AntiEntropy, Strictness};
+use ringlab::store::protocol::message::{Event, Outcome};
 
 use crate::sabotage::Sabotage;
 use crate::seeds::with_seeds;

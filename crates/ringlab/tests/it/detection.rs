@@ -7,11 +7,11 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ringlab::health::Health;
-use ringlab::layout::{MembershipChange, Stage};
-use ringlab::message::{Event, TimerId};
 use ringlab::ring::NodeId;
-use ringlab::storage::RangeSet;
+use ringlab::store::model::health::Health;
+use ringlab::store::protocol::layout::{MembershipChange, Stage};
+use ringlab::store::protocol::message::{Event, TimerId};
+use ringlab::store::storage::RangeSet;
 
 use crate::checks::Check;
 use crate::sabotage::Sabotage;

@@ -6,14 +6,14 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
-use ringlab::client::Wish;
-use ringlab::disk::Disk;
-use ringlab::layout::MembershipChange;
-use ringlab::message::{Event, NodeState, Outcome, TimerId};
-use ringlab::pair::Key;
 use ringlab::ring::NodeId;
-use ringlab::settings::{AntiEntropy, Setting, Strictness};
-use ringlab::version::Dot;
+use ringlab::store::client::Wish;
+use ringlab::store::model::pair::Key;
+use ringlab::store::model::settings::{AntiEntropy, Setting, Strictness};
+use ringlab::store::model::version::Dot;
+use ringlab::store::protocol::layout::MembershipChange;
+use ringlab::store::protocol::message::{Event, NodeState, Outcome, TimerId};
+use ringlab::store::storage::disk::Disk;
 
 use crate::checks::Check;
 use crate::sabotage::Sabotage;

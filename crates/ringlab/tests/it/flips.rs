@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use ringlab::message::Outcome;
 use ringlab::ring::NodeId;
-use ringlab::settings::{AntiEntropy, Setting, TABLE};
+use ringlab::store::model::settings::{AntiEntropy, Setting, TABLE};
+use ringlab::store::protocol::message::Outcome;
 
 use crate::checks::Check;
 use crate::sabotage::Sabotage;

@@ -5,12 +5,12 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
-use ringlab::client::Wish;
-use ringlab::layout::MembershipChange;
-use ringlab::message::{Answer, Event, NodeState, Outcome, Refusal};
-use ringlab::pair::Key;
 use ringlab::ring::NodeId;
-use ringlab::settings::{ReadRepair, Strictness};
+use ringlab::store::client::Wish;
+use ringlab::store::model::pair::Key;
+use ringlab::store::model::settings::{ReadRepair, Strictness};
+use ringlab::store::protocol::layout::MembershipChange;
+use ringlab::store::protocol::message::{Answer, Event, NodeState, Outcome, Refusal};
 
 use crate::seeds::with_seeds;
 use crate::world::{Node, Setup, World, key, value};

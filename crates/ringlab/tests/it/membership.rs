@@ -3,9 +3,9 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::layout::MembershipChange;
-use ringlab::message::{Event, NodeState};
 use ringlab::ring::{NodeId, Weight};
+use ringlab::store::protocol::layout::MembershipChange;
+use ringlab::store::protocol::message::{Event, NodeState};
 
 use crate::seeds::with_seeds;
 use crate::world::{Setup, World};

@@ -6,7 +6,7 @@
 mod properties;
 mod state;
 
-use ringlab::settings::Strictness;
+use ringlab::store::model::settings::Strictness;
 use stateright::{Checker, HasDiscoveries, Model, Property};
 
 use self::properties::{

@@ -3,8 +3,8 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::layout::MembershipChange;
 use ringlab::ring::NodeId;
+use ringlab::store::protocol::layout::MembershipChange;
 
 use crate::checks::Check;
 use crate::sabotage::{NEW_FROM, Sabotage};

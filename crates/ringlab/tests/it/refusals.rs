@@ -3,9 +3,9 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::layout::{ChangeError, MembershipChange};
-use ringlab::message::Event;
 use ringlab::ring::{NodeId, RingError, Weight};
+use ringlab::store::protocol::layout::{ChangeError, MembershipChange};
+use ringlab::store::protocol::message::Event;
 
 use crate::seeds::with_seeds;
 use crate::world::{Setup, World};

@@ -5,11 +5,11 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
-use ringlab::client::Wish;
-use ringlab::layout::MembershipChange;
-use ringlab::message::{Event, NodeState, Outcome};
 use ringlab::ring::NodeId;
-use ringlab::settings::Strictness;
+use ringlab::store::client::Wish;
+use ringlab::store::model::settings::Strictness;
+use ringlab::store::protocol::layout::MembershipChange;
+use ringlab::store::protocol::message::{Event, NodeState, Outcome};
 
 use crate::checks::Check;
 use crate::sabotage::{LOST, NEW_FROM, Sabotage};

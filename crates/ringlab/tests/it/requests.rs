@@ -3,9 +3,9 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::client::Wish;
-use ringlab::message::{Event, Outcome};
 use ringlab::ring::NodeId;
+use ringlab::store::client::Wish;
+use ringlab::store::protocol::message::{Event, Outcome};
 
 use crate::seeds::with_seeds;
 use crate::world::{Setup, World, key, value};

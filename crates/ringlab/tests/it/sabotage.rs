@@ -5,13 +5,13 @@ use ringlab::sorted::SortedMap;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use ringlab::health::{Health, Rumour};
-use ringlab::layout::{Change, MembershipChange, Stage, Step};
-use ringlab::message::{Collection, Comparison, Membership, Message};
 use ringlab::ring::NodeId;
-use ringlab::settings::Epoch;
-use ringlab::storage::RangeSet;
-use ringlab::version::Siblings;
+use ringlab::store::model::health::{Health, Rumour};
+use ringlab::store::model::settings::Epoch;
+use ringlab::store::model::version::Siblings;
+use ringlab::store::protocol::layout::{Change, MembershipChange, Stage, Step};
+use ringlab::store::protocol::message::{Collection, Comparison, Membership, Message};
+use ringlab::store::storage::RangeSet;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Sabotage {

@@ -6,10 +6,10 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
-use ringlab::layout::{ChangeError, MembershipChange};
-use ringlab::message::Event;
 use ringlab::ring::NodeId;
-use ringlab::settings::{Setting, TABLE};
+use ringlab::store::model::settings::{Setting, TABLE};
+use ringlab::store::protocol::layout::{ChangeError, MembershipChange};
+use ringlab::store::protocol::message::Event;
 
 use crate::seeds::with_seeds;
 use crate::world::{Setup, World};

@@ -4,10 +4,10 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::layout::MembershipChange;
-use ringlab::message::Event;
-use ringlab::quorum::Sizes;
 use ringlab::ring::{NodeId, Replication, Spread};
+use ringlab::store::model::quorum::Sizes;
+use ringlab::store::protocol::layout::MembershipChange;
+use ringlab::store::protocol::message::Event;
 
 use crate::checks::Check;
 use crate::sabotage::Sabotage;

@@ -6,9 +6,9 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::cell::Cell;
 use std::time::Duration;
 
-use ringlab::layout::{ChangeError, Layout, MembershipChange, Stage, Step};
-use ringlab::message::{Event, NodeState};
 use ringlab::ring::NodeId;
+use ringlab::store::protocol::layout::{ChangeError, Layout, MembershipChange, Stage, Step};
+use ringlab::store::protocol::message::{Event, NodeState};
 
 use crate::seeds::with_seeds;
 use crate::world::{Setup, World};

@@ -4,10 +4,10 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::client::Wish;
-use ringlab::message::{Event, Options, Outcome, Refusal};
 use ringlab::ring::NodeId;
-use ringlab::settings::{Merge, Setting};
+use ringlab::store::client::Wish;
+use ringlab::store::model::settings::{Merge, Setting};
+use ringlab::store::protocol::message::{Event, Options, Outcome, Refusal};
 
 use crate::checks::Check;
 use crate::seeds::with_seeds;

@@ -6,9 +6,9 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::cell::Cell;
 use std::time::Duration;
 
-use ringlab::layout::{ChangeError, Layout, MembershipChange};
-use ringlab::message::{Event, NodeState};
 use ringlab::ring::{NodeId, RingError, Weight};
+use ringlab::store::protocol::layout::{ChangeError, Layout, MembershipChange};
+use ringlab::store::protocol::message::{Event, NodeState};
 
 use crate::checks::Check;
 use crate::sabotage::Sabotage;

@@ -10,17 +10,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::client::{Client, ClientEffect, Wish};
 use ringlab::keyspace::Keyspace;
-use ringlab::layout::Layout;
-use ringlab::message::{
+use ringlab::ring::{NodeId, Ring};
+use ringlab::store::client::{Client, ClientEffect, Wish};
+use ringlab::store::model::pair::Key;
+use ringlab::store::model::settings::{AntiEntropy, Settings};
+use ringlab::store::node::{format, held_ranges};
+use ringlab::store::protocol::layout::Layout;
+use ringlab::store::protocol::message::{
     AppendId, Effect, Event, Input, Message, NodeState, Options, Outcome, Random, Record,
     RequestId, RequestKind, TimerId,
 };
-use ringlab::node::{format, held_ranges};
-use ringlab::pair::Key;
-use ringlab::ring::{NodeId, Ring};
-use ringlab::settings::{AntiEntropy, Settings};
 use ringlab::time::Instant;
 
 use crate::checks::Checks;
@@ -31,7 +31,7 @@ use self::setup::keyspace;
 pub(crate) use self::setup::{Setup, key, machine, spec, value};
 
 /// A node on a disk that outlives it.
-pub(crate) type Node = ringlab::node::Node<WorldDisk>;
+pub(crate) type Node = ringlab::store::node::Node<WorldDisk>;
 
 /// Loaded keys of every world.
 pub(crate) const LOADED: u64 = 120;

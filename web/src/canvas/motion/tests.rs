@@ -5,7 +5,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab::keyspace::Load;
 use ringlab::time::Instant;
-use ringlab_sim::protocol::{Request, Step, User};
+use ringlab_sim::engine::protocol::{Request, Step, User};
 
 use super::*;
 use crate::canvas::layout::seats;

@@ -10,9 +10,9 @@ use std::ops::Range;
 use std::rc::Rc;
 
 use gloo::render::{AnimationFrame, request_animation_frame};
-use ringlab::hash::Token;
+use ringlab::ring::hash::Token;
 use ringlab::ring::{NodeId, TokenRange};
-use ringlab_sim::protocol::Flight;
+use ringlab_sim::engine::protocol::Flight;
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlCanvasElement, window};
 

@@ -4,9 +4,9 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab::ring::{Weight, Zone};
-use ringlab_sim::protocol::Health;
+use ringlab_sim::engine::protocol::Health;
 
-use ringlab_sim::protocol::Condition;
+use ringlab_sim::engine::protocol::Condition;
 
 use super::*;
 

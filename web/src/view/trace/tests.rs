@@ -3,12 +3,12 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::hash::Token;
 use ringlab::ring::NodeId;
+use ringlab::ring::hash::Token;
 use ringlab::time::Instant;
-use ringlab_sim::protocol::{Deed, Request, Setting, Step};
+use ringlab_sim::engine::protocol::{Deed, Request, Setting, Step};
 
-use ringlab_sim::protocol::User;
+use ringlab_sim::engine::protocol::User;
 
 use super::*;
 use crate::view::verdict::tests::change;

@@ -3,14 +3,14 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::hash::Token;
 use ringlab::keyspace::{Load, Unevenness};
+use ringlab::ring::hash::Token;
 use ringlab::ring::{NodeId, NodeName, Weight, Zone};
 use ringlab::time::Instant;
-use ringlab_sim::protocol::Health;
-use ringlab_sim::protocol::{Hottest, KeyLoad, NodeState, Setting};
+use ringlab_sim::engine::protocol::Health;
+use ringlab_sim::engine::protocol::{Hottest, KeyLoad, NodeState, Setting};
 
-use ringlab_sim::protocol::Condition;
+use ringlab_sim::engine::protocol::Condition;
 
 use super::*;
 

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use ringlab::keyspace::{Census, Keyspace};
-use ringlab::movement::primary_moves;
+use ringlab::ring::movement::primary_moves;
 use ringlab::ring::{Ring, RingError};
 
 use super::as_system::{AsSystem, Places};

@@ -1,6 +1,6 @@
 //! What frames the rivals: the least that any lookup costs, and what one would write first.
 
-use ringlab::hash::token;
+use ringlab::ring::hash::token;
 
 use super::{Keys, Rival, VIRTUAL_NODES, in_turn};
 

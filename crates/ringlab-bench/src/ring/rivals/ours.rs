@@ -1,7 +1,7 @@
 //! Ringlab's ring.
 
-use ringlab::hash::{Token, token};
-use ringlab::movement::{Movement, primary_moves};
+use ringlab::ring::hash::{Token, token};
+use ringlab::ring::movement::{Movement, primary_moves};
 use ringlab::ring::{NodeId, NodeSpec, Replication, Ring, Spread, Weight, Zone};
 
 use super::{Keys, Plan, Quantity, Rival, VIRTUAL_NODES, in_turn};

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use ringlab_sim::script::Keep;
+use ringlab_sim::campaign::script::Keep;
 
 /// What one call does.
 pub(crate) enum Task {

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::io::{self, Write as _};
 use std::ops::Range;
 
-use ringlab_sim::checker::Check;
-use ringlab_sim::chronicle::Chronicle;
-use ringlab_sim::judge::judge;
-use ringlab_sim::run::{Verdict, run, told};
-use ringlab_sim::script::{Keep, Script};
-use ringlab_sim::shrink::shrink;
+use ringlab_sim::campaign::checker::Check;
+use ringlab_sim::campaign::history_checker::judge;
+use ringlab_sim::campaign::operation_history::Chronicle;
+use ringlab_sim::campaign::run::{Verdict, run, told};
+use ringlab_sim::campaign::script::{Keep, Script};
+use ringlab_sim::campaign::shrink::shrink;
 
 /// Failing seeds that are shrunk and told whole; of more, one line each.
 const TOLD_MAX: u32 = 5;

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use ringlab::keyspace::Keyspace;
 
 use super::*;
-use crate::protocol::{Answer, Command, Request, Situation, User};
+use crate::engine::protocol::{Answer, Command, Request, Situation, User};
 
 #[test]
 fn a_request_is_answered_and_event_by_event_is_the_same_history() {

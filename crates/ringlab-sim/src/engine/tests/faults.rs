@@ -3,13 +3,13 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::health::Health;
-use ringlab::message;
+use ringlab::store::model::health::Health;
+use ringlab::store::protocol::message;
 
 use super::*;
-use crate::network::End;
-use crate::protocol::{Bereft, Condition, Fault};
-use crate::random::Chance;
+use crate::engine::protocol::{Bereft, Condition, Fault};
+use crate::world::network::End;
+use crate::world::random::Chance;
 
 /// Long enough for everyone to know who answers, and for hints to arrive.
 const UNTIL_KNOWN: Duration = Duration::from_secs(60);
@@ -25,7 +25,7 @@ fn fault(engine: &mut Engine, fault: Fault) {
     assert_eq!(whole(engine).refusals, []);
 }
 
-fn row(engine: &mut Engine, node: NodeId) -> crate::protocol::NodeRow {
+fn row(engine: &mut Engine, node: NodeId) -> crate::engine::protocol::NodeRow {
     let rows = table(engine).rows;
     rows.into_iter().find(|row| row.id == node).unwrap()
 }
@@ -261,7 +261,7 @@ fn all_that_crashed_begin_again_when_all_is_healed() {
     fault(&mut engine, Fault::Partition(vec![NodeId(4)]));
     fault(&mut engine, Fault::Heal);
     engine.advance(UNTIL_KNOWN);
-    let is_well = |row: &crate::protocol::NodeRow| {
+    let is_well = |row: &crate::engine::protocol::NodeRow| {
         (row.condition, row.health) == (Condition::Well, Health::Up)
     };
     assert!(table(&mut engine).rows.iter().all(is_well));
@@ -324,7 +324,7 @@ fn a_cluster_made_anew_is_whole() {
     let node = replicas(&engine, "key-9")[0];
     fault(&mut engine, Fault::Partition(vec![node]));
     run(&mut engine, [Command::Undo]);
-    let apart = |row: &crate::protocol::NodeRow| row.condition != Condition::Well;
+    let apart = |row: &crate::engine::protocol::NodeRow| row.condition != Condition::Well;
     assert!(!table(&mut engine).rows.iter().any(apart));
 }
 

@@ -265,7 +265,7 @@ fn a_thousand_nodes_take_ten_more_away_and_back() {
     let first = situation.nodes[0].clone();
     let node = |id| NodeSpec {
         id: NodeId(id),
-        name: crate::situation::numbered_name(id),
+        name: crate::engine::spec::numbered_name(id),
         ..first.clone()
     };
     situation.nodes = (1..=990).map(node).collect();
@@ -332,7 +332,7 @@ fn a_change_that_the_coordinator_refuses_keeps_nobody_waiting() {
     let mut engine = engine();
     engine.progress = Some(Progress::begin(engine.now()));
     engine.handle(add(1));
-    let nothing = ringlab::layout::MembershipChange::default();
+    let nothing = ringlab::store::protocol::layout::MembershipChange::default();
     engine.cluster.admin(COORDINATOR, nothing);
     engine.handle(Command::Settle);
     assert!(engine.is_settled());

@@ -5,7 +5,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
-use crate::protocol::{Fault, SettingInForce, SettingsInForce, TABLE};
+use crate::engine::protocol::{Fault, SettingInForce, SettingsInForce, TABLE};
 
 /// Enough for every node to hear of a setting.
 const UNTIL_HEARD: Duration = Duration::from_millis(20);
@@ -255,7 +255,7 @@ fn a_sloppy_quorum_takes_what_a_strict_one_refuses() {
         engine.handle(Command::Fault(Fault::Restart(*node)));
     }
     engine.advance(Duration::from_secs(60));
-    let kept = |row: crate::protocol::NodeRow| row.hints;
+    let kept = |row: crate::engine::protocol::NodeRow| row.hints;
     assert_eq!(
         table(&mut engine).rows.into_iter().map(kept).sum::<u64>(),
         0

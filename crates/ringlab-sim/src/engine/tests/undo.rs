@@ -4,7 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
-use crate::protocol::Fault;
+use crate::engine::protocol::Fault;
 
 /// What a person would compare: nodes with their keys, and the situation.
 fn seen(engine: &mut Engine) -> (Arc<Situation>, Vec<(NodeId, Load, Load)>) {
@@ -102,7 +102,7 @@ fn undo_of_the_same_value_leaves_a_blank_node_where_it_is() {
     engine.advance(Duration::from_millis(20));
     assert!(engine.cluster.node(NodeId(3)).is_some());
     // Nor does it go when something else is refused.
-    let nothing = ringlab::layout::MembershipChange::default();
+    let nothing = ringlab::store::protocol::layout::MembershipChange::default();
     engine.cluster.admin(COORDINATOR, nothing);
     engine.advance(Duration::from_millis(20));
     assert!(engine.cluster.node(NodeId(3)).is_some());

@@ -4,7 +4,7 @@
 //! back are out of order only within a cluster. There is no wrap at the end: the last cluster may
 //! run over it. A slot holds the upper half of its token, so growing touches no key.
 
-use crate::hash::Token;
+use crate::ring::hash::Token;
 
 /// The upper half of a token, then a row.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

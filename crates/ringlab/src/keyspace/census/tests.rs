@@ -6,8 +6,8 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::super::tests::{keyspace_of, rows};
 use super::*;
-use crate::movement::Movement;
 use crate::property::{holds, is_broken};
+use crate::ring::movement::Movement;
 use crate::ring::tests::{ANY, Sketch, named, sketches, specs};
 use crate::ring::{Replication, Weight};
 

@@ -6,7 +6,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::model::Model;
 use super::*;
-use crate::hash::{token, virtual_token};
+use crate::ring::hash::{token, virtual_token};
 
 pub(crate) const NAME: &str = "node-one";
 /// Its hash is that of [`NAME`], and so are all its tokens.

@@ -2,7 +2,7 @@
 //! too simple to be wrong.
 
 use super::*;
-use crate::hash::virtual_token;
+use crate::ring::hash::virtual_token;
 
 #[derive(Clone)]
 pub(crate) struct Model {

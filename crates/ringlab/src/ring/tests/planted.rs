@@ -7,8 +7,8 @@ use super::invariants::{
     Places, inputs, is_a_function_of_the_set, keeps_the_order, shares_follow_weights,
 };
 use super::*;
-use crate::hash::virtual_token;
 use crate::property::is_broken;
+use crate::ring::hash::virtual_token;
 
 /// Points that some rule made, walked in the order in which they stand.
 struct Wrong<const BUG: u8> {

@@ -4,8 +4,8 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
-use crate::hash::token;
-use crate::vectors::{check, keys, to_hex};
+use crate::ring::hash::token;
+use crate::ring::vectors::{check, keys, to_hex};
 
 /// 40 nodes of different weights in 4 zones; for 1,000 keys the first 3 of each spread.
 #[test]

@@ -1,6 +1,6 @@
 //! What must hold in every state that can be reached.
 
-use ringlab::version::{Dot, Siblings};
+use ringlab::store::model::version::{Dot, Siblings};
 
 use super::state::{Read, System, Write};
 

@@ -6,18 +6,18 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use ringlab::hash;
-use ringlab::layout::{Layout, Stage, Step};
-use ringlab::message::{
+use ringlab::ring::hash;
+use ringlab::ring::{NodeId, Replication, Ring, Spread};
+use ringlab::store::model::pair::{Key, Value};
+use ringlab::store::model::settings::Settings;
+use ringlab::store::model::version::{Dot, Siblings, VersionVector};
+use ringlab::store::node::Node;
+use ringlab::store::protocol::layout::{Layout, Stage, Step};
+use ringlab::store::protocol::message::{
     Command, Effect, Event, Input, Message, Options, Outcome, RequestId, TimerId,
 };
-use ringlab::node::Node;
-use ringlab::pair::{Key, Value};
-use ringlab::ring::{NodeId, Replication, Ring, Spread};
-use ringlab::settings::Settings;
-use ringlab::storage::Storage;
+use ringlab::store::storage::Storage;
 use ringlab::time::Instant;
-use ringlab::version::{Dot, Siblings, VersionVector};
 
 use super::{Deed, Mistake, N, Story};
 use crate::world::spec;

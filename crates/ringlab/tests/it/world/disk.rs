@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use ringlab::disk::{Disk, DiskError, MemoryDisk, Operation};
+use ringlab::store::storage::disk::{Disk, DiskError, MemoryDisk, Operation};
 
 /// A disk with a node's hand on it.
 pub(crate) type WorldDisk = Rc<RefCell<CrashingDisk>>;

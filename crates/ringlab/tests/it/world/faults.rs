@@ -3,8 +3,8 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use ringlab::message::{Input, Outcome, RequestId};
 use ringlab::ring::NodeId;
+use ringlab::store::protocol::message::{Input, Outcome, RequestId};
 
 use super::{CrashingDisk, Happening, Node, World, WorldDisk, machine};
 

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use ringlab::layout::MembershipChange;
-use ringlab::message::{Input, Message, SettingsNews};
 use ringlab::ring::{NodeId, NodeSpec};
-use ringlab::settings::Setting;
+use ringlab::store::model::settings::Setting;
+use ringlab::store::protocol::layout::MembershipChange;
+use ringlab::store::protocol::message::{Input, Message, SettingsNews};
 
 use super::{Node, World, WorldDisk, machine, spec};
 

@@ -4,13 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
-use ringlab::node::Machine;
-use ringlab::pair::{Key, Value};
 use ringlab::ring::{NodeId, NodeSpec, Replication, Spread, Weight};
-use ringlab::settings::{
+use ringlab::store::model::pair::{Key, Value};
+use ringlab::store::model::settings::{
     GossipSettings, HintSettings, ReadRepair, Setting, Settings, Strictness, TOMBSTONE_GRACE,
 };
-use ringlab::storage::LsmSettings;
+use ringlab::store::node::Machine;
+use ringlab::store::storage::LsmSettings;
 
 use super::{LOADED, WorldDisk};
 use crate::sabotage::Sabotage;

@@ -3,8 +3,8 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::hash::token;
 use ringlab::keyspace::KeyspaceBuilder;
+use ringlab::ring::hash::token;
 
 use super::*;
 use crate::worker::topology::read;

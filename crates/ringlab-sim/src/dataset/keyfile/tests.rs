@@ -1,0 +1,260 @@
+//! Key files good and bad: each format, each refusal, and every way to cut a file into chunks.
+
+mod chunks;
+mod refusal;
+
+use std::io::Write;
+
+use flate2::Compression;
+use flate2::write::GzEncoder;
+#[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+use wasm_bindgen_test::wasm_bindgen_test as test;
+
+use super::*;
+use crate::dataset::loading::{Format, ImportReport, Loaded};
+
+fn read(chunks: &[&[u8]]) -> Result<Loaded, ImportError> {
+    let mut file = KeyFile::new("keys", None);
+    for chunk in chunks {
+        file.push(chunk)?;
+    }
+    Ok(file.finish()?.finish())
+}
+
+fn gzip(bytes: &[u8]) -> Vec<u8> {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+    encoder.write_all(bytes).unwrap();
+    encoder.finish().unwrap()
+}
+
+/// Each key with its requests and bytes, in order of the keys.
+fn keys(loaded: &Loaded) -> Vec<(String, u64, u64)> {
+    let keyspace = &loaded.keyspace;
+    let row = |row| {
+        let load = keyspace.load_of(row);
+        let key = String::from_utf8_lossy(keyspace.key(row)).into_owned();
+        (key, load.requests, load.bytes)
+    };
+    let mut keys: Vec<_> = (0..keyspace.len()).map(row).collect();
+    keys.sort();
+    keys
+}
+
+/// Reads `text`, plain and compressed, and holds the keys and bad rows against what is expected.
+fn check(text: &str, format: Format, expected: &[(&str, u64, u64)], bad: &[&str]) {
+    let packed = gzip(text.as_bytes());
+    for (bytes, is_gzip) in [(text.as_bytes(), false), (&packed, true)] {
+        let loaded = read(&[bytes]).unwrap();
+        let found = keys(&loaded);
+        let found: Vec<_> = found
+            .iter()
+            .map(|key| (key.0.as_str(), key.1, key.2))
+            .collect();
+        assert_eq!(found, expected, "{text:?}");
+        let report = loaded.report;
+        assert_eq!(
+            (report.format, report.gzip),
+            (Some(format), is_gzip),
+            "{text:?}"
+        );
+        let reasons: Vec<String> = report.first_bad.iter().map(ToString::to_string).collect();
+        assert_eq!(reasons, bad, "{text:?}");
+        assert_eq!(report.bad_rows, bad.len() as u64);
+        assert_eq!(
+            report.rows,
+            report.bad_rows + report.duplicates + report.total.keys
+        );
+    }
+}
+
+#[test]
+fn plain_lines_are_keys() {
+    let keys = [("a", 2, 2), ("b,c", 1, 4), ("d e", 1, 4)];
+    check("a\nb,c\n\n  \nd e\na\n", Format::Lines, &keys, &[]);
+    check("\u{feff}a\r\nb,c\r\nd e\r\na", Format::Lines, &keys, &[]);
+    check("\u{feff}a\rb,c\r\rd e\ra", Format::Lines, &keys, &[]);
+}
+
+#[test]
+fn a_zero_byte_far_behind_is_a_bad_row() {
+    let text = format!("{}x\0y\n", "a\n".repeat(HEAD_BYTES / 2));
+    check(
+        &text,
+        Format::Lines,
+        &[("a", 32_768, 6)],
+        &["line 32769: has a zero byte"],
+    );
+}
+
+#[test]
+fn keys_need_not_be_text() {
+    for text in [&b"\xff\xfe\xfd\n"[..], b"key,requests\n\xff\xfe\xfd,1\n"] {
+        let loaded = read(&[text]).unwrap();
+        assert_eq!(loaded.keyspace.key(0), b"\xff\xfe\xfd");
+    }
+}
+
+#[test]
+fn tables_need_no_header() {
+    let keys = [("a", 5, 9), ("b", 6, 2), ("c", 1, 2)];
+    check("a,5,9\nb,6\nc\n", Format::Csv, &keys, &[]);
+    check("a\t5\t9\nb\t 6 \nc\t\t", Format::Tsv, &keys, &[]);
+    check("\"a\",5,9\r\n\r\nb,6,\r\nc,,\r\n", Format::Csv, &keys, &[]);
+}
+
+/// Looking for the end of the line anew at each row would take minutes.
+#[test]
+fn a_table_of_one_line_is_read_row_by_row() {
+    let rows = 1 << 18;
+    let line = [b"a,2\n".to_vec(), b"a,2\r".repeat(rows)].concat();
+    let loaded = read(&[&line]).unwrap();
+    assert_eq!(loaded.report.rows, rows as u64 + 1);
+    assert_eq!(loaded.report.total.requests, 2 * (rows as u64 + 1));
+}
+
+#[test]
+fn headers_name_columns_in_any_order() {
+    let keys = [("a", 5, 9), ("b", 6, 2)];
+    check("bytes,key,requests\n9,a,5\n,b,6\n", Format::Csv, &keys, &[]);
+    check(
+        "Size\tLicense\tName\tDownloads\n9\tMIT\ta\t5\n\t\tb\t6\n",
+        Format::Tsv,
+        &keys,
+        &[],
+    );
+    check(
+        "\"key\",\"hits\"\n\"b\",6\n",
+        Format::Csv,
+        &[("b", 6, 2)],
+        &[],
+    );
+    check(
+        "key\n\"b,\"\"c\"\"\"\n",
+        Format::Csv,
+        &[("b,\"c\"", 1, 6)],
+        &[],
+    );
+}
+
+#[test]
+fn a_key_that_reads_like_a_header_is_a_key() {
+    let keys = [("cat", 30, 5), ("name", 9_200, 8)];
+    check("name,9200\ncat,30\n", Format::Csv, &keys, &[]);
+    check("name\t9200\ncat\t30\n", Format::Tsv, &keys, &[]);
+    let keys = [("a", 5, 2)];
+    check("name,key,requests\nAnn,a,5\n", Format::Csv, &keys, &[]);
+}
+
+#[test]
+fn a_quote_that_closes_in_the_middle_of_a_field_is_left_out() {
+    check("\"a\"b,5\n", Format::Csv, &[("ab", 5, 3)], &[]);
+}
+
+/// As spreadsheets and data frames write them.
+#[test]
+fn tables_come_from_other_programs() {
+    let keys = [("a", 5, 9), ("b;c", 6, 4)];
+    let text = "key;requests;bytes\na;5;9\n\"b;c\";6;\n;;\n   \n";
+    check(text, Format::SemicolonCsv, &keys, &[]);
+    check("a;5;9\n\"b;c\";6\n", Format::SemicolonCsv, &keys, &[]);
+    check("a,5.0,9\n\"b;c\",6.0,\n,,\n", Format::Csv, &keys, &[]);
+}
+
+#[test]
+fn quoted_fields_span_lines() {
+    let text = "\"a\nb\",1\nc,x\n\"d\"\"\r\n\",2\ne,y\n";
+    let bad = [
+        "line 3: requests \"x\": a whole number is expected, at most 1152921504606846976",
+        "line 6: requests \"y\": a whole number is expected, at most 1152921504606846976",
+    ];
+    check(
+        text,
+        Format::Csv,
+        &[("a\nb", 1, 4), ("d\"\r\n", 2, 5)],
+        &bad,
+    );
+}
+
+#[test]
+fn a_quoted_field_may_have_many_lines() {
+    let about = "a, b\n".repeat(1_000);
+    let text = format!("key,about,requests\ncat,\"{about}\",30\ndog,\"{about}\",12\n");
+    let keys = [("cat", 30, 5), ("dog", 12, 5)];
+    check(&text, Format::Csv, &keys, &[]);
+}
+
+/// A row between two quotes that have nothing to do with each other is no part of a key.
+#[test]
+fn two_stray_quotes_do_not_swallow_the_rows_between_them() {
+    let rows = "q\t1\n".repeat(2_000);
+    let text = format!("key\trequests\n\"hotels in\t3\n{rows}rome\"\t5\n");
+    let report = read(&[text.as_bytes()]).unwrap().report;
+    assert_eq!((report.total.requests, report.bad_rows), (2_005, 1));
+}
+
+/// On old Macs lines ended so, and a quote that stays open there costs no more than elsewhere.
+#[test]
+fn a_stray_quote_costs_its_own_line_where_carriage_returns_end_them() {
+    let rows = "dog,5\r".repeat(20_000);
+    let text = format!("key,about\rcat,\"oops\r{rows}");
+    let report = read(&[text.as_bytes()]).unwrap().report;
+    assert_eq!((report.rows, report.bad_rows), (20_001, 1));
+}
+
+/// Each line opens a quote, whether one is open before it or not: to read on from each of them as far as
+/// a row can go would take minutes.
+#[test]
+fn quotes_that_open_again_and_again_cost_their_own_lines_alone() {
+    let lines = 1 << 18;
+    let text = format!("key\ncat\n{}", "a\"b,\"c\n".repeat(lines));
+    let report = read(&[text.as_bytes()]).unwrap().report;
+    assert_eq!((report.total.keys, report.bad_rows), (1, lines as u64));
+}
+
+#[test]
+fn a_hash_tag_begins_no_object_and_a_quoted_heading_no_text() {
+    let tagged = [("{user-17}.cart", 1, 15), ("{user-18}.cart", 1, 15)];
+    check(
+        "{user-17}.cart\n{user-18}.cart\n",
+        Format::Lines,
+        &tagged,
+        &[],
+    );
+    let counted = [("{a}.x", 30, 7), ("{b}.y", 40, 7)];
+    check("{a}.x,30\n{b}.y,40\n", Format::Csv, &counted, &[]);
+    let quoted = [("C:\\temp", 1, 8), ("a\"b", 1, 4)];
+    check(
+        "\"key\"\n\"C:\\temp\"\n\"a\"\"b\"\n",
+        Format::Csv,
+        &quoted,
+        &[],
+    );
+}
+
+#[test]
+fn json_lines_are_objects_or_strings() {
+    let text = "{\"key\":\"a\",\"requests\":5,\"bytes\":9}\n\"b\\n\"\r\n\n\
+        {\"downloads\":7,\"name\":\"c\",\"license\":null}\n{\"key\":\"d\",\"count\":\"0\",\"size\":1.0}";
+    let keys = [("a", 5, 9), ("b\n", 1, 3), ("c", 7, 2), ("d", 0, 1)];
+    check(text, Format::JsonLines, &keys, &[]);
+}
+
+#[test]
+fn the_sample_is_a_key_file() {
+    let loaded = read(&[crate::dataset::loading::SAMPLE]).unwrap();
+    assert_eq!(loaded.report.format, Some(Format::Csv));
+    assert_eq!((loaded.report.rows, loaded.report.bad_rows), (50_000, 0));
+    assert_eq!(loaded.report.total.keys, 50_000);
+    let semver = loaded.keyspace.find(b"semver").unwrap();
+    assert_eq!(loaded.keyspace.value(semver), b"2399072936");
+}
+
+#[test]
+fn progress_tells_bytes_and_rows() {
+    let mut file = KeyFile::new("keys", Some(80_000));
+    let row = b"a,1\n";
+    file.push(&row.repeat(20_000)).unwrap();
+    let progress = file.progress();
+    assert_eq!((progress.stage, progress.done), (Stage::Reading, 80_000));
+    assert_eq!((progress.total, progress.rows), (Some(80_000), 20_000));
+}

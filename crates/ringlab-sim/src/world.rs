@@ -1,0 +1,9 @@
+//! A cluster of real nodes on a simulated network, disks and clocks.
+
+pub mod clock;
+pub mod cluster;
+pub mod disk;
+pub mod history;
+pub mod network;
+pub mod random;
+pub mod schedule;

@@ -1,0 +1,20 @@
+//! The replicated key-value store.
+//!
+//! A request travels from a [`client`] to a [`coordinator`], which uses the [ring](crate::ring) to
+//! pick each [`replica`] and waits for a quorum. A [`node`] hosts a coordinator and a replica, and
+//! runs the background protocols: [`membership`], [`gossip`], anti-entropy and [`tombstone_gc`].
+//!
+//! These all build on [`model`] (keys, versions and settings), [`storage`] (the LSM tree) and
+//! [`protocol`] (inputs, effects and messages).
+
+pub mod client;
+pub mod coordinator;
+pub mod replica;
+pub mod node;
+pub mod membership;
+pub mod gossip;
+mod anti_entropy;
+pub mod tombstone_gc;
+pub mod model;
+pub mod storage;
+pub mod protocol;

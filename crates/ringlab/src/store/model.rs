@@ -1,0 +1,7 @@
+//! The data model: keys, values, versions, quorums, settings and node health.
+
+pub mod health;
+pub mod pair;
+pub mod quorum;
+pub mod settings;
+pub mod version;
