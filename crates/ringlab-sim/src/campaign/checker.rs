@@ -233,7 +233,7 @@ impl Scene<'_> {
 
 impl fmt::Display for Violation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let at = self.at.since(crate::campaign::run::BEGINNING);
+        let at = self.at.since(crate::world::origin::BEGINNING);
         write!(f, "{:?} after {at:?}: {}", self.check, self.what)
     }
 }

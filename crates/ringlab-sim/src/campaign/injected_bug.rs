@@ -9,9 +9,12 @@ use std::time::Duration;
 use ringlab::ring::NodeId;
 use ringlab::store::model::pair::Value;
 use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::message::{Message, Outcome, Refusal};
+use ringlab::store::protocol::message::{Event, Message, Outcome, Refusal, RequestId};
 
 use crate::campaign::checker::Check;
+use crate::world::interceptor::Interceptor;
+
+pub use crate::world::interceptor::Tampered;
 
 /// A planted bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,17 +106,6 @@ const FLOOD: usize = 60;
 /// When they come: long after the end, so that they only lie there.
 const FLOOD_AFTER: Duration = Duration::from_secs(100_000);
 
-/// What becomes of a message.
-#[derive(Debug, Default)]
-pub struct Tampered {
-    /// What comes instead, if anything.
-    pub delivered: Option<Message>,
-    /// What also comes: from, to and what.
-    pub forged: Vec<(NodeId, NodeId, Message)>,
-    /// What lies there for ever.
-    pub waste: Option<(usize, Duration)>,
-}
-
 impl Sabotage {
     /// Whether a disk says that it has stored what it has not.
     #[must_use]
@@ -168,6 +160,28 @@ impl Sabotage {
             };
         }
         messages::tamper(self, from, to, message)
+    }
+}
+
+impl Interceptor for Sabotage {
+    fn on_message(&self, from: NodeId, to: NodeId, message: Message) -> Tampered {
+        self.tamper(from, to, message)
+    }
+
+    fn on_reply(&self, id: RequestId, outcome: Outcome) -> Outcome {
+        self.answered(id.number, outcome)
+    }
+
+    fn on_event(&self, event: &mut Event) {
+        if let Event::Named { dot, .. } = event
+            && self.names_again()
+        {
+            dot.counter = dot.counter.div_ceil(2);
+        }
+    }
+
+    fn completes_syncs_early(&self) -> bool {
+        self.lies_about_disk()
     }
 }
 

@@ -6,13 +6,13 @@
 mod damage;
 mod healing;
 mod operator;
-mod origin;
 mod tell;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
 use ringlab::ring::{NodeId, NodeSpec};
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::Setting;
@@ -28,12 +28,9 @@ use crate::campaign::settings_bounds::Chosen;
 use crate::campaign::workload::{Users, key_name};
 use crate::world::cluster::{Cluster, Node, Origin, Sight, WorldOptions};
 use crate::world::network::NetworkFaultsSeen;
+use crate::world::origin::ring_of;
 
-use self::origin::{keyspace_of, requests_of};
-pub(crate) use self::origin::{ring_of, spec, steady};
-
-/// When every run begins: late enough that a clock can be behind.
-pub const BEGINNING: Instant = Instant(1_000_000_000);
+pub use crate::world::origin::BEGINNING;
 
 /// What a run came to.
 #[derive(Clone, Debug)]
@@ -118,7 +115,7 @@ pub(crate) fn sabotaged(
     sabotage: crate::campaign::injected_bug::Sabotage,
 ) -> Verdict {
     let mut run = Run::new(script, None);
-    run.cluster.sabotage(sabotage);
+    run.cluster.set_interceptor(std::rc::Rc::new(sabotage));
     run.through(keep)
 }
 
@@ -131,7 +128,7 @@ impl<'a> Run<'a> {
     fn new(script: &'a Script, tell: Option<&'a mut dyn FnMut(String)>) -> Self {
         let setup = &script.setup;
         let ring = ring_of(setup.nodes, setup.virtual_nodes);
-        let keyspace = Arc::new(keyspace_of(setup.rows));
+        let keyspace = Arc::new(preloaded_keyspace(setup.rows));
         let mut oracle = Oracle::default();
         for row in 0..setup.rows {
             let key = Key::new(key_name(row).as_bytes()).expect("a name is short and not empty");
@@ -377,7 +374,7 @@ impl<'a> Run<'a> {
             exact: !chosen.cuts(checker::PAIRS_MAX),
             settled: settled.map(|at| at.0),
             loaded: keys
-                .map(|row| (key_name(row), requests_of(row).to_string()))
+                .map(|row| (key_name(row), row_value(row).to_string()))
                 .collect(),
         }
     }
@@ -411,6 +408,20 @@ impl<'a> Run<'a> {
             rested: self.rested,
         }
     }
+}
+
+/// Returns the request count of a preloaded row, which is also its value.
+fn row_value(row: u32) -> u64 {
+    u64::from(row) + 1
+}
+
+fn preloaded_keyspace(rows: u32) -> Keyspace {
+    let mut builder = KeyspaceBuilder::new(rows.into());
+    for row in 0..rows {
+        let pushed = builder.push(key_name(row).as_bytes(), row_value(row), None);
+        pushed.expect("keys are distinct and within the capacity");
+    }
+    builder.finish()
 }
 
 /// How many acknowledged writes the primaries of all keys have lost to later ones.

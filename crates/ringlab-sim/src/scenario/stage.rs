@@ -12,9 +12,9 @@ use ringlab::store::protocol::layout::MembershipChange;
 use ringlab::store::protocol::message::{Command, Event, Outcome, RequestId};
 
 use super::{Doing, Setup, User};
-use crate::campaign::run::{ring_of, spec, steady};
 use crate::world::cluster::{Cluster, Node, Sight};
 use crate::world::network::{Trouble, Ways};
+use crate::world::origin::{ring_of, spec, steady};
 
 /// Users of a scenario.
 pub(super) const USERS: usize = 10;

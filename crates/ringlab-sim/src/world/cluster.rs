@@ -30,10 +30,10 @@ use ringlab::store::protocol::message::{
 };
 use ringlab::time::Instant;
 
-use crate::campaign::injected_bug::{Sabotage, Tampered};
 use crate::world::clock::Clock;
 use crate::world::disk::{DiskFaults, DiskOptions, SimulatedDisk};
 use crate::world::history::History;
+use crate::world::interceptor::{Interceptor, Tampered};
 use crate::world::network::{End, Network, NetworkOptions};
 use crate::world::random::Chance;
 use crate::world::schedule::{Moment, Schedule};
@@ -101,8 +101,7 @@ pub struct Cluster {
     replies: Vec<WishAnswered>,
     /// What checkers see, where any look.
     sights: Option<Vec<Sight>>,
-    /// A planted bug, where checkers are tried.
-    sabotage: Option<Sabotage>,
+    interceptor: Option<Rc<dyn Interceptor>>,
     effects: Vec<Effect>,
 }
 
@@ -179,7 +178,7 @@ impl Cluster {
             clients: Default::default(),
             direct: LongSet::new(),
             sights: None,
-            sabotage: None,
+            interceptor: None,
         };
         for client in &mut cluster.clients {
             client.set_coordinators(coordinators.iter().copied());
@@ -353,17 +352,12 @@ impl Cluster {
         }
     }
 
-    /// The mistake that is made. Outside tests there is none, and nobody else has the code for it.
-    const fn planted(&self) -> Option<Sabotage> {
-        if cfg!(test) { self.sabotage } else { None }
-    }
-
     fn carry_out(&mut self, node: NodeId, effect: Effect) {
         match effect {
             Effect::Send { to, message } => self.send(node, to, message),
             Effect::Reply { id, outcome } => {
-                let outcome = match self.planted() {
-                    Some(sabotage) => sabotage.answered(id.number, outcome),
+                let outcome = match &self.interceptor {
+                    Some(interceptor) => interceptor.on_reply(id, outcome),
                     None => outcome,
                 };
                 self.see(|| Sight::Replied(node, id, outcome.clone()));
@@ -382,14 +376,14 @@ impl Cluster {
 
     fn send(&mut self, from: NodeId, to: NodeId, message: Message) {
         self.see(|| Sight::Sent(from, to, message.clone()));
-        let Some(sabotage) = self.planted() else {
+        let Some(interceptor) = &self.interceptor else {
             return self.deliver(from, to, message);
         };
         let Tampered {
             delivered,
             forged,
             waste,
-        } = sabotage.tamper(from, to, message);
+        } = interceptor.on_message(from, to, message);
         if let Some((copies, after)) = waste {
             for _ in 0..copies {
                 let nothing = Happening::Stored(from, AppendId(u64::MAX));
@@ -448,10 +442,8 @@ impl Cluster {
     }
 
     fn observe(&mut self, node: NodeId, mut event: Event) {
-        if let Event::Named { dot, .. } = &mut event
-            && self.planted().is_some_and(Sabotage::names_again)
-        {
-            dot.counter = dot.counter.div_ceil(2);
+        if let Some(interceptor) = &self.interceptor {
+            interceptor.on_event(&mut event);
         }
         self.history.push(self.now, node, &event);
         if matches!(event, Event::ChangeEnded { .. }) {

@@ -10,8 +10,8 @@ use ringlab::store::model::settings::Settings;
 use ringlab::store::protocol::layout::MembershipChange;
 
 use super::*;
-use crate::campaign::run::{BEGINNING, ring_of, steady};
 use crate::world::cluster::{Cluster, Sight};
+use crate::world::origin::{BEGINNING, ring_of, steady};
 use crate::world::random::Chance;
 
 fn nodes(many: u32) -> Vec<NodeId> {

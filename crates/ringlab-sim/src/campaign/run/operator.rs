@@ -6,10 +6,10 @@ use ringlab::store::model::settings::Setting;
 use ringlab::store::protocol::layout::MembershipChange;
 use ringlab::store::protocol::message::NodeState;
 
-use super::spec;
 use crate::campaign::fault::Place;
 use crate::campaign::script::Move;
 use crate::world::cluster::Cluster;
+use crate::world::origin::spec;
 
 /// Nodes that a run has at most, counting those that left.
 const NODES_MAX: u32 = 24;

@@ -15,7 +15,6 @@ use ringlab::store::protocol::layout::Layout;
 use ringlab::store::protocol::message::{AppendId, Input, Record};
 
 use super::{Cluster, Happening, Node, NodeDisk, Sight};
-use crate::campaign::injected_bug::Sabotage;
 use crate::world::disk::{DiskFaults, DiskOptions, SimulatedDisk};
 
 /// A node and what outlives it.
@@ -162,14 +161,23 @@ impl Cluster {
         };
         let bytes = std::mem::take(&mut host.written.bytes);
         let delay = host.disk.borrow().time_to_sync(bytes) * slow;
-        let lies = self.planted().is_some_and(Sabotage::lies_about_disk);
-        let at = if lies { self.now } else { self.now + delay };
+        let at = if self.completes_syncs_early() {
+            self.now
+        } else {
+            self.now + delay
+        };
         self.schedule.push(at, Happening::Comes(node, Input::Sync));
+    }
+
+    fn completes_syncs_early(&self) -> bool {
+        self.interceptor
+            .as_ref()
+            .is_some_and(|interceptor| interceptor.completes_syncs_early())
     }
 
     /// A node takes what it wrote for stored; a disk that lies stores it later.
     pub(super) fn says_stored(&mut self, node: NodeId, last: AppendId) {
-        if self.planted().is_some_and(Sabotage::lies_about_disk) {
+        if self.completes_syncs_early() {
             let at = self.now + self.world.disk.sync;
             self.schedule.push(at, Happening::Stored(node, last));
         } else {

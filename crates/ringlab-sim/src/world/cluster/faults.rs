@@ -66,10 +66,10 @@ impl Cluster {
         self.paused.contains_key(&node)
     }
 
-    /// From now on this mistake is made.
+    /// Routes all further output of nodes through `interceptor`.
     #[cfg(test)]
-    pub(crate) const fn sabotage(&mut self, sabotage: crate::campaign::injected_bug::Sabotage) {
-        self.sabotage = Some(sabotage);
+    pub(crate) fn set_interceptor(&mut self, interceptor: std::rc::Rc<dyn super::Interceptor>) {
+        self.interceptor = Some(interceptor);
     }
 
     /// Changes a node's clock; its timers go by it.

@@ -14,8 +14,8 @@ use ringlab::store::protocol::layout::MembershipChange;
 use ringlab::store::protocol::message::{Command, Event, Outcome, RequestId};
 
 use super::Diagram;
-use crate::campaign::run::BEGINNING;
 use crate::world::cluster::{Cluster, Origin, Sight, WorldOptions};
+use crate::world::origin::BEGINNING;
 
 /// A story's name in the document, and the run.
 type Told = (&'static str, fn() -> Diagram);

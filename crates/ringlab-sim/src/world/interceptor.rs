@@ -1,0 +1,37 @@
+//! A hook that lets tests make correct nodes behave as if they had a bug.
+
+use std::fmt::Debug;
+use std::time::Duration;
+
+use ringlab::ring::NodeId;
+use ringlab::store::protocol::message::{Event, Message, Outcome, RequestId};
+
+/// Rewrites the output of nodes before the cluster acts on it.
+pub(crate) trait Interceptor: Debug {
+    /// Drops, alters or adds to a message before it enters the network.
+    fn on_message(&self, from: NodeId, to: NodeId, message: Message) -> Tampered;
+
+    /// Alters a coordinator's reply to a client.
+    fn on_reply(&self, _id: RequestId, outcome: Outcome) -> Outcome {
+        outcome
+    }
+
+    /// Alters an event before it is recorded.
+    fn on_event(&self, _event: &mut Event) {}
+
+    /// Returns whether nodes see a sync complete before the data is reported as durable.
+    fn completes_syncs_early(&self) -> bool {
+        false
+    }
+}
+
+/// The result of intercepting a message. The default drops it.
+#[derive(Debug, Default)]
+pub struct Tampered {
+    /// The message to deliver in place of the original, if any.
+    pub delivered: Option<Message>,
+    /// Additional messages, as `(sender, receiver, message)`.
+    pub forged: Vec<(NodeId, NodeId, Message)>,
+    /// The number and delay of filler events to schedule, which simulate a growing queue.
+    pub waste: Option<(usize, Duration)>,
+}
