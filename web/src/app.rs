@@ -1,4 +1,4 @@
-//! The page: it holds what the engine said and what the person looks at, and hands both down.
+//! The root component. It owns the engine state and the view state and passes both to the panels.
 
 use ringlab_sim::engine::protocol::{Command, NodeRow, NodeState, Subject, WAITING_MAX};
 use wasm_bindgen::JsCast;
@@ -28,7 +28,7 @@ use crate::state::{Action, Focus, KeyChoice, View};
 use crate::text::{frame, keys};
 use crate::view::rows::row_of;
 
-/// The page.
+/// Starts the worker, installs the page-wide hooks and renders the dashboard.
 #[component]
 pub fn App() -> Html {
     let held = use_reducer(Held::default);
@@ -87,12 +87,12 @@ pub fn App() -> Html {
         return html! { <Stopped {reason} /> };
     };
     let skip = Callback::from(|event: MouseEvent| {
-        // The fragment of the address holds the situation: following the link would replace it.
+        // The URL fragment holds the cluster spec, and following the link would overwrite it.
         event.prevent_default();
         let page = window().and_then(|page| page.document());
         let table = page.and_then(|page| page.get_element_by_id(TABLE_ID));
         if let Some(table) = table.and_then(|table| table.dyn_into::<HtmlElement>().ok()) {
-            // It fails only for what takes no focus, and the table does.
+            // Cannot fail: the table is focusable.
             let _ = table.focus();
         }
     });
@@ -187,7 +187,7 @@ fn page(held: &Held, view: &View, linked: &Linked) -> Html {
     }
 }
 
-/// The table, and what a person does beside it.
+/// Renders the column with the node table and the request and keys panels.
 fn facts(held: &Held, view: &View) -> Html {
     let look = view.look();
     html! {

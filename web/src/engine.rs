@@ -1,5 +1,7 @@
-//! The page's end of the engine: one worker, at most one question to it under way, at most one a
-//! frame, none while nothing moves. It knows no component.
+//! The main thread's connection to the engine in the worker.
+//!
+//! The dashboard polls for snapshots at most once per frame, with at most one poll in flight, and
+//! stops polling while the simulation is idle.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -19,28 +21,30 @@ use crate::held::News;
 use crate::pace::{Metronome, Motion, Pace};
 use crate::wire::{FromWorker, ToCompare, ToWorker, decode, encode};
 
-/// Frames without a question after an answer that brought another ring: the page has it to draw.
+/// The number of frames without polling after a new ring arrives, which leaves time to draw it.
 const FRAMES_OF_REST: u32 = 8;
-/// Beside the page, wherever that is hosted.
+/// The worker script, relative to the page so that it can be hosted under any path.
 const WORKER_URL: &str = "./worker_loader.js";
 
-/// What components send wishes with. Cheap to clone and equal to its clones, so that what holds it
-/// is not rendered anew.
+/// A handle for sending commands to the engine.
+///
+/// Clones are cheap and compare equal, so holding one does not cause a component to re-render.
 #[derive(Clone)]
 pub struct Engine(Rc<RefCell<Link>>);
 
 struct Link {
     worker: Worker,
     news: Callback<News>,
-    // What a worker that does not listen yet would lose.
+    // Messages buffered until the worker starts listening; `None` afterwards.
     unsent: Option<Vec<JsValue>>,
     waiting: Vec<Command>,
     is_open: bool,
     in_flight: bool,
-    // Frames to go without a question.
+    // The number of frames to skip before the next poll.
     rest: u32,
     number: u64,
-    // The last question before the world that stands: what answers it knows the sections of another.
+    // The last poll sent before the current cluster was opened. Replies up to this number were
+    // computed against the previous cluster's revisions and are ignored.
     opened_after: u64,
     seen: Revisions,
     trace: Option<Trace>,
@@ -53,11 +57,12 @@ struct Link {
 }
 
 impl Engine {
-    /// Starts the worker; what it says goes to `news`.
+    /// Starts the worker and forwards its messages to `on_update`. Call [`Self::open`] next:
+    /// commands stay queued until a cluster is open.
     ///
     /// # Errors
     ///
-    /// When the browser has no workers or forbids this one.
+    /// Fails if the browser does not support workers or blocks this one.
     pub fn start(news: Callback<News>) -> Result<Self, JsValue> {
         let options = WorkerOptions::new();
         options.set_type(WorkerType::Module);
@@ -97,12 +102,12 @@ impl Engine {
         Ok(engine)
     }
 
-    /// Asks for one thing with the next frame.
+    /// Queues `command` for the next poll.
     pub fn send(&self, command: Command) {
         let is_look = matches!(command, Command::Inspect(_));
         let news = {
             let mut link = self.0.borrow_mut();
-            // Of several places pointed at within a frame only the last one is of interest.
+            // Only the latest inspection request of a frame matters.
             if is_look {
                 link.waiting
                     .retain(|waiting| !matches!(waiting, Command::Inspect(_)));
@@ -116,29 +121,29 @@ impl Engine {
         self.keep_running();
     }
 
-    /// What was said of a subject is obsolete: a person edits it.
+    /// Clears the refusal for `subject` because the user is editing it.
     pub fn edited(&self, subject: Subject) {
         self.tell(News::Edited(subject));
     }
 
-    /// Tells that a subject is edited, when called.
+    /// Returns a callback that calls [`Self::clear_refusal`].
     #[must_use]
     pub fn edits(&self, subject: Subject) -> Callback<()> {
         let engine = self.clone();
         Callback::from(move |()| engine.edited(subject.clone()))
     }
 
-    /// Makes another world.
+    /// Replaces the simulated cluster with one built from `spec`.
     pub fn open(&self, situation: Arc<Situation>) {
         self.post(&ToWorker::Open(situation));
     }
 
-    /// Puts other keys on the ring.
+    /// Replaces the keys on the ring with those from `source`.
     pub fn load(&self, source: KeySource) {
         self.post(&ToWorker::Load(source));
     }
 
-    /// Hands a person's own file to the worker, by reference.
+    /// Loads keys from a file, which is passed to the worker without copying its contents.
     pub fn load_file(&self, file: &File) {
         self.0.borrow_mut().post(file.into());
     }
@@ -148,22 +153,22 @@ impl Engine {
         self.post(&ToWorker::CancelLoading);
     }
 
-    /// Asks which nodes a text of another system has.
+    /// Asks the worker to parse another system's configuration.
     pub fn read(&self, text: String) {
         self.post(&ToWorker::Read(text));
     }
 
-    /// Asks how the system of the text that was read last places the keys.
+    /// Starts a placement comparison for the most recently parsed configuration.
     pub fn compare(&self, wish: ToCompare) {
         self.post(&ToWorker::Compare(wish));
     }
 
-    /// Stops counting that.
+    /// Cancels the running comparison.
     pub fn cancel_comparing(&self) {
         self.post(&ToWorker::CancelComparing);
     }
 
-    /// How fast simulated time runs from now on.
+    /// Sets the simulation speed.
     pub fn set_pace(&self, pace: Pace) {
         self.0.borrow_mut().pace = pace;
     }
@@ -198,7 +203,7 @@ impl Engine {
             FromWorker::Comparing(comparing) => News::Comparing(comparing),
             FromWorker::Broke(reason) => return self.stop(reason),
             FromWorker::Loaded(report) => {
-                // The keys changed without a question: ask what they did.
+                // The keys changed outside a poll, so fetch a new snapshot.
                 self.0.borrow_mut().motion.pending = true;
                 News::Loaded(report)
             }
@@ -215,14 +220,14 @@ impl Engine {
         self.tell(News::Stopped(reason));
     }
 
-    /// The callback may send at once, so nothing is borrowed while it runs.
+    /// Emits `update`. The callback may re-enter this handle, so no borrow is held while it runs.
     fn tell(&self, news: News) {
         let callback = self.0.borrow().news.clone();
         callback.emit(news);
     }
 
-    /// Waits for the next frame if there is anything to do then. A hidden tab has no frames, so it
-    /// stops by itself.
+    /// Requests an animation frame if there is work to do. A hidden tab gets no frames, which
+    /// pauses the simulation.
     fn keep_running(&self) {
         let mut link = self.0.borrow_mut();
         if link.frame.is_some() || !link.has_work() {
@@ -261,7 +266,7 @@ impl Link {
     fn post(&mut self, message: JsValue) {
         match &mut self.unsent {
             Some(unsent) => unsent.push(message),
-            // Only a worker that died refuses a message, and then `Stopped` was told already.
+            // Posting fails only if the worker has died, and `Stopped` has already reported that.
             None => drop(self.worker.post_message(&message)),
         }
     }
@@ -279,7 +284,7 @@ impl Link {
         self.seen = Revisions::default();
         self.trace = None;
         self.metronome = Metronome::default();
-        // The first question fetches everything.
+        // Force an initial poll, which fetches every section.
         self.motion = Motion {
             pending: true,
             ..Motion::default()

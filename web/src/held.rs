@@ -1,5 +1,5 @@
-//! What the page holds of the engine: the newest of each section of its snapshots, and what the
-//! worker said of loading. It knows no worker and never changes what it was given.
+//! The dashboard's read-only copy of the engine's state: the latest revision of each snapshot
+//! section, and the status of loads and imports.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -21,112 +21,112 @@ mod tests;
 pub use refusals::Refusals;
 pub use wanted::Wanted;
 
-/// A section of a snapshot with its revision. Equal when the revision is: comparing contents on
-/// every frame would walk the whole of them.
+/// One section of a snapshot. Sections are compared by revision, because comparing their contents
+/// on every frame would be too slow.
 #[derive(Debug)]
 pub struct Section<T> {
     revision: u64,
-    // Worlds come and go with `Open`, each counting from the start.
+    // Distinguishes clusters, since revisions restart with each `Open`.
     world: u32,
     content: Option<Rc<T>>,
 }
 
-/// How many commands were sent.
+/// The number of commands sent so far.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Sent(u64);
 
-/// Everything the page knows of the world.
+/// Everything that the worker has reported to the dashboard.
 #[derive(Clone, Debug, Default)]
 pub struct Held {
-    /// Grows with every world that is opened; 0 while there is none.
+    /// Incremented each time a cluster is opened; 0 before the first.
     pub world: u32,
-    /// Number of the last snapshot.
+    /// The number of the latest snapshot.
     pub number: u64,
-    /// Simulated time.
+    /// The current simulated time.
     pub now: Instant,
-    /// Events so far.
+    /// The number of events simulated so far.
     pub events: u64,
-    /// Digest of the history.
+    /// The digest of the event history.
     pub history: u64,
-    /// What a link holds.
+    /// The current cluster spec.
     pub situation: Section<Arc<Situation>>,
-    /// Every node.
+    /// The node table.
     pub nodes: Section<NodeTable>,
-    /// The settings that nodes go by.
+    /// The settings that the nodes currently use.
     pub settings: Section<SettingsInForce>,
-    /// The ring as it is drawn.
+    /// Range ownership and key density, for drawing.
     pub ring: Section<RingPicture>,
-    /// The last change.
+    /// The report on the latest layout change.
     pub change: Section<ChangeReport>,
-    /// The last request.
+    /// The trace of the latest request.
     pub trace: Section<Trace>,
-    /// What is looked at.
+    /// Details of the inspected range or node.
     pub inspection: Section<Inspection>,
-    /// The transfer under way.
+    /// The data transfer in progress.
     pub transfer: Option<TransferProgress>,
-    /// Changes that wait.
+    /// The number of queued layout changes.
     pub waiting: u32,
-    /// Copies that arrived with the last snapshot.
+    /// The transfer batches reported by the latest snapshot.
     pub flights: Rc<Vec<Flight>>,
-    /// Commands sent so far: with each, what was said before it is history.
+    /// The number of commands sent. Forms clear their errors when it changes.
     pub sent: Sent,
-    /// Values that wait their turn.
+    /// Edits that the engine has not applied yet.
     pub wanted: Wanted,
-    /// What was refused last.
+    /// The commands that the engine most recently refused.
     pub refusals: Refusals,
-    /// What undo would take back.
+    /// The action that undo would revert.
     pub undo: Option<Deed>,
-    /// What redo would do again.
+    /// The action that redo would reapply.
     pub redo: Option<Deed>,
-    /// Keys that are being loaded.
+    /// The progress of the running key load.
     pub loading: Option<LoadingState>,
-    /// How the last loading ended.
+    /// The outcome of the latest key load.
     pub report: Option<Rc<Report>>,
-    /// How many loadings ended.
+    /// The number of key loads that have ended, successfully or not.
     pub loadings: u32,
-    /// What was made of the last text of another system.
+    /// The result of parsing the latest imported configuration.
     pub topology: Rc<TopologyRead>,
-    /// How many texts were read.
+    /// The number of configurations parsed so far.
     pub reads: u32,
-    /// How far comparing its system with the ring is.
+    /// The status of the comparison with the imported system.
     pub comparing: Comparing,
-    /// What came of that last.
+    /// The latest finished comparison.
     pub comparison: Option<Rc<Comparison>>,
-    /// Why there is no engine any more.
+    /// The reason the worker failed, if it has.
     pub stopped: Option<Rc<str>>,
 }
 
-/// What happened to the engine.
+/// An event that updates [`EngineState`].
 #[derive(Debug)]
 pub enum News {
-    /// A new world stands; its revisions start over.
+    /// A new cluster was opened, and its revisions start over.
     Opened,
-    /// An answer.
+    /// The worker replied to a poll.
     Snapshot(Box<Snapshot>),
-    /// A command was sent, with the question of that number: what was refused before is history.
+    /// A command was queued for the poll with this number. Clears earlier refusals.
     Sent(Command, u64),
-    /// A person edits what may have been refused.
+    /// The user edited a subject. Clears its refusal.
     Edited(Subject),
-    /// Keys are being loaded.
+    /// A key load made progress.
     Loading(LoadingState),
-    /// Loading ended.
+    /// A key load ended.
     Loaded(Report),
-    /// A text of another system was read.
+    /// An imported configuration was parsed.
     Topology(TopologyRead),
-    /// Its system is compared with the ring.
+    /// The status of the placement comparison changed.
     Comparing(Comparing),
-    /// The worker died.
+    /// The worker failed.
     Stopped(String),
 }
 
 impl<T> Section<T> {
-    /// Its content, if the world has it.
+    /// Returns the content, if there is any.
     #[must_use]
     pub fn get(&self) -> Option<&T> {
         self.content.as_deref()
     }
 
-    /// Its revision.
+    /// Returns the revision.
     #[must_use]
     pub const fn revision(&self) -> u64 {
         self.revision
@@ -170,7 +170,7 @@ impl<T> PartialEq for Section<T> {
 }
 
 impl Held {
-    /// The revisions to tell the engine.
+    /// Returns the revision of each stored section.
     #[must_use]
     pub const fn seen(&self) -> Revisions {
         Revisions {
@@ -184,7 +184,7 @@ impl Held {
         }
     }
 
-    /// That nothing was loaded is history once a person does something else.
+    /// Drops the report of a failed or cancelled load once the user has moved on.
     fn forget_failure(&mut self) {
         let report = self.report.take();
         self.report = report.filter(|report| matches!(**report, Report::Loaded(_)));
@@ -227,13 +227,13 @@ impl Reducible for Held {
             _ => false,
         };
         if obsolete {
-            // The same `Rc` makes yew skip the render.
+            // Returning the same `Rc` makes Yew skip the render.
             return self;
         }
         let mut held = (*self).clone();
         match news {
             News::Opened => {
-                // Of loading, and of a text, nothing depends on the world.
+                // Load reports and imports do not depend on the cluster, so keep them.
                 held = Self {
                     world: held.world + 1,
                     report: held.report,
@@ -272,7 +272,7 @@ impl Reducible for Held {
             News::Comparing(comparing) => {
                 match &comparing {
                     Comparing::Counted(comparison) => held.comparison = Some(comparison.clone()),
-                    // What was counted before may have been of other keys.
+                    // The previous result may have been computed for different keys.
                     Comparing::Nothing | Comparing::Refused(_) | Comparing::Cancelled => {
                         held.comparison = None;
                     }
@@ -280,7 +280,7 @@ impl Reducible for Held {
                 }
                 held.comparing = comparing;
             }
-            // The first reason is the cause; what a dying worker says after it is not.
+            // Keep the first error, which is the root cause.
             News::Stopped(reason) => {
                 held.stopped.get_or_insert_with(|| reason.into());
             }

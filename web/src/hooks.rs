@@ -1,4 +1,4 @@
-//! What the browser tells components, and the two handles that every component may use.
+//! Hooks for browser APIs and for the contexts that the root component provides.
 
 mod address;
 mod dropped;
@@ -24,23 +24,23 @@ pub use look::use_look;
 pub use mistakes::{Mistakes, use_mistakes};
 pub use size::use_size;
 
-/// Changes the view.
+/// Dispatches actions to the view state.
 pub type Dispatch = UseReducerDispatcher<View>;
 
-/// What sends wishes to the engine.
+/// Returns the engine handle.
 #[hook]
 pub fn use_engine() -> Engine {
-    use_context().expect("the page is drawn only with an engine")
+    use_context().expect("App provides the engine handle")
 }
 
-/// How many commands were sent, to tell when what is said of one is history.
+/// Returns the number of commands sent, so that a form can clear its errors when it changes.
 #[hook]
 pub fn use_sent() -> Sent {
-    use_context().expect("the page provides it around everything")
+    use_context().expect("App provides the command count")
 }
 
-/// What changes the view.
+/// Returns the view state dispatcher.
 #[hook]
 pub fn use_dispatch() -> Dispatch {
-    use_context().expect("the page provides it around everything")
+    use_context().expect("App provides the dispatcher")
 }

@@ -1,4 +1,4 @@
-//! Starts the page. It knows nothing of what is on it.
+//! Entry point of the dashboard's main thread.
 
 use ringlab_web::app::App;
 use ringlab_web::components::stopped;

@@ -1,8 +1,8 @@
-//! How fast simulated time runs beside the wall's. It is pure: the caller brings both times.
+//! Converts wall-clock frame times into simulated time.
 //!
-//! A change of membership may last a millisecond or an hour of simulated time. Here it always
-//! takes a few seconds of the wall's, so that it can be watched: the pace follows what remains. A
-//! request answers at once at the normal pace, and step by step before the eyes at the slow one.
+//! A membership change can take a millisecond or an hour of simulated time. To make it watchable,
+//! the speed adapts to the remaining work so that it always takes a few seconds. A request
+//! completes almost at once at the normal pace, and step by step at the slow pace.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use ringlab_sim::engine::protocol::{Snapshot, StepKind, Trace};
 #[cfg(test)]
 mod tests;
 
-/// How fast a person wants it.
+/// The simulation speed selected by the user.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Pace {
     /// Four times slower.
@@ -23,19 +23,20 @@ pub enum Pace {
     Fast,
 }
 
-/// Wall time of one change at the normal pace.
+/// The wall-clock duration of a change at the normal pace.
 const CHANGE_MS: f64 = 4_000.0;
-/// The last part of a change is never stretched longer than this: its estimate shrinks for ever.
+/// The wall-clock time over which the tail of a change is spread, since its estimate keeps
+/// shrinking.
 const CHANGE_END_MS: f64 = 100.0;
-/// A frame that came late does not run a jump ahead.
+/// The cap on a frame's duration, so that a late frame does not make the simulation jump.
 const FRAME_MS_MAX: f64 = 100.0;
-/// A request for which nothing has happened for so long waits for someone who may not answer.
+/// A request without progress for this long is assumed to be waiting for an unresponsive node.
 const WAITS_LONG: Duration = Duration::from_millis(5);
-/// Replies that never come stop being waited for this long after the answer.
+/// How long to wait for outstanding replies after the client has its response.
 const LATE_REPLIES_MAX: Duration = Duration::from_millis(50);
 
 impl Pace {
-    /// All of them, slowest first.
+    /// All paces, slowest first.
     pub const ALL: [Self; 3] = [Self::Slow, Self::Normal, Self::Fast];
 
     const fn factor(self) -> f64 {
@@ -46,7 +47,8 @@ impl Pace {
         }
     }
 
-    /// The same while something is wrong, and nodes find out in seconds.
+    /// Returns the simulated microseconds per wall-clock millisecond during a fault, which nodes
+    /// take seconds to detect.
     const fn uneasy_micros_per_ms(self) -> f64 {
         match self {
             Self::Slow => 500.0,
@@ -55,8 +57,8 @@ impl Pace {
         }
     }
 
-    /// Simulated microseconds in a millisecond of the wall's while only a request is under way: one
-    /// of two milliseconds lasts four seconds, an eighth of one, or two frames.
+    /// Returns the simulated microseconds per wall-clock millisecond while only a request is
+    /// running. A 2 ms request takes four seconds, an eighth of a second, or two frames.
     const fn request_micros_per_ms(self) -> f64 {
         match self {
             Self::Slow => 0.5,
@@ -66,20 +68,20 @@ impl Pace {
     }
 }
 
-/// What moves in the world, as far as the page knows.
+/// The work in progress in the simulation, as of the latest snapshot.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Motion {
-    /// Version and time left of the transfer under way.
+    /// The layout version and remaining time of the running transfer.
     pub transfer: Option<(u64, Duration)>,
-    /// A request, or a change that waits, is under way.
+    /// Whether a request is running or a change is queued.
     pub pending: bool,
-    /// Something is wrong, or not yet put right again.
+    /// Whether a fault is active or the cluster is still recovering from one.
     pub is_uneasy: bool,
-    /// A request waits, and nothing has happened to it for long.
+    /// Whether the running request has stopped making progress.
     pub waits_long: bool,
 }
 
-/// Turns frames of the wall into spans of simulated time.
+/// Decides how much simulated time each frame advances.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Metronome {
     version: Option<u64>,
@@ -87,16 +89,16 @@ pub struct Metronome {
 }
 
 impl Motion {
-    /// Whether simulated time has to run at all.
+    /// Returns whether simulated time needs to advance.
     #[must_use]
     pub const fn is_moving(&self) -> bool {
         self.transfer.is_some() || self.pending || self.is_uneasy
     }
 
-    /// From the transfer, the changes that wait and the last request at `now`.
+    /// Derives the activity from a snapshot and the latest request's trace.
     #[must_use]
     pub fn of(snapshot: &Snapshot, trace: Option<&Trace>) -> Self {
-        // A change that waits for someone who does not answer has no end to be paced to.
+        // A stalled transfer has no predictable end, so pace it like a fault.
         let (transfer, stalled) = match &snapshot.transfer {
             Some(transfer) if transfer.is_stalled => (None, true),
             transfer => (transfer.as_ref(), false),
@@ -113,7 +115,7 @@ impl Motion {
 }
 
 impl Metronome {
-    /// The simulated time to run for a frame that lasted `frame_ms`.
+    /// Returns the simulated time to advance for a frame that lasted `frame_ms`.
     pub fn tick(&mut self, frame_ms: f64, pace: Pace, motion: Motion) -> Duration {
         let frame_ms = frame_ms.clamp(0.0, FRAME_MS_MAX);
         let Some((version, remaining)) = motion.transfer else {

@@ -1,8 +1,8 @@
-//! The colour of a node, from its id alone, so that no change recolours another node. It knows no
-//! stylesheet and no canvas.
+//! Node colours. A colour depends only on the node's id, so membership changes never recolour other
+//! nodes.
 //!
-//! Hues step by the golden angle, so that nodes of neighbouring ids stand far apart; lightness
-//! steps too, because hue alone does not reach a person who sees fewer of them.
+//! Hues advance by the golden angle, which keeps consecutive ids far apart. Lightness varies too,
+//! for users with a colour vision deficiency.
 
 use std::fmt;
 
@@ -11,17 +11,17 @@ use ringlab::ring::NodeId;
 #[cfg(test)]
 mod tests;
 
-/// Which of the two looks of the page.
+/// A light or dark colour scheme.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Look {
-    /// Dark ink on a light ground.
+    /// Dark text on a light background.
     #[default]
     Light,
-    /// Light ink on a dark ground.
+    /// Light text on a dark background.
     Dark,
 }
 
-/// A colour of the screen.
+/// An sRGB colour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rgb {
     /// Red.
@@ -45,7 +45,7 @@ const LIGHTNESS_STEPS: usize = 4;
 const LIGHTNESS_ON_LIGHT: [f64; LIGHTNESS_STEPS] = [0.44, 0.60, 0.50, 0.63];
 const LIGHTNESS_ON_DARK: [f64; LIGHTNESS_STEPS] = [0.56, 0.74, 0.86, 0.68];
 
-/// The colour of a node. O(1).
+/// Returns the colour of `node`. O(1).
 #[must_use]
 pub fn of_node(node: NodeId, look: Look) -> Rgb {
     let lightness = match look {
@@ -68,8 +68,8 @@ impl Rgb {
         blue: 255,
     };
 
-    /// Black or white, whichever is read better on this colour: one of them always has a contrast
-    /// of at least 4.5.
+    /// Returns black or white, whichever contrasts more with this colour. The contrast ratio is
+    /// always at least 4.5.
     #[must_use]
     pub fn ink(self) -> Self {
         if contrast(self, Self::BLACK) >= contrast(self, Self::WHITE) {
@@ -80,7 +80,7 @@ impl Rgb {
     }
 }
 
-/// How well two colours stand out of each other, 1 to 21 (WCAG 2.2, relative luminance).
+/// Returns the WCAG 2.2 contrast ratio of two colours, from 1 to 21.
 fn contrast(one: Rgb, other: Rgb) -> f64 {
     let (one, other) = (luminance(one), luminance(other));
     (one.max(other) + 0.05) / (one.min(other) + 0.05)
@@ -100,7 +100,7 @@ fn linear_of_byte(byte: u8) -> f64 {
     }
 }
 
-/// The most colourful colour of this lightness and hue that a screen can show, up to `chroma`.
+/// Converts an Oklch colour to sRGB, reducing `chroma` until it fits the gamut.
 fn in_gamut(lightness: f64, chroma: f64, hue: f64) -> Rgb {
     const TRIES: u32 = 16;
     let mut chroma = chroma;
@@ -115,8 +115,8 @@ fn in_gamut(lightness: f64, chroma: f64, hue: f64) -> Rgb {
     Rgb { red, green, blue }
 }
 
-/// Linear red, green and blue of a colour in Oklch, after Björn Ottosson, "A perceptual color space
-/// for image processing" (2020).
+/// Converts Oklch to linear RGB, following Björn Ottosson, "A perceptual color space for image
+/// processing" (2020).
 fn linear_of_oklch(lightness: f64, chroma: f64, hue: f64) -> [f64; 3] {
     let (a, b) = (chroma * hue.cos(), chroma * hue.sin());
     let long = (lightness + 0.396_337_777_4 * a + 0.215_803_757_3 * b).powi(3);

@@ -1,5 +1,5 @@
-//! What the person is looking at: selection, order of the table, theme, pace, open panels. It
-//! knows no engine: what stands on the ring is in [`crate::held`].
+//! State that belongs to the user interface: selection, sort order, theme, pace and open panels.
+//! The cluster's state is in [`crate::held`].
 
 use std::rc::Rc;
 
@@ -15,10 +15,10 @@ use crate::view::rows::{Column, Order};
 #[cfg(test)]
 mod tests;
 
-/// Which look the person chose.
+/// The user's theme preference.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Theme {
-    /// As the system has it.
+    /// Follow the system's colour scheme.
     #[default]
     System,
     /// Always light.
@@ -27,32 +27,32 @@ pub enum Theme {
     Dark,
 }
 
-/// What the person pinned to look at closely.
+/// The part of the ring that the user has selected.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Focus {
     /// The whole ring.
     #[default]
     Ring,
-    /// A node: its virtual nodes are shown, the rest is grey.
+    /// A node. Its virtual nodes are marked and the rest of the ring is dimmed.
     Node(NodeId),
-    /// The range that holds this token.
+    /// The range that contains this token.
     Token(Token),
 }
 
-/// Where keys may come from, as the chooser offers it.
+/// A tab of the keys panel.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum KeyChoice {
     /// The bundled sample.
     #[default]
     Sample,
-    /// Made from a seed.
+    /// A dataset generated from a seed.
     Generated,
-    /// The person's own file.
+    /// The user's own file.
     Own,
 }
 
 impl KeyChoice {
-    /// The choice that a source belongs to.
+    /// Returns the tab for `source`.
     #[must_use]
     pub const fn of(source: &KeySource) -> Self {
         match source {
@@ -63,68 +63,68 @@ impl KeyChoice {
     }
 }
 
-/// View state. Of it the theme and the switch of the letters outlive the visit.
+/// The state of the user interface. Only `theme` and `letters_off` persist between visits.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct View {
-    /// Chosen by the person.
+    /// The selected theme.
     pub theme: Theme,
-    /// Whether the system is dark now.
+    /// Whether the system prefers a dark colour scheme.
     pub system_dark: bool,
-    /// How fast simulated time runs.
+    /// The selected simulation speed.
     pub pace: Pace,
-    /// What is looked at closely.
+    /// The current selection.
     pub focus: Focus,
-    /// Order of the node table.
+    /// The sort order of the node table.
     pub order: Order,
-    /// Whether the settings are open.
+    /// Whether the settings panel is open.
     pub settings_open: bool,
-    /// Whether the faults are open.
+    /// Whether the faults panel is open.
     pub faults_open: bool,
-    /// In whose name requests are made.
+    /// The simulated user who sends requests.
     pub user: User,
-    /// Whether the list of shortcuts is open.
+    /// Whether the shortcuts dialog is open.
     pub shortcuts_open: bool,
-    /// Whether single letters mean nothing: who speaks to the machine says many by accident.
+    /// Whether single-character shortcuts are disabled. Speech input can trigger them by accident.
     pub letters_off: bool,
-    /// Shown source in the chooser of keys.
+    /// The selected tab of the keys panel.
     pub key_choice: KeyChoice,
 }
 
-/// What the person did to the view.
+/// An update to [`ViewState`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// Chose a theme.
+    /// Sets the theme.
     Theme(Theme),
-    /// The system turned dark or light.
+    /// Records the system's colour scheme.
     SystemDark(bool),
-    /// Chose a pace.
+    /// Sets the simulation speed.
     Pace(Pace),
-    /// Looked closely at something; the same again lets go.
+    /// Selects a node or range, or deselects it if it is already selected.
     Focus(Focus),
-    /// Looked for a place: it is in focus, however often it is looked for.
+    /// Selects the range that contains a token. Unlike `Focus`, it never deselects.
     Find(Token),
-    /// Sent a request for the key of a token: it is what to look at now.
+    /// Clears any selection that would hide a request for this token.
     Request(Token),
-    /// Clicked a heading of the table.
+    /// Sorts the node table by a column, or reverses the order.
     SortBy(Column),
-    /// Opened or closed the settings.
+    /// Opens or closes the settings panel.
     ToggleSettings,
-    /// Opened or closed the faults.
+    /// Opens or closes the faults panel.
     ToggleFaults,
-    /// Speaks for this end user from now on.
+    /// Sets the user who sends requests.
     User(User),
-    /// Opened or closed the list of shortcuts.
+    /// Opens or closes the shortcuts dialog.
     ToggleShortcuts,
-    /// Switched single letters off, or on again.
+    /// Enables or disables single-character shortcuts.
     ToggleLetters,
-    /// Chose another source of keys to look at.
+    /// Switches the tab of the keys panel.
     KeyChoice(KeyChoice),
-    /// Closed whatever is open, then let go of whatever is in focus.
+    /// Closes one open panel, or clears the selection if none is open.
     Escape,
 }
 
 impl Focus {
-    /// Whether a request for the key of a token is shown: what is looked at closely goes first.
+    /// Returns whether a request for `token` is highlighted. Selecting anything else hides it.
     #[must_use]
     pub fn shows(self, token: Token) -> bool {
         self == Self::Ring || self == Self::Token(token)
@@ -132,7 +132,7 @@ impl Focus {
 }
 
 impl View {
-    /// Which look the page has.
+    /// Resolves the theme to a colour scheme.
     #[must_use]
     pub const fn look(&self) -> Look {
         match (self.theme, self.system_dark) {
@@ -141,7 +141,7 @@ impl View {
         }
     }
 
-    /// The node in focus, if it is one.
+    /// Returns the selected node, if any.
     #[must_use]
     pub const fn selected(&self) -> Option<NodeId> {
         match self.focus {
@@ -220,7 +220,7 @@ impl Reducible for View {
 
     fn reduce(self: Rc<Self>, action: Action) -> Rc<Self> {
         let after = self.after(action);
-        // The same `Rc` makes yew skip the render.
+        // Returning the same `Rc` makes Yew skip the render.
         if *self == after { self } else { Rc::new(after) }
     }
 }

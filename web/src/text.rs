@@ -1,28 +1,19 @@
-//! Every visible word of the page. It knows no component and computes nothing.
+//! User-facing text and formatting helpers that belong to no single panel.
 
 #[cfg(test)]
 mod tests;
 
-/// Of what another system does with the keys.
 pub mod comparison;
-/// Of what goes wrong.
 pub mod faults;
-/// Of header, footer and messages.
 pub mod frame;
-/// Of the panel of keys.
 pub mod keys;
-/// Of the node table.
 pub mod nodes;
-/// Of requests, inspection and the drawing.
 pub mod ring;
-/// Of the settings.
 pub mod settings;
-/// Of nodes from the texts of other systems.
 pub mod topology;
-/// Of the verdict.
 pub mod verdict;
 
-/// Of a field whose number is none, or out of its bounds.
+/// Formats the error for input that is not an integer in `low..=high`.
 #[must_use]
 pub fn whole_number(low: u64, high: u64) -> String {
     use crate::view::numbers::count;
@@ -33,10 +24,10 @@ pub fn whole_number(low: u64, high: u64) -> String {
     )
 }
 
-/// Characters of a key that a sentence has room for.
+/// The maximum number of characters of a key to quote in a sentence.
 const KEY_CHARACTERS: usize = 40;
 
-/// A key within a sentence.
+/// Truncates a key for use in a sentence.
 #[must_use]
 pub fn key(key: &str) -> String {
     match key.char_indices().nth(KEY_CHARACTERS) {
@@ -45,7 +36,7 @@ pub fn key(key: &str) -> String {
     }
 }
 
-/// `1 node`, `2 nodes`.
+/// Formats a count with the matching noun: `1 node`, `2 nodes`.
 fn plural(number: u64, one: &str, many: &str) -> String {
     let grouped = crate::view::numbers::count(number);
     format!("{grouped} {}", if number == 1 { one } else { many })

@@ -1,7 +1,7 @@
-//! What the page and its worker say to each other, as bytes. It knows neither of them.
+//! The messages between the dashboard and its worker, encoded with postcard.
 //!
-//! One thing goes beside it: a person's own `File`, which a message hands over by reference, so
-//! that nothing of it is copied.
+//! A key file is the one exception: it is posted as a `File` object, so its contents are not
+//! copied.
 
 use std::sync::Arc;
 
@@ -17,135 +17,135 @@ mod tests;
 
 pub use comparing::{Compared, Comparing, Comparison, Moved, Removal, ToCompare};
 
-/// What a report calls the sample.
+/// The sample's label in load reports.
 pub const SAMPLE_NAME: &str = "npm-downloads-50k.csv";
 
-/// From the page to the worker.
+/// A message from the dashboard to the worker.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum ToWorker {
-    /// Load the keys of this situation and make a world of it.
+    /// Loads the spec's keys and builds a new cluster from it.
     Open(Arc<Situation>),
-    /// Put these keys on the ring that stands.
+    /// Replaces the keys of the current cluster.
     Load(KeySource),
-    /// Stop loading; what was loaded before stays.
+    /// Cancels the running load and keeps the previous keys.
     CancelLoading,
-    /// The next frame.
+    /// Applies commands, advances the simulation and requests a snapshot.
     Ask(Ask),
-    /// Tell which nodes this text of another system has.
+    /// Parses another system's configuration.
     Read(String),
-    /// Count how the system of that text places the keys.
+    /// Starts a placement comparison for the most recently parsed configuration.
     Compare(ToCompare),
-    /// Stop counting that.
+    /// Cancels the running comparison.
     CancelComparing,
 }
 
-/// From the worker to the page.
+/// A message from the worker to the dashboard.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum FromWorker {
-    /// The worker listens.
+    /// The worker is ready to receive messages.
     Started,
-    /// The world of the last `Open` stands; its revisions start over.
+    /// The cluster requested by `Open` is ready, and its revisions start over.
     Opened,
-    /// The answer to an `Ask`.
+    /// The reply to a poll.
     Snapshot(Box<Snapshot>),
-    /// How far loading is.
+    /// A key load made progress.
     Loading(LoadingState),
-    /// Loading ended, well or not.
+    /// A key load ended, successfully or not.
     Loaded(Report),
-    /// The answer to a `Read`.
+    /// The reply to `ParseConfig`.
     Topology(TopologyRead),
-    /// The worker broke: there is no engine any more.
+    /// The worker panicked, and the engine is gone.
     Broke(String),
-    /// What came of a `Compare`, or how far it is.
+    /// The progress or result of a `Compare`.
     Comparing(Comparing),
 }
 
-/// How far loading is.
+/// The state of a running key load.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LoadingState {
-    /// A file's name, or empty.
+    /// The file name, or an empty string for generated keys.
     pub label: String,
-    /// How far.
+    /// The progress so far.
     pub loading: Loading,
 }
 
-/// How loading ended.
+/// The outcome of a key load.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Report {
     /// The keys are on the ring.
     Loaded(ImportReport),
-    /// What was there before stays.
+    /// The load failed, and the previous keys are kept.
     Failed {
-        /// What was tried: a file's name, or empty.
+        /// The file name, or an empty string if there is no file.
         label: String,
-        /// What is wrong, and where.
+        /// The error message, including its position if known.
         reason: String,
     },
-    /// A person stopped it.
+    /// The user cancelled the load.
     Cancelled,
 }
 
-/// The longest text of another system that is read.
+/// The maximum size of an imported configuration.
 pub const SYSTEM_TEXT_BYTES_MAX: usize = 16 << 20;
 
-/// What was made of a text.
+/// The result of parsing another system's configuration.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub enum TopologyRead {
-    /// There is none.
+    /// The input was empty.
     #[default]
     Nothing,
-    /// Whose it is, and its clusters: one at least. If others of them cannot be placed, why the first cannot.
+    /// The format, at least one usable cluster, and the error of the first unusable one, if any.
     Told(SystemText, Vec<Cluster>, Option<Wrong>),
-    /// Why it cannot be read.
+    /// The input has no usable cluster.
     Wrong(Wrong),
 }
 
-/// What is wrong with a text, and where.
+/// An error in an imported configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Wrong {
-    /// From 1.
+    /// The 1-based line number.
     pub line: usize,
-    /// In characters, from 1.
+    /// The 1-based column, in characters.
     pub column: usize,
-    /// What is wrong, or was expected.
+    /// A description of the problem.
     pub what: String,
 }
 
-/// Nodes among which one system spreads keys.
+/// A set of nodes across which an imported system distributes keys.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Cluster {
-    /// As the text has it; empty where it has none.
+    /// The name in the configuration, or an empty string if it has none.
     pub name: String,
-    /// Its nodes, in order, with ids from 1.
+    /// The nodes in configuration order, with ids starting at 1.
     pub nodes: Vec<NodeSpec>,
 }
 
-/// Texts that are read.
+/// A supported configuration format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SystemText {
-    /// Upstreams.
+    /// nginx `upstream` blocks.
     Nginx,
-    /// Backends.
+    /// `HAProxy` `backend` sections.
     Haproxy,
-    /// Pools.
+    /// twemproxy pools.
     Twemproxy,
-    /// `CLUSTER NODES`.
+    /// The output of Redis's `CLUSTER NODES`.
     RedisNodes,
-    /// `CLUSTER SHARDS`.
+    /// The output of Redis's `CLUSTER SHARDS`.
     RedisGroups,
-    /// `nodetool ring`.
+    /// The output of Cassandra's `nodetool ring`.
     Cassandra,
-    /// `nodetool describering`.
+    /// The output of Cassandra's `nodetool describering`.
     CassandraRanges,
 }
 
-/// A message as bytes.
+/// Serializes a message.
 #[must_use]
 pub fn encode<M: Serialize>(message: &M) -> Vec<u8> {
-    postcard::to_stdvec(message).expect("messages have neither unsized sequences nor failing parts")
+    postcard::to_stdvec(message).expect("messages contain only types that postcard can serialize")
 }
 
-/// Bytes as a message; `None` for what the other side never sends.
+/// Deserializes a message. Returns `None` if `bytes` is malformed.
 #[must_use]
 pub fn decode<M: DeserializeOwned>(bytes: &[u8]) -> Option<M> {
     postcard::from_bytes(bytes).ok()

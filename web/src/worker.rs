@@ -1,5 +1,5 @@
-//! The worker: it owns the engine, answers the page's questions, and loads keys between them. The
-//! only place of the page that knows an engine.
+//! The web worker. It owns the engine, answers the dashboard's polls, and loads keys between them.
+//! No other module of this crate may build an engine.
 
 mod comparing;
 mod desk;
@@ -18,7 +18,8 @@ use web_sys::{File, MessageEvent};
 use self::desk::Desk;
 use crate::wire::{FromWorker, decode};
 
-/// Listens to the page from now on.
+/// Installs the panic hook and the message listener, then notifies the dashboard. Call it once,
+/// from a dedicated worker.
 pub fn start() {
     std::panic::set_hook(Box::new(|panic| {
         scope::post(&FromWorker::Broke(panic.to_string()))
@@ -37,7 +38,7 @@ pub fn start() {
             desk::receive(&desk, message);
         }
     });
-    // It listens as long as the worker lives.
+    // Keep the listener for the lifetime of the worker.
     listener.forget();
     scope::post(&FromWorker::Started);
 }

@@ -1,4 +1,4 @@
-//! Starts the worker. It knows nothing of what that does.
+//! Entry point of the web worker.
 
 fn main() {
     ringlab_web::worker::start();

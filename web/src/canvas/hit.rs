@@ -1,4 +1,4 @@
-//! What a pointer hits, from the same shapes that are drawn. It is pure: no browser.
+//! Hit testing against the same geometry that is used for drawing.
 
 use std::f64::consts::TAU;
 
@@ -10,19 +10,19 @@ use super::layout::{Geometry, Point, Seat, token_at};
 #[cfg(test)]
 mod tests;
 
-/// A pointer this near to a seat means it, in CSS pixels: small seats are hard to meet.
+/// Extra hit radius around a marker, in CSS pixels, because small markers are hard to point at.
 const SEAT_REACH: f64 = 4.0;
 
-/// What stands under a pointer.
+/// The object under the pointer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Hit {
-    /// A node's seat.
+    /// A node's marker.
     Node(NodeId),
-    /// A point of the ring.
+    /// A position on the ring.
     Token(Token),
 }
 
-/// What stands at a place of the canvas: a seat before the ring. O(seats).
+/// Returns the ring position at `point`, or else the nearest marker within reach. O(markers).
 #[must_use]
 pub fn hit(geometry: &Geometry, seats: &[Seat], place: Point) -> Option<Hit> {
     let (x, y) = (place.x - geometry.centre.x, place.y - geometry.centre.y);

@@ -1,6 +1,7 @@
-//! Where the shapes of the ring stand. It is pure: no browser, no colour.
+//! Computes the positions of the shapes that make up the ring.
 //!
-//! Angles are in turns, clockwise from the top, as tokens are: token 0 at the top, 2^63 below.
+//! Angles are measured in turns, clockwise from the top: token 0 is at the top and token 2^63 at
+//! the bottom.
 
 use std::f64::consts::TAU;
 use std::ops::Range;
@@ -12,91 +13,91 @@ use ringlab_sim::engine::protocol::{Owners, RingPicture};
 #[cfg(test)]
 mod tests;
 
-/// Seats up to this many are large enough for a tag.
+/// The largest number of markers that leaves each one room for a text tag.
 pub const TAGGED_SEATS_MAX: usize = 48;
-/// Bars of the histogram of keys: one in about three pixels of the rim.
+/// The maximum number of bars in the key histogram, about one per three pixels of the rim.
 pub const DENSITY_BARS_MAX: usize = 512;
 
-/// Pieces of a ring that are painted in one frame: a few milliseconds.
+/// The number of shapes to paint per frame, which takes a few milliseconds.
 pub const PIECES_PER_FRAME: usize = 640;
 
-/// Ways of data stay this far from the centre, in parts of the circle of seats.
+/// The distance that transfer curves keep from the centre, relative to the marker circle's radius.
 const CLEAR_OF_CENTRE: f64 = 0.72;
-/// The circle of the client and its coordinator round the centre, in parts of that of the seats.
+/// The radius of the coordinator circle, relative to the marker circle's radius.
 const COORDINATOR: f64 = 0.7;
 
-/// Pieces of a curve that is drawn as a line.
+/// The number of line segments that approximate a curve.
 pub const PIECES: usize = 20;
 
-/// A place on the canvas, in CSS pixels.
+/// A position on the canvas, in CSS pixels.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Point {
-    /// From the left.
+    /// Distance from the left edge.
     pub x: f64,
-    /// From the top.
+    /// Distance from the top edge.
     pub y: f64,
 }
 
-/// The circles that everything stands on, in CSS pixels.
+/// The concentric circles of the drawing, in CSS pixels.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Geometry {
     /// Width and height of the canvas.
     pub size: f64,
-    /// The middle of all circles.
+    /// The centre of all circles.
     pub centre: Point,
-    /// Where the bearings are written.
+    /// Radius of the token labels on the rim.
     pub bearings: f64,
-    /// The end of the longest bar of the histogram.
+    /// Outer radius of the histogram, reached by its longest bar.
     pub density_outer: f64,
-    /// Where the histogram begins.
+    /// Inner radius of the histogram.
     pub density_inner: f64,
-    /// The band of ranges, outside.
+    /// Outer radius of the band of token ranges.
     pub band_outer: f64,
-    /// The band of ranges, inside.
+    /// Inner radius of the band of token ranges.
     pub band_inner: f64,
-    /// The circle on which nodes have their seats.
+    /// Radius of the circle of node markers.
     pub seats: f64,
-    /// The circle of the coordinator, round the number in the centre.
+    /// Radius of the coordinator circle, which surrounds the key count.
     pub coordinator: f64,
 }
 
-/// A range of the ring in its owner's colour.
+/// A token range, drawn in its owner's colour.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Arc {
-    /// In turns.
+    /// Start angle in turns. Negative if the range wraps around token 0.
     pub start: f64,
-    /// In turns; after `start`, beyond 1 when the range crosses token 0.
+    /// End angle in turns.
     pub end: f64,
-    /// Who owns it, or most of it.
+    /// The owner. For a bin, the node that owns the largest share.
     pub node: NodeId,
-    /// The owner's part of it: 1 but for bins.
+    /// The fraction that `node` owns. Less than 1 only for bins.
     pub part: f64,
 }
 
-/// A bar of the histogram of keys.
+/// One bar of the key histogram.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Bar {
-    /// In turns.
+    /// Start angle in turns.
     pub start: f64,
-    /// In turns.
+    /// End angle in turns.
     pub end: f64,
-    /// Of the longest bar, 0 to 1.
+    /// Height relative to the longest bar, from 0 to 1.
     pub height: f64,
 }
 
-/// Where a node sits inside the ring, so that data has somewhere to leave from and to arrive at.
+/// The disc that represents a node inside the ring. Transfers are drawn between markers.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Seat {
-    /// Whose it is.
+    /// The node that the marker represents.
     pub node: NodeId,
-    /// Its middle.
+    /// The centre of the disc.
     pub at: Point,
-    /// In CSS pixels.
+    /// The radius in CSS pixels.
     pub radius: f64,
 }
 
 impl Geometry {
-    /// Circles for a square canvas of `size` CSS pixels.
+    /// Computes the geometry of a square canvas that is `size` CSS pixels wide.
     #[must_use]
     pub fn new(size: f64) -> Self {
         let radius = size / 2.0;
@@ -116,13 +117,13 @@ impl Geometry {
         }
     }
 
-    /// The place at `turns` on a circle around the centre.
+    /// Converts polar coordinates to a canvas position.
     #[must_use]
     pub fn at(&self, turns: f64, radius: f64) -> Point {
         self.spoke(turns, radius, radius).0
     }
 
-    /// The places at `turns` on two circles around the centre.
+    /// Returns the ends of the radial line at angle `turns` between the radii `from` and `to`.
     #[must_use]
     pub fn spoke(&self, turns: f64, from: f64, to: f64) -> (Point, Point) {
         let (sin, cos) = (turns * TAU).sin_cos();
@@ -133,8 +134,8 @@ impl Geometry {
         (at(from), at(to))
     }
 
-    /// The way of data from one seat to another: it bends towards the centre but leaves the number
-    /// there free.
+    /// Returns the control point of a curve between two markers, chosen so that the curve avoids
+    /// the key count in the centre.
     #[must_use]
     pub fn bend(&self, from: Point, to: Point) -> Point {
         let middle = Point {
@@ -143,13 +144,13 @@ impl Geometry {
         };
         let distance = middle.x.hypot(middle.y);
         let (x, y) = if distance < 1.0 {
-            // Opposite seats: to the side, at right angles to the straight way.
+            // The markers are opposite each other, so bend perpendicular to the line between them.
             let length = (to.x - from.x).hypot(to.y - from.y).max(1.0);
             ((to.y - from.y) / length, (from.x - to.x) / length)
         } else {
             (middle.x / distance, middle.y / distance)
         };
-        // The curve's middle lies half-way between `distance` and `reach`.
+        // The curve's midpoint lies halfway between `distance` and `reach`.
         let reach = distance.max(2.0 * CLEAR_OF_CENTRE * self.seats - distance);
         Point {
             x: self.centre.x + x * reach,
@@ -158,20 +159,20 @@ impl Geometry {
     }
 }
 
-/// Where a token stands, in turns.
+/// Returns the angle of `token` in turns.
 #[must_use]
 pub fn turns(token: Token) -> f64 {
     token.0 as f64 / TokenRange::RING_WIDTH as f64
 }
 
-/// The token at this many turns.
+/// Returns the token at the given angle.
 #[must_use]
 pub fn token_at(turns: f64) -> Token {
-    // 2^64 as a float; the product saturates just below it.
+    // The ring width is 2^64, so the cast saturates at the last token.
     Token((turns.rem_euclid(1.0) * TokenRange::RING_WIDTH as f64) as u64)
 }
 
-/// A place on a quadratic curve, `part` 0 to 1 along.
+/// Evaluates a quadratic Bézier curve at `fraction`, from 0 to 1.
 #[must_use]
 pub fn along(from: Point, bend: Point, to: Point, part: f64) -> Point {
     let rest = 1.0 - part;
@@ -182,19 +183,18 @@ pub fn along(from: Point, bend: Point, to: Point, part: f64) -> Point {
     }
 }
 
-/// The part of a curve that stays `edge` CSS pixels away from both its ends, as a line of a few
-/// pieces.
+/// Approximates a curve by a polyline that stops about `edge` CSS pixels short of each end.
 #[must_use]
 pub fn trimmed(from: Point, bend: Point, to: Point, edge: f64) -> [Point; PIECES + 1] {
-    // A quadratic curve starts twice as fast as the straight way to its bend.
+    // At each end, the curve's derivative is twice the vector to the control point.
     let part = |end: Point| edge / (2.0 * (bend.x - end.x).hypot(bend.y - end.y).max(edge));
     let (first, last) = (part(from), 1.0 - part(to));
     let step = (last - first) / PIECES as f64;
     std::array::from_fn(|piece| along(from, bend, to, first + step * piece as f64))
 }
 
-/// The ranges as arcs; neighbours of one owner become one. A virtual node owns the arc that ends
-/// at its token. O(virtual nodes).
+/// Converts token ranges to arcs, merging adjacent ranges that have the same owner. A virtual node
+/// owns the arc that ends at its token. O(virtual nodes).
 #[must_use]
 pub fn arcs(picture: &RingPicture) -> Vec<Arc> {
     match &picture.owners {
@@ -241,13 +241,13 @@ fn arcs_between(points: &[(Token, NodeId)]) -> Vec<Arc> {
     arcs
 }
 
-/// The histogram of keys, in at most [`DENSITY_BARS_MAX`] bars. O(parts of the density).
+/// Builds a key histogram of at most [`DENSITY_BARS_MAX`] bars. O(`density.len()`).
 #[must_use]
 pub fn bars(density: &[u32]) -> Vec<Bar> {
     if density.is_empty() {
         return Vec::new();
     }
-    // Bars of equally many parts: else every other bar would look twice as full.
+    // Merge the same number of buckets into each bar, or every other bar would look twice as full.
     let merged = density.len().div_ceil(DENSITY_BARS_MAX);
     let parts = density.chunks(merged);
     let keys: Vec<u64> = parts
@@ -264,7 +264,8 @@ pub fn bars(density: &[u32]) -> Vec<Bar> {
     keys.iter().enumerate().map(bar).collect()
 }
 
-/// The range that a token lies in and its owner, read off the drawing. O(log virtual nodes).
+/// Returns the drawn range that contains `token`, its owner, and the fraction of it that the owner
+/// has. O(log virtual nodes).
 #[must_use]
 pub fn range_at(picture: &RingPicture, token: Token) -> Option<(TokenRange, NodeId, f64)> {
     match &picture.owners {
@@ -279,7 +280,7 @@ pub fn range_at(picture: &RingPicture, token: Token) -> Option<(TokenRange, Node
             let count = bins.len() as u128;
             let place = u128::from(token.0) * count / TokenRange::RING_WIDTH;
             let &(node, part) = bins.get(usize::try_from(place).ok()?)?;
-            // The last token below an edge; below the first edge that is the top of the ring.
+            // The last token before a bin boundary. For the first boundary this wraps around.
             let below = |edge: u128| {
                 Token(((edge * TokenRange::RING_WIDTH).div_ceil(count) as u64).wrapping_sub(1))
             };
@@ -292,7 +293,7 @@ pub fn range_at(picture: &RingPicture, token: Token) -> Option<(TokenRange, Node
     }
 }
 
-/// Seats for these nodes, evenly round, in the order given.
+/// Spaces one marker per node evenly around the marker circle, in the given order.
 #[must_use]
 pub fn seats(geometry: &Geometry, nodes: &[NodeId]) -> Vec<Seat> {
     let between = TAU * geometry.seats / nodes.len().max(1) as f64;
@@ -305,14 +306,14 @@ pub fn seats(geometry: &Geometry, nodes: &[NodeId]) -> Vec<Seat> {
     nodes.iter().enumerate().map(seat).collect()
 }
 
-/// Arcs by node, in whose colour they are painted.
+/// Sorts arcs by node, so that all arcs of one colour can be painted together.
 #[must_use]
 pub fn by_node(mut arcs: Vec<Arc>) -> Vec<Arc> {
     arcs.sort_by_key(|arc| arc.node);
     arcs
 }
 
-/// The arcs of a node among arcs by node. O(log arcs).
+/// Returns the arcs of `node`. `arcs` must be sorted by node. O(log arcs).
 #[must_use]
 pub fn arcs_of(arcs: &[Arc], node: NodeId) -> &[Arc] {
     let first = arcs.partition_point(|arc| arc.node < node);
@@ -320,8 +321,10 @@ pub fn arcs_of(arcs: &[Arc], node: NodeId) -> &[Arc] {
     &arcs[first..end]
 }
 
-/// Runs of seats that are painted with their arcs in a frame each, after the bars: a seat more
-/// would be more than [`PIECES_PER_FRAME`]. At least one, and `arcs` by node.
+/// Splits the markers into batches that are painted, with their arcs, in one frame each.
+///
+/// A batch ends when another marker would exceed [`SHAPES_PER_FRAME`]; the histogram bars count
+/// towards the first. Returns at least one batch. `arcs` must be sorted by node.
 #[must_use]
 pub fn portions(bars: usize, arcs: &[Arc], seats: &[Seat]) -> Vec<Range<usize>> {
     let mut portions = Vec::new();
@@ -338,7 +341,7 @@ pub fn portions(bars: usize, arcs: &[Arc], seats: &[Seat]) -> Vec<Range<usize>> 
     portions
 }
 
-/// How wide the way between two nodes is drawn, in CSS pixels, for its part of the widest.
+/// Returns the line width in CSS pixels for a transfer of `keys` keys, where the largest has `max`.
 #[must_use]
 pub fn way_width(keys: u64, most: u64) -> f64 {
     1.0 + 7.0 * (keys as f64 / most.max(1) as f64).sqrt()

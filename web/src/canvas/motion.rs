@@ -1,5 +1,5 @@
-//! What moves over the ring: keys in flight, the old ring that fades, the replicas of a request.
-//! It is pure: the caller brings the time of the frame.
+//! Animation state for the ring: dots for transferred keys, the fade-out of the previous ring, and
+//! the highlighted replicas of a request. The caller supplies the frame time.
 
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
@@ -10,20 +10,20 @@ use super::layout::{Geometry, Point, Seat, along};
 #[cfg(test)]
 mod tests;
 
-/// Dots in the air at one time; more would be a cloud that says nothing.
+/// The maximum number of dots in flight. More would blur into a cloud.
 pub const DOTS_MAX: usize = 240;
-/// How long a dot flies, in wall milliseconds.
+/// The flight time of a dot, in wall-clock milliseconds.
 pub const FLIGHT_MS: f64 = 750.0;
-/// How long the ring of before takes to fade.
+/// The duration of the previous ring's fade-out.
 pub const FADE_MS: f64 = 450.0;
-/// Dots of one flight leave within this time, so that batches look like a stream.
+/// The interval over which a batch's dots depart, so that batches look like a stream.
 const DEPARTURE_MS: f64 = 160.0;
-/// Most dots for one batch.
+/// The maximum number of dots per batch.
 const DOTS_OF_FLIGHT_MAX: u64 = 3;
-/// Keys that one dot stands for, at least.
+/// A batch gets one dot per this many keys, rounded up.
 const KEYS_OF_DOT: u64 = 64;
 
-/// A dot of keys on its way.
+/// A dot that represents keys moving between two nodes.
 #[derive(Clone, Copy, Debug, PartialEq)]
 struct Dot {
     from: NodeId,
@@ -31,35 +31,35 @@ struct Dot {
     leaves_ms: f64,
 }
 
-/// A dot where it is in this frame.
+/// The position and colour of a dot in one frame.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Placed {
-    /// Its middle.
+    /// The centre of the dot.
     pub at: Point,
-    /// Whose colour it has: the source's at first, then the target's.
+    /// The node whose colour to use: the source until halfway, then the target.
     pub node: NodeId,
 }
 
-/// All that is in the air.
+/// The running animations.
 #[derive(Clone, Debug, Default)]
 pub struct Swarm {
     dots: Vec<Dot>,
     fading_since_ms: Option<f64>,
 }
 
-/// Where a request has got to, for lighting up its replicas.
+/// The progress of a request, used to highlight its replicas.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Lights {
-    /// Where its key stands.
+    /// The token of the request's key.
     pub token: Token,
-    /// Replicas asked, primary first, and whether each replied.
+    /// The contacted replicas, primary first, and whether each has replied.
     pub replicas: Vec<(NodeId, bool)>,
-    /// The client has its answer.
+    /// Whether the client has received its response.
     pub answered: bool,
 }
 
 impl Swarm {
-    /// Sends dots for batches that arrived. Beyond [`DOTS_MAX`] none are sent.
+    /// Starts dots for the given transfer batches, up to [`DOTS_MAX`] in total.
     pub fn launch(&mut self, flights: &[Flight], now_ms: f64) {
         for flight in flights {
             let dots = flight
@@ -82,12 +82,12 @@ impl Swarm {
         }
     }
 
-    /// Lets the ring of before fade from now on.
+    /// Starts fading out the previous ring.
     pub fn fade(&mut self, now_ms: f64) {
         self.fading_since_ms = Some(now_ms);
     }
 
-    /// Forgets what has landed.
+    /// Removes the animations that have finished.
     pub fn land(&mut self, now_ms: f64) {
         self.dots.retain(|dot| now_ms < dot.leaves_ms + FLIGHT_MS);
         if self
@@ -98,13 +98,13 @@ impl Swarm {
         }
     }
 
-    /// Whether another frame is needed.
+    /// Returns whether another frame is needed.
     #[must_use]
     pub fn is_moving(&self) -> bool {
         !self.dots.is_empty() || self.fading_since_ms.is_some()
     }
 
-    /// How visible the ring of before still is, 1 to 0.
+    /// Returns the opacity of the previous ring, which falls from 1 to 0.
     #[must_use]
     pub fn faded(&self, now_ms: f64) -> f64 {
         self.fading_since_ms.map_or(0.0, |since_ms| {
@@ -112,14 +112,15 @@ impl Swarm {
         })
     }
 
-    /// Every dot in the air; one without a seat at either end is left out. `seats` by node.
+    /// Returns the positions of the dots in flight, skipping any whose source or target has no
+    /// marker. `markers` must be sorted by node.
     #[must_use]
     pub fn placed(&self, geometry: &Geometry, seats: &[Seat], now_ms: f64) -> Vec<Placed> {
         let place = |dot: &Dot| {
             let part = (now_ms - dot.leaves_ms) / FLIGHT_MS;
             let (from, to) = (seat_of(seats, dot.from)?, seat_of(seats, dot.to)?);
             let bend = geometry.bend(from, to);
-            // From the edge of one seat to that of the other.
+            // Travel between the edges of the markers, not their centres.
             let at = along(from, bend, to, 0.08 + 0.84 * eased(part));
             let node = if part < 0.5 { dot.from } else { dot.to };
             (0.0..1.0).contains(&part).then_some(Placed { at, node })
@@ -129,7 +130,7 @@ impl Swarm {
 }
 
 impl Lights {
-    /// Of a trace as far as it is.
+    /// Builds the highlight from the steps recorded so far.
     #[must_use]
     pub fn of(trace: &Trace) -> Self {
         let mut lights = Self {
@@ -139,9 +140,9 @@ impl Lights {
         };
         for step in &trace.steps {
             match &step.what {
-                // A put that reads first is coordinated twice: the second time is what counts.
+                // A put that reads first is coordinated twice. Show only the latest round.
                 StepKind::Coordinate { .. } => lights.replicas.clear(),
-                // A write asks one replica to name its version, and then the others.
+                // A write first contacts one replica, which assigns its version, then the others.
                 StepKind::Ask { replicas, .. } => {
                     let asked = replicas.iter().map(|&node| (node, false));
                     lights.replicas.extend(asked);
@@ -151,7 +152,7 @@ impl Lights {
                         *replied |= node == from;
                     }
                 }
-                // Those whose places they take stay unlit.
+                // The replicas that the fallbacks stand in for stay marked as not having replied.
                 StepKind::Fallbacks(fallbacks) => {
                     let asked = fallbacks.iter().map(|fallback| (fallback.node, false));
                     lights.replicas.extend(asked);
@@ -167,14 +168,14 @@ impl Lights {
     }
 }
 
-/// Where a node sits; seats stand by node. O(log seats).
+/// Returns the centre of a node's marker. `markers` must be sorted by node. O(log markers).
 #[must_use]
 pub fn seat_of(seats: &[Seat], node: NodeId) -> Option<Point> {
     let place = seats.binary_search_by_key(&node, |seat| seat.node).ok()?;
     seats.get(place).map(|seat| seat.at)
 }
 
-/// Slow at both ends.
+/// Applies smoothstep easing, which is slow at both ends.
 fn eased(part: f64) -> f64 {
     let part = part.clamp(0.0, 1.0);
     part * part * (3.0 - 2.0 * part)

@@ -1,5 +1,5 @@
-//! The only drawing code. It decides nothing: shapes come from `layout`, colours from the
-//! stylesheet's custom properties and from the node's id.
+//! Paints the ring with the Canvas 2D API. Shapes come from `layout`; colours come from CSS custom
+//! properties and the node palette.
 
 use std::f64::consts::{FRAC_PI_2, PI, TAU};
 use std::ops::Range;
@@ -13,68 +13,68 @@ use super::layout::{Arc, Bar, Geometry, Point, Seat, arcs_of, trimmed, turns, wa
 use super::motion::{Lights, Placed, seat_of};
 use crate::palette::{Look, of_node};
 
-/// Bearings on the rim: the first byte of the tokens there.
+/// Labels on the rim: an angle in turns and the first byte of the token there.
 const BEARINGS: [(f64, &str); 4] = [(0.0, "00"), (0.25, "40"), (0.5, "80"), (0.75, "c0")];
-/// Pieces of a ring narrower than this, in CSS pixels, are drawn with straight ends: that differs
-/// by a hundredth of a pixel, and thousands of them are painted in half the time.
+/// Sectors narrower than this many CSS pixels are drawn with straight edges. The error is a
+/// hundredth of a pixel, and thousands of them paint in half the time.
 const NARROW: f64 = 4.0;
-/// The hole of a hollow seat, as a part of it.
+/// The radius of the hole in a hollow marker, relative to the marker's radius.
 const HOLLOW: f64 = 0.8;
-/// Discs of a smaller radius are drawn as squares of the same area.
+/// Discs with a smaller radius than this are drawn as squares of equal area.
 const SQUARE: f64 = 1.0;
 
-/// Colours of the stylesheet.
+/// The colours and font read from the stylesheet.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Ink {
-    /// Text and marks.
+    /// The colour of text and marks.
     pub text: String,
-    /// Text of less weight.
+    /// The colour of secondary text.
     pub muted: String,
-    /// Hairlines, and the rest of the ring while one node is in focus.
+    /// The colour of hairlines, and of the other nodes while one is selected.
     pub line: String,
-    /// The ground.
+    /// The background colour.
     pub ground: String,
-    /// Which colours the nodes have.
+    /// The active colour scheme.
     pub look: Look,
-    /// The page's font.
+    /// The font family.
     pub font: String,
 }
 
-/// What changes seldom: the ring itself.
+/// The contents of the bottom layer, which rarely changes: the ring itself.
 #[derive(Clone, Copy, Debug)]
 pub struct Still<'a> {
-    /// Ranges, by node.
+    /// The token ranges, sorted by node.
     pub arcs: &'a [Arc],
-    /// Histogram.
+    /// The key histogram.
     pub bars: &'a [Bar],
-    /// Where the nodes sit, by node.
+    /// The node markers, sorted by node.
     pub seats: &'a [Seat],
-    /// A short word for each seat, in the same order; none where seats are too small.
+    /// One tag per marker, or none if the markers are too small.
     pub tags: &'a [String],
-    /// Nodes that are not well, by id: their seats are hollow.
+    /// The sorted ids of the faulty nodes, whose markers are drawn hollow.
     pub hollow: &'a [NodeId],
-    /// Only this node keeps its colour.
+    /// The selected node. All others are dimmed.
     pub selected: Option<NodeId>,
     /// Tokens of the selected node.
     pub tokens: &'a [Token],
 }
 
-/// What changes often: what happens on the ring.
+/// The contents of the overlay, which changes often: transfers, requests and outlines.
 #[derive(Clone, Copy, Debug)]
 pub struct Acting<'a> {
-    /// Seats, by node.
+    /// The node markers, sorted by node.
     pub seats: &'a [Seat],
-    /// Ways of data with their keys, while data moves.
+    /// The source, target and key count of each transfer in progress.
     pub ways: &'a [(NodeId, NodeId, u64)],
-    /// The request shown.
+    /// The request to highlight.
     pub lights: Option<&'a Lights>,
     /// The range under the pointer.
     pub hovered: Option<TokenRange>,
-    /// The range pinned.
+    /// The selected range.
     pub pinned: Option<TokenRange>,
 }
 
-/// A canvas of a size in CSS pixels, its backing store in the screen's own.
+/// Draws in CSS pixels on a canvas whose backing store is sized in device pixels.
 #[derive(Clone, Debug)]
 pub struct Sheet {
     context: CanvasRenderingContext2d,
@@ -82,7 +82,7 @@ pub struct Sheet {
 }
 
 impl Ink {
-    /// Reads the custom properties in force at an element.
+    /// Reads the style from the computed properties of `element`.
     #[must_use]
     pub fn of(element: &Element, look: Look) -> Self {
         let style = web_sys::window().and_then(|page| page.get_computed_style(element).ok()?);
@@ -104,7 +104,8 @@ impl Ink {
 }
 
 impl Sheet {
-    /// Prepares a canvas; `None` when the browser cannot draw. Clears it when the size changed.
+    /// Prepares `canvas` for drawing, which clears it if its size changed. Returns `None` if there
+    /// is no 2D context.
     #[must_use]
     pub fn new(canvas: &HtmlCanvasElement, size: f64) -> Option<Self> {
         let ratio = web_sys::window().map_or(1.0, |page| page.device_pixel_ratio());
@@ -124,25 +125,25 @@ impl Sheet {
         })
     }
 
-    /// Wipes everything.
+    /// Clears the canvas.
     pub fn clear(&self) {
         self.context
             .clear_rect(0.0, 0.0, self.geometry.size, self.geometry.size);
     }
 
-    /// Lays another canvas over this one.
+    /// Draws another canvas on top of this one.
     pub fn lay(&self, other: &HtmlCanvasElement, visible: f64) {
         let size = self.geometry.size;
         self.context.set_global_alpha(visible);
-        // Fails only for an empty canvas, which shows nothing anyway.
+        // Fails only for an empty canvas, which has nothing to draw.
         let _ = self
             .context
             .draw_image_with_html_canvas_element_and_dw_and_dh(other, 0.0, 0.0, size, size);
         self.context.set_global_alpha(1.0);
     }
 
-    /// Draws these seats of the ring with their ranges: before the first of them what belongs to no
-    /// node, after the last one what lies over them.
+    /// Draws one batch of markers with their ranges. The first batch also draws the histogram and
+    /// the rim labels, and the last draws the selected node's tokens on top.
     pub fn still(&self, still: &Still<'_>, seats: Range<usize>, ink: &Ink) {
         if seats.start == 0 {
             self.bars(still.bars, ink);
@@ -154,7 +155,7 @@ impl Sheet {
         }
     }
 
-    /// Draws what happens on the ring.
+    /// Draws the overlay.
     pub fn acting(&self, acting: &Acting<'_>, ink: &Ink) {
         self.ways(acting, ink);
         for range in [acting.pinned, acting.hovered].into_iter().flatten() {
@@ -165,8 +166,8 @@ impl Sheet {
         }
     }
 
-    /// Draws keys in the air: first the rims of all, then each node's in its colour, as to set a
-    /// colour costs more than to paint with it.
+    /// Draws the dots in flight: all outlines first, then the fills grouped by node, because
+    /// changing the colour costs more than painting.
     pub fn dots(&self, dots: &[Placed], ink: &Ink) {
         self.context.set_fill_style_str(&ink.ground);
         for dot in dots {
@@ -199,8 +200,8 @@ impl Sheet {
         self.context.set_global_alpha(1.0);
     }
 
-    /// Ranges and seats, node by node: to set a colour costs more than to paint with it. Whoever
-    /// owns a range has a seat; both stand by node.
+    /// Draws ranges and markers node by node, because changing the colour costs more than painting.
+    /// Every owner of a range has a marker.
     fn nodes(&self, still: &Still<'_>, seats: Range<usize>, ink: &Ink) {
         self.context.set_font(&format!("600 11px {}", ink.font));
         self.context.set_text_align("center");
@@ -225,7 +226,7 @@ impl Sheet {
                 let text = (!is_rest && !is_hollow).then(|| colour.ink().to_string());
                 self.context
                     .set_fill_style_str(text.as_ref().unwrap_or(&ink.text));
-                // Fails only for text that cannot be drawn; the disc still stands.
+                // If the tag cannot be drawn, the disc is still visible.
                 let _ = self.context.fill_text(tag, seat.at.x, seat.at.y + 0.5);
             }
         }
@@ -237,10 +238,11 @@ impl Sheet {
             band_outer,
             ..
         } = self.geometry;
-        // Most pixels of a large ring have more than one arc: each adds its part, whichever comes first.
+        // On a large ring most pixels span several arcs. Additive blending makes the result
+        // independent of the drawing order.
         self.compose("lighter");
         for arc in arcs {
-            // A bin that many share shows its largest owner as faintly as that owns it.
+            // A shared bin shows its largest owner, with an opacity that grows with its share.
             let alpha = if is_rest { 1.0 } else { 0.25 + 0.75 * arc.part };
             self.context.set_global_alpha(alpha);
             self.piece(arc.start, arc.end, band_inner, band_outer);
@@ -249,13 +251,13 @@ impl Sheet {
         self.compose("source-over");
     }
 
-    /// How what is drawn next joins what is there.
+    /// Sets the compositing operation for subsequent drawing.
     fn compose(&self, operation: &str) {
-        // Fails only for a word that is no operation.
+        // Fails only for an unknown operation.
         let _ = self.context.set_global_composite_operation(operation);
     }
 
-    /// The tokens of the selected node: its arcs end there.
+    /// Draws a tick at each token of the selected node.
     fn ticks(&self, still: &Still<'_>, ink: &Ink) {
         let Some(node) = still.selected else {
             return;
@@ -314,7 +316,7 @@ impl Sheet {
         self.context.set_global_alpha(1.0);
     }
 
-    /// The coordinator round the centre, a way to each replica it asked, and where the key is.
+    /// Draws the coordinator circle, a line to each contacted replica, and the key's position.
     fn lights(&self, lights: &Lights, seats: &[Seat], ink: &Ink) {
         let geometry = self.geometry;
         let radius = seats.first().map_or(0.0, |seat| seat.radius);
@@ -323,7 +325,7 @@ impl Sheet {
             let Some(replica) = seat_of(seats, node) else {
                 continue;
             };
-            // Between the two circles, on the straight way from the centre.
+            // The line runs radially from the coordinator circle to the replica's marker.
             let on_way = |distance: f64| Point {
                 x: geometry.centre.x + (replica.x - geometry.centre.x) * distance / geometry.seats,
                 y: geometry.centre.y + (replica.y - geometry.centre.y) * distance / geometry.seats,
@@ -346,7 +348,7 @@ impl Sheet {
         {
             self.context.set_stroke_style_str(&ink.muted);
             self.context.set_line_width(1.0);
-            // Bent as from the circle of the seats, and so round the centre.
+            // Bend the curve as if it started on the marker circle, so that it avoids the centre.
             let start = geometry.at(turns(lights.token), geometry.seats);
             self.curve(key, geometry.bend(start, primary), primary, radius + 4.0);
         }
@@ -369,7 +371,7 @@ impl Sheet {
         self.context.stroke();
     }
 
-    /// A piece of a ring, by itself: one path of many, all round the ring, is painted more slowly.
+    /// Fills one sector as its own path. A single path around the whole ring paints more slowly.
     fn piece(&self, start: f64, end: f64, inner: f64, outer: f64) {
         self.context.begin_path();
         if (end - start) * TAU * outer < NARROW {
@@ -380,7 +382,7 @@ impl Sheet {
         self.context.fill();
     }
 
-    /// Adds a narrow piece of a ring to the path, with straight ends.
+    /// Adds a narrow sector to the path, approximated with straight edges.
     fn wedge(&self, start: f64, end: f64, inner: f64, outer: f64) {
         let [(left, far_left), (far_right, right)] = [
             self.geometry.spoke(start, inner, outer),
@@ -393,7 +395,7 @@ impl Sheet {
         self.context.close_path();
     }
 
-    /// Adds a piece of a ring to the path.
+    /// Adds an annular sector to the path.
     fn sector(&self, start: f64, end: f64, inner: f64, outer: f64) {
         let Point { x, y } = self.geometry.centre;
         let (from, to) = (start * TAU - FRAC_PI_2, end * TAU - FRAC_PI_2);
@@ -435,7 +437,7 @@ impl Sheet {
         self.spot(at, radius);
     }
 
-    /// A disc in the colour set last.
+    /// Fills a disc with the current colour.
     fn spot(&self, at: Point, radius: f64) {
         if radius < SQUARE {
             let side = radius * PI.sqrt();

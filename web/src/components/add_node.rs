@@ -1,4 +1,4 @@
-//! The form for a node: name, weight and zone, each of them chosen when left out.
+//! The forms for adding nodes. An empty name, weight or zone gets a default.
 
 use std::str::FromStr;
 
@@ -18,26 +18,26 @@ use crate::held::Refusals;
 use crate::hooks::{use_engine, use_mistakes, use_sent};
 use crate::text::{frame, nodes};
 
-/// Nodes that the button for many adds, unless a person says how many.
+/// The default number of nodes to add in bulk.
 const MANY: u32 = 10;
 
-/// What the form needs.
+/// Properties of [`AddNode`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// Nodes that can still be added.
+    /// The number of nodes that can still be added.
     pub room: u32,
-    /// No more changes can wait.
+    /// Whether the queue of layout changes is full.
     pub is_full: bool,
-    /// The name of the node that came last.
+    /// The name of the most recently added node.
     pub newest: Option<AttrValue>,
-    /// What was refused.
+    /// The commands that the engine most recently refused.
     pub refusals: Refusals,
 }
 
-/// What is wrong with name, weight and zone.
+/// Validation errors for the name, weight and zone fields.
 type Wrong = [Option<String>; 3];
 
-/// The form.
+/// Renders the form that adds one node, followed by the bulk form.
 #[component]
 pub fn AddNode(props: &Props) -> Html {
     let engine = use_engine();
@@ -63,7 +63,7 @@ pub fn AddNode(props: &Props) -> Html {
             wrong.set(Wrong::default());
         })
     };
-    // A name is taken once its node is there.
+    // Clear the name field once a node with that name exists.
     let named = name.clone();
     use_effect_with(props.newest.clone(), move |newest| {
         let field = named.cast::<HtmlInputElement>();
@@ -136,7 +136,7 @@ struct ManyProps {
     is_full: bool,
 }
 
-/// As many nodes as a person says, in one change.
+/// Renders the form that adds several nodes in one change.
 #[component]
 fn AddMany(props: &ManyProps) -> Html {
     let engine = use_engine();
@@ -186,9 +186,9 @@ fn AddMany(props: &ManyProps) -> Html {
     }
 }
 
-/// The id of the field for the number of nodes.
+/// The element id of the node count field.
 const HOW_MANY: &str = "how-many";
-/// The id of why no node at all can be added.
+/// The element id of the error shown when no node can be added.
 const REFUSED_ID: &str = "new-nodes-error";
 
 fn forget_refusals(engine: &Engine) {
@@ -196,7 +196,7 @@ fn forget_refusals(engine: &Engine) {
     engine.edited(Subject::NewNodes);
 }
 
-/// The node asked for. Whether its name is taken is the engine's to judge.
+/// Parses the form's fields. The engine checks whether the name is already in use.
 fn node_of([name, weight, zone]: [String; 3]) -> Result<NewNode, Wrong> {
     match (given(&name), given(weight.trim()), given(&zone)) {
         (Ok(name), Ok(weight), Ok(zone)) => Ok(NewNode {

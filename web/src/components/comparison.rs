@@ -1,4 +1,4 @@
-//! How the system of a text places the keys that lie on the ring, beside the ring of its nodes.
+//! Compares how an imported system and a Ringlab ring with the same nodes place the loaded keys.
 
 use std::rc::Rc;
 
@@ -14,22 +14,22 @@ use crate::view::comparison::{Part, ROWS_FIRST, ROWS_MAX, Row, fullest, rows};
 use crate::view::numbers::{count, factor, percent_of, ratio};
 use crate::wire::{Compared, Comparing, Comparison, SystemText, ToCompare};
 
-/// What it needs.
+/// Properties of [`Beside`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// Whose text it is.
+    /// The format of the imported configuration.
     pub whose: SystemText,
-    /// Which cluster of the text.
+    /// The index of the cluster within the configuration.
     pub cluster: usize,
-    /// Virtual nodes of the ring.
+    /// The ring's virtual nodes per unit of weight.
     pub virtual_nodes: u32,
-    /// The comparison that was counted last.
+    /// The latest finished comparison.
     pub comparison: Option<Rc<Comparison>>,
-    /// How far the one that is wanted is.
+    /// The status of the comparison with the imported system.
     pub comparing: Comparing,
 }
 
-/// The part of the panel.
+/// Requests a comparison from the worker and renders its progress and result.
 #[component]
 pub fn Beside(props: &Props) -> Html {
     let engine = use_engine();
@@ -54,7 +54,7 @@ pub fn Beside(props: &Props) -> Html {
     html! {
         <section class="beside" aria-labelledby="beside-title">
             <h3 id="beside-title">{ text::title(props.whose) }</h3>
-            // It is there before there is anything to say, so that it is read out.
+            // Rendered even when empty, so that screen readers announce later content.
             <div class="beside-words" aria-live="polite">
                 { comparison.map(|counted| words(props.whose, counted)).unwrap_or_default() }
             </div>
@@ -90,7 +90,7 @@ fn under_way(done: u64, total: u64, stop: Callback<MouseEvent>) -> Html {
     }
 }
 
-/// What is said of it.
+/// Renders the sentences that summarize a comparison.
 fn words(whose: SystemText, comparison: &Comparison) -> Html {
     html! {
         <>
@@ -109,12 +109,12 @@ fn words(whose: SystemText, comparison: &Comparison) -> Html {
 struct CountedProps {
     whose: SystemText,
     comparison: Rc<Comparison>,
-    /// The node whose removal is wanted; the fullest where none is named.
+    /// The node whose removal is simulated. `None` selects the fullest.
     leaving: Option<usize>,
     choose: Callback<Option<usize>>,
 }
 
-/// Each node of what was counted.
+/// Renders the per-node results.
 #[component]
 fn Counted(props: &CountedProps) -> Html {
     let whose = props.whose;
@@ -169,7 +169,7 @@ fn Counted(props: &CountedProps) -> Html {
     }
 }
 
-/// Those that are shown, and the one that was chosen wherever it stands.
+/// Returns the nodes offered for removal: the visible rows and the current choice.
 fn candidates(rows: &[Row<'_>], shown: usize, chosen: Option<usize>) -> Vec<(usize, AttrValue)> {
     let rows = rows.iter().enumerate();
     let wanted = rows.filter(|&(place, row)| place < shown || chosen == Some(row.number));
@@ -192,9 +192,14 @@ fn removal(whose: SystemText, comparison: &Comparison) -> Option<String> {
     let removal = comparison.removal?;
     let leaving = comparison.nodes.get(removal.leaving)?;
     let keys = comparison.keys + comparison.homeless;
-    let theirs = (leaving.theirs, removal.theirs);
-    let leaving = (whose, leaving.name.as_str());
-    Some(text::removal(leaving, keys, theirs, removal.ours))
+    Some(text::removal(
+        whose,
+        leaving.name.as_str(),
+        keys,
+        leaving.theirs,
+        removal.theirs,
+        removal.ours,
+    ))
 }
 
 fn headings(whose: SystemText) -> Html {
@@ -236,13 +241,13 @@ fn cells(part: Part) -> Html {
 
 #[derive(PartialEq, Properties)]
 struct LeavingProps {
-    /// Their numbers and names.
+    /// The index and name of each candidate.
     nodes: Vec<(usize, AttrValue)>,
     leaving: Option<usize>,
     choose: Callback<Option<usize>>,
 }
 
-/// Chooses the node that goes.
+/// Renders the drop-down that selects the node to remove.
 #[component]
 fn Leaving(props: &LeavingProps) -> Html {
     let onchange = {
@@ -250,7 +255,7 @@ fn Leaving(props: &LeavingProps) -> Html {
         Callback::from(move |event: Event| {
             let select = event.target_dyn_into::<HtmlSelectElement>();
             let place = select.and_then(|select| usize::try_from(select.selected_index()).ok());
-            // The first one stands for the fullest.
+            // The first option means "the fullest node".
             let chosen = place.and_then(|place| nodes.get(place.checked_sub(1)?));
             choose.emit(chosen.map(|(number, _)| *number));
         })

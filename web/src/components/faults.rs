@@ -1,4 +1,4 @@
-//! What a person lets go wrong, and what came of it, behind a line that says how things are.
+//! The faults panel: injects faults and lists the affected nodes.
 
 use std::rc::Rc;
 
@@ -24,22 +24,22 @@ use crate::view::faults::{
 };
 use crate::view::numbers::count;
 
-/// What the faults need.
+/// Properties of [`Faults`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// Every node.
+    /// The node table.
     pub nodes: Section<NodeTable>,
-    /// The node in focus: it is offered first.
+    /// The selected node, which is the default target of a fault.
     pub selected: Option<NodeId>,
-    /// Whether they are open.
+    /// Whether the panel is open.
     pub is_open: bool,
-    /// On which ground.
+    /// The active colour scheme.
     pub look: Look,
-    /// What was refused.
+    /// The commands that the engine most recently refused.
     pub refusals: Refusals,
 }
 
-/// The faults.
+/// Renders a collapsible panel with a one-line summary.
 #[component]
 pub fn Faults(props: &Props) -> Html {
     let dispatch = use_dispatch();
@@ -74,18 +74,18 @@ pub fn Faults(props: &Props) -> Html {
     }
 }
 
-/// Chooses a node and does something to it.
+/// Renders the node selector and the fault buttons.
 #[component]
 fn Actions(props: &Props) -> Html {
     let engine = use_engine();
-    // By its name, which a node that replaces it keeps.
+    // Track the target by name, because a replacement node keeps the name but not the id.
     let chosen = use_state_eq(|| None::<String>);
     let in_focus = props.nodes.get().zip(props.selected);
     let in_focus = in_focus.and_then(|(table, node)| there(table).find(|row| row.id == node));
     let in_focus = in_focus.map(|row| row.name.to_string());
     let newly = chosen.clone();
     use_effect_with(in_focus, move |name| {
-        // Where no node is in focus any more, this one stays.
+        // Keep the target when the selection is cleared.
         if name.is_some() {
             newly.set(name.clone());
         }
@@ -94,7 +94,7 @@ fn Actions(props: &Props) -> Html {
     let shown = list.clone();
     let name = chosen_row(props, chosen.as_deref()).map(|row| row.name.to_string());
     use_effect_with((name, props.nodes.revision()), move |(name, _)| {
-        // What a person chose once, no attribute changes.
+        // Set the value directly: `selected` attributes are ignored once the user has chosen.
         if let (Some(list), Some(name)) = (shown.cast::<HtmlSelectElement>(), name) {
             list.set_value(name);
         }
@@ -155,7 +155,7 @@ fn Actions(props: &Props) -> Html {
     }
 }
 
-/// The node that is offered: the one of this name, or the one in focus, or the first.
+/// Returns the target node: the one called `name`, else the selected one, else the first.
 fn chosen_row<'a>(props: &'a Props, name: Option<&str>) -> Option<&'a NodeRow> {
     let table = props.nodes.get()?;
     let row = there(table).find(|row| Some(row.name.as_str()) == name);
@@ -163,7 +163,7 @@ fn chosen_row<'a>(props: &'a Props, name: Option<&str>) -> Option<&'a NodeRow> {
     row.or_else(|| there(table).next())
 }
 
-/// Who is in trouble, and what is believed of whom.
+/// Renders the affected nodes with their actual condition and their detected health.
 #[component]
 fn Troubled(props: &Props) -> Html {
     let Some(table) = props.nodes.get() else {

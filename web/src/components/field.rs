@@ -1,5 +1,5 @@
-//! A text field that keeps what is typed to itself until it is entered, and as long as it is
-//! refused and nothing else is asked. It knows no engine.
+//! A text field that holds a draft until the user commits it. A rejected draft stays visible until
+//! it is edited or another command is sent.
 
 use wasm_bindgen::JsCast;
 use web_sys::{Event, HtmlInputElement, InputEvent, KeyboardEvent};
@@ -10,44 +10,44 @@ use yew::{
 use super::text_field::TextField;
 use crate::hooks::use_sent;
 
-/// What a field needs.
+/// Properties of [`Field`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// Its id, the only one of that name in the document.
+    /// The element id. Must be unique in the document.
     pub id: AttrValue,
-    /// Its name for a screen reader, and beside it unless `is_bare`.
+    /// The accessible name, also displayed unless `hide_label` is set.
     pub label: AttrValue,
-    /// What stands.
+    /// The current value, shown when there is no draft.
     pub value: AttrValue,
-    /// Takes what was entered, or says why not.
+    /// Called with the committed text. Returns an error message to reject it.
     pub enter: Callback<String, Result<(), String>>,
-    /// Why what was entered last was refused after all.
+    /// The engine's reason for refusing a value that `on_commit` accepted.
     #[prop_or_default]
     pub refusal: Option<AttrValue>,
-    /// The refusal is obsolete: something else is typed, or nothing.
+    /// Called when the draft is edited or discarded, which makes `refusal` obsolete.
     #[prop_or_default]
     pub edited: Callback<()>,
-    /// The value waits its turn.
+    /// Whether the value is queued behind another change.
     #[prop_or_default]
     pub is_waiting: bool,
-    /// Digits alone are expected.
+    /// Whether only digits are expected.
     #[prop_or_default]
     pub is_number: bool,
-    /// Only a screen reader is told the name.
+    /// Whether the label is for screen readers only.
     #[prop_or_default]
     pub is_bare: bool,
-    /// Nothing can be entered now.
+    /// Whether the field is disabled.
     #[prop_or_default]
     pub is_disabled: bool,
-    /// A word of explanation beside the name.
+    /// A short explanation displayed next to the label.
     #[prop_or_default]
     pub note: AttrValue,
-    /// What it looks like.
+    /// Extra CSS classes.
     #[prop_or_default]
     pub class: Classes,
 }
 
-/// What a person typed, as far as it went.
+/// The state of the user's input.
 #[derive(Clone, Debug, PartialEq)]
 enum Draft {
     None,
@@ -56,7 +56,7 @@ enum Draft {
     Entered(String),
 }
 
-/// The field.
+/// Renders a text field that validates on commit and reverts on Escape.
 #[component]
 pub fn Field(props: &Props) -> Html {
     let draft = use_state_eq(|| Draft::None);
@@ -64,7 +64,8 @@ pub fn Field(props: &Props) -> Html {
         let (draft, edited) = (draft.clone(), props.edited.clone());
         let value = props.value.clone();
         Callback::from(move |event: InputEvent| {
-            // Typed back to what stands, it gets no `change` event when it is left: the draft would stay.
+            // Text edited back to the current value fires no `change` event on blur, so drop the
+            // draft here.
             let typed = text_of(&event).filter(|text| **text != *value);
             draft.set(typed.map_or(Draft::None, Draft::Typing));
             edited.emit(());
@@ -106,7 +107,7 @@ pub fn Field(props: &Props) -> Html {
                 draft.set(Draft::None);
                 edited.emit(());
                 if is_edited {
-                    // The next one is for what is around the field.
+                    // Only a second Escape should reach the enclosing panel.
                     event.stop_propagation();
                 }
             }
@@ -131,7 +132,7 @@ pub fn Field(props: &Props) -> Html {
     }
 }
 
-/// What the field holds, and what is wrong with that.
+/// Returns the text and the error to display.
 fn shown(draft: &Draft, props: &Props) -> (AttrValue, Option<AttrValue>) {
     let refusal = props.refusal.clone();
     match draft {
@@ -142,7 +143,7 @@ fn shown(draft: &Draft, props: &Props) -> (AttrValue, Option<AttrValue>) {
     }
 }
 
-/// The text of the field in which something happened.
+/// Returns the value of the input element that `event` targets.
 pub fn text_of(event: &Event) -> Option<String> {
     let input: HtmlInputElement = event.target()?.dyn_into().ok()?;
     Some(input.value())

@@ -1,4 +1,4 @@
-//! A made population: its shape and parameters.
+//! The form for generating a synthetic dataset.
 
 use std::str::FromStr;
 
@@ -12,7 +12,7 @@ use super::field::Field;
 use crate::hooks::{Mistakes, use_engine, use_mistakes};
 use crate::text::{keys as text, whole_number};
 
-/// What stands when nothing was chosen.
+/// The form's initial values.
 const FIRST: Population = Population {
     shape: ZIPF,
     keys: 100_000,
@@ -31,14 +31,14 @@ const PARAMETER: &str = "generator-parameter";
 const KEYS: &str = "generator-keys";
 const SEED: &str = "generator-seed";
 
-/// What the form needs.
+/// Properties of [`Generator`].
 #[derive(Clone, Copy, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// The one that stands, if such a one does.
+    /// The parameters of the loaded dataset, if it was generated.
     pub standing: Option<Population>,
 }
 
-/// The form.
+/// Renders the distribution selector and its parameters.
 #[component]
 pub fn Generator(props: &Props) -> Html {
     let engine = use_engine();
@@ -121,7 +121,7 @@ pub fn Generator(props: &Props) -> Html {
 
 type Read = fn(Population, &str) -> Result<Population, String>;
 
-/// What is wrong with a field is obsolete once it is edited.
+/// Returns a callback that clears the error of `field`.
 fn edits(mistakes: &Mistakes, field: &'static str) -> Callback<()> {
     let mistakes = mistakes.clone();
     Callback::from(move |()| mistakes.note(field, false))
@@ -183,7 +183,7 @@ fn with_exponent(population: Population, typed: &str) -> Result<Population, Stri
     let exponent: f64 = typed
         .parse()
         .map_err(|_| text::NOT_AN_EXPONENT.to_owned())?;
-    // What is not a number rounds to 0, which is out of the bounds.
+    // NaN casts to 0, which fails the range check.
     let exponent = (exponent * 1_000.0).round() as u32;
     if !(1..=EXPONENT_MAX).contains(&exponent) {
         return Err(text::NOT_AN_EXPONENT.to_owned());
@@ -195,11 +195,11 @@ fn with_exponent(population: Population, typed: &str) -> Result<Population, Stri
     })
 }
 
-/// A whole number within bounds.
+/// Parses an integer in `low..=high`, allowing commas as thousands separators.
 ///
 /// # Errors
 ///
-/// In words for the page, which numbers it may be.
+/// Returns a user-facing message that states the allowed range.
 pub fn whole<T>(typed: &str, low: T, high: T) -> Result<T, String>
 where
     T: FromStr + PartialOrd + Copy + Into<u64>,
@@ -210,8 +210,8 @@ where
         .ok_or_else(|| whole_number(low.into(), high.into()))
 }
 
-/// A number without the commas between its thousands; nothing where one stands elsewhere: it may be meant
-/// for a decimal point.
+/// Removes thousands separators. Returns `None` if a comma appears anywhere else, because it may be
+/// meant as a decimal separator.
 fn without_commas(typed: &str) -> Option<String> {
     let mut groups = typed.split(',');
     let first = groups.next()?.len();
@@ -227,7 +227,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_comma_is_read_between_thousands_alone() {
+    fn accepts_commas_only_between_thousands() {
         let read = |typed| whole(typed, 1, 5_000_000_u32).ok();
         assert_eq!(read("1000000"), Some(1_000_000));
         assert_eq!(read("1,000,000"), Some(1_000_000));

@@ -1,4 +1,4 @@
-//! Name, clock, pace, undo and redo, link, theme.
+//! The header bar: clock, simulation speed, transfer progress, undo and redo, link and theme.
 
 use std::sync::Arc;
 
@@ -19,32 +19,32 @@ use crate::text::frame;
 use crate::view::numbers::clock;
 use crate::view::verdict::deed;
 
-/// What the header needs.
+/// Properties of [`Header`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// What stands, the seed among it.
+    /// The current cluster spec.
     pub situation: Section<Arc<Situation>>,
-    /// What the link tells of it.
+    /// Maps the current spec to the one that a link should contain.
     pub linked: Linked,
-    /// Simulated time.
+    /// The current simulated time.
     pub now: Instant,
-    /// Chosen pace.
+    /// The selected simulation speed.
     pub pace: Pace,
-    /// Chosen theme.
+    /// The selected theme.
     pub theme: Theme,
-    /// What undo would take back.
+    /// The action that undo would revert.
     pub undo: Option<Deed>,
-    /// What redo would do again.
+    /// The action that redo would reapply.
     pub redo: Option<Deed>,
-    /// The transfer under way.
+    /// The data transfer in progress.
     pub transfer: Option<TransferProgress>,
-    /// Changes that wait.
+    /// The number of queued layout changes.
     pub waiting: u32,
-    /// For their names.
+    /// The node table.
     pub nodes: Section<NodeTable>,
 }
 
-/// The header.
+/// Renders the header bar.
 #[component]
 pub fn Header(props: &Props) -> Html {
     let now = clock(props.now.since(Instant::ZERO));
@@ -103,7 +103,7 @@ struct UndoProps {
 #[component]
 fn UndoButtons(props: &UndoProps) -> Html {
     let engine = use_engine();
-    // A button that is off natively would lose the focus.
+    // The buttons use `aria-disabled`, because a natively disabled button would lose focus.
     let send = |deed: &Option<Deed>, command: Command| {
         let (engine, is_off) = (engine.clone(), deed.is_none());
         Callback::from(move |_| {
@@ -170,18 +170,18 @@ fn CopyLink(props: &CopyLinkProps) -> Html {
     html! { <button class="button copy-link" {onclick} aria-live="polite">{ *label }</button> }
 }
 
-/// Begins to put the link on the clipboard, or says why it cannot.
+/// Starts copying the link to the clipboard, or returns a message that explains why it cannot.
 fn write_link(situation: &Situation) -> Result<Promise, &'static str> {
-    // What stands in the address bar may be a moment old.
+    // Build the URL afresh, because the address bar is updated with a delay.
     let address = address_of(situation).ok_or(frame::LINK_TOO_LARGE)?;
     let clipboard = window().map(|page| page.navigator().clipboard());
-    // Over plain HTTP a browser has none.
+    // The clipboard API is unavailable over plain HTTP.
     let clipboard = clipboard.filter(|clipboard| !clipboard.is_undefined());
     let clipboard = clipboard.ok_or(frame::LINK_NOT_COPIED)?;
     Ok(clipboard.write_text(&address))
 }
 
-/// How long the button says what became of the link.
+/// How long the button shows the result of copying.
 const COPIED_SHOWN_MS: u32 = 2_000;
 
 #[derive(PartialEq, Properties)]

@@ -1,5 +1,6 @@
-//! What stands at a place of the ring: the exact range, its owners, its load and hottest keys. The
-//! way there by keyboard, too: a key, a token, the range before and after.
+//! The inspection panel: the bounds, owners, load and hottest keys of a range or node.
+//!
+//! Its search field and previous/next buttons make the ring accessible by keyboard.
 
 use std::rc::Rc;
 
@@ -20,21 +21,21 @@ use crate::text::ring as text;
 use crate::view::numbers::{bytes, percent, percent_of, ratio, short_count, token, typed_token};
 use crate::view::rows::{name_of, row_of};
 
-/// Tokens written out; a person who wants more has the drawing.
+/// The maximum number of tokens listed. The canvas shows the rest.
 const TOKENS_WRITTEN: usize = 12;
 
-/// What the panel needs.
+/// Properties of [`Inspect`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// What stands there.
+    /// Details of the inspected range or node.
     pub inspection: Section<Inspection>,
-    /// For the nodes' names.
+    /// The node table.
     pub nodes: Section<NodeTable>,
-    /// On which ground.
+    /// The active colour scheme.
     pub look: Look,
 }
 
-/// The panel.
+/// Renders the search form and the details of the inspected range or node.
 #[component]
 pub fn Inspect(props: &Props) -> Html {
     let sought = use_state_eq(|| None::<String>);
@@ -55,7 +56,7 @@ pub fn Inspect(props: &Props) -> Html {
 
 #[derive(PartialEq, Properties)]
 struct FindProps {
-    /// Takes the key that is looked for; `None` for a token.
+    /// Called with the key being searched for, or `None` if the user entered a token.
     seek: Callback<Option<String>>,
 }
 

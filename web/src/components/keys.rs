@@ -1,4 +1,4 @@
-//! Where keys come from: the sample, a seed, or a person's own file.
+//! The keys panel: loads the bundled sample, a generated dataset or the user's own file.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -18,32 +18,32 @@ use crate::text::keys as text;
 use crate::view::numbers::ratio;
 use crate::wire::{Comparing, Comparison, LoadingState, Report, SAMPLE_NAME, TopologyRead};
 
-/// What the panel needs.
+/// Properties of [`Keys`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// The source shown.
+    /// The selected tab.
     pub choice: KeyChoice,
-    /// The source in force.
+    /// The current cluster spec.
     pub situation: Section<Arc<Situation>>,
-    /// How many keys are on the ring.
+    /// The number of keys on the ring.
     pub keys: Option<u64>,
-    /// Loading under way.
+    /// The progress of the running key load.
     pub loading: Option<LoadingState>,
-    /// How the last loading ended.
+    /// The outcome of the latest key load.
     pub report: Option<Rc<Report>>,
-    /// What was made of a text of another system.
+    /// The result of parsing the latest imported configuration.
     pub topology: Rc<TopologyRead>,
-    /// How many texts were read.
+    /// The number of configurations parsed so far.
     pub reads: u32,
-    /// How far comparing that system with the ring is.
+    /// The status of the comparison with the imported system.
     pub comparing: Comparing,
-    /// What came of it.
+    /// The latest finished comparison.
     pub comparison: Option<Rc<Comparison>>,
-    /// Why a situation was refused.
+    /// The engine's reason for refusing a cluster spec.
     pub refusal: Option<AttrValue>,
 }
 
-/// The panel.
+/// Renders the source tabs, the load progress and the load report.
 #[component]
 pub fn Keys(props: &Props) -> Html {
     let dispatch = use_dispatch();
@@ -75,7 +75,7 @@ pub fn Keys(props: &Props) -> Html {
             if props.choice == KeyChoice::Sample {
                 <Sample situation={props.situation.clone()} keys={props.keys} />
             }
-            // Hidden, not gone: what was typed or pasted there stays, and a comparison goes on.
+            // Keep hidden tabs mounted, so that input is preserved and a comparison continues.
             <div hidden={props.choice != KeyChoice::Generated}>
                 <Generator standing={generated(props)} />
             </div>
@@ -93,7 +93,7 @@ pub fn Keys(props: &Props) -> Html {
             if let Some(loading) = &props.loading {
                 <Loading loading={loading.clone()} />
             }
-            // It is there before there is anything to say, so that it is read out.
+            // Rendered even when empty, so that screen readers announce later content.
             <div class="said" role="status">
                 { report.map(|report| ended(report)).unwrap_or_default() }
             </div>
@@ -134,7 +134,7 @@ fn Sample(props: &SampleProps) -> Html {
 
 #[derive(PartialEq, Properties)]
 struct OwnProps {
-    /// What else of one's own can be brought.
+    /// Further import controls, rendered below the file picker.
     children: Children,
 }
 
@@ -149,7 +149,7 @@ fn Own(props: &OwnProps) -> Html {
         if let Some(file) = input.files().and_then(|files| files.get(0)) {
             engine.load_file(&file);
         }
-        // The same file can be chosen again.
+        // Reset the input so that choosing the same file again fires an event.
         input.set_value("");
     });
     html! {
@@ -187,8 +187,8 @@ fn Loading(props: &LoadingProps) -> Html {
     }
 }
 
-/// A report of what was loaded stands with its source, while that is on the ring; that nothing was
-/// loaded, with each.
+/// Returns whether to show `report`. A success appears on its source's tab while those keys are on
+/// the ring; a failure or cancellation appears on every tab.
 fn is_shown(report: &Report, props: &Props) -> bool {
     let (Report::Loaded(loaded), Some(situation)) = (report, props.situation.get()) else {
         return true;
@@ -203,7 +203,7 @@ fn is_shown(report: &Report, props: &Props) -> bool {
     is_on_the_ring && KeyChoice::of(&situation.keys) == props.choice
 }
 
-/// The made population that lies on the ring.
+/// Returns the parameters of the loaded dataset, if it was generated.
 fn generated(props: &Props) -> Option<Population> {
     match &props.situation.get()?.keys {
         KeySource::Generated(population) => Some(*population),
@@ -211,7 +211,7 @@ fn generated(props: &Props) -> Option<Population> {
     }
 }
 
-/// What lies on the ring.
+/// Renders a description of the loaded dataset.
 fn standing(props: &Props) -> Html {
     match (props.situation.get(), props.keys) {
         (Some(situation), Some(keys)) => {

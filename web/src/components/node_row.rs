@@ -22,28 +22,28 @@ use crate::view::faults::Down;
 use crate::view::numbers::{bytes, count, percent, percent_of, ratio, short_count, signed};
 use crate::view::rows::{Scale, fair_keys};
 
-/// What a row needs.
+/// Properties of [`NodeRow`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// The node.
+    /// The node's data.
     pub row: Row,
-    /// Its place in the whole table, from 1; the heading is 1.
+    /// The 1-based ARIA row index, where the heading is row 1.
     pub place: usize,
-    /// What bars are drawn against.
+    /// The scale of the bars.
     pub scale: Scale,
-    /// Everyone who can be replaced, when it can.
+    /// All replaceable nodes, if this node is one of them.
     pub down: Option<Rc<Down>>,
-    /// On which ground.
+    /// The active colour scheme.
     pub look: Look,
-    /// Whether it is in focus.
+    /// Whether the node is selected.
     pub is_selected: bool,
-    /// What waits its turn.
+    /// Edits that the engine has not applied yet.
     pub wanted: Wanted,
-    /// What was refused.
+    /// The commands that the engine most recently refused.
     pub refusals: Refusals,
 }
 
-/// The row.
+/// Renders a node's statistics and its edit controls.
 #[component]
 pub fn NodeRow(props: &Props) -> Html {
     let row = &props.row;
@@ -188,7 +188,7 @@ fn ZoneCell(props: &CellProps) -> Html {
     cell(props, &engine, Subject::Zone(id), value, enter)
 }
 
-/// What a field shows: the value that waits, else the one in force.
+/// Returns the pending value of `subject` if there is one, and otherwise `value`.
 fn stands(props: &CellProps, subject: &Subject, value: &str) -> AttrValue {
     let wanted = props.wanted.of(subject);
     wanted.unwrap_or_else(|| AttrValue::from(value.to_owned()))
@@ -232,7 +232,7 @@ fn RemoveCell(props: &CellProps) -> Html {
     let subject = Subject::Removal(vec![node]);
     let waits = props.wanted.of(&subject).is_some();
     let is_going = waits || matches!(props.row.state, NodeState::Leaving | NodeState::Removed);
-    // In a sorted table another row may stand there at once.
+    // In a sorted table, the second click of a double click could land on another row.
     let onclick = once(move || {
         if !is_going {
             engine.send(Command::Remove(vec![node]));
@@ -258,7 +258,7 @@ fn RemoveCell(props: &CellProps) -> Html {
     }
 }
 
-/// Keys now as a bar, before as an outline, the fair share as a tick.
+/// Renders the key count as a bar, the previous count as an outline and the fair share as a tick.
 fn keys_cell(row: &Row, scale: &Scale) -> Html {
     let fair = fair_keys(row, scale.total.keys);
     let part = |keys: u64| format!("{:.4}", ratio(keys, scale.keys));

@@ -1,4 +1,4 @@
-//! The node table: only the rows in sight are in the document.
+//! The nodes panel. Its table is virtualized: only rows near the viewport are in the document.
 
 use std::rc::Rc;
 
@@ -21,10 +21,11 @@ use crate::text::nodes;
 use crate::view::faults::{Down, is_replaceable};
 use crate::view::rows::{Column, HEAD_HEIGHT, Order, ROW_HEIGHT, Scale, Window, present};
 
-/// The id of the table's room: where the link past the ring leads.
+/// The element id of the table's scroll container, which is the target of the skip link.
 pub const TABLE_ID: &str = "node-table";
 
-/// Columns in order: what a change does first, so that a narrow screen shows it; what is set last.
+/// The column order. The effects of a change come first so that narrow screens show them;
+/// configuration comes last.
 const COLUMNS: [Column; 10] = [
     Column::Node,
     Column::Keys,
@@ -38,26 +39,26 @@ const COLUMNS: [Column; 10] = [
     Column::Zone,
 ];
 
-/// What the table needs.
+/// Properties of [`Nodes`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// Every node.
+    /// The node table.
     pub nodes: Section<NodeTable>,
-    /// Order of the rows.
+    /// The sort order of the node table.
     pub order: Order,
-    /// The node in focus.
+    /// The selected node.
     pub selected: Option<NodeId>,
-    /// On which ground.
+    /// The active colour scheme.
     pub look: Look,
-    /// No more changes can wait.
+    /// Whether the queue of layout changes is full.
     pub is_full: bool,
-    /// What waits its turn.
+    /// Edits that the engine has not applied yet.
     pub wanted: Wanted,
-    /// What was refused.
+    /// The commands that the engine most recently refused.
     pub refusals: Refusals,
 }
 
-/// The panel of nodes.
+/// Renders the node table and the forms for adding nodes.
 #[component]
 pub fn Nodes(props: &Props) -> Html {
     let standing = props.nodes.get().map_or(0, |table| present(table).count());
@@ -102,7 +103,7 @@ fn Table(props: &Props) -> Html {
     let (width, height) = use_size(&sight);
     let scrolled = use_state_eq(|| 0.0_f64);
     let (typed_in, standing) = (sight.clone(), use_mut_ref(Vec::<NodeId>::new));
-    // Grows when a field is left: rows that waited for it may move then.
+    // Incremented when a field loses focus, to trigger any sorting that was postponed.
     let fields_left = use_state(|| 0_u32);
     let wish = (props.nodes.clone(), props.order, *fields_left);
     let prepared = use_memo(wish, |(nodes, order, _)| {
@@ -111,7 +112,8 @@ fn Table(props: &Props) -> Html {
         let id = |row: &usize| table.rows[*row].id;
         let mut standing = standing.borrow_mut();
         if typed_in.cast::<Element>().as_ref().is_some_and(is_typed_in) {
-            // No row moves from under what a person types: the rest would be taken for shortcuts.
+            // Keep the order while the user types. Moving the row would drop the focus, and further
+            // keystrokes would trigger shortcuts.
             let place = |row: &usize| standing.iter().position(|stands| *stands == id(row));
             places.sort_by_cached_key(|row| place(row).unwrap_or(usize::MAX));
         }
@@ -127,7 +129,7 @@ fn Table(props: &Props) -> Html {
         let (sight, scrolled, edges) = (sight.clone(), scrolled.clone(), edges.clone());
         Callback::from(move |_: Event| {
             if let Some(sight) = sight.cast::<Element>() {
-                // Whole rows only: a scroll within a row draws the same ones.
+                // Round to whole rows, so that scrolling within a row causes no render.
                 scrolled.set((f64::from(sight.scroll_top()) / ROW_HEIGHT).floor() * ROW_HEIGHT);
                 edges.set(Edges::of(&sight));
             }
@@ -145,7 +147,7 @@ fn Table(props: &Props) -> Html {
             laid.set(Edges::of(&sight));
         }
     });
-    // Other rows are not laid out yet: what is below them is counted.
+    // New rows have not been laid out yet, so compute the overflow instead of measuring it.
     let (counted, top) = (edges.clone(), *scrolled);
     use_effect_with((height as u32, rows), move |_| {
         counted.set(Edges {
@@ -170,13 +172,13 @@ fn Table(props: &Props) -> Html {
     }
 }
 
-/// The name of the node that came last.
+/// Returns the name of the most recently added node.
 fn newest(props: &Props) -> Option<AttrValue> {
     let last = props.nodes.get()?.rows.last()?;
     Some(last.name.to_string().into())
 }
 
-/// Brings the row of a node that begins to join into sight.
+/// Scrolls a node's row into view when it starts joining.
 #[hook]
 fn use_newcomers(props: &Props, sight: &NodeRef, height: f64) {
     let joining = props.nodes.get().and_then(|table| {
@@ -189,7 +191,7 @@ fn use_newcomers(props: &Props, sight: &NodeRef, height: f64) {
             let places = order.places(&table.rows);
             places.iter().position(|&row| table.rows[row].id == node)
         });
-        // Not from under what a person types, either.
+        // Do not scroll while the user types.
         let sight = sight.cast::<Element>().filter(|sight| !is_typed_in(sight));
         if let (Some(place), Some(sight)) = (place, sight) {
             let top = place as f64 * ROW_HEIGHT;
@@ -200,7 +202,7 @@ fn use_newcomers(props: &Props, sight: &NodeRef, height: f64) {
     });
 }
 
-/// Also while another window is in front.
+/// Returns whether an input in `table` is the active element, even if the window is inactive.
 fn is_typed_in(table: &Element) -> bool {
     let active = table
         .owner_document()
@@ -208,23 +210,23 @@ fn is_typed_in(table: &Element) -> bool {
     active.is_some_and(|active| active.tag_name() == "INPUT" && table.contains(Some(&active)))
 }
 
-/// The node in whose row a person types.
+/// Returns the node whose row is being edited.
 fn typed_row(table: &Element) -> Option<NodeId> {
     let active = table.owner_document()?.active_element()?;
-    // The id of a field ends in its node's.
+    // A field's element id ends with the node id.
     let id = active.id();
     let (_, node) = id.rsplit_once('-').filter(|_| is_typed_in(table))?;
     node.parse().ok().map(NodeId)
 }
 
-/// What all rows are drawn from.
+/// Memoized data shared by all rows.
 struct Prepared {
     places: Vec<usize>,
     scale: Scale,
     down: Rc<Down>,
 }
 
-/// Where the table goes on beyond what is in sight.
+/// The directions in which the table extends beyond the viewport.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Edges {
     below: bool,
@@ -288,8 +290,8 @@ fn rows_in_sight(
     }
 }
 
-/// The rows to draw, with their places and how many before each are left out: those in sight, and the one
-/// that a person types in.
+/// Returns the rows in `window` plus the row being edited, each as (number of rows skipped before
+/// it, position, row).
 fn drawn_rows<'a>(
     table: &'a NodeTable,
     places: &[usize],

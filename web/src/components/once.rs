@@ -1,12 +1,13 @@
-//! A click on a button that another one may take the place of at once.
+//! Double-click protection for buttons that may be replaced as soon as they are clicked.
 
 use web_sys::MouseEvent;
 use yew::Callback;
 
-/// Does it for the first click of several in a row: the next would hit what stands there by then.
+/// Returns a handler that runs `act` only for the first click of a series. Later clicks could hit a
+/// different button in the same position.
 pub(super) fn once(act: impl Fn() + 'static) -> Callback<MouseEvent> {
     Callback::from(move |event: MouseEvent| {
-        // None are counted of a key.
+        // Keyboard activation reports a click count of 0.
         if event.detail() <= 1 {
             act();
         }

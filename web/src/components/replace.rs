@@ -1,4 +1,4 @@
-//! A button by which new nodes take the parts of those that are down.
+//! The button that replaces stopped nodes with new ones.
 
 use std::rc::Rc;
 
@@ -12,26 +12,26 @@ use crate::hooks::use_engine;
 use crate::text::faults as text;
 use crate::view::faults::Down;
 
-/// What the button needs.
+/// Properties of [`Replace`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// Its id, the only one of that name in the document.
+    /// The element id. Must be unique in the document.
     pub id: AttrValue,
-    /// Who is to be replaced.
+    /// The nodes to replace.
     pub down: Rc<Down>,
-    /// What was refused.
+    /// The commands that the engine most recently refused.
     pub refusals: Refusals,
-    /// What it looks like.
+    /// Extra CSS classes.
     #[prop_or_default]
     pub class: Classes,
 }
 
-/// The button.
+/// Renders the button and, if the replacement was refused, the reason.
 #[component]
 pub fn Replace(props: &Props) -> Html {
     let engine = use_engine();
     let Down { ids, names } = &*props.down;
-    // There are several of these: what is refused is told where it was asked for.
+    // The button appears in several places. Show a refusal only at the one that was clicked.
     let is_asked = use_state_eq(|| false);
     let refusal = props.refusals.why(&Subject::Replacement(ids.clone()));
     let refusal = refusal.filter(|_| *is_asked);

@@ -1,4 +1,4 @@
-//! Put, get, delete: a client's request, keyboard first.
+//! The request panel: sends a put, get or delete and shows its trace.
 
 use std::sync::Arc;
 
@@ -18,25 +18,25 @@ use crate::palette::Look;
 use crate::state::Action;
 use crate::text::ring as text;
 
-/// The id of the key's field, for the shortcut that leads there.
+/// The element id of the key field, which a keyboard shortcut focuses.
 pub const KEY_FIELD: &str = "request-key";
 
-/// What the box needs.
+/// Properties of [`Request`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// In whose name requests are made.
+    /// The simulated user who sends requests.
     pub user: User,
-    /// The last request.
+    /// The trace of the latest request.
     pub trace: Section<Trace>,
-    /// For what was written.
+    /// The current cluster spec.
     pub situation: Section<Arc<Situation>>,
-    /// The last change.
+    /// The report on the latest layout change.
     pub change: Section<ChangeReport>,
-    /// For the nodes' names.
+    /// The node table.
     pub nodes: Section<NodeTable>,
-    /// On which ground.
+    /// The active colour scheme.
     pub look: Look,
-    /// What was refused.
+    /// The commands that the engine most recently refused.
     pub refusals: Refusals,
 }
 
@@ -47,13 +47,13 @@ enum Operation {
     Delete,
 }
 
-/// The box.
+/// Renders the request form and the latest trace.
 #[component]
 pub fn Request(props: &Props) -> Html {
     let (engine, dispatch) = (use_engine(), use_dispatch());
     let operation = use_state_eq(|| Operation::Get);
     let key = use_node_ref();
-    // Kept here: its field is there for a put alone.
+    // The value lives here because its field is mounted only for a put.
     let value = use_state_eq(AttrValue::default);
     let onsubmit = {
         let (engine, dispatch) = (engine.clone(), dispatch.clone());
@@ -63,7 +63,7 @@ pub fn Request(props: &Props) -> Html {
             event.prevent_default();
             let key = typed(&key).into_bytes();
             if !key.is_empty() {
-                // What is refused leaves what is looked at.
+                // An empty key is refused, and must not change the selection.
                 dispatch.dispatch(Action::Request(token(&key)));
             }
             let asked = match operation {

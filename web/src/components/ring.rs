@@ -1,4 +1,4 @@
-//! The drawing of the ring, and what the pointer finds on it.
+//! The ring panel: the canvas, its tooltip and pointer handling.
 
 mod stage;
 
@@ -32,32 +32,32 @@ use crate::view::numbers::{count, percent, percent_of, token};
 use crate::view::rows::{name_of, present, row_of, tag};
 use crate::view::trace::is_current;
 
-/// What the drawing needs.
+/// Properties of [`Ring`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// The ring.
+    /// Range ownership and key density, for drawing.
     pub ring: Section<RingPicture>,
-    /// Every node.
+    /// The node table.
     pub nodes: Section<NodeTable>,
-    /// The last change.
+    /// The report on the latest layout change.
     pub change: Section<ChangeReport>,
-    /// The last request.
+    /// The trace of the latest request.
     pub trace: Section<Trace>,
-    /// What is looked at.
+    /// Details of the inspected range or node.
     pub inspection: Section<Inspection>,
-    /// Whether data moves.
+    /// Whether a data transfer is in progress.
     pub is_moving: bool,
-    /// Copies that arrived.
+    /// The transfer batches reported by the latest snapshot.
     pub flights: Rc<Vec<Flight>>,
-    /// Number of the snapshot that they came with.
+    /// The number of the snapshot that reported `flights`.
     pub number: u64,
-    /// What is in focus.
+    /// The current selection.
     pub focus: Focus,
-    /// On which ground.
+    /// The active colour scheme.
     pub look: Look,
 }
 
-/// What the pointer is on.
+/// The range or marker under the pointer.
 #[derive(Clone, Copy, Debug, PartialEq)]
 struct Hover {
     hit: Hit,
@@ -67,7 +67,7 @@ struct Hover {
     at: Point,
 }
 
-/// The drawing.
+/// Renders the ring on three stacked canvases.
 #[component]
 pub fn Ring(props: &Props) -> Html {
     let room = use_node_ref();
@@ -75,7 +75,7 @@ pub fn Ring(props: &Props) -> Html {
     let (width, height) = use_size(&room);
     let size = width.min(height).floor();
     let hover = use_state_eq(|| None::<Hover>);
-    // What the pointer was on may be another's since.
+    // After a ring change, the hovered range may have a different owner.
     let stale = hover.clone();
     use_effect_with(props.ring.revision(), move |_| stale.set(None));
     let ids = use_memo(props.nodes.clone(), |nodes| {
@@ -117,8 +117,8 @@ pub fn Ring(props: &Props) -> Html {
     }
 }
 
-/// What was told of what is in focus, for as long as this ring stands: the pointer asks for other places
-/// meanwhile.
+/// Caches the inspection of the selection until the ring changes, because hovering replaces the
+/// engine's inspection with that of other ranges.
 #[hook]
 fn use_told(props: &Props) -> Section<Inspection> {
     let told = use_mut_ref(|| (Focus::Ring, 0, Section::default()));
@@ -137,7 +137,7 @@ fn use_told(props: &Props) -> Section<Inspection> {
     told.2.clone()
 }
 
-/// Draws the ring when it, the look, the size or the selection changes.
+/// Redraws the ring when it, the colour scheme, the size or the selection changes.
 #[hook]
 fn use_backdrop(
     props: &Props,
@@ -192,7 +192,7 @@ fn use_backdrop(
     });
 }
 
-/// Draws what moves when any of it changes; frees the canvases in the end.
+/// Updates the overlay and the animations, and releases the canvases on unmount.
 #[hook]
 fn use_scene(props: &Props, stage: &Stage, hovered: Option<TokenRange>) {
     let ways = match props.change.get() {
@@ -236,7 +236,7 @@ struct Pointer {
     clicked: Callback<yew::MouseEvent>,
 }
 
-/// Turns places on the canvas into what stands there, and asks the engine about it.
+/// Returns pointer handlers that hit-test the canvas and ask the engine to inspect the result.
 #[hook]
 fn use_pointer(
     props: &Props,
@@ -301,7 +301,7 @@ fn use_pointer(
     };
     let pointed = **hover;
     let clicked = Callback::from(move |event: yew::MouseEvent| {
-        // What the pointer was told to be on: a click is a pixel less exact than a pointer.
+        // Prefer the hovered target, because click coordinates can be a pixel less precise.
         let clicked = pointed.or_else(|| found(event.offset_x(), event.offset_y()));
         let hit = clicked.map(|hover| hover.hit);
         dispatch.dispatch(Action::Focus(match hit {
@@ -317,7 +317,7 @@ fn use_pointer(
     }
 }
 
-/// What to ask the engine for what is in focus.
+/// Returns the inspection request for a selection.
 #[must_use]
 pub const fn inspect_of(focus: Focus) -> Inspect {
     match focus {
@@ -340,7 +340,7 @@ fn label(props: &Props) -> String {
     text::canvas_label(nodes, ring.virtual_nodes, keys, &name, &percent(share))
 }
 
-/// The large number: all keys, or those of the node in focus.
+/// Renders the key count in the centre: the total, or that of the selected node.
 fn centre(props: &Props) -> Html {
     let (Some(ring), Some(table)) = (props.ring.get(), props.nodes.get()) else {
         return Html::default();
@@ -388,8 +388,8 @@ fn tooltip(hover: &Hover, props: &Props, size: f64) -> Html {
         None | Some(Condition::Well) => sentence,
         Some(condition) => text::in_trouble(&sentence, faults::condition(condition)),
     };
-    // Below the pointer; the further right that is, the more of it stands to the left, so that it
-    // never leaves the ring's room.
+    // Place the tooltip below the pointer. Shift it left in proportion to the pointer's x position,
+    // so that it stays inside the container.
     let style = format!(
         "left: {:.0}px; top: {:.0}px; transform: translateX(-{:.1}%)",
         hover.at.x,

@@ -1,4 +1,4 @@
-//! The settings of the cluster, behind a line that says what they are.
+//! The settings panel: shows and edits the cluster's settings.
 
 use std::sync::Arc;
 
@@ -17,27 +17,27 @@ use crate::hooks::{use_dispatch, use_engine};
 use crate::state::Action;
 use crate::text::settings as text;
 
-/// Steps of virtual nodes: the interest is logarithmic.
+/// Presets for the virtual node count, on a roughly logarithmic scale.
 const VIRTUAL_NODES: [u32; 7] = [1, 3, 10, 50, 150, 256, 512];
 
-/// What the settings need.
+/// Properties of [`Settings`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// What is wanted.
+    /// The current cluster spec.
     pub situation: Section<Arc<Situation>>,
-    /// What nodes go by.
+    /// The settings that the nodes currently use.
     pub settings: Section<SettingsInForce>,
-    /// For what is in effect.
+    /// The node table.
     pub nodes: Section<NodeTable>,
-    /// Whether they are open.
+    /// Whether the panel is open.
     pub is_open: bool,
-    /// What waits its turn.
+    /// Edits that the engine has not applied yet.
     pub wanted: Wanted,
-    /// What was refused.
+    /// The commands that the engine most recently refused.
     pub refusals: Refusals,
 }
 
-/// The settings.
+/// Renders a collapsible panel with a one-line summary.
 #[component]
 pub fn Settings(props: &Props) -> Html {
     let dispatch = use_dispatch();
@@ -84,7 +84,7 @@ pub fn Settings(props: &Props) -> Html {
     }
 }
 
-/// What is most important of them, and what is unusual.
+/// Summarizes the main settings and notable departures from the defaults.
 fn summary(
     situation: &Situation,
     in_force: &SettingsInForce,
@@ -113,13 +113,13 @@ fn summary(
     text::summary(settings.virtual_nodes, (n, r, w), &more)
 }
 
-/// A line of facts that breaks between them only.
+/// Inserts non-breaking spaces so that `line` wraps only between its items.
 fn unbroken(line: &str) -> String {
     let facts = line.split(" · ").map(|fact| fact.replace(' ', "\u{a0}"));
     facts.collect::<Vec<_>>().join(" · ")
 }
 
-/// How far what was decided last has come, and what it means for reads.
+/// Renders how far the latest settings have propagated, and whether the quorums overlap.
 fn state(in_force: &SettingsInForce, effective: Option<(u32, u32, u32)>) -> Html {
     let SettingsInForce {
         epoch,
@@ -163,7 +163,7 @@ struct AnewProps {
     refusals: Refusals,
 }
 
-/// What only a new ring can have.
+/// Renders the settings that can only be changed by rebuilding the ring.
 #[component]
 fn Anew(props: &AnewProps) -> Html {
     let engine = use_engine();

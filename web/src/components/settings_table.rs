@@ -1,4 +1,4 @@
-//! Every setting of the store with its value, in fields that change it while the cluster runs.
+//! The table of store settings, which can be edited while the cluster runs.
 
 use std::sync::Arc;
 
@@ -18,22 +18,22 @@ use crate::hooks::use_engine;
 use crate::text::{frame, settings as text};
 use crate::view::settings::{bounds_text, groups, value_text};
 
-/// What the table needs.
+/// Properties of [`SettingsTable`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// What is wanted.
+    /// The current cluster spec.
     pub situation: Section<Arc<Situation>>,
-    /// What nodes go by.
+    /// The settings that the nodes currently use.
     pub settings: Section<SettingsInForce>,
-    /// N, R and W as far as there are nodes.
+    /// N, R and W, capped by the number of nodes.
     pub effective: Option<(u32, u32, u32)>,
-    /// What waits its turn.
+    /// Edits that the engine has not applied yet.
     pub wanted: Wanted,
-    /// What was refused.
+    /// The commands that the engine most recently refused.
     pub refusals: Refusals,
 }
 
-/// The table.
+/// Renders one row per setting, in groups.
 #[component]
 pub fn SettingsTable(props: &Props) -> Html {
     let (Some(situation), Some(in_force)) = (props.situation.get(), props.settings.get()) else {
@@ -79,7 +79,7 @@ pub fn SettingsTable(props: &Props) -> Html {
     }
 }
 
-/// The size in effect, of a setting that the number of nodes may cap.
+/// Returns the capped value of N, R or W, and `None` for any other setting.
 const fn effective(sizes: Option<(u32, u32, u32)>, setting: Setting) -> Option<u32> {
     match (sizes, setting) {
         (Some((n, _, _)), Setting::N) => Some(n),
@@ -91,9 +91,9 @@ const fn effective(sizes: Option<(u32, u32, u32)>, setting: Setting) -> Option<u
 
 #[derive(Clone, PartialEq, Properties)]
 struct RowProps {
-    /// As nodes go by it.
+    /// The value that the nodes currently use.
     in_force: SettingInForce,
-    /// As it is wanted.
+    /// The requested value.
     value: u64,
     effective: Option<u32>,
     waits: Option<AttrValue>,
@@ -123,7 +123,7 @@ fn SettingRow(props: &RowProps) -> Html {
     }
 }
 
-/// What is in force, where that is another value than the wanted one, and since when.
+/// Renders the value in use if it differs from the requested one, or else when it took effect.
 fn state(props: &RowProps) -> Html {
     let SettingInForce {
         setting,
@@ -143,8 +143,8 @@ fn state(props: &RowProps) -> Html {
     }
 }
 
-/// A number with its unit. What it may be is told before it is asked for; whether it goes with
-/// the other settings, after.
+/// Renders a numeric setting. Bounds are checked before sending; the engine then checks consistency
+/// with the other settings.
 #[component]
 fn Number(props: &RowProps) -> Html {
     let engine = use_engine();
@@ -186,7 +186,7 @@ struct ChoiceProps {
     row: RowProps,
 }
 
-/// One of a few words.
+/// Renders an enumerated setting as a drop-down.
 #[component]
 fn Choice(props: &ChoiceProps) -> Html {
     let engine = use_engine();
@@ -210,7 +210,7 @@ fn Choice(props: &ChoiceProps) -> Html {
     let complaint_id = format!("{id}-error");
     let select = use_node_ref();
     let chosen = select.clone();
-    // One that was refused shows again what stands.
+    // Revert to the current value after a refusal.
     use_effect_with((stands, refusal.is_some()), move |(stands, _)| {
         if let Some(select) = chosen.cast::<HtmlSelectElement>() {
             select.set_selected_index(*stands as i32);

@@ -1,4 +1,4 @@
-//! The list of shortcuts.
+//! The dialog that lists the keyboard shortcuts.
 
 use web_sys::HtmlDialogElement;
 use yew::{Callback, Html, Properties, component, html, use_effect_with, use_node_ref};
@@ -7,16 +7,16 @@ use crate::hooks::use_dispatch;
 use crate::state::Action;
 use crate::text::frame;
 
-/// What the list needs.
+/// Properties of [`Shortcuts`].
 #[derive(Clone, Debug, PartialEq, Eq, Properties)]
 pub struct Props {
-    /// Whether it is shown.
+    /// Whether the panel is open.
     pub is_open: bool,
-    /// Whether single letters mean nothing.
+    /// Whether single-character shortcuts are disabled.
     pub letters_off: bool,
 }
 
-/// The list, in the browser's own dialog: it keeps the focus inside and gives it back.
+/// Renders the list in a native `<dialog>`, which traps the focus and restores it on closing.
 #[component]
 pub fn Shortcuts(props: &Props) -> Html {
     let dialog = use_node_ref();
@@ -25,7 +25,7 @@ pub fn Shortcuts(props: &Props) -> Html {
     use_effect_with(props.is_open, move |&is_open| {
         if let Some(dialog) = shown.cast::<HtmlDialogElement>() {
             match is_open {
-                // Fails only for a dialog that is open already.
+                // Fails only if the dialog is already open.
                 true => drop(dialog.show_modal()),
                 false => dialog.close(),
             }

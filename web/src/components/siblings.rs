@@ -1,5 +1,5 @@
-//! Values that stand beside each other, and what ends that: one of them, or a value that joins them,
-//! put by whoever has read them.
+//! Shows the siblings returned by a read, and resolves them by writing one of them or a merged
+//! value.
 
 use ringlab_sim::engine::protocol::{Answer, Command, Request, Subject, Trace, User};
 use web_sys::{InputEvent, MouseEvent, SubmitEvent};
@@ -13,20 +13,20 @@ use crate::held::{Refusals, Section};
 use crate::hooks::use_engine;
 use crate::text::ring as text;
 
-/// What the siblings need.
+/// Properties of [`Siblings`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// The read that found them.
+    /// The user whose read returned the siblings.
     pub user: User,
-    /// They.
+    /// The concurrent values.
     pub values: Vec<Vec<u8>>,
-    /// Puts a value in the place of all.
+    /// Writes a value that supersedes all siblings.
     pub resolve: Callback<Vec<u8>>,
-    /// What was refused.
+    /// The commands that the engine most recently refused.
     pub refusals: Refusals,
 }
 
-/// The siblings.
+/// Renders the siblings and the merge form.
 #[component]
 pub fn Siblings(props: &Props) -> Html {
     let engine = use_engine();
@@ -81,8 +81,8 @@ fn sibling(value: &[u8], resolve: &Callback<Vec<u8>>) -> Html {
     }
 }
 
-/// Puts a value in the place of what a trace has read, in the name of who has read it; when that
-/// is stored, reads again, so that the answer is one value.
+/// Returns a callback that overwrites the values read in `trace`, as the same user. Once the put
+/// succeeds, the key is read again to show the single remaining value.
 #[hook]
 pub fn use_resolve(trace: &Section<Trace>) -> Callback<Vec<u8>> {
     let engine = use_engine();

@@ -1,23 +1,23 @@
-//! What is shown when nothing works any more: a visible message instead of a page that looks alive.
+//! The fatal error screen, which replaces a dashboard that would otherwise look alive.
 
 use web_sys::{Document, Element, window};
 use yew::{AttrValue, Callback, Html, Properties, component, html};
 
 use crate::text::frame;
 
-/// What the message needs.
+/// Properties of [`Stopped`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// What the browser said.
+    /// The error message.
     pub reason: AttrValue,
 }
 
-/// The message of a page whose engine died.
+/// Renders the error screen after the worker has failed.
 #[component]
 pub fn Stopped(props: &Props) -> Html {
     let reload = Callback::from(|_| {
         if let Some(page) = window() {
-            // Fails for no page that is shown.
+            // Cannot fail for a page that is being displayed.
             let _ = page.location().reload();
         }
     });
@@ -31,7 +31,8 @@ pub fn Stopped(props: &Props) -> Html {
     }
 }
 
-/// The message of a page that itself broke: drawn without yew, which may be what broke.
+/// Shows the error screen after a panic on the main thread. Uses the DOM directly, because Yew may
+/// be what panicked.
 pub fn show_panic(reason: &str) {
     let Some(document) = window().and_then(|page| page.document()) else {
         return;
@@ -54,7 +55,7 @@ pub fn show_panic(reason: &str) {
         .iter()
         .filter_map(|(tag, text)| element(&document, tag, text))
     {
-        // Fails only when an element would hold itself.
+        // Fails only if an element would contain itself.
         let _ = message.append_child(&part);
     }
     let _ = body.append_child(&message);

@@ -1,4 +1,4 @@
-//! A node's colour with its tag in it: colour is never the only cue.
+//! A node's colour swatch. It includes a text tag so that colour is never the only cue.
 
 use ringlab::ring::NodeId;
 use yew::{AttrValue, Html, Properties, component, html};
@@ -6,18 +6,18 @@ use yew::{AttrValue, Html, Properties, component, html};
 use crate::palette::{Look, of_node};
 use crate::view::rows::tag;
 
-/// What a swatch needs.
+/// Properties of [`Swatch`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// Whose colour.
+    /// The node's id, which determines the colour.
     pub node: NodeId,
-    /// Whose tag.
+    /// The node's name, which determines the tag.
     pub name: AttrValue,
-    /// On which ground.
+    /// The active colour scheme.
     pub look: Look,
 }
 
-/// The swatch.
+/// Renders the node's tag on its colour.
 #[component]
 pub fn Swatch(props: &Props) -> Html {
     let colour = of_node(props.node, props.look);

@@ -1,4 +1,4 @@
-//! A text field with its name, and what is wrong with it in its own place. It keeps nothing.
+//! A stateless text input with a label and an inline error.
 
 use web_sys::{
     Element, Event, HtmlInputElement, InputEvent, KeyboardEvent, ScrollIntoViewOptions,
@@ -11,59 +11,60 @@ use yew::{
 
 use crate::text::nodes;
 
-/// What a text field needs.
+/// Properties of [`TextField`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// Its id, the only one of that name in the document.
+    /// The element id. Must be unique in the document.
     pub id: AttrValue,
-    /// Its name for a screen reader, and beside it unless `is_bare`.
+    /// The accessible name, also displayed unless `hide_label` is set.
     pub label: AttrValue,
-    /// What stands; left out, the field keeps what is typed.
+    /// The value to display. If omitted, the input is uncontrolled.
     #[prop_or_default]
     pub value: Option<AttrValue>,
-    /// What happens when nothing is typed.
+    /// The placeholder text.
     #[prop_or_default]
     pub hint: AttrValue,
-    /// What is wrong with it.
+    /// The error to display.
     #[prop_or_default]
     pub wrong: Option<AttrValue>,
-    /// Digits alone are expected: a keypad of them may have no decimal point, or another one.
+    /// Whether only digits are expected. Do not set it for decimals: a numeric keypad may have no
+    /// decimal point, or a different one.
     #[prop_or_default]
     pub is_number: bool,
-    /// Only a screen reader is told the name.
+    /// Whether the label is for screen readers only.
     #[prop_or_default]
     pub is_bare: bool,
-    /// Nothing can be entered now.
+    /// Whether the field is disabled.
     #[prop_or_default]
     pub is_disabled: bool,
-    /// What stands waits its turn.
+    /// Whether the value is queued behind another change.
     #[prop_or_default]
     pub is_waiting: bool,
-    /// A word of explanation beside the name.
+    /// A short explanation displayed next to the label.
     #[prop_or_default]
     pub note: AttrValue,
-    /// What it looks like.
+    /// Extra CSS classes.
     #[prop_or_default]
     pub class: Classes,
-    /// For what was typed.
+    /// A reference to the input element, for reading its value.
     #[prop_or_default]
     pub input: NodeRef,
-    /// Something is typed.
+    /// Called on every edit.
     #[prop_or_default]
     pub oninput: Callback<InputEvent>,
-    /// What was typed is entered.
+    /// Called when the value is committed.
     #[prop_or_default]
     pub onchange: Callback<Event>,
-    /// A key is pressed.
+    /// Called on every key press.
     #[prop_or_default]
     pub onkeydown: Callback<KeyboardEvent>,
 }
 
-/// The text field.
+/// Renders a labelled text input.
 #[component]
 pub fn TextField(props: &Props) -> Html {
     let complaint_id = format!("{}-error", props.id);
-    // The complaint stands beside the label, not in it: it would become part of the field's name.
+    // Keep the error outside the label, or it would become part of the accessible name.
     html! {
         <div class={classes!("field-box", props.class.clone())}>
             <label class="field">
@@ -99,7 +100,7 @@ pub fn TextField(props: &Props) -> Html {
     }
 }
 
-/// What is wrong, in its own place; an element that it is about names the id.
+/// Renders `error`, if any. The related control should refer to `id` in `aria-describedby`.
 pub fn complaint(id: impl Into<AttrValue>, wrong: Option<&AttrValue>) -> Html {
     wrong.map_or_else(Html::default, move |wrong| {
         html! { <Complaint id={id.into()} {wrong} /> }
@@ -112,7 +113,7 @@ struct ComplaintProps {
     wrong: AttrValue,
 }
 
-/// It comes into sight by itself: what is wrong may stand in the last row of a long table.
+/// Renders an error and scrolls it into view, since it may be in the last row of a long table.
 #[component]
 fn Complaint(props: &ComplaintProps) -> Html {
     let place = use_node_ref();
@@ -131,7 +132,7 @@ fn Complaint(props: &ComplaintProps) -> Html {
     }
 }
 
-/// What was typed into a field.
+/// Returns the value of the referenced input, or an empty string if it is not mounted.
 pub fn typed(field: &NodeRef) -> String {
     field
         .cast::<HtmlInputElement>()
@@ -139,7 +140,7 @@ pub fn typed(field: &NodeRef) -> String {
         .unwrap_or_default()
 }
 
-/// Says that what stands in a field waits its turn.
+/// Renders the indicator for a value that is queued behind another change.
 pub fn waiting_mark() -> Html {
     html! {
         <span class="field-waiting" title={nodes::WAITS}>

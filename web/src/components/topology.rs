@@ -1,4 +1,4 @@
-//! Nodes for the ring from the text of a system that people run: pasted, or from a file.
+//! Imports nodes from another system's configuration, either pasted or read from a file.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -30,44 +30,44 @@ use crate::wire::{
 
 const FIELD: &str = "topology-text";
 const WRONG: &str = "topology-text-error";
-/// What comes as a whole and is longer is read and not shown: whenever the page is laid out, each line
-/// of a field is, and the thousands of a large cluster hold a frame up.
+/// Pasted or loaded text with more lines than this is parsed but not displayed. Every layout of the
+/// page lays out each line of a text area, and thousands of lines delay a frame.
 const SHOWN_LINES_MAX: usize = 400;
-/// The same of one that has long lines.
+/// The corresponding limit in bytes, for text with long lines.
 const SHOWN_BYTES_MAX: usize = 32 << 10;
 
-/// What it needs.
+/// Properties of [`FromText`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// What stands.
+    /// The current cluster spec.
     pub situation: Section<Arc<Situation>>,
-    /// What was made of the text.
+    /// The result of parsing the configuration.
     pub read: Rc<TopologyRead>,
-    /// How many were read: with each, all that hangs on a text is made anew.
+    /// The number of configurations parsed so far. Each new one resets the comparison.
     pub reads: u32,
-    /// How far comparing that system with the ring is.
+    /// The status of the comparison with the imported system.
     pub comparing: Comparing,
-    /// What came of it.
+    /// The latest finished comparison.
     pub comparison: Option<Rc<Comparison>>,
 }
 
-/// A text for the field, or why there is none.
+/// New configuration text, or the reason it could not be read.
 struct Came {
     text: Result<String, String>,
-    /// In the place of what was there, as a file is.
+    /// Whether the text was pasted, dropped or loaded, as opposed to typed.
     is_whole: bool,
 }
 
-/// What came of the wish to make nodes the ring.
+/// The outcome of applying the imported nodes to the ring.
 #[derive(Clone, Debug, PartialEq)]
 enum Wish {
     None,
-    /// These are the nodes.
+    /// These nodes were sent to the engine.
     Granted(Vec<NodeSpec>),
     Refused(String),
 }
 
-/// The part of the panel.
+/// Renders the configuration input and the clusters found in it.
 #[component]
 pub fn FromText(props: &Props) -> Html {
     let engine = use_engine();
@@ -129,11 +129,11 @@ pub fn FromText(props: &Props) -> Html {
     }
 }
 
-/// What stands below what was read.
+/// Renders the confirmation and the note below the parse result.
 fn after(is_done: bool) -> Html {
     html! {
         <>
-            // It is there before there is anything to say, so that it is read out.
+            // Rendered even when empty, so that screen readers announce later content.
             <div class="said" aria-live="polite">
                 if is_done {
                     <p>{ text::REPLACED }</p>
@@ -144,7 +144,7 @@ fn after(is_done: bool) -> Html {
     }
 }
 
-/// Makes the nodes of a cluster the ring, where they can be.
+/// Replaces the ring's nodes with those of `cluster`, if the resulting spec is valid.
 fn granted(stands: &Situation, cluster: Cluster, engine: &Engine) -> Wish {
     match with_nodes(stands, &cluster) {
         Ok(situation) => {
@@ -155,7 +155,7 @@ fn granted(stands: &Situation, cluster: Cluster, engine: &Engine) -> Wish {
     }
 }
 
-/// What is wrong with the wish, or else with the text.
+/// Returns the error to display. A refusal takes precedence over a parse error.
 fn wrong(wish: &Wish, read: &TopologyRead) -> Option<AttrValue> {
     match (wish, read) {
         (Wish::Refused(why), _) => Some(why.clone().into()),
@@ -177,7 +177,7 @@ fn is_long(text: &str) -> bool {
     text.len() > SHOWN_BYTES_MAX || text.lines().count() > SHOWN_LINES_MAX
 }
 
-/// Puts a text into the field; where it stands there, the caret stays.
+/// Sets the text area's value, unless it is unchanged, so that the caret does not move.
 fn show(field: &NodeRef, text: &str) {
     if let Some(area) = field.cast::<HtmlTextAreaElement>()
         && area.value() != text
@@ -189,13 +189,13 @@ fn show(field: &NodeRef, text: &str) {
 #[derive(PartialEq, Properties)]
 struct TextProps {
     field: NodeRef,
-    /// How many lines were read that are not shown.
+    /// The line count of a text that was parsed but is too long to display.
     unseen: Option<usize>,
     wrong: Option<AttrValue>,
     take: Callback<Came>,
 }
 
-/// The field, and the button that reads a file in its place.
+/// Renders the text area and the file picker.
 #[component]
 fn Text(props: &TextProps) -> Html {
     let wrong = &props.wrong;
@@ -214,7 +214,7 @@ fn Text(props: &TextProps) -> Html {
     };
     let ondragover = Callback::from(|event: DragEvent| {
         if carries_files(&event) {
-            // Or the page would offer to take it for keys.
+            // Stop the page-wide handler from offering to load the file as keys.
             event.prevent_default();
         }
     });
@@ -222,7 +222,7 @@ fn Text(props: &TextProps) -> Html {
         let take = props.take.clone();
         Callback::from(move |event: DragEvent| {
             if let Some(file) = first_file(&event) {
-                // Or the page would take it for keys.
+                // Stop the page-wide handler from loading the file as keys.
                 event.prevent_default();
                 take_file(file, take.clone());
             }
@@ -260,7 +260,7 @@ struct FromFileProps {
     take: Callback<Came>,
 }
 
-/// The button that reads a file.
+/// Renders the button that opens a configuration file.
 #[component]
 fn FromFile(props: &FromFileProps) -> Html {
     let onchange = {
@@ -271,7 +271,7 @@ fn FromFile(props: &FromFileProps) -> Html {
             if let Some(file) = file {
                 take_file(file, take.clone());
             }
-            // The same file can be opened again.
+            // Reset the input so that choosing the same file again fires an event.
             if let Some(input) = input {
                 input.set_value("");
             }
@@ -285,7 +285,7 @@ fn FromFile(props: &FromFileProps) -> Html {
     }
 }
 
-/// Reads a file into the field.
+/// Reads `file` in the background and passes the result to `on_text`.
 fn take_file(file: File, take: Callback<Came>) {
     spawn_local(async move {
         take.emit(Came {
@@ -295,7 +295,7 @@ fn take_file(file: File, take: Callback<Came>) {
     });
 }
 
-/// What a file has, unless it is larger than any configuration or cannot be read.
+/// Reads `file` as text. Fails if it is too large or unreadable.
 async fn text_of(file: &File) -> Result<String, String> {
     if file.size() > SYSTEM_TEXT_BYTES_MAX as f64 {
         return Err(text::too_large(&file.name()));
@@ -305,8 +305,8 @@ async fn text_of(file: &File) -> Result<String, String> {
         .map_err(|_| text::unreadable(&file.name()))
 }
 
-/// The text of these bytes, in the encoding that its byte order mark tells, which a shell of Windows
-/// writes into a file, or else UTF-8.
+/// Decodes `bytes` as UTF-8, or as UTF-16 if they start with its byte order mark, as files written
+/// by Windows shells do.
 fn decoded(bytes: &Uint8Array) -> Result<String, JsValue> {
     let encoding = match (bytes.at(0), bytes.at(1)) {
         (Some(0xff), Some(0xfe)) => "utf-16le",
@@ -322,20 +322,20 @@ struct OfferProps {
     clusters: Vec<Cluster>,
     replace: Callback<Cluster>,
     reads: u32,
-    /// Of the ring that stands, if one does.
+    /// The current ring's virtual nodes per unit of weight, once there is a ring.
     virtual_nodes: Option<u32>,
     comparing: Comparing,
     comparison: Option<Rc<Comparison>>,
-    /// What stands below the button.
+    /// Content rendered below the button.
     children: Children,
 }
 
-/// What was read, the button that makes it the ring, and what its own system does with the keys.
+/// Renders a parsed cluster, the button that applies it, and the placement comparison.
 #[component]
 fn Offer(props: &OfferProps) -> Html {
     let which = use_state_eq(|| 0_usize);
     let clusters = &props.clusters;
-    // Another text may have fewer.
+    // A newer configuration may have fewer clusters.
     let place = Some(*which).filter(|which| *which < clusters.len());
     let place = place.unwrap_or_default();
     let Some(cluster) = clusters.get(place) else {

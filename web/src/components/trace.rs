@@ -1,4 +1,4 @@
-//! The way of a request, step by step, with simulated times.
+//! Shows the steps of a request with their simulated times.
 
 use std::sync::Arc;
 
@@ -17,27 +17,27 @@ use crate::view::numbers::{bytes, span, token};
 use crate::view::rows::{name_of, row_of};
 use crate::view::trace::{is_current, is_loaded};
 
-/// An answer of up to so many bytes is read in three lines.
+/// The longest response, in bytes, that fits in three lines.
 const ANSWER_SHORT: u64 = 90;
 
-/// What the way needs.
+/// Properties of [`TraceView`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// The request.
+    /// The trace of the latest request.
     pub trace: Section<Trace>,
-    /// For what was written.
+    /// The current cluster spec.
     pub situation: Section<Arc<Situation>>,
-    /// The last change.
+    /// The report on the latest layout change.
     pub change: Section<ChangeReport>,
-    /// For the nodes' names.
+    /// The node table.
     pub nodes: Section<NodeTable>,
-    /// On which ground.
+    /// The active colour scheme.
     pub look: Look,
-    /// What was refused.
+    /// The commands that the engine most recently refused.
     pub refusals: Refusals,
 }
 
-/// The way.
+/// Renders the response, any siblings, and the list of steps.
 #[component]
 pub fn TraceView(props: &Props) -> Html {
     let resolve = use_resolve(&props.trace);
@@ -99,7 +99,7 @@ pub fn TraceView(props: &Props) -> Html {
     }
 }
 
-/// Values that were read and stand beside each other.
+/// Returns the values of a read that found more than one.
 fn siblings(answer: Option<&Answer>) -> Option<&[Vec<u8>]> {
     match answer {
         Some(Answer::Values(values)) if values.len() > 1 => Some(values),
@@ -107,7 +107,7 @@ fn siblings(answer: Option<&Answer>) -> Option<&[Vec<u8>]> {
     }
 }
 
-/// How long an answer is that the line above may cut.
+/// Returns the size of a response that may be too long to display in full.
 fn long_answer(answer: Option<&Answer>) -> Option<u64> {
     let Some(Answer::Values(values)) = answer else {
         return None;

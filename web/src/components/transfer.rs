@@ -1,4 +1,4 @@
-//! The data transfer under way: its step, how far it is, and a way to its end.
+//! The progress bar of the running data transfer.
 
 use ringlab_sim::engine::protocol::{Command, NodeTable, TransferProgress};
 use yew::{Callback, Html, Properties, component, html};
@@ -9,18 +9,18 @@ use crate::text::{frame, nodes};
 use crate::view::numbers::{ratio, span};
 use crate::view::rows::name_of;
 
-/// What the bar needs.
+/// Properties of [`Transfer`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// How far it is.
+    /// The progress of the transfer.
     pub transfer: TransferProgress,
-    /// Changes that wait for it.
+    /// The number of queued layout changes.
     pub waiting: u32,
-    /// For the names of nodes that it waits for.
+    /// The node table.
     pub nodes: Section<NodeTable>,
 }
 
-/// The bar.
+/// Renders the phase, the progress, and a button that finishes the transfer at once.
 #[component]
 pub fn Transfer(props: &Props) -> Html {
     let engine = use_engine();
@@ -55,7 +55,7 @@ pub fn Transfer(props: &Props) -> Html {
                 <span class="transfer-numbers">
                     { nodes::progress(copied.keys, planned.keys, remaining.as_deref()) }
                 </span>
-                // It is there before there is anything to say, so that it is read out.
+                // Rendered even when empty, so that screen readers announce later content.
                 <span class="transfer-stuck said" role="status">{ waits_for.unwrap_or_default() }</span>
                 if props.waiting > 0 {
                     <span class="transfer-numbers">{ frame::waiting(props.waiting) }</span>

@@ -1,4 +1,4 @@
-//! What is said above everything: the last change in words, with its measures and figures.
+//! The verdict panel at the top of the dashboard, which summarizes the latest change.
 
 use ringlab_sim::engine::protocol::{ChangeReport, NodeTable};
 use yew::{Html, Properties, component, html, use_memo};
@@ -8,16 +8,16 @@ use crate::text::verdict as text;
 use crate::view::numbers::percent;
 use crate::view::verdict::{Figure, Measure, verdict};
 
-/// What the verdict needs.
+/// Properties of [`Verdict`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// Every node.
+    /// The node table.
     pub nodes: Section<NodeTable>,
-    /// The last change.
+    /// The report on the latest layout change.
     pub change: Section<ChangeReport>,
 }
 
-/// The verdict.
+/// Renders the headline, the movement bars and the key figures.
 #[component]
 pub fn Verdict(props: &Props) -> Html {
     let said = use_memo(

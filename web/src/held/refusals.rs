@@ -1,4 +1,5 @@
-//! What was refused last. It stands until what it is about is edited, or something else is asked.
+//! The engine's latest refusals. Each is kept until its subject is edited or another command is
+//! sent.
 
 use std::rc::Rc;
 
@@ -7,12 +8,12 @@ use yew::AttrValue;
 
 use crate::text::frame;
 
-/// Refusals of one answer. Cheap to clone.
+/// The refusals from one snapshot. Cheap to clone.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Refusals(Rc<Vec<Refusal>>);
 
 impl Refusals {
-    /// Why a subject was refused, as a sentence.
+    /// Returns the reason `subject` was refused, formatted as a sentence.
     #[must_use]
     pub fn why(&self, subject: &Subject) -> Option<AttrValue> {
         let refusal = self.0.iter().rfind(|refusal| refusal.subject == *subject)?;

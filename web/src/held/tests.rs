@@ -1,4 +1,4 @@
-//! Sections keep what is newest and compare by revision.
+//! Tests of the engine state reducer.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -21,7 +21,7 @@ fn snapshot(number: u64, nodes: u64, table: Option<NodeTable>) -> News {
     }))
 }
 
-/// An answer while a change waits.
+/// Returns a snapshot with one queued change.
 fn waiting(situation: Option<Arc<Situation>>) -> News {
     News::Snapshot(Box::new(Snapshot {
         number: 6,
@@ -37,7 +37,7 @@ fn after(news: Vec<News>) -> Rc<Held> {
 }
 
 #[test]
-fn a_section_that_was_left_out_is_kept() {
+fn keeps_section_with_unchanged_revision() {
     let held = after(vec![
         snapshot(1, 4, Some(NodeTable::default())),
         snapshot(2, 4, None),
@@ -47,7 +47,7 @@ fn a_section_that_was_left_out_is_kept() {
 }
 
 #[test]
-fn a_section_that_ended_is_dropped() {
+fn drops_section_when_new_revision_is_empty() {
     let held = after(vec![
         snapshot(1, 4, Some(NodeTable::default())),
         snapshot(2, 5, None),
@@ -56,7 +56,7 @@ fn a_section_that_ended_is_dropped() {
 }
 
 #[test]
-fn equal_revisions_of_two_worlds_are_not_equal() {
+fn sections_of_different_clusters_differ() {
     let first = after(vec![
         News::Opened,
         snapshot(1, 1, Some(NodeTable::default())),
@@ -65,14 +65,14 @@ fn equal_revisions_of_two_worlds_are_not_equal() {
     assert_eq!(
         second.seen(),
         Revisions::default(),
-        "a new world is asked for everything"
+        "opening a cluster resets all revisions"
     );
     let second = second.reduce(snapshot(1, 1, Some(NodeTable::default())));
     assert!(first.nodes != second.nodes);
 }
 
 #[test]
-fn a_refusal_stands_until_it_is_edited_or_something_else_is_asked() {
+fn edit_or_command_clears_refusal() {
     let weight = |node| Subject::Weight(NodeId(node));
     let refused = Snapshot {
         refusals: vec![Refusal {
@@ -87,7 +87,7 @@ fn a_refusal_stands_until_it_is_edited_or_something_else_is_asked() {
         News::Edited(weight(3)),
     ]);
     let why = held.refusals.why(&weight(2)).unwrap();
-    assert!(why.contains("wait for the one under way"), "{why}");
+    assert_eq!(why, crate::text::frame::reason(&Refused::TooManyWaiting));
     assert_eq!(held.refusals.why(&weight(3)), None);
     assert_eq!(held.refusals.why(&Subject::Zone(NodeId(2))), None);
     for news in [News::Edited(weight(2)), News::Sent(Command::Settle, 3)] {
@@ -97,14 +97,14 @@ fn a_refusal_stands_until_it_is_edited_or_something_else_is_asked() {
 }
 
 #[test]
-fn what_makes_no_refusal_obsolete_gives_the_same_back() {
+fn unrelated_edit_returns_same_state() {
     let held = after(vec![snapshot(1, 0, None)]);
     let edited = Rc::clone(&held).reduce(News::Edited(Subject::Setting(Setting::N)));
     assert!(Rc::ptr_eq(&held, &edited));
 }
 
 #[test]
-fn each_command_sent_and_nothing_else_is_counted() {
+fn counts_only_sent_commands() {
     let before = after(vec![
         snapshot(1, 0, None),
         News::Edited(Subject::Setting(Setting::N)),
@@ -113,18 +113,18 @@ fn each_command_sent_and_nothing_else_is_counted() {
     let sent = Rc::clone(&before).reduce(News::Sent(Command::Settle, 1));
     assert!(sent.sent != before.sent);
     let opened = Rc::clone(&sent).reduce(News::Opened);
-    assert_eq!(opened.sent, sent.sent, "a new world is no command");
+    assert_eq!(opened.sent, sent.sent, "opening is not a command");
 }
 
 #[test]
-fn each_loading_that_ends_is_counted_even_if_it_ends_as_the_last_one() {
+fn counts_loads_with_identical_outcomes() {
     let ended = || News::Loaded(Report::Cancelled);
     let held = after(vec![ended(), News::Opened, ended()]);
     assert_eq!(held.loadings, 2);
 }
 
 #[test]
-fn a_value_that_waits_is_shown_until_its_turn() {
+fn edit_is_pending_until_applied_or_refused() {
     let (subject, weight) = (Subject::Weight(NodeId(2)), "3".parse().unwrap());
     let sent = News::Sent(Command::Reweight(NodeId(2), weight), 5);
     let answer = |number, waiting| {
@@ -162,7 +162,7 @@ fn a_value_that_waits_is_shown_until_its_turn() {
 }
 
 #[test]
-fn a_removal_waits_until_its_node_is_not_wanted_any_more() {
+fn removal_is_pending_until_node_leaves_spec() {
     let subject = Subject::Removal(vec![NodeId(2)]);
     let sent = News::Sent(Command::Remove(vec![NodeId(2)]), 5);
     let mut situation = Situation::fresh(1);
@@ -174,7 +174,7 @@ fn a_removal_waits_until_its_node_is_not_wanted_any_more() {
 }
 
 #[test]
-fn that_nothing_was_loaded_is_history_with_the_next_command_or_loading() {
+fn command_or_load_clears_failure_report() {
     let failed = after(vec![News::Loaded(Report::Cancelled)]);
     assert!(failed.report.is_some());
     let loading = Loading {
@@ -194,7 +194,7 @@ fn that_nothing_was_loaded_is_history_with_the_next_command_or_loading() {
 }
 
 #[test]
-fn another_number_of_virtual_nodes_is_shown_until_the_ring_has_it() {
+fn virtual_node_count_is_pending_until_reply() {
     let asked = after(vec![
         News::Sent(Command::VirtualNodes(99), 5),
         snapshot(4, 0, None),
@@ -205,7 +205,7 @@ fn another_number_of_virtual_nodes_is_shown_until_the_ring_has_it() {
 }
 
 #[test]
-fn a_setting_of_the_layout_waits_as_a_weight_does() {
+fn layout_setting_is_pending_until_applied() {
     let subject = Subject::Setting(Setting::N);
     let sent = News::Sent(Command::Set(vec![(Setting::N, 5)]), 5);
     let asked = after(vec![sent, waiting(None)]);
@@ -217,7 +217,7 @@ fn a_setting_of_the_layout_waits_as_a_weight_does() {
 }
 
 #[test]
-fn what_was_compared_stands_until_another_text_is_read() {
+fn keeps_comparison_until_next_import() {
     let counted = || News::Comparing(Comparing::Counted(Rc::new(Comparison::default())));
     let counting = Comparing::Counting { done: 1, total: 2 };
     let held = after(vec![

@@ -1,5 +1,5 @@
-//! What was asked for and waits for the change under way, or for its answer: weights, zones, settings,
-//! virtual nodes, removals.
+//! Tracks edits that were sent but not yet applied, so that fields can show the requested value.
+//! Covers weights, zones, settings, the virtual node count and removals.
 
 use std::rc::Rc;
 
@@ -8,7 +8,7 @@ use yew::AttrValue;
 
 use crate::view::settings::value_text;
 
-/// What waits, one value a subject. Cheap to clone.
+/// The pending edits, at most one per subject. Cheap to clone.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Wanted(Rc<Vec<Wish>>);
 
@@ -16,19 +16,19 @@ pub struct Wanted(Rc<Vec<Wish>>);
 struct Wish {
     subject: Subject,
     value: AttrValue,
-    /// The question that brings it to the engine.
+    /// The number of the poll that carries the command.
     number: u64,
 }
 
 impl Wanted {
-    /// The value that waits for a subject.
+    /// Returns the pending value of `subject`.
     #[must_use]
     pub fn of(&self, subject: &Subject) -> Option<AttrValue> {
         let wish = self.0.iter().find(|wish| wish.subject == *subject)?;
         Some(wish.value.clone())
     }
 
-    /// With what a command asks for.
+    /// Returns a copy that includes the edit made by `command`, if it makes one.
     pub(super) fn with(&self, command: &Command, number: u64) -> Self {
         let (subject, value) = match command {
             Command::Reweight(node, weight) => (Subject::Weight(*node), weight.to_string()),
@@ -51,7 +51,7 @@ impl Wanted {
         Self(Rc::new(wishes))
     }
 
-    /// What still waits by an answer: its turn has not come, and it was not refused.
+    /// Returns the edits that `snapshot` shows to be neither applied nor refused.
     pub(super) fn after(&self, snapshot: &Snapshot) -> Self {
         let waits = |wish: &&Wish| {
             let is_known = snapshot.number >= wish.number;
@@ -59,7 +59,7 @@ impl Wanted {
                 let mut refusals = snapshot.refusals.iter();
                 refusals.any(|refusal| refusal.subject == wish.subject)
             };
-            // Another number of virtual nodes waits for no change.
+            // A new virtual node count is never queued behind another change.
             let may_wait = snapshot.waiting > 0 && wish.subject != Subject::VirtualNodes;
             !is_known || (may_wait && !is_refused() && !wish.stands(snapshot))
         };

@@ -1,4 +1,4 @@
-//! The address bar: it holds the whole situation, and a situation in it is opened.
+//! Keeps the URL fragment and the cluster spec in sync, in both directions.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -16,37 +16,38 @@ use crate::engine::Engine;
 use crate::held::Section;
 use crate::text::frame;
 
-/// Feeds the run of a page that is opened without a link.
+/// The seed used when the URL has no fragment.
 const DEFAULT_SEED: u64 = 42;
 
-/// How long after a change the address is written: its frames have enough to do, until a large ring
-/// is drawn.
+/// The delay between a change and the URL update. The frames in between are busy drawing the ring.
 const WRITTEN_AFTER_MS: u32 = 250;
 
-/// What is wrong with the address.
+/// A problem with the URL to report to the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Notice {
-    /// It was not opened as it is.
+    /// The link could not be opened.
     Link(String),
-    /// It was, but without the person's own keys, and without what was written over them.
+    /// The link was opened without the key file it refers to, and without the writes to those keys.
     Keys(String),
-    /// It does not hold the ring that stands.
+    /// The current spec cannot be encoded in the URL.
     Ring(String),
 }
 
-/// What a link holds of the situation that stands.
+/// Maps the current spec to the one that a link should contain.
 pub type Linked = Callback<Arc<Situation>, Arc<Situation>>;
 
-/// What of a link waits for a person's own keys.
+/// The parts of a link that cannot be applied until the user loads its key file.
 struct Left {
     keys: KeySource,
     writes: Vec<Write>,
-    /// Keys that were made stand in their place.
+    /// Whether a generated dataset is currently loaded instead.
     is_replaced: bool,
 }
 
-/// Opens what the address says, keeps what stands in it, anew after each loading, and tells what is
-/// wrong with it; and what a link is to hold. `is_undone` tells whether what stands was there before.
+/// Opens the spec in the URL, and rewrites the URL whenever the spec changes or a load ends.
+///
+/// Returns the notice to display and the mapping used to build links. `is_undone` says whether the
+/// current spec was reached by undo.
 #[hook]
 pub fn use_address(
     engine: Option<&Engine>,
@@ -69,8 +70,8 @@ pub fn use_address(
                 return;
             };
             let fragment = fragment();
-            // What this page wrote there itself stands already: whoever came back to it does not want
-            // what is loaded for another address.
+            // A fragment that this page wrote is already open. The user navigated back to it, so
+            // cancel any load that another URL started.
             if !fragment.is_empty() && fragment == *own.borrow() {
                 told.set(None);
                 return engine.cancel_loading();
@@ -83,7 +84,7 @@ pub fn use_address(
                     (situation, words.map(Notice::Keys))
                 }
                 Err(error) if stands.is_some() => {
-                    // What stands may be a day's work.
+                    // Keep the current cluster: a bad link must not destroy the user's work.
                     told.set(Some(Notice::Link(frame::bad_link_here(&error))));
                     let before = own.borrow().clone();
                     return write(before, &own);
@@ -112,16 +113,16 @@ pub fn use_address(
     });
     let link = linked.clone();
     let (told, engine) = (notice.clone(), engine.cloned());
-    // A loading that failed or was cancelled may leave the address that it was for.
+    // Also run after each load, because a failed or cancelled one may leave its URL behind.
     use_effect_with((situation.clone(), loadings), move |(situation, _)| {
-        // The ring that was written does not stand any more.
+        // The fragment written earlier is now out of date.
         written.borrow_mut().clear();
         if let Some(stands) = situation.get() {
             let is_sample = stands.keys == KeySource::Sample;
             if !is_sample && matches!(*told, Some(Notice::Keys(_))) {
                 told.set(None);
             }
-            // Whoever loads the sample after keys were made wants that, and not what a link waits for.
+            // Loading the sample after generating keys abandons the link's missing file.
             let is_given_up = |left: &mut Left| {
                 let is_made = matches!(stands.keys, KeySource::Generated(_));
                 std::mem::replace(&mut left.is_replaced, is_made) && is_sample && !is_undone
@@ -137,7 +138,7 @@ pub fn use_address(
         let shown = situation.get().map(|stands| link.emit(stands.clone()));
         let write = shown.map(|situation| {
             Timeout::new(WRITTEN_AFTER_MS, move || match situation.to_fragment() {
-                // In a task of its own: packing a thousand nodes is work enough for one.
+                // Write in a separate task: encoding a thousand nodes is enough work for one.
                 Ok(fragment) => {
                     if matches!(*told, Some(Notice::Ring(_))) {
                         told.set(None);
@@ -153,7 +154,8 @@ pub fn use_address(
 }
 
 impl Left {
-    /// What stands, with what waits: a page that is loaded again still asks for the keys.
+    /// Returns `current` with the missing keys and writes, so that a reload asks for the file
+    /// again.
     fn kept_in(&self, stands: &Situation) -> Arc<Situation> {
         Arc::new(Situation {
             keys: self.keys.clone(),
@@ -162,7 +164,7 @@ impl Left {
         })
     }
 
-    /// What was written, over what stands; nothing when there is nothing to add.
+    /// Returns `current` with the link's writes, or `None` if it already has them.
     fn over(self, stands: &Situation) -> Option<Arc<Situation>> {
         let Self { writes, .. } = self;
         (stands.writes != writes).then(|| {
@@ -174,8 +176,10 @@ impl Left {
     }
 }
 
-/// The situation of a fragment, and what is missing in it; the default one when it is empty. A person's
-/// own keys are there only while they stand.
+/// Parses a fragment; an empty one gives the default spec.
+///
+/// If the spec refers to a key file that is not loaded, substitutes the sample and also returns a
+/// notice and the parts that were left out.
 fn situation_of(
     fragment: &str,
     standing: Option<&KeySource>,
@@ -198,7 +202,7 @@ fn situation_of(
     Ok((situation, Some((missing, left))))
 }
 
-/// The address at which a page opens with this situation; `None` when it is too large for one.
+/// Returns the URL that opens `spec`, or `None` if the spec is too large for a link.
 pub fn address_of(situation: &Situation) -> Option<String> {
     let here = window()?.location().href().ok()?;
     let page = here.split('#').next().unwrap_or_default();
@@ -210,14 +214,14 @@ fn fragment() -> String {
     hash.unwrap_or_default().trim_start_matches('#').to_owned()
 }
 
-/// Replaces the address without a new entry in the history: undo is the page's own.
+/// Replaces the fragment without adding a history entry, since the dashboard has its own undo.
 fn write(fragment: String, written: &RefCell<String>) {
     if fragment.is_empty() {
         return;
     }
     let history = window().and_then(|page| page.history().ok());
     if let Some(history) = history {
-        // Browsers refuse too many of these in a short time; the next one sets it right.
+        // Browsers rate-limit this call. If it fails, the next update corrects the URL.
         let _ = history.replace_state_with_url(&JsValue::NULL, "", Some(&format!("#{fragment}")));
     }
     written.replace(fragment);

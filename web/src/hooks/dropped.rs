@@ -1,11 +1,12 @@
-//! A file dropped anywhere on the page, but where something takes it for itself.
+//! Handles files dropped anywhere on the page, unless a component handles the drop itself.
 
 use gloo::events::{EventListener, EventListenerOptions};
 use wasm_bindgen::JsCast;
 use web_sys::{DragEvent, File, window};
 use yew::{Callback, hook, use_effect_with, use_state_eq};
 
-/// Hands the first file of each drop over; true while a file is above the page.
+/// Calls `on_drop` with the first file of each drop. Returns whether a file is being dragged over
+/// the page.
 #[hook]
 pub fn use_dropped_file(take: Callback<File>) -> bool {
     let is_above = use_state_eq(|| false);
@@ -27,7 +28,7 @@ pub fn use_dropped_file(take: Callback<File>) -> bool {
                         };
                         let is_taken = event.default_prevented();
                         if kind != "dragleave" && carries_files(event) {
-                            // Without it the browser would open the file in place of the page.
+                            // Stop the browser from navigating to the file.
                             event.prevent_default();
                         }
                         above.set(kind == "dragover" && carries_files(event) && !is_taken);
@@ -45,14 +46,14 @@ pub fn use_dropped_file(take: Callback<File>) -> bool {
     *is_above
 }
 
-/// Whether what is dragged has files.
+/// Returns whether the dragged data includes files.
 pub fn carries_files(event: &DragEvent) -> bool {
     event
         .data_transfer()
         .is_some_and(|carried| carried.types().includes(&"Files".into(), 0))
 }
 
-/// The first file of a drop, if it has any.
+/// Returns the first dropped file.
 pub fn first_file(event: &DragEvent) -> Option<File> {
     event.data_transfer()?.files()?.get(0)
 }

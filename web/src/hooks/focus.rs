@@ -1,5 +1,5 @@
-//! Keeps a person's place: where what had the focus is gone, what it stood in gets it. Else nothing has it,
-//! and who does not see the page is told of nothing.
+//! Moves the focus to the enclosing section when the focused element is removed. Otherwise the
+//! focus would be lost and a screen reader would announce nothing.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -15,15 +15,15 @@ use yew::{hook, use_effect_with};
 
 use crate::components::nodes::TABLE_ID;
 
-/// What may have the focus in the place of something in it.
+/// Selects the containers that can take over the focus from a removed descendant.
 const PLACES: &str = "section, header, main";
-/// What takes the focus from a script alone, for as long as it has it.
+/// Selects the containers that were made focusable only for as long as they hold the focus.
 const LENT: &str = "section[tabindex='-1'], header[tabindex='-1'], main[tabindex='-1']";
 
-/// What has the focus, and all that it stands in, from within.
+/// The focused element followed by its ancestors, innermost first.
 type Chain = Rc<RefCell<Vec<HtmlElement>>>;
 
-/// Keeps it for as long as the page is there.
+/// Restores lost focus for as long as the calling component is mounted.
 #[hook]
 pub fn use_kept_focus() {
     use_effect_with((), |()| {
@@ -33,7 +33,7 @@ pub fn use_kept_focus() {
     });
 }
 
-/// What watches the page until it is dropped.
+/// Observes the document until dropped.
 struct Kept {
     observer: MutationObserver,
     _react: Closure<dyn FnMut()>,
@@ -58,10 +58,10 @@ fn keep(page: &Document) -> Option<Kept> {
         let place = event.target().and_then(|place| place.dyn_into().ok());
         if let Some(place) = place.filter(|place: &Element| matches!(place.matches(LENT), Ok(true)))
         {
-            // Fails for no attribute of this name.
+            // Cannot fail for a valid attribute name.
             let _ = place.remove_attribute("tabindex");
         }
-        // Something that is removed loses it, too: that is seen to before this.
+        // Removal also fires `focusout`. Defer, so that the mutation observer runs first.
         let left = Rc::clone(&left);
         Timeout::new(0, move || {
             if !has_focus() {
@@ -73,7 +73,7 @@ fn keep(page: &Document) -> Option<Kept> {
     let react = Closure::<dyn FnMut()>::new(move || {
         let is_gone = |focused: &HtmlElement| !focused.is_connected();
         if chain.borrow().first().is_some_and(is_gone) && !has_focus() {
-            // What gets the focus takes its place in the chain at once.
+            // Take the chain first, because focusing an element overwrites it synchronously.
             let around = chain.take();
             restore(&around);
         }
@@ -95,15 +95,15 @@ fn chain_of(focused: HtmlElement) -> Vec<HtmlElement> {
     std::iter::successors(Some(focused), outwards).collect()
 }
 
-/// Whether anything has the focus; the page as a whole does not count.
+/// Returns whether an element other than the body has the focus.
 fn has_focus() -> bool {
     let page = window().and_then(|window| window.document());
     let active = page.and_then(|page| page.active_element());
     active.is_some_and(|active: Element| active.tag_name() != "BODY")
 }
 
-/// Gives the focus to the first place that is still there. A row that was scrolled out of sight is not gone:
-/// the next Tab goes on from it.
+/// Focuses the innermost container that is still in the document. Does nothing for the node table,
+/// whose rows are also removed by scrolling: the next Tab continues from there.
 fn restore(around: &[HtmlElement]) {
     if around.iter().any(|element| element.id() == TABLE_ID) {
         return;
@@ -114,11 +114,11 @@ fn restore(around: &[HtmlElement]) {
         return;
     };
     if !place.has_attribute("tabindex") {
-        // By a script only.
+        // Make it focusable by script without adding it to the tab order.
         place.set_tab_index(-1);
     }
     let options = FocusOptions::new();
     options.set_prevent_scroll(true);
-    // It fails only for what takes no focus.
+    // Cannot fail: the container is focusable.
     let _ = place.focus_with_options(&options);
 }

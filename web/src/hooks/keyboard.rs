@@ -1,4 +1,4 @@
-//! Shortcuts of the whole page.
+//! Page-wide keyboard shortcuts.
 
 use gloo::events::{EventListener, EventListenerOptions};
 use ringlab_sim::engine::protocol::{Command, NewNode};
@@ -12,7 +12,7 @@ use crate::engine::Engine;
 use crate::palette::Look;
 use crate::state::{Action, Theme, View};
 
-/// Listens for the page's shortcuts.
+/// Installs the `keydown` listener for the shortcuts.
 #[hook]
 pub fn use_shortcuts(engine: Option<&Engine>, view: &UseReducerHandle<View>) {
     let dispatch = view.dispatcher();
@@ -39,25 +39,25 @@ pub fn use_shortcuts(engine: Option<&Engine>, view: &UseReducerHandle<View>) {
     });
 }
 
-/// What keys mean depends on this.
+/// The view state that affects what a key does.
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Keys {
     look: Look,
-    /// The list of shortcuts is in front of all else.
+    /// Whether the modal shortcuts dialog is open.
     list_open: bool,
-    /// They are what Escape closes first.
+    /// Whether the faults panel is open. Escape closes it before the settings.
     faults_open: bool,
     letters_off: bool,
 }
 
-/// Whether the key meant something here.
+/// Runs the shortcut for `event`. Returns whether to prevent the browser's default action.
 fn act(event: &KeyboardEvent, engine: &Engine, dispatch: &Dispatch, keys: Keys) -> bool {
     let is_typing = is_typing(event);
     if keys.list_open && !matches!(event.key().as_str(), "?" | "Escape") {
         return false;
     }
     if event.ctrl_key() || event.meta_key() {
-        // In a field the browser's own undo is meant.
+        // Leave undo in text fields to the browser.
         if writes_text(event) || !event.key().eq_ignore_ascii_case("z") {
             return false;
         }
@@ -73,7 +73,7 @@ fn act(event: &KeyboardEvent, engine: &Engine, dispatch: &Dispatch, keys: Keys) 
         dispatch.dispatch(Action::Escape);
         return false;
     }
-    // A key that is held down counts once.
+    // Ignore auto-repeat, so that a held key counts once.
     if is_typing || event.alt_key() || event.repeat() || keys.letters_off {
         return false;
     }
@@ -93,7 +93,7 @@ fn act(event: &KeyboardEvent, engine: &Engine, dispatch: &Dispatch, keys: Keys) 
     true
 }
 
-/// Whether a letter means something where the focus is: lists jump to what begins with it.
+/// Returns whether the focused element consumes letters. Drop-downs use them for type-ahead.
 fn is_typing(event: &KeyboardEvent) -> bool {
     writes_text(event) || target_of(event).is_some_and(|element| element.tag_name() == "SELECT")
 }
@@ -114,7 +114,7 @@ fn target_of(event: &KeyboardEvent) -> Option<Element> {
     event.target()?.dyn_into().ok()
 }
 
-/// The drawer that closes takes its fields with it: the focus goes to what opens it again.
+/// Moves the focus to the toggle of a drawer that is about to close and remove its fields.
 fn leave_drawer(event: &KeyboardEvent, faults_open: bool) {
     let closes = if faults_open {
         "#faults-fields"
@@ -124,7 +124,7 @@ fn leave_drawer(event: &KeyboardEvent, faults_open: bool) {
     let drawer = target_of(event).and_then(|field| field.closest(closes).ok()?);
     let toggle = drawer.and_then(|drawer| drawer.previous_element_sibling());
     if let Some(toggle) = toggle.and_then(|toggle| toggle.dyn_into::<HtmlElement>().ok()) {
-        // Fails for nothing that is on the page.
+        // Cannot fail for an element that is in the document.
         let _ = toggle.focus();
     }
 }
@@ -132,7 +132,7 @@ fn leave_drawer(event: &KeyboardEvent, faults_open: bool) {
 fn focus(id: &str) {
     let element = window().and_then(|page| page.document()?.get_element_by_id(id));
     if let Some(element) = element.and_then(|element| element.dyn_into::<HtmlElement>().ok()) {
-        // Fails for nothing that is on the page.
+        // Cannot fail for an element that is in the document.
         let _ = element.focus();
     }
 }

@@ -1,4 +1,4 @@
-//! What is shown a little later than it is known.
+//! Defers a value by a few frames to spread out rendering work.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -7,18 +7,17 @@ use gloo::render::{AnimationFrame, request_animation_frame};
 use gloo::timers::callback::Timeout;
 use yew::{hook, use_effect_with, use_mut_ref, use_state_eq};
 
-/// Frames that pass before a value is shown: in the first the browser lays out what shows it at
-/// once.
+/// The delay in frames. The browser uses the first to lay out the components that are not deferred.
 const FRAMES: u32 = 2;
 
-/// What is on its way to be shown; dropped, it does not come.
+/// A scheduled callback. Dropping it cancels the callback.
 enum Waits {
-    ForAFrame(#[expect(dead_code, reason = "held, never read")] AnimationFrame),
-    ForItsEnd(#[expect(dead_code, reason = "held, never read")] Timeout),
+    ForAFrame(#[expect(dead_code, reason = "kept only to cancel on drop")] AnimationFrame),
+    ForItsEnd(#[expect(dead_code, reason = "kept only to cancel on drop")] Timeout),
 }
 
-/// The value some frames late: so a change costs some frames for what shows it at once, and others
-/// for what shows it late. Of several values in between the newest is shown.
+/// Returns `value` a few frames late, so that deferred and immediate components render in different
+/// frames. If it changes again during the delay, the latest value is used.
 #[hook]
 pub fn use_late<T: Clone + PartialEq + 'static>(value: &T) -> T {
     let shown = use_state_eq(|| value.clone());
@@ -39,7 +38,7 @@ pub fn use_late<T: Clone + PartialEq + 'static>(value: &T) -> T {
     late
 }
 
-/// Calls at the end of a frame, so that what comes of it is laid out in the next one.
+/// Calls `then` once `frames` frames have ended, so that its effects are laid out in the next one.
 fn wait(waits: &Rc<RefCell<Option<Waits>>>, frames: u32, then: impl FnOnce() + 'static) {
     let held = waits.clone();
     let next = if frames == 0 {

@@ -1,5 +1,4 @@
-//! The look of the page: the system's until the person chooses. That choice and the one of the shortcuts
-//! outlive the visit.
+//! Applies the theme and persists the theme and shortcut preferences in `localStorage`.
 
 use gloo::events::EventListener;
 use web_sys::{MediaQueryList, Storage, window};
@@ -12,7 +11,7 @@ const THEME: &str = "ringlab-theme";
 const LETTERS: &str = "ringlab-letters";
 const OFF: &str = "off";
 
-/// Keeps the page, the system and the stored choice in step.
+/// Keeps the view state, the document, the system colour scheme and the stored preferences in sync.
 #[hook]
 pub fn use_look(view: &UseReducerHandle<View>) {
     let dispatcher = view.dispatcher();
@@ -38,7 +37,7 @@ pub fn use_look(view: &UseReducerHandle<View>) {
     use_effect_with(view.theme, |theme| {
         let root = window().and_then(|page| page.document()?.document_element());
         if let Some(root) = root {
-            // Fails only for a name that is no attribute's.
+            // Cannot fail for a valid attribute name.
             let _ = match theme_word(*theme) {
                 Some(word) => root.set_attribute("data-theme", word),
                 None => root.remove_attribute("data-theme"),
@@ -79,7 +78,7 @@ fn stored_theme() -> Option<Theme> {
     }
 }
 
-/// A browser that forbids storage forgets the choice, nothing worse.
+/// Stores or removes a preference. If the browser blocks storage, it is simply not saved.
 fn store(name: &str, word: Option<&str>) {
     let Some(storage) = storage() else {
         return;

@@ -1,15 +1,15 @@
-//! Which fields of a form hold what cannot be: its button waits until each is mended. It knows no
-//! form and no field.
+//! Tracks a form's invalid fields, so that its submit button can be disabled until they are fixed.
 
 use yew::{UseStateHandle, hook, use_effect_with, use_state_eq};
 
 use super::use_sent;
 
-/// Names of fields that are wrong.
+/// The names of a form's invalid fields.
 #[derive(Clone, PartialEq)]
 pub struct Mistakes(UseStateHandle<Vec<&'static str>>);
 
-/// None at first, and none once anything was sent: fields forget what is wrong then, too.
+/// Returns an initially empty set. Sending any command clears it, just as it clears the fields' own
+/// errors.
 #[hook]
 pub fn use_mistakes() -> Mistakes {
     let mistakes = use_state_eq(Vec::new);
@@ -20,13 +20,13 @@ pub fn use_mistakes() -> Mistakes {
 }
 
 impl Mistakes {
-    /// Whether nothing is wrong.
+    /// Returns whether no field is invalid.
     #[must_use]
     pub fn is_none(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// A field was judged, or is edited and not judged yet.
+    /// Records whether `field` is invalid. Pass `false` while it is being edited.
     pub fn note(&self, field: &'static str, is_wrong: bool) {
         let others = self.0.iter().copied().filter(|other| *other != field);
         self.0

@@ -1,4 +1,4 @@
-//! The size of an element, as it changes.
+//! Tracks the size of an element.
 
 use js_sys::Array;
 use wasm_bindgen::JsCast;
@@ -6,7 +6,7 @@ use wasm_bindgen::closure::Closure;
 use web_sys::{Element, ResizeObserver, ResizeObserverEntry};
 use yew::{NodeRef, hook, use_effect_with, use_state_eq};
 
-/// Width and height of an element's content in CSS pixels; zero until it is known.
+/// Returns the width and height of an element's content box in CSS pixels, or zeros until measured.
 #[hook]
 pub fn use_size(node: &NodeRef) -> (f64, f64) {
     let size = use_state_eq(|| (0.0, 0.0));

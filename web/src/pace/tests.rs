@@ -1,4 +1,4 @@
-//! A change lasts about four seconds whatever it moves.
+//! Tests of simulation pacing.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -10,7 +10,7 @@ use ringlab_sim::engine::protocol::{Request, Step, User};
 
 use super::*;
 
-/// Wall milliseconds until a transfer of `length` is through, at 60 frames a second.
+/// Returns the wall-clock milliseconds that a transfer of `length` takes at 60 frames per second.
 fn wall_ms(length: Duration, pace: Pace) -> f64 {
     const FRAME_MS: f64 = 1_000.0 / 60.0;
     let mut metronome = Metronome::default();
@@ -29,7 +29,7 @@ fn wall_ms(length: Duration, pace: Pace) -> f64 {
 }
 
 #[test]
-fn a_change_lasts_about_four_seconds() {
+fn change_takes_about_four_seconds() {
     for length in [
         Duration::from_millis(40),
         Duration::from_secs(3),
@@ -49,7 +49,7 @@ fn a_change_lasts_about_four_seconds() {
 }
 
 #[test]
-fn a_late_frame_does_not_jump() {
+fn late_frame_is_capped() {
     let motion = Motion {
         transfer: Some((2, Duration::from_secs(40))),
         ..Motion::default()
@@ -59,8 +59,8 @@ fn a_late_frame_does_not_jump() {
 }
 
 #[test]
-fn a_request_answers_at_once_or_step_by_step() {
-    // What a put takes in a data centre: it reads, then it writes.
+fn request_duration_depends_on_pace() {
+    // The duration of a put within a data centre: a read followed by a write.
     const PUT: Duration = Duration::from_millis(4);
     let motion = Motion {
         pending: true,
@@ -83,7 +83,7 @@ fn at(now: u64) -> Snapshot {
 }
 
 #[test]
-fn while_something_is_wrong_seconds_pass_and_a_request_is_still_seen() {
+fn faults_speed_up_time_except_during_requests() {
     let uneasy = Motion {
         is_uneasy: true,
         ..Motion::default()
@@ -106,12 +106,12 @@ fn while_something_is_wrong_seconds_pass_and_a_request_is_still_seen() {
     };
     assert!(
         in_a_second(waiting) >= Duration::from_secs(1),
-        "for its deadline"
+        "a stalled request should reach its deadline quickly"
     );
 }
 
 #[test]
-fn a_trace_is_pending_until_every_replica_replied() {
+fn trace_is_pending_until_all_replicas_reply() {
     let step = |at: u64, what: StepKind| Step {
         at: Instant(at),
         what,
@@ -142,8 +142,11 @@ fn a_trace_is_pending_until_every_replica_replied() {
     trace
         .steps
         .extend([step(20, reply), step(21, StepKind::Answer)]);
-    assert!(pending(&trace, 30), "a reply is still to come");
-    assert!(!pending(&trace, 60_000), "it is not waited for without end");
+    assert!(pending(&trace, 30), "one reply is outstanding");
+    assert!(
+        !pending(&trace, 60_000),
+        "the wait for late replies is bounded"
+    );
     trace
         .steps
         .push(step(40, StepKind::Late { from: NodeId(2) }));

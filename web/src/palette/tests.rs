@@ -1,11 +1,11 @@
-//! Contrast and distance of the nodes' colours.
+//! Tests that node colours are legible and distinguishable.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
 
-/// The grounds of `styles/tokens.css`.
+/// The background colours from `styles/tokens.css`.
 const GROUND_LIGHT: Rgb = Rgb {
     red: 0xff,
     green: 0xff,
@@ -17,7 +17,7 @@ const GROUND_DARK: Rgb = Rgb {
     blue: 0x1c,
 };
 
-/// What a person without the medium cones sees (Viénot, Brettel and Mollon 1999), linear.
+/// Simulates deuteranopia in linear RGB (Viénot, Brettel and Mollon 1999).
 fn without_green_cones(colour: Rgb) -> [f64; 3] {
     let [red, green, blue] = [colour.red, colour.green, colour.blue].map(linear_of_byte);
     let reds = 0.292_75 * red + 0.707_25 * green;
@@ -25,7 +25,7 @@ fn without_green_cones(colour: Rgb) -> [f64; 3] {
 }
 
 #[test]
-fn every_node_stands_out_of_its_ground() {
+fn colours_contrast_with_background() {
     for id in 0..1_000 {
         for (look, ground) in [(Look::Light, GROUND_LIGHT), (Look::Dark, GROUND_DARK)] {
             let colour = of_node(NodeId(id), look);
@@ -36,7 +36,7 @@ fn every_node_stands_out_of_its_ground() {
 }
 
 #[test]
-fn the_first_eight_differ_also_without_green_cones() {
+fn first_eight_colours_differ_under_deuteranopia() {
     for look in [Look::Light, Look::Dark] {
         let seen: Vec<[f64; 3]> = (0..8)
             .map(|id| without_green_cones(of_node(NodeId(id), look)))
@@ -57,7 +57,7 @@ fn the_first_eight_differ_also_without_green_cones() {
 }
 
 #[test]
-fn a_tag_is_read_on_every_colour() {
+fn tags_contrast_with_every_colour() {
     for id in 0..1_000 {
         for look in [Look::Light, Look::Dark] {
             let colour = of_node(NodeId(id), look);
@@ -68,7 +68,7 @@ fn a_tag_is_read_on_every_colour() {
 }
 
 #[test]
-fn a_colour_depends_on_nothing_but_the_id() {
+fn colour_is_determined_by_id() {
     assert_eq!(
         of_node(NodeId(3), Look::Light),
         of_node(NodeId(3), Look::Light)

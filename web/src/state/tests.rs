@@ -1,4 +1,4 @@
-//! The reducer of the view.
+//! Tests of the view state reducer.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -14,14 +14,14 @@ fn after(actions: &[Action]) -> Rc<View> {
 }
 
 #[test]
-fn the_theme_follows_the_system_until_it_is_chosen() {
+fn theme_follows_system_until_set() {
     assert_eq!(after(&[Action::SystemDark(true)]).look(), Look::Dark);
     let chosen = [Action::SystemDark(true), Action::Theme(Theme::Light)];
     assert_eq!(after(&chosen).look(), Look::Light);
 }
 
 #[test]
-fn focusing_the_same_again_lets_go() {
+fn selecting_twice_deselects() {
     let node = Action::Focus(Focus::Node(NodeId(3)));
     assert_eq!(after(&[node]).selected(), Some(NodeId(3)));
     assert_eq!(after(&[node, node]).focus, Focus::Ring);
@@ -32,12 +32,15 @@ fn focusing_the_same_again_lets_go() {
 }
 
 #[test]
-fn what_is_looked_at_closely_hides_the_request_until_the_next_one() {
+fn selection_hides_request_until_next_request() {
     let token = Token(9);
     let found = Action::Focus(Focus::Token(token));
     let other = Action::Focus(Focus::Token(Token(8)));
     assert!(after(&[]).focus.shows(token));
-    assert!(after(&[found]).focus.shows(token), "it is the same key");
+    assert!(
+        after(&[found]).focus.shows(token),
+        "the request's own token is selected"
+    );
     assert!(!after(&[other]).focus.shows(token));
     assert!(
         !after(&[Action::Focus(Focus::Node(NodeId(1)))])
@@ -65,7 +68,7 @@ fn escape_closes_one_thing_at_a_time() {
 }
 
 #[test]
-fn what_changes_nothing_gives_the_same_state_back() {
+fn no_op_action_returns_same_state() {
     let view = Rc::new(View::default());
     let same = Rc::clone(&view).reduce(Action::Pace(Pace::Normal));
     assert!(Rc::ptr_eq(&view, &same));

@@ -1,31 +1,31 @@
-//! Words around what another system does with the keys, beside Ringlab's ring.
+//! User-facing text of the placement comparison.
 
 use super::plural;
 use crate::view::numbers::{count, factor, percent_of};
 use crate::wire::{Moved, SystemText};
 
-/// Ringlab's ring as a column.
+/// Heading of the columns for Ringlab's ring.
 pub const OURS: &str = "Ringlab's ring";
-/// Column of nodes.
+/// Heading of the node column.
 pub const NODE: &str = "Node";
-/// Columns of each side: keys with their part of all, and over the fair share.
+/// Column headings for each placement: the key count and its ratio to the fair share.
 pub const COLUMNS: [&str; 2] = ["Keys", "× fair"];
-/// Chooses the node whose removal is counted.
+/// Label of the drop-down that selects the node to remove.
 pub const LEAVING: &str = "Node that goes";
-/// Choice of the fullest one.
+/// The option that removes the fullest node.
 pub const FULLEST: &str = "the fullest";
-/// Name of how far it is.
+/// Accessible name of the progress bar.
 pub const PLACED: &str = "Keys placed";
-/// Stops counting.
+/// Label of the cancel button.
 pub const STOP: &str = "Stop";
-/// Counts after a stop.
+/// Label of the button that restarts a cancelled comparison.
 pub const COUNT: &str = "Count again";
-/// A person stopped it.
+/// Shown after the user cancels.
 pub const STOPPED: &str = "Stopped before all keys were placed.";
-/// Where a share is of nothing.
+/// Placeholder for the ratio of a node whose fair share is zero.
 pub const NONE: &str = "–";
 
-/// Name of a system.
+/// Returns the name of the system that uses `config_format`.
 #[must_use]
 pub const fn system(whose: SystemText) -> &'static str {
     match whose {
@@ -37,13 +37,13 @@ pub const fn system(whose: SystemText) -> &'static str {
     }
 }
 
-/// Name of the part.
+/// Formats the section title.
 #[must_use]
 pub fn title(whose: SystemText) -> String {
     format!("How {} itself places these keys", system(whose))
 }
 
-/// What is counted, and what a key stands for.
+/// Explains how the system places keys and what the comparison leaves out.
 #[must_use]
 pub const fn note(whose: SystemText) -> &'static str {
     match whose {
@@ -65,13 +65,13 @@ pub const fn note(whose: SystemText) -> &'static str {
     }
 }
 
-/// How far it is.
+/// Formats the progress message.
 #[must_use]
 pub fn counting(done: u64, total: u64) -> String {
     format!("Placing keys: {}", percent_of(done, total))
 }
 
-/// The fullest node of each.
+/// Describes the fullest node of each placement, given its name and its ratio to the fair share.
 #[must_use]
 pub fn fullest(whose: SystemText, theirs: (&str, f64), ours: (&str, f64)) -> String {
     format!(
@@ -84,12 +84,17 @@ pub fn fullest(whose: SystemText, theirs: (&str, f64), ours: (&str, f64)) -> Str
     )
 }
 
-/// What moves when a node goes; of the system nothing where operators decide.
+/// Describes the keys that move when `leaving` is removed, out of `keys` in total.
+///
+/// `in_system` is `None` if the system's operators reassign keys manually. The node's own `held`
+/// keys are then given as a lower bound.
 #[must_use]
 pub fn removal(
-    (whose, leaving): (SystemText, &str),
+    whose: SystemText,
+    leaving: &str,
     keys: u64,
-    (held, theirs): (u64, Option<Moved>),
+    held: u64,
+    theirs: Option<Moved>,
     ours: Moved,
 ) -> String {
     let system = system(whose);
@@ -119,7 +124,7 @@ fn moves(moved: Moved, of: u64) -> String {
     format!("{keys} ({}), {needless}", percent_of(moved.keys, of))
 }
 
-/// Keys in slots that nobody has.
+/// Reports keys that fall in unassigned slots.
 #[must_use]
 pub fn homeless(keys: u64) -> String {
     let lie = if keys == 1 { "lies" } else { "lie" };
@@ -129,13 +134,13 @@ pub fn homeless(keys: u64) -> String {
     )
 }
 
-/// The table for who does not see it.
+/// Formats the table caption for screen readers.
 #[must_use]
 pub fn caption(whose: SystemText) -> String {
     format!("Keys of each node, by {} and by {OURS}", system(whose))
 }
 
-/// More nodes than are shown.
+/// Formats the note below a truncated table.
 #[must_use]
 pub fn cut(shown: usize, nodes: usize) -> String {
     format!(
@@ -145,13 +150,13 @@ pub fn cut(shown: usize, nodes: usize) -> String {
     )
 }
 
-/// Shows more of them.
+/// Formats the label of the button that shows more rows.
 #[must_use]
 pub fn more(nodes: usize) -> String {
     format!("Show {}", count(nodes as u64))
 }
 
-/// Nodes that it cannot have.
+/// Formats the error for nodes that cannot form a placement.
 #[must_use]
 pub fn refused(why: &str) -> String {
     format!("It cannot be placed: {why}.")

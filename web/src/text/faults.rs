@@ -1,46 +1,46 @@
-//! Words of what goes wrong.
+//! User-facing text of the faults panel.
 
 use ringlab_sim::engine::protocol::Condition;
 use ringlab_sim::engine::protocol::Health;
 
 use super::plural;
 
-/// Name of the panel.
+/// The panel title.
 pub const TITLE: &str = "Faults";
-/// Which node.
+/// Label of the node selector and heading of the node column.
 pub const NODE: &str = "Node";
-/// It does nothing for a while.
+/// Button that suspends a node.
 pub const PAUSE: &str = "Pause";
-/// It goes on.
+/// Button that resumes a paused node.
 pub const RESUME: &str = "Resume";
-/// To the other side of a partition.
+/// Button that moves a node to the far side of the partition.
 pub const CUT_OFF: &str = "Cut off";
-/// Back to the side of the clients.
+/// Button that returns a node to the clients' side of the partition.
 pub const RECONNECT: &str = "Reconnect";
-/// It stops.
+/// Button that crashes a node.
 pub const CRASH: &str = "Crash";
-/// It begins again from its disk.
+/// Button that restarts a node from its disk.
 pub const RESTART: &str = "Restart";
-/// It stops, and its disk is emptied.
+/// Button that stops a node and erases its disk.
 pub const WIPE: &str = "Wipe disk";
-/// Another one takes its part.
+/// Button that replaces stopped nodes with new ones.
 pub const REPLACE: &str = "Replace";
-/// All is well again.
+/// Button that ends all faults.
 pub const HEAL: &str = "Heal all";
-/// Of the list.
+/// Caption of the table of affected nodes.
 pub const TROUBLED: &str = "Nodes in trouble";
-/// How things are.
+/// Column heading: the node's actual condition.
 pub const CONDITION: &str = "Condition";
-/// What the coordinator believes.
+/// Column heading: the node's health as seen by the coordinator.
 pub const BELIEVED: &str = "Believed";
-/// Writes kept for others.
+/// Column heading: the hints stored for other nodes.
 pub const HINTS: &str = "Hints";
-/// Of the last comparison.
+/// Column heading: the buckets that differed in the latest anti-entropy round.
 pub const DIFFERING: &str = "Buckets differing";
-/// What faults are to the rest of the page.
+/// Explains how faults interact with the rest of the dashboard.
 pub const NOTE: &str = "Nodes that are cut off hear only each other; clients and their coordinator stand on the other side. One that crashed keeps what its disk had synced. What a node missed reaches it by hints, while the quorum is sloppy, by the next read of the key, or by anti-entropy, once that is on in the settings. One that never comes back is replaced, which is a membership change. Faults change no ownership and do not travel in a link. Undo and redo start the cluster afresh, and faults end with it, unless what they take back is a setting that is not of the layout.";
 
-/// How a node is.
+/// Returns the label of a condition.
 #[must_use]
 pub const fn condition(condition: Condition) -> &'static str {
     match condition {
@@ -53,7 +53,7 @@ pub const fn condition(condition: Condition) -> &'static str {
     }
 }
 
-/// What a condition means, and what can be done about it; nothing for a node that is well.
+/// Explains a condition and how to recover from it. Returns `None` for a healthy node.
 #[must_use]
 pub const fn advice(condition: Condition) -> Option<&'static str> {
     match condition {
@@ -72,13 +72,13 @@ pub const fn advice(condition: Condition) -> Option<&'static str> {
     }
 }
 
-/// Name of a button: these nodes are down.
+/// Formats the accessible name of the replace button.
 #[must_use]
 pub fn replace(names: &[String]) -> String {
     format!("Replace {}", names.join(", "))
 }
 
-/// What that does.
+/// Returns the tooltip of the replace button for `down` stopped nodes.
 #[must_use]
 pub fn replace_note(down: usize) -> &'static str {
     match down {
@@ -89,7 +89,7 @@ pub fn replace_note(down: usize) -> &'static str {
     }
 }
 
-/// What is believed of a node.
+/// Returns the label of a failure detector state.
 #[must_use]
 pub const fn health(health: Health) -> &'static str {
     match health {
@@ -99,7 +99,7 @@ pub const fn health(health: Health) -> &'static str {
     }
 }
 
-/// All of it in a line.
+/// Formats the panel's one-line summary.
 #[must_use]
 pub fn summary(troubled: u64, hints: u64) -> String {
     if troubled == 0 && hints == 0 {
@@ -113,7 +113,7 @@ pub fn summary(troubled: u64, hints: u64) -> String {
     format!("{nodes} · {hints}")
 }
 
-/// Rows that are not listed.
+/// Formats the note below a truncated table.
 #[must_use]
 pub fn left_out(nodes: u64) -> String {
     format!("and {} more", plural(nodes, "node", "nodes"))

@@ -1,4 +1,4 @@
-//! Words of header, messages and shortcuts.
+//! User-facing text of the header, the notices and the shortcuts dialog.
 
 use std::fmt::Display;
 
@@ -6,47 +6,47 @@ use super::plural;
 use crate::pace::Pace;
 use crate::state::Theme;
 
-/// The product.
+/// The product name.
 pub const NAME: &str = "Ringlab";
-/// Simulated time.
+/// Label of the clock.
 pub const CLOCK: &str = "Simulated time";
-/// How fast it runs.
+/// Label of the speed selector.
 pub const PACE: &str = "Pace";
-/// Let the change run to its end.
+/// Button that runs the current change to completion.
 pub const SETTLE: &str = "Finish now";
-/// Take the last change back.
+/// Button that reverts the latest action.
 pub const UNDO: &str = "Undo";
-/// Take the last undo back.
+/// Button that reapplies an undone action.
 pub const REDO: &str = "Redo";
-/// Put the page's address on the clipboard.
+/// Button that copies the link to the clipboard.
 pub const COPY_LINK: &str = "Copy link";
-/// It is on the clipboard.
+/// Shown after the link was copied.
 pub const LINK_COPIED: &str = "Link copied";
-/// The browser forbids the clipboard.
+/// Shown if the browser denies access to the clipboard.
 pub const LINK_NOT_COPIED: &str = "Copy it from the address bar";
-/// There is no link to a ring of that size.
+/// Shown if the spec does not fit in a link.
 pub const LINK_TOO_LARGE: &str = "Too large for a link";
-/// Choice of the look.
+/// Label of the theme selector.
 pub const THEME: &str = "Theme";
-/// Opens the list of shortcuts.
+/// Title of the shortcuts dialog and label of the button that opens it.
 pub const SHORTCUTS: &str = "Keyboard shortcuts";
-/// Below the list.
+/// Label of the checkbox that enables single-character shortcuts.
 pub const LETTERS: &str = "Shortcuts of one character";
-/// Closes something.
+/// Button that closes a dialog or notice.
 pub const CLOSE: &str = "Close";
-/// First link of the page.
+/// The skip link at the top of the page.
 pub const SKIP: &str = "Skip to the node table";
-/// There is no engine any more.
+/// Title shown when the worker has failed.
 pub const STOPPED_TITLE: &str = "The engine stopped";
-/// The page itself broke.
+/// Title shown when the main thread has panicked.
 pub const BROKEN_TITLE: &str = "The page broke";
-/// What a person can do then.
+/// Advice on recovering from a fatal error.
 pub const STOPPED_ADVICE: &str =
     "Nothing you loaded left this tab. Reload to start again from the address above.";
-/// Starts again.
+/// Button that reloads the page.
 pub const RELOAD: &str = "Reload";
 
-/// Keys of the keyboard and what they do.
+/// Each key combination and its description.
 pub const SHORTCUT_LIST: [(&str, &str); 10] = [
     ("/", "Type a key to put, get or delete"),
     ("a", "Add a node"),
@@ -60,13 +60,13 @@ pub const SHORTCUT_LIST: [(&str, &str); 10] = [
     ("?", "This list"),
 ];
 
-/// The seed of the run.
+/// Formats the simulation's seed.
 #[must_use]
 pub fn seed(seed: u64) -> String {
     format!("seed {seed}")
 }
 
-/// Name of a pace.
+/// Returns the label of a pace.
 #[must_use]
 pub const fn pace(pace: Pace) -> &'static str {
     match pace {
@@ -76,7 +76,7 @@ pub const fn pace(pace: Pace) -> &'static str {
     }
 }
 
-/// Name of a theme.
+/// Returns the label of a theme.
 #[must_use]
 pub const fn theme(theme: Theme) -> &'static str {
     match theme {
@@ -86,33 +86,33 @@ pub const fn theme(theme: Theme) -> &'static str {
     }
 }
 
-/// What undo would take back.
+/// Formats the tooltip of the undo button.
 #[must_use]
 pub fn undo_of(deed: &str) -> String {
     format!("Undo: {deed}")
 }
 
-/// What redo would do again.
+/// Formats the tooltip of the redo button.
 #[must_use]
 pub fn redo_of(deed: &str) -> String {
     format!("Redo: {deed}")
 }
 
-/// The link cannot be opened.
+/// Formats the notice for an invalid link when the default cluster is opened instead.
 #[must_use]
 pub fn bad_link(error: &impl Display) -> String {
     let reason = reason(error);
     format!("This link cannot be opened. {reason} The default ring is shown instead.")
 }
 
-/// The same, over a ring that stays.
+/// Formats the notice for an invalid link when the current cluster is kept.
 #[must_use]
 pub fn bad_link_here(error: &impl Display) -> String {
     let reason = reason(error);
     format!("This link cannot be opened. {reason} Nothing has changed.")
 }
 
-/// The link's keys are not in it.
+/// Formats the notice for a link whose key file is not loaded.
 #[must_use]
 pub fn own_keys_missing(label: &str, keys: u64) -> String {
     format!(
@@ -122,7 +122,7 @@ pub fn own_keys_missing(label: &str, keys: u64) -> String {
     )
 }
 
-/// Why something was not done: `the name is empty` as a sentence.
+/// Formats an error as a sentence: `the name is empty` becomes `The name is empty.`
 #[must_use]
 pub fn reason(error: &impl Display) -> String {
     let clause = error.to_string();
@@ -132,7 +132,7 @@ pub fn reason(error: &impl Display) -> String {
     })
 }
 
-/// Changes that wait for the one under way.
+/// Formats the number of queued changes.
 #[must_use]
 pub fn waiting(changes: u32) -> String {
     format!(
@@ -141,7 +141,7 @@ pub fn waiting(changes: u32) -> String {
     )
 }
 
-/// The situation is too large for a link.
+/// Formats the notice for a spec that is too large for a link.
 #[must_use]
 pub fn no_link(reason: &str) -> String {
     format!("The address does not hold this ring: {reason}.")

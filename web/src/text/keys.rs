@@ -1,4 +1,4 @@
-//! Words of the panel of keys.
+//! User-facing text of the keys panel.
 
 use ringlab_sim::dataset::loading::{Loading, Stage};
 use ringlab_sim::engine::protocol::KeySource;
@@ -8,56 +8,56 @@ use crate::state::KeyChoice;
 use crate::view::numbers::{bytes, count, percent};
 use crate::wire::Report;
 
-/// Name of the panel.
+/// The panel title.
 pub const TITLE: &str = "Keys";
-/// Choice of the source.
+/// Accessible name of the source tabs.
 pub const SOURCE: &str = "Source";
-/// Where the sample is from.
+/// Description and attribution of the sample.
 pub const SAMPLE: &str = "50,000 npm packages with their monthly downloads as requests, from npm package download-counts (MIT).";
-/// Loads the sample.
+/// Button that loads the sample.
 pub const LOAD_SAMPLE: &str = "Load sample";
-/// Makes keys.
+/// Button that generates a dataset.
 pub const GENERATE: &str = "Generate";
-/// Opens the file dialog.
+/// Button that opens the file dialog.
 pub const PICK: &str = "Choose a file";
-/// What may be dropped.
+/// Description of the accepted file formats.
 pub const FORMATS: &str = "Drop a file anywhere on the page. Lines, CSV or TSV (key[,requests[,bytes]]) or JSON lines, plain or gzip; up to 5,000,000 keys or 500 MB. A row without requests counts as 1 request; one without bytes, as the bytes of its key and its requests as digits.";
-/// What happens to it.
+/// Privacy note below the file picker.
 pub const PRIVATE: &str = "Your file is read here, in this tab. It is never uploaded. A link has its name and the keys that you put or delete, and no others.";
-/// Over the page while a file is above it.
+/// Shown while a file is dragged over the page.
 pub const DROP: &str = "Drop to put these keys on the ring";
-/// Parameter.
+/// Label of the distribution selector.
 pub const SHAPE: &str = "Requests";
-/// Parameter.
+/// Label of the key count field.
 pub const COUNT: &str = "Keys";
-/// Parameter.
+/// Label of the seed field.
 pub const SEED: &str = "Seed";
-/// Parameter of Zipf.
+/// Label of the Zipf exponent field.
 pub const EXPONENT: &str = "Exponent";
-/// Parameter of one hot key.
+/// Label of the field for the hot key's share of requests.
 pub const HOT_PERCENT: &str = "Percent";
-/// Shape.
+/// Option for uniformly distributed requests.
 pub const UNIFORM: &str = "Uniform";
-/// Shape.
+/// Option for Zipf-distributed requests.
 pub const ZIPF: &str = "Zipf";
-/// Shape.
+/// Option for sequentially named keys.
 pub const SEQUENTIAL: &str = "Sequential names";
-/// Shape.
+/// Option for a single hot key.
 pub const HOT_KEY: &str = "One hot key";
-/// Stops loading.
+/// Button that cancels loading.
 pub const CANCEL: &str = "Cancel";
-/// A person stopped it.
+/// Shown after the user cancels.
 pub const CANCELLED: &str = "Cancelled. The keys from before stay.";
-/// The sample did not come.
+/// Error for a failed download of the sample.
 pub const NOT_FETCHED: &str = "it could not be fetched from beside the page";
-/// The browser does not give the file.
+/// Error for an unreadable file.
 pub const NOT_READ: &str = "the browser could not read it";
-/// A link without its keys.
+/// Error for a link whose key file is not loaded.
 pub const OWN_MISSING: &str = "own keys are not in a link: load the file";
-/// Not an exponent.
+/// Error for an invalid Zipf exponent.
 pub const NOT_AN_EXPONENT: &str = "A number from 0.001 to 3 is expected.";
 
-/// Name of a source.
+/// Returns the label of a source tab.
 #[must_use]
 pub const fn choice(choice: KeyChoice) -> &'static str {
     match choice {
@@ -67,7 +67,7 @@ pub const fn choice(choice: KeyChoice) -> &'static str {
     }
 }
 
-/// How far loading is.
+/// Formats the progress of a load.
 #[must_use]
 pub fn loading(loading: &Loading) -> String {
     let part = loading.total.filter(|&total| total > 0);
@@ -80,7 +80,7 @@ pub fn loading(loading: &Loading) -> String {
     }
 }
 
-/// How loading ended.
+/// Formats the outcome of a load.
 #[must_use]
 pub fn report(report: &Report) -> String {
     match report {
@@ -112,7 +112,7 @@ pub fn report(report: &Report) -> String {
     }
 }
 
-/// What is on the ring.
+/// Describes the loaded dataset.
 #[must_use]
 pub fn standing(source: &KeySource, keys: u64) -> String {
     let name = match source {
@@ -123,7 +123,7 @@ pub fn standing(source: &KeySource, keys: u64) -> String {
     format!("On the ring: {name}, {}.", plural(keys, "key", "keys"))
 }
 
-/// Heading of the list of bad rows.
+/// Formats the heading of the list of invalid rows.
 #[must_use]
 pub fn bad_rows(bad: u64, shown: u64) -> String {
     if bad > shown {

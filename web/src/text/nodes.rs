@@ -1,4 +1,4 @@
-//! Words of the node table.
+//! User-facing text of the nodes panel.
 
 use ringlab_sim::engine::protocol::{Condition, NodeState, Phase};
 
@@ -6,36 +6,36 @@ use super::plural;
 use crate::view::numbers::count;
 use crate::view::rows::Column;
 
-/// Name of the panel.
+/// The panel title.
 pub const TITLE: &str = "Nodes";
-/// Adds one node.
+/// Button that adds one node.
 pub const ADD: &str = "Add node";
-/// Field beside the button for many.
+/// Label of the node count field.
 pub const HOW_MANY: &str = "Number of nodes";
-/// Field of the form.
+/// Label of the name field.
 pub const NAME: &str = "Name";
-/// What happens without a name.
+/// Placeholder that describes the default name.
 pub const NAME_HINT: &str = "next free";
-/// Field of the form.
+/// Label of the weight field.
 pub const WEIGHT: &str = "Weight";
-/// Field of the form.
+/// Label of the zone field.
 pub const ZONE: &str = "Zone";
-/// What happens without a zone.
+/// Placeholder that describes the default zone.
 pub const ZONE_HINT: &str = "least used";
-/// Of a weight or zone that was entered while another change is under way.
+/// Tooltip of an edit that is queued behind another change.
 pub const WAITS: &str = "waits for the change under way";
-/// Column of the buttons.
+/// Heading of the column of remove buttons.
 pub const REMOVE: &str = "Remove";
-/// Marks in the bars.
+/// Legend for the key bars.
 pub const LEGEND: &str = "bar: now · outline: before · tick: fair share";
 
-/// Adds many at once.
+/// Formats the label of the button that adds several nodes.
 #[must_use]
 pub fn add_many(nodes: u32) -> String {
     format!("Add {}", count(nodes.into()))
 }
 
-/// Heading of a column.
+/// Returns the heading of a column.
 #[must_use]
 pub const fn column(column: Column) -> &'static str {
     match column {
@@ -52,7 +52,7 @@ pub const fn column(column: Column) -> &'static str {
     }
 }
 
-/// What a column tells.
+/// Returns the tooltip of a column.
 #[must_use]
 pub const fn column_note(column: Column) -> &'static str {
     match column {
@@ -71,7 +71,7 @@ pub const fn column_note(column: Column) -> &'static str {
     }
 }
 
-/// A state, or what is wrong, and its glyph.
+/// Returns the glyph and label of a node's fault, or of its membership state if it is healthy.
 #[must_use]
 pub const fn state(state: NodeState, condition: Condition) -> (&'static str, &'static str) {
     match condition {
@@ -90,7 +90,7 @@ pub const fn state(state: NodeState, condition: Condition) -> (&'static str, &'s
     }
 }
 
-/// A step of a change.
+/// Returns the label of a layout change's phase.
 #[must_use]
 pub const fn phase(phase: Phase) -> &'static str {
     match phase {
@@ -101,7 +101,7 @@ pub const fn phase(phase: Phase) -> &'static str {
     }
 }
 
-/// How far a change is; what is left is simulated time.
+/// Formats a transfer's progress. `remaining` is in simulated time, or `None` if it has stalled.
 #[must_use]
 pub fn progress(copied: u64, planned: u64, remaining: Option<&str>) -> String {
     let copies = format!("{} of {}", count(copied), plural(planned, "copy", "copies"));
@@ -111,7 +111,7 @@ pub fn progress(copied: u64, planned: u64, remaining: Option<&str>) -> String {
     }
 }
 
-/// A change cannot go on without these.
+/// Names the nodes that are blocking a change.
 #[must_use]
 pub fn waits_for(first: &str, others: u64) -> String {
     match others {
@@ -123,7 +123,7 @@ pub fn waits_for(first: &str, others: u64) -> String {
     }
 }
 
-/// How many there are.
+/// Formats the totals in the panel's footer.
 #[must_use]
 pub fn summary(nodes: u64, virtual_nodes: u64) -> String {
     let nodes = plural(nodes, "node", "nodes");
@@ -133,25 +133,25 @@ pub fn summary(nodes: u64, virtual_nodes: u64) -> String {
     )
 }
 
-/// Name of a button.
+/// Formats the accessible name of a remove button.
 #[must_use]
 pub fn remove(name: &str) -> String {
     format!("Remove {name}")
 }
 
-/// Name of a field.
+/// Formats the accessible name of a weight field.
 #[must_use]
 pub fn weight_of(name: &str) -> String {
     format!("Weight of {name}")
 }
 
-/// Name of a field.
+/// Formats the accessible name of a zone field.
 #[must_use]
 pub fn zone_of(name: &str) -> String {
     format!("Zone of {name}")
 }
 
-/// What a bar shows.
+/// Formats the tooltip of a key bar.
 #[must_use]
 pub fn bar(now: u64, before: Option<&str>, fair: &str) -> String {
     let now = plural(now, "key", "keys");

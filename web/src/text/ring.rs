@@ -1,83 +1,83 @@
-//! Words of the drawing, of inspection and of requests.
+//! User-facing text of the ring panel.
 
 use ringlab::ring::NodeId;
 use ringlab_sim::engine::protocol::{Answer, Fallback, NotTried, Request, StepKind, User};
 
 use super::plural;
 
-/// Name of the panel.
+/// The panel title.
 pub const TITLE: &str = "Ring";
-/// Name of the panel of facts.
+/// The panel title.
 pub const INSPECT: &str = "Look closely";
-/// Field for a place.
+/// Label of the search field.
 pub const FIND: &str = "Key or token";
-/// What may be typed.
+/// Placeholder of the search field.
 pub const FIND_HINT: &str = "a key, or 0x and a token";
-/// Not a token.
+/// Error for a malformed token.
 pub const NOT_A_TOKEN: &str = "After 0x, 1 to 16 hexadecimal digits are expected.";
-/// Looks.
+/// Button that submits the search.
 pub const FIND_BUTTON: &str = "Find";
-/// To the range before.
+/// Button that selects the previous range.
 pub const BEFORE: &str = "Range before";
-/// To the range after.
+/// Button that selects the next range.
 pub const AFTER: &str = "Range after";
-/// While nothing is looked at.
+/// Shown while nothing is inspected.
 pub const NOTHING: &str = "Point at the ring, click it, choose a node or find a key to see the exact range, its owners and its keys.";
-/// Facts.
+/// Label of the search result.
 pub const FOUND: &str = "Key";
-/// Facts.
+/// Label of the range's bounds.
 pub const RANGE: &str = "Range";
-/// Facts.
+/// Label of the node's tokens.
 pub const TOKENS: &str = "Tokens";
-/// Facts.
+/// Label of the node's name.
 pub const NODE: &str = "Node";
-/// Facts.
+/// Label of the range's replicas.
 pub const OWNERS: &str = "Preference list";
-/// Facts.
+/// Label of the key, request and byte totals.
 pub const LOAD: &str = "Load";
-/// Facts.
+/// Label of the most requested keys.
 pub const HOTTEST: &str = "Hottest keys";
-/// No hottest keys: what was only put has no requests.
+/// Shown if no key has requests. Keys created by a put have none.
 pub const NONE_HOT: &str = "none with requests";
-/// The node in front of the others, which owns nothing.
+/// Name of the dedicated coordinator node, which owns no ranges.
 pub const COORDINATOR: &str = "coordinator";
-/// Name of the panel.
+/// The panel title.
 pub const REQUEST: &str = "Request";
-/// What to do.
+/// Accessible name of the operation selector.
 pub const OPERATION: &str = "Operation";
-/// Store.
+/// Label of the put operation.
 pub const PUT: &str = "Put";
-/// Read.
+/// Label of the get operation.
 pub const GET: &str = "Get";
-/// Store a tombstone.
+/// Label of the delete operation.
 pub const DELETE: &str = "Delete";
-/// Field.
+/// Label of the key field.
 pub const KEY: &str = "Key";
-/// What may be typed, of the sample.
+/// Placeholder of the key field while the sample is loaded.
 pub const KEY_HINT: &str = "semver, for example";
-/// Field.
+/// Label of the value field.
 pub const VALUE: &str = "Value";
-/// Sends it.
+/// Button that sends the request.
 pub const SEND: &str = "Send";
-/// Before the first request.
+/// Shown before the first request.
 pub const NO_TRACE: &str =
     "Send a request to follow it: hash, token, preference list, replies counted, answer.";
-/// The nodes asked are not those that hold the key now.
+/// Note on a trace whose replicas may no longer own the key.
 pub const RING_CHANGED: &str = "before the ring changed; not marked now";
-/// The value of a key that nobody put.
+/// Note on a value that comes from the dataset instead of a put.
 pub const LOADED_VALUE: &str = "a loaded key's value: its requests";
-/// Step before the engine's.
+/// Label of the hashing step, which precedes the steps reported by the engine.
 pub const STEP_HASH: &str = "Hash";
-/// The way is not over.
+/// Shown until the response arrives.
 pub const UNDER_WAY: &str = "under way …";
 
-/// A token and what it means.
+/// Describes the hashing step.
 #[must_use]
 pub fn hashed(key: &str, token: &str) -> String {
     format!("{key} → token {token}")
 }
 
-/// Where a key that was looked for is, or would be.
+/// Describes where a key is stored, or would be if it existed.
 #[must_use]
 pub fn found(key: &str, token: &str, is_there: bool) -> String {
     let lies = if is_there {
@@ -88,81 +88,81 @@ pub fn found(key: &str, token: &str, is_there: bool) -> String {
     format!("{} (token {token}) {lies}", super::key(key))
 }
 
-/// Of all keys, requests and bytes.
+/// Formats the key, request and byte totals.
 #[must_use]
 pub fn load(keys: u64, requests: &str, bytes: &str) -> String {
     format!("{} · {requests} · {bytes}", plural(keys, "key", "keys"))
 }
 
-/// Of many keys; as told in short.
+/// Appends the matching noun to an already formatted request count.
 #[must_use]
 pub fn requests_in_short(requests: u64, told: &str) -> String {
     let word = if requests == 1 { "request" } else { "requests" };
     format!("{told} {word}")
 }
 
-/// Of a key.
+/// Formats an exact request count.
 #[must_use]
 pub fn requests(requests: u64) -> String {
     plural(requests, "request", "requests")
 }
 
-/// A range with its ends, the first not in it.
+/// Formats a token range as a half-open interval that excludes `after`.
 #[must_use]
 pub fn range(after: &str, to: &str) -> String {
     format!("({after}, {to}]")
 }
 
-/// What is pointed at, when its node is not well.
+/// Appends a faulty node's condition to a tooltip.
 #[must_use]
 pub fn in_trouble(sentence: &str, condition: &str) -> String {
     format!("{sentence} · {condition}")
 }
 
-/// The range under the pointer.
+/// Formats the tooltip of a range or node.
 #[must_use]
 pub fn hovered(owner: &str, share: &str) -> String {
     format!("{owner} · {share} of the ring")
 }
 
-/// The bin under the pointer.
+/// Formats the tooltip of a bin.
 #[must_use]
 pub fn hovered_bin(owner: &str, part: &str) -> String {
     format!("many ranges · {part} of them {owner}")
 }
 
-/// Under the large number, line by line.
+/// Formats the two lines below the key count in the centre.
 #[must_use]
 pub fn nodes(nodes: u64, virtual_nodes: u64) -> [String; 2] {
     let virtual_nodes = plural(virtual_nodes, "virtual node", "virtual nodes");
     [plural(nodes, "node", "nodes"), virtual_nodes]
 }
 
-/// Under the large number.
+/// Returns the unit of the key count in the centre.
 #[must_use]
 pub const fn keys(keys: u64) -> &'static str {
     if keys == 1 { "key" } else { "keys" }
 }
 
-/// Of a node's keys.
+/// Formats the selected node's share of the keys.
 #[must_use]
 pub fn of_keys(part: &str) -> String {
     format!("{part} of keys")
 }
 
-/// Tokens that are not listed.
+/// Formats the note below a truncated token list.
 #[must_use]
 pub fn tokens_left_out(tokens: u64) -> String {
     format!("and {} more", plural(tokens, "token", "tokens"))
 }
 
-/// How many tokens.
+/// Formats a token count.
 #[must_use]
 pub fn tokens(tokens: u64) -> String {
     plural(tokens, "token", "tokens")
 }
 
-/// What the drawing shows, for a person who does not see it.
+/// Describes the canvas for screen readers.
 #[must_use]
 pub fn canvas_label(
     nodes: u64,
@@ -180,7 +180,7 @@ pub fn canvas_label(
     )
 }
 
-/// The ring is drawn in bins.
+/// Explains that ranges are aggregated into bins.
 #[must_use]
 pub fn binned(bins: u64, virtual_nodes: u64) -> String {
     format!(
@@ -190,7 +190,7 @@ pub fn binned(bins: u64, virtual_nodes: u64) -> String {
     )
 }
 
-/// Name and sentence of a step.
+/// Returns the label and description of a trace step.
 #[must_use]
 pub fn step(step: &StepKind, name: impl Fn(NodeId) -> String) -> (&'static str, String) {
     match step {
@@ -199,7 +199,7 @@ pub fn step(step: &StepKind, name: impl Fn(NodeId) -> String) -> (&'static str, 
         StepKind::Ask { replicas, needed } => {
             let names: Vec<String> = replicas.iter().map(|&replica| name(replica)).collect();
             let names = names.join(", ");
-            // One replica gives a write its version, and the others get it from there.
+            // One replica assigns the write's version before it is sent to the others.
             let is_naming = replicas.len() == 1 && *needed > 1;
             let why = if is_naming { "names the version; " } else { "" };
             ("Ask", format!("{names} ({why}needs {needed})"))
@@ -228,7 +228,7 @@ pub fn step(step: &StepKind, name: impl Fn(NodeId) -> String) -> (&'static str, 
     }
 }
 
-/// The quorum was sloppy.
+/// Formats the note on a quorum that counted fallbacks.
 #[must_use]
 pub fn sloppy(fallbacks: &[Fallback], name: impl Fn(NodeId) -> String) -> String {
     format!(
@@ -237,14 +237,14 @@ pub fn sloppy(fallbacks: &[Fallback], name: impl Fn(NodeId) -> String) -> String
     )
 }
 
-/// Who answered in whose place.
+/// Lists each fallback with the replica that it stands in for.
 fn fallbacks(fallbacks: &[Fallback], name: impl Fn(NodeId) -> String) -> String {
     let pair =
         |fallback: &Fallback| format!("{} for {}", name(fallback.node), name(fallback.place));
     fallbacks.iter().map(pair).collect::<Vec<_>>().join(", ")
 }
 
-/// An end user.
+/// Returns the name of a simulated user.
 #[must_use]
 pub const fn user(user: User) -> &'static str {
     match user {
@@ -253,14 +253,14 @@ pub const fn user(user: User) -> &'static str {
     }
 }
 
-/// Who asks.
+/// Accessible name of the user selector.
 pub const USER: &str = "End user";
-/// Before their names.
+/// Visible prefix of the user selector.
 pub const AS: &str = "as";
-/// Why there are two.
+/// Tooltip that explains why there are two users.
 pub const USER_NOTE: &str = "Each has a client that carries what it has read: two who write at the same time leave siblings.";
 
-/// What the client was told; values as text.
+/// Formats a response, decoding its values as lossy UTF-8.
 #[must_use]
 pub fn answer(request: &Request, answer: &Answer) -> String {
     match answer {
@@ -291,16 +291,16 @@ pub fn answer(request: &Request, answer: &Answer) -> String {
     }
 }
 
-/// Values that stand beside each other.
+/// Accessible name of the sibling list.
 pub const SIBLINGS: &str = "Siblings";
-/// Puts one of them.
+/// Button that keeps one sibling.
 pub const KEEP: &str = "Keep";
-/// A value in the place of all.
+/// Label of the merged value field.
 pub const MERGED: &str = "Merged value";
-/// Puts it.
+/// Button that writes the merged value.
 pub const PUT_MERGED: &str = "Put merged";
 
-/// What may be done about siblings.
+/// Explains how to resolve siblings.
 #[must_use]
 pub fn siblings(values: u64, user: User) -> String {
     format!(
@@ -310,13 +310,13 @@ pub fn siblings(values: u64, user: User) -> String {
     )
 }
 
-/// Name of a button.
+/// Formats the accessible name of a keep button.
 #[must_use]
 pub fn keep(value: &str) -> String {
     format!("{KEEP} {value}")
 }
 
-/// Values of siblings as one, to begin with.
+/// Joins the siblings into the initial merged value.
 #[must_use]
 pub fn joined(values: &[Vec<u8>]) -> String {
     let values = values.iter().map(|value| String::from_utf8_lossy(value));

@@ -1,13 +1,13 @@
-//! Words of the settings.
+//! User-facing text of the settings panel.
 
 use ringlab::store::model::settings::Setting;
 
 use super::plural;
 use crate::view::numbers::count;
 
-/// Name of the panel.
+/// The panel title.
 pub const TITLE: &str = "Settings";
-/// The first setting of each group, and what the group is called.
+/// The first setting and the heading of each group.
 pub static GROUPS: [(Setting, &str); 7] = [
     (Setting::N, "Layout: changes step by step, as its nodes do"),
     (Setting::Strictness, "Requests"),
@@ -17,7 +17,7 @@ pub static GROUPS: [(Setting, &str); 7] = [
     (Setting::HintsMax, "Hints and tombstones"),
     (Setting::FilterOneIn, "Disk"),
 ];
-/// Headings of the table.
+/// The table's column headings.
 pub const COLUMNS: [&str; 7] = [
     "Setting",
     "Value",
@@ -27,27 +27,27 @@ pub const COLUMNS: [&str; 7] = [
     "What it is",
     "Where the default comes from",
 ];
-/// What changes without a new ring.
+/// Name of the settings that can change while the cluster runs.
 pub const LIVE: &str = "Settings of the store";
-/// What that means.
+/// Explains how those settings propagate.
 pub const LIVE_NOTE: &str = "They change while the cluster runs: those of the layout step by step, all others from node to node, by epoch.";
-/// What a new ring is needed for.
+/// Name of the settings that rebuild the ring.
 pub const ANEW: &str = "Settings of a new ring";
-/// What a change of them means.
+/// Explains the effects of rebuilding the ring.
 pub const ANEW_NOTE: &str =
     "These make the ring anew. That is not counted as a move, and faults end.";
-/// Points on the ring.
+/// Label of the virtual node count field.
 pub const VIRTUAL_NODES: &str = "Virtual nodes per node";
-/// Randomness.
+/// Label of the seed field.
 pub const SEED: &str = "Seed";
-/// What it does.
+/// Note on what the seed affects.
 pub const SEED_NOTE: &str = "latencies";
-/// Replicas stand in different zones first.
+/// Summary item for zone-aware replica placement.
 pub const ZONES: &str = "zone-aware";
-/// How far the newest settings have come.
+/// Accessible name of the propagation progress bar.
 pub const SPREAD: &str = "Nodes that go by the newest epoch";
 
-/// The most important of them in a line.
+/// Formats the panel's one-line summary.
 #[must_use]
 pub fn summary(virtual_nodes: u32, (n, r, w): (u64, u64, u64), more: &[&str]) -> String {
     let virtual_nodes = plural(virtual_nodes.into(), "virtual node", "virtual nodes");
@@ -59,13 +59,13 @@ pub fn summary(virtual_nodes: u32, (n, r, w): (u64, u64, u64), more: &[&str]) ->
     facts.join(" · ")
 }
 
-/// Fewer nodes than N: what is in effect.
+/// Formats the effective quorum of a cluster with fewer than N nodes.
 #[must_use]
 pub fn in_effect((n, r, w): (u32, u32, u32)) -> String {
     format!("N {n} R {r} W {w} in effect")
 }
 
-/// What was decided last.
+/// Formats the settings epoch.
 #[must_use]
 pub fn epoch(epoch: u64) -> String {
     match epoch {
@@ -74,20 +74,20 @@ pub fn epoch(epoch: u64) -> String {
     }
 }
 
-/// How far it has come.
+/// Formats how many nodes have adopted the latest epoch.
 #[must_use]
 pub fn taken(taken: u32, nodes: u32) -> String {
     let nodes = plural(nodes.into(), "node goes", "nodes go");
     format!("{} of {nodes} by it", count(taken.into()))
 }
 
-/// The layout that has N, R and W.
+/// Formats the version of the layout, which holds N, R and W.
 #[must_use]
 pub fn layout(version: u64) -> String {
     format!("Layout {version}")
 }
 
-/// Since when a setting is what it is.
+/// Formats the layout version or epoch in which a setting took effect.
 #[must_use]
 pub fn since(setting: Setting, since: u64) -> String {
     match (setting.is_of_the_layout(), since) {
@@ -97,19 +97,19 @@ pub fn since(setting: Setting, since: u64) -> String {
     }
 }
 
-/// The value that is still in force.
+/// Formats an old value that is still in use.
 #[must_use]
 pub fn still(value: &str) -> String {
     format!("still {value}")
 }
 
-/// Stored and effective values differ.
+/// Formats a value that is capped by the number of nodes.
 #[must_use]
 pub fn effective(number: u32) -> String {
     format!("{number} in effect: there are not more nodes")
 }
 
-/// Whether reads see writes.
+/// Explains whether read and write quorums overlap.
 #[must_use]
 pub fn overlap((n, r, w): (u32, u32, u32), is_sloppy: bool) -> String {
     let (sign, means) = match (r + w > n, is_sloppy) {

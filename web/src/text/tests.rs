@@ -1,4 +1,4 @@
-//! Words that depend on what they are about.
+//! Tests of the panels' user-facing text.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -16,7 +16,7 @@ const ONE_MOVES: Moved = Moved {
 const STORED: Answer = Answer::Stored { beside: 0 };
 
 #[test]
-fn a_delete_is_not_answered_like_a_put() {
+fn delete_and_put_responses_differ() {
     let key = b"key".to_vec();
     let delete = Request::Delete { key: key.clone() };
     assert_eq!(ring::answer(&delete, &STORED), "Deleted");
@@ -26,17 +26,17 @@ fn a_delete_is_not_answered_like_a_put() {
 }
 
 #[test]
-fn one_is_no_plural() {
+fn count_of_one_is_singular() {
     for words in [
-        verdict::moved(("Adding a", true), "1", 1, "100 %", "1 B", "0 %"),
+        verdict::moved("Adding a", true, "1", 1, "100 %", "1 B", "0 %"),
         verdict::evenness(1, 1, "node-1", "0 %"),
         nodes::bar(1, None, "1"),
         settings::summary(1, (3, 2, 2), &[]),
         ring::canvas_label(1, 1, 1, "node-1", "100 %"),
         frame::own_keys_missing("one.txt", 1),
         comparison::homeless(1),
-        comparison::removal((SystemText::Nginx, "a"), 1, (1, Some(ONE_MOVES)), ONE_MOVES),
-        comparison::removal((SystemText::RedisNodes, "a"), 1, (1, None), ONE_MOVES),
+        comparison::removal(SystemText::Nginx, "a", 1, 1, Some(ONE_MOVES), ONE_MOVES),
+        comparison::removal(SystemText::RedisNodes, "a", 1, 1, None, ONE_MOVES),
     ] {
         let plurals = [
             "1 keys",
@@ -51,7 +51,7 @@ fn one_is_no_plural() {
 }
 
 #[test]
-fn a_name_at_the_start_of_a_reason_keeps_its_letters() {
+fn reason_preserves_case_of_node_name() {
     let name = "node-8".parse().expect("a short name");
     assert_eq!(
         frame::reason(&Refused::LastNode(name)),
@@ -60,8 +60,8 @@ fn a_name_at_the_start_of_a_reason_keeps_its_letters() {
 }
 
 #[test]
-fn a_link_that_cannot_be_opened_says_so_in_sentences() {
-    let broken = Situation::from_fragment("v1.x").expect_err("one letter is no situation");
+fn bad_link_notice_uses_sentences() {
+    let broken = Situation::from_fragment("v1.x").expect_err("the fragment is truncated");
     let impossible =
         ringlab_sim::engine::spec::FragmentError::Impossible(SituationError::NoStorage);
     for error in [broken, impossible] {
@@ -72,7 +72,7 @@ fn a_link_that_cannot_be_opened_says_so_in_sentences() {
 }
 
 #[test]
-fn what_lies_on_the_ring_is_named_and_counted() {
+fn describes_loaded_dataset() {
     let label = "one.txt".to_owned();
     let own = KeySource::Own { label, keys: 1 };
     assert_eq!(keys::standing(&own, 1), "On the ring: one.txt, 1 key.");
@@ -83,7 +83,7 @@ fn what_lies_on_the_ring_is_named_and_counted() {
 }
 
 #[test]
-fn a_number_out_of_bounds_is_told_its_bounds() {
+fn integer_error_states_bounds() {
     assert_eq!(
         whole_number(1, 5_000_000),
         "A whole number from 1 to 5,000,000 is expected."
@@ -91,7 +91,7 @@ fn a_number_out_of_bounds_is_told_its_bounds() {
 }
 
 #[test]
-fn how_far_settings_have_come_is_counted_in_words() {
+fn formats_settings_propagation() {
     assert_eq!(settings::taken(7, 8), "7 of 8 nodes go by it");
     assert_eq!(settings::taken(1, 1), "1 of 1 node goes by it");
     assert_eq!(
@@ -104,7 +104,7 @@ fn how_far_settings_have_come_is_counted_in_words() {
 }
 
 #[test]
-fn of_a_sloppy_quorum_no_more_is_promised_than_it_keeps() {
+fn sloppy_quorum_qualifies_overlap_guarantee() {
     let promise = "every read meets the last write";
     let told = |r, is_sloppy| settings::overlap((3, r, 2), is_sloppy);
     assert_eq!(told(2, false), format!("R + W = 4 > N = 3: {promise}."));
@@ -115,7 +115,7 @@ fn of_a_sloppy_quorum_no_more_is_promised_than_it_keeps() {
 }
 
 #[test]
-fn a_long_key_does_not_fill_its_sentence() {
+fn truncates_long_key() {
     assert_eq!(key(&"ä".repeat(40)), "ä".repeat(40));
     let words = ring::found(&"ä".repeat(900), "0x1", true);
     assert_eq!(
@@ -125,7 +125,7 @@ fn a_long_key_does_not_fill_its_sentence() {
 }
 
 #[test]
-fn what_moves_in_another_system_is_told_beside_the_ring() {
+fn describes_removal_in_both_placements() {
     let (theirs, ours) = (
         Moved {
             keys: 1_200,
@@ -136,15 +136,20 @@ fn what_moves_in_another_system_is_told_beside_the_ring() {
             needless: 0,
         },
     );
-    let haproxy = (SystemText::Haproxy, "node-3");
     assert_eq!(
-        comparison::removal(haproxy, 10_000, (1_000, Some(theirs)), ours),
+        comparison::removal(
+            SystemText::Haproxy,
+            "node-3",
+            10_000,
+            1_000,
+            Some(theirs),
+            ours
+        ),
         "Without node-3, HAProxy moves 1,200 keys (12.0\u{202f}%), 200 of them needlessly, between \
          nodes that stay. Ringlab's ring moves 990 keys (9.9\u{202f}%), none needlessly."
     );
-    let redis = (SystemText::RedisGroups, "node-3");
     assert_eq!(
-        comparison::removal(redis, 10_000, (1_000, None), ours),
+        comparison::removal(SystemText::RedisGroups, "node-3", 10_000, 1_000, None, ours),
         "Without node-3, Redis Cluster moves its 1,000 keys (10.0\u{202f}%) at least: operators say to \
          which nodes, and what else. Ringlab's ring moves 990 keys (9.9\u{202f}%), none needlessly."
     );

@@ -1,27 +1,27 @@
-//! Words around nodes that come from the text of another system.
+//! User-facing text of the configuration import.
 
 use super::comparison::system;
 use super::plural;
 use crate::wire::{SYSTEM_TEXT_BYTES_MAX, SystemText, Wrong};
 
-/// Opens the part.
+/// Title of the collapsible section.
 pub const TITLE: &str = "Nodes from a configuration";
-/// What is read.
+/// Description of the accepted formats.
 pub const FORMATS: &str = "nginx (upstream with hash … consistent), HAProxy (backend with hash-type consistent), twemproxy (YAML), Redis Cluster (CLUSTER NODES, CLUSTER SHARDS) or Cassandra (nodetool ring, nodetool describering). Read in this tab, never uploaded.";
-/// Name of the field.
+/// Label of the text area.
 pub const TEXT: &str = "Text of the configuration";
-/// Opens the file dialog.
+/// Button that opens the file dialog.
 pub const PICK: &str = "Open a file";
-/// Which of several.
+/// Label of the cluster selector.
 pub const WHICH: &str = "Which one";
-/// Makes the ring.
+/// Button that applies the imported nodes.
 pub const REPLACE: &str = "Replace the ring's nodes";
-/// What stands after that, and what does not.
+/// Explains what applying the nodes changes and what it keeps.
 pub const NOTE: &str = "They take the place of the nodes that stand; keys and settings stay. Keys are then placed by Ringlab's ring, not as that system places them.";
-/// After it is done.
+/// Shown once the nodes have been applied.
 pub const REPLACED: &str = "These nodes are the ring's.";
 
-/// What a system with several formats, or none in its configuration, tells the text by.
+/// Returns a suffix that names the command whose output has this format, if there is one.
 const fn told_by(whose: SystemText) -> &'static str {
     match whose {
         SystemText::Twemproxy | SystemText::Nginx | SystemText::Haproxy => "",
@@ -32,7 +32,7 @@ const fn told_by(whose: SystemText) -> &'static str {
     }
 }
 
-/// What was read.
+/// Describes a parsed cluster.
 #[must_use]
 pub fn found(whose: SystemText, name: &str, nodes: usize) -> String {
     let nodes = plural(nodes as u64, "node", "nodes");
@@ -52,30 +52,30 @@ pub fn found(whose: SystemText, name: &str, nodes: usize) -> String {
     format!("{system}{told_by}{name}: {nodes}{weighs}.")
 }
 
-/// What is wrong with it, and where.
+/// Formats a parse error with its position.
 #[must_use]
 pub fn wrong(Wrong { line, column, what }: &Wrong) -> String {
     format!("Line {line}, column {column}: {what}.")
 }
 
-/// What was pasted.
+/// Stands in for the file name in errors about pasted text.
 pub const THE_TEXT: &str = "The text";
 
-/// In the field, when what was read is too long for it.
+/// Formats the placeholder for text that was parsed but is too long to display.
 #[must_use]
 pub fn unseen(lines: usize) -> String {
     let lines = plural(lines as u64, "line", "lines");
     format!("Read: {lines}, too long to show. What you type or paste here takes its place.")
 }
 
-/// A file or a text that no configuration is as large as.
+/// Formats the error for input that exceeds the size limit.
 #[must_use]
 pub fn too_large(what: &str) -> String {
     let most = SYSTEM_TEXT_BYTES_MAX >> 20;
     format!("{what} has more than {most} MiB, the most that is read: is it a configuration?")
 }
 
-/// A file that the browser does not give.
+/// Formats the error for an unreadable file.
 #[must_use]
 pub fn unreadable(file: &str) -> String {
     format!("{file} cannot be read: it may have been moved or changed.")

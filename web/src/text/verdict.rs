@@ -1,60 +1,61 @@
-//! Words of the verdict.
+//! User-facing text of the verdict panel.
 
 use super::plural;
 
-/// Keys whose primary changed.
+/// Label of the keys whose primary changed.
 pub const MOVED: &str = "moved";
-/// The part by which fair shares grow.
+/// Label of the keys that a perfectly balanced placement would move.
 pub const BALANCE: &str = "perfect balance";
-/// The naive placement.
+/// Label of the keys that modulo hashing would move.
 pub const MODULO: &str = "hash mod n";
-/// Of the naive placement, when weights change.
+/// Replaces the modulo baseline for a weight change.
 pub const MODULO_NO_WEIGHTS: &str = "hash mod n knows no weights";
-/// Of the naive placement, when zones change.
+/// Replaces the modulo baseline for a zone change.
 pub const MODULO_NO_ZONES: &str = "hash mod n knows no zones";
-/// Of the naive placement, when a node takes the part of another.
+/// Replaces the modulo baseline for a node replacement.
 pub const MODULO_NO_NAMES: &str = "hash mod n moves none while n stays";
-/// While it is counted.
+/// Shown while the modulo baseline is being computed.
 pub const MODULO_COUNTING: &str = "what hash mod n would have moved is being counted";
-/// A copy was there already.
+/// Label of the keys whose new primary already had a copy.
 pub const REROUTED: &str = "Rerouted";
-/// What that means.
+/// Note for [`REROUTED`].
 pub const REROUTED_NOTE: &str = "a copy was there";
-/// Copies sent to nodes that had none.
+/// Label of the copies sent to nodes that had none.
 pub const COPIED: &str = "New copies";
-/// No live copy left.
+/// Label of the keys with no surviving copy.
 pub const LOST: &str = "Lost";
-/// What that means.
+/// Note for [`LOST`].
 pub const LOST_NOTE: &str = "no copy left";
-/// Of the fullest node, of keys.
+/// Label of the highest per-node key load.
 pub const KEYS_PEAK: &str = "Peak keys";
-/// Of the fullest node, of requests.
+/// Label of the highest per-node request load.
 pub const REQUESTS_PEAK: &str = "Peak requests";
-/// What that means.
+/// The unit of both peaks.
 pub const PEAK_NOTE: &str = "× fair share";
-/// Coefficient of variation.
+/// Label of the coefficient of variation of the key counts.
 pub const VARIATION: &str = "Spread of keys";
-/// What that means.
+/// Note for [`VARIATION`].
 pub const VARIATION_NOTE: &str = "std / mean";
-/// Bytes of all keys.
+/// Label of the total data size.
 pub const STORED: &str = "Data";
-/// What that means.
+/// Note for [`STORED`].
 pub const STORED_NOTE: &str = "before replication";
-/// Settings as the subject of a sentence.
+/// Describes changing several settings.
 pub const CONFIGURING: &str = "Other settings";
-/// Nodes as the subject of a sentence.
+/// Describes opening another cluster.
 pub const OPENING: &str = "Other nodes";
-/// Keys as the subject of a sentence.
+/// Describes loading another dataset.
 pub const LOADING: &str = "Other keys";
-/// While there is nothing to judge.
+/// Shown until the first snapshot arrives.
 pub const WAITING: &str = "Putting keys on the ring …";
-/// Name of the region.
+/// Accessible name of the panel.
 pub const REGION: &str = "Verdict";
 
-/// The headline of a change, under way or over.
+/// Formats the headline of a change, in the past tense if it has finished.
 #[must_use]
 pub fn moved(
-    (deed, is_over): (&str, bool),
+    deed: &str,
+    is_over: bool,
     keys: &str,
     total: u64,
     part: &str,
@@ -66,27 +67,27 @@ pub fn moved(
     format!("{deed} {moves} {keys} of {total} ({part}), {bytes} and {traffic} of the traffic.")
 }
 
-/// The headline of a change without movement.
+/// Formats the headline of a change that moves no keys.
 #[must_use]
 pub fn nothing_moved(deed: &str, is_over: bool) -> String {
     let moves = if is_over { "moved" } else { "moves" };
     format!("{deed} {moves} no key.")
 }
 
-/// What the change is measured against.
+/// Formats the two baselines that a change is compared with.
 #[must_use]
 pub fn beside(balance: &str, modulo: &str) -> String {
     format!("For perfect balance {balance} would move; {modulo}.")
 }
 
-/// What went to nodes that had it.
+/// Describes the copies sent to nodes that already had them.
 #[must_use]
 pub fn sent_again(copies: u64, bytes: &str) -> String {
     let copies = plural(copies, "copy", "copies");
     format!("{copies} ({bytes}) went to nodes that had them, in case they missed a write.")
 }
 
-/// More is sent than anybody lacks.
+/// Explains why more copies are sent than are missing.
 #[must_use]
 pub fn sent_often(copies: u64) -> String {
     let copies = plural(copies, "copy travels", "copies travel");
@@ -95,11 +96,11 @@ pub fn sent_often(copies: u64) -> String {
     )
 }
 
-/// Nothing went with the lost nodes.
+/// Shown if the lost nodes took no data with them.
 pub const NOTHING_LOST: &str =
     "Nothing is lost: of no range were W owners lost, so others have every write.";
 
-/// Every owner of some ranges was lost.
+/// Describes the share of the ring that lost all of its replicas.
 #[must_use]
 pub fn gone(part: &str) -> String {
     format!(
@@ -107,7 +108,7 @@ pub fn gone(part: &str) -> String {
     )
 }
 
-/// A write quorum of some ranges was lost.
+/// Describes the share of the ring that lost a write quorum.
 #[must_use]
 pub fn in_doubt(part: &str) -> String {
     format!(
@@ -115,43 +116,43 @@ pub fn in_doubt(part: &str) -> String {
     )
 }
 
-/// What the naive placement would have moved.
+/// Formats the modulo baseline.
 #[must_use]
 pub fn modulo(moved: &str) -> String {
     format!("hash mod n would have moved {moved}")
 }
 
-/// Which node is hottest, and why as far as it is known.
+/// Describes the hottest node. `reason` is a trailing clause and may be empty.
 #[must_use]
 pub fn hottest(node: &str, part: &str, why: &str) -> String {
     format!("Hottest: {node} with {part} of requests{why}.")
 }
 
-/// One key makes it so.
+/// Formats the clause for a node that is hot because of one key.
 #[must_use]
 pub fn because_of_key(key: &str, part: &str) -> String {
     format!(", because of {key} ({part})")
 }
 
-/// Many keys make it so.
+/// Formats the clause for a node that is hot because it owns many keys.
 #[must_use]
 pub fn because_of_keys(key: &str, part: &str) -> String {
     format!(", because it owns many keys; its hottest is {key} ({part})")
 }
 
-/// Its keys are asked for more than others.
+/// Formats the clause for a node that is hot because its keys are popular.
 #[must_use]
 pub fn because_of_popular_keys(key: &str, part: &str) -> String {
     format!(", because its keys are popular ones, {key} first ({part})")
 }
 
-/// No single cause.
+/// Formats a clause that names the hottest key without giving a cause.
 #[must_use]
 pub fn hottest_key(key: &str, part: &str) -> String {
     format!("; its hottest key is {key} ({part})")
 }
 
-/// The headline before any change.
+/// Formats the headline shown before the first change.
 #[must_use]
 pub fn evenness(keys: u64, nodes: u64, fullest: &str, above: &str) -> String {
     format!(
@@ -161,7 +162,7 @@ pub fn evenness(keys: u64, nodes: u64, fullest: &str, above: &str) -> String {
     )
 }
 
-/// The node with most keys and the one with fewest.
+/// Describes the nodes with the most and the fewest keys, each given as a name and a count.
 #[must_use]
 pub fn spread(most: (&str, u64), least: (&str, u64)) -> String {
     let keys = |number| plural(number, "key", "keys");
@@ -170,92 +171,92 @@ pub fn spread(most: (&str, u64), least: (&str, u64)) -> String {
     format!("Most: {most} with {most_keys}; fewest: {least} with {least_keys}.")
 }
 
-/// The headline without keys.
+/// Formats the headline of a cluster without keys.
 #[must_use]
 pub fn empty(nodes: u64) -> String {
     format!("No keys on {} yet.", plural(nodes, "node", "nodes"))
 }
 
-/// A figure before and after.
+/// Formats a figure before and after a change.
 #[must_use]
 pub fn from_to(before: &str, after: &str) -> String {
     format!("{before} → {after}")
 }
 
-/// A node joins.
+/// Describes adding one node.
 #[must_use]
 pub fn adding(name: &str) -> String {
     format!("Adding {name}")
 }
 
-/// Nodes join.
+/// Describes adding several nodes.
 #[must_use]
 pub fn adding_many(nodes: u32) -> String {
     format!("Adding {}", plural(u64::from(nodes), "node", "nodes"))
 }
 
-/// A new node takes the part and the name of a lost one.
+/// Describes replacing a lost node with a new one of the same name.
 #[must_use]
 pub fn replacing(lost: &str) -> String {
     format!("Replacing {lost} by a new node")
 }
 
-/// Nodes take the parts of lost ones.
+/// Describes replacing several lost nodes.
 #[must_use]
 pub fn replacing_many(nodes: u32) -> String {
     format!("Replacing {}", plural(u64::from(nodes), "node", "nodes"))
 }
 
-/// A node leaves.
+/// Describes removing one node.
 #[must_use]
 pub fn removing(name: &str) -> String {
     format!("Removing {name}")
 }
 
-/// Nodes leave.
+/// Describes removing several nodes.
 #[must_use]
 pub fn removing_many(nodes: u32) -> String {
     format!("Removing {}", plural(u64::from(nodes), "node", "nodes"))
 }
 
-/// Another weight.
+/// Describes changing a node's weight.
 #[must_use]
 pub fn reweighting(name: &str) -> String {
     format!("Reweighting {name}")
 }
 
-/// Another setting.
+/// Describes changing a setting.
 #[must_use]
 pub fn setting(name: &str, value: &str) -> String {
     format!("Setting {name} to {value}")
 }
 
-/// The headline of a setting that copies travel for.
+/// Formats the headline of a setting change that creates copies.
 #[must_use]
 pub fn copies(deed: &str, copies: u64, bytes: &str) -> String {
     let copies = plural(copies, "new copy", "new copies");
     format!("{deed} makes {copies} ({bytes}); no key changes its primary.")
 }
 
-/// The headline of a setting that no copy travels for.
+/// Formats the headline of a setting change that creates no copies.
 #[must_use]
 pub fn no_copies(deed: &str) -> String {
     format!("{deed} makes no new copy; no key changes its primary.")
 }
 
-/// Another zone.
+/// Describes changing a node's zone.
 #[must_use]
 pub fn rezoning(name: &str) -> String {
     format!("Moving {name} to another zone")
 }
 
-/// A write.
+/// Describes a put.
 #[must_use]
 pub fn putting(key: &str) -> String {
     format!("Putting {key}")
 }
 
-/// A delete.
+/// Describes a delete.
 #[must_use]
 pub fn deleting(key: &str) -> String {
     format!("Deleting {key}")

@@ -1,40 +1,42 @@
-//! What is shown of the keys of each node by a system and by the ring. It knows no text.
+//! View model of the placement comparison: each node's keys relative to its fair share.
 
 use crate::wire::{Compared, Comparison};
 
 #[cfg(test)]
 mod tests;
 
-/// Nodes that are shown at first, the fullest ones: more take longer to draw than a frame.
+/// The number of rows shown initially. More would take longer than a frame to render.
 pub const ROWS_FIRST: usize = 50;
-/// Nodes that are shown at most.
+/// The maximum number of rows shown.
 pub const ROWS_MAX: usize = 500;
 
-/// A node.
+/// One node's row in the comparison table.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Row<'a> {
-    /// Its place in the text, from 0.
+    /// The node's zero-based position in the configuration.
     pub number: usize,
-    /// Its name.
+    /// The node's name.
     pub name: &'a str,
-    /// By the system.
+    /// The node's share in the imported system.
     pub theirs: Part,
-    /// By the ring.
+    /// The node's share on Ringlab's ring.
     pub ours: Part,
 }
 
-/// A node's part of the keys.
+/// A node's share of the keys under one placement.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Part {
-    /// Its keys.
+    /// The number of keys on the node.
     pub keys: u64,
-    /// All keys.
+    /// The total number of keys.
     pub of: u64,
-    /// Its keys over its fair share by weight of those that lie on a node; none for a node whose fair share is nothing.
+    /// The ratio of `keys` to the node's weighted fair share of the assigned keys, or `None` if
+    /// that share is zero.
     pub over: Option<f64>,
 }
 
-/// The rows, the system's fullest first; of equal ones the first of the text. O(nodes log nodes).
+/// Returns the rows, starting with the imported system's fullest node. Ties keep the
+/// configuration's order. O(nodes log nodes).
 #[must_use]
 pub fn rows(comparison: &Comparison) -> Vec<Row<'_>> {
     let weight = total_weight(comparison);
@@ -55,8 +57,8 @@ pub fn rows(comparison: &Comparison) -> Vec<Row<'_>> {
     rows
 }
 
-/// The node with most keys for its weight, and its keys over its fair share; the first of equal
-/// ones. O(nodes).
+/// Returns the index of the node with the most keys for its weight, and its ratio to the fair
+/// share. The first node wins a tie. O(nodes).
 #[must_use]
 pub fn fullest(comparison: &Comparison, keys: impl Fn(&Compared) -> u64) -> Option<(usize, f64)> {
     let weight = total_weight(comparison);

@@ -1,4 +1,4 @@
-//! What is wrong, as the page lists it. Pure.
+//! View model of the faults panel: which nodes are affected and which can be replaced.
 
 use ringlab::ring::NodeId;
 use ringlab_sim::engine::protocol::Health;
@@ -7,34 +7,34 @@ use ringlab_sim::engine::protocol::{Condition, NodeRow, NodeState, NodeTable};
 #[cfg(test)]
 mod tests;
 
-/// Nodes listed at most.
+/// The maximum number of nodes listed.
 pub const TROUBLED_SHOWN_MAX: usize = 50;
 
-/// Whether a node does not do what it should, or is believed not to.
+/// Returns whether a node has a fault or is suspected of having one.
 #[must_use]
 pub fn is_troubled(row: &NodeRow) -> bool {
     row.condition != Condition::Well || row.health != Health::Up
 }
 
-/// Whether there is anything to say of a node.
+/// Returns whether a node is unhealthy, stores hints, or differs from its peers.
 fn is_told(row: &NodeRow) -> bool {
     is_troubled(row) || row.hints > 0 || row.differing.is_some_and(|buckets| buckets > 0)
 }
 
-/// The nodes of which there is something to say, as many as are shown.
+/// Returns the affected nodes, up to [`AFFECTED_SHOWN_MAX`].
 pub fn troubled(table: &NodeTable) -> impl Iterator<Item = &NodeRow> {
     let rows = table.rows.iter().filter(|row| is_told(row));
     rows.take(TROUBLED_SHOWN_MAX)
 }
 
-/// How many nodes there is something to say of beyond those that are shown.
+/// Returns the number of affected nodes that are not listed.
 #[must_use]
 pub fn left_out(table: &NodeTable) -> u64 {
     let told = table.rows.iter().filter(|row| is_told(row)).count();
     told.saturating_sub(TROUBLED_SHOWN_MAX) as u64
 }
 
-/// How many nodes are in trouble, and the hints that all keep.
+/// Returns the number of unhealthy nodes and the total number of hints.
 #[must_use]
 pub fn counts(table: &NodeTable) -> (u64, u64) {
     let troubled = table.rows.iter().filter(|row| is_troubled(row)).count();
@@ -42,7 +42,7 @@ pub fn counts(table: &NodeTable) -> (u64, u64) {
     (troubled as u64, hints)
 }
 
-/// The nodes that do not do what they should, by id.
+/// Returns the sorted ids of the nodes that actually have a fault.
 #[must_use]
 pub fn not_well(table: &NodeTable) -> Vec<NodeId> {
     let rows = table.rows.iter();
@@ -50,29 +50,29 @@ pub fn not_well(table: &NodeTable) -> Vec<NodeId> {
     rows.map(|row| row.id).collect()
 }
 
-/// Whether a node stopped: it can restart.
+/// Returns whether a node has stopped and can be restarted.
 #[must_use]
 pub const fn is_down(row: &NodeRow) -> bool {
     matches!(row.condition, Condition::Crashed | Condition::Wiped)
 }
 
-/// Whether it can be replaced, too: one that leaves has nothing that another could take over.
+/// Returns whether a node can be replaced. A leaving node cannot, as it has no ranges to pass on.
 #[must_use]
 pub fn is_replaceable(row: &NodeRow) -> bool {
     is_down(row) && row.state != NodeState::Leaving
 }
 
-/// The nodes that stopped and can be replaced.
+/// The stopped nodes that can be replaced.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Down {
-    /// In order.
+    /// The node ids, sorted.
     pub ids: Vec<NodeId>,
-    /// In the same order.
+    /// The node names, in the same order.
     pub names: Vec<String>,
 }
 
 impl Down {
-    /// Of a table. O(rows).
+    /// Collects the replaceable nodes of `table`. O(rows).
     #[must_use]
     pub fn of(table: &NodeTable) -> Self {
         let rows = || table.rows.iter().filter(|row| is_replaceable(row));
@@ -83,7 +83,7 @@ impl Down {
     }
 }
 
-/// The conditions that nodes are in, each once.
+/// Returns the distinct conditions of the nodes, in order of first appearance.
 #[must_use]
 pub fn conditions(table: &NodeTable) -> Vec<Condition> {
     let mut found = Vec::new();
@@ -95,13 +95,13 @@ pub fn conditions(table: &NodeTable) -> Vec<Condition> {
     found
 }
 
-/// The nodes to which something may be done.
+/// Returns the nodes that a fault can be injected into.
 pub fn there(table: &NodeTable) -> impl Iterator<Item = &NodeRow> {
     let rows = table.rows.iter();
     rows.filter(|row| row.state != NodeState::Removed)
 }
 
-/// The nodes on the other side of the partition when one more, or one less, is there.
+/// Returns the far side of the partition after adding `node` to it or removing `node` from it.
 #[must_use]
 pub fn apart_with(table: &NodeTable, node: NodeId, is_apart: bool) -> Vec<NodeId> {
     let others = table

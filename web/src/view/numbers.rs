@@ -1,4 +1,4 @@
-//! Numbers as a reader sees them: grouped, rounded, with their unit. It knows no language but that.
+//! Formats numbers, durations and tokens for display, and parses them from user input.
 
 use std::num::ParseIntError;
 use std::time::Duration;
@@ -8,10 +8,10 @@ use ringlab::ring::hash::Token;
 #[cfg(test)]
 mod tests;
 
-/// Between a number and its unit: narrow, and never broken over two lines.
+/// The narrow no-break space between a number and its unit.
 const THIN_SPACE: char = '\u{202f}';
 
-/// `1234567` as `1,234,567`.
+/// Formats a count with thousands separators: `1,234,567`.
 #[must_use]
 pub fn count(number: u64) -> String {
     let digits = number.to_string();
@@ -25,7 +25,7 @@ pub fn count(number: u64) -> String {
     grouped
 }
 
-/// A count in at most four figures and a letter: `940`, `12.3k`, `4.56M`, `1.2G`.
+/// Formats a count with at most four digits and an SI prefix: `940`, `12.3k`, `4.56M`, `1.2G`.
 #[must_use]
 pub fn short_count(number: u64) -> String {
     scaled(
@@ -37,7 +37,7 @@ pub fn short_count(number: u64) -> String {
     )
 }
 
-/// Bytes in the unit that fits: `940 B`, `12.3 kB`, `4.56 MB`.
+/// Formats a size in decimal units: `940 B`, `12.3 kB`, `4.56 MB`.
 #[must_use]
 pub fn bytes(number: u64) -> String {
     let space = THIN_SPACE.to_string();
@@ -50,7 +50,8 @@ pub fn bytes(number: u64) -> String {
     )
 }
 
-/// A part of one as percent: two decimals below 1 %, else one; a small part is never shown as none.
+/// Formats a fraction as a percentage, with two decimals below 1% and one otherwise. A positive
+/// value is never shown as zero.
 #[must_use]
 pub fn percent(part: f64) -> String {
     let percent = part * 100.0;
@@ -65,13 +66,13 @@ pub fn percent(part: f64) -> String {
     format!("{percent:.decimals$}{THIN_SPACE}%")
 }
 
-/// A part of a whole as percent; nothing of nothing is 0.
+/// Formats `part / whole` as a percentage, which is zero if `whole` is zero.
 #[must_use]
 pub fn percent_of(part: u64, whole: u64) -> String {
     percent(ratio(part, whole))
 }
 
-/// A part of a whole, 0 to 1; nothing of nothing is 0.
+/// Returns `part / whole`, or zero if `whole` is zero.
 #[must_use]
 pub fn ratio(part: u64, whole: u64) -> f64 {
     if whole == 0 {
@@ -81,7 +82,7 @@ pub fn ratio(part: u64, whole: u64) -> f64 {
     }
 }
 
-/// A difference with its sign, a true minus, and no sign for none.
+/// Formats `after - before` with a plus or a typographic minus sign. Zero has no sign.
 #[must_use]
 pub fn signed(before: u64, after: u64) -> String {
     match after.cmp(&before) {
@@ -91,13 +92,13 @@ pub fn signed(before: u64, after: u64) -> String {
     }
 }
 
-/// A factor: `1.08`.
+/// Formats a factor with two decimals: `1.08`.
 #[must_use]
 pub fn factor(number: f64) -> String {
     format!("{number:.2}")
 }
 
-/// A span of simulated time: `412 µs`, `3.2 ms`, `1.24 s`, `2 min 3 s`.
+/// Formats a duration: `412 µs`, `3.2 ms`, `1.24 s`, `2 min 3 s`.
 #[must_use]
 pub fn span(span: Duration) -> String {
     let micros = span.as_micros();
@@ -116,24 +117,26 @@ pub fn span(span: Duration) -> String {
     }
 }
 
-/// A clock of simulated time, of even width while it runs: `12.345 s`.
+/// Formats the simulation clock with fixed decimals, so that its width is steady: `12.345 s`.
 #[must_use]
 pub fn clock(since_start: Duration) -> String {
     let seconds = count(since_start.as_secs());
     format!("{seconds}.{:03}{THIN_SPACE}s", since_start.subsec_millis())
 }
 
-/// A token in its sixteen hexadecimal digits, as it can be typed again.
+/// Formats a token as 16 hexadecimal digits, in the form that [`parse_token`] accepts.
 #[must_use]
 pub fn token(token: Token) -> String {
     format!("0x{:016x}", token.0)
 }
 
-/// A token that is typed as one: `0x` and up to sixteen hexadecimal digits. `None` for what has
-/// another beginning and is a key, an error for what is no token after it.
+/// Parses `0x` followed by up to 16 hexadecimal digits.
+///
+/// Returns `None` if the prefix is missing, which means the input is a key, and an error if the
+/// digits are invalid.
 pub fn typed_token(typed: &str) -> Option<Result<Token, ParseIntError>> {
     let digits = typed.strip_prefix("0x")?;
-    // A sign is none of the digits, though Rust takes it.
+    // Reject the leading plus sign that `from_str_radix` would accept.
     let digits = if digits.starts_with('+') { "" } else { digits };
     Some(u64::from_str_radix(digits, 16).map(Token))
 }
@@ -144,7 +147,7 @@ fn scaled(number: u64, step: u64, whole_below: u64, units: &[&str], space: &str)
     }
     let mut scale = number as f64;
     let mut unit = 0;
-    // 999.5 would round to four figures.
+    // Switch units at 999.5, which would round to four digits.
     while scale >= step as f64 - 0.5 && unit + 1 < units.len() {
         scale /= step as f64;
         unit += 1;
@@ -152,7 +155,7 @@ fn scaled(number: u64, step: u64, whole_below: u64, units: &[&str], space: &str)
     format!("{}{space}{}", figures(scale), units[unit])
 }
 
-/// Three figures.
+/// Formats `number` with three significant digits, dropping trailing decimal zeros.
 fn figures(number: f64) -> String {
     let decimals = match number {
         _ if number < 9.995 => 2,

@@ -1,4 +1,4 @@
-//! The rows of the node table: their order, and the few that are in sight. It knows no browser.
+//! View model of the node table: sorting, bar scales, the visible window and node lookups.
 
 use std::cmp::Ordering;
 
@@ -9,75 +9,75 @@ use ringlab_sim::engine::protocol::{NodeRow, NodeState, NodeTable};
 #[cfg(test)]
 mod tests;
 
-/// Height of a row in CSS pixels; `--row` in `tokens.css` is the same.
+/// The height of a row in CSS pixels. Must match `--row` in `tokens.css`.
 pub const ROW_HEIGHT: f64 = 31.0;
-/// Height of the headings in CSS pixels; `--head` in `tokens.css` is the same.
+/// The height of the heading row in CSS pixels. Must match `--head` in `tokens.css`.
 pub const HEAD_HEIGHT: f64 = 30.0;
-/// Rows drawn beyond each edge of what is in sight, so that a fast scroll meets no gap.
+/// Extra rows rendered on each side of the viewport, so that fast scrolling shows no gap.
 const ROWS_BEYOND: usize = 6;
-/// Longest tag of a node, in characters.
+/// The maximum length of a node's tag, in characters.
 const TAG_CHARACTERS: usize = 3;
 
 /// A sortable column.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Column {
-    /// In order of joining.
+    /// The node, in order of joining.
     #[default]
     Node,
-    /// Weight.
+    /// The node's weight.
     Weight,
-    /// Points on the ring.
+    /// The number of virtual nodes.
     VirtualNodes,
-    /// Name of the zone.
+    /// The zone's name.
     Zone,
-    /// Keys as primary.
+    /// The keys for which the node is the primary.
     Keys,
-    /// Keys now against before.
+    /// The keys gained or lost in the latest change.
     Delta,
-    /// Bytes as primary.
+    /// The size of the keys for which the node is the primary.
     Bytes,
-    /// Requests as primary.
+    /// The requests to the keys for which the node is the primary.
     Requests,
-    /// Part of the ring.
+    /// The node's share of the ring.
     Share,
-    /// Copies held.
+    /// The keys that the node stores, including replicas.
     Held,
 }
 
-/// The order of the table.
+/// The sort order of the table.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Order {
-    /// By what.
+    /// The column to sort by.
     pub column: Column,
-    /// Largest first.
+    /// Whether the largest value comes first.
     pub descending: bool,
 }
 
-/// What bars are drawn against.
+/// The reference values that the table's bars are scaled to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Scale {
-    /// The longest bar of keys: now, before or fair.
+    /// The largest current, previous or fair key count of any node.
     pub keys: u64,
-    /// The longest bar of copies held.
+    /// The largest number of copies on any node.
     pub held: u64,
-    /// All keys.
+    /// The load of the whole cluster.
     pub total: Load,
-    /// Whether there is a before to tell a change from.
+    /// Whether there are previous counts to compare with.
     pub is_changed: bool,
 }
 
-/// The part of a long list that is in sight.
+/// The range of rows to render.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Window {
-    /// First row drawn.
+    /// The index of the first row.
     pub first: usize,
-    /// One after the last row drawn.
+    /// The index after the last row.
     pub end: usize,
 }
 
 impl Order {
-    /// After a click on a heading: the same column turns round, another begins with the end that
-    /// is of interest.
+    /// Returns the order after a click on a heading. The current column is reversed; a new one
+    /// starts descending if it is numeric and ascending otherwise.
     #[must_use]
     pub const fn clicked(self, column: Column) -> Self {
         if self.column as u8 == column as u8 {
@@ -90,7 +90,7 @@ impl Order {
         Self { column, descending }
     }
 
-    /// Places of the rows in this order; equals stand by id. O(rows log rows).
+    /// Returns the indices of `rows` in this order, breaking ties by id. O(rows log rows).
     #[must_use]
     pub fn places(self, rows: &[NodeRow]) -> Vec<usize> {
         let mut places: Vec<usize> = (0..rows.len()).collect();
@@ -108,7 +108,7 @@ impl Order {
 }
 
 impl Scale {
-    /// Of a table. O(rows).
+    /// Computes the scale of `table`. O(rows).
     #[must_use]
     pub fn of(table: &NodeTable) -> Self {
         let keys = |row: &NodeRow| {
@@ -134,7 +134,7 @@ impl Scale {
 }
 
 impl Window {
-    /// Rows to draw when `scrolled` pixels are above a sight of `height` pixels.
+    /// Computes the window for a viewport of `height` pixels, scrolled down by `scrolled` pixels.
     #[must_use]
     pub fn of(rows: usize, scrolled: f64, height: f64) -> Self {
         let first = (scrolled.max(0.0) / ROW_HEIGHT) as usize;
@@ -147,14 +147,14 @@ impl Window {
     }
 }
 
-/// Keys that a node should have by its weight, for showing.
+/// Returns a node's weighted fair share of `total` keys, rounded for display.
 #[must_use]
 pub fn fair_keys(row: &NodeRow, total: u64) -> u64 {
     (row.fair * total as f64).round() as u64
 }
 
-/// Up to three characters that tell a node beside its colour: the number its name ends in, or how
-/// its name begins. Of an address the port is left out, which many may share.
+/// Returns a tag of up to three characters: the number that `name` ends with, or else its first
+/// letters. A port is ignored, since many nodes may share it.
 #[must_use]
 pub fn tag(name: &str) -> String {
     let host = name.rsplit_once(':').map_or(name, |(host, _)| host);
@@ -166,20 +166,20 @@ pub fn tag(name: &str) -> String {
     host.chars().take(TAG_CHARACTERS - 1).collect()
 }
 
-/// The row of a node, if it is in the table. O(log rows).
+/// Looks up the row of `node`. O(log rows).
 #[must_use]
 pub fn row_of(table: &NodeTable, node: NodeId) -> Option<&NodeRow> {
     let place = table.rows.binary_search_by_key(&node, |row| row.id).ok()?;
     table.rows.get(place)
 }
 
-/// A node's name; its id when it is not in the table any more.
+/// Returns the name of `node`, or its id if it is no longer in the table.
 #[must_use]
 pub fn name_of(table: &NodeTable, node: NodeId) -> String {
     row_of(table, node).map_or_else(|| format!("#{}", node.0), |row| row.name.to_string())
 }
 
-/// Nodes that are on the ring or leaving it.
+/// Returns the nodes that have not been removed.
 pub fn present(table: &NodeTable) -> impl Iterator<Item = &NodeRow> {
     table
         .rows

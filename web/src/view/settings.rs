@@ -1,4 +1,4 @@
-//! Settings as a reader sees them: in groups, and with values in units that are easy to read. Pure.
+//! View model of the settings panel: groups the settings and formats their values.
 
 use ringlab::store::model::settings::{Row, Setting, TABLE, Unit};
 
@@ -7,7 +7,7 @@ use crate::text::settings::GROUPS;
 #[cfg(test)]
 mod tests;
 
-/// Multiples of a millisecond, largest first.
+/// Duration units in milliseconds, largest first.
 const SPANS: [(u64, &str); 5] = [
     (86_400_000, "d"),
     (3_600_000, "h"),
@@ -15,7 +15,7 @@ const SPANS: [(u64, &str); 5] = [
     (1_000, "s"),
     (1, "ms"),
 ];
-/// Multiples of a byte, largest first.
+/// Size units in bytes, largest first.
 const SIZES: [(u64, &str); 4] = [
     (1 << 30, "GiB"),
     (1 << 20, "MiB"),
@@ -23,8 +23,8 @@ const SIZES: [(u64, &str); 4] = [
     (1, "B"),
 ];
 
-/// A value in the largest unit that it is a whole number of: what is typed into its field again
-/// means the same.
+/// Formats `value` in the largest unit that divides it, so that the text parses back to the same
+/// value.
 #[must_use]
 pub fn value_text(setting: Setting, value: u64) -> String {
     let row = setting.row();
@@ -40,12 +40,12 @@ pub fn value_text(setting: Setting, value: u64) -> String {
     }
 }
 
-/// What a setting can be: its bounds, or the words to choose from.
+/// Formats a setting's allowed range or its choices.
 #[must_use]
 pub fn bounds_text(row: &Row) -> String {
     match row.unit {
         Unit::Choice(words) => words.join(", "),
-        // No more replies than there are replicas.
+        // R and W cannot exceed the number of replicas.
         _ if matches!(row.setting, Setting::R | Setting::W) => "1 – N".to_owned(),
         _ => format!(
             "{} – {}",
@@ -55,7 +55,7 @@ pub fn bounds_text(row: &Row) -> String {
     }
 }
 
-/// The table in groups, each with its name. A setting that is new belongs to the group before it.
+/// Returns each group's heading and settings. A new setting joins the group of the one before it.
 pub fn groups() -> impl Iterator<Item = (&'static str, &'static [Row])> {
     let end = |place: usize| {
         let next = GROUPS.get(place + 1);

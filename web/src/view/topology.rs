@@ -1,4 +1,4 @@
-//! A situation with the nodes of a text. It reads no text.
+//! Applies imported nodes to a cluster spec.
 
 use std::sync::Arc;
 
@@ -9,11 +9,11 @@ use crate::wire::Cluster;
 #[cfg(test)]
 mod tests;
 
-/// The situation that stands, with these nodes for its own.
+/// Returns `current` with its nodes replaced by those of `cluster`.
 ///
 /// # Errors
 ///
-/// In words, why it cannot be: too many nodes or virtual nodes, or none that has keys.
+/// Returns a message if there are too many nodes or virtual nodes, or if no node stores keys.
 pub fn with_nodes(stands: &Situation, cluster: &Cluster) -> Result<Arc<Situation>, String> {
     let mut situation = stands.clone();
     situation.nodes.clone_from(&cluster.nodes);

@@ -1,13 +1,12 @@
-//! What is to be said of a request's way: whether it still holds for the ring as it is, and whether
-//! its value was loaded.
+//! View model of a request trace: whether it is outdated, and where its value came from.
 
 use ringlab_sim::engine::protocol::{Answer, ChangeReport, Request, Situation, StepKind, Trace};
 
 #[cfg(test)]
 mod tests;
 
-/// Whether a request got a loaded key's value: a number of requests, while nobody writes over it. Any
-/// other text came from a write that failed.
+/// Returns whether a get returned a preloaded value, which is the key's request count until it is
+/// overwritten. A non-numeric value without a recorded write comes from a failed put.
 #[must_use]
 pub fn is_loaded(trace: &Trace, situation: &Situation) -> bool {
     let Request::Get { key } = &trace.request else {
@@ -25,8 +24,8 @@ pub fn is_loaded(trace: &Trace, situation: &Situation) -> bool {
             .all(|(written, _)| **written != **key)
 }
 
-/// Whether the nodes that a request asked are still those that hold its key: no membership change
-/// has begun since, and one that was under way then still is.
+/// Returns whether the contacted replicas are known to still own the key, which holds if no layout
+/// change has started or finished since they were contacted.
 #[must_use]
 pub fn is_current(trace: &Trace, last_change: Option<&ChangeReport>) -> bool {
     let is_ask = |what: &StepKind| matches!(what, StepKind::Ask { .. });

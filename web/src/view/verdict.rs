@@ -1,5 +1,5 @@
-//! What the page says in words above everything: of the last change, or of how things stand. It
-//! computes; the words are in [`crate::text`].
+//! View model of the verdict panel: summarizes the latest change, or the current balance if there
+//! has been none.
 
 use ringlab::keyspace::{Load, Unevenness};
 use ringlab_sim::engine::protocol::{Bereft, ChangeReport, Deed, Hottest, NodeRow, NodeTable};
@@ -12,43 +12,43 @@ use crate::text::verdict as text;
 #[cfg(test)]
 pub(crate) mod tests;
 
-/// Of what a node has above its fair share, the part from which on a key is its cause.
+/// The fraction of a node's excess requests that a factor must explain to be named as the cause.
 const GOOD_PART: f64 = 0.5;
 
-/// The verdict.
+/// The contents of the verdict panel.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Verdict {
-    /// One sentence.
+    /// The one-sentence summary.
     pub headline: String,
-    /// The sentences after it.
+    /// The sentences below the headline.
     pub details: Vec<String>,
-    /// Of a change only: keys moved beside what perfect balance would move and beside the naive way.
+    /// The keys moved, next to the perfect-balance and modulo baselines. Empty without a change.
     pub measures: Vec<Measure>,
-    /// Figures, each with its name.
+    /// The key figures.
     pub figures: Vec<Figure>,
 }
 
-/// A part of all keys.
+/// A labelled bar that shows a fraction of all keys.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Measure {
-    /// Of what.
+    /// The bar's label.
     pub label: String,
-    /// 0 to 1.
+    /// The fraction, from 0 to 1.
     pub part: f64,
 }
 
-/// A figure and its name.
+/// A labelled statistic.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Figure {
-    /// Its name.
+    /// The statistic's name.
     pub label: String,
-    /// The figure.
+    /// The formatted value.
     pub value: String,
-    /// What it means, in a few words.
+    /// A short explanation or unit.
     pub note: String,
 }
 
-/// The verdict of a table and of the last change, if there was one.
+/// Builds the verdict for the latest change, or for the current state if `change` is `None`.
 #[must_use]
 pub fn verdict(table: &NodeTable, change: Option<&ChangeReport>) -> Verdict {
     match change {
@@ -62,7 +62,7 @@ const fn is_of_settings(change: &ChangeReport) -> bool {
     matches!(change.deed, Deed::Set(..) | Deed::Configure)
 }
 
-/// Settings of the layout change who holds copies, and no primary: there is nothing to compare.
+/// Summarizes a settings change. It affects replicas but no primaries, so there are no baselines.
 fn of_settings(change: &ChangeReport) -> Verdict {
     let deed = deed(&change.deed);
     let headline = match change.to_copy {
@@ -79,7 +79,7 @@ fn of_settings(change: &ChangeReport) -> Verdict {
     }
 }
 
-/// What travels beside the new copies, and why.
+/// Explains any traffic beyond the new copies.
 fn sent_more(change: &ChangeReport) -> Vec<String> {
     let Load {
         keys, bytes: size, ..
@@ -98,7 +98,8 @@ fn of_change(table: &NodeTable, change: &ChangeReport) -> Verdict {
         text::nothing_moved(&deed(&change.deed), is_over)
     } else {
         text::moved(
-            (&deed(&change.deed), is_over),
+            &deed(&change.deed),
+            is_over,
             &count(change.moved.keys),
             total.keys,
             &percent(of_keys(change.moved.keys)),
@@ -140,7 +141,7 @@ fn of_change(table: &NodeTable, change: &ChangeReport) -> Verdict {
     }
 }
 
-/// What went with lost nodes, or may have.
+/// Describes the data that was, or may have been, lost with the replaced nodes.
 fn lost_with(bereft: Bereft) -> Vec<String> {
     let Bereft {
         of_all,
@@ -155,9 +156,8 @@ fn lost_with(bereft: Bereft) -> Vec<String> {
     said
 }
 
-/// Why a node is hottest: one key, when it makes a good part of what is above the node's fair
-/// share; its many keys, when it has as much more than its fair share of those; else how often its
-/// keys are asked for.
+/// Explains why a node is the hottest. The cause is its hottest key if that accounts for enough of
+/// its excess requests, else its surplus of keys if that does, and else the popularity of its keys.
 fn cause(table: &NodeTable, hottest: &Hottest, total: Load) -> String {
     let Some(key) = hottest.keys.first() else {
         return String::new();
@@ -179,7 +179,7 @@ fn cause(table: &NodeTable, hottest: &Hottest, total: Load) -> String {
     }
 }
 
-/// What `hash mod n` does not know of a change that leaves the number of nodes as it is.
+/// Returns why the modulo baseline does not apply to a change that keeps the node count.
 fn unknown_to_modulo(change: &ChangeReport) -> Option<&'static str> {
     if change.modulo.is_some_and(|modulo| modulo.keys > 0) {
         return None;
@@ -264,7 +264,7 @@ fn state_figures(table: &NodeTable) -> Vec<Figure> {
     ]
 }
 
-/// A change as the subject of a sentence.
+/// Describes an action as the subject of a sentence.
 #[must_use]
 pub fn deed(deed: &Deed) -> String {
     match deed {
@@ -291,7 +291,8 @@ fn key_text(key: &[u8]) -> String {
     crate::text::key(&String::from_utf8_lossy(key))
 }
 
-/// How far the fullest is above its fair share, and was before.
+/// Builds the figure for the peak load relative to the fair share, with its previous value if
+/// given.
 fn peak(label: &str, before: Option<&Unevenness>, now: &Unevenness) -> Figure {
     let now = factor(now.max_over_mean);
     let value = match before {

@@ -1,87 +1,86 @@
-//! What page and worker say of how another system places the keys, beside a ring of the same nodes.
-//! It knows no system.
+//! Messages for comparing an imported system's placement with a ring of the same nodes.
 
 use std::rc::Rc;
 
 use ringlab::ring::NodeName;
 use serde::{Deserialize, Serialize};
 
-/// What is to be compared.
+/// The parameters of a comparison.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ToCompare {
-    /// Which cluster of the text that was read last, from 0.
+    /// The index of the cluster in the most recently parsed configuration.
     pub cluster: usize,
-    /// Virtual nodes of a node of weight 1 on the ring beside it.
+    /// The ring's virtual nodes per unit of weight.
     pub virtual_nodes: u32,
-    /// The node whose removal is counted, from 0; the system's fullest where none is named.
+    /// The index of the node whose removal is simulated. `None` selects the system's fullest node.
     pub leaving: Option<usize>,
 }
 
-/// How far comparing is.
+/// The status of a comparison.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Comparing {
-    /// Nothing is to be compared, or there are no keys.
+    /// No comparison was requested, or there are no keys.
     #[default]
     Nothing,
-    /// Keys are placed: so many, of so many; each once with all nodes and once without one.
+    /// Keys are being placed, once with all nodes and once with one node removed.
     Counting {
-        /// Placed so far.
+        /// The number of placements computed so far.
         done: u64,
-        /// To be placed.
+        /// The total number of placements to compute.
         total: u64,
     },
-    /// It is done.
+    /// The comparison has finished.
     Counted(Rc<Comparison>),
-    /// The system, or the ring, cannot have these nodes: why.
+    /// The system or the ring rejected the nodes, for this reason.
     Refused(String),
-    /// A person stopped it.
+    /// The user cancelled the comparison.
     Cancelled,
 }
 
-/// The same keys by a system and by a ring of the same nodes.
+/// The distribution of the same keys in an imported system and on a ring of the same nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Comparison {
-    /// Which cluster of the text it is of.
+    /// The index of the cluster in the configuration.
     pub cluster: usize,
-    /// Its nodes, in the order of the text.
+    /// The per-node counts, in configuration order.
     pub nodes: Vec<Compared>,
-    /// Keys that the system has a node for.
+    /// The number of keys that the system assigns to a node.
     pub keys: u64,
-    /// Keys that it has none for.
+    /// The number of keys that the system assigns to no node.
     pub homeless: u64,
-    /// What a node would move that goes; none where it is the only one that has keys.
+    /// The effect of removing a node, or `None` if no other node could take its keys.
     pub removal: Option<Removal>,
 }
 
-/// The keys of a node as primary.
+/// The number of keys for which a node is the primary, under both placements.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Compared {
-    /// Its name.
+    /// The node's name.
     pub name: NodeName,
-    /// Its weight as the text has it: slots and tokens where these count.
+    /// The configured weight, or the number of slots or tokens in systems that use those.
     pub weight: u64,
-    /// Its keys by the system.
+    /// The key count in the imported system.
     pub theirs: u64,
-    /// Its keys by the ring.
+    /// The key count on Ringlab's ring.
     pub ours: u64,
 }
 
-/// One node goes.
+/// The effect of removing one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Removal {
-    /// Which, from 0.
+    /// The index of the removed node.
     pub leaving: usize,
-    /// What moves in the system; none where its operators decide.
+    /// The keys that move in the imported system, or `None` if operators reassign them manually.
     pub theirs: Option<Moved>,
-    /// What moves on the ring.
+    /// The keys that move on Ringlab's ring.
     pub ours: Moved,
 }
 
-/// Keys whose primary is another one afterwards.
+/// Counts of the keys whose primary changes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Moved {
-    /// All of them.
+    /// All moved keys.
     pub keys: u64,
-    /// Those that went from one node that stays to another.
+    /// The keys that move between two remaining nodes.
     pub needless: u64,
 }

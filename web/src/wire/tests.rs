@@ -1,4 +1,4 @@
-//! Messages survive the way there and back.
+//! Tests of message encoding.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -10,20 +10,20 @@ use std::rc::Rc;
 use super::*;
 
 #[test]
-fn a_question_survives() {
+fn poll_round_trips() {
     let ask = Ask {
         number: 7,
         commands: vec![Command::Settle, Command::Undo],
         ..Ask::default()
     };
     let Some(ToWorker::Ask(read)) = decode(&encode(&ToWorker::Ask(ask.clone()))) else {
-        panic!("the question was lost");
+        panic!("failed to decode the poll");
     };
     assert_eq!(read, ask);
 }
 
 #[test]
-fn a_cut_message_is_none() {
+fn rejects_truncated_message() {
     let report = Report::Failed {
         label: "keys.csv".into(),
         reason: "it is empty".into(),
@@ -34,7 +34,7 @@ fn a_cut_message_is_none() {
 }
 
 #[test]
-fn a_comparison_survives() {
+fn comparison_round_trips() {
     let moved = Moved {
         keys: 3,
         needless: 1,
@@ -57,7 +57,7 @@ fn a_comparison_survives() {
     }));
     let bytes = encode(&FromWorker::Comparing(comparing.clone()));
     let Some(FromWorker::Comparing(read)) = decode(&bytes) else {
-        panic!("the comparison was lost");
+        panic!("failed to decode the comparison");
     };
     assert_eq!(read, comparing);
 }

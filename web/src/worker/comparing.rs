@@ -1,5 +1,4 @@
-//! Tells how the system of a text places the keys that lie on the ring, in slices, so that the
-//! page's questions are answered in between.
+//! Runs placement comparisons in time slices, so that the worker can answer polls in between.
 
 mod as_system;
 mod count;
@@ -19,37 +18,37 @@ use super::scope;
 use super::topology::ClusterRead;
 use crate::wire::{Comparing, FromWorker, ToCompare};
 
-/// What was read last, and what of it is compared.
+/// The most recently imported clusters and the comparison requested for them.
 #[derive(Default)]
 pub(super) struct Comparisons {
     told: RefCell<Vec<Rc<ClusterRead>>>,
     wish: Cell<Option<ToCompare>>,
-    /// The keys that are compared, or were.
+    /// The keys used by the running or latest comparison.
     keys: RefCell<Weak<Keyspace>>,
-    // Grows with each beginning and each end: what has an older ticket stops.
+    // Incremented on every start and stop. A task whose id is older stops itself.
     ticket: Cell<u64>,
 }
 
-/// Another text was read: nothing of the one before is of interest.
+/// Replaces the imported clusters and stops any comparison of the previous ones.
 pub(super) fn read(desk: &Desk, told: Vec<ClusterRead>) {
     let comparisons = &desk.comparisons;
     comparisons.stop();
     *comparisons.told.borrow_mut() = told.into_iter().map(Rc::new).collect();
 }
 
-/// Compares, and again whenever other keys lie on the ring.
+/// Starts a comparison, which is repeated whenever the loaded keys change.
 pub(super) fn compare(desk: &Rc<Desk>, wish: ToCompare) {
     desk.comparisons.wish.set(Some(wish));
     begin(desk);
 }
 
-/// Stops it, for a person.
+/// Cancels the comparison at the user's request.
 pub(super) fn cancel(desk: &Desk) {
     desk.comparisons.stop();
     post(Comparing::Cancelled);
 }
 
-/// Begins anew if the keys are others than those that were compared.
+/// Restarts the comparison if different keys have been loaded since it started.
 pub(super) fn follow(desk: &Rc<Desk>) {
     let comparisons = &desk.comparisons;
     if comparisons.wish.get().is_none() {
@@ -74,7 +73,7 @@ fn begin(desk: &Rc<Desk>) {
     };
     let compared = comparisons.keys.replace(Arc::downgrade(&keys));
     if keys.is_empty() || compared.as_ptr() != Arc::as_ptr(&keys) {
-        // What was counted is of other keys.
+        // Invalidate the previous result, which was computed for different keys.
         post(Comparing::Nothing);
     }
     if keys.is_empty() {
@@ -82,19 +81,21 @@ fn begin(desk: &Rc<Desk>) {
     }
     let desk = Rc::clone(desk);
     spawn_local(async move {
-        // Whoever types asks with each letter: only the last one is begun.
+        // Typing sends a request per keystroke. Yield first, so that only the latest one runs.
         scope::pause().await;
-        if let Some(told) = run(&desk.comparisons, ticket, (told, wish, keys)).await {
-            post(told);
+        if let Some(status) = run(&desk.comparisons, ticket, told, wish, keys).await {
+            post(status);
         }
     });
 }
 
-/// What came of it; nothing if it is not wanted any more.
+/// Runs a comparison to completion. Returns `None` if it is cancelled or superseded.
 async fn run(
     comparisons: &Comparisons,
     ticket: u64,
-    (told, wish, keys): (Rc<ClusterRead>, ToCompare, Arc<Keyspace>),
+    told: Rc<ClusterRead>,
+    wish: ToCompare,
+    keys: Arc<Keyspace>,
 ) -> Option<Comparing> {
     if comparisons.ticket.get() != ticket {
         return None;

@@ -1,4 +1,4 @@
-//! What lies before the worker: the engine, the keys loaded last, and what is being loaded.
+//! The worker's state and its message handler.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -13,31 +13,31 @@ use super::comparing::{self, Comparisons};
 use super::{loading, rehearsal, scope, topology};
 use crate::wire::{FromWorker, Report, ToWorker};
 
-/// An answer takes about this much of the wall's time: more would be missed on the page. What is
-/// left is done for the next frame's question.
+/// The wall-clock budget for answering a poll. A longer delay would be visible, so any remaining
+/// work is left for the next poll.
 const ANSWER_MS: f64 = 12.0;
 
-/// The desk.
+/// The engine, the most recently loaded keys, and the running background tasks.
 #[derive(Default)]
 pub(super) struct Desk {
     engine: RefCell<Option<Engine>>,
     loaded: RefCell<Option<(KeySource, Arc<Keyspace>)>>,
-    // Grows with each loading and each wish to stop one: a loading with an older ticket stops.
+    // Incremented whenever a load starts or stops. A load whose id is older stops itself.
     ticket: Cell<u64>,
     is_loading: Cell<bool>,
     pub(super) comparisons: Comparisons,
 }
 
-/// What keys are loaded for.
+/// The reason for a key load.
 #[derive(Clone, Debug)]
 pub(super) enum Purpose {
-    /// A new world.
+    /// Opening a new cluster.
     Open(Arc<Situation>),
-    /// The world that stands.
+    /// Replacing the keys of the current cluster.
     Replace,
 }
 
-/// Does what the page asks.
+/// Handles a message from the dashboard.
 pub(super) fn receive(desk: &Rc<Desk>, message: ToWorker) {
     match message {
         ToWorker::Open(situation) => match desk.keys_of(&situation.keys) {
@@ -68,36 +68,36 @@ pub(super) fn receive(desk: &Rc<Desk>, message: ToWorker) {
 }
 
 impl Desk {
-    /// Begins a loading, which ends every other.
+    /// Starts a load, superseding any other, and returns its task id.
     pub(super) fn begin_loading(&self) -> u64 {
         self.stop_loading();
         self.is_loading.set(true);
         self.ticket.get()
     }
 
-    /// Ends the loading under way, and tells whether there was one.
+    /// Stops the running load. Returns whether there was one.
     fn stop_loading(&self) -> bool {
         self.ticket.set(self.ticket.get() + 1);
         self.is_loading.replace(false)
     }
 
-    /// Ends a loading that has come to its end, and tells whether it was still wanted.
+    /// Marks a load as finished. Returns `false` if it was cancelled or superseded.
     pub(super) fn end_loading(&self, ticket: u64) -> bool {
         self.is_wanted(ticket) && self.stop_loading()
     }
 
-    /// Whether a loading may go on.
+    /// Returns whether the load with this id should continue.
     pub(super) fn is_wanted(&self, ticket: u64) -> bool {
         self.ticket.get() == ticket
     }
 
-    /// The keys that lie on the ring.
+    /// Returns the keys of the current cluster.
     pub(super) fn keys(&self) -> Option<Arc<Keyspace>> {
         let engine = self.engine.borrow();
         engine.as_ref().map(|engine| Arc::clone(engine.keyspace()))
     }
 
-    /// Puts keys to use that were loaded.
+    /// Caches newly loaded keys and passes them to the current engine or a new one.
     pub(super) fn take(&self, purpose: &Purpose, source: KeySource, keyspace: Arc<Keyspace>) {
         *self.loaded.borrow_mut() = Some((source.clone(), Arc::clone(&keyspace)));
         match (purpose, &mut *self.engine.borrow_mut()) {
@@ -110,8 +110,8 @@ impl Desk {
         }
     }
 
-    /// A world with the keys loaded last or without any, where there would be none: the page stays usable
-    /// when its sample cannot be fetched, or is not wanted any more.
+    /// Opens a cluster with the cached keys, or with none, unless one is already open. This keeps
+    /// the dashboard usable when the initial load fails or is cancelled.
     pub(super) fn open_anyway(&self, purpose: &Purpose) {
         let Purpose::Open(situation) = purpose else {
             return;
@@ -152,7 +152,7 @@ impl Desk {
         if let Some((_, keyspace)) = loaded.as_ref().filter(|(stands, _)| stands == source) {
             return Some(Arc::clone(keyspace));
         }
-        // An undo may have brought back others than those that were loaded last.
+        // Undo may have restored keys other than the most recently loaded ones.
         let engine = self.engine.borrow();
         let engine = engine
             .as_ref()
@@ -160,7 +160,7 @@ impl Desk {
         Some(Arc::clone(engine.keyspace()))
     }
 
-    /// Stops loading, for a person: one who comes too late was told already how it ended.
+    /// Cancels the running load. If it has already ended, its outcome was reported then.
     fn cancel(&self) {
         if self.stop_loading() {
             scope::post(&FromWorker::Loaded(Report::Cancelled));

@@ -1,5 +1,5 @@
-//! Loads keys in slices, so that the page's questions are answered in between: from a person's
-//! file, from the sample beside the page, from a seed.
+//! Loads keys from a file, the bundled sample or a generator. The work runs in time slices, so that
+//! the worker can answer polls in between.
 
 use std::rc::Rc;
 
@@ -16,20 +16,20 @@ use super::scope;
 use crate::text::keys as text;
 use crate::wire::{FromWorker, LoadingState, Report, SAMPLE_NAME};
 
-/// Work between two pauses: an answer waits for no more than this.
+/// The length of a time slice, which bounds how long a poll waits.
 pub(super) const SLICE_MS: f64 = 20.0;
-/// Where the sample lies, beside the page.
+/// The sample's URL, relative to the page.
 const SAMPLE_URL: &str = "./keys/npm-downloads-50k.csv";
 
-/// Why a loading ended without keys.
+/// The reason a load produced no keys.
 enum Ended {
-    /// It is not wanted any more.
+    /// The load was cancelled or superseded.
     Unwanted,
-    /// It cannot go on.
+    /// The load failed with this message.
     Failed(String),
 }
 
-/// A loading under way.
+/// A load in progress.
 struct Task {
     desk: Rc<Desk>,
     ticket: u64,
@@ -37,7 +37,7 @@ struct Task {
     began_ms: f64,
 }
 
-/// Loads a person's own file.
+/// Starts loading the user's file.
 pub(super) fn file(desk: &Rc<Desk>, file: File) {
     let mut task = Task::new(desk, file.name());
     spawn_local(async move {
@@ -48,7 +48,7 @@ pub(super) fn file(desk: &Rc<Desk>, file: File) {
     });
 }
 
-/// Loads the sample or makes keys.
+/// Starts loading the sample or generating keys.
 pub(super) fn source(desk: &Rc<Desk>, source: KeySource, purpose: Purpose) {
     let label = match &source {
         KeySource::Sample => SAMPLE_NAME.to_owned(),
@@ -63,7 +63,7 @@ pub(super) fn source(desk: &Rc<Desk>, source: KeySource, purpose: Purpose) {
                 Ok(loader) => task.run(loader).await,
                 Err(error) => Err(Ended::Failed(error.to_string())),
             },
-            // Own keys are in no link; the page asks for the sample instead.
+            // Links do not contain the user's keys, so the dashboard requests the sample instead.
             KeySource::Own { .. } => Err(Ended::Failed(text::OWN_MISSING.to_owned())),
         };
         task.end(loaded, &purpose, |_| source);
@@ -110,7 +110,7 @@ impl Task {
             }
         };
         let read = read.await;
-        // Lets go of the file; it fails only for a stream that has ended already.
+        // Release the file. This fails only if the stream has already ended.
         drop(reader.cancel());
         read?;
         let loader = keys
@@ -128,9 +128,10 @@ impl Task {
         }
     }
 
-    /// Stops when unwanted; after a slice of work tells how far it is, and lets messages in.
+    /// Fails if the load was cancelled. Otherwise, at the end of a time slice, reports progress and
+    /// yields to the event loop.
     async fn breathe(&mut self, loading: Loading) -> Result<(), Ended> {
-        // Before it tells anything: the page takes what was cancelled to be over.
+        // Check before reporting progress, because the dashboard treats a cancelled load as over.
         if !self.desk.is_wanted(self.ticket) {
             return Err(Ended::Unwanted);
         }
@@ -152,7 +153,7 @@ impl Task {
     ) {
         let is_wanted = self.desk.end_loading(self.ticket);
         let report = match loaded {
-            // Whoever did not want it was told already.
+            // A cancellation has already been reported.
             Err(Ended::Unwanted) => return self.desk.open_anyway(purpose),
             _ if !is_wanted => return self.desk.open_anyway(purpose),
             Ok(Loaded { keyspace, report }) => {

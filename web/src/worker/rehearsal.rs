@@ -1,7 +1,8 @@
-//! A change of members that nobody sees, on a small cluster of its own, soon after the first world
-//! stands. A browser compiles the code that it has seen run for a while once more, for speed, on
-//! as many cores as there are, and the page gets none meanwhile: rather while it opens than in
-//! the middle of the first change that a person looks at.
+//! Warms up the browser's optimizing compiler by running a membership change on a small throwaway
+//! cluster.
+//!
+//! Browsers recompile hot WebAssembly code on all available cores, which starves the main thread.
+//! That is less disruptive at startup than during the first change the user watches.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,18 +15,18 @@ use ringlab_sim::engine::protocol::{Ask, Command, NewNode, Situation};
 use super::scope;
 use crate::wire::{FromWorker, encode};
 
-/// Nodes that join, and keys of the cluster: enough for the browser to call the code hot, and over
-/// within half a second.
+/// The numbers of joining nodes and of keys: enough to make the code hot, yet finished within half
+/// a second.
 const JOINING: usize = 60;
 const KEYS: u32 = 1_000;
-/// Work between two pauses: a question of the page waits for no more than this.
+/// The length of a time slice, which bounds how long a poll waits.
 const SLICE_MS: f64 = 12.0;
-/// Slices at most, should the change not end.
+/// The maximum number of slices, in case the change never finishes.
 const SLICES_MAX: u32 = 200;
-/// Simulated time that a slice asks for.
+/// The simulated time to advance per slice.
 const STEP: Duration = Duration::from_millis(50);
 
-/// Carries the change out and forgets it.
+/// Runs the change and discards the result.
 pub(super) async fn run() {
     let Ok(mut engine) = Engine::new(Situation::fresh(0), Arc::new(keys())) else {
         return;
@@ -40,7 +41,7 @@ pub(super) async fn run() {
             ..Ask::default()
         };
         let snapshot = engine.answer(ask, || scope::now_ms() < until_ms);
-        // Telling it is part of what the page waits for later on.
+        // Encoding is on the path of every poll, so warm it up too.
         drop(encode(&FromWorker::Snapshot(Box::new(snapshot))));
         if engine.is_settled() {
             return;
@@ -51,7 +52,7 @@ pub(super) async fn run() {
 fn keys() -> Keyspace {
     let mut builder = KeyspaceBuilder::new(u64::from(KEYS));
     for number in 0..KEYS {
-        // Short keys with one request each are within every limit.
+        // Cannot fail: short keys with one request each are within every limit.
         let _ = builder.push(&number.to_le_bytes(), 1, None);
     }
     builder.finish()

@@ -1,4 +1,4 @@
-//! What the browser gives a worker: a way to the page, a clock for slices of work, a pause.
+//! Wrappers around the worker's global scope: messaging, the clock and yielding.
 
 use js_sys::{Promise, Uint8Array};
 use wasm_bindgen::JsCast;
@@ -7,27 +7,27 @@ use web_sys::DedicatedWorkerGlobalScope;
 
 use crate::wire::{FromWorker, encode};
 
-/// The worker itself.
+/// Returns the worker's global scope.
 pub(super) fn scope() -> DedicatedWorkerGlobalScope {
     js_sys::global().unchecked_into()
 }
 
-/// Tells the page.
+/// Sends a message to the dashboard.
 pub(super) fn post(message: &FromWorker) {
     let bytes = Uint8Array::from(encode(message).as_slice());
-    // Handing the buffer over saves the browser a copy; it fails only for what is no buffer.
+    // Transferring the buffer avoids a copy. It fails only for a non-transferable object.
     let _ = scope().post_message_with_transfer(&bytes, &js_sys::Array::of1(&bytes.buffer()));
 }
 
-/// Wall milliseconds, for slices of work only: no decision depends on it.
+/// Returns the wall-clock time in milliseconds. Used only for time slicing, never for results.
 pub(super) fn now_ms() -> f64 {
     scope().performance().map_or(0.0, |clock| clock.now())
 }
 
-/// Lets messages in.
+/// Yields to the event loop so that pending messages are handled.
 pub(super) async fn pause() {
     let promise = Promise::new(&mut |resolve, _| {
-        // Without timers the promise would never come; every worker has them.
+        // Every worker has timers, so the promise always resolves.
         let _ = scope().set_timeout_with_callback(&resolve);
     });
     let _ = JsFuture::from(promise).await;

@@ -1,5 +1,5 @@
-//! Nodes for the ring from the text of a system that people run: who they are and how much each
-//! takes, and what decides there where a key lies. It places none.
+//! Parses another system's configuration into weighted ring nodes and the data needed to reproduce
+//! its placement.
 
 use ringlab::placement::import::{self, Format, ImportError, Pool, Pools};
 use ringlab::placement::{CassandraNode, RedisGroup, WeightedNode};
@@ -11,30 +11,31 @@ use crate::wire::{Cluster, SYSTEM_TEXT_BYTES_MAX, SystemText, TopologyRead, Wron
 #[cfg(test)]
 mod tests;
 
-/// Weights up to this stand as they are once what all have in common is taken out; larger ones by
-/// the mean, which is 1 then.
+/// The largest weight that stays an integer after dividing by the greatest common divisor. If any
+/// is larger, all weights are scaled to a mean of 1.
 const WHOLE_MAX: u64 = 10;
 
 const _: () = assert!(
     SYSTEM_TEXT_BYTES_MAX == import::IMPORT_BYTES_MAX,
-    "the page and the readers have one limit"
+    "the dashboard and the importers must use the same size limit"
 );
 
-/// A node before weights are brought into proportion.
+/// A node's name, weight and zone before the weights are normalized.
 type Asked = (NodeName, u64, Zone);
 
-/// A cluster of a text.
+/// One cluster from an imported configuration.
 #[derive(Debug)]
 pub(super) struct ClusterRead {
-    /// As the page is told of it.
+    /// The cluster as sent to the dashboard.
     pub(super) cluster: Cluster,
-    /// What its nodes weigh as the text has it.
+    /// The original, unnormalized node weights.
     pub(super) weights: Vec<u64>,
-    /// What decides there where a key lies.
+    /// The data that determines the system's own placement.
     pub(super) places: Places,
 }
 
-/// Reads a text of any system whose texts are known.
+/// Detects the format of `text` and parses it. Returns the dashboard's reply and the usable
+/// clusters.
 pub(super) fn read(text: &str) -> (TopologyRead, Vec<ClusterRead>) {
     if text.trim().is_empty() {
         return (TopologyRead::Nothing, Vec::new());
@@ -60,7 +61,7 @@ pub(super) fn read(text: &str) -> (TopologyRead, Vec<ClusterRead>) {
     (told, read)
 }
 
-/// What a text has, each by itself: it may be placed here where another is not.
+/// One result per cluster, since some may be usable while others are not.
 type Clusters = Vec<Result<ClusterRead, ImportError>>;
 
 fn clusters(text: &str) -> Result<(SystemText, Clusters), ImportError> {
@@ -100,7 +101,7 @@ fn pools(pools: Pools) -> Clusters {
     pools.into_iter().map(read).collect()
 }
 
-/// Masters, each by the number of its slots.
+/// Converts Redis masters to nodes, weighted by their slot counts.
 fn masters(groups: Vec<RedisGroup>) -> Result<ClusterRead, ImportError> {
     let asked = groups.iter().filter_map(|group| {
         let slots = group.slots.iter().map(|range| range.len() as u64).sum();
@@ -110,7 +111,7 @@ fn masters(groups: Vec<RedisGroup>) -> Result<ClusterRead, ImportError> {
     ClusterRead::new(String::new(), asked, Places::Slots(groups))
 }
 
-/// Nodes by the number of their tokens, with datacenter and rack as their zone.
+/// Converts Cassandra nodes, weighted by their token counts, with datacenter and rack as the zone.
 fn racks(nodes: Vec<CassandraNode>) -> Result<ClusterRead, ImportError> {
     let asked = nodes.iter().map(|node| {
         let zone = format!("{}/{}", node.datacenter, node.rack);
@@ -154,7 +155,7 @@ fn cluster(name: String, asked: Vec<Asked>) -> Result<Cluster, ImportError> {
     Ok(Cluster { name, nodes })
 }
 
-/// Thousandths in the proportion of these weights.
+/// Scales `weights` proportionally to ring weights, in thousandths.
 fn in_proportion(weights: &[u64]) -> Vec<u64> {
     let common = weights.iter().copied().fold(0, common_divisor).max(1);
     let most = weights.iter().max().copied().unwrap_or_default();
@@ -180,7 +181,7 @@ fn common_divisor(one: u64, other: u64) -> u64 {
     }
 }
 
-/// An error of the text as a whole.
+/// Creates an error that applies to the whole configuration.
 fn refused(what: impl Into<String>) -> ImportError {
     ImportError {
         line: 1,

@@ -1,4 +1,4 @@
-//! Picking agrees with drawing.
+//! Tests that hit testing agrees with the drawn geometry.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -7,7 +7,7 @@ use super::*;
 use crate::canvas::layout::{seats, turns};
 
 #[test]
-fn the_band_gives_the_token_drawn_there() {
+fn band_hit_returns_token() {
     let geometry = Geometry::new(560.0);
     let middle = f64::midpoint(geometry.band_inner, geometry.band_outer);
     for step in 0..64 {
@@ -25,7 +25,7 @@ fn the_band_gives_the_token_drawn_there() {
 }
 
 #[test]
-fn a_seat_gives_its_node_and_the_centre_nothing() {
+fn marker_hit_returns_node_and_background_misses() {
     let geometry = Geometry::new(560.0);
     let nodes: Vec<NodeId> = (0..8).map(NodeId).collect();
     let seats = seats(&geometry, &nodes);

@@ -1,4 +1,4 @@
-//! Shapes of small rings, counted by hand.
+//! Tests of the ring geometry.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -28,9 +28,9 @@ fn near(one: f64, other: f64) -> bool {
 }
 
 #[test]
-fn an_arc_ends_at_its_token_and_the_first_begins_after_the_last() {
+fn arcs_end_at_their_token_and_wrap() {
     let arcs = arcs(&three_arcs());
-    assert_eq!(arcs.len(), 2, "neighbours of one owner are one arc");
+    assert_eq!(arcs.len(), 2, "adjacent ranges of one owner merge");
     assert!(near(arcs[0].start, -0.25) && near(arcs[0].end, 0.25));
     assert!(near(arcs[1].start, 0.25) && near(arcs[1].end, 0.75));
 }
@@ -49,14 +49,14 @@ fn arcs_cover_the_ring_once() {
 }
 
 #[test]
-fn bins_keep_the_part_of_their_owner() {
+fn bins_keep_owner_fraction() {
     let bins = picture(Owners::Bins(vec![(NodeId(1), 255), (NodeId(2), 51)]));
     let arcs = arcs(&bins);
     assert!(near(arcs[1].start, 0.5) && near(arcs[1].part, 0.2));
 }
 
 #[test]
-fn a_range_is_read_off_the_drawing() {
+fn range_at_finds_range_and_owner() {
     let picture = three_arcs();
     for (token, after, to, node) in [
         (0, 3 * QUARTER, QUARTER, 1),
@@ -79,7 +79,7 @@ fn a_range_is_read_off_the_drawing() {
 }
 
 #[test]
-fn every_token_lies_in_the_bin_it_is_told() {
+fn range_at_returns_containing_bin() {
     let bins = picture(Owners::Bins(vec![(NodeId(1), 255); 7]));
     for step in 0..1_000_u64 {
         let token = Token(step.wrapping_mul(0x9e37_79b9_7f4a_7c15));
@@ -89,7 +89,7 @@ fn every_token_lies_in_the_bin_it_is_told() {
 }
 
 #[test]
-fn bars_keep_every_key() {
+fn bars_are_capped_and_normalized() {
     let density: Vec<u32> = (0..2_048).map(|part| part % 7).collect();
     let bars = bars(&density);
     assert_eq!(bars.len(), DENSITY_BARS_MAX);
@@ -108,7 +108,7 @@ fn turns_and_tokens_are_inverse() {
 }
 
 #[test]
-fn seats_stand_on_their_circle_and_never_overlap() {
+fn markers_do_not_overlap() {
     let geometry = Geometry::new(560.0);
     for count in [1_u32, 8, 48, 1_000] {
         let nodes: Vec<NodeId> = (0..count).map(NodeId).collect();
@@ -121,7 +121,7 @@ fn seats_stand_on_their_circle_and_never_overlap() {
 }
 
 #[test]
-fn a_large_ring_is_painted_in_portions_of_about_as_much_each() {
+fn batches_cover_markers_within_frame_budget() {
     let bins = |nodes: u32| (0..2_048).map(|bin| (NodeId(bin % nodes), 255)).collect();
     for nodes in [1, 2, 10, 1_000] {
         let arcs = by_node(arcs(&picture(Owners::Bins(bins(nodes)))));
@@ -148,12 +148,12 @@ fn a_large_ring_is_painted_in_portions_of_about_as_much_each() {
     assert_eq!(
         portions(0, &[], &[]),
         vec![Range::default()],
-        "an empty ring is painted, too"
+        "an empty ring still has one batch"
     );
 }
 
 #[test]
-fn a_way_starts_and_ends_at_its_seats_and_leaves_the_centre_free() {
+fn curve_joins_markers_and_avoids_centre() {
     let geometry = Geometry::new(560.0);
     let from = geometry.at(0.1, geometry.seats);
     for turns in [0.15, 0.4, 0.6, 0.9] {
@@ -168,7 +168,7 @@ fn a_way_starts_and_ends_at_its_seats_and_leaves_the_centre_free() {
 }
 
 #[test]
-fn a_trimmed_way_leaves_its_seats_free() {
+fn trimmed_curve_stops_short_of_markers() {
     let geometry = Geometry::new(560.0);
     let (from, to) = (
         geometry.at(0.1, geometry.seats),

@@ -1,4 +1,4 @@
-//! Dots leave, fly and land; lights follow the steps of a request.
+//! Tests of the dot animation, the fade and request highlighting.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -43,7 +43,7 @@ fn dots_fly_from_source_to_target_and_land() {
 }
 
 #[test]
-fn the_air_is_never_full_without_end() {
+fn dot_count_is_capped() {
     let mut swarm = Swarm::default();
     for _ in 0..1_000 {
         swarm.launch(&[flight(1, 2, 1_000_000)], 0.0);
@@ -52,7 +52,7 @@ fn the_air_is_never_full_without_end() {
 }
 
 #[test]
-fn a_node_without_a_seat_draws_no_dot() {
+fn skips_dot_without_marker() {
     let geometry = Geometry::new(560.0);
     let mut swarm = Swarm::default();
     swarm.launch(&[flight(1, 9, 10)], 0.0);
@@ -64,7 +64,7 @@ fn a_node_without_a_seat_draws_no_dot() {
 }
 
 #[test]
-fn the_old_ring_fades_once() {
+fn previous_ring_fades_out() {
     let mut swarm = Swarm::default();
     assert!(swarm.faded(0.0) == 0.0);
     swarm.fade(100.0);
@@ -74,7 +74,7 @@ fn the_old_ring_fades_once() {
 }
 
 #[test]
-fn lights_follow_the_round_that_counts() {
+fn highlight_shows_latest_round() {
     let step = |what| Step {
         at: Instant(0),
         what,

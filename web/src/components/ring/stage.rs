@@ -1,9 +1,9 @@
-//! Three canvases, one over the other: the ring, and what happens on it, each drawn when it changes;
-//! and what moves over them, drawn on each frame as long as anything moves. It knows no component.
+//! Schedules drawing on three stacked canvases. The ring and the overlay are redrawn when they
+//! change; the animation layer is redrawn every frame while anything moves.
 //!
-//! All are drawn in frames only, so that several changes at once cost one drawing. The ring comes
-//! some frames late, as the browser lays out in the first ones what a change did to the page; and a
-//! large one in portions, a frame each, while the one before lies over it.
+//! All drawing happens in animation frames, so simultaneous changes cost one redraw. A new ring is
+//! delayed by a few frames while the browser lays out the rest of the page. A large ring is painted
+//! in batches, one per frame, hidden under a copy of the previous ring.
 
 use std::cell::RefCell;
 use std::ops::Range;
@@ -21,48 +21,48 @@ use crate::canvas::motion::{Lights, Swarm};
 use crate::canvas::paint::{Acting, Ink, Sheet, Still};
 use crate::palette::Look;
 
-/// Frames that the rest of the page has for a change before its ring is drawn.
+/// The number of frames left to the rest of the page before a new ring is drawn.
 const FRAMES_LATE: u32 = 3;
 
-/// What is drawn seldom.
+/// The inputs of the ring layer.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Backdrop {
     /// Revision of the ring.
     pub(super) revision: u64,
     /// Width and height in CSS pixels.
     pub(super) size: f64,
-    /// On which ground.
+    /// The active colour scheme.
     pub(super) look: Look,
-    /// Ranges, by node.
+    /// The token ranges, sorted by node.
     pub(super) arcs: Rc<Vec<Arc>>,
-    /// Histogram.
+    /// The key histogram.
     pub(super) bars: Rc<Vec<Bar>>,
-    /// Seats by node.
+    /// The node markers, sorted by node.
     pub(super) seats: Rc<Vec<Seat>>,
-    /// Their tags.
+    /// One tag per marker, or none if the markers are too small.
     pub(super) tags: Rc<Vec<String>>,
-    /// Nodes that are not well, by id.
+    /// The sorted ids of the faulty nodes.
     pub(super) hollow: Vec<NodeId>,
-    /// The node in focus.
+    /// The selected node.
     pub(super) selected: Option<NodeId>,
-    /// Its tokens.
+    /// The tokens of the selected node.
     pub(super) tokens: Vec<Token>,
 }
 
-/// What happens on it.
+/// The inputs of the overlay layer.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Action {
-    /// Ways of data, while data moves.
+    /// The source, target and key count of each transfer in progress.
     pub(super) ways: Vec<(NodeId, NodeId, u64)>,
-    /// The last request.
+    /// The request to highlight.
     pub(super) lights: Option<Lights>,
     /// The range under the pointer.
     pub(super) hovered: Option<TokenRange>,
-    /// The range pinned.
+    /// The selected range.
     pub(super) pinned: Option<TokenRange>,
 }
 
-/// Draws; clones draw on the same canvases.
+/// A handle to the drawing state. Clones share the same canvases.
 #[derive(Clone, Default)]
 pub(super) struct Stage(Rc<RefCell<Inner>>);
 
@@ -74,11 +74,11 @@ struct Inner {
     before: Option<HtmlCanvasElement>,
     ink: Option<Ink>,
     backdrop: Backdrop,
-    // What is to be drawn, after so many frames.
+    // The next scene, and the number of frames to wait before drawing it.
     later: Option<(Backdrop, u32)>,
-    // What is not drawn yet of the backdrop, last first.
+    // The batches still to paint, in reverse order.
     portions: Vec<Range<usize>>,
-    // The ring of before lies over what is not drawn to its end; whether it fades then.
+    // `Some` while the previous ring hides an unfinished one; `true` if it then fades out.
     cover: Option<bool>,
     action: Action,
     is_stale: bool,
@@ -87,7 +87,7 @@ struct Inner {
 }
 
 impl Stage {
-    /// Takes the canvases.
+    /// Attaches the ring, overlay and animation canvases, in that order.
     pub(super) fn furnish(&self, canvases: [HtmlCanvasElement; 3]) {
         let mut inner = self.0.borrow_mut();
         if inner.before.is_none() {
@@ -98,7 +98,7 @@ impl Stage {
         [inner.still, inner.acting, inner.moving] = canvases.map(Some);
     }
 
-    /// Draws the ring anew; the one before fades over another one.
+    /// Schedules a redraw of the ring, with a crossfade if its revision changed.
     pub(super) fn set_backdrop(&self, backdrop: Backdrop) {
         let mut inner = self.0.borrow_mut();
         let is_other = backdrop.revision != inner.backdrop.revision;
@@ -109,7 +109,7 @@ impl Stage {
         self.keep_running();
     }
 
-    /// Draws what happens, in the next frame.
+    /// Schedules a redraw of the overlay for the next frame.
     pub(super) fn set_action(&self, action: Action) {
         let mut inner = self.0.borrow_mut();
         (inner.action, inner.is_stale) = (action, true);
@@ -117,7 +117,8 @@ impl Stage {
         self.keep_running();
     }
 
-    /// Sends keys through the air; a person who wants no motion sees the ways and the crossfade.
+    /// Starts dots for `flights`. A user who prefers reduced motion sees only the transfer curves
+    /// and the crossfade.
     pub(super) fn launch(&self, flights: &[Flight]) {
         if flights.is_empty() || wants_no_motion() {
             return;
@@ -126,7 +127,7 @@ impl Stage {
         self.keep_running();
     }
 
-    /// Stops drawing.
+    /// Stops drawing and releases the canvases.
     pub(super) fn strike(&self) {
         *self.0.borrow_mut() = Inner::default();
     }
@@ -167,7 +168,7 @@ impl Inner {
         !is_drawn || self.is_stale || self.swarm.is_moving()
     }
 
-    /// Keeps a copy of the ring as it stands; whether it can.
+    /// Copies the ring layer to the off-screen canvas. Returns whether it succeeded.
     fn remember(&self) -> bool {
         if let (Some(still), Some(before)) = (&self.still, &self.before)
             && still.width() > 0
@@ -182,12 +183,12 @@ impl Inner {
 
     fn begin_still(&mut self, next: Backdrop) {
         let last = &self.backdrop;
-        // The words above may have taken room at once: another size is no other ring.
+        // Compare revisions only: the text above can resize the canvas without changing the ring.
         let is_other = last.size > 0.0 && last.revision != next.revision;
         let mut portions = portions(next.bars.len(), &next.arcs, &next.seats);
         portions.reverse();
         self.cover = match self.cover {
-            // What stands is not drawn to its end.
+            // The current ring is unfinished, so keep the existing cover.
             Some(fades) => Some(fades || is_other),
             None if last.size > 0.0 && (is_other || portions.len() > 1) => {
                 self.remember().then_some(is_other)
@@ -195,7 +196,7 @@ impl Inner {
             None => None,
         };
         (self.backdrop, self.portions) = (next, portions);
-        // To read the stylesheet has the page laid out: once for each look.
+        // Reading computed styles forces a layout, so do it only when the scheme changes.
         let look = self.backdrop.look;
         let is_inked = self.ink.as_ref().is_some_and(|ink| ink.look == look);
         if let Some((canvas, sheet)) = self.sheet(&self.still) {
@@ -206,7 +207,7 @@ impl Inner {
         self.is_stale = true;
     }
 
-    /// Draws the next portion of the ring.
+    /// Draws the next batch of the ring.
     fn draw_still(&mut self, now_ms: f64) {
         let Some(portion) = self.portions.pop() else {
             return;
@@ -261,7 +262,7 @@ impl Inner {
         sheet.dots(&dots, ink);
     }
 
-    /// A canvas to draw on, once it has a size.
+    /// Returns a painter for `canvas` once it is attached and has a size.
     fn sheet<'a>(
         &self,
         canvas: &'a Option<HtmlCanvasElement>,
@@ -271,7 +272,7 @@ impl Inner {
     }
 }
 
-/// The clock of animation frames.
+/// Returns the time on the clock that animation frames use.
 fn now_ms() -> f64 {
     window()
         .and_then(|page| page.performance())

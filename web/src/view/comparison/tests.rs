@@ -1,4 +1,4 @@
-//! Who is fullest, and by how much.
+//! Tests of the comparison's view model.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -20,7 +20,7 @@ fn comparison(nodes: &[(&str, u64, u64, u64)]) -> Comparison {
 }
 
 #[test]
-fn a_share_is_told_beside_what_is_fair_by_weight() {
+fn fair_share_follows_weight() {
     let compared = comparison(&[
         ("amber", 1, 20, 10),
         ("birch", 2, 10, 20),
@@ -43,7 +43,7 @@ fn a_share_is_told_beside_what_is_fair_by_weight() {
 }
 
 #[test]
-fn the_fullest_has_most_for_its_weight_and_the_first_of_equals_is_told() {
+fn fullest_is_weighted_and_prefers_first() {
     let compared = comparison(&[
         ("amber", 4, 20, 10),
         ("birch", 1, 10, 20),
@@ -59,10 +59,14 @@ fn the_fullest_has_most_for_its_weight_and_the_first_of_equals_is_told() {
 }
 
 #[test]
-fn a_ring_has_keys_that_the_system_has_no_node_for() {
+fn unassigned_keys_count_only_towards_total() {
     let mut compared = comparison(&[("amber", 1, 10, 30)]);
     compared.homeless = 20;
     let row = &rows(&compared)[0];
     assert_eq!((row.theirs.over, row.ours.over), (Some(1.0), Some(1.0)));
-    assert_eq!((row.theirs.of, row.ours.of), (30, 30), "shares are of all");
+    assert_eq!(
+        (row.theirs.of, row.ours.of),
+        (30, 30),
+        "totals include unassigned keys"
+    );
 }

@@ -1,4 +1,4 @@
-//! Who is listed, and who is cut off when one more is.
+//! Tests of the faults panel's view model.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -34,7 +34,7 @@ fn table(conditions: &[Condition]) -> NodeTable {
 }
 
 #[test]
-fn who_stopped_can_be_replaced_and_nobody_else() {
+fn only_stopped_nodes_are_replaceable() {
     let mut table = table(&[
         Condition::Crashed,
         Condition::Paused,
@@ -57,7 +57,7 @@ fn who_stopped_can_be_replaced_and_nobody_else() {
 }
 
 #[test]
-fn who_is_cut_off_stays_so_when_another_one_is() {
+fn partition_keeps_other_isolated_nodes() {
     let table = table(&[Condition::Apart, Condition::Well, Condition::Paused]);
     assert_eq!(apart_with(&table, NodeId(2), true), [NodeId(0), NodeId(2)]);
     assert_eq!(apart_with(&table, NodeId(0), false), []);
@@ -67,22 +67,22 @@ fn who_is_cut_off_stays_so_when_another_one_is() {
     assert_eq!(
         apart_with(&crashed, NodeId(2), true),
         [NodeId(0), NodeId(2)],
-        "one that crashed there is still there"
+        "a crashed node stays partitioned"
     );
 }
 
 #[test]
-fn whoever_is_not_as_it_should_be_is_listed() {
+fn lists_affected_nodes_up_to_limit() {
     let mut table = table(&[Condition::Well; 4]);
     assert_eq!(counts(&table), (0, 0));
     table.rows[1].health = Health::Suspect;
     table.rows[2].hints = 3;
     table.rows[3].condition = Condition::Paused;
-    assert_eq!(counts(&table), (2, 3), "one that keeps hints is well");
+    assert_eq!(counts(&table), (2, 3), "storing hints is not unhealthy");
     assert_eq!(
         not_well(&table),
         [NodeId(3)],
-        "not who is only believed to be down"
+        "a suspected node is not faulty"
     );
     assert_eq!(troubled(&table).count(), 3);
     let mut many = table.clone();
@@ -92,7 +92,7 @@ fn whoever_is_not_as_it_should_be_is_listed() {
 }
 
 #[test]
-fn who_is_well_again_is_listed_until_its_copies_are_the_same() {
+fn lists_recovered_node_until_in_sync() {
     let mut table = table(&[Condition::Well; 3]);
     table.rows[0].differing = Some(0);
     table.rows[1].differing = Some(1);

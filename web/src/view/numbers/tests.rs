@@ -1,4 +1,4 @@
-//! Numbers, one row a case.
+//! Tests of number formatting and parsing.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -20,7 +20,7 @@ fn counts_are_grouped() {
 }
 
 #[test]
-fn short_counts_have_three_figures() {
+fn abbreviates_large_counts() {
     for (number, text) in [
         (0, "0"),
         (9_999, "9,999"),
@@ -36,7 +36,7 @@ fn short_counts_have_three_figures() {
 }
 
 #[test]
-fn bytes_take_their_unit() {
+fn formats_bytes_with_unit() {
     for (number, text) in [
         (0, "0\u{202f}B"),
         (999, "999\u{202f}B"),
@@ -47,7 +47,7 @@ fn bytes_take_their_unit() {
 }
 
 #[test]
-fn percents_keep_small_parts_visible() {
+fn small_percentages_stay_nonzero() {
     for (part, text) in [
         (0.0, "0.0\u{202f}%"),
         (0.000_001, "<0.01\u{202f}%"),
@@ -68,7 +68,7 @@ fn differences_carry_a_sign() {
 }
 
 #[test]
-fn spans_take_their_unit() {
+fn formats_durations_with_unit() {
     for (micros, text) in [
         (412, "412\u{202f}µs"),
         (3_200, "3.2\u{202f}ms"),
@@ -81,7 +81,7 @@ fn spans_take_their_unit() {
 }
 
 #[test]
-fn a_token_is_typed_as_it_is_shown() {
+fn token_round_trips() {
     let of = |typed: &str| typed_token(typed).map(Result::ok);
     assert_eq!(of(&token(Token(0xab))), Some(Some(Token(0xab))));
     assert_eq!(of("0xff"), Some(Some(Token(255))));

@@ -1,4 +1,4 @@
-//! Order, window and tags.
+//! Tests of the node table's view model.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -57,7 +57,7 @@ fn sorted(column: Column, rows: &[NodeRow]) -> Vec<u32> {
 }
 
 #[test]
-fn a_heading_sorts_the_end_of_interest_first_then_turns_round() {
+fn heading_click_sorts_then_reverses() {
     let rows = [row(1, 50, 90), row(2, 90, 10), row(3, 50, 50)];
     assert_eq!(sorted(Column::Keys, &rows), [2, 1, 3]);
     assert_eq!(sorted(Column::Delta, &rows), [2, 3, 1]);
@@ -74,7 +74,7 @@ fn a_heading_sorts_the_end_of_interest_first_then_turns_round() {
 }
 
 #[test]
-fn the_window_covers_what_is_in_sight_and_little_more() {
+fn window_covers_viewport_with_overscan() {
     const SIGHT: f64 = 400.0;
     let rows = 1_000;
     let seen_most = (SIGHT / ROW_HEIGHT).ceil() as usize + 1;
@@ -93,18 +93,18 @@ fn the_window_covers_what_is_in_sight_and_little_more() {
 }
 
 #[test]
-fn bars_have_room_for_now_before_and_fair() {
+fn scale_fits_longest_bar() {
     let scale = Scale::of(&table(vec![row(1, 10, 700), row(2, 90, 10)]));
     assert_eq!((scale.keys, scale.held), (700, 270));
     assert_eq!(
         Scale::of(&NodeTable::default()).keys,
         1,
-        "never a division by zero"
+        "the scale is a divisor and must not be zero"
     );
 }
 
 #[test]
-fn tags_are_short_and_tell_nodes_apart() {
+fn derives_tag_from_name() {
     for (name, short) in [
         ("node-1", "1"),
         ("node-128", "128"),
@@ -121,7 +121,7 @@ fn tags_are_short_and_tell_nodes_apart() {
 }
 
 #[test]
-fn a_node_is_found_by_id() {
+fn looks_up_name_by_id() {
     let table = table(vec![row(1, 1, 1), row(5, 1, 1)]);
     assert_eq!(name_of(&table, NodeId(5)), "node-5");
     assert_eq!(name_of(&table, NodeId(4)), "#4");

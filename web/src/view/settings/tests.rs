@@ -1,4 +1,4 @@
-//! No setting is left out, and each value means the same when it is typed as it is shown.
+//! Tests of setting groups and value formatting.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -6,7 +6,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 
 #[test]
-fn every_setting_is_in_one_group_and_in_the_table_s_order() {
+fn groups_cover_all_settings_in_order() {
     let listed: Vec<Setting> = groups()
         .flat_map(|(_, rows)| rows)
         .map(|row| row.setting)
@@ -17,7 +17,7 @@ fn every_setting_is_in_one_group_and_in_the_table_s_order() {
 }
 
 #[test]
-fn a_value_that_is_typed_as_it_is_shown_is_the_same() {
+fn formatted_values_round_trip() {
     for row in &TABLE {
         for value in [row.least, row.default(), row.most] {
             let shown = value_text(row.setting, value);
@@ -32,7 +32,7 @@ fn a_value_that_is_typed_as_it_is_shown_is_the_same() {
 }
 
 #[test]
-fn values_are_whole_numbers_of_large_units() {
+fn uses_largest_exact_unit() {
     for (setting, value, expected) in [
         (Setting::N, 3, "3"),
         (Setting::GossipInterval, 1_000, "1 s"),

@@ -1,9 +1,10 @@
-//! Nodes in the place of those that stand.
+//! Tests of applying imported nodes.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab::ring::{NodeId, NodeSpec, Weight, Zone};
+use ringlab_sim::engine::spec::SituationError;
 
 use super::*;
 
@@ -21,10 +22,10 @@ fn cluster(weights: &[Weight]) -> Cluster {
 }
 
 #[test]
-fn nodes_take_the_place_of_those_that_stand_and_nothing_else_changes() {
+fn replaces_only_nodes() {
     let stands = Situation::fresh(7);
     let told = cluster(&[Weight::ONE, Weight::ZERO]);
-    let situation = with_nodes(&stands, &told).expect("two nodes can be");
+    let situation = with_nodes(&stands, &told).expect("the cluster is valid");
     assert_eq!((&situation.nodes, situation.next_id), (&told.nodes, 3));
     let back = Situation {
         nodes: stands.nodes.clone(),
@@ -35,10 +36,10 @@ fn nodes_take_the_place_of_those_that_stand_and_nothing_else_changes() {
 }
 
 #[test]
-fn what_cannot_be_says_why() {
+fn rejects_invalid_clusters() {
     let stands = Situation::fresh(7);
-    let why = with_nodes(&stands, &cluster(&[Weight::ZERO])).expect_err("nobody has a key");
-    assert!(why.contains("nobody"), "{why}");
+    let why = with_nodes(&stands, &cluster(&[Weight::ZERO])).expect_err("no node stores keys");
+    assert_eq!(why, SituationError::NoStorage.to_string());
     let why = with_nodes(&stands, &cluster(&[Weight::ONE; 1_001])).expect_err("too many");
     assert!(why.contains("1001"), "{why}");
 }

@@ -1,4 +1,4 @@
-//! A request's preference list holds until the ring changes.
+//! Tests of the trace's view model.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -33,7 +33,7 @@ fn asked_at(at: u64) -> Trace {
 }
 
 #[test]
-fn a_preference_list_holds_until_the_ring_changes() {
+fn layout_change_outdates_trace() {
     let during = ChangeReport {
         began: Instant(100),
         ended: None,
@@ -54,7 +54,7 @@ fn a_preference_list_holds_until_the_ring_changes() {
         "only the new ones"
     );
     assert!(is_current(&asked_at(250), Some(&after)));
-    // Of what came before the last change nothing is known: a node may have joined before W was set.
+    // Only the latest change is known, and a node may have joined before W was set.
     let quorum = ChangeReport {
         deed: Deed::Set(Setting::W, 3),
         ..after
@@ -63,7 +63,7 @@ fn a_preference_list_holds_until_the_ring_changes() {
 }
 
 #[test]
-fn what_has_not_asked_yet_is_not_outdated() {
+fn trace_without_replicas_is_current() {
     let trace = Trace {
         steps: Vec::new(),
         ..asked_at(0)
@@ -72,7 +72,7 @@ fn what_has_not_asked_yet_is_not_outdated() {
 }
 
 #[test]
-fn only_a_value_that_nobody_wrote_is_a_loaded_one() {
+fn detects_preloaded_value() {
     let got = |values: &[&[u8]]| Trace {
         answer: Some(Answer::Values(values.iter().map(|v| v.to_vec()).collect())),
         ..asked_at(1)
@@ -83,11 +83,11 @@ fn only_a_value_that_nobody_wrote_is_a_loaded_one() {
         ..fresh.clone()
     };
     assert!(is_loaded(&got(&[b"7"]), &fresh));
-    assert!(!is_loaded(&got(&[]), &fresh), "not there");
+    assert!(!is_loaded(&got(&[]), &fresh), "the key is absent");
     assert!(!is_loaded(&asked_at(1), &fresh), "no answer yet");
     assert!(!is_loaded(&got(&[b"mine"]), &written));
     assert!(
         !is_loaded(&got(&[b"mine"]), &fresh),
-        "of a write that failed"
+        "the value comes from a failed write"
     );
 }

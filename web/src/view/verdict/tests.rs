@@ -1,4 +1,4 @@
-//! The sentences of a change and of a state.
+//! Tests of the verdict's sentences and figures.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -94,13 +94,13 @@ pub(crate) fn change() -> ChangeReport {
     }
 }
 
-/// Narrow spaces as plain ones, so that the rows below can be read.
+/// Replaces narrow spaces with plain ones to keep the expected strings readable.
 fn plain(text: &str) -> String {
     text.replace('\u{202f}', " ")
 }
 
 #[test]
-fn a_change_is_told_beside_perfect_balance_and_the_naive() {
+fn compares_change_with_baselines() {
     let verdict = verdict(&table(), Some(&change()));
     assert_eq!(
         plain(&verdict.headline),
@@ -118,14 +118,14 @@ fn a_change_is_told_beside_perfect_balance_and_the_naive() {
 }
 
 #[test]
-fn a_key_is_the_cause_only_when_it_makes_a_good_part_of_the_excess() {
+fn attributes_hot_node_to_dominant_cause() {
     let told = |keys, requests| {
         let mut change = change();
         let hottest = change.hottest.as_mut().expect("node-3 is hottest");
         hottest.load = load(keys, requests, 0);
         plain(&verdict(&table(), Some(&change)).details[1])
     };
-    // 21 of the requests are semver's; fair are 25,000 keys and 500 requests.
+    // `semver` has 21 requests. The fair share is 25,000 keys and 500 requests.
     for (keys, requests, why) in [
         (30_000, 540, "because of semver (2.1 %)."),
         (
@@ -146,7 +146,7 @@ fn a_key_is_the_cause_only_when_it_makes_a_good_part_of_the_excess() {
 }
 
 #[test]
-fn a_change_under_way_is_not_told_as_done() {
+fn running_change_uses_present_tense() {
     let change = ChangeReport {
         ended: None,
         ..change()
@@ -159,7 +159,7 @@ fn a_change_under_way_is_not_told_as_done() {
 }
 
 #[test]
-fn copies_that_several_owners_send_are_told() {
+fn reports_duplicate_sends() {
     let change = ChangeReport {
         sent: load(27_000, 0, 270_000),
         ..change()
@@ -172,7 +172,7 @@ fn copies_that_several_owners_send_are_told() {
 }
 
 #[test]
-fn less_than_perfect_balance_is_no_contradiction() {
+fn perfect_balance_is_not_called_a_minimum() {
     let change = change();
     assert!(change.moved.keys < change.balance.keys);
     let verdict = verdict(&table(), Some(&change));
@@ -182,7 +182,7 @@ fn less_than_perfect_balance_is_no_contradiction() {
 }
 
 #[test]
-fn the_naive_is_not_compared_where_it_knows_nothing() {
+fn omits_inapplicable_modulo_baseline() {
     let told = |deed, modulo| {
         let change = ChangeReport {
             deed,
@@ -199,14 +199,14 @@ fn the_naive_is_not_compared_where_it_knows_nothing() {
     let (words, measures) = told(Deed::Rezone(name()), 0);
     assert!(words.ends_with("hash mod n knows no zones."), "{words}");
     assert_eq!(measures, 2);
-    // To or from weight 0 the number of nodes changes.
+    // Reweighting to or from 0 changes the number of nodes that store keys.
     let (words, measures) = told(Deed::Reweight(name()), 44_444);
     assert!(words.ends_with("would have moved 88.9 %."), "{words}");
     assert_eq!(measures, 3);
 }
 
 #[test]
-fn the_naive_has_no_measure_until_it_is_counted() {
+fn omits_modulo_bar_until_computed() {
     let change = ChangeReport {
         modulo: None,
         ..change()
@@ -217,13 +217,13 @@ fn the_naive_has_no_measure_until_it_is_counted() {
 }
 
 #[test]
-fn a_long_key_is_cut_in_the_words_of_its_change() {
+fn truncates_long_key_in_action() {
     let words = deed(&Deed::Put(vec![b'k'; 900]));
     assert_eq!(words, format!("Putting {}…", "k".repeat(40)));
 }
 
 #[test]
-fn a_replacement_says_what_went_with_the_lost() {
+fn replacement_reports_data_loss() {
     let told = |of_all, of_a_quorum| {
         let change = ChangeReport {
             deed: Deed::Replace(1, Some(name(3))),
@@ -263,7 +263,7 @@ fn name(id: u32) -> NodeName {
 }
 
 #[test]
-fn a_change_that_moves_nothing_says_so() {
+fn reports_change_without_movement() {
     let still = ChangeReport {
         moved: Load::default(),
         ..change()
@@ -273,7 +273,7 @@ fn a_change_that_moves_nothing_says_so() {
 }
 
 #[test]
-fn a_setting_is_told_by_its_copies() {
+fn setting_change_reports_copies() {
     let set = |keys| ChangeReport {
         deed: Deed::Set(Setting::HintLifetime, 3_600_000),
         moved: Load::default(),
@@ -295,7 +295,7 @@ fn a_setting_is_told_by_its_copies() {
 }
 
 #[test]
-fn before_any_change_it_says_how_even_it_is() {
+fn reports_balance_before_first_change() {
     let verdict = verdict(&table(), None);
     assert_eq!(
         plain(&verdict.headline),
@@ -307,7 +307,7 @@ fn before_any_change_it_says_how_even_it_is() {
 }
 
 #[test]
-fn the_fullest_is_so_against_its_own_fair_share() {
+fn fullest_node_is_relative_to_weight() {
     let mut weighted = table();
     weighted.rows[0].fair = 0.75;
     weighted.rows[1].fair = 0.25;
@@ -320,7 +320,7 @@ fn the_fullest_is_so_against_its_own_fair_share() {
 }
 
 #[test]
-fn a_ring_without_keys_has_a_verdict_too() {
+fn handles_cluster_without_keys() {
     let empty = NodeTable {
         total: Load::default(),
         ..table()

@@ -1,4 +1,4 @@
-//! Keys placed as the system of a text places them, right to the bit. It counts nothing.
+//! Places keys exactly as an imported system does.
 
 use ringlab::placement::import::Pool;
 use ringlab::placement::{
@@ -6,18 +6,18 @@ use ringlab::placement::{
     RedisCluster, RedisGroup,
 };
 
-/// What decides where a key lies.
+/// The part of a configuration that determines where keys are placed.
 #[derive(Clone, Debug)]
 pub(in crate::worker) enum Places {
-    /// The nodes of a pool and how it hashes.
+    /// A proxy's server pool and hash settings.
     Pool(Pool),
-    /// Who has which slots: a group for each master.
+    /// Redis Cluster slot assignments, one group per master.
     Slots(Vec<RedisGroup>),
-    /// Who has which tokens.
+    /// Cassandra token assignments.
     Tokens(Vec<CassandraNode>),
 }
 
-/// Nodes by their numbers, in the order of the text.
+/// An imported system's placement. Nodes are identified by their index in the configuration.
 pub(super) enum AsSystem {
     Pool(Compatible),
     Slots(RedisCluster),
@@ -25,7 +25,7 @@ pub(super) enum AsSystem {
 }
 
 impl AsSystem {
-    /// With all nodes.
+    /// Builds the placement with all nodes.
     pub(super) fn new(places: &Places) -> Result<Self, PlacementError> {
         Ok(match places {
             Places::Pool(pool) => Self::Pool(pool.clone().place()?),
@@ -34,8 +34,8 @@ impl AsSystem {
         })
     }
 
-    /// As if the text had one node less, whose number the next one has then; none where operators
-    /// decide who takes its part.
+    /// Builds the placement without node `leaving`, which shifts later indices down by one. Returns
+    /// `None` for Redis Cluster, whose operators reassign slots manually.
     pub(super) fn without(places: &Places, leaving: usize) -> Option<Result<Self, PlacementError>> {
         let mut less = places.clone();
         match &mut less {
@@ -55,10 +55,10 @@ impl AsSystem {
     }
 }
 
-/// The node whose range a token lies in: the first of any strategy's.
+/// Selects only the owner of a token's range, which is the first replica under any strategy.
 const ONE: CassandraStrategy = CassandraStrategy::Simple(1);
 
-/// The groups without the nodes that copy, so that a node has its group's number.
+/// Strips the replicas from each group, so that a node's index equals its group's index.
 fn masters(groups: &[RedisGroup]) -> Vec<RedisGroup> {
     let master = |group: &RedisGroup| RedisGroup {
         nodes: group.nodes.first().cloned().into_iter().collect(),

@@ -1,5 +1,5 @@
-//! Counts the keys of each node by a system and by a ring, and what moves when one goes, some keys
-//! at a time. It knows no clock and no page.
+//! Incrementally counts each node's keys in an imported system and on a ring, and the keys that
+//! move when one node is removed.
 
 use std::ops::Range;
 use std::rc::Rc;
@@ -17,34 +17,34 @@ use crate::worker::topology::ClusterRead;
 #[cfg(test)]
 mod tests;
 
-/// Keys of a step: few, as a key may have 64 KiB.
+/// The number of keys placed per step. It is small because a key can be 64 KiB long.
 const KEYS_PER_STEP: u32 = 256;
-/// In place of a node's number, for a key that the system has no node for.
+/// The owner recorded for a key that the system assigns to no node.
 const NOBODY: u16 = u16::MAX;
 
-/// A count under way.
+/// A comparison in progress.
 pub(super) struct Count {
     told: Rc<ClusterRead>,
     wish: ToCompare,
     keyspace: Arc<Keyspace>,
     system: AsSystem,
-    /// By row, the node's number: 2 bytes a key, and so 10 MB for the most keys that a file may have.
+    /// The owner's index for each key. At 2 bytes per key, the largest dataset needs 10 MB.
     owners: Vec<u16>,
     comparison: Comparison,
     without: Option<Without>,
 }
 
-/// The system without one node.
+/// The second pass, which places the keys again with one node removed.
 struct Without {
     leaving: usize,
-    /// None where operators decide.
+    /// `None` if the system's operators reassign keys manually.
     system: Option<AsSystem>,
     rows: u32,
     moved: Moved,
 }
 
 impl Count {
-    /// Nothing is counted yet.
+    /// Prepares a comparison. Call [`Self::step`] until it returns a result.
     pub(super) fn new(
         told: Rc<ClusterRead>,
         wish: ToCompare,
@@ -73,7 +73,7 @@ impl Count {
         })
     }
 
-    /// Places some keys; all there is to tell once that is done for all of them.
+    /// Places one batch of keys. Returns the comparison once all keys have been placed.
     pub(super) fn step(&mut self) -> Result<Option<Comparison>, String> {
         if self.owners.len() < self.keyspace.len() as usize {
             self.place_some();
@@ -93,7 +93,7 @@ impl Count {
         self.finish().map(Some)
     }
 
-    /// Keys placed, of how many.
+    /// Returns the number of placements computed so far and the total.
     pub(super) fn progress(&self) -> (u64, u64) {
         let again = self.without.as_ref().map_or(0, |without| without.rows);
         let times = match self.told.places {
@@ -119,7 +119,7 @@ impl Count {
         }
     }
 
-    /// None where no other node would have keys.
+    /// Starts the second pass, or returns `None` if no other node could take the keys.
     fn begin_without(&self) -> Result<Option<Without>, String> {
         let nodes = &self.comparison.nodes;
         let named = self.wish.leaving.filter(|&leaving| leaving < nodes.len());
@@ -152,7 +152,7 @@ impl Count {
         Ok(comparison)
     }
 
-    /// Counts each node's keys on the ring, and what moves there when one goes. O(virtual nodes).
+    /// Counts each node's keys on the ring, and the keys that the removal moves. O(virtual nodes).
     fn count_ours(&self, nodes: &mut [Compared]) -> Result<Moved, RingError> {
         let specs = &self.told.cluster.nodes;
         let ring = Ring::with_nodes(self.wish.virtual_nodes, specs.iter().cloned())?;
@@ -183,7 +183,7 @@ impl Without {
             return;
         };
         for row in some_rows(self.rows, keyspace) {
-            // Numbers after the one that is gone are smaller by one.
+            // Map indices after the removed node back to their original values.
             let owner = system.primary(keyspace.key(row));
             let is = numbered(owner.map(|owner| owner + usize::from(owner >= self.leaving)));
             let was = owners[row as usize];
@@ -202,7 +202,7 @@ fn some_rows(from: u32, keyspace: &Keyspace) -> Range<u32> {
     from..from.saturating_add(KEYS_PER_STEP).min(keyspace.len())
 }
 
-/// No list has more nodes than two bytes count, without the number of nobody.
+/// Packs an owner into two bytes. Node limits keep every index below [`NO_OWNER`].
 fn numbered(owner: Option<usize>) -> u16 {
     owner.map_or(NOBODY, |owner| owner as u16)
 }

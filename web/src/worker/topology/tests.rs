@@ -1,4 +1,4 @@
-//! Texts of each system, as nodes of a ring.
+//! Tests of importing each configuration format.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -37,7 +37,7 @@ upstream two {\n hash $uri consistent;\n server c:80 weight=100;\n server d:80 w
 }
 
 #[test]
-fn clusters_weigh_what_they_own() {
+fn weights_follow_slots_and_tokens() {
     let line = |port: u16, slots: &str| {
         format!("07c{port} 127.0.0.1:{port}@1{port} master - 0 0 1 connected {slots}\n")
     };
@@ -60,7 +60,7 @@ fn clusters_weigh_what_they_own() {
 }
 
 #[test]
-fn a_cassandra_has_the_same_nodes_by_its_ring_and_by_its_ranges() {
+fn cassandra_formats_agree() {
     let nodes = |text: &str| {
         let mut nodes = told(text).remove(0).1;
         nodes.sort();
@@ -77,7 +77,7 @@ fn a_cassandra_has_the_same_nodes_by_its_ring_and_by_its_ranges() {
 }
 
 #[test]
-fn what_cannot_be_read_says_where() {
+fn parse_error_has_position() {
     let place = |text: &str| match read(text).0 {
         TopologyRead::Wrong(Wrong { line, column, .. }) => (line, column),
         told => panic!("{told:?}"),
@@ -91,7 +91,7 @@ fn what_cannot_be_read_says_where() {
 }
 
 #[test]
-fn a_pool_that_is_not_placed_here_is_told_beside_the_others() {
+fn reports_unsupported_pool_and_keeps_others() {
     let text = "\
 upstream one {\n hash $uri consistent;\n server a:80 backup;\n}
 upstream two {\n hash $uri consistent;\n server c:80;\n}
@@ -104,7 +104,7 @@ upstream two {\n hash $uri consistent;\n server c:80;\n}
 }
 
 #[test]
-fn weights_stand_in_their_proportion() {
+fn normalizes_weights_proportionally() {
     assert_eq!(in_proportion(&[2, 4, 0]), [1_000, 2_000, 0]);
     assert_eq!(in_proportion(&[0, 0]), [0, 0]);
     assert_eq!(in_proportion(&[1, 99]), [20, 1_980]);

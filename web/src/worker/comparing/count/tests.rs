@@ -1,4 +1,5 @@
-//! Counts held to where real software put 10,000 keys, and to counting key by key.
+//! Checks the counts against placements of 10,000 keys recorded from the real systems, and against
+//! a key-by-key count.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -21,10 +22,10 @@ macro_rules! vector {
 
 const KEYS: &str = vector!("keys");
 const DIGITS: &str = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
-/// What `removed` files lack of `equal` ones.
+/// The index of the node that is in the `equal` vectors but not in the `removed` ones.
 const FIFTH: usize = 4;
 
-/// Names, weights, and the number of the owner of each key, as the program told them.
+/// A recorded placement: the nodes' names and weights, and the index of each key's owner.
 struct Answers {
     nodes: Vec<(&'static str, &'static str)>,
     owners: Vec<usize>,
@@ -85,10 +86,10 @@ fn counted(text: &str, leaving: Option<usize>) -> Result<Comparison, String> {
     }
 }
 
-/// As the program placed the keys with all nodes, and with one less, if that was asked.
+/// Asserts that the counts match the recording with all nodes and, if given, with one removed.
 fn is_held(text: &str, all: &Answers, less: Option<&Answers>) {
     let gone = all.nodes.get(FIFTH).map_or("", |(name, _)| *name);
-    // A text may have its nodes in another order.
+    // The configuration may list the nodes in a different order.
     let nodes = &read(text).1[0].cluster.nodes;
     let leaving = nodes.iter().position(|node| node.name.as_str() == gone);
     let comparison = counted(text, leaving).unwrap();
@@ -134,14 +135,14 @@ fn twemproxy(answers: &Answers, hash: &str) -> String {
 }
 
 #[test]
-fn proxies_place_as_they_did() {
+fn matches_recorded_proxy_placements() {
     let all = Answers::of(vector!("nginx-equal"));
     let less = Answers::of(vector!("nginx-removed"));
     is_held(&nginx(&all), &all, Some(&less));
     let weighted = Answers::of(vector!("nginx-weighted"));
     is_held(&nginx(&weighted), &weighted, None);
     let all = Answers::of(vector!("haproxy-equal"));
-    // Ids are not stated: those after the one that is gone are smaller by one.
+    // The ids are implicit, so those after the removed server shift down by one.
     let less = Answers::of(vector!("haproxy-renumbered"));
     is_held(&haproxy(&all), &all, Some(&less));
     let weighted = Answers::of(vector!("haproxy-weighted"));
@@ -154,11 +155,11 @@ fn proxies_place_as_they_did() {
 }
 
 #[test]
-fn clusters_place_as_they_tell() {
+fn matches_recorded_cluster_placements() {
     let uneven = Answers::of(vector!("redis-uneven"));
     is_held(vector!("redis-uneven-nodes"), &uneven, None);
     is_held(vector!("redis-uneven-shards"), &uneven, None);
-    // Nodes that copy have no keys of their own.
+    // Replicas own no keys.
     let replicated = counted(vector!("redis-replicated-nodes"), None).unwrap();
     assert_eq!(replicated.nodes.len(), 3);
     let all = Answers::of(vector!("cassandra-simple-equal"));
@@ -167,7 +168,7 @@ fn clusters_place_as_they_tell() {
 }
 
 #[test]
-fn where_operators_decide_nothing_is_told_of_what_moves() {
+fn redis_removal_has_no_movement_count() {
     let comparison = counted(vector!("redis-uneven-nodes"), None).unwrap();
     let removal = comparison.removal.unwrap();
     let fullest = fullest(&comparison, |node| node.theirs).unwrap().0;
@@ -176,19 +177,16 @@ fn where_operators_decide_nothing_is_told_of_what_moves() {
 }
 
 #[test]
-fn slots_without_a_master_are_told() {
+fn counts_keys_in_unassigned_slots() {
     let half = "07c3 127.0.0.1:7001@17001 master - 0 0 1 connected 0-8191\n";
     let comparison = counted(half, None).unwrap();
     assert_eq!(comparison.keys + comparison.homeless, 10_000);
     assert!((4_000..6_000).contains(&comparison.homeless));
-    assert_eq!(
-        comparison.removal, None,
-        "the only node has nobody to give to"
-    );
+    assert_eq!(comparison.removal, None, "the only node cannot be removed");
 }
 
 #[test]
-fn the_ring_is_counted_as_key_by_key() {
+fn ring_counts_match_per_key_lookup() {
     let text = nginx(&Answers::of(vector!("nginx-weighted")));
     let comparison = counted(&text, None).unwrap();
     let removal = comparison.removal.unwrap();
@@ -213,7 +211,7 @@ fn the_ring_is_counted_as_key_by_key() {
 }
 
 #[test]
-fn nodes_that_a_ring_cannot_have_are_refused() {
+fn rejects_invalid_ring() {
     let told = read("backend a\n balance hdr(x-key)\n hash-type consistent\n server a h:1\n")
         .1
         .remove(0);
