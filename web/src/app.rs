@@ -7,26 +7,26 @@ use yew::{
     Callback, ContextProvider, Html, component, html, use_effect_with, use_memo, use_reducer,
 };
 
-use crate::components::faults::Faults;
-use crate::components::header::Header;
-use crate::components::inspect::Inspect;
-use crate::components::keys::Keys;
-use crate::components::nodes::{Nodes, TABLE_ID};
-use crate::components::request::Request;
-use crate::components::ring::{Ring, inspect_of};
-use crate::components::settings::Settings;
-use crate::components::shortcuts::Shortcuts;
-use crate::components::stopped::Stopped;
-use crate::components::verdict::Verdict;
 use crate::engine::Engine;
-use crate::held::{Held, News, Sent};
+use crate::engine::state::{Held, News, Sent};
 use crate::hooks::{
     Dispatch, Linked, Notice, use_address, use_dropped_file, use_kept_focus, use_look,
     use_shortcuts,
 };
-use crate::state::{Action, Focus, KeyChoice, View};
-use crate::text::{frame, keys};
-use crate::view::rows::row_of;
+use crate::panels::faults::Faults;
+use crate::panels::header::Header;
+use crate::panels::inspect::Inspect;
+use crate::panels::keys::{Keys, text as keys_text};
+use crate::panels::nodes::model::row_of;
+use crate::panels::nodes::{Nodes, TABLE_ID};
+use crate::panels::request::Request;
+use crate::panels::ring::{Ring, inspect_of};
+use crate::panels::settings::Settings;
+use crate::panels::shortcuts::Shortcuts;
+use crate::panels::stopped::Stopped;
+use crate::panels::verdict::Verdict;
+use crate::ui::state::{Action, Focus, KeyChoice, View};
+use crate::ui::text as ui_text;
 
 /// Starts the worker, installs the page-wide hooks and renders the dashboard.
 #[component]
@@ -103,11 +103,11 @@ pub fn App() -> Html {
     html! {
         <ContextProvider<Engine> context={engine}>
             <ContextProvider<Dispatch> context={dispatch}>
-                <a class="skip" href={format!("#{TABLE_ID}")} onclick={skip}>{ frame::SKIP }</a>
+                <a class="skip" href={format!("#{TABLE_ID}")} onclick={skip}>{ ui_text::SKIP }</a>
                 if let Some(Notice::Link(words) | Notice::Keys(words) | Notice::Ring(words)) = &*notice {
                     <div class="notice" role="alert">
                         <span>{ words }</span>
-                        <button class="button quiet" onclick={dismiss}>{ frame::CLOSE }</button>
+                        <button class="button quiet" onclick={dismiss}>{ ui_text::CLOSE }</button>
                     </div>
                 }
                 <ContextProvider<Sent> context={held.sent}>
@@ -115,7 +115,7 @@ pub fn App() -> Html {
                 </ContextProvider<Sent>>
                 <Shortcuts is_open={view.shortcuts_open} letters_off={view.letters_off} />
                 if is_above {
-                    <div class="drop-target" aria-hidden="true">{ keys::DROP }</div>
+                    <div class="drop-target" aria-hidden="true">{ keys_text::DROP }</div>
                 }
             </ContextProvider<Dispatch>>
         </ContextProvider<Engine>>

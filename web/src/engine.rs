@@ -3,6 +3,9 @@
 //! The dashboard polls for snapshots at most once per frame, with at most one poll in flight, and
 //! stops polling while the simulation is idle.
 
+pub mod pace;
+pub mod state;
+
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -17,8 +20,8 @@ use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{ErrorEvent, File, MessageEvent, Worker, WorkerOptions, WorkerType};
 use yew::Callback;
 
-use crate::held::News;
-use crate::pace::{Metronome, Motion, Pace};
+use self::pace::{Metronome, Motion, Pace};
+use self::state::News;
 use crate::wire::{FromWorker, ToCompare, ToWorker, decode, encode};
 
 /// The number of frames without polling after a new ring arrives, which leaves time to draw it.

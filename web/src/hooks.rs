@@ -1,28 +1,28 @@
 //! Hooks for browser APIs and for the contexts that the root component provides.
 
-mod address;
-mod dropped;
+mod url;
+mod file_drop;
 mod focus;
 mod keyboard;
-mod late;
-mod look;
-mod mistakes;
+mod deferred;
+mod preferences;
+mod validation;
 mod size;
 
 use yew::{UseReducerDispatcher, hook, use_context};
 
 use crate::engine::Engine;
-use crate::held::Sent;
-use crate::state::View;
+use crate::engine::state::Sent;
+use crate::ui::state::View;
 
-pub use address::{Linked, Notice, address_of, use_address};
-pub use dropped::{carries_files, first_file, use_dropped_file};
+pub use deferred::use_late;
+pub use file_drop::{carries_files, first_file, use_dropped_file};
 pub use focus::use_kept_focus;
 pub use keyboard::use_shortcuts;
-pub use late::use_late;
-pub use look::use_look;
-pub use mistakes::{Mistakes, use_mistakes};
+pub use preferences::use_look;
 pub use size::use_size;
+pub use url::{Linked, Notice, address_of, use_address};
+pub use validation::{Mistakes, use_mistakes};
 
 /// Dispatches actions to the view state.
 pub type Dispatch = UseReducerDispatcher<View>;

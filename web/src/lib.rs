@@ -1,17 +1,18 @@
-//! The page: it shows what a worker's engine says and sends it what the person wants.
+//! The Ringlab dashboard: a Yew application that displays and controls a simulated cluster.
 //!
-//! In reading order:
+//! The simulation runs in a web worker. The main thread sends it commands and renders the snapshots
+//! that it returns.
+//!
+//! - [`app`] is the root component, which lays out the [`panels`].
+//! - [`ui`] and [`hooks`] hold the controls and browser integration that the panels share.
+//! - [`engine`] polls the worker and stores its latest state.
+//! - [`wire`] defines the messages between the two threads.
+//! - [`worker`] runs the simulation, loads keys and imports configurations.
 
 pub mod app;
-pub mod canvas;
-pub mod components;
 pub mod engine;
-pub mod held;
 pub mod hooks;
-pub mod pace;
-pub mod palette;
-pub mod state;
-pub mod text;
-pub mod view;
+pub mod panels;
+pub mod ui;
 pub mod wire;
 pub mod worker;

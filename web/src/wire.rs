@@ -11,11 +11,11 @@ use ringlab_sim::engine::protocol::{Ask, KeySource, Situation, Snapshot};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-mod comparing;
+mod comparison;
 #[cfg(test)]
 mod tests;
 
-pub use comparing::{Compared, Comparing, Comparison, Moved, Removal, ToCompare};
+pub use comparison::{Compared, Comparing, Comparison, Moved, Removal, ToCompare};
 
 /// The sample's label in load reports.
 pub const SAMPLE_NAME: &str = "npm-downloads-50k.csv";

@@ -1,10 +1,10 @@
 //! The web worker. It owns the engine, answers the dashboard's polls, and loads keys between them.
 //! No other module of this crate may build an engine.
 
-mod comparing;
-mod desk;
+mod compare;
+mod state;
 mod loading;
-mod rehearsal;
+mod warmup;
 mod scope;
 mod topology;
 
@@ -15,7 +15,7 @@ use js_sys::Uint8Array;
 use wasm_bindgen::JsCast;
 use web_sys::{File, MessageEvent};
 
-use self::desk::Desk;
+use self::state::Desk;
 use crate::wire::{FromWorker, decode};
 
 /// Installs the panic hook and the message listener, then notifies the dashboard. Call it once,
@@ -35,7 +35,7 @@ pub fn start() {
         } else if let Some(bytes) = data.dyn_ref::<Uint8Array>()
             && let Some(message) = decode(&bytes.to_vec())
         {
-            desk::receive(&desk, message);
+            state::receive(&desk, message);
         }
     });
     // Keep the listener for the lifetime of the worker.

@@ -13,7 +13,7 @@ use web_sys::{
 };
 use yew::{hook, use_effect_with};
 
-use crate::components::nodes::TABLE_ID;
+use crate::panels::nodes::TABLE_ID;
 
 /// Selects the containers that can take over the focus from a removed descendant.
 const PLACES: &str = "section, header, main";

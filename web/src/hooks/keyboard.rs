@@ -7,10 +7,10 @@ use web_sys::{Element, HtmlElement, KeyboardEvent, window};
 use yew::{UseReducerHandle, hook, use_effect_with};
 
 use super::Dispatch;
-use crate::components::request::KEY_FIELD;
 use crate::engine::Engine;
-use crate::palette::Look;
-use crate::state::{Action, Theme, View};
+use crate::panels::request::KEY_FIELD;
+use crate::ui::palette::Look;
+use crate::ui::state::{Action, Theme, View};
 
 /// Installs the `keydown` listener for the shortcuts.
 #[hook]

@@ -11,9 +11,9 @@ use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{File, ReadableStream, ReadableStreamDefaultReader, Response};
 
-use super::desk::{Desk, Purpose};
 use super::scope;
-use crate::text::keys as text;
+use super::state::{Desk, Purpose};
+use crate::panels::keys::text as keys_text;
 use crate::wire::{FromWorker, LoadingState, Report, SAMPLE_NAME};
 
 /// The length of a time slice, which bounds how long a poll waits.
@@ -64,7 +64,7 @@ pub(super) fn source(desk: &Rc<Desk>, source: KeySource, purpose: Purpose) {
                 Err(error) => Err(Ended::Failed(error.to_string())),
             },
             // Links do not contain the user's keys, so the dashboard requests the sample instead.
-            KeySource::Own { .. } => Err(Ended::Failed(text::OWN_MISSING.to_owned())),
+            KeySource::Own { .. } => Err(Ended::Failed(keys_text::OWN_MISSING.to_owned())),
         };
         task.end(loaded, &purpose, |_| source);
     });
@@ -82,7 +82,7 @@ impl Task {
     }
 
     async fn fetch(&mut self) -> Result<Loaded, Ended> {
-        let failed = |_| Ended::Failed(text::NOT_FETCHED.to_owned());
+        let failed = |_| Ended::Failed(keys_text::NOT_FETCHED.to_owned());
         let answer = JsFuture::from(scope::scope().fetch_with_str(SAMPLE_URL)).await;
         let answer: Response = answer.and_then(JsCast::dyn_into).map_err(failed)?;
         let body = answer.body().filter(|_| answer.ok());
@@ -91,7 +91,7 @@ impl Task {
     }
 
     async fn read(&mut self, stream: &ReadableStream, bytes: Option<u64>) -> Result<Loaded, Ended> {
-        let failed = |_| Ended::Failed(text::NOT_READ.to_owned());
+        let failed = |_| Ended::Failed(keys_text::NOT_READ.to_owned());
         let reader: ReadableStreamDefaultReader = stream
             .get_reader()
             .dyn_into()

@@ -5,7 +5,7 @@ use ringlab::placement::import::{self, Format, ImportError, Pool, Pools};
 use ringlab::placement::{CassandraNode, RedisGroup, WeightedNode};
 use ringlab::ring::{NodeId, NodeName, NodeSpec, Weight, Zone};
 
-use super::comparing::Places;
+use super::compare::Places;
 use crate::wire::{Cluster, SYSTEM_TEXT_BYTES_MAX, SystemText, TopologyRead, Wrong};
 
 #[cfg(test)]

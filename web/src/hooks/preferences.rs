@@ -1,0 +1,90 @@
+//! Applies the theme and persists the theme and shortcut preferences in `localStorage`.
+
+use gloo::events::EventListener;
+use web_sys::{MediaQueryList, Storage, window};
+use yew::{UseReducerHandle, hook, use_effect_with};
+
+use crate::ui::state::{Action, Theme, View};
+
+const DARK: &str = "(prefers-color-scheme: dark)";
+const THEME: &str = "ringlab-theme";
+const LETTERS: &str = "ringlab-letters";
+const OFF: &str = "off";
+
+/// Keeps the view state, the document, the system colour scheme and the stored preferences in sync.
+#[hook]
+pub fn use_look(view: &UseReducerHandle<View>) {
+    let dispatcher = view.dispatcher();
+    use_effect_with((), move |()| {
+        if let Some(theme) = stored_theme() {
+            dispatcher.dispatch(Action::Theme(theme));
+        }
+        if stored(LETTERS).as_deref() == Some(OFF) {
+            dispatcher.dispatch(Action::ToggleLetters);
+        }
+        let query = dark_query();
+        if let Some(query) = &query {
+            dispatcher.dispatch(Action::SystemDark(query.matches()));
+        }
+        let listener = query.map(|query| {
+            let asked = query.clone();
+            EventListener::new(&query, "change", move |_| {
+                dispatcher.dispatch(Action::SystemDark(asked.matches()));
+            })
+        });
+        move || drop(listener)
+    });
+    use_effect_with(view.theme, |theme| {
+        let root = window().and_then(|page| page.document()?.document_element());
+        if let Some(root) = root {
+            // Cannot fail for a valid attribute name.
+            let _ = match theme_word(*theme) {
+                Some(word) => root.set_attribute("data-theme", word),
+                None => root.remove_attribute("data-theme"),
+            };
+        }
+        store(THEME, theme_word(*theme));
+    });
+    use_effect_with(view.letters_off, |&letters_off| {
+        store(LETTERS, letters_off.then_some(OFF));
+    });
+}
+
+fn dark_query() -> Option<MediaQueryList> {
+    window()?.match_media(DARK).ok()?
+}
+
+const fn theme_word(theme: Theme) -> Option<&'static str> {
+    match theme {
+        Theme::System => None,
+        Theme::Light => Some("light"),
+        Theme::Dark => Some("dark"),
+    }
+}
+
+fn storage() -> Option<Storage> {
+    window()?.local_storage().ok()?
+}
+
+fn stored(name: &str) -> Option<String> {
+    storage()?.get_item(name).ok()?
+}
+
+fn stored_theme() -> Option<Theme> {
+    match stored(THEME)?.as_str() {
+        "light" => Some(Theme::Light),
+        "dark" => Some(Theme::Dark),
+        _ => None,
+    }
+}
+
+/// Stores or removes a preference. If the browser blocks storage, it is simply not saved.
+fn store(name: &str, word: Option<&str>) {
+    let Some(storage) = storage() else {
+        return;
+    };
+    let _ = match word {
+        Some(word) => storage.set_item(name, word),
+        None => storage.remove_item(name),
+    };
+}

@@ -1,0 +1,61 @@
+//! The button that replaces stopped nodes with new ones.
+
+use std::rc::Rc;
+
+use ringlab_sim::engine::protocol::{Command, Subject};
+use yew::{AttrValue, Classes, Html, Properties, classes, component, html, use_state_eq};
+
+use super::model::Down;
+use super::text;
+use crate::engine::state::Refusals;
+use crate::hooks::use_engine;
+use crate::ui::click::once;
+use crate::ui::text_field::complaint;
+
+/// Properties of [`Replace`].
+#[derive(Clone, Debug, PartialEq, Properties)]
+pub struct Props {
+    /// The element id. Must be unique in the document.
+    pub id: AttrValue,
+    /// The nodes to replace.
+    pub down: Rc<Down>,
+    /// The commands that the engine most recently refused.
+    pub refusals: Refusals,
+    /// Extra CSS classes.
+    #[prop_or_default]
+    pub class: Classes,
+}
+
+/// Renders the button and, if the replacement was refused, the reason.
+#[component]
+pub fn Replace(props: &Props) -> Html {
+    let engine = use_engine();
+    let Down { ids, names } = &*props.down;
+    // The button appears in several places. Show a refusal only at the one that was clicked.
+    let is_asked = use_state_eq(|| false);
+    let refusal = props.refusals.why(&Subject::Replacement(ids.clone()));
+    let refusal = refusal.filter(|_| *is_asked);
+    let complaint_id = format!("{}-error", props.id);
+    let lost = ids.clone();
+    let onclick = once(move || {
+        is_asked.set(true);
+        engine.send(Command::Replace(lost.clone()));
+    });
+    html! {
+        <>
+            <button
+                class={classes!("button", props.class.clone())}
+                aria-label={text::replace(names)}
+                aria-describedby={refusal.is_some().then(|| complaint_id.clone())}
+                title={text::replace_note(ids.len())}
+                {onclick}
+            >
+                { text::REPLACE }
+                if ids.len() > 1 {
+                    { format!(" {}", ids.len()) }
+                }
+            </button>
+            { complaint(complaint_id, refusal.as_ref()) }
+        </>
+    }
+}

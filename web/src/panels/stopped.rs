@@ -1,0 +1,68 @@
+//! The fatal error screen, which replaces a dashboard that would otherwise look alive.
+
+pub mod text;
+
+use web_sys::{Document, Element, window};
+use yew::{AttrValue, Callback, Html, Properties, component, html};
+
+/// Properties of [`Stopped`].
+#[derive(Clone, Debug, PartialEq, Properties)]
+pub struct Props {
+    /// The error message.
+    pub reason: AttrValue,
+}
+
+/// Renders the error screen after the worker has failed.
+#[component]
+pub fn Stopped(props: &Props) -> Html {
+    let reload = Callback::from(|_| {
+        if let Some(page) = window() {
+            // Cannot fail for a page that is being displayed.
+            let _ = page.location().reload();
+        }
+    });
+    html! {
+        <main class="stopped" role="alert">
+            <h1>{ text::STOPPED_TITLE }</h1>
+            <p>{ text::STOPPED_ADVICE }</p>
+            <pre>{ &props.reason }</pre>
+            <button class="button primary" onclick={reload}>{ text::RELOAD }</button>
+        </main>
+    }
+}
+
+/// Shows the error screen after a panic on the main thread. Uses the DOM directly, because Yew may
+/// be what panicked.
+pub fn show_panic(reason: &str) {
+    let Some(document) = window().and_then(|page| page.document()) else {
+        return;
+    };
+    let Some(body) = document.body() else {
+        return;
+    };
+    body.set_inner_html("");
+    let message = element(&document, "main", "");
+    let Some(message) = message else {
+        return;
+    };
+    message.set_class_name("stopped");
+    let parts = [
+        ("h1", text::BROKEN_TITLE),
+        ("p", text::STOPPED_ADVICE),
+        ("pre", reason),
+    ];
+    for part in parts
+        .iter()
+        .filter_map(|(tag, text)| element(&document, tag, text))
+    {
+        // Fails only if an element would contain itself.
+        let _ = message.append_child(&part);
+    }
+    let _ = body.append_child(&message);
+}
+
+fn element(document: &Document, tag: &str, text: &str) -> Option<Element> {
+    let element = document.create_element(tag).ok()?;
+    element.set_text_content(Some(text));
+    Some(element)
+}

@@ -1,0 +1,11 @@
+//! User-facing text of the fatal error screen.
+
+/// Title shown when the worker has failed.
+pub const STOPPED_TITLE: &str = "The engine stopped";
+/// Title shown when the main thread has panicked.
+pub const BROKEN_TITLE: &str = "The page broke";
+/// Advice on recovering from a fatal error.
+pub const STOPPED_ADVICE: &str =
+    "Nothing you loaded left this tab. Reload to start again from the address above.";
+/// Button that reloads the page.
+pub const RELOAD: &str = "Reload";

@@ -1,0 +1,169 @@
+//! Tests of the panels' user-facing text.
+
+#[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+use wasm_bindgen_test::wasm_bindgen_test as test;
+
+use ringlab_sim::engine::protocol::{Answer, KeySource, Refused, Request, Setting};
+use ringlab_sim::engine::spec::{Situation, SituationError};
+
+use crate::panels::comparison::text as comparison_text;
+use crate::panels::inspect::text as inspect_text;
+use crate::panels::keys::text as keys_text;
+use crate::panels::nodes::text as nodes_text;
+use crate::panels::request::text as request_text;
+use crate::panels::ring::text as ring_text;
+use crate::panels::settings::text as settings_text;
+use crate::panels::verdict::text as verdict_text;
+use crate::ui::text as ui_text;
+use crate::ui::text::{key, whole_number};
+use crate::wire::{Moved, SystemText};
+
+const ONE_MOVES: Moved = Moved {
+    keys: 1,
+    needless: 1,
+};
+const STORED: Answer = Answer::Stored { beside: 0 };
+
+#[test]
+fn delete_and_put_responses_differ() {
+    let key = b"key".to_vec();
+    let delete = Request::Delete { key: key.clone() };
+    assert_eq!(request_text::answer(&delete, &STORED), "Deleted");
+    let value = Vec::new();
+    let put = Request::Put { key, value };
+    assert_eq!(request_text::answer(&put, &STORED), "Stored");
+}
+
+#[test]
+fn count_of_one_is_singular() {
+    for words in [
+        verdict_text::moved("Adding a", true, "1", 1, "100 %", "1 B", "0 %"),
+        verdict_text::evenness(1, 1, "node-1", "0 %"),
+        nodes_text::bar(1, None, "1"),
+        settings_text::summary(1, (3, 2, 2), &[]),
+        ring_text::canvas_label(1, 1, 1, "node-1", "100 %"),
+        ui_text::own_keys_missing("one.txt", 1),
+        comparison_text::homeless(1),
+        comparison_text::removal(SystemText::Nginx, "a", 1, 1, Some(ONE_MOVES), ONE_MOVES),
+        comparison_text::removal(SystemText::RedisNodes, "a", 1, 1, None, ONE_MOVES),
+    ] {
+        let plurals = [
+            "1 keys",
+            "1 nodes",
+            "1 virtual nodes",
+            "1 key from one.txt, which are",
+        ];
+        let found = plurals.iter().find(|plural| words.contains(**plural));
+        assert_eq!(found, None, "{words}");
+    }
+    assert_eq!((ring_text::keys(1), ring_text::keys(2)), ("key", "keys"));
+}
+
+#[test]
+fn reason_preserves_case_of_node_name() {
+    let name = "node-8".parse().expect("a short name");
+    assert_eq!(
+        ui_text::reason(&Refused::LastNode(name)),
+        "The last node that stores, node-8, holds all the data."
+    );
+}
+
+#[test]
+fn bad_link_notice_uses_sentences() {
+    let broken = Situation::from_fragment("v1.x").expect_err("the fragment is truncated");
+    let impossible =
+        ringlab_sim::engine::spec::FragmentError::Impossible(SituationError::NoStorage);
+    for error in [broken, impossible] {
+        let words = ui_text::bad_link(&error);
+        assert!(words.matches(':').count() < 2, "{words}");
+        assert!(words.starts_with("This link cannot be opened. "), "{words}");
+    }
+}
+
+#[test]
+fn describes_loaded_dataset() {
+    let label = "one.txt".to_owned();
+    let own = KeySource::Own { label, keys: 1 };
+    assert_eq!(keys_text::standing(&own, 1), "On the ring: one.txt, 1 key.");
+    assert_eq!(
+        keys_text::standing(&KeySource::Sample, 50_000),
+        "On the ring: the sample, 50,000 keys."
+    );
+}
+
+#[test]
+fn integer_error_states_bounds() {
+    assert_eq!(
+        whole_number(1, 5_000_000),
+        "A whole number from 1 to 5,000,000 is expected."
+    );
+}
+
+#[test]
+fn formats_settings_propagation() {
+    assert_eq!(settings_text::taken(7, 8), "7 of 8 nodes go by it");
+    assert_eq!(settings_text::taken(1, 1), "1 of 1 node goes by it");
+    assert_eq!(
+        settings_text::taken(1_000, 1_000),
+        "1,000 of 1,000 nodes go by it"
+    );
+    assert_eq!(settings_text::since(Setting::N, 0), "from the start");
+    assert_eq!(settings_text::since(Setting::W, 2), "since layout 2");
+    assert_eq!(settings_text::since(Setting::Merge, 3), "since epoch 3");
+}
+
+#[test]
+fn sloppy_quorum_qualifies_overlap_guarantee() {
+    let promise = "every read meets the last write";
+    let told = |r, is_sloppy| settings_text::overlap((3, r, 2), is_sloppy);
+    assert_eq!(told(2, false), format!("R + W = 4 > N = 3: {promise}."));
+    assert!(told(2, true).ends_with("unless a quorum counted fallbacks."));
+    for is_sloppy in [false, true] {
+        assert!(!told(1, is_sloppy).contains(promise));
+    }
+}
+
+#[test]
+fn truncates_long_key() {
+    assert_eq!(key(&"ä".repeat(40)), "ä".repeat(40));
+    let words = inspect_text::found(&"ä".repeat(900), "0x1", true);
+    assert_eq!(
+        words,
+        format!("{}… (token 0x1) belongs here", "ä".repeat(40))
+    );
+}
+
+#[test]
+fn describes_removal_in_both_placements() {
+    let (theirs, ours) = (
+        Moved {
+            keys: 1_200,
+            needless: 200,
+        },
+        Moved {
+            keys: 990,
+            needless: 0,
+        },
+    );
+    assert_eq!(
+        comparison_text::removal(
+            SystemText::Haproxy,
+            "node-3",
+            10_000,
+            1_000,
+            Some(theirs),
+            ours
+        ),
+        "Without node-3, HAProxy moves 1,200 keys (12.0\u{202f}%), 200 of them needlessly, between \
+         nodes that stay. Ringlab's ring moves 990 keys (9.9\u{202f}%), none needlessly."
+    );
+    assert_eq!(
+        comparison_text::removal(SystemText::RedisGroups, "node-3", 10_000, 1_000, None, ours),
+        "Without node-3, Redis Cluster moves its 1,000 keys (10.0\u{202f}%) at least: operators say to \
+         which nodes, and what else. Ringlab's ring moves 990 keys (9.9\u{202f}%), none needlessly."
+    );
+    assert_eq!(
+        comparison_text::fullest(SystemText::Nginx, ("node-3", 1.312), ("node-1", 1.04)),
+        "nginx: node-3 is fullest with 1.31 × its fair share. Ringlab's ring: node-1, 1.04 ×."
+    );
+}

@@ -1,0 +1,197 @@
+//! Formats numbers, durations and tokens for display, and parses them from user input.
+
+use std::num::ParseIntError;
+use std::str::FromStr;
+use std::time::Duration;
+
+use ringlab::ring::hash::Token;
+
+use super::text::whole_number;
+
+#[cfg(test)]
+mod tests;
+
+/// The narrow no-break space between a number and its unit.
+const THIN_SPACE: char = '\u{202f}';
+
+/// Formats a count with thousands separators: `1,234,567`.
+#[must_use]
+pub fn count(number: u64) -> String {
+    let digits = number.to_string();
+    let mut grouped = String::with_capacity(digits.len() + digits.len() / 3);
+    for (place, digit) in digits.chars().enumerate() {
+        if place > 0 && (digits.len() - place).is_multiple_of(3) {
+            grouped.push(',');
+        }
+        grouped.push(digit);
+    }
+    grouped
+}
+
+/// Formats a count with at most four digits and an SI prefix: `940`, `12.3k`, `4.56M`, `1.2G`.
+#[must_use]
+pub fn short_count(number: u64) -> String {
+    scaled(
+        number,
+        1_000,
+        10_000,
+        &["", "k", "M", "G", "T", "P", "E"],
+        "",
+    )
+}
+
+/// Formats a size in decimal units: `940 B`, `12.3 kB`, `4.56 MB`.
+#[must_use]
+pub fn bytes(number: u64) -> String {
+    let space = THIN_SPACE.to_string();
+    scaled(
+        number,
+        1_000,
+        1_000,
+        &["B", "kB", "MB", "GB", "TB", "PB", "EB"],
+        &space,
+    )
+}
+
+/// Formats a fraction as a percentage, with two decimals below 1% and one otherwise. A positive
+/// value is never shown as zero.
+#[must_use]
+pub fn percent(part: f64) -> String {
+    let percent = part * 100.0;
+    if percent > 0.0 && percent < 0.005 {
+        return format!("<0.01{THIN_SPACE}%");
+    }
+    let decimals = if percent != 0.0 && percent.abs() < 0.995 {
+        2
+    } else {
+        1
+    };
+    format!("{percent:.decimals$}{THIN_SPACE}%")
+}
+
+/// Formats `part / whole` as a percentage, which is zero if `whole` is zero.
+#[must_use]
+pub fn percent_of(part: u64, whole: u64) -> String {
+    percent(ratio(part, whole))
+}
+
+/// Returns `part / whole`, or zero if `whole` is zero.
+#[must_use]
+pub fn ratio(part: u64, whole: u64) -> f64 {
+    if whole == 0 {
+        0.0
+    } else {
+        part as f64 / whole as f64
+    }
+}
+
+/// Formats `after - before` with a plus or a typographic minus sign. Zero has no sign.
+#[must_use]
+pub fn signed(before: u64, after: u64) -> String {
+    match after.cmp(&before) {
+        std::cmp::Ordering::Greater => format!("+{}", count(after - before)),
+        std::cmp::Ordering::Less => format!("\u{2212}{}", count(before - after)),
+        std::cmp::Ordering::Equal => "0".to_owned(),
+    }
+}
+
+/// Formats a factor with two decimals: `1.08`.
+#[must_use]
+pub fn factor(number: f64) -> String {
+    format!("{number:.2}")
+}
+
+/// Formats a duration: `412 µs`, `3.2 ms`, `1.24 s`, `2 min 3 s`.
+#[must_use]
+pub fn span(span: Duration) -> String {
+    let micros = span.as_micros();
+    match micros {
+        0..1_000 => format!("{micros}{THIN_SPACE}µs"),
+        1_000..1_000_000 => format!("{}{THIN_SPACE}ms", figures(micros as f64 / 1e3)),
+        1_000_000..60_000_000 => format!("{}{THIN_SPACE}s", figures(micros as f64 / 1e6)),
+        _ => {
+            let seconds = span.as_secs();
+            format!(
+                "{}{THIN_SPACE}min {}{THIN_SPACE}s",
+                count(seconds / 60),
+                seconds % 60
+            )
+        }
+    }
+}
+
+/// Formats the simulation clock with fixed decimals, so that its width is steady: `12.345 s`.
+#[must_use]
+pub fn clock(since_start: Duration) -> String {
+    let seconds = count(since_start.as_secs());
+    format!("{seconds}.{:03}{THIN_SPACE}s", since_start.subsec_millis())
+}
+
+/// Formats a token as 16 hexadecimal digits, in the form that [`parse_token`] accepts.
+#[must_use]
+pub fn token(token: Token) -> String {
+    format!("0x{:016x}", token.0)
+}
+
+/// Parses `0x` followed by up to 16 hexadecimal digits.
+///
+/// Returns `None` if the prefix is missing, which means the input is a key, and an error if the
+/// digits are invalid.
+pub fn typed_token(typed: &str) -> Option<Result<Token, ParseIntError>> {
+    let digits = typed.strip_prefix("0x")?;
+    // Reject the leading plus sign that `from_str_radix` would accept.
+    let digits = if digits.starts_with('+') { "" } else { digits };
+    Some(u64::from_str_radix(digits, 16).map(Token))
+}
+
+fn scaled(number: u64, step: u64, whole_below: u64, units: &[&str], space: &str) -> String {
+    if number < whole_below {
+        return format!("{}{space}{}", count(number), units[0]);
+    }
+    let mut scale = number as f64;
+    let mut unit = 0;
+    // Switch units at 999.5, which would round to four digits.
+    while scale >= step as f64 - 0.5 && unit + 1 < units.len() {
+        scale /= step as f64;
+        unit += 1;
+    }
+    format!("{}{space}{}", figures(scale), units[unit])
+}
+
+/// Formats `number` with three significant digits, dropping trailing decimal zeros.
+fn figures(number: f64) -> String {
+    let decimals = match number {
+        _ if number < 9.995 => 2,
+        _ if number < 99.95 => 1,
+        _ => 0,
+    };
+    let text = format!("{number:.decimals$}");
+    if decimals == 0 {
+        return text;
+    }
+    text.trim_end_matches('0').trim_end_matches('.').to_owned()
+}
+
+/// Parses an integer in `low..=high`, allowing commas as thousands separators.
+///
+/// # Errors
+///
+/// Returns a user-facing message that states the allowed range.
+pub fn whole<T>(typed: &str, low: T, high: T) -> Result<T, String>
+where
+    T: FromStr + PartialOrd + Copy + Into<u64>,
+{
+    let number = without_commas(typed).and_then(|digits| digits.parse().ok());
+    number
+        .filter(|number| (low..=high).contains(number))
+        .ok_or_else(|| whole_number(low.into(), high.into()))
+}
+
+/// Removes thousands separators. Returns `None` if a comma appears anywhere else, because it may be
+/// meant as a decimal separator.
+fn without_commas(typed: &str) -> Option<String> {
+    let mut groups = typed.split(',');
+    let first = groups.next()?.len();
+    let is_grouped = groups.clone().next().is_none() || (1..=3).contains(&first);
+    (is_grouped && groups.all(|group| group.len() == 3)).then(|| typed.replace(',', ""))
+}
