@@ -7,11 +7,11 @@ use yew::{
     Callback, ContextProvider, Html, component, html, use_effect_with, use_memo, use_reducer,
 };
 
-use crate::engine::Engine;
-use crate::engine::state::{Held, News, Sent};
+use crate::engine::EngineHandle;
+use crate::engine::state::{CommandCount, EngineState, EngineUpdate};
 use crate::hooks::{
-    Dispatch, Linked, Notice, use_address, use_dropped_file, use_kept_focus, use_look,
-    use_shortcuts,
+    Dispatch, LinkMapper, Notice, use_dropped_file, use_focus_recovery, use_preferences,
+    use_shortcuts, use_url_sync,
 };
 use crate::panels::faults::Faults;
 use crate::panels::header::Header;
@@ -20,34 +20,35 @@ use crate::panels::keys::{Keys, text as keys_text};
 use crate::panels::nodes::model::row_of;
 use crate::panels::nodes::{Nodes, TABLE_ID};
 use crate::panels::request::Request;
-use crate::panels::ring::{Ring, inspect_of};
+use crate::panels::ring::{Ring, inspect_request};
 use crate::panels::settings::Settings;
 use crate::panels::shortcuts::Shortcuts;
 use crate::panels::stopped::Stopped;
 use crate::panels::verdict::Verdict;
-use crate::ui::state::{Action, Focus, KeyChoice, View};
+use crate::ui::state::{Action, Focus, KeyChoice, ViewState};
 use crate::ui::text as ui_text;
 
 /// Starts the worker, installs the page-wide hooks and renders the dashboard.
 #[component]
 pub fn App() -> Html {
-    let held = use_reducer(Held::default);
-    let view = use_reducer(View::default);
-    let news = held.dispatcher();
+    let state = use_reducer(EngineState::default);
+    let view = use_reducer(ViewState::default);
+    let updates = state.dispatcher();
     let engine = use_memo((), move |()| {
-        let tell = news.clone();
-        let engine = Engine::start(Callback::from(move |told| tell.dispatch(told)));
+        let sender = updates.clone();
+        let engine = EngineHandle::start(Callback::from(move |update| sender.dispatch(update)));
         engine
-            .map_err(|error| news.dispatch(News::Stopped(format!("{error:?}"))))
+            .map_err(|error| updates.dispatch(EngineUpdate::Stopped(format!("{error:?}"))))
             .ok()
     });
     let engine = engine.as_ref().as_ref();
-    use_look(&view);
-    use_kept_focus();
+    use_preferences(&view);
+    use_focus_recovery();
     use_shortcuts(engine, &view);
-    let (notice, linked) = use_address(engine, &held.situation, held.loadings, held.redo.is_some());
+    let (notice, link_mapper) =
+        use_url_sync(engine, &state.spec, state.load_count, state.redo.is_some());
     let dispatch: Dispatch = view.dispatcher();
-    let is_above = use_dropped_file({
+    let is_dragging = use_dropped_file({
         let (engine, dispatch) = (engine.cloned(), dispatch.clone());
         Callback::from(move |file| {
             dispatch.dispatch(Action::KeyChoice(KeyChoice::Own));
@@ -62,28 +63,28 @@ pub fn App() -> Html {
         }
     });
     use_effect_with(
-        (engine.cloned(), view.focus, held.world),
-        |(engine, focus, world)| {
-            if let Some(engine) = engine.as_ref().filter(|_| *world > 0) {
-                engine.send(Command::Inspect(inspect_of(*focus)));
+        (engine.cloned(), view.focus, state.generation),
+        |(engine, focus, generation)| {
+            if let Some(engine) = engine.as_ref().filter(|_| *generation > 0) {
+                engine.send(Command::Inspect(inspect_request(*focus)));
             }
         },
     );
     use_effect_with(
-        (held.nodes.clone(), view.selected(), dispatch.clone()),
+        (state.nodes.clone(), view.selected(), dispatch.clone()),
         |(nodes, selected, dispatch)| {
-            let is_there = |row: &NodeRow| row.state != NodeState::Removed;
-            let is_gone = |node| {
+            let is_present = |row: &NodeRow| row.state != NodeState::Removed;
+            let is_removed = |node| {
                 let table = nodes.get();
-                table.is_some_and(|table| !row_of(table, node).is_some_and(is_there))
+                table.is_some_and(|table| !row_of(table, node).is_some_and(is_present))
             };
-            if selected.is_some_and(is_gone) {
+            if selected.is_some_and(is_removed) {
                 dispatch.dispatch(Action::Focus(Focus::Ring));
             }
         },
     );
-    let (Some(engine), None) = (engine.cloned(), &held.stopped) else {
-        let reason = held.stopped.as_deref().unwrap_or_default().to_owned();
+    let (Some(engine), None) = (engine.cloned(), &state.stopped) else {
+        let reason = state.stopped.as_deref().unwrap_or_default().to_owned();
         return html! { <Stopped {reason} /> };
     };
     let skip = Callback::from(|event: MouseEvent| {
@@ -101,86 +102,86 @@ pub fn App() -> Html {
         move |_| notice.set(None)
     });
     html! {
-        <ContextProvider<Engine> context={engine}>
+        <ContextProvider<EngineHandle> context={engine}>
             <ContextProvider<Dispatch> context={dispatch}>
                 <a class="skip" href={format!("#{TABLE_ID}")} onclick={skip}>{ ui_text::SKIP }</a>
-                if let Some(Notice::Link(words) | Notice::Keys(words) | Notice::Ring(words)) = &*notice {
+                if let Some(Notice::Link(text) | Notice::Keys(text) | Notice::Ring(text)) = &*notice {
                     <div class="notice" role="alert">
-                        <span>{ words }</span>
+                        <span>{ text }</span>
                         <button class="button quiet" onclick={dismiss}>{ ui_text::CLOSE }</button>
                     </div>
                 }
-                <ContextProvider<Sent> context={held.sent}>
-                    { page(&held, &view, &linked) }
-                </ContextProvider<Sent>>
+                <ContextProvider<CommandCount> context={state.sent}>
+                    { main_layout(&state, &view, &link_mapper) }
+                </ContextProvider<CommandCount>>
                 <Shortcuts is_open={view.shortcuts_open} letters_off={view.letters_off} />
-                if is_above {
+                if is_dragging {
                     <div class="drop-target" aria-hidden="true">{ keys_text::DROP }</div>
                 }
             </ContextProvider<Dispatch>>
-        </ContextProvider<Engine>>
+        </ContextProvider<EngineHandle>>
     }
 }
 
-fn page(held: &Held, view: &View, linked: &Linked) -> Html {
-    let look = view.look();
+fn main_layout(state: &EngineState, view: &ViewState, link_mapper: &LinkMapper) -> Html {
+    let scheme = view.scheme();
     html! {
         <>
             <Header
-                situation={held.situation.clone()}
-                linked={linked.clone()}
-                now={held.now}
+                spec={state.spec.clone()}
+                link_mapper={link_mapper.clone()}
+                now={state.now}
                 pace={view.pace}
                 theme={view.theme}
-                undo={held.undo.clone()}
-                redo={held.redo.clone()}
-                transfer={held.transfer.clone()}
-                waiting={held.waiting}
-                nodes={held.nodes.clone()}
+                undo={state.undo.clone()}
+                redo={state.redo.clone()}
+                transfer={state.transfer.clone()}
+                waiting={state.waiting}
+                nodes={state.nodes.clone()}
             />
-            <main class="page" data-ready={(held.nodes.get().is_some()).to_string()}>
+            <main class="page" data-ready={(state.nodes.get().is_some()).to_string()}>
                 <Verdict
-                    nodes={held.nodes.clone()}
-                    change={held.change.clone()}
+                    nodes={state.nodes.clone()}
+                    change={state.change.clone()}
                 />
                 <div class="drawers">
                     <Settings
-                        situation={held.situation.clone()}
-                        settings={held.settings.clone()}
-                        nodes={held.nodes.clone()}
+                        spec={state.spec.clone()}
+                        settings={state.settings.clone()}
+                        nodes={state.nodes.clone()}
                         is_open={view.settings_open}
-                        wanted={held.wanted.clone()}
-                        refusals={held.refusals.clone()}
+                        pending={state.pending.clone()}
+                        refusals={state.refusals.clone()}
                     />
                     <Faults
-                        nodes={held.nodes.clone()}
+                        nodes={state.nodes.clone()}
                         selected={view.selected()}
                         is_open={view.faults_open}
-                        {look}
-                        refusals={held.refusals.clone()}
+                        {scheme}
+                        refusals={state.refusals.clone()}
                     />
                 </div>
                 <div class="columns">
                     <div class="column-ring">
                         <Ring
-                            ring={held.ring.clone()}
-                            nodes={held.nodes.clone()}
-                            change={held.change.clone()}
-                            trace={held.trace.clone()}
-                            inspection={held.inspection.clone()}
-                            is_moving={held.transfer.is_some()}
-                            flights={held.flights.clone()}
-                            number={held.number}
+                            ring={state.ring.clone()}
+                            nodes={state.nodes.clone()}
+                            change={state.change.clone()}
+                            trace={state.trace.clone()}
+                            inspection={state.inspection.clone()}
+                            is_transferring={state.transfer.is_some()}
+                            flights={state.flights.clone()}
+                            snapshot_number={state.number}
                             focus={view.focus}
-                            {look}
+                            {scheme}
                         />
                         <Inspect
-                            inspection={held.inspection.clone()}
-                            nodes={held.nodes.clone()}
-                            {look}
+                            inspection={state.inspection.clone()}
+                            nodes={state.nodes.clone()}
+                            {scheme}
                         />
                     </div>
-                    { facts(held, view) }
+                    { side_column(state, view) }
                 </div>
             </main>
         </>
@@ -188,40 +189,40 @@ fn page(held: &Held, view: &View, linked: &Linked) -> Html {
 }
 
 /// Renders the column with the node table and the request and keys panels.
-fn facts(held: &Held, view: &View) -> Html {
-    let look = view.look();
+fn side_column(state: &EngineState, view: &ViewState) -> Html {
+    let scheme = view.scheme();
     html! {
         <div class="column-facts">
             <Nodes
-                nodes={held.nodes.clone()}
+                nodes={state.nodes.clone()}
                 order={view.order}
                 selected={view.selected()}
-                wanted={held.wanted.clone()}
-                is_full={held.waiting as usize >= WAITING_MAX}
-                {look}
-                refusals={held.refusals.clone()}
+                pending={state.pending.clone()}
+                is_full={state.waiting as usize >= WAITING_MAX}
+                {scheme}
+                refusals={state.refusals.clone()}
             />
             <div class="actions">
                 <Request
                     user={view.user}
-                    trace={held.trace.clone()}
-                    situation={held.situation.clone()}
-                    change={held.change.clone()}
-                    nodes={held.nodes.clone()}
-                    {look}
-                    refusals={held.refusals.clone()}
+                    trace={state.trace.clone()}
+                    spec={state.spec.clone()}
+                    change={state.change.clone()}
+                    nodes={state.nodes.clone()}
+                    {scheme}
+                    refusals={state.refusals.clone()}
                 />
                 <Keys
                     choice={view.key_choice}
-                    situation={held.situation.clone()}
-                    keys={held.nodes.get().map(|table| table.total.keys)}
-                    loading={held.loading.clone()}
-                    report={held.report.clone()}
-                    topology={held.topology.clone()}
-                    reads={held.reads}
-                    comparing={held.comparing.clone()}
-                    comparison={held.comparison.clone()}
-                    refusal={held.refusals.why(&Subject::Situation)}
+                    spec={state.spec.clone()}
+                    keys={state.nodes.get().map(|table| table.total.keys)}
+                    loading={state.loading.clone()}
+                    report={state.report.clone()}
+                    topology={state.topology.clone()}
+                    parse_count={state.parse_count}
+                    comparison_status={state.comparison_status.clone()}
+                    comparison={state.comparison.clone()}
+                    refusal={state.refusals.reason(&Subject::Situation)}
                 />
             </div>
         </div>

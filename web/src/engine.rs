@@ -20,12 +20,12 @@ use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{ErrorEvent, File, MessageEvent, Worker, WorkerOptions, WorkerType};
 use yew::Callback;
 
-use self::pace::{Metronome, Motion, Pace};
-use self::state::News;
-use crate::wire::{FromWorker, ToCompare, ToWorker, decode, encode};
+use self::pace::{Activity, Pace, Pacer};
+use self::state::EngineUpdate;
+use crate::wire::{ComparisonRequest, FromWorker, ToWorker, decode, encode};
 
 /// The number of frames without polling after a new ring arrives, which leaves time to draw it.
-const FRAMES_OF_REST: u32 = 8;
+const RING_DRAW_FRAMES: u32 = 8;
 /// The worker script, relative to the page so that it can be hosted under any path.
 const WORKER_URL: &str = "./worker_loader.js";
 
@@ -33,73 +33,73 @@ const WORKER_URL: &str = "./worker_loader.js";
 ///
 /// Clones are cheap and compare equal, so holding one does not cause a component to re-render.
 #[derive(Clone)]
-pub struct Engine(Rc<RefCell<Link>>);
+pub struct EngineHandle(Rc<RefCell<Connection>>);
 
-struct Link {
+struct Connection {
     worker: Worker,
-    news: Callback<News>,
+    on_update: Callback<EngineUpdate>,
     // Messages buffered until the worker starts listening; `None` afterwards.
     unsent: Option<Vec<JsValue>>,
-    waiting: Vec<Command>,
+    queued: Vec<Command>,
     is_open: bool,
     in_flight: bool,
     // The number of frames to skip before the next poll.
-    rest: u32,
+    skip_frames: u32,
     number: u64,
     // The last poll sent before the current cluster was opened. Replies up to this number were
     // computed against the previous cluster's revisions and are ignored.
     opened_after: u64,
     seen: Revisions,
     trace: Option<Trace>,
-    motion: Motion,
+    activity: Activity,
     pace: Pace,
-    metronome: Metronome,
+    pacer: Pacer,
     frame: Option<AnimationFrame>,
     last_frame_ms: Option<f64>,
     listeners: Vec<EventListener>,
 }
 
-impl Engine {
+impl EngineHandle {
     /// Starts the worker and forwards its messages to `on_update`. Call [`Self::open`] next:
     /// commands stay queued until a cluster is open.
     ///
     /// # Errors
     ///
     /// Fails if the browser does not support workers or blocks this one.
-    pub fn start(news: Callback<News>) -> Result<Self, JsValue> {
+    pub fn start(on_update: Callback<EngineUpdate>) -> Result<Self, JsValue> {
         let options = WorkerOptions::new();
         options.set_type(WorkerType::Module);
         let worker = Worker::new_with_options(WORKER_URL, &options)?;
-        let link = Rc::new(RefCell::new(Link {
+        let connection = Rc::new(RefCell::new(Connection {
             worker: worker.clone(),
-            news,
+            on_update,
             unsent: Some(Vec::new()),
-            waiting: Vec::new(),
+            queued: Vec::new(),
             is_open: false,
             in_flight: false,
-            rest: 0,
+            skip_frames: 0,
             number: 0,
             opened_after: 0,
             seen: Revisions::default(),
             trace: None,
-            motion: Motion::default(),
+            activity: Activity::default(),
             pace: Pace::default(),
-            metronome: Metronome::default(),
+            pacer: Pacer::default(),
             frame: None,
             last_frame_ms: None,
             listeners: Vec::new(),
         }));
-        let engine = Self(link);
-        let listening = engine.clone();
+        let engine = Self(connection);
+        let for_messages = engine.clone();
         let on_message = EventListener::new(&worker, "message", move |event| {
             if let Some(event) = event.dyn_ref::<MessageEvent>() {
-                listening.receive(&event.data());
+                for_messages.receive(&event.data());
             }
         });
-        let failing = engine.clone();
+        let for_errors = engine.clone();
         let on_error = EventListener::new(&worker, "error", move |event| {
             let message = event.dyn_ref::<ErrorEvent>().map(ErrorEvent::message);
-            failing.stop(message.unwrap_or_default());
+            for_errors.stop(message.unwrap_or_default());
         });
         engine.0.borrow_mut().listeners = vec![on_message, on_error];
         Ok(engine)
@@ -107,38 +107,39 @@ impl Engine {
 
     /// Queues `command` for the next poll.
     pub fn send(&self, command: Command) {
-        let is_look = matches!(command, Command::Inspect(_));
-        let news = {
-            let mut link = self.0.borrow_mut();
+        let is_inspect = matches!(command, Command::Inspect(_));
+        let update = {
+            let mut connection = self.0.borrow_mut();
             // Only the latest inspection request of a frame matters.
-            if is_look {
-                link.waiting
-                    .retain(|waiting| !matches!(waiting, Command::Inspect(_)));
+            if is_inspect {
+                connection
+                    .queued
+                    .retain(|queued| !matches!(queued, Command::Inspect(_)));
             }
-            link.waiting.push(command.clone());
-            News::Sent(command, link.number + 1)
+            connection.queued.push(command.clone());
+            EngineUpdate::CommandSent(command, connection.number + 1)
         };
-        if !is_look {
-            self.tell(news);
+        if !is_inspect {
+            self.emit(update);
         }
-        self.keep_running();
+        self.schedule_frame();
     }
 
     /// Clears the refusal for `subject` because the user is editing it.
-    pub fn edited(&self, subject: Subject) {
-        self.tell(News::Edited(subject));
+    pub fn clear_refusal(&self, subject: Subject) {
+        self.emit(EngineUpdate::Edited(subject));
     }
 
     /// Returns a callback that calls [`Self::clear_refusal`].
     #[must_use]
-    pub fn edits(&self, subject: Subject) -> Callback<()> {
+    pub fn on_edit(&self, subject: Subject) -> Callback<()> {
         let engine = self.clone();
-        Callback::from(move |()| engine.edited(subject.clone()))
+        Callback::from(move |()| engine.clear_refusal(subject.clone()))
     }
 
     /// Replaces the simulated cluster with one built from `spec`.
-    pub fn open(&self, situation: Arc<Situation>) {
-        self.post(&ToWorker::Open(situation));
+    pub fn open(&self, spec: Arc<Situation>) {
+        self.post(&ToWorker::Open(spec));
     }
 
     /// Replaces the keys on the ring with those from `source`.
@@ -157,18 +158,18 @@ impl Engine {
     }
 
     /// Asks the worker to parse another system's configuration.
-    pub fn read(&self, text: String) {
-        self.post(&ToWorker::Read(text));
+    pub fn parse_config(&self, text: String) {
+        self.post(&ToWorker::ParseConfig(text));
     }
 
     /// Starts a placement comparison for the most recently parsed configuration.
-    pub fn compare(&self, wish: ToCompare) {
-        self.post(&ToWorker::Compare(wish));
+    pub fn compare(&self, request: ComparisonRequest) {
+        self.post(&ToWorker::Compare(request));
     }
 
     /// Cancels the running comparison.
-    pub fn cancel_comparing(&self) {
-        self.post(&ToWorker::CancelComparing);
+    pub fn cancel_comparison(&self) {
+        self.post(&ToWorker::CancelComparison);
     }
 
     /// Sets the simulation speed.
@@ -177,7 +178,7 @@ impl Engine {
     }
 
     fn post(&self, message: &ToWorker) {
-        self.0.borrow_mut().post(bytes_of(message));
+        self.0.borrow_mut().post(to_js(message));
     }
 
     fn receive(&self, data: &JsValue) {
@@ -188,82 +189,86 @@ impl Engine {
             self.stop("the worker's answer cannot be read".to_owned());
             return;
         };
-        let news = match message {
-            FromWorker::Started => return self.0.borrow_mut().started(),
+        let update = match message {
+            FromWorker::Started => return self.0.borrow_mut().on_started(),
             FromWorker::Opened => {
-                self.0.borrow_mut().opened();
-                News::Opened
+                self.0.borrow_mut().on_opened();
+                EngineUpdate::Opened
             }
             FromWorker::Snapshot(snapshot) => {
                 if snapshot.number <= self.0.borrow().opened_after {
                     return;
                 }
-                self.0.borrow_mut().answered(&snapshot);
-                News::Snapshot(snapshot)
+                self.0.borrow_mut().on_snapshot(&snapshot);
+                EngineUpdate::Snapshot(snapshot)
             }
-            FromWorker::Loading(loading) => News::Loading(loading),
-            FromWorker::Topology(read) => News::Topology(read),
-            FromWorker::Comparing(comparing) => News::Comparing(comparing),
-            FromWorker::Broke(reason) => return self.stop(reason),
+            FromWorker::Loading(loading) => EngineUpdate::Loading(loading),
+            FromWorker::Topology(parsed) => EngineUpdate::Topology(parsed),
+            FromWorker::ComparisonStatus(comparison_status) => {
+                EngineUpdate::ComparisonStatus(comparison_status)
+            }
+            FromWorker::Panicked(reason) => return self.stop(reason),
             FromWorker::Loaded(report) => {
                 // The keys changed outside a poll, so fetch a new snapshot.
-                self.0.borrow_mut().motion.pending = true;
-                News::Loaded(report)
+                self.0.borrow_mut().activity.pending = true;
+                EngineUpdate::Loaded(report)
             }
         };
-        self.tell(news);
-        self.keep_running();
+        self.emit(update);
+        self.schedule_frame();
     }
 
     fn stop(&self, reason: String) {
-        let mut link = self.0.borrow_mut();
-        link.is_open = false;
-        link.frame = None;
-        drop(link);
-        self.tell(News::Stopped(reason));
+        let mut connection = self.0.borrow_mut();
+        connection.is_open = false;
+        connection.frame = None;
+        drop(connection);
+        self.emit(EngineUpdate::Stopped(reason));
     }
 
     /// Emits `update`. The callback may re-enter this handle, so no borrow is held while it runs.
-    fn tell(&self, news: News) {
-        let callback = self.0.borrow().news.clone();
-        callback.emit(news);
+    fn emit(&self, update: EngineUpdate) {
+        let callback = self.0.borrow().on_update.clone();
+        callback.emit(update);
     }
 
     /// Requests an animation frame if there is work to do. A hidden tab gets no frames, which
     /// pauses the simulation.
-    fn keep_running(&self) {
-        let mut link = self.0.borrow_mut();
-        if link.frame.is_some() || !link.has_work() {
+    fn schedule_frame(&self) {
+        let mut connection = self.0.borrow_mut();
+        if connection.frame.is_some() || !connection.has_work() {
             return;
         }
         let engine = self.clone();
-        link.frame = Some(request_animation_frame(move |now_ms| engine.frame(now_ms)));
+        connection.frame = Some(request_animation_frame(move |now_ms| {
+            engine.on_frame(now_ms)
+        }));
     }
 
-    fn frame(&self, now_ms: f64) {
+    fn on_frame(&self, now_ms: f64) {
         {
-            let mut link = self.0.borrow_mut();
-            link.frame = None;
-            let is_asked = !link.waiting.is_empty();
-            if link.rest > 0 && !is_asked {
-                link.rest -= 1;
-            } else if !link.in_flight && link.has_work() {
-                link.ask(now_ms);
+            let mut connection = self.0.borrow_mut();
+            connection.frame = None;
+            let has_commands = !connection.queued.is_empty();
+            if connection.skip_frames > 0 && !has_commands {
+                connection.skip_frames -= 1;
+            } else if !connection.in_flight && connection.has_work() {
+                connection.poll(now_ms);
             }
         }
-        self.keep_running();
+        self.schedule_frame();
     }
 }
 
-impl PartialEq for Engine {
+impl PartialEq for EngineHandle {
     fn eq(&self, other: &Self) -> bool {
         Rc::ptr_eq(&self.0, &other.0)
     }
 }
 
-impl Link {
+impl Connection {
     fn has_work(&self) -> bool {
-        self.is_open && (!self.waiting.is_empty() || self.motion.is_moving())
+        self.is_open && (!self.queued.is_empty() || self.activity.is_active())
     }
 
     fn post(&mut self, message: JsValue) {
@@ -274,56 +279,56 @@ impl Link {
         }
     }
 
-    fn started(&mut self) {
+    fn on_started(&mut self) {
         for message in self.unsent.take().unwrap_or_default() {
             self.post(message);
         }
     }
 
-    fn opened(&mut self) {
+    fn on_opened(&mut self) {
         self.is_open = true;
         self.in_flight = false;
         self.opened_after = self.number;
         self.seen = Revisions::default();
         self.trace = None;
-        self.metronome = Metronome::default();
+        self.pacer = Pacer::default();
         // Force an initial poll, which fetches every section.
-        self.motion = Motion {
+        self.activity = Activity {
             pending: true,
-            ..Motion::default()
+            ..Activity::default()
         };
     }
 
-    fn ask(&mut self, now_ms: f64) {
+    fn poll(&mut self, now_ms: f64) {
         let frame_ms = self.last_frame_ms.map_or(0.0, |last_ms| now_ms - last_ms);
         self.last_frame_ms = Some(now_ms);
         self.number += 1;
-        let ask = Ask {
+        let request = Ask {
             number: self.number,
-            commands: std::mem::take(&mut self.waiting),
-            advance: self.metronome.tick(frame_ms, self.pace, self.motion),
+            commands: std::mem::take(&mut self.queued),
+            advance: self.pacer.tick(frame_ms, self.pace, self.activity),
             seen: self.seen,
         };
         self.in_flight = true;
-        self.post(bytes_of(&ToWorker::Ask(ask)));
+        self.post(to_js(&ToWorker::Poll(request)));
     }
 
-    fn answered(&mut self, snapshot: &Snapshot) {
+    fn on_snapshot(&mut self, snapshot: &Snapshot) {
         self.in_flight = false;
         if snapshot.ring.is_some() {
-            self.rest = FRAMES_OF_REST;
+            self.skip_frames = RING_DRAW_FRAMES;
         }
         if snapshot.revisions.trace != self.seen.trace {
             self.trace.clone_from(&snapshot.trace);
         }
         self.seen = snapshot.revisions;
-        self.motion = Motion::of(snapshot, self.trace.as_ref());
-        if !self.motion.is_moving() {
+        self.activity = Activity::from_snapshot(snapshot, self.trace.as_ref());
+        if !self.activity.is_active() {
             self.last_frame_ms = None;
         }
     }
 }
 
-fn bytes_of(message: &ToWorker) -> JsValue {
+fn to_js(message: &ToWorker) -> JsValue {
     Uint8Array::from(encode(message).as_slice()).into()
 }

@@ -11,31 +11,31 @@ mod size;
 
 use yew::{UseReducerDispatcher, hook, use_context};
 
-use crate::engine::Engine;
-use crate::engine::state::Sent;
-use crate::ui::state::View;
+use crate::engine::EngineHandle;
+use crate::engine::state::CommandCount;
+use crate::ui::state::ViewState;
 
-pub use deferred::use_late;
-pub use file_drop::{carries_files, first_file, use_dropped_file};
-pub use focus::use_kept_focus;
+pub use deferred::use_deferred;
+pub use file_drop::{first_file, has_files, use_dropped_file};
+pub use focus::use_focus_recovery;
 pub use keyboard::use_shortcuts;
-pub use preferences::use_look;
+pub use preferences::use_preferences;
 pub use size::use_size;
-pub use url::{Linked, Notice, address_of, use_address};
-pub use validation::{Mistakes, use_mistakes};
+pub use url::{LinkMapper, Notice, url_for, use_url_sync};
+pub use validation::{InvalidFields, use_invalid_fields};
 
 /// Dispatches actions to the view state.
-pub type Dispatch = UseReducerDispatcher<View>;
+pub type Dispatch = UseReducerDispatcher<ViewState>;
 
 /// Returns the engine handle.
 #[hook]
-pub fn use_engine() -> Engine {
+pub fn use_engine() -> EngineHandle {
     use_context().expect("App provides the engine handle")
 }
 
 /// Returns the number of commands sent, so that a form can clear its errors when it changes.
 #[hook]
-pub fn use_sent() -> Sent {
+pub fn use_command_count() -> CommandCount {
     use_context().expect("App provides the command count")
 }
 

@@ -15,7 +15,7 @@ mod comparison;
 #[cfg(test)]
 mod tests;
 
-pub use comparison::{Compared, Comparing, Comparison, Moved, Removal, ToCompare};
+pub use comparison::{Comparison, ComparisonRequest, ComparisonStatus, Moved, NodeCounts, Removal};
 
 /// The sample's label in load reports.
 pub const SAMPLE_NAME: &str = "npm-downloads-50k.csv";
@@ -30,13 +30,13 @@ pub enum ToWorker {
     /// Cancels the running load and keeps the previous keys.
     CancelLoading,
     /// Applies commands, advances the simulation and requests a snapshot.
-    Ask(Ask),
+    Poll(Ask),
     /// Parses another system's configuration.
-    Read(String),
+    ParseConfig(String),
     /// Starts a placement comparison for the most recently parsed configuration.
-    Compare(ToCompare),
+    Compare(ComparisonRequest),
     /// Cancels the running comparison.
-    CancelComparing,
+    CancelComparison,
 }
 
 /// A message from the worker to the dashboard.
@@ -51,13 +51,13 @@ pub enum FromWorker {
     /// A key load made progress.
     Loading(LoadingState),
     /// A key load ended, successfully or not.
-    Loaded(Report),
+    Loaded(LoadOutcome),
     /// The reply to `ParseConfig`.
-    Topology(TopologyRead),
+    Topology(ParsedConfig),
     /// The worker panicked, and the engine is gone.
-    Broke(String),
+    Panicked(String),
     /// The progress or result of a `Compare`.
-    Comparing(Comparing),
+    ComparisonStatus(ComparisonStatus),
 }
 
 /// The state of a running key load.
@@ -71,7 +71,7 @@ pub struct LoadingState {
 
 /// The outcome of a key load.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Report {
+pub enum LoadOutcome {
     /// The keys are on the ring.
     Loaded(ImportReport),
     /// The load failed, and the previous keys are kept.
@@ -86,23 +86,23 @@ pub enum Report {
 }
 
 /// The maximum size of an imported configuration.
-pub const SYSTEM_TEXT_BYTES_MAX: usize = 16 << 20;
+pub const CONFIG_BYTES_MAX: usize = 16 << 20;
 
 /// The result of parsing another system's configuration.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub enum TopologyRead {
+pub enum ParsedConfig {
     /// The input was empty.
     #[default]
     Nothing,
     /// The format, at least one usable cluster, and the error of the first unusable one, if any.
-    Told(SystemText, Vec<Cluster>, Option<Wrong>),
+    Clusters(ConfigFormat, Vec<Cluster>, Option<ConfigError>),
     /// The input has no usable cluster.
-    Wrong(Wrong),
+    Invalid(ConfigError),
 }
 
 /// An error in an imported configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Wrong {
+pub struct ConfigError {
     /// The 1-based line number.
     pub line: usize,
     /// The 1-based column, in characters.
@@ -122,7 +122,7 @@ pub struct Cluster {
 
 /// A supported configuration format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum SystemText {
+pub enum ConfigFormat {
     /// nginx `upstream` blocks.
     Nginx,
     /// `HAProxy` `backend` sections.

@@ -31,7 +31,7 @@ const CHANGE_END_MS: f64 = 100.0;
 /// The cap on a frame's duration, so that a late frame does not make the simulation jump.
 const FRAME_MS_MAX: f64 = 100.0;
 /// A request without progress for this long is assumed to be waiting for an unresponsive node.
-const WAITS_LONG: Duration = Duration::from_millis(5);
+const STALL_THRESHOLD: Duration = Duration::from_millis(5);
 /// How long to wait for outstanding replies after the client has its response.
 const LATE_REPLIES_MAX: Duration = Duration::from_millis(50);
 
@@ -49,7 +49,7 @@ impl Pace {
 
     /// Returns the simulated microseconds per wall-clock millisecond during a fault, which nodes
     /// take seconds to detect.
-    const fn uneasy_micros_per_ms(self) -> f64 {
+    const fn fault_micros_per_ms(self) -> f64 {
         match self {
             Self::Slow => 500.0,
             Self::Normal => 2_000.0,
@@ -70,34 +70,34 @@ impl Pace {
 
 /// The work in progress in the simulation, as of the latest snapshot.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Motion {
+pub struct Activity {
     /// The layout version and remaining time of the running transfer.
     pub transfer: Option<(u64, Duration)>,
     /// Whether a request is running or a change is queued.
     pub pending: bool,
     /// Whether a fault is active or the cluster is still recovering from one.
-    pub is_uneasy: bool,
+    pub is_degraded: bool,
     /// Whether the running request has stopped making progress.
-    pub waits_long: bool,
+    pub is_request_stalled: bool,
 }
 
 /// Decides how much simulated time each frame advances.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Metronome {
+pub struct Pacer {
     version: Option<u64>,
-    shown_ms: f64,
+    elapsed_ms: f64,
 }
 
-impl Motion {
+impl Activity {
     /// Returns whether simulated time needs to advance.
     #[must_use]
-    pub const fn is_moving(&self) -> bool {
-        self.transfer.is_some() || self.pending || self.is_uneasy
+    pub const fn is_active(&self) -> bool {
+        self.transfer.is_some() || self.pending || self.is_degraded
     }
 
     /// Derives the activity from a snapshot and the latest request's trace.
     #[must_use]
-    pub fn of(snapshot: &Snapshot, trace: Option<&Trace>) -> Self {
+    pub fn from_snapshot(snapshot: &Snapshot, trace: Option<&Trace>) -> Self {
         // A stalled transfer has no predictable end, so pace it like a fault.
         let (transfer, stalled) = match &snapshot.transfer {
             Some(transfer) if transfer.is_stalled => (None, true),
@@ -108,21 +108,22 @@ impl Motion {
         Self {
             transfer: transfer.map(|transfer| (transfer.version, transfer.remaining)),
             pending: snapshot.waiting > 0 || pending.is_some(),
-            is_uneasy: snapshot.is_uneasy || stalled,
-            waits_long: last.is_some_and(|step| snapshot.now.since(step.at) > WAITS_LONG),
+            is_degraded: snapshot.is_uneasy || stalled,
+            is_request_stalled: last
+                .is_some_and(|step| snapshot.now.since(step.at) > STALL_THRESHOLD),
         }
     }
 }
 
-impl Metronome {
+impl Pacer {
     /// Returns the simulated time to advance for a frame that lasted `frame_ms`.
-    pub fn tick(&mut self, frame_ms: f64, pace: Pace, motion: Motion) -> Duration {
+    pub fn tick(&mut self, frame_ms: f64, pace: Pace, activity: Activity) -> Duration {
         let frame_ms = frame_ms.clamp(0.0, FRAME_MS_MAX);
-        let Some((version, remaining)) = motion.transfer else {
+        let Some((version, remaining)) = activity.transfer else {
             self.version = None;
-            let is_watched = motion.pending && !motion.waits_long;
-            let micros_per_ms = if motion.is_uneasy && !is_watched {
-                pace.uneasy_micros_per_ms()
+            let is_watched = activity.pending && !activity.is_request_stalled;
+            let micros_per_ms = if activity.is_degraded && !is_watched {
+                pace.fault_micros_per_ms()
             } else {
                 pace.request_micros_per_ms()
             };
@@ -132,11 +133,11 @@ impl Metronome {
         if self.version != Some(version) {
             *self = Self {
                 version: Some(version),
-                shown_ms: 0.0,
+                elapsed_ms: 0.0,
             };
         }
-        let left_ms = (CHANGE_MS - self.shown_ms).max(CHANGE_END_MS);
-        self.shown_ms += frame_ms;
+        let left_ms = (CHANGE_MS - self.elapsed_ms).max(CHANGE_END_MS);
+        self.elapsed_ms += frame_ms;
         let micros = remaining.as_micros() as f64 * frame_ms / left_ms;
         Duration::from_micros(micros.ceil().max(1.0) as u64)
     }
@@ -150,12 +151,12 @@ fn is_pending(trace: &Trace, now: ringlab::time::Instant) -> bool {
     else {
         return true;
     };
-    let (mut asked, mut replied) = (0, 0);
+    let (mut requested, mut replied) = (0, 0);
     for step in &trace.steps {
         match &step.what {
-            StepKind::Ask { replicas, .. } => asked += replicas.len(),
+            StepKind::Ask { replicas, .. } => requested += replicas.len(),
             StepKind::Reply { .. } | StepKind::Late { .. } => replied += 1,
-            StepKind::Fallbacks(fallbacks) => asked += fallbacks.len(),
+            StepKind::Fallbacks(fallbacks) => requested += fallbacks.len(),
             StepKind::Coordinate { .. }
             | StepKind::Hedge
             | StepKind::Quorum
@@ -164,5 +165,5 @@ fn is_pending(trace: &Trace, now: ringlab::time::Instant) -> bool {
             | StepKind::Answer => {}
         }
     }
-    replied < asked && now.since(answered.at) < LATE_REPLIES_MAX
+    replied < requested && now.since(answered.at) < LATE_REPLIES_MAX
 }

@@ -11,14 +11,14 @@ use ringlab_sim::engine::protocol::{
 };
 use yew::Reducible;
 
-use crate::wire::{Comparing, Comparison, LoadingState, Report, TopologyRead};
+use crate::wire::{Comparison, ComparisonStatus, LoadOutcome, LoadingState, ParsedConfig};
 
 mod refusals;
 mod pending;
 #[cfg(test)]
 mod tests;
 
-pub use pending::Wanted;
+pub use pending::PendingEdits;
 pub use refusals::Refusals;
 
 /// One section of a snapshot. Sections are compared by revision, because comparing their contents
@@ -27,19 +27,19 @@ pub use refusals::Refusals;
 pub struct Section<T> {
     revision: u64,
     // Distinguishes clusters, since revisions restart with each `Open`.
-    world: u32,
+    generation: u32,
     content: Option<Rc<T>>,
 }
 
 /// The number of commands sent so far.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Sent(u64);
+pub struct CommandCount(u64);
 
 /// Everything that the worker has reported to the dashboard.
 #[derive(Clone, Debug, Default)]
-pub struct Held {
+pub struct EngineState {
     /// Incremented each time a cluster is opened; 0 before the first.
-    pub world: u32,
+    pub generation: u32,
     /// The number of the latest snapshot.
     pub number: u64,
     /// The current simulated time.
@@ -49,7 +49,7 @@ pub struct Held {
     /// The digest of the event history.
     pub history: u64,
     /// The current cluster spec.
-    pub situation: Section<Arc<Situation>>,
+    pub spec: Section<Arc<Situation>>,
     /// The node table.
     pub nodes: Section<NodeTable>,
     /// The settings that the nodes currently use.
@@ -69,9 +69,9 @@ pub struct Held {
     /// The transfer batches reported by the latest snapshot.
     pub flights: Rc<Vec<Flight>>,
     /// The number of commands sent. Forms clear their errors when it changes.
-    pub sent: Sent,
+    pub sent: CommandCount,
     /// Edits that the engine has not applied yet.
-    pub wanted: Wanted,
+    pub pending: PendingEdits,
     /// The commands that the engine most recently refused.
     pub refusals: Refusals,
     /// The action that undo would revert.
@@ -81,15 +81,15 @@ pub struct Held {
     /// The progress of the running key load.
     pub loading: Option<LoadingState>,
     /// The outcome of the latest key load.
-    pub report: Option<Rc<Report>>,
+    pub report: Option<Rc<LoadOutcome>>,
     /// The number of key loads that have ended, successfully or not.
-    pub loadings: u32,
+    pub load_count: u32,
     /// The result of parsing the latest imported configuration.
-    pub topology: Rc<TopologyRead>,
+    pub topology: Rc<ParsedConfig>,
     /// The number of configurations parsed so far.
-    pub reads: u32,
+    pub parse_count: u32,
     /// The status of the comparison with the imported system.
-    pub comparing: Comparing,
+    pub comparison_status: ComparisonStatus,
     /// The latest finished comparison.
     pub comparison: Option<Rc<Comparison>>,
     /// The reason the worker failed, if it has.
@@ -98,23 +98,23 @@ pub struct Held {
 
 /// An event that updates [`EngineState`].
 #[derive(Debug)]
-pub enum News {
+pub enum EngineUpdate {
     /// A new cluster was opened, and its revisions start over.
     Opened,
     /// The worker replied to a poll.
     Snapshot(Box<Snapshot>),
     /// A command was queued for the poll with this number. Clears earlier refusals.
-    Sent(Command, u64),
+    CommandSent(Command, u64),
     /// The user edited a subject. Clears its refusal.
     Edited(Subject),
     /// A key load made progress.
     Loading(LoadingState),
     /// A key load ended.
-    Loaded(Report),
+    Loaded(LoadOutcome),
     /// An imported configuration was parsed.
-    Topology(TopologyRead),
+    Topology(ParsedConfig),
     /// The status of the placement comparison changed.
-    Comparing(Comparing),
+    ComparisonStatus(ComparisonStatus),
     /// The worker failed.
     Stopped(String),
 }
@@ -132,11 +132,11 @@ impl<T> Section<T> {
         self.revision
     }
 
-    fn renew(&mut self, world: u32, revision: u64, content: Option<T>) {
-        if (world, revision) != (self.world, self.revision) {
+    fn update(&mut self, generation: u32, revision: u64, content: Option<T>) {
+        if (generation, revision) != (self.generation, self.revision) {
             *self = Self {
                 revision,
-                world,
+                generation,
                 content: content.map(Rc::new),
             };
         }
@@ -147,7 +147,7 @@ impl<T> Clone for Section<T> {
     fn clone(&self) -> Self {
         Self {
             revision: self.revision,
-            world: self.world,
+            generation: self.generation,
             content: self.content.clone(),
         }
     }
@@ -157,7 +157,7 @@ impl<T> Default for Section<T> {
     fn default() -> Self {
         Self {
             revision: 0,
-            world: 0,
+            generation: 0,
             content: None,
         }
     }
@@ -165,16 +165,16 @@ impl<T> Default for Section<T> {
 
 impl<T> PartialEq for Section<T> {
     fn eq(&self, other: &Self) -> bool {
-        (self.world, self.revision) == (other.world, other.revision)
+        (self.generation, self.revision) == (other.generation, other.revision)
     }
 }
 
-impl Held {
+impl EngineState {
     /// Returns the revision of each stored section.
     #[must_use]
     pub const fn seen(&self) -> Revisions {
         Revisions {
-            situation: self.situation.revision,
+            situation: self.spec.revision,
             nodes: self.nodes.revision,
             settings: self.settings.revision,
             ring: self.ring.revision,
@@ -185,28 +185,31 @@ impl Held {
     }
 
     /// Drops the report of a failed or cancelled load once the user has moved on.
-    fn forget_failure(&mut self) {
+    fn clear_failure(&mut self) {
         let report = self.report.take();
-        self.report = report.filter(|report| matches!(**report, Report::Loaded(_)));
+        self.report = report.filter(|report| matches!(**report, LoadOutcome::Loaded(_)));
     }
 
-    fn absorb(&mut self, snapshot: Snapshot) {
-        let (world, revisions) = (self.world, snapshot.revisions);
-        self.wanted = self.wanted.after(&snapshot);
+    fn apply_snapshot(&mut self, snapshot: Snapshot) {
+        let (generation, revisions) = (self.generation, snapshot.revisions);
+        self.pending = self.pending.after(&snapshot);
         self.number = snapshot.number;
         self.now = snapshot.now;
         self.events = snapshot.events;
         self.history = snapshot.history;
-        self.situation
-            .renew(world, revisions.situation, snapshot.situation);
-        self.nodes.renew(world, revisions.nodes, snapshot.nodes);
+        self.spec
+            .update(generation, revisions.situation, snapshot.situation);
+        self.nodes
+            .update(generation, revisions.nodes, snapshot.nodes);
         self.settings
-            .renew(world, revisions.settings, snapshot.settings);
-        self.ring.renew(world, revisions.ring, snapshot.ring);
-        self.change.renew(world, revisions.change, snapshot.change);
-        self.trace.renew(world, revisions.trace, snapshot.trace);
+            .update(generation, revisions.settings, snapshot.settings);
+        self.ring.update(generation, revisions.ring, snapshot.ring);
+        self.change
+            .update(generation, revisions.change, snapshot.change);
+        self.trace
+            .update(generation, revisions.trace, snapshot.trace);
         self.inspection
-            .renew(world, revisions.inspection, snapshot.inspection);
+            .update(generation, revisions.inspection, snapshot.inspection);
         self.transfer = snapshot.transfer;
         self.waiting = snapshot.waiting;
         self.undo = snapshot.undo;
@@ -218,73 +221,77 @@ impl Held {
     }
 }
 
-impl Reducible for Held {
-    type Action = News;
+impl Reducible for EngineState {
+    type Action = EngineUpdate;
 
-    fn reduce(self: Rc<Self>, news: News) -> Rc<Self> {
-        let obsolete = match &news {
-            News::Edited(subject) => self.refusals.why(subject).is_none(),
+    fn reduce(self: Rc<Self>, update: EngineUpdate) -> Rc<Self> {
+        let is_no_op = match &update {
+            EngineUpdate::Edited(subject) => self.refusals.reason(subject).is_none(),
             _ => false,
         };
-        if obsolete {
+        if is_no_op {
             // Returning the same `Rc` makes Yew skip the render.
             return self;
         }
-        let mut held = (*self).clone();
-        match news {
-            News::Opened => {
+        let mut state = (*self).clone();
+        match update {
+            EngineUpdate::Opened => {
                 // Load reports and imports do not depend on the cluster, so keep them.
-                held = Self {
-                    world: held.world + 1,
-                    report: held.report,
-                    loadings: held.loadings,
-                    sent: held.sent,
-                    topology: held.topology,
-                    reads: held.reads,
-                    comparing: held.comparing,
-                    comparison: held.comparison,
+                state = Self {
+                    generation: state.generation + 1,
+                    report: state.report,
+                    load_count: state.load_count,
+                    sent: state.sent,
+                    topology: state.topology,
+                    parse_count: state.parse_count,
+                    comparison_status: state.comparison_status,
+                    comparison: state.comparison,
                     ..Self::default()
                 };
             }
-            News::Snapshot(snapshot) => held.absorb(*snapshot),
-            News::Sent(command, number) => {
-                held.wanted = held.wanted.with(&command, number);
-                held.sent.0 += 1;
-                held.refusals = Refusals::default();
-                held.forget_failure();
+            EngineUpdate::Snapshot(snapshot) => state.apply_snapshot(*snapshot),
+            EngineUpdate::CommandSent(command, number) => {
+                state.pending = state.pending.with(&command, number);
+                state.sent.0 += 1;
+                state.refusals = Refusals::default();
+                state.clear_failure();
             }
-            News::Edited(subject) => held.refusals = held.refusals.without(&subject),
-            News::Loading(loading) => {
-                held.loading = Some(loading);
-                held.forget_failure();
+            EngineUpdate::Edited(subject) => state.refusals = state.refusals.without(&subject),
+            EngineUpdate::Loading(loading) => {
+                state.loading = Some(loading);
+                state.clear_failure();
             }
-            News::Loaded(report) => {
-                held.loading = None;
-                held.refusals = Refusals::default();
-                held.report = Some(Rc::new(report));
-                held.loadings += 1;
+            EngineUpdate::Loaded(report) => {
+                state.loading = None;
+                state.refusals = Refusals::default();
+                state.report = Some(Rc::new(report));
+                state.load_count += 1;
             }
-            News::Topology(read) => {
-                held.topology = Rc::new(read);
-                held.reads += 1;
-                (held.comparing, held.comparison) = (Comparing::Nothing, None);
+            EngineUpdate::Topology(parsed) => {
+                state.topology = Rc::new(parsed);
+                state.parse_count += 1;
+                (state.comparison_status, state.comparison) = (ComparisonStatus::Nothing, None);
             }
-            News::Comparing(comparing) => {
-                match &comparing {
-                    Comparing::Counted(comparison) => held.comparison = Some(comparison.clone()),
-                    // The previous result may have been computed for different keys.
-                    Comparing::Nothing | Comparing::Refused(_) | Comparing::Cancelled => {
-                        held.comparison = None;
+            EngineUpdate::ComparisonStatus(comparison_status) => {
+                match &comparison_status {
+                    ComparisonStatus::Finished(comparison) => {
+                        state.comparison = Some(comparison.clone())
                     }
-                    Comparing::Counting { .. } => {}
+                    // The previous result may have been computed for different keys.
+                    ComparisonStatus::Nothing
+                    | ComparisonStatus::Refused(_)
+                    | ComparisonStatus::Cancelled => {
+                        state.comparison = None;
+                    }
+                    ComparisonStatus::Running { .. } => {}
                 }
-                held.comparing = comparing;
+                state.comparison_status = comparison_status;
             }
             // Keep the first error, which is the root cause.
-            News::Stopped(reason) => {
-                held.stopped.get_or_insert_with(|| reason.into());
+            EngineUpdate::Stopped(reason) => {
+                state.stopped.get_or_insert_with(|| reason.into());
             }
         }
-        Rc::new(held)
+        Rc::new(state)
     }
 }

@@ -8,14 +8,14 @@ use yew::{Callback, hook, use_effect_with, use_state_eq};
 /// Calls `on_drop` with the first file of each drop. Returns whether a file is being dragged over
 /// the page.
 #[hook]
-pub fn use_dropped_file(take: Callback<File>) -> bool {
-    let is_above = use_state_eq(|| false);
-    let above = is_above.clone();
+pub fn use_dropped_file(on_drop: Callback<File>) -> bool {
+    let is_dragging = use_state_eq(|| false);
+    let dragging = is_dragging.clone();
     use_effect_with((), move |()| {
         let listeners: Vec<EventListener> = ["dragover", "dragleave", "drop"]
             .into_iter()
             .filter_map(|kind| {
-                let (above, take) = (above.clone(), take.clone());
+                let (dragging, on_drop) = (dragging.clone(), on_drop.clone());
                 let options = EventListenerOptions::enable_prevent_default();
                 let page = window()?;
                 Some(EventListener::new_with_options(
@@ -26,16 +26,16 @@ pub fn use_dropped_file(take: Callback<File>) -> bool {
                         let Some(event) = event.dyn_ref::<DragEvent>() else {
                             return;
                         };
-                        let is_taken = event.default_prevented();
-                        if kind != "dragleave" && carries_files(event) {
+                        let is_handled = event.default_prevented();
+                        if kind != "dragleave" && has_files(event) {
                             // Stop the browser from navigating to the file.
                             event.prevent_default();
                         }
-                        above.set(kind == "dragover" && carries_files(event) && !is_taken);
+                        dragging.set(kind == "dragover" && has_files(event) && !is_handled);
                         if let Some(file) =
-                            first_file(event).filter(|_| kind == "drop" && !is_taken)
+                            first_file(event).filter(|_| kind == "drop" && !is_handled)
                         {
-                            take.emit(file);
+                            on_drop.emit(file);
                         }
                     },
                 ))
@@ -43,14 +43,14 @@ pub fn use_dropped_file(take: Callback<File>) -> bool {
             .collect();
         move || drop(listeners)
     });
-    *is_above
+    *is_dragging
 }
 
 /// Returns whether the dragged data includes files.
-pub fn carries_files(event: &DragEvent) -> bool {
+pub fn has_files(event: &DragEvent) -> bool {
     event
         .data_transfer()
-        .is_some_and(|carried| carried.types().includes(&"Files".into(), 0))
+        .is_some_and(|data| data.types().includes(&"Files".into(), 0))
 }
 
 /// Returns the first dropped file.

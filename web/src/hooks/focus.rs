@@ -16,109 +16,113 @@ use yew::{hook, use_effect_with};
 use crate::panels::nodes::TABLE_ID;
 
 /// Selects the containers that can take over the focus from a removed descendant.
-const PLACES: &str = "section, header, main";
+const CONTAINERS: &str = "section, header, main";
 /// Selects the containers that were made focusable only for as long as they hold the focus.
-const LENT: &str = "section[tabindex='-1'], header[tabindex='-1'], main[tabindex='-1']";
+const TEMPORARILY_FOCUSABLE: &str =
+    "section[tabindex='-1'], header[tabindex='-1'], main[tabindex='-1']";
 
 /// The focused element followed by its ancestors, innermost first.
 type Chain = Rc<RefCell<Vec<HtmlElement>>>;
 
 /// Restores lost focus for as long as the calling component is mounted.
 #[hook]
-pub fn use_kept_focus() {
+pub fn use_focus_recovery() {
     use_effect_with((), |()| {
-        let page = window().and_then(|window| window.document());
-        let kept = page.and_then(|page| keep(&page));
-        move || drop(kept)
+        let document = window().and_then(|window| window.document());
+        let watcher = document.and_then(|document| watch(&document));
+        move || drop(watcher)
     });
 }
 
 /// Observes the document until dropped.
-struct Kept {
+struct FocusWatcher {
     observer: MutationObserver,
-    _react: Closure<dyn FnMut()>,
+    _on_mutation: Closure<dyn FnMut()>,
     _listeners: [EventListener; 2],
 }
 
-impl Drop for Kept {
+impl Drop for FocusWatcher {
     fn drop(&mut self) {
         self.observer.disconnect();
     }
 }
 
-fn keep(page: &Document) -> Option<Kept> {
+fn watch(document: &Document) -> Option<FocusWatcher> {
     let chain = Chain::default();
-    let entered = Rc::clone(&chain);
-    let came = EventListener::new(page, "focusin", move |event| {
+    let chain_in = Rc::clone(&chain);
+    let on_focus_in = EventListener::new(document, "focusin", move |event| {
         let focused = event.target().and_then(|target| target.dyn_into().ok());
-        *entered.borrow_mut() = focused.map(chain_of).unwrap_or_default();
+        *chain_in.borrow_mut() = focused.map(ancestor_chain).unwrap_or_default();
     });
-    let left = Rc::clone(&chain);
-    let went = EventListener::new(page, "focusout", move |event| {
-        let place = event.target().and_then(|place| place.dyn_into().ok());
-        if let Some(place) = place.filter(|place: &Element| matches!(place.matches(LENT), Ok(true)))
-        {
+    let chain_out = Rc::clone(&chain);
+    let on_focus_out = EventListener::new(document, "focusout", move |event| {
+        let container = event
+            .target()
+            .and_then(|container| container.dyn_into().ok());
+        if let Some(container) = container.filter(|container: &Element| {
+            matches!(container.matches(TEMPORARILY_FOCUSABLE), Ok(true))
+        }) {
             // Cannot fail for a valid attribute name.
-            let _ = place.remove_attribute("tabindex");
+            let _ = container.remove_attribute("tabindex");
         }
         // Removal also fires `focusout`. Defer, so that the mutation observer runs first.
-        let left = Rc::clone(&left);
+        let chain_out = Rc::clone(&chain_out);
         Timeout::new(0, move || {
             if !has_focus() {
-                left.borrow_mut().clear();
+                chain_out.borrow_mut().clear();
             }
         })
         .forget();
     });
-    let react = Closure::<dyn FnMut()>::new(move || {
-        let is_gone = |focused: &HtmlElement| !focused.is_connected();
-        if chain.borrow().first().is_some_and(is_gone) && !has_focus() {
+    let on_mutation = Closure::<dyn FnMut()>::new(move || {
+        let is_removed = |focused: &HtmlElement| !focused.is_connected();
+        if chain.borrow().first().is_some_and(is_removed) && !has_focus() {
             // Take the chain first, because focusing an element overwrites it synchronously.
-            let around = chain.take();
-            restore(&around);
+            let ancestors = chain.take();
+            restore(&ancestors);
         }
     });
-    let observer = MutationObserver::new(react.as_ref().unchecked_ref()).ok()?;
-    let what = MutationObserverInit::new();
-    what.set_child_list(true);
-    what.set_subtree(true);
-    observer.observe_with_options(page, &what).ok()?;
-    Some(Kept {
+    let observer = MutationObserver::new(on_mutation.as_ref().unchecked_ref()).ok()?;
+    let options = MutationObserverInit::new();
+    options.set_child_list(true);
+    options.set_subtree(true);
+    observer.observe_with_options(document, &options).ok()?;
+    Some(FocusWatcher {
         observer,
-        _react: react,
-        _listeners: [came, went],
+        _on_mutation: on_mutation,
+        _listeners: [on_focus_in, on_focus_out],
     })
 }
 
-fn chain_of(focused: HtmlElement) -> Vec<HtmlElement> {
-    let outwards = |inner: &HtmlElement| inner.parent_element()?.dyn_into().ok();
-    std::iter::successors(Some(focused), outwards).collect()
+fn ancestor_chain(focused: HtmlElement) -> Vec<HtmlElement> {
+    let parent = |inner: &HtmlElement| inner.parent_element()?.dyn_into().ok();
+    std::iter::successors(Some(focused), parent).collect()
 }
 
 /// Returns whether an element other than the body has the focus.
 fn has_focus() -> bool {
-    let page = window().and_then(|window| window.document());
-    let active = page.and_then(|page| page.active_element());
+    let document = window().and_then(|window| window.document());
+    let active = document.and_then(|document| document.active_element());
     active.is_some_and(|active: Element| active.tag_name() != "BODY")
 }
 
 /// Focuses the innermost container that is still in the document. Does nothing for the node table,
 /// whose rows are also removed by scrolling: the next Tab continues from there.
-fn restore(around: &[HtmlElement]) {
-    if around.iter().any(|element| element.id() == TABLE_ID) {
+fn restore(ancestors: &[HtmlElement]) {
+    if ancestors.iter().any(|element| element.id() == TABLE_ID) {
         return;
     }
-    let is_place = |element: &&HtmlElement| matches!(element.matches(PLACES), Ok(true));
-    let mut there = around.iter().filter(|element| element.is_connected());
-    let Some(place) = there.find(is_place) else {
+    let is_container = |element: &&HtmlElement| matches!(element.matches(CONTAINERS), Ok(true));
+    let mut connected = ancestors.iter().filter(|element| element.is_connected());
+    let Some(container) = connected.find(is_container) else {
         return;
     };
-    if !place.has_attribute("tabindex") {
+    if !container.has_attribute("tabindex") {
         // Make it focusable by script without adding it to the tab order.
-        place.set_tab_index(-1);
+        container.set_tab_index(-1);
     }
     let options = FocusOptions::new();
     options.set_prevent_scroll(true);
     // Cannot fail: the container is focusable.
-    let _ = place.focus_with_options(&options);
+    let _ = container.focus_with_options(&options);
 }

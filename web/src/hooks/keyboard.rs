@@ -7,29 +7,29 @@ use web_sys::{Element, HtmlElement, KeyboardEvent, window};
 use yew::{UseReducerHandle, hook, use_effect_with};
 
 use super::Dispatch;
-use crate::engine::Engine;
+use crate::engine::EngineHandle;
 use crate::panels::request::KEY_FIELD;
-use crate::ui::palette::Look;
-use crate::ui::state::{Action, Theme, View};
+use crate::ui::palette::ColourScheme;
+use crate::ui::state::{Action, Theme, ViewState};
 
 /// Installs the `keydown` listener for the shortcuts.
 #[hook]
-pub fn use_shortcuts(engine: Option<&Engine>, view: &UseReducerHandle<View>) {
+pub fn use_shortcuts(engine: Option<&EngineHandle>, view: &UseReducerHandle<ViewState>) {
     let dispatch = view.dispatcher();
-    let keys = Keys {
-        look: view.look(),
-        list_open: view.shortcuts_open,
+    let context = ShortcutContext {
+        scheme: view.scheme(),
+        dialog_open: view.shortcuts_open,
         faults_open: view.faults_open,
         letters_off: view.letters_off,
     };
-    use_effect_with((engine.cloned(), keys), move |(engine, keys)| {
-        let (engine, keys) = (engine.clone(), *keys);
+    use_effect_with((engine.cloned(), context), move |(engine, context)| {
+        let (engine, context) = (engine.clone(), *context);
         let options = EventListenerOptions::enable_prevent_default();
         let listener = window().map(|page| {
             EventListener::new_with_options(&page, "keydown", options, move |event| {
                 let event = event.dyn_ref::<KeyboardEvent>();
                 if let (Some(event), Some(engine)) = (event, &engine)
-                    && act(event, engine, &dispatch, keys)
+                    && handle_key(event, engine, &dispatch, context)
                 {
                     event.prevent_default();
                 }
@@ -41,24 +41,29 @@ pub fn use_shortcuts(engine: Option<&Engine>, view: &UseReducerHandle<View>) {
 
 /// The view state that affects what a key does.
 #[derive(Clone, Copy, PartialEq, Eq)]
-struct Keys {
-    look: Look,
+struct ShortcutContext {
+    scheme: ColourScheme,
     /// Whether the modal shortcuts dialog is open.
-    list_open: bool,
+    dialog_open: bool,
     /// Whether the faults panel is open. Escape closes it before the settings.
     faults_open: bool,
     letters_off: bool,
 }
 
 /// Runs the shortcut for `event`. Returns whether to prevent the browser's default action.
-fn act(event: &KeyboardEvent, engine: &Engine, dispatch: &Dispatch, keys: Keys) -> bool {
+fn handle_key(
+    event: &KeyboardEvent,
+    engine: &EngineHandle,
+    dispatch: &Dispatch,
+    context: ShortcutContext,
+) -> bool {
     let is_typing = is_typing(event);
-    if keys.list_open && !matches!(event.key().as_str(), "?" | "Escape") {
+    if context.dialog_open && !matches!(event.key().as_str(), "?" | "Escape") {
         return false;
     }
     if event.ctrl_key() || event.meta_key() {
         // Leave undo in text fields to the browser.
-        if writes_text(event) || !event.key().eq_ignore_ascii_case("z") {
+        if is_in_text_field(event) || !event.key().eq_ignore_ascii_case("z") {
             return false;
         }
         engine.send(if event.shift_key() {
@@ -69,12 +74,12 @@ fn act(event: &KeyboardEvent, engine: &Engine, dispatch: &Dispatch, keys: Keys) 
         return true;
     }
     if event.key() == "Escape" {
-        leave_drawer(event, keys.faults_open);
+        leave_drawer(event, context.faults_open);
         dispatch.dispatch(Action::Escape);
         return false;
     }
     // Ignore auto-repeat, so that a held key counts once.
-    if is_typing || event.alt_key() || event.repeat() || keys.letters_off {
+    if is_typing || event.alt_key() || event.repeat() || context.letters_off {
         return false;
     }
     match event.key().as_str() {
@@ -83,9 +88,9 @@ fn act(event: &KeyboardEvent, engine: &Engine, dispatch: &Dispatch, keys: Keys) 
         "f" => engine.send(Command::Settle),
         "s" => dispatch.dispatch(Action::ToggleSettings),
         "x" => dispatch.dispatch(Action::ToggleFaults),
-        "t" => dispatch.dispatch(Action::Theme(match keys.look {
-            Look::Light => Theme::Dark,
-            Look::Dark => Theme::Light,
+        "t" => dispatch.dispatch(Action::Theme(match context.scheme {
+            ColourScheme::Light => Theme::Dark,
+            ColourScheme::Dark => Theme::Light,
         })),
         "?" => dispatch.dispatch(Action::ToggleShortcuts),
         _ => return false,
@@ -95,10 +100,11 @@ fn act(event: &KeyboardEvent, engine: &Engine, dispatch: &Dispatch, keys: Keys) 
 
 /// Returns whether the focused element consumes letters. Drop-downs use them for type-ahead.
 fn is_typing(event: &KeyboardEvent) -> bool {
-    writes_text(event) || target_of(event).is_some_and(|element| element.tag_name() == "SELECT")
+    is_in_text_field(event)
+        || target_of(event).is_some_and(|element| element.tag_name() == "SELECT")
 }
 
-fn writes_text(event: &KeyboardEvent) -> bool {
+fn is_in_text_field(event: &KeyboardEvent) -> bool {
     let is_text = |element: Element| match element.tag_name().as_str() {
         "TEXTAREA" => true,
         "INPUT" => {
@@ -116,12 +122,12 @@ fn target_of(event: &KeyboardEvent) -> Option<Element> {
 
 /// Moves the focus to the toggle of a drawer that is about to close and remove its fields.
 fn leave_drawer(event: &KeyboardEvent, faults_open: bool) {
-    let closes = if faults_open {
+    let selector = if faults_open {
         "#faults-fields"
     } else {
         "#settings-fields"
     };
-    let drawer = target_of(event).and_then(|field| field.closest(closes).ok()?);
+    let drawer = target_of(event).and_then(|field| field.closest(selector).ok()?);
     let toggle = drawer.and_then(|drawer| drawer.previous_element_sibling());
     if let Some(toggle) = toggle.and_then(|toggle| toggle.dyn_into::<HtmlElement>().ok()) {
         // Cannot fail for an element that is in the document.

@@ -4,22 +4,22 @@ use gloo::events::EventListener;
 use web_sys::{MediaQueryList, Storage, window};
 use yew::{UseReducerHandle, hook, use_effect_with};
 
-use crate::ui::state::{Action, Theme, View};
+use crate::ui::state::{Action, Theme, ViewState};
 
-const DARK: &str = "(prefers-color-scheme: dark)";
-const THEME: &str = "ringlab-theme";
-const LETTERS: &str = "ringlab-letters";
+const DARK_QUERY: &str = "(prefers-color-scheme: dark)";
+const THEME_KEY: &str = "ringlab-theme";
+const LETTERS_KEY: &str = "ringlab-letters";
 const OFF: &str = "off";
 
 /// Keeps the view state, the document, the system colour scheme and the stored preferences in sync.
 #[hook]
-pub fn use_look(view: &UseReducerHandle<View>) {
+pub fn use_preferences(view: &UseReducerHandle<ViewState>) {
     let dispatcher = view.dispatcher();
     use_effect_with((), move |()| {
         if let Some(theme) = stored_theme() {
             dispatcher.dispatch(Action::Theme(theme));
         }
-        if stored(LETTERS).as_deref() == Some(OFF) {
+        if stored(LETTERS_KEY).as_deref() == Some(OFF) {
             dispatcher.dispatch(Action::ToggleLetters);
         }
         let query = dark_query();
@@ -27,9 +27,9 @@ pub fn use_look(view: &UseReducerHandle<View>) {
             dispatcher.dispatch(Action::SystemDark(query.matches()));
         }
         let listener = query.map(|query| {
-            let asked = query.clone();
+            let watched = query.clone();
             EventListener::new(&query, "change", move |_| {
-                dispatcher.dispatch(Action::SystemDark(asked.matches()));
+                dispatcher.dispatch(Action::SystemDark(watched.matches()));
             })
         });
         move || drop(listener)
@@ -38,23 +38,23 @@ pub fn use_look(view: &UseReducerHandle<View>) {
         let root = window().and_then(|page| page.document()?.document_element());
         if let Some(root) = root {
             // Cannot fail for a valid attribute name.
-            let _ = match theme_word(*theme) {
-                Some(word) => root.set_attribute("data-theme", word),
+            let _ = match theme_name(*theme) {
+                Some(value) => root.set_attribute("data-theme", value),
                 None => root.remove_attribute("data-theme"),
             };
         }
-        store(THEME, theme_word(*theme));
+        store(THEME_KEY, theme_name(*theme));
     });
     use_effect_with(view.letters_off, |&letters_off| {
-        store(LETTERS, letters_off.then_some(OFF));
+        store(LETTERS_KEY, letters_off.then_some(OFF));
     });
 }
 
 fn dark_query() -> Option<MediaQueryList> {
-    window()?.match_media(DARK).ok()?
+    window()?.match_media(DARK_QUERY).ok()?
 }
 
-const fn theme_word(theme: Theme) -> Option<&'static str> {
+const fn theme_name(theme: Theme) -> Option<&'static str> {
     match theme {
         Theme::System => None,
         Theme::Light => Some("light"),
@@ -71,7 +71,7 @@ fn stored(name: &str) -> Option<String> {
 }
 
 fn stored_theme() -> Option<Theme> {
-    match stored(THEME)?.as_str() {
+    match stored(THEME_KEY)?.as_str() {
         "light" => Some(Theme::Light),
         "dark" => Some(Theme::Dark),
         _ => None,
@@ -79,12 +79,12 @@ fn stored_theme() -> Option<Theme> {
 }
 
 /// Stores or removes a preference. If the browser blocks storage, it is simply not saved.
-fn store(name: &str, word: Option<&str>) {
+fn store(name: &str, value: Option<&str>) {
     let Some(storage) = storage() else {
         return;
     };
-    let _ = match word {
-        Some(word) => storage.set_item(name, word),
+    let _ = match value {
+        Some(value) => storage.set_item(name, value),
         None => storage.remove_item(name),
     };
 }

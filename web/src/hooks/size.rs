@@ -10,16 +10,16 @@ use yew::{NodeRef, hook, use_effect_with, use_state_eq};
 #[hook]
 pub fn use_size(node: &NodeRef) -> (f64, f64) {
     let size = use_state_eq(|| (0.0, 0.0));
-    let found = size.clone();
+    let size_handle = size.clone();
     use_effect_with(node.clone(), move |node| {
         let observed = node.cast::<Element>();
-        let report = Closure::<dyn FnMut(Array)>::new(move |entries: Array| {
+        let on_resize = Closure::<dyn FnMut(Array)>::new(move |entries: Array| {
             if let Some(entry) = entries.get(0).dyn_ref::<ResizeObserverEntry>() {
                 let content = entry.content_rect();
-                found.set((content.width(), content.height()));
+                size_handle.set((content.width(), content.height()));
             }
         });
-        let observer = ResizeObserver::new(report.as_ref().unchecked_ref()).ok();
+        let observer = ResizeObserver::new(on_resize.as_ref().unchecked_ref()).ok();
         if let (Some(observer), Some(element)) = (&observer, &observed) {
             observer.observe(element);
         }
@@ -27,7 +27,7 @@ pub fn use_size(node: &NodeRef) -> (f64, f64) {
             if let Some(observer) = observer {
                 observer.disconnect();
             }
-            drop(report);
+            drop(on_resize);
         }
     });
     *size

@@ -12,7 +12,7 @@ use wasm_bindgen::JsValue;
 use web_sys::window;
 use yew::{Callback, UseStateHandle, hook, use_callback, use_effect_with, use_mut_ref, use_state};
 
-use crate::engine::Engine;
+use crate::engine::EngineHandle;
 use crate::engine::state::Section;
 use crate::ui::text;
 
@@ -20,7 +20,7 @@ use crate::ui::text;
 const DEFAULT_SEED: u64 = 42;
 
 /// The delay between a change and the URL update. The frames in between are busy drawing the ring.
-const WRITTEN_AFTER_MS: u32 = 250;
+const WRITE_DELAY_MS: u32 = 250;
 
 /// A problem with the URL to report to the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,10 +34,10 @@ pub enum Notice {
 }
 
 /// Maps the current spec to the one that a link should contain.
-pub type Linked = Callback<Arc<Situation>, Arc<Situation>>;
+pub type LinkMapper = Callback<Arc<Situation>, Arc<Situation>>;
 
 /// The parts of a link that cannot be applied until the user loads its key file.
-struct Left {
+struct MissingKeys {
     keys: KeySource,
     writes: Vec<Write>,
     /// Whether a generated dataset is currently loaded instead.
@@ -49,20 +49,21 @@ struct Left {
 /// Returns the notice to display and the mapping used to build links. `is_undone` says whether the
 /// current spec was reached by undo.
 #[hook]
-pub fn use_address(
-    engine: Option<&Engine>,
-    situation: &Section<Arc<Situation>>,
-    loadings: u32,
+pub fn use_url_sync(
+    engine: Option<&EngineHandle>,
+    spec: &Section<Arc<Situation>>,
+    load_count: u32,
     is_undone: bool,
-) -> (UseStateHandle<Option<Notice>>, Linked) {
+) -> (UseStateHandle<Option<Notice>>, LinkMapper) {
     let notice = use_state(|| None);
     let written = use_mut_ref(String::new);
-    let standing = use_mut_ref(|| None::<KeySource>);
-    let left = use_mut_ref(|| None::<Left>);
-    if let Some(situation) = situation.get() {
-        standing.replace(Some(situation.keys.clone()));
+    let loaded_keys = use_mut_ref(|| None::<KeySource>);
+    let omitted = use_mut_ref(|| None::<MissingKeys>);
+    if let Some(spec) = spec.get() {
+        loaded_keys.replace(Some(spec.keys.clone()));
     }
-    let (told, own, kept) = (notice.clone(), Rc::clone(&written), Rc::clone(&left));
+    let (notice_handle, last_written, omitted_ref) =
+        (notice.clone(), Rc::clone(&written), Rc::clone(&omitted));
     use_effect_with(engine.cloned(), move |engine| {
         let engine = engine.clone();
         let open = move || {
@@ -72,105 +73,107 @@ pub fn use_address(
             let fragment = fragment();
             // A fragment that this page wrote is already open. The user navigated back to it, so
             // cancel any load that another URL started.
-            if !fragment.is_empty() && fragment == *own.borrow() {
-                told.set(None);
+            if !fragment.is_empty() && fragment == *last_written.borrow() {
+                notice_handle.set(None);
                 return engine.cancel_loading();
             }
-            let stands = standing.borrow().clone();
-            let (situation, trouble) = match situation_of(&fragment, stands.as_ref()) {
-                Ok((situation, missing)) => {
-                    let (words, left) = missing.unzip();
-                    kept.replace(left);
-                    (situation, words.map(Notice::Keys))
+            let current = loaded_keys.borrow().clone();
+            let (spec, problem) = match parse_fragment(&fragment, current.as_ref()) {
+                Ok((spec, missing)) => {
+                    let (message, omitted) = missing.unzip();
+                    omitted_ref.replace(omitted);
+                    (spec, message.map(Notice::Keys))
                 }
-                Err(error) if stands.is_some() => {
+                Err(error) if current.is_some() => {
                     // Keep the current cluster: a bad link must not destroy the user's work.
-                    told.set(Some(Notice::Link(text::bad_link_here(&error))));
-                    let before = own.borrow().clone();
-                    return write(before, &own);
+                    notice_handle.set(Some(Notice::Link(text::bad_link_here(&error))));
+                    let before = last_written.borrow().clone();
+                    return write(before, &last_written);
                 }
                 Err(error) => {
-                    let why = text::bad_link(&error);
-                    (Situation::fresh(DEFAULT_SEED), Some(Notice::Link(why)))
+                    let reason = text::bad_link(&error);
+                    (Situation::fresh(DEFAULT_SEED), Some(Notice::Link(reason)))
                 }
             };
-            told.set(trouble);
-            engine.open(Arc::new(situation));
+            notice_handle.set(problem);
+            engine.open(Arc::new(spec));
         };
         open();
         let listener =
             window().map(|page| EventListener::new(&page, "hashchange", move |_| open()));
         move || drop(listener)
     });
-    let waits = Rc::clone(&left);
-    let linked = use_callback((), move |stands: Arc<Situation>, ()| {
-        match &*waits.borrow() {
-            Some(left) if stands.keys == KeySource::Sample && stands.writes.is_empty() => {
-                left.kept_in(&stands)
+    let omitted_ref = Rc::clone(&omitted);
+    let link_mapper = use_callback((), move |current: Arc<Situation>, ()| {
+        match &*omitted_ref.borrow() {
+            Some(omitted) if current.keys == KeySource::Sample && current.writes.is_empty() => {
+                omitted.added_to(&current)
             }
-            _ => stands,
+            _ => current,
         }
     });
-    let link = linked.clone();
-    let (told, engine) = (notice.clone(), engine.cloned());
+    let link = link_mapper.clone();
+    let (notice_handle, engine) = (notice.clone(), engine.cloned());
     // Also run after each load, because a failed or cancelled one may leave its URL behind.
-    use_effect_with((situation.clone(), loadings), move |(situation, _)| {
+    use_effect_with((spec.clone(), load_count), move |(spec, _)| {
         // The fragment written earlier is now out of date.
         written.borrow_mut().clear();
-        if let Some(stands) = situation.get() {
-            let is_sample = stands.keys == KeySource::Sample;
-            if !is_sample && matches!(*told, Some(Notice::Keys(_))) {
-                told.set(None);
+        if let Some(current) = spec.get() {
+            let is_sample = current.keys == KeySource::Sample;
+            if !is_sample && matches!(*notice_handle, Some(Notice::Keys(_))) {
+                notice_handle.set(None);
             }
             // Loading the sample after generating keys abandons the link's missing file.
-            let is_given_up = |left: &mut Left| {
-                let is_made = matches!(stands.keys, KeySource::Generated(_));
-                std::mem::replace(&mut left.is_replaced, is_made) && is_sample && !is_undone
+            let is_abandoned = |omitted: &mut MissingKeys| {
+                let is_generated = matches!(current.keys, KeySource::Generated(_));
+                std::mem::replace(&mut omitted.is_replaced, is_generated) && is_sample && !is_undone
             };
-            left.borrow_mut().take_if(is_given_up);
-            let is_wanted = |left: &mut Left| left.keys == stands.keys;
-            let whole = left.borrow_mut().take_if(is_wanted);
-            let whole = whole.and_then(|left| left.over(stands));
-            if let (Some(engine), Some(whole)) = (&engine, whole) {
-                engine.send(Command::Open(whole));
+            omitted.borrow_mut().take_if(is_abandoned);
+            let is_now_loaded = |omitted: &mut MissingKeys| omitted.keys == current.keys;
+            let restored = omitted.borrow_mut().take_if(is_now_loaded);
+            let restored = restored.and_then(|omitted| omitted.with_writes(current));
+            if let (Some(engine), Some(restored)) = (&engine, restored) {
+                engine.send(Command::Open(restored));
             }
         }
-        let shown = situation.get().map(|stands| link.emit(stands.clone()));
-        let write = shown.map(|situation| {
-            Timeout::new(WRITTEN_AFTER_MS, move || match situation.to_fragment() {
+        let shown = spec.get().map(|current| link.emit(current.clone()));
+        let write = shown.map(|spec| {
+            Timeout::new(WRITE_DELAY_MS, move || match spec.to_fragment() {
                 // Write in a separate task: encoding a thousand nodes is enough work for one.
                 Ok(fragment) => {
-                    if matches!(*told, Some(Notice::Ring(_))) {
-                        told.set(None);
+                    if matches!(*notice_handle, Some(Notice::Ring(_))) {
+                        notice_handle.set(None);
                     }
                     Timeout::new(0, move || write(fragment, &written)).forget();
                 }
-                Err(error) => told.set(Some(Notice::Ring(text::no_link(&error.to_string())))),
+                Err(error) => {
+                    notice_handle.set(Some(Notice::Ring(text::no_link(&error.to_string()))))
+                }
             })
         });
         move || drop(write)
     });
-    (notice, linked)
+    (notice, link_mapper)
 }
 
-impl Left {
+impl MissingKeys {
     /// Returns `current` with the missing keys and writes, so that a reload asks for the file
     /// again.
-    fn kept_in(&self, stands: &Situation) -> Arc<Situation> {
+    fn added_to(&self, current: &Situation) -> Arc<Situation> {
         Arc::new(Situation {
             keys: self.keys.clone(),
             writes: self.writes.clone(),
-            ..stands.clone()
+            ..current.clone()
         })
     }
 
     /// Returns `current` with the link's writes, or `None` if it already has them.
-    fn over(self, stands: &Situation) -> Option<Arc<Situation>> {
+    fn with_writes(self, current: &Situation) -> Option<Arc<Situation>> {
         let Self { writes, .. } = self;
-        (stands.writes != writes).then(|| {
+        (current.writes != writes).then(|| {
             Arc::new(Situation {
                 writes,
-                ..stands.clone()
+                ..current.clone()
             })
         })
     }
@@ -180,33 +183,33 @@ impl Left {
 ///
 /// If the spec refers to a key file that is not loaded, substitutes the sample and also returns a
 /// notice and the parts that were left out.
-fn situation_of(
+fn parse_fragment(
     fragment: &str,
-    standing: Option<&KeySource>,
-) -> Result<(Situation, Option<(String, Left)>), FragmentError> {
+    loaded_keys: Option<&KeySource>,
+) -> Result<(Situation, Option<(String, MissingKeys)>), FragmentError> {
     if fragment.is_empty() {
         return Ok((Situation::fresh(DEFAULT_SEED), None));
     }
-    let mut situation = Situation::from_fragment(fragment)?;
-    let missing = match &situation.keys {
-        KeySource::Own { label, keys } if standing != Some(&situation.keys) => {
+    let mut spec = Situation::from_fragment(fragment)?;
+    let missing = match &spec.keys {
+        KeySource::Own { label, keys } if loaded_keys != Some(&spec.keys) => {
             text::own_keys_missing(label, *keys)
         }
-        _ => return Ok((situation, None)),
+        _ => return Ok((spec, None)),
     };
-    let left = Left {
-        keys: std::mem::replace(&mut situation.keys, KeySource::Sample),
-        writes: std::mem::take(&mut situation.writes),
+    let omitted = MissingKeys {
+        keys: std::mem::replace(&mut spec.keys, KeySource::Sample),
+        writes: std::mem::take(&mut spec.writes),
         is_replaced: false,
     };
-    Ok((situation, Some((missing, left))))
+    Ok((spec, Some((missing, omitted))))
 }
 
 /// Returns the URL that opens `spec`, or `None` if the spec is too large for a link.
-pub fn address_of(situation: &Situation) -> Option<String> {
-    let here = window()?.location().href().ok()?;
-    let page = here.split('#').next().unwrap_or_default();
-    Some(format!("{page}#{}", situation.to_fragment().ok()?))
+pub fn url_for(spec: &Situation) -> Option<String> {
+    let href = window()?.location().href().ok()?;
+    let page = href.split('#').next().unwrap_or_default();
+    Some(format!("{page}#{}", spec.to_fragment().ok()?))
 }
 
 fn fragment() -> String {

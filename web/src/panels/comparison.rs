@@ -11,16 +11,16 @@ use yew::{
     use_effect_with, use_state_eq,
 };
 
-use self::model::{Part, ROWS_FIRST, ROWS_MAX, Row, fullest, rows};
+use self::model::{ROWS_INITIAL, ROWS_MAX, Row, Share, fullest, rows};
 use crate::hooks::use_engine;
 use crate::ui::numbers::{count, factor, percent_of, ratio};
-use crate::wire::{Compared, Comparing, Comparison, SystemText, ToCompare};
+use crate::wire::{Comparison, ComparisonRequest, ComparisonStatus, ConfigFormat, NodeCounts};
 
-/// Properties of [`Beside`].
+/// Properties of [`PlacementComparison`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
     /// The format of the imported configuration.
-    pub whose: SystemText,
+    pub config_format: ConfigFormat,
     /// The index of the cluster within the configuration.
     pub cluster: usize,
     /// The ring's virtual nodes per unit of weight.
@@ -28,60 +28,65 @@ pub struct Props {
     /// The latest finished comparison.
     pub comparison: Option<Rc<Comparison>>,
     /// The status of the comparison with the imported system.
-    pub comparing: Comparing,
+    pub comparison_status: ComparisonStatus,
 }
 
 /// Requests a comparison from the worker and renders its progress and result.
 #[component]
-pub fn Beside(props: &Props) -> Html {
+pub fn PlacementComparison(props: &Props) -> Html {
     let engine = use_engine();
     let leaving = use_state_eq(|| None::<usize>);
-    let wish = ToCompare {
+    let request = ComparisonRequest {
         cluster: props.cluster,
         virtual_nodes: props.virtual_nodes,
         leaving: *leaving,
     };
-    use_effect_with(wish, {
+    use_effect_with(request, {
         let engine = engine.clone();
-        move |wish| engine.compare(*wish)
+        move |request| engine.compare(*request)
     });
-    let again = {
+    let restart = {
         let engine = engine.clone();
-        Callback::from(move |_: MouseEvent| engine.compare(wish))
+        Callback::from(move |_: MouseEvent| engine.compare(request))
     };
-    let choose = use_callback(leaving.setter(), |chosen, leaving| leaving.set(chosen));
-    let stop = Callback::from(move |_: MouseEvent| engine.cancel_comparing());
-    let is_of_this = |counted: &&Rc<Comparison>| counted.cluster == props.cluster;
-    let comparison = props.comparison.as_ref().filter(is_of_this);
+    let on_select = use_callback(leaving.setter(), |chosen, leaving| leaving.set(chosen));
+    let stop = Callback::from(move |_: MouseEvent| engine.cancel_comparison());
+    let is_this_cluster = |result: &&Rc<Comparison>| result.cluster == props.cluster;
+    let comparison = props.comparison.as_ref().filter(is_this_cluster);
     html! {
         <section class="beside" aria-labelledby="beside-title">
-            <h3 id="beside-title">{ text::title(props.whose) }</h3>
+            <h3 id="beside-title">{ text::title(props.config_format) }</h3>
             // Rendered even when empty, so that screen readers announce later content.
             <div class="beside-words" aria-live="polite">
-                { comparison.map(|counted| words(props.whose, counted)).unwrap_or_default() }
+                { comparison.map(|result| summary(props.config_format, result)).unwrap_or_default() }
             </div>
-            { match &props.comparing {
-                Comparing::Counting { done, total } => under_way(*done, *total, stop),
-                Comparing::Refused(why) => html! {
-                    <p class="refusal" role="alert">{ text::refused(why) }</p>
+            { match &props.comparison_status {
+                ComparisonStatus::Running { done, total } => progress_bar(*done, *total, stop),
+                ComparisonStatus::Refused(reason) => html! {
+                    <p class="refusal" role="alert">{ text::refused(reason) }</p>
                 },
-                Comparing::Cancelled => html! {
+                ComparisonStatus::Cancelled => html! {
                     <p class="form-line">
                         <span>{ text::STOPPED }</span>
-                        <button class="button small" onclick={again}>{ text::COUNT }</button>
+                        <button class="button small" onclick={restart}>{ text::COUNT }</button>
                     </p>
                 },
-                Comparing::Nothing | Comparing::Counted(_) => Html::default(),
+                ComparisonStatus::Nothing | ComparisonStatus::Finished(_) => Html::default(),
             } }
             if let Some(comparison) = comparison.cloned() {
-                <Counted whose={props.whose} {comparison} leaving={*leaving} {choose} />
+                <Results
+                    config_format={props.config_format}
+                    {comparison}
+                    leaving={*leaving}
+                    {on_select}
+                />
             }
-            <p class="beside-note">{ text::note(props.whose) }</p>
+            <p class="beside-note">{ text::note(props.config_format) }</p>
         </section>
     }
 }
 
-fn under_way(done: u64, total: u64, stop: Callback<MouseEvent>) -> Html {
+fn progress_bar(done: u64, total: u64, stop: Callback<MouseEvent>) -> Html {
     let value = format!("{:.4}", ratio(done, total).min(1.0));
     html! {
         <div class="loading">
@@ -93,65 +98,61 @@ fn under_way(done: u64, total: u64, stop: Callback<MouseEvent>) -> Html {
 }
 
 /// Renders the sentences that summarize a comparison.
-fn words(whose: SystemText, comparison: &Comparison) -> Html {
+fn summary(config_format: ConfigFormat, comparison: &Comparison) -> Html {
     html! {
         <>
-            <p class="beside-headline">{ headline(whose, comparison) }</p>
-            if comparison.homeless > 0 {
-                <p>{ text::homeless(comparison.homeless) }</p>
+            <p class="beside-headline">{ headline(config_format, comparison) }</p>
+            if comparison.unassigned > 0 {
+                <p>{ text::unassigned(comparison.unassigned) }</p>
             }
-            if let Some(told) = removal(whose, comparison) {
-                <p>{ told }</p>
+            if let Some(sentence) = removal(config_format, comparison) {
+                <p>{ sentence }</p>
             }
         </>
     }
 }
 
 #[derive(PartialEq, Properties)]
-struct CountedProps {
-    whose: SystemText,
+struct ResultsProps {
+    config_format: ConfigFormat,
     comparison: Rc<Comparison>,
     /// The node whose removal is simulated. `None` selects the fullest.
     leaving: Option<usize>,
-    choose: Callback<Option<usize>>,
+    on_select: Callback<Option<usize>>,
 }
 
 /// Renders the per-node results.
 #[component]
-fn Counted(props: &CountedProps) -> Html {
-    let whose = props.whose;
+fn Results(props: &ResultsProps) -> Html {
+    let config_format = props.config_format;
     let comparison = &*props.comparison;
     let rows = rows(comparison);
-    let are_more_wanted = use_state_eq(|| false);
-    let most = if *are_more_wanted {
-        ROWS_MAX
-    } else {
-        ROWS_FIRST
-    };
-    let shown = &rows[..rows.len().min(most)];
-    let more = {
-        let are_more_wanted = are_more_wanted.clone();
-        Callback::from(move |_: MouseEvent| are_more_wanted.set(true))
+    let is_expanded = use_state_eq(|| false);
+    let max = if *is_expanded { ROWS_MAX } else { ROWS_INITIAL };
+    let shown = &rows[..rows.len().min(max)];
+    let expand = {
+        let is_expanded = is_expanded.clone();
+        Callback::from(move |_: MouseEvent| is_expanded.set(true))
     };
     html! {
         <>
             if comparison.removal.is_some() {
-                <Leaving
+                <RemovalSelect
                     nodes={candidates(&rows, shown.len(), props.leaving)}
                     leaving={props.leaving}
-                    choose={props.choose.clone()}
+                    on_select={props.on_select.clone()}
                 />
             }
-            <div class="beside-room" role="region" aria-label={text::caption(whose)} tabindex="0">
+            <div class="beside-room" role="region" aria-label={text::caption(config_format)} tabindex="0">
                 <table>
-                    <caption class="hidden">{ text::caption(whose) }</caption>
-                    { headings(whose) }
+                    <caption class="hidden">{ text::caption(config_format) }</caption>
+                    { headings(config_format) }
                     <tbody>
                         for row in shown {
-                            <tr key={row.number}>
+                            <tr key={row.index}>
                                 <th scope="row" title={row.name.to_owned()}>{ row.name }</th>
-                                { cells(row.theirs) }
-                                { cells(row.ours) }
+                                { cells(row.in_system) }
+                                { cells(row.on_ring) }
                             </tr>
                         }
                     </tbody>
@@ -159,9 +160,9 @@ fn Counted(props: &CountedProps) -> Html {
             </div>
             if shown.len() < rows.len() {
                 <p class="form-line">
-                    <span>{ text::cut(shown.len(), rows.len()) }</span>
-                    if !*are_more_wanted {
-                        <button class="button small" onclick={more}>
+                    <span>{ text::truncated(shown.len(), rows.len()) }</span>
+                    if !*is_expanded {
+                        <button class="button small" onclick={expand}>
                             { text::more(rows.len().min(ROWS_MAX)) }
                         </button>
                     }
@@ -174,38 +175,38 @@ fn Counted(props: &CountedProps) -> Html {
 /// Returns the nodes offered for removal: the visible rows and the current choice.
 fn candidates(rows: &[Row<'_>], shown: usize, chosen: Option<usize>) -> Vec<(usize, AttrValue)> {
     let rows = rows.iter().enumerate();
-    let wanted = rows.filter(|&(place, row)| place < shown || chosen == Some(row.number));
-    let named = wanted.map(|(_, row)| (row.number, AttrValue::from(row.name.to_owned())));
+    let offered = rows.filter(|&(index, row)| index < shown || chosen == Some(row.index));
+    let named = offered.map(|(_, row)| (row.index, AttrValue::from(row.name.to_owned())));
     named.collect()
 }
 
-fn headline(whose: SystemText, comparison: &Comparison) -> String {
-    let of = |keys: fn(&Compared) -> u64| {
-        let (number, over) = fullest(comparison, keys)?;
-        Some((comparison.nodes.get(number)?.name.as_str(), over))
+fn headline(config_format: ConfigFormat, comparison: &Comparison) -> String {
+    let fullest_by = |keys: fn(&NodeCounts) -> u64| {
+        let (node_index, fair_ratio) = fullest(comparison, keys)?;
+        Some((comparison.nodes.get(node_index)?.name.as_str(), fair_ratio))
     };
-    let both = of(|node| node.theirs).zip(of(|node| node.ours));
-    both.map_or_else(String::new, |(theirs, ours)| {
-        text::fullest(whose, theirs, ours)
+    let both = fullest_by(|node| node.in_system).zip(fullest_by(|node| node.on_ring));
+    both.map_or_else(String::new, |(in_system, on_ring)| {
+        text::fullest(config_format, in_system, on_ring)
     })
 }
 
-fn removal(whose: SystemText, comparison: &Comparison) -> Option<String> {
+fn removal(config_format: ConfigFormat, comparison: &Comparison) -> Option<String> {
     let removal = comparison.removal?;
     let leaving = comparison.nodes.get(removal.leaving)?;
-    let keys = comparison.keys + comparison.homeless;
+    let keys = comparison.keys + comparison.unassigned;
     Some(text::removal(
-        whose,
+        config_format,
         leaving.name.as_str(),
         keys,
-        leaving.theirs,
-        removal.theirs,
-        removal.ours,
+        leaving.in_system,
+        removal.in_system,
+        removal.on_ring,
     ))
 }
 
-fn headings(whose: SystemText) -> Html {
-    let sides = [text::system(whose), text::OURS];
+fn headings(config_format: ConfigFormat) -> Html {
+    let sides = [text::system(config_format), text::RING_NAME];
     html! {
         <>
             <col />
@@ -229,37 +230,37 @@ fn headings(whose: SystemText) -> Html {
     }
 }
 
-fn cells(part: Part) -> Html {
+fn cells(share: Share) -> Html {
     html! {
         <>
             <td class="number">
-                { count(part.keys) }
-                <span class="share">{ percent_of(part.keys, part.of) }</span>
+                { count(share.keys) }
+                <span class="share">{ percent_of(share.keys, share.total) }</span>
             </td>
-            <td class="number">{ part.over.map_or_else(|| text::NONE.to_owned(), factor) }</td>
+            <td class="number">{ share.fair_ratio.map_or_else(|| text::NONE.to_owned(), factor) }</td>
         </>
     }
 }
 
 #[derive(PartialEq, Properties)]
-struct LeavingProps {
+struct RemovalSelectProps {
     /// The index and name of each candidate.
     nodes: Vec<(usize, AttrValue)>,
     leaving: Option<usize>,
-    choose: Callback<Option<usize>>,
+    on_select: Callback<Option<usize>>,
 }
 
 /// Renders the drop-down that selects the node to remove.
 #[component]
-fn Leaving(props: &LeavingProps) -> Html {
+fn RemovalSelect(props: &RemovalSelectProps) -> Html {
     let onchange = {
-        let (choose, nodes) = (props.choose.clone(), props.nodes.clone());
+        let (on_select, nodes) = (props.on_select.clone(), props.nodes.clone());
         Callback::from(move |event: Event| {
             let select = event.target_dyn_into::<HtmlSelectElement>();
-            let place = select.and_then(|select| usize::try_from(select.selected_index()).ok());
+            let index = select.and_then(|select| usize::try_from(select.selected_index()).ok());
             // The first option means "the fullest node".
-            let chosen = place.and_then(|place| nodes.get(place.checked_sub(1)?));
-            choose.emit(chosen.map(|(number, _)| *number));
+            let chosen = index.and_then(|index| nodes.get(index.checked_sub(1)?));
+            on_select.emit(chosen.map(|(node_index, _)| *node_index));
         })
     };
     html! {
@@ -267,8 +268,10 @@ fn Leaving(props: &LeavingProps) -> Html {
             <span class="field-label">{ text::LEAVING }</span>
             <select class="input" {onchange}>
                 <option selected={props.leaving.is_none()}>{ text::FULLEST }</option>
-                for (number, name) in &props.nodes {
-                    <option key={*number} selected={props.leaving == Some(*number)}>{ name }</option>
+                for (node_index, name) in &props.nodes {
+                    <option key={*node_index} selected={props.leaving == Some(*node_index)}>
+                        { name }
+                    </option>
                 }
             </select>
         </label>

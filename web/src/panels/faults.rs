@@ -15,17 +15,18 @@ use yew::{
 };
 
 use self::model::{
-    Down, apart_with, conditions, counts, is_down, is_replaceable, left_out, there, troubled,
+    Replaceable, affected, conditions, counts, fault_targets, is_down, is_replaceable, omitted,
+    partition_with,
 };
 use self::replace::Replace;
 use crate::engine::state::{Refusals, Section};
 use crate::hooks::{use_dispatch, use_engine};
-use crate::ui::click::once;
+use crate::ui::click::on_single_click;
 use crate::ui::numbers::count;
-use crate::ui::palette::Look;
+use crate::ui::palette::ColourScheme;
 use crate::ui::state::Action;
 use crate::ui::swatch::Swatch;
-use crate::ui::text_field::complaint;
+use crate::ui::text_field::inline_error;
 
 /// Properties of [`Faults`].
 #[derive(Clone, Debug, PartialEq, Properties)]
@@ -37,7 +38,7 @@ pub struct Props {
     /// Whether the panel is open.
     pub is_open: bool,
     /// The active colour scheme.
-    pub look: Look,
+    pub scheme: ColourScheme,
     /// The commands that the engine most recently refused.
     pub refusals: Refusals,
 }
@@ -51,9 +52,9 @@ pub fn Faults(props: &Props) -> Html {
         return Html::default();
     };
     let (nodes, hints) = counts(table);
-    let is_uneasy = nodes > 0 || hints > 0;
+    let has_faults = nodes > 0 || hints > 0;
     html! {
-        <section class={classes!("settings", "faults", is_uneasy.then_some("uneasy"))} aria-label={text::TITLE}>
+        <section class={classes!("settings", "faults", has_faults.then_some("uneasy"))} aria-label={text::TITLE}>
             <button
                 class="settings-toggle"
                 aria-expanded={props.is_open.to_string()}
@@ -68,7 +69,7 @@ pub fn Faults(props: &Props) -> Html {
                 if props.is_open {
                     <div class="settings-fields">
                         <Actions ..props.clone() />
-                        <Troubled ..props.clone() />
+                        <AffectedNodes ..props.clone() />
                         <p class="settings-note">{ text::NOTE }</p>
                     </div>
                 }
@@ -83,19 +84,20 @@ fn Actions(props: &Props) -> Html {
     let engine = use_engine();
     // Track the target by name, because a replacement node keeps the name but not the id.
     let chosen = use_state_eq(|| None::<String>);
-    let in_focus = props.nodes.get().zip(props.selected);
-    let in_focus = in_focus.and_then(|(table, node)| there(table).find(|row| row.id == node));
-    let in_focus = in_focus.map(|row| row.name.to_string());
-    let newly = chosen.clone();
-    use_effect_with(in_focus, move |name| {
+    let selected_name = props.nodes.get().zip(props.selected);
+    let selected_name =
+        selected_name.and_then(|(table, node)| fault_targets(table).find(|row| row.id == node));
+    let selected_name = selected_name.map(|row| row.name.to_string());
+    let chosen_handle = chosen.clone();
+    use_effect_with(selected_name, move |name| {
         // Keep the target when the selection is cleared.
         if name.is_some() {
-            newly.set(name.clone());
+            chosen_handle.set(name.clone());
         }
     });
     let list = use_node_ref();
     let shown = list.clone();
-    let name = chosen_row(props, chosen.as_deref()).map(|row| row.name.to_string());
+    let name = target_row(props, chosen.as_deref()).map(|row| row.name.to_string());
     use_effect_with((name, props.nodes.revision()), move |(name, _)| {
         // Set the value directly: `selected` attributes are ignored once the user has chosen.
         if let (Some(list), Some(name)) = (shown.cast::<HtmlSelectElement>(), name) {
@@ -105,89 +107,91 @@ fn Actions(props: &Props) -> Html {
     let Some(table) = props.nodes.get() else {
         return Html::default();
     };
-    let Some(row) = chosen_row(props, chosen.as_deref()) else {
+    let Some(row) = target_row(props, chosen.as_deref()) else {
         return Html::default();
     };
     let onchange = Callback::from(move |event: Event| {
         let select = event.target_dyn_into::<HtmlSelectElement>();
         chosen.set(select.map(|select| select.value()));
     });
-    let does = |label: &'static str, fault: Fault| {
+    let fault_button = |label: &'static str, fault: Fault| {
         let engine = engine.clone();
-        let onclick = once(move || engine.send(Command::Fault(fault.clone())));
+        let onclick = on_single_click(move || engine.send(Command::Fault(fault.clone())));
         html! { <button class="button" {onclick}>{ label }</button> }
     };
-    let refusal = props.refusals.why(&Subject::Fault);
+    let refusal = props.refusals.reason(&Subject::Fault);
     let is_down = is_down(row);
     html! {
         <div class="fault-actions">
             <label class="inline" for="fault-node">{ text::NODE }</label>
             <select id="fault-node" ref={list} class="input" {onchange}>
-                for offered in there(table) {
-                    <option key={offered.id.0} value={offered.name.to_string()}>{ offered.name.as_str() }</option>
+                for candidate in fault_targets(table) {
+                    <option key={candidate.id.0} value={candidate.name.to_string()}>
+                        { candidate.name.as_str() }
+                    </option>
                 }
             </select>
             if row.condition == Condition::Paused {
-                { does(text::RESUME, Fault::Resume(row.id)) }
+                { fault_button(text::RESUME, Fault::Resume(row.id)) }
             } else if !is_down {
-                { does(text::PAUSE, Fault::Pause(row.id)) }
+                { fault_button(text::PAUSE, Fault::Pause(row.id)) }
             }
             if row.is_apart {
-                { does(text::RECONNECT, Fault::Partition(apart_with(table, row.id, false))) }
+                { fault_button(text::RECONNECT, Fault::Partition(partition_with(table, row.id, false))) }
             } else {
-                { does(text::CUT_OFF, Fault::Partition(apart_with(table, row.id, true))) }
+                { fault_button(text::CUT_OFF, Fault::Partition(partition_with(table, row.id, true))) }
             }
             if is_down {
-                { does(text::RESTART, Fault::Restart(row.id)) }
+                { fault_button(text::RESTART, Fault::Restart(row.id)) }
             } else {
-                { does(text::CRASH, Fault::Crash(row.id)) }
+                { fault_button(text::CRASH, Fault::Crash(row.id)) }
             }
             if is_replaceable(row) {
                 <Replace
                     id="replace"
-                    down={Rc::new(Down::of(table))}
+                    down={Rc::new(Replaceable::new(table))}
                     refusals={props.refusals.clone()}
                 />
             }
             if row.condition != Condition::Wiped {
-                { does(text::WIPE, Fault::Wipe(row.id)) }
+                { fault_button(text::WIPE, Fault::Wipe(row.id)) }
             }
-            { does(text::HEAL, Fault::Heal) }
-            { complaint("fault-error", refusal.as_ref()) }
+            { fault_button(text::HEAL, Fault::Heal) }
+            { inline_error("fault-error", refusal.as_ref()) }
         </div>
     }
 }
 
 /// Returns the target node: the one called `name`, else the selected one, else the first.
-fn chosen_row<'a>(props: &'a Props, name: Option<&str>) -> Option<&'a NodeRow> {
+fn target_row<'a>(props: &'a Props, name: Option<&str>) -> Option<&'a NodeRow> {
     let table = props.nodes.get()?;
-    let row = there(table).find(|row| Some(row.name.as_str()) == name);
-    let row = row.or_else(|| there(table).find(|row| Some(row.id) == props.selected));
-    row.or_else(|| there(table).next())
+    let row = fault_targets(table).find(|row| Some(row.name.as_str()) == name);
+    let row = row.or_else(|| fault_targets(table).find(|row| Some(row.id) == props.selected));
+    row.or_else(|| fault_targets(table).next())
 }
 
 /// Renders the affected nodes with their actual condition and their detected health.
 #[component]
-fn Troubled(props: &Props) -> Html {
+fn AffectedNodes(props: &Props) -> Html {
     let Some(table) = props.nodes.get() else {
         return Html::default();
     };
-    let shown: Vec<&NodeRow> = troubled(table).collect();
+    let shown: Vec<&NodeRow> = affected(table).collect();
     if shown.is_empty() {
         return Html::default();
     }
-    let left_out = left_out(table);
+    let omitted = omitted(table);
     html! {
         <>
             <div class="troubled">
                 <table>
-                    <caption class="hidden">{ text::TROUBLED }</caption>
+                    <caption class="hidden">{ text::AFFECTED }</caption>
                     <thead>
                         <tr>
                             for heading in [
                                 text::NODE,
                                 text::CONDITION,
-                                text::BELIEVED,
+                                text::HEALTH,
                             ] {
                                 <th scope="col">{ heading }</th>
                             }
@@ -198,12 +202,12 @@ fn Troubled(props: &Props) -> Html {
                     </thead>
                     <tbody>
                         for row in shown {
-                            { troubled_row(row, props.look) }
+                            { affected_row(row, props.scheme) }
                         }
                     </tbody>
                 </table>
-                if left_out > 0 {
-                    <p class="field-note">{ text::left_out(left_out) }</p>
+                if omitted > 0 {
+                    <p class="field-note">{ text::omitted(omitted) }</p>
                 }
             </div>
             <ul class="advice">
@@ -215,11 +219,11 @@ fn Troubled(props: &Props) -> Html {
     }
 }
 
-fn troubled_row(row: &NodeRow, look: Look) -> Html {
+fn affected_row(row: &NodeRow, scheme: ColourScheme) -> Html {
     html! {
         <tr key={row.id.0}>
             <th scope="row">
-                <Swatch node={row.id} name={row.name.to_string()} {look} />
+                <Swatch node={row.id} name={row.name.to_string()} {scheme} />
                 { " " }
                 { row.name.as_str() }
             </th>

@@ -16,9 +16,9 @@ use yew::{AttrValue, Callback, Html, Properties, component, html, use_state_eq};
 use self::transfer::Transfer;
 use crate::engine::pace::Pace;
 use crate::engine::state::Section;
-use crate::hooks::{Linked, address_of, use_dispatch, use_engine};
+use crate::hooks::{LinkMapper, url_for, use_dispatch, use_engine};
 use crate::panels::shortcuts::text as shortcuts_text;
-use crate::panels::verdict::model::deed;
+use crate::panels::verdict::model::describe_action;
 use crate::ui::numbers::clock;
 use crate::ui::state::{Action, Theme};
 
@@ -26,9 +26,9 @@ use crate::ui::state::{Action, Theme};
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
     /// The current cluster spec.
-    pub situation: Section<Arc<Situation>>,
+    pub spec: Section<Arc<Situation>>,
     /// Maps the current spec to the one that a link should contain.
-    pub linked: Linked,
+    pub link_mapper: LinkMapper,
     /// The current simulated time.
     pub now: Instant,
     /// The selected simulation speed.
@@ -54,8 +54,8 @@ pub fn Header(props: &Props) -> Html {
     html! {
         <header class="header">
             <h1 class="brand">{ text::NAME }</h1>
-            if let Some(situation) = props.situation.get() {
-                <span class="seed">{ text::seed(situation.seed) }</span>
+            if let Some(spec) = props.spec.get() {
+                <span class="seed">{ text::seed(spec.seed) }</span>
             }
             <span class="clock" title={text::CLOCK}>
                 <span class="hidden">{ text::CLOCK }</span>
@@ -68,7 +68,7 @@ pub fn Header(props: &Props) -> Html {
                 }
             </div>
             <UndoButtons undo={props.undo.clone()} redo={props.redo.clone()} />
-            <CopyLink situation={props.situation.clone()} linked={props.linked.clone()} />
+            <CopyLink spec={props.spec.clone()} link_mapper={props.link_mapper.clone()} />
             <ThemeControl theme={props.theme} />
             <ShortcutsButton />
         </header>
@@ -107,23 +107,25 @@ struct UndoProps {
 fn UndoButtons(props: &UndoProps) -> Html {
     let engine = use_engine();
     // The buttons use `aria-disabled`, because a natively disabled button would lose focus.
-    let send = |deed: &Option<Deed>, command: Command| {
-        let (engine, is_off) = (engine.clone(), deed.is_none());
+    let send = |action: &Option<Deed>, command: Command| {
+        let (engine, is_disabled) = (engine.clone(), action.is_none());
         Callback::from(move |_| {
-            if !is_off {
+            if !is_disabled {
                 engine.send(command.clone());
             }
         })
     };
-    let title = |deed_of: Option<&Deed>, word: fn(&str) -> String, plain: &str| {
-        AttrValue::from(deed_of.map_or_else(|| plain.to_owned(), |done| word(&deed(done))))
+    let title = |action: Option<&Deed>, describe: fn(&str) -> String, plain: &str| {
+        AttrValue::from(
+            action.map_or_else(|| plain.to_owned(), |done| describe(&describe_action(done))),
+        )
     };
     html! {
         <div class="header-group">
             <button
                 class="button"
                 aria-disabled={props.undo.is_none().to_string()}
-                title={title(props.undo.as_ref(), text::undo_of, text::UNDO)}
+                title={title(props.undo.as_ref(), text::undo_tooltip, text::UNDO)}
                 onclick={send(&props.undo, Command::Undo)}
             >
                 { text::UNDO }
@@ -131,7 +133,7 @@ fn UndoButtons(props: &UndoProps) -> Html {
             <button
                 class="button"
                 aria-disabled={props.redo.is_none().to_string()}
-                title={title(props.redo.as_ref(), text::redo_of, text::REDO)}
+                title={title(props.redo.as_ref(), text::redo_tooltip, text::REDO)}
                 onclick={send(&props.redo, Command::Redo)}
             >
                 { text::REDO }
@@ -142,25 +144,25 @@ fn UndoButtons(props: &UndoProps) -> Html {
 
 #[derive(PartialEq, Properties)]
 struct CopyLinkProps {
-    situation: Section<Arc<Situation>>,
-    linked: Linked,
+    spec: Section<Arc<Situation>>,
+    link_mapper: LinkMapper,
 }
 
 #[component]
 fn CopyLink(props: &CopyLinkProps) -> Html {
     let label = use_state_eq(|| text::COPY_LINK);
     let onclick = {
-        let (label, situation) = (label.clone(), props.situation.clone());
-        let linked = props.linked.clone();
+        let (label, spec) = (label.clone(), props.spec.clone());
+        let link_mapper = props.link_mapper.clone();
         Callback::from(move |_| {
-            let Some(situation) = situation.get() else {
+            let Some(spec) = spec.get() else {
                 return;
             };
-            let written = write_link(&linked.emit(situation.clone()));
+            let written = write_link(&link_mapper.emit(spec.clone()));
             let label = label.clone();
             spawn_local(async move {
                 label.set(match written {
-                    Err(why) => why,
+                    Err(reason) => reason,
                     Ok(written) => match JsFuture::from(written).await {
                         Ok(_) => text::LINK_COPIED,
                         Err(_) => text::LINK_NOT_COPIED,
@@ -174,9 +176,9 @@ fn CopyLink(props: &CopyLinkProps) -> Html {
 }
 
 /// Starts copying the link to the clipboard, or returns a message that explains why it cannot.
-fn write_link(situation: &Situation) -> Result<Promise, &'static str> {
+fn write_link(spec: &Situation) -> Result<Promise, &'static str> {
     // Build the URL afresh, because the address bar is updated with a delay.
-    let address = address_of(situation).ok_or(text::LINK_TOO_LARGE)?;
+    let address = url_for(spec).ok_or(text::LINK_TOO_LARGE)?;
     let clipboard = window().map(|page| page.navigator().clipboard());
     // The clipboard API is unavailable over plain HTTP.
     let clipboard = clipboard.filter(|clipboard| !clipboard.is_undefined());

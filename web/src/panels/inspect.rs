@@ -16,15 +16,15 @@ use yew::{AttrValue, Callback, Html, Properties, component, html, use_node_ref, 
 use crate::engine::state::Section;
 use crate::hooks::use_dispatch;
 use crate::panels::nodes::model::{name_of, row_of};
-use crate::ui::numbers::{bytes, percent, percent_of, ratio, short_count, token, typed_token};
-use crate::ui::palette::Look;
+use crate::ui::numbers::{bytes, parse_token, percent, percent_of, ratio, short_count, token};
+use crate::ui::palette::ColourScheme;
 use crate::ui::state::Action;
 use crate::ui::swatch::Swatch;
 use crate::ui::text as ui_text;
-use crate::ui::text_field::{TextField, typed};
+use crate::ui::text_field::{TextField, input_value};
 
 /// The maximum number of tokens listed. The canvas shows the rest.
-const TOKENS_WRITTEN: usize = 12;
+const TOKENS_LISTED_MAX: usize = 12;
 
 /// Properties of [`Inspect`].
 #[derive(Clone, Debug, PartialEq, Properties)]
@@ -34,24 +34,24 @@ pub struct Props {
     /// The node table.
     pub nodes: Section<NodeTable>,
     /// The active colour scheme.
-    pub look: Look,
+    pub scheme: ColourScheme,
 }
 
 /// Renders the search form and the details of the inspected range or node.
 #[component]
 pub fn Inspect(props: &Props) -> Html {
-    let sought = use_state_eq(|| None::<String>);
-    let seek = {
-        let sought = sought.clone();
-        Callback::from(move |key| sought.set(key))
+    let searched_key = use_state_eq(|| None::<String>);
+    let on_search = {
+        let searched_key = searched_key.clone();
+        Callback::from(move |key| searched_key.set(key))
     };
     html! {
         <section class="panel inspect" aria-labelledby="inspect-title">
             <header class="panel-header">
-                <h2 id="inspect-title">{ text::INSPECT }</h2>
-                <Find {seek} />
+                <h2 id="inspect-title">{ text::TITLE }</h2>
+                <Find {on_search} />
             </header>
-            { facts(props, sought.as_deref()) }
+            { details(props, searched_key.as_deref()) }
         </section>
     }
 }
@@ -59,36 +59,36 @@ pub fn Inspect(props: &Props) -> Html {
 #[derive(PartialEq, Properties)]
 struct FindProps {
     /// Called with the key being searched for, or `None` if the user entered a token.
-    seek: Callback<Option<String>>,
+    on_search: Callback<Option<String>>,
 }
 
 #[component]
 fn Find(props: &FindProps) -> Html {
     let dispatch = use_dispatch();
     let field = use_node_ref();
-    let wrong = use_state_eq(|| false);
+    let error = use_state_eq(|| false);
     let onsubmit = {
-        let (field, wrong, seek) = (field.clone(), wrong.clone(), props.seek.clone());
+        let (field, error, on_search) = (field.clone(), error.clone(), props.on_search.clone());
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
-            let typed = typed(&field);
-            if typed.is_empty() {
+            let input = input_value(&field);
+            if input.is_empty() {
                 return;
             }
-            let (token, key) = match typed_token(&typed) {
-                None => (Ok(token_of(typed.as_bytes())), Some(typed)),
+            let (token, key) = match parse_token(&input) {
+                None => (Ok(token_of(input.as_bytes())), Some(input)),
                 Some(token) => (token, None),
             };
-            wrong.set(token.is_err());
+            error.set(token.is_err());
             if let Ok(token) = token {
-                seek.emit(key);
+                on_search.emit(key);
                 dispatch.dispatch(Action::Find(token));
             }
         })
     };
     let oninput = {
-        let wrong = wrong.clone();
-        Callback::from(move |_: InputEvent| wrong.set(false))
+        let error = error.clone();
+        Callback::from(move |_: InputEvent| error.set(false))
     };
     html! {
         <form class="find" {onsubmit}>
@@ -96,9 +96,9 @@ fn Find(props: &FindProps) -> Html {
                 id="find"
                 class="grow"
                 label={text::FIND}
-                hint={text::FIND_HINT}
-                wrong={wrong.then_some(AttrValue::Static(text::NOT_A_TOKEN))}
-                is_bare={true}
+                placeholder={text::FIND_HINT}
+                error={error.then_some(AttrValue::Static(text::NOT_A_TOKEN))}
+                hide_label={true}
                 input={field}
                 {oninput}
             />
@@ -107,12 +107,12 @@ fn Find(props: &FindProps) -> Html {
     }
 }
 
-fn facts(props: &Props, sought: Option<&str>) -> Html {
+fn details(props: &Props, searched_key: Option<&str>) -> Html {
     let nothing = || html! { <p class="empty">{ text::NOTHING }</p> };
     let (Some(inspection), Some(table)) = (props.inspection.get(), props.nodes.get()) else {
         return nothing();
     };
-    let owners = |owners: &[NodeId]| owner_list(owners, table, props.look);
+    let owners = |owners: &[NodeId]| owner_list(owners, table, props.scheme);
     let hottest_keys = |hottest: &[KeyLoad]| hottest_keys(hottest, table.total.requests);
     match inspection {
         Inspection::Nothing => nothing(),
@@ -125,10 +125,10 @@ fn facts(props: &Props, sought: Option<&str>) -> Html {
             load,
             hottest,
         } => {
-            let sought = sought.filter(|key| token_of(key.as_bytes()) == *at);
-            let found = sought.map(|key| text::found(key, &token(*at), *has_key).into());
+            let searched_key = searched_key.filter(|key| token_of(key.as_bytes()) == *at);
+            let found = searched_key.map(|key| text::found(key, &token(*at), *has_key).into());
             let found = found.map(|found| (text::FOUND, found));
-            fact_list(found.into_iter().chain([
+            detail_list(found.into_iter().chain([
                 (text::RANGE, range_line(*range, *share)),
                 (text::OWNERS, owners(list)),
                 (text::LOAD, load_line(*load)),
@@ -142,7 +142,7 @@ fn facts(props: &Props, sought: Option<&str>) -> Html {
             hottest,
         } => {
             let load = row_of(table, *node).map_or_else(Load::default, |row| row.primary);
-            fact_list([
+            detail_list([
                 (text::NODE, owners(&[*node])),
                 (text::LOAD, load_line(load)),
                 (text::HOTTEST, hottest_keys(hottest)),
@@ -152,12 +152,12 @@ fn facts(props: &Props, sought: Option<&str>) -> Html {
     }
 }
 
-fn fact_list(facts: impl IntoIterator<Item = (&'static str, Html)>) -> Html {
+fn detail_list(details: impl IntoIterator<Item = (&'static str, Html)>) -> Html {
     html! {
         <dl class="facts">
-            for (name, fact) in facts {
+            for (name, detail) in details {
                 <dt>{ name }</dt>
-                <dd>{ fact }</dd>
+                <dd>{ detail }</dd>
             }
         </dl>
     }
@@ -167,29 +167,32 @@ fn range_line(range: TokenRange, share: f64) -> Html {
     let after = Token(range.to.0.wrapping_add(1));
     html! {
         <div class="range-line">
-            <Neighbour place={range.after} label={text::BEFORE} glyph="‹" />
+            <Neighbour target={range.after} label={text::BEFORE} glyph="‹" />
             <code>{ ui_text::range(&token(range.after), &token(range.to)) }</code>
-            <Neighbour place={after} label={text::AFTER} glyph="›" />
+            <Neighbour target={after} label={text::AFTER} glyph="›" />
             <span class="range-share">{ percent(share) }</span>
         </div>
     }
 }
 
 fn load_line(load: Load) -> Html {
-    let requests = text::requests_in_short(load.requests, &short_count(load.requests));
+    let requests = text::short_requests(load.requests, &short_count(load.requests));
     text::load(load.keys, &requests, &bytes(load.bytes)).into()
 }
 
 fn token_list(tokens: &[Token], tokens_left_out: u32) -> Html {
     let all = tokens.len() as u64 + u64::from(tokens_left_out);
-    let left_out = all.saturating_sub(TOKENS_WRITTEN as u64);
-    let written = tokens.iter().take(TOKENS_WRITTEN).map(|&one| token(one));
+    let omitted = all.saturating_sub(TOKENS_LISTED_MAX as u64);
+    let listed = tokens
+        .iter()
+        .take(TOKENS_LISTED_MAX)
+        .map(|&value| token(value));
     html! {
         <details class="tokens">
             <summary>{ text::tokens(all) }</summary>
-            <code>{ written.collect::<Vec<_>>().join("  ") }</code>
-            if left_out > 0 {
-                <p class="empty">{ text::tokens_left_out(left_out) }</p>
+            <code>{ listed.collect::<Vec<_>>().join("  ") }</code>
+            if omitted > 0 {
+                <p class="empty">{ text::tokens_left_out(omitted) }</p>
             }
         </details>
     }
@@ -197,7 +200,7 @@ fn token_list(tokens: &[Token], tokens_left_out: u32) -> Html {
 
 #[derive(PartialEq, Properties)]
 struct NeighbourProps {
-    place: Token,
+    target: Token,
     label: &'static str,
     glyph: &'static str,
 }
@@ -205,8 +208,8 @@ struct NeighbourProps {
 #[component]
 fn Neighbour(props: &NeighbourProps) -> Html {
     let dispatch = use_dispatch();
-    let place = props.place;
-    let onclick = Callback::from(move |_: MouseEvent| dispatch.dispatch(Action::Find(place)));
+    let target = props.target;
+    let onclick = Callback::from(move |_: MouseEvent| dispatch.dispatch(Action::Find(target)));
     html! {
         <button class="button quiet square small" aria-label={props.label} title={props.label} {onclick}>
             { props.glyph }
@@ -214,12 +217,12 @@ fn Neighbour(props: &NeighbourProps) -> Html {
     }
 }
 
-fn owner_list(owners: &[NodeId], table: &NodeTable, look: Look) -> Html {
+fn owner_list(owners: &[NodeId], table: &NodeTable, scheme: ColourScheme) -> Html {
     html! {
         <span class="owners">
             for &owner in owners {
                 <span class="owner">
-                    <Swatch node={owner} name={Rc::<str>::from(name_of(table, owner))} {look} />
+                    <Swatch node={owner} name={Rc::<str>::from(name_of(table, owner))} {scheme} />
                     { name_of(table, owner) }
                 </span>
             }
@@ -231,12 +234,12 @@ fn hottest_keys(hottest: &[KeyLoad], total: u64) -> Html {
     if hottest.is_empty() {
         return text::NONE_HOT.into();
     }
-    let most = hottest.first().map_or(0, |key| key.requests);
+    let max = hottest.first().map_or(0, |key| key.requests);
     html! {
         <ol class="hottest" aria-label={text::HOTTEST}>
             for (key, name) in hottest.iter().map(|key| (key, String::from_utf8_lossy(&key.key))) {
                 <li
-                    style={format!("--now: {:.4}", ratio(key.requests, most))}
+                    style={format!("--now: {:.4}", ratio(key.requests, max))}
                     title={format!("{name}: {}", text::requests(key.requests))}
                 >
                     <span class="hottest-key">{ &*name }</span>

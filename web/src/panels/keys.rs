@@ -15,10 +15,12 @@ use yew::{AttrValue, Callback, Children, Event, Html, Properties, component, htm
 use self::generator::Generator;
 use crate::engine::state::Section;
 use crate::hooks::{use_dispatch, use_engine};
-use crate::panels::topology::FromText;
+use crate::panels::topology::ConfigImport;
 use crate::ui::numbers::ratio;
 use crate::ui::state::{Action, KeyChoice};
-use crate::wire::{Comparing, Comparison, LoadingState, Report, SAMPLE_NAME, TopologyRead};
+use crate::wire::{
+    Comparison, ComparisonStatus, LoadOutcome, LoadingState, ParsedConfig, SAMPLE_NAME,
+};
 
 /// Properties of [`Keys`].
 #[derive(Clone, Debug, PartialEq, Properties)]
@@ -26,19 +28,19 @@ pub struct Props {
     /// The selected tab.
     pub choice: KeyChoice,
     /// The current cluster spec.
-    pub situation: Section<Arc<Situation>>,
+    pub spec: Section<Arc<Situation>>,
     /// The number of keys on the ring.
     pub keys: Option<u64>,
     /// The progress of the running key load.
     pub loading: Option<LoadingState>,
     /// The outcome of the latest key load.
-    pub report: Option<Rc<Report>>,
+    pub report: Option<Rc<LoadOutcome>>,
     /// The result of parsing the latest imported configuration.
-    pub topology: Rc<TopologyRead>,
+    pub topology: Rc<ParsedConfig>,
     /// The number of configurations parsed so far.
-    pub reads: u32,
+    pub parse_count: u32,
     /// The status of the comparison with the imported system.
-    pub comparing: Comparing,
+    pub comparison_status: ComparisonStatus,
     /// The latest finished comparison.
     pub comparison: Option<Rc<Comparison>>,
     /// The engine's reason for refusing a cluster spec.
@@ -57,8 +59,8 @@ pub fn Keys(props: &Props) -> Html {
         .report
         .as_ref()
         .filter(|report| is_shown(report, props));
-    let is_loaded = |report: &Rc<Report>| matches!(**report, Report::Loaded(_));
-    let tells_what_stands = props.loading.is_some() || report.is_some_and(is_loaded);
+    let is_loaded = |report: &Rc<LoadOutcome>| matches!(**report, LoadOutcome::Loaded(_));
+    let has_status = props.loading.is_some() || report.is_some_and(is_loaded);
     html! {
         <section class="panel keys" aria-labelledby="keys-title">
             <header class="panel-header">
@@ -75,33 +77,33 @@ pub fn Keys(props: &Props) -> Html {
                 </div>
             </header>
             if props.choice == KeyChoice::Sample {
-                <Sample situation={props.situation.clone()} keys={props.keys} />
+                <Sample spec={props.spec.clone()} keys={props.keys} />
             }
             // Keep hidden tabs mounted, so that input is preserved and a comparison continues.
             <div hidden={props.choice != KeyChoice::Generated}>
-                <Generator standing={generated(props)} />
+                <Generator current={generated(props)} />
             </div>
             <div hidden={props.choice != KeyChoice::Own}>
-                <Own>
-                    <FromText
-                        situation={props.situation.clone()}
-                        read={props.topology.clone()}
-                        reads={props.reads}
-                        comparing={props.comparing.clone()}
+                <FileSource>
+                    <ConfigImport
+                        spec={props.spec.clone()}
+                        parsed={props.topology.clone()}
+                        parse_count={props.parse_count}
+                        comparison_status={props.comparison_status.clone()}
                         comparison={props.comparison.clone()}
                     />
-                </Own>
+                </FileSource>
             </div>
             if let Some(loading) = &props.loading {
                 <Loading loading={loading.clone()} />
             }
             // Rendered even when empty, so that screen readers announce later content.
             <div class="said" role="status">
-                { report.map(|report| ended(report)).unwrap_or_default() }
+                { report.map(|report| outcome(report)).unwrap_or_default() }
             </div>
             { report.map(|report| bad_rows(report)).unwrap_or_default() }
-            if !tells_what_stands {
-                { standing(props) }
+            if !has_status {
+                { loaded_dataset(props) }
             }
             if let Some(refusal) = &props.refusal {
                 <p class="refusal" role="alert">{ refusal }</p>
@@ -112,7 +114,7 @@ pub fn Keys(props: &Props) -> Html {
 
 #[derive(PartialEq, Properties)]
 struct SampleProps {
-    situation: Section<Arc<Situation>>,
+    spec: Section<Arc<Situation>>,
     keys: Option<u64>,
 }
 
@@ -120,14 +122,14 @@ struct SampleProps {
 fn Sample(props: &SampleProps) -> Html {
     let engine = use_engine();
     let load = Callback::from(move |_: MouseEvent| engine.load(KeySource::Sample));
-    let stands = props
-        .situation
+    let is_current = props
+        .spec
         .get()
-        .is_some_and(|stands| stands.keys == KeySource::Sample && props.keys != Some(0));
+        .is_some_and(|spec| spec.keys == KeySource::Sample && props.keys != Some(0));
     html! {
         <div class="source">
             <p>{ text::SAMPLE }</p>
-            if !stands {
+            if !is_current {
                 <button class="button primary" onclick={load}>{ text::LOAD_SAMPLE }</button>
             }
         </div>
@@ -135,13 +137,13 @@ fn Sample(props: &SampleProps) -> Html {
 }
 
 #[derive(PartialEq, Properties)]
-struct OwnProps {
+struct FileSourceProps {
     /// Further import controls, rendered below the file picker.
     children: Children,
 }
 
 #[component]
-fn Own(props: &OwnProps) -> Html {
+fn FileSource(props: &FileSourceProps) -> Html {
     let engine = use_engine();
     let onchange = Callback::from(move |event: Event| {
         let input = event.target().and_then(|input| input.dyn_into().ok());
@@ -191,48 +193,48 @@ fn Loading(props: &LoadingProps) -> Html {
 
 /// Returns whether to show `report`. A success appears on its source's tab while those keys are on
 /// the ring; a failure or cancellation appears on every tab.
-fn is_shown(report: &Report, props: &Props) -> bool {
-    let (Report::Loaded(loaded), Some(situation)) = (report, props.situation.get()) else {
+fn is_shown(report: &LoadOutcome, props: &Props) -> bool {
+    let (LoadOutcome::Loaded(loaded), Some(spec)) = (report, props.spec.get()) else {
         return true;
     };
-    let is_on_the_ring = match &situation.keys {
+    let is_loaded = match &spec.keys {
         KeySource::Own { label, keys } => (label, *keys) == (&loaded.label, loaded.total.keys),
         KeySource::Sample => loaded.label == SAMPLE_NAME,
-        KeySource::Generated(population) => {
-            loaded.label.is_empty() && loaded.total.keys == u64::from(population.keys)
+        KeySource::Generated(dataset) => {
+            loaded.label.is_empty() && loaded.total.keys == u64::from(dataset.keys)
         }
     };
-    is_on_the_ring && KeyChoice::of(&situation.keys) == props.choice
+    is_loaded && KeyChoice::from_source(&spec.keys) == props.choice
 }
 
 /// Returns the parameters of the loaded dataset, if it was generated.
 fn generated(props: &Props) -> Option<Population> {
-    match &props.situation.get()?.keys {
-        KeySource::Generated(population) => Some(*population),
+    match &props.spec.get()?.keys {
+        KeySource::Generated(dataset) => Some(*dataset),
         KeySource::Sample | KeySource::Own { .. } => None,
     }
 }
 
 /// Renders a description of the loaded dataset.
-fn standing(props: &Props) -> Html {
-    match (props.situation.get(), props.keys) {
-        (Some(situation), Some(keys)) => {
-            html! { <p class="report">{ text::standing(&situation.keys, keys) }</p> }
+fn loaded_dataset(props: &Props) -> Html {
+    match (props.spec.get(), props.keys) {
+        (Some(spec), Some(keys)) => {
+            html! { <p class="report">{ text::loaded_dataset(&spec.keys, keys) }</p> }
         }
         _ => Html::default(),
     }
 }
 
-fn ended(report: &Report) -> Html {
+fn outcome(report: &LoadOutcome) -> Html {
     let class = match report {
-        Report::Failed { .. } => "refusal",
-        Report::Loaded(_) | Report::Cancelled => "report",
+        LoadOutcome::Failed { .. } => "refusal",
+        LoadOutcome::Loaded(_) | LoadOutcome::Cancelled => "report",
     };
     html! { <p {class}>{ text::report(report) }</p> }
 }
 
-fn bad_rows(report: &Report) -> Html {
-    let Report::Loaded(loaded) = report else {
+fn bad_rows(report: &LoadOutcome) -> Html {
+    let LoadOutcome::Loaded(loaded) = report else {
         return Html::default();
     };
     let ImportReport {

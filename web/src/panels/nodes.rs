@@ -19,10 +19,10 @@ use yew::{
 use self::add::AddNode;
 use self::model::{Column, HEAD_HEIGHT, Order, ROW_HEIGHT, Scale, Window, present};
 use self::row::NodeRow;
-use crate::engine::state::{Refusals, Section, Wanted};
-use crate::hooks::{use_dispatch, use_late, use_size};
-use crate::panels::faults::model::{Down, is_replaceable};
-use crate::ui::palette::Look;
+use crate::engine::state::{PendingEdits, Refusals, Section};
+use crate::hooks::{use_deferred, use_dispatch, use_size};
+use crate::panels::faults::model::{Replaceable, is_replaceable};
+use crate::ui::palette::ColourScheme;
 use crate::ui::state::Action;
 
 /// The element id of the table's scroll container, which is the target of the skip link.
@@ -53,11 +53,11 @@ pub struct Props {
     /// The selected node.
     pub selected: Option<NodeId>,
     /// The active colour scheme.
-    pub look: Look,
+    pub scheme: ColourScheme,
     /// Whether the queue of layout changes is full.
     pub is_full: bool,
     /// Edits that the engine has not applied yet.
-    pub wanted: Wanted,
+    pub pending: PendingEdits,
     /// The commands that the engine most recently refused.
     pub refusals: Refusals,
 }
@@ -65,33 +65,33 @@ pub struct Props {
 /// Renders the node table and the forms for adding nodes.
 #[component]
 pub fn Nodes(props: &Props) -> Html {
-    let standing = props.nodes.get().map_or(0, |table| present(table).count());
-    let late = use_late(&props.nodes);
-    let is_late = late != props.nodes;
+    let current = props.nodes.get().map_or(0, |table| present(table).count());
+    let deferred = use_deferred(&props.nodes);
+    let is_deferred = deferred != props.nodes;
     let totals = props.nodes.get().map(|table| {
-        let standing = table
+        let current = table
             .rows
             .iter()
             .filter(|row| row.state != NodeState::Removed);
-        let points = standing
+        let virtual_nodes = current
             .clone()
             .map(|row| u64::from(row.virtual_nodes))
             .sum();
-        text::summary(standing.count() as u64, points)
+        text::summary(current.count() as u64, virtual_nodes)
     });
     html! {
         <section class="panel nodes" aria-labelledby="nodes-title">
             <header class="panel-header">
                 <h2 id="nodes-title">{ text::TITLE }</h2>
                 <AddNode
-                    room={NODES_MAX.saturating_sub(standing) as u32}
+                    capacity={NODES_MAX.saturating_sub(current) as u32}
                     is_full={props.is_full}
                     newest={newest(props)}
                     refusals={props.refusals.clone()}
                 />
             </header>
-            <div class="table-room" aria-busy={is_late.to_string()}>
-                <Table nodes={late} ..props.clone() />
+            <div class="table-room" aria-busy={is_deferred.to_string()}>
+                <Table nodes={deferred} ..props.clone() />
             </div>
             <footer class="panel-footer">
                 <span>{ totals.unwrap_or_default() }</span>
@@ -103,73 +103,78 @@ pub fn Nodes(props: &Props) -> Html {
 
 #[component]
 fn Table(props: &Props) -> Html {
-    let sight = use_node_ref();
-    let (width, height) = use_size(&sight);
+    let viewport = use_node_ref();
+    let (width, height) = use_size(&viewport);
     let scrolled = use_state_eq(|| 0.0_f64);
-    let (typed_in, standing) = (sight.clone(), use_mut_ref(Vec::<NodeId>::new));
+    let (viewport_ref, current) = (viewport.clone(), use_mut_ref(Vec::<NodeId>::new));
     // Incremented when a field loses focus, to trigger any sorting that was postponed.
-    let fields_left = use_state(|| 0_u32);
-    let wish = (props.nodes.clone(), props.order, *fields_left);
-    let prepared = use_memo(wish, |(nodes, order, _)| {
+    let blur_count = use_state(|| 0_u32);
+    let inputs = (props.nodes.clone(), props.order, *blur_count);
+    let layout = use_memo(inputs, |(nodes, order, _)| {
         let table = nodes.get()?;
-        let mut places = order.places(&table.rows);
+        let mut indices = order.sorted_indices(&table.rows);
         let id = |row: &usize| table.rows[*row].id;
-        let mut standing = standing.borrow_mut();
-        if typed_in.cast::<Element>().as_ref().is_some_and(is_typed_in) {
+        let mut current = current.borrow_mut();
+        if viewport_ref
+            .cast::<Element>()
+            .as_ref()
+            .is_some_and(has_active_input)
+        {
             // Keep the order while the user types. Moving the row would drop the focus, and further
             // keystrokes would trigger shortcuts.
-            let place = |row: &usize| standing.iter().position(|stands| *stands == id(row));
-            places.sort_by_cached_key(|row| place(row).unwrap_or(usize::MAX));
+            let previous_index =
+                |row: &usize| current.iter().position(|previous| *previous == id(row));
+            indices.sort_by_cached_key(|row| previous_index(row).unwrap_or(usize::MAX));
         }
-        *standing = places.iter().map(id).collect();
-        Some(Prepared {
-            places,
-            scale: Scale::of(table),
-            down: Rc::new(Down::of(table)),
+        *current = indices.iter().map(id).collect();
+        Some(TableLayout {
+            indices,
+            scale: Scale::new(table),
+            down: Rc::new(Replaceable::new(table)),
         })
     });
-    let edges = use_state_eq(Edges::default);
+    let overflow = use_state_eq(Overflow::default);
     let onscroll = {
-        let (sight, scrolled, edges) = (sight.clone(), scrolled.clone(), edges.clone());
+        let (viewport, scrolled, overflow) = (viewport.clone(), scrolled.clone(), overflow.clone());
         Callback::from(move |_: Event| {
-            if let Some(sight) = sight.cast::<Element>() {
+            if let Some(viewport) = viewport.cast::<Element>() {
                 // Round to whole rows, so that scrolling within a row causes no render.
-                scrolled.set((f64::from(sight.scroll_top()) / ROW_HEIGHT).floor() * ROW_HEIGHT);
-                edges.set(Edges::of(&sight));
+                scrolled.set((f64::from(viewport.scroll_top()) / ROW_HEIGHT).floor() * ROW_HEIGHT);
+                overflow.set(Overflow::measure(&viewport));
             }
         })
     };
-    let onfocusout = Callback::from(move |_: FocusEvent| fields_left.set(*fields_left + 1));
-    use_newcomers(props, &sight, height);
-    let rows = prepared
+    let onfocusout = Callback::from(move |_: FocusEvent| blur_count.set(*blur_count + 1));
+    use_scroll_to_joining(props, &viewport, height);
+    let rows = layout
         .as_ref()
         .as_ref()
-        .map_or(0, |prepared| prepared.places.len());
-    let (seen, laid) = (sight.clone(), edges.clone());
+        .map_or(0, |layout| layout.indices.len());
+    let (measured, on_resize) = (viewport.clone(), overflow.clone());
     use_effect_with(width as u32, move |_| {
-        if let Some(sight) = seen.cast::<Element>() {
-            laid.set(Edges::of(&sight));
+        if let Some(viewport) = measured.cast::<Element>() {
+            on_resize.set(Overflow::measure(&viewport));
         }
     });
     // New rows have not been laid out yet, so compute the overflow instead of measuring it.
-    let (counted, top) = (edges.clone(), *scrolled);
+    let (on_rows_change, top) = (overflow.clone(), *scrolled);
     use_effect_with((height as u32, rows), move |_| {
-        counted.set(Edges {
+        on_rows_change.set(Overflow {
             below: HEAD_HEIGHT + rows as f64 * ROW_HEIGHT - top - height > 1.0,
-            ..*counted
+            ..*on_rows_change
         });
     });
-    let more = classes!(
+    let class = classes!(
         "table-frame",
-        edges.below.then_some("more-below"),
-        edges.right.then_some("more-right"),
+        overflow.below.then_some("more-below"),
+        overflow.right.then_some("more-right"),
     );
-    let typed = sight.cast::<Element>().as_ref().and_then(typed_row);
+    let editing = viewport.cast::<Element>().as_ref().and_then(edited_node);
     html! {
-        <div class={more}>
-            <div class="table-box" ref={sight} {onscroll} {onfocusout} id={TABLE_ID} tabindex="-1">
-                if let (Some(table), Some(prepared)) = (props.nodes.get(), &*prepared) {
-                    { rows_in_sight(props, table, prepared, Window::of(rows, *scrolled, height), typed) }
+        <div class={class}>
+            <div class="table-box" ref={viewport} {onscroll} {onfocusout} id={TABLE_ID} tabindex="-1">
+                if let (Some(table), Some(layout)) = (props.nodes.get(), &*layout) {
+                    { visible_table(props, table, layout, Window::new(rows, *scrolled, height), editing) }
                 }
             </div>
         </div>
@@ -184,30 +189,32 @@ fn newest(props: &Props) -> Option<AttrValue> {
 
 /// Scrolls a node's row into view when it starts joining.
 #[hook]
-fn use_newcomers(props: &Props, sight: &NodeRef, height: f64) {
+fn use_scroll_to_joining(props: &Props, viewport: &NodeRef, height: f64) {
     let joining = props.nodes.get().and_then(|table| {
         let last = table.rows.last()?;
         (last.state == NodeState::Joining).then_some(last.id)
     });
-    let (table, order, sight) = (props.nodes.clone(), props.order, sight.clone());
+    let (table, order, viewport) = (props.nodes.clone(), props.order, viewport.clone());
     use_effect_with(joining, move |joining| {
-        let place = joining.zip(table.get()).and_then(|(node, table)| {
-            let places = order.places(&table.rows);
-            places.iter().position(|&row| table.rows[row].id == node)
+        let index = joining.zip(table.get()).and_then(|(node, table)| {
+            let indices = order.sorted_indices(&table.rows);
+            indices.iter().position(|&row| table.rows[row].id == node)
         });
         // Do not scroll while the user types.
-        let sight = sight.cast::<Element>().filter(|sight| !is_typed_in(sight));
-        if let (Some(place), Some(sight)) = (place, sight) {
-            let top = place as f64 * ROW_HEIGHT;
-            let least = HEAD_HEIGHT + top + ROW_HEIGHT - height;
-            let now = f64::from(sight.scroll_top());
-            sight.set_scroll_top(now.clamp(least.min(top), top) as i32);
+        let viewport = viewport
+            .cast::<Element>()
+            .filter(|viewport| !has_active_input(viewport));
+        if let (Some(index), Some(viewport)) = (index, viewport) {
+            let top = index as f64 * ROW_HEIGHT;
+            let min_scroll = HEAD_HEIGHT + top + ROW_HEIGHT - height;
+            let now = f64::from(viewport.scroll_top());
+            viewport.set_scroll_top(now.clamp(min_scroll.min(top), top) as i32);
         }
     });
 }
 
 /// Returns whether an input in `table` is the active element, even if the window is inactive.
-fn is_typed_in(table: &Element) -> bool {
+fn has_active_input(table: &Element) -> bool {
     let active = table
         .owner_document()
         .and_then(|page| page.active_element());
@@ -215,32 +222,32 @@ fn is_typed_in(table: &Element) -> bool {
 }
 
 /// Returns the node whose row is being edited.
-fn typed_row(table: &Element) -> Option<NodeId> {
+fn edited_node(table: &Element) -> Option<NodeId> {
     let active = table.owner_document()?.active_element()?;
     // A field's element id ends with the node id.
     let id = active.id();
-    let (_, node) = id.rsplit_once('-').filter(|_| is_typed_in(table))?;
+    let (_, node) = id.rsplit_once('-').filter(|_| has_active_input(table))?;
     node.parse().ok().map(NodeId)
 }
 
 /// Memoized data shared by all rows.
-struct Prepared {
-    places: Vec<usize>,
+struct TableLayout {
+    indices: Vec<usize>,
     scale: Scale,
-    down: Rc<Down>,
+    down: Rc<Replaceable>,
 }
 
 /// The directions in which the table extends beyond the viewport.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Edges {
+struct Overflow {
     below: bool,
     right: bool,
 }
 
-impl Edges {
-    fn of(sight: &Element) -> Self {
-        let below = sight.scroll_height() - sight.client_height() - sight.scroll_top();
-        let right = sight.scroll_width() - sight.client_width() - sight.scroll_left();
+impl Overflow {
+    fn measure(viewport: &Element) -> Self {
+        let below = viewport.scroll_height() - viewport.client_height() - viewport.scroll_top();
+        let right = viewport.scroll_width() - viewport.client_width() - viewport.scroll_left();
         Self {
             below: below > 1,
             right: right > 1,
@@ -248,47 +255,47 @@ impl Edges {
     }
 }
 
-fn rows_in_sight(
+fn visible_table(
     props: &Props,
     table: &NodeTable,
-    prepared: &Prepared,
+    layout: &TableLayout,
     window: Window,
-    typed: Option<NodeId>,
+    editing: Option<NodeId>,
 ) -> Html {
-    let Prepared {
-        places,
+    let TableLayout {
+        indices,
         scale,
         down,
-    } = prepared;
-    let space = |rows: usize| {
+    } = layout;
+    let spacer = |rows: usize| {
         let style = format!("height: {}px", rows as f64 * ROW_HEIGHT);
         html! { <tr class="space" {style} aria-hidden="true" /> }
     };
-    let drawn = drawn_rows(table, places, window, typed);
-    let end = drawn.last().map_or(0, |(_, place, _)| place + 1);
+    let drawn = drawn_rows(table, indices, window, editing);
+    let end = drawn.last().map_or(0, |(_, index, _)| index + 1);
     html! {
-        <table class="node-table" aria-rowcount={(places.len() + 1).to_string()}>
+        <table class="node-table" aria-rowcount={(indices.len() + 1).to_string()}>
             <caption class="hidden">{ text::TITLE }</caption>
             <Headings order={props.order} />
             <tbody>
-                for (left_out, place, row) in drawn {
+                for (skipped, index, row) in drawn {
                     <key={row.id.0}>
-                        if left_out > 0 {
-                            { space(left_out) }
+                        if skipped > 0 {
+                            { spacer(skipped) }
                         }
                         <NodeRow
                             row={row.clone()}
-                            place={place + 2}
+                            aria_index={index + 2}
                             scale={*scale}
                             down={is_replaceable(row).then(|| down.clone())}
-                            look={props.look}
+                            scheme={props.scheme}
                             is_selected={props.selected == Some(row.id)}
-                            wanted={props.wanted.clone()}
+                            pending={props.pending.clone()}
                             refusals={props.refusals.clone()}
                         />
                     </>
                 }
-                { space(places.len() - end) }
+                { spacer(indices.len() - end) }
             </tbody>
         </table>
     }
@@ -298,18 +305,18 @@ fn rows_in_sight(
 /// it, position, row).
 fn drawn_rows<'a>(
     table: &'a NodeTable,
-    places: &[usize],
+    indices: &[usize],
     window: Window,
-    typed: Option<NodeId>,
+    editing: Option<NodeId>,
 ) -> Vec<(usize, usize, &'a Row)> {
-    let rows = places.iter().map(|&row| &table.rows[row]).enumerate();
-    let is_drawn = |(place, row): &(usize, &Row)| {
-        (window.first..window.end).contains(place) || typed == Some(row.id)
+    let rows = indices.iter().map(|&row| &table.rows[row]).enumerate();
+    let is_drawn = |(index, row): &(usize, &Row)| {
+        (window.first..window.end).contains(index) || editing == Some(row.id)
     };
     let mut next = 0;
-    let drawn = rows.filter(is_drawn).map(|(place, row)| {
-        let left_out = place - std::mem::replace(&mut next, place + 1);
-        (left_out, place, row)
+    let drawn = rows.filter(is_drawn).map(|(index, row)| {
+        let skipped = index - std::mem::replace(&mut next, index + 1);
+        (skipped, index, row)
     });
     drawn.collect()
 }

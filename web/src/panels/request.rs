@@ -9,7 +9,8 @@ use std::sync::Arc;
 
 use ringlab::ring::hash::token;
 use ringlab_sim::engine::protocol::{
-    ChangeReport, Command, KeySource, NodeTable, Request as Asked, Situation, Subject, Trace, User,
+    ChangeReport, Command, KeySource, NodeTable, Request as ClientRequest, Situation, Subject,
+    Trace, User,
 };
 use web_sys::{InputEvent, MouseEvent, SubmitEvent};
 use yew::{AttrValue, Callback, Html, Properties, component, html, use_node_ref, use_state_eq};
@@ -17,10 +18,10 @@ use yew::{AttrValue, Callback, Html, Properties, component, html, use_node_ref, 
 use self::trace::TraceView;
 use crate::engine::state::{Refusals, Section};
 use crate::hooks::{use_dispatch, use_engine};
-use crate::ui::field::text_of;
-use crate::ui::palette::Look;
+use crate::ui::field::event_value;
+use crate::ui::palette::ColourScheme;
 use crate::ui::state::Action;
-use crate::ui::text_field::{TextField, typed};
+use crate::ui::text_field::{TextField, input_value};
 
 /// The element id of the key field, which a keyboard shortcut focuses.
 pub const KEY_FIELD: &str = "request-key";
@@ -33,13 +34,13 @@ pub struct Props {
     /// The trace of the latest request.
     pub trace: Section<Trace>,
     /// The current cluster spec.
-    pub situation: Section<Arc<Situation>>,
+    pub spec: Section<Arc<Situation>>,
     /// The report on the latest layout change.
     pub change: Section<ChangeReport>,
     /// The node table.
     pub nodes: Section<NodeTable>,
     /// The active colour scheme.
-    pub look: Look,
+    pub scheme: ColourScheme,
     /// The commands that the engine most recently refused.
     pub refusals: Refusals,
 }
@@ -65,51 +66,51 @@ pub fn Request(props: &Props) -> Html {
         let (key, value) = (key.clone(), value.clone());
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
-            let key = typed(&key).into_bytes();
+            let key = input_value(&key).into_bytes();
             if !key.is_empty() {
                 // An empty key is refused, and must not change the selection.
                 dispatch.dispatch(Action::Request(token(&key)));
             }
-            let asked = match operation {
-                Operation::Put => Asked::Put {
+            let request = match operation {
+                Operation::Put => ClientRequest::Put {
                     key,
                     value: value.as_bytes().to_vec(),
                 },
-                Operation::Get => Asked::Get { key },
-                Operation::Delete => Asked::Delete { key },
+                Operation::Get => ClientRequest::Get { key },
+                Operation::Delete => ClientRequest::Delete { key },
             };
-            engine.send(Command::Request(user, asked));
+            engine.send(Command::Request(user, request));
         })
     };
     let choose = |chosen: Operation| {
         let operation = operation.clone();
         Callback::from(move |_: MouseEvent| operation.set(chosen))
     };
-    let speak_for = |user: User| {
+    let select_user = |user: User| {
         let dispatch = dispatch.clone();
         Callback::from(move |_: MouseEvent| dispatch.dispatch(Action::User(user)))
     };
-    let edits = |subject| engine.edits(subject).reform(|_: InputEvent| ());
-    let types_value = {
-        let (value, edited) = (value.clone(), engine.edits(Subject::Value));
+    let on_edit = |subject| engine.on_edit(subject).reform(|_: InputEvent| ());
+    let on_value_input = {
+        let (value, on_value_edit) = (value.clone(), engine.on_edit(Subject::Value));
         Callback::from(move |event: InputEvent| {
-            value.set(text_of(&event).unwrap_or_default().into());
-            edited.emit(());
+            value.set(event_value(&event).unwrap_or_default().into());
+            on_value_edit.emit(());
         })
     };
-    let situation = props.situation.get();
-    let is_sample = situation.is_some_and(|situation| situation.keys == KeySource::Sample);
+    let spec = props.spec.get();
+    let is_sample = spec.is_some_and(|spec| spec.keys == KeySource::Sample);
     html! {
         <section class="panel request" aria-labelledby="request-title">
             <header class="panel-header">
-                <h2 id="request-title">{ text::REQUEST }</h2>
+                <h2 id="request-title">{ text::TITLE }</h2>
                 <div class="speaker">
                     <span aria-hidden="true">{ text::AS }</span>
                     <div class="segments" role="group" aria-label={text::USER} title={text::USER_NOTE}>
                         for user in [User::Ada, User::Ben] {
                             <button
                                 aria-pressed={(user == props.user).to_string()}
-                                onclick={speak_for(user)}
+                                onclick={select_user(user)}
                             >
                                 { text::user(user) }
                             </button>
@@ -136,29 +137,29 @@ pub fn Request(props: &Props) -> Html {
                     id={KEY_FIELD}
                     class="inline grow"
                     label={text::KEY}
-                    hint={if is_sample { text::KEY_HINT } else { "" }}
-                    wrong={props.refusals.why(&Subject::Key)}
+                    placeholder={if is_sample { text::KEY_HINT } else { "" }}
+                    error={props.refusals.reason(&Subject::Key)}
                     input={key}
-                    oninput={edits(Subject::Key)}
+                    oninput={on_edit(Subject::Key)}
                 />
                 if *operation == Operation::Put {
                     <TextField
                         id="request-value"
                         class="inline grow"
                         label={text::VALUE}
-                        wrong={props.refusals.why(&Subject::Value)}
+                        error={props.refusals.reason(&Subject::Value)}
                         value={(*value).clone()}
-                        oninput={types_value}
+                        oninput={on_value_input}
                     />
                 }
                 <button class="button primary" type="submit">{ text::SEND }</button>
             </form>
             <TraceView
                 trace={props.trace.clone()}
-                situation={props.situation.clone()}
+                spec={props.spec.clone()}
                 change={props.change.clone()}
                 nodes={props.nodes.clone()}
-                look={props.look}
+                scheme={props.scheme}
                 refusals={props.refusals.clone()}
             />
         </section>

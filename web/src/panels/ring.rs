@@ -17,20 +17,20 @@ use yew::{
     use_node_ref, use_state_eq,
 };
 
-use self::canvas::animation::Lights;
+use self::canvas::animation::RequestHighlight;
 use self::canvas::hit::{Hit, hit};
 use self::canvas::layout::{
-    Geometry, Point, Seat, TAGGED_SEATS_MAX, arcs, bars, by_node, range_at, seats,
+    Geometry, Marker, Point, TAGGED_MARKERS_MAX, arcs, bars, markers, range_at, sort_by_node,
 };
-use self::renderer::{Action as Scene, Backdrop, Stage};
+use self::renderer::{OverlayScene, Renderer, RingScene};
 use crate::engine::state::Section;
 use crate::hooks::{use_dispatch, use_engine, use_size};
-use crate::panels::faults::model::not_well;
+use crate::panels::faults::model::faulty_nodes;
 use crate::panels::faults::text as faults_text;
 use crate::panels::nodes::model::{name_of, present, row_of, tag};
 use crate::panels::request::model::is_current;
 use crate::ui::numbers::{count, percent, percent_of, token};
-use crate::ui::palette::Look;
+use crate::ui::palette::ColourScheme;
 use crate::ui::state::{Action, Focus};
 use crate::ui::swatch::Swatch;
 use crate::ui::text as ui_text;
@@ -49,15 +49,15 @@ pub struct Props {
     /// Details of the inspected range or node.
     pub inspection: Section<Inspection>,
     /// Whether a data transfer is in progress.
-    pub is_moving: bool,
+    pub is_transferring: bool,
     /// The transfer batches reported by the latest snapshot.
     pub flights: Rc<Vec<Flight>>,
     /// The number of the snapshot that reported `flights`.
-    pub number: u64,
+    pub snapshot_number: u64,
     /// The current selection.
     pub focus: Focus,
     /// The active colour scheme.
-    pub look: Look,
+    pub scheme: ColourScheme,
 }
 
 /// The range or marker under the pointer.
@@ -66,50 +66,60 @@ struct Hover {
     hit: Hit,
     range: Option<TokenRange>,
     owner: NodeId,
-    part: f64,
+    fraction: f64,
     at: Point,
 }
 
 /// Renders the ring on three stacked canvases.
 #[component]
 pub fn Ring(props: &Props) -> Html {
-    let room = use_node_ref();
-    let (still, acting, moving) = (use_node_ref(), use_node_ref(), use_node_ref());
-    let (width, height) = use_size(&room);
+    let container = use_node_ref();
+    let (ring_layer, overlay, animation_layer) = (use_node_ref(), use_node_ref(), use_node_ref());
+    let (width, height) = use_size(&container);
     let size = width.min(height).floor();
     let hover = use_state_eq(|| None::<Hover>);
     // After a ring change, the hovered range may have a different owner.
-    let stale = hover.clone();
-    use_effect_with(props.ring.revision(), move |_| stale.set(None));
+    let hover_handle = hover.clone();
+    use_effect_with(props.ring.revision(), move |_| hover_handle.set(None));
     let ids = use_memo(props.nodes.clone(), |nodes| {
         nodes
             .get()
             .map(|table| present(table).map(|row| row.id).collect::<Vec<_>>())
     });
-    let seats = use_memo((ids, size), |(ids, size)| {
-        seats(&Geometry::new(*size), ids.as_deref().unwrap_or_default())
+    let markers = use_memo((ids, size), |(ids, size)| {
+        markers(&Geometry::new(*size), ids.as_deref().unwrap_or_default())
     });
-    let stage = (*use_memo((), |()| Stage::default())).clone();
+    let renderer = (*use_memo((), |()| Renderer::default())).clone();
     let drawn = Props {
-        inspection: use_told(props),
+        inspection: use_selection_inspection(props),
         ..props.clone()
     };
-    use_backdrop(&drawn, &stage, [&still, &acting, &moving], size, &seats);
-    use_scene(&drawn, &stage, hover.as_ref().and_then(|hover| hover.range));
-    let on = use_pointer(props, &seats, size, &hover);
+    use_ring_layer(
+        &drawn,
+        &renderer,
+        [&ring_layer, &overlay, &animation_layer],
+        size,
+        &markers,
+    );
+    use_overlay(
+        &drawn,
+        &renderer,
+        hover.as_ref().and_then(|hover| hover.range),
+    );
+    let handlers = use_pointer(props, &markers, size, &hover);
     let style = format!("width: {size}px; height: {size}px");
     html! {
         <div class="ring-area">
-            <div class="ring-room" ref={room}>
+            <div class="ring-room" ref={container}>
                 <div class="ring" {style} role="img" aria-label={label(props)}>
-                    <canvas ref={still} aria-hidden="true" />
-                    <canvas ref={acting} aria-hidden="true" />
+                    <canvas ref={ring_layer} aria-hidden="true" />
+                    <canvas ref={overlay} aria-hidden="true" />
                     <canvas
-                        ref={moving}
+                        ref={animation_layer}
                         aria-hidden="true"
-                        onpointermove={on.moved}
-                        onpointerleave={on.left}
-                        onclick={on.clicked}
+                        onpointermove={handlers.on_move}
+                        onpointerleave={handlers.on_leave}
+                        onclick={handlers.clicked}
                     />
                     { centre(props) }
                 </div>
@@ -123,35 +133,35 @@ pub fn Ring(props: &Props) -> Html {
 /// Caches the inspection of the selection until the ring changes, because hovering replaces the
 /// engine's inspection with that of other ranges.
 #[hook]
-fn use_told(props: &Props) -> Section<Inspection> {
-    let told = use_mut_ref(|| (Focus::Ring, 0, Section::default()));
-    let mut told = told.borrow_mut();
-    let is_answer = match (props.focus, props.inspection.get()) {
+fn use_selection_inspection(props: &Props) -> Section<Inspection> {
+    let cached = use_mut_ref(|| (Focus::Ring, 0, Section::default()));
+    let mut cached = cached.borrow_mut();
+    let matches_selection = match (props.focus, props.inspection.get()) {
         (Focus::Node(focus), Some(Inspection::Node { node, .. })) => *node == focus,
         (Focus::Token(focus), Some(Inspection::Range { token, .. })) => *token == focus,
         _ => false,
     };
     let (focus, ring) = (props.focus, props.ring.revision());
-    if is_answer {
-        *told = (focus, ring, props.inspection.clone());
-    } else if (told.0, told.1) != (focus, ring) {
-        *told = (focus, ring, Section::default());
+    if matches_selection {
+        *cached = (focus, ring, props.inspection.clone());
+    } else if (cached.0, cached.1) != (focus, ring) {
+        *cached = (focus, ring, Section::default());
     }
-    told.2.clone()
+    cached.2.clone()
 }
 
 /// Redraws the ring when it, the colour scheme, the size or the selection changes.
 #[hook]
-fn use_backdrop(
+fn use_ring_layer(
     props: &Props,
-    stage: &Stage,
+    renderer: &Renderer,
     canvases: [&yew::NodeRef; 3],
     size: f64,
-    seats: &Rc<Vec<Seat>>,
+    markers: &Rc<Vec<Marker>>,
 ) {
     let shapes = use_memo(props.ring.clone(), |ring| {
         let shapes = |ring: &RingPicture| {
-            let arcs = by_node(arcs(ring));
+            let arcs = sort_by_node(arcs(ring));
             (Rc::new(arcs), Rc::new(bars(&ring.density)))
         };
         ring.get().map(shapes).unwrap_or_default()
@@ -167,39 +177,41 @@ fn use_backdrop(
     let table = props
         .nodes
         .get()
-        .filter(|_| seats.len() <= TAGGED_SEATS_MAX);
+        .filter(|_| markers.len() <= TAGGED_MARKERS_MAX);
     let tags = table.map(|table| {
-        let tags = seats.iter().map(|seat| tag(&name_of(table, seat.node)));
+        let tags = markers
+            .iter()
+            .map(|marker| tag(&name_of(table, marker.node)));
         tags.collect::<Vec<_>>()
     });
-    let backdrop = Backdrop {
+    let ring_scene = RingScene {
         revision: props.ring.revision(),
         size,
-        look: props.look,
+        scheme: props.scheme,
         arcs: Rc::clone(&shapes.0),
         bars: Rc::clone(&shapes.1),
-        seats: Rc::clone(seats),
+        markers: Rc::clone(markers),
         tags: Rc::new(tags.unwrap_or_default()),
-        hollow: props.nodes.get().map(not_well).unwrap_or_default(),
+        hollow: props.nodes.get().map(faulty_nodes).unwrap_or_default(),
         selected,
         tokens,
     };
     let canvases = canvases.map(Clone::clone);
-    let stage = stage.clone();
-    use_effect_with(backdrop, move |backdrop| {
+    let renderer = renderer.clone();
+    use_effect_with(ring_scene, move |ring_scene| {
         let canvases = canvases.map(|canvas| canvas.cast::<HtmlCanvasElement>());
-        if let [Some(still), Some(acting), Some(moving)] = canvases {
-            stage.furnish([still, acting, moving]);
-            stage.set_backdrop(backdrop.clone());
+        if let [Some(ring_layer), Some(overlay), Some(animation_layer)] = canvases {
+            renderer.attach([ring_layer, overlay, animation_layer]);
+            renderer.set_ring(ring_scene.clone());
         }
     });
 }
 
 /// Updates the overlay and the animations, and releases the canvases on unmount.
 #[hook]
-fn use_scene(props: &Props, stage: &Stage, hovered: Option<TokenRange>) {
-    let ways = match props.change.get() {
-        Some(change) if props.is_moving => change
+fn use_overlay(props: &Props, renderer: &Renderer, hovered: Option<TokenRange>) {
+    let transfers = match props.change.get() {
+        Some(change) if props.is_transferring => change
             .links
             .iter()
             .map(|&(from, to, load)| (from, to, load.keys))
@@ -211,31 +223,31 @@ fn use_scene(props: &Props, stage: &Stage, hovered: Option<TokenRange>) {
         _ => None,
     };
     let current = |trace: &&Trace| is_current(trace, props.change.get());
-    let seen = |trace: &&Trace| props.focus.shows(trace.token);
-    let lights = props
+    let is_visible = |trace: &&Trace| props.focus.shows(trace.token);
+    let highlight = props
         .trace
         .get()
         .filter(current)
-        .filter(seen)
-        .map(Lights::of);
-    let scene = Scene {
-        ways,
-        lights,
+        .filter(is_visible)
+        .map(RequestHighlight::from_trace);
+    let scene = OverlayScene {
+        transfers,
+        highlight,
         hovered,
         pinned,
     };
-    let drawing = stage.clone();
-    use_effect_with(scene, move |scene| drawing.set_action(scene.clone()));
-    let flying = stage.clone();
+    let for_overlay = renderer.clone();
+    use_effect_with(scene, move |scene| for_overlay.set_overlay(scene.clone()));
+    let for_flights = renderer.clone();
     let flights = Rc::clone(&props.flights);
-    use_effect_with(props.number, move |_| flying.launch(&flights));
-    let ending = stage.clone();
-    use_effect_with((), move |()| move || ending.strike());
+    use_effect_with(props.snapshot_number, move |_| for_flights.launch(&flights));
+    let for_cleanup = renderer.clone();
+    use_effect_with((), move |()| move || for_cleanup.detach());
 }
 
-struct Pointer {
-    moved: Callback<PointerEvent>,
-    left: Callback<PointerEvent>,
+struct PointerHandlers {
+    on_move: Callback<PointerEvent>,
+    on_leave: Callback<PointerEvent>,
     clicked: Callback<yew::MouseEvent>,
 }
 
@@ -243,69 +255,70 @@ struct Pointer {
 #[hook]
 fn use_pointer(
     props: &Props,
-    seats: &Rc<Vec<Seat>>,
+    markers: &Rc<Vec<Marker>>,
     size: f64,
     hover: &yew::UseStateHandle<Option<Hover>>,
-) -> Pointer {
+) -> PointerHandlers {
     let (engine, dispatch) = (use_engine(), use_dispatch());
-    let found = {
-        let (ring, seats) = (props.ring.clone(), Rc::clone(seats));
+    let hover_at = {
+        let (ring, markers) = (props.ring.clone(), Rc::clone(markers));
         move |x: i32, y: i32| {
             let at = Point {
                 x: f64::from(x),
                 y: f64::from(y),
             };
-            let hit = hit(&Geometry::new(size), &seats, at)?;
-            let (range, owner, part) = match hit {
+            let hit = hit(&Geometry::new(size), &markers, at)?;
+            let (range, owner, fraction) = match hit {
                 Hit::Node(node) => (None, node, 1.0),
                 Hit::Token(token) => {
-                    let (range, owner, part) = range_at(ring.get()?, token)?;
-                    (Some(range), owner, part)
+                    let (range, owner, fraction) = range_at(ring.get()?, token)?;
+                    (Some(range), owner, fraction)
                 }
             };
             Some(Hover {
                 hit,
                 range,
                 owner,
-                part,
+                fraction,
                 at,
             })
         }
     };
-    let inspected = Callback::from({
+    let send_inspect = Callback::from({
         let engine = engine.clone();
         move |inspect: Inspect| engine.send(Command::Inspect(inspect))
     });
     let focus = props.focus;
-    let moved = {
-        let (hover, found, inspected) = (hover.clone(), found.clone(), inspected.clone());
+    let on_move = {
+        let (hover, hover_at, send_inspect) =
+            (hover.clone(), hover_at.clone(), send_inspect.clone());
         Callback::from(move |event: PointerEvent| {
-            let now = found(event.offset_x(), event.offset_y());
-            let place = |hover: &Option<Hover>| hover.map(|hover| (hover.range, hover.owner));
-            if place(&now) != place(&hover) {
+            let now = hover_at(event.offset_x(), event.offset_y());
+            let target = |hover: &Option<Hover>| hover.map(|hover| (hover.range, hover.owner));
+            if target(&now) != target(&hover) {
                 let inspect = now.map_or_else(
-                    || inspect_of(focus),
+                    || inspect_request(focus),
                     |hover| match hover.hit {
                         Hit::Node(node) => Inspect::Node(node),
                         Hit::Token(token) => Inspect::Token(token),
                     },
                 );
-                inspected.emit(inspect);
+                send_inspect.emit(inspect);
             }
             hover.set(now);
         })
     };
-    let left = {
+    let on_leave = {
         let hover = hover.clone();
         Callback::from(move |_: PointerEvent| {
             hover.set(None);
-            inspected.emit(inspect_of(focus));
+            send_inspect.emit(inspect_request(focus));
         })
     };
-    let pointed = **hover;
+    let hovered = **hover;
     let clicked = Callback::from(move |event: yew::MouseEvent| {
         // Prefer the hovered target, because click coordinates can be a pixel less precise.
-        let clicked = pointed.or_else(|| found(event.offset_x(), event.offset_y()));
+        let clicked = hovered.or_else(|| hover_at(event.offset_x(), event.offset_y()));
         let hit = clicked.map(|hover| hover.hit);
         dispatch.dispatch(Action::Focus(match hit {
             Some(Hit::Node(node)) => Focus::Node(node),
@@ -313,16 +326,16 @@ fn use_pointer(
             None => Focus::Ring,
         }));
     });
-    Pointer {
-        moved,
-        left,
+    PointerHandlers {
+        on_move,
+        on_leave,
         clicked,
     }
 }
 
 /// Returns the inspection request for a selection.
 #[must_use]
-pub const fn inspect_of(focus: Focus) -> Inspect {
+pub const fn inspect_request(focus: Focus) -> Inspect {
     match focus {
         Focus::Ring => Inspect::Nothing,
         Focus::Node(node) => Inspect::Node(node),
@@ -354,10 +367,10 @@ fn centre(props: &Props) -> Html {
     };
     let (keys, below) = match focused {
         Some(row) => {
-            let part = percent_of(row.primary.keys, table.total.keys);
+            let fraction = percent_of(row.primary.keys, table.total.keys);
             (
                 row.primary.keys,
-                [row.name.to_string(), text::of_keys(&part)],
+                [row.name.to_string(), text::key_share(&fraction)],
             )
         }
         None => (
@@ -383,13 +396,13 @@ fn tooltip(hover: &Hover, props: &Props, size: f64) -> Html {
     let name = name_of(table, hover.owner);
     let share = row_of(table, hover.owner).map_or(0.0, |row| row.share);
     let sentence = match hover.range {
-        Some(_) if hover.part < 1.0 => text::hovered_bin(&name, &percent(hover.part)),
+        Some(_) if hover.fraction < 1.0 => text::hovered_bin(&name, &percent(hover.fraction)),
         Some(range) => text::hovered(&name, &percent(range.share())),
         None => text::hovered(&name, &percent(share)),
     };
     let sentence = match row_of(table, hover.owner).map(|row| row.condition) {
         None | Some(Condition::Well) => sentence,
-        Some(condition) => text::in_trouble(&sentence, faults_text::condition(condition)),
+        Some(condition) => text::with_condition(&sentence, faults_text::condition(condition)),
     };
     // Place the tooltip below the pointer. Shift it left in proportion to the pointer's x position,
     // so that it stays inside the container.
@@ -403,7 +416,7 @@ fn tooltip(hover: &Hover, props: &Props, size: f64) -> Html {
         <div class="tooltip-room" style={format!("width: {size}px; height: {size}px")} aria-hidden="true">
             <div class="tooltip" {style}>
                 <span class="owner">
-                    <Swatch node={hover.owner} {name} look={props.look} />
+                    <Swatch node={hover.owner} {name} scheme={props.scheme} />
                     { sentence }
                 </span>
                 if let Some(range) = hover.range {

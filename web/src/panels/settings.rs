@@ -14,10 +14,10 @@ use web_sys::MouseEvent;
 use yew::{Callback, Html, Properties, component, html};
 
 use self::table::SettingsTable;
-use crate::engine::state::{Refusals, Section, Wanted};
+use crate::engine::state::{PendingEdits, Refusals, Section};
 use crate::hooks::{use_dispatch, use_engine};
 use crate::ui::field::Field;
-use crate::ui::numbers::whole;
+use crate::ui::numbers::parse_integer;
 use crate::ui::state::Action;
 
 /// Presets for the virtual node count, on a roughly logarithmic scale.
@@ -27,7 +27,7 @@ const VIRTUAL_NODES: [u32; 7] = [1, 3, 10, 50, 150, 256, 512];
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
     /// The current cluster spec.
-    pub situation: Section<Arc<Situation>>,
+    pub spec: Section<Arc<Situation>>,
     /// The settings that the nodes currently use.
     pub settings: Section<SettingsInForce>,
     /// The node table.
@@ -35,7 +35,7 @@ pub struct Props {
     /// Whether the panel is open.
     pub is_open: bool,
     /// Edits that the engine has not applied yet.
-    pub wanted: Wanted,
+    pub pending: PendingEdits,
     /// The commands that the engine most recently refused.
     pub refusals: Refusals,
 }
@@ -45,7 +45,7 @@ pub struct Props {
 pub fn Settings(props: &Props) -> Html {
     let dispatch = use_dispatch();
     let toggle = Callback::from(move |_: MouseEvent| dispatch.dispatch(Action::ToggleSettings));
-    let (Some(situation), Some(in_force)) = (props.situation.get(), props.settings.get()) else {
+    let (Some(spec), Some(current)) = (props.spec.get(), props.settings.get()) else {
         return Html::default();
     };
     let effective = props.nodes.get().map(|table| table.effective);
@@ -58,24 +58,24 @@ pub fn Settings(props: &Props) -> Html {
                 onclick={toggle}
             >
                 <strong>{ text::TITLE }</strong>
-                <span>{ unbroken(&summary(situation, in_force, effective)) }</span>
+                <span>{ non_breaking(&summary(spec, current, effective)) }</span>
                 <span class="chevron" aria-hidden="true">{ "›" }</span>
             </button>
             <div id="settings-fields" hidden={!props.is_open}>
                 if props.is_open {
                     <div class="settings-fields">
-                        <Anew
-                            situation={props.situation.clone()}
-                            wanted={props.wanted.clone()}
+                        <RebuildSettings
+                            spec={props.spec.clone()}
+                            pending={props.pending.clone()}
                             refusals={props.refusals.clone()}
                         />
                         <div class="settings-live" role="group" aria-label={text::LIVE}>
-                            { state(in_force, effective) }
+                            { state(current, effective) }
                             <SettingsTable
-                                situation={props.situation.clone()}
+                                spec={props.spec.clone()}
                                 settings={props.settings.clone()}
                                 {effective}
-                                wanted={props.wanted.clone()}
+                                pending={props.pending.clone()}
                                 refusals={props.refusals.clone()}
                             />
                             <p class="settings-note">{ text::LIVE_NOTE }</p>
@@ -89,51 +89,51 @@ pub fn Settings(props: &Props) -> Html {
 
 /// Summarizes the main settings and notable departures from the defaults.
 fn summary(
-    situation: &Situation,
-    in_force: &SettingsInForce,
+    spec: &Situation,
+    current: &SettingsInForce,
     effective: Option<(u32, u32, u32)>,
 ) -> String {
-    let settings = &situation.settings;
-    let word = |setting: Setting| match settings.get(setting) {
+    let settings = &spec.settings;
+    let non_default = |setting: Setting| match settings.get(setting) {
         value if value == setting.row().default() => None,
         value => Some(setting.row().text(value)),
     };
     let zones = (settings.get(Setting::Spread) == 1).then(|| text::ZONES.to_owned());
-    let epoch = (in_force.epoch > 0).then(|| text::epoch(in_force.epoch));
-    let taken = text::taken(in_force.taken, in_force.nodes);
-    let taken = (in_force.taken < in_force.nodes).then_some(taken);
+    let epoch = (current.epoch > 0).then(|| text::epoch(current.epoch));
+    let taken = text::taken(current.taken, current.nodes);
+    let taken = (current.taken < current.nodes).then_some(taken);
     let [n, r, w] = [Setting::N, Setting::R, Setting::W].map(|size| settings.get(size));
     let capped = effective.filter(|&(effective, _, _)| u64::from(effective) < n);
-    let more = [
+    let extras = [
         capped.map(text::in_effect),
         zones,
-        word(Setting::Strictness),
-        word(Setting::Merge),
+        non_default(Setting::Strictness),
+        non_default(Setting::Merge),
         epoch,
         taken,
     ];
-    let more: Vec<&str> = more.iter().flatten().map(String::as_str).collect();
-    text::summary(settings.virtual_nodes, (n, r, w), &more)
+    let extras: Vec<&str> = extras.iter().flatten().map(String::as_str).collect();
+    text::summary(settings.virtual_nodes, (n, r, w), &extras)
 }
 
 /// Inserts non-breaking spaces so that `line` wraps only between its items.
-fn unbroken(line: &str) -> String {
-    let facts = line.split(" · ").map(|fact| fact.replace(' ', "\u{a0}"));
-    facts.collect::<Vec<_>>().join(" · ")
+fn non_breaking(line: &str) -> String {
+    let items = line.split(" · ").map(|item| item.replace(' ', "\u{a0}"));
+    items.collect::<Vec<_>>().join(" · ")
 }
 
 /// Renders how far the latest settings have propagated, and whether the quorums overlap.
-fn state(in_force: &SettingsInForce, effective: Option<(u32, u32, u32)>) -> Html {
+fn state(current: &SettingsInForce, effective: Option<(u32, u32, u32)>) -> Html {
     let SettingsInForce {
         epoch,
         taken,
         nodes,
         layout,
         ref all,
-    } = *in_force;
+    } = *current;
     let is_sloppy = all
         .iter()
-        .any(|one| one.setting == Setting::Strictness && one.value == 1);
+        .any(|entry| entry.setting == Setting::Strictness && entry.value == 1);
     html! {
         <p class="settings-state" role="status">
             <span>
@@ -145,7 +145,7 @@ fn state(in_force: &SettingsInForce, effective: Option<(u32, u32, u32)>) -> Html
                     class="progress"
                     max={nodes.max(1).to_string()}
                     value={taken.to_string()}
-                    aria-label={text::SPREAD}
+                    aria-label={text::PROPAGATION}
                 />
             </span>
             <span>
@@ -160,24 +160,24 @@ fn state(in_force: &SettingsInForce, effective: Option<(u32, u32, u32)>) -> Html
 }
 
 #[derive(PartialEq, Properties)]
-struct AnewProps {
-    situation: Section<Arc<Situation>>,
-    wanted: Wanted,
+struct RebuildProps {
+    spec: Section<Arc<Situation>>,
+    pending: PendingEdits,
     refusals: Refusals,
 }
 
 /// Renders the settings that can only be changed by rebuilding the ring.
 #[component]
-fn Anew(props: &AnewProps) -> Html {
+fn RebuildSettings(props: &RebuildProps) -> Html {
     let engine = use_engine();
-    let Some(situation) = props.situation.get() else {
+    let Some(spec) = props.spec.get() else {
         return Html::default();
     };
-    let opened = Arc::clone(situation);
+    let opened = Arc::clone(spec);
     let reseed = Callback::from({
         let engine = engine.clone();
         move |text: String| {
-            let seed = whole(text.trim(), 0, u64::MAX)?;
+            let seed = parse_integer(text.trim(), 0, u64::MAX)?;
             engine.send(Command::Open(Arc::new(Situation {
                 seed,
                 ..(*opened).clone()
@@ -189,26 +189,26 @@ fn Anew(props: &AnewProps) -> Html {
         let engine = engine.clone();
         move |virtual_nodes: u32| engine.send(Command::VirtualNodes(virtual_nodes))
     });
-    let enter = {
+    let on_commit = {
         let choose = choose.clone();
         Callback::from(move |text: String| {
-            choose.emit(whole(text.trim(), 1, VIRTUAL_NODES_MAX)?);
+            choose.emit(parse_integer(text.trim(), 1, VIRTUAL_NODES_MAX)?);
             Ok(())
         })
     };
-    let virtual_nodes = situation.settings.virtual_nodes;
-    let wanted = props.wanted.of(&Subject::VirtualNodes);
+    let virtual_nodes = spec.settings.virtual_nodes;
+    let pending = props.pending.get(&Subject::VirtualNodes);
     html! {
-        <div class="settings-anew" role="group" aria-label={text::ANEW}>
+        <div class="settings-anew" role="group" aria-label={text::REBUILD}>
             <Field
                 id="virtual-nodes"
                 class="inline short"
                 label={text::VIRTUAL_NODES}
-                is_waiting={wanted.is_some()}
-                value={wanted.unwrap_or_else(|| virtual_nodes.to_string().into())}
-                {enter}
-                refusal={props.refusals.why(&Subject::VirtualNodes)}
-                edited={engine.edits(Subject::VirtualNodes)}
+                is_pending={pending.is_some()}
+                value={pending.unwrap_or_else(|| virtual_nodes.to_string().into())}
+                {on_commit}
+                refusal={props.refusals.reason(&Subject::VirtualNodes)}
+                on_edit={engine.on_edit(Subject::VirtualNodes)}
                 is_number={true}
             />
             <div class="segments" role="group" aria-label={text::VIRTUAL_NODES}>
@@ -226,11 +226,11 @@ fn Anew(props: &AnewProps) -> Html {
                 class="inline short"
                 label={text::SEED}
                 note={text::SEED_NOTE}
-                value={situation.seed.to_string()}
-                enter={reseed}
+                value={spec.seed.to_string()}
+                on_commit={reseed}
                 is_number={true}
             />
-            <p class="settings-note">{ text::ANEW_NOTE }</p>
+            <p class="settings-note">{ text::REBUILD_NOTE }</p>
         </div>
     }
 }

@@ -23,9 +23,9 @@ pub struct Props {
 pub fn Shortcuts(props: &Props) -> Html {
     let dialog = use_node_ref();
     let dispatch = use_dispatch();
-    let shown = dialog.clone();
+    let dialog_ref = dialog.clone();
     use_effect_with(props.is_open, move |&is_open| {
-        if let Some(dialog) = shown.cast::<HtmlDialogElement>() {
+        if let Some(dialog) = dialog_ref.cast::<HtmlDialogElement>() {
             match is_open {
                 // Fails only if the dialog is already open.
                 true => drop(dialog.show_modal()),

@@ -15,8 +15,8 @@ use crate::panels::ring::text as ring_text;
 use crate::panels::settings::text as settings_text;
 use crate::panels::verdict::text as verdict_text;
 use crate::ui::text as ui_text;
-use crate::ui::text::{key, whole_number};
-use crate::wire::{Moved, SystemText};
+use crate::ui::text::{integer_expected, key};
+use crate::wire::{ConfigFormat, Moved};
 
 const ONE_MOVES: Moved = Moved {
     keys: 1,
@@ -36,16 +36,16 @@ fn delete_and_put_responses_differ() {
 
 #[test]
 fn count_of_one_is_singular() {
-    for words in [
+    for sentence in [
         verdict_text::moved("Adding a", true, "1", 1, "100 %", "1 B", "0 %"),
         verdict_text::evenness(1, 1, "node-1", "0 %"),
         nodes_text::bar(1, None, "1"),
         settings_text::summary(1, (3, 2, 2), &[]),
         ring_text::canvas_label(1, 1, 1, "node-1", "100 %"),
         ui_text::own_keys_missing("one.txt", 1),
-        comparison_text::homeless(1),
-        comparison_text::removal(SystemText::Nginx, "a", 1, 1, Some(ONE_MOVES), ONE_MOVES),
-        comparison_text::removal(SystemText::RedisNodes, "a", 1, 1, None, ONE_MOVES),
+        comparison_text::unassigned(1),
+        comparison_text::removal(ConfigFormat::Nginx, "a", 1, 1, Some(ONE_MOVES), ONE_MOVES),
+        comparison_text::removal(ConfigFormat::RedisNodes, "a", 1, 1, None, ONE_MOVES),
     ] {
         let plurals = [
             "1 keys",
@@ -53,8 +53,8 @@ fn count_of_one_is_singular() {
             "1 virtual nodes",
             "1 key from one.txt, which are",
         ];
-        let found = plurals.iter().find(|plural| words.contains(**plural));
-        assert_eq!(found, None, "{words}");
+        let found = plurals.iter().find(|plural| sentence.contains(**plural));
+        assert_eq!(found, None, "{sentence}");
     }
     assert_eq!((ring_text::keys(1), ring_text::keys(2)), ("key", "keys"));
 }
@@ -74,9 +74,12 @@ fn bad_link_notice_uses_sentences() {
     let impossible =
         ringlab_sim::engine::spec::FragmentError::Impossible(SituationError::NoStorage);
     for error in [broken, impossible] {
-        let words = ui_text::bad_link(&error);
-        assert!(words.matches(':').count() < 2, "{words}");
-        assert!(words.starts_with("This link cannot be opened. "), "{words}");
+        let sentence = ui_text::bad_link(&error);
+        assert!(sentence.matches(':').count() < 2, "{sentence}");
+        assert!(
+            sentence.starts_with("This link cannot be opened. "),
+            "{sentence}"
+        );
     }
 }
 
@@ -84,9 +87,12 @@ fn bad_link_notice_uses_sentences() {
 fn describes_loaded_dataset() {
     let label = "one.txt".to_owned();
     let own = KeySource::Own { label, keys: 1 };
-    assert_eq!(keys_text::standing(&own, 1), "On the ring: one.txt, 1 key.");
     assert_eq!(
-        keys_text::standing(&KeySource::Sample, 50_000),
+        keys_text::loaded_dataset(&own, 1),
+        "On the ring: one.txt, 1 key."
+    );
+    assert_eq!(
+        keys_text::loaded_dataset(&KeySource::Sample, 50_000),
         "On the ring: the sample, 50,000 keys."
     );
 }
@@ -94,7 +100,7 @@ fn describes_loaded_dataset() {
 #[test]
 fn integer_error_states_bounds() {
     assert_eq!(
-        whole_number(1, 5_000_000),
+        integer_expected(1, 5_000_000),
         "A whole number from 1 to 5,000,000 is expected."
     );
 }
@@ -114,28 +120,31 @@ fn formats_settings_propagation() {
 
 #[test]
 fn sloppy_quorum_qualifies_overlap_guarantee() {
-    let promise = "every read meets the last write";
-    let told = |r, is_sloppy| settings_text::overlap((3, r, 2), is_sloppy);
-    assert_eq!(told(2, false), format!("R + W = 4 > N = 3: {promise}."));
-    assert!(told(2, true).ends_with("unless a quorum counted fallbacks."));
+    let guarantee = "every read meets the last write";
+    let describe = |r, is_sloppy| settings_text::overlap((3, r, 2), is_sloppy);
+    assert_eq!(
+        describe(2, false),
+        format!("R + W = 4 > N = 3: {guarantee}.")
+    );
+    assert!(describe(2, true).ends_with("unless a quorum counted fallbacks."));
     for is_sloppy in [false, true] {
-        assert!(!told(1, is_sloppy).contains(promise));
+        assert!(!describe(1, is_sloppy).contains(guarantee));
     }
 }
 
 #[test]
 fn truncates_long_key() {
     assert_eq!(key(&"ä".repeat(40)), "ä".repeat(40));
-    let words = inspect_text::found(&"ä".repeat(900), "0x1", true);
+    let sentence = inspect_text::found(&"ä".repeat(900), "0x1", true);
     assert_eq!(
-        words,
+        sentence,
         format!("{}… (token 0x1) belongs here", "ä".repeat(40))
     );
 }
 
 #[test]
 fn describes_removal_in_both_placements() {
-    let (theirs, ours) = (
+    let (in_system, on_ring) = (
         Moved {
             keys: 1_200,
             needless: 200,
@@ -147,23 +156,30 @@ fn describes_removal_in_both_placements() {
     );
     assert_eq!(
         comparison_text::removal(
-            SystemText::Haproxy,
+            ConfigFormat::Haproxy,
             "node-3",
             10_000,
             1_000,
-            Some(theirs),
-            ours
+            Some(in_system),
+            on_ring
         ),
         "Without node-3, HAProxy moves 1,200 keys (12.0\u{202f}%), 200 of them needlessly, between \
          nodes that stay. Ringlab's ring moves 990 keys (9.9\u{202f}%), none needlessly."
     );
     assert_eq!(
-        comparison_text::removal(SystemText::RedisGroups, "node-3", 10_000, 1_000, None, ours),
+        comparison_text::removal(
+            ConfigFormat::RedisGroups,
+            "node-3",
+            10_000,
+            1_000,
+            None,
+            on_ring
+        ),
         "Without node-3, Redis Cluster moves its 1,000 keys (10.0\u{202f}%) at least: operators say to \
          which nodes, and what else. Ringlab's ring moves 990 keys (9.9\u{202f}%), none needlessly."
     );
     assert_eq!(
-        comparison_text::fullest(SystemText::Nginx, ("node-3", 1.312), ("node-1", 1.04)),
+        comparison_text::fullest(ConfigFormat::Nginx, ("node-3", 1.312), ("node-1", 1.04)),
         "nginx: node-3 is fullest with 1.31 × its fair share. Ringlab's ring: node-1, 1.04 ×."
     );
 }

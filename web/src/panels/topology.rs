@@ -21,118 +21,118 @@ use yew::{
 };
 
 use self::model::with_nodes;
-use crate::engine::Engine;
+use crate::engine::EngineHandle;
 use crate::engine::state::Section;
-use crate::hooks::{carries_files, first_file, use_engine};
-use crate::panels::comparison::Beside;
-use crate::ui::text_field::complaint;
+use crate::hooks::{first_file, has_files, use_engine};
+use crate::panels::comparison::PlacementComparison;
+use crate::ui::text_field::inline_error;
 use crate::wire::{
-    Cluster, Comparing, Comparison, SYSTEM_TEXT_BYTES_MAX, SystemText, TopologyRead,
+    CONFIG_BYTES_MAX, Cluster, Comparison, ComparisonStatus, ConfigFormat, ParsedConfig,
 };
 
-const FIELD: &str = "topology-text";
-const WRONG: &str = "topology-text-error";
+const FIELD_ID: &str = "topology-text";
+const ERROR_ID: &str = "topology-text-error";
 /// Pasted or loaded text with more lines than this is parsed but not displayed. Every layout of the
 /// page lays out each line of a text area, and thousands of lines delay a frame.
 const SHOWN_LINES_MAX: usize = 400;
 /// The corresponding limit in bytes, for text with long lines.
 const SHOWN_BYTES_MAX: usize = 32 << 10;
 
-/// Properties of [`FromText`].
+/// Properties of [`ConfigImport`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
     /// The current cluster spec.
-    pub situation: Section<Arc<Situation>>,
+    pub spec: Section<Arc<Situation>>,
     /// The result of parsing the configuration.
-    pub read: Rc<TopologyRead>,
+    pub parsed: Rc<ParsedConfig>,
     /// The number of configurations parsed so far. Each new one resets the comparison.
-    pub reads: u32,
+    pub parse_count: u32,
     /// The status of the comparison with the imported system.
-    pub comparing: Comparing,
+    pub comparison_status: ComparisonStatus,
     /// The latest finished comparison.
     pub comparison: Option<Rc<Comparison>>,
 }
 
 /// New configuration text, or the reason it could not be read.
-struct Came {
+struct ConfigInput {
     text: Result<String, String>,
     /// Whether the text was pasted, dropped or loaded, as opposed to typed.
-    is_whole: bool,
+    is_bulk: bool,
 }
 
 /// The outcome of applying the imported nodes to the ring.
 #[derive(Clone, Debug, PartialEq)]
-enum Wish {
+enum ApplyStatus {
     None,
     /// These nodes were sent to the engine.
-    Granted(Vec<NodeSpec>),
+    Applied(Vec<NodeSpec>),
     Refused(String),
 }
 
 /// Renders the configuration input and the clusters found in it.
 #[component]
-pub fn FromText(props: &Props) -> Html {
+pub fn ConfigImport(props: &Props) -> Html {
     let engine = use_engine();
     let field = use_node_ref();
-    let wish = use_state_eq(|| Wish::None);
-    let unseen = use_state_eq(|| None);
-    let take = {
-        let (engine, wish, unseen) = (engine.clone(), wish.clone(), unseen.clone());
+    let status = use_state_eq(|| ApplyStatus::None);
+    let hidden_lines = use_state_eq(|| None);
+    let on_text = {
+        let (engine, status, hidden_lines) = (engine.clone(), status.clone(), hidden_lines.clone());
         let field = field.clone();
-        Callback::from(move |Came { text, is_whole }: Came| {
-            let read = text.and_then(short_enough);
-            let text = read.as_deref().unwrap_or_default();
-            let is_hidden = is_whole && is_long(text);
-            unseen.set(is_hidden.then(|| text.lines().count()));
-            if is_whole {
-                show(&field, if is_hidden { "" } else { text });
+        Callback::from(move |ConfigInput { text, is_bulk }: ConfigInput| {
+            let checked = text.and_then(check_size);
+            let text = checked.as_deref().unwrap_or_default();
+            let is_hidden = is_bulk && is_long(text);
+            hidden_lines.set(is_hidden.then(|| text.lines().count()));
+            if is_bulk {
+                set_text(&field, if is_hidden { "" } else { text });
             }
-            wish.set(match &read {
-                Ok(_) => Wish::None,
-                Err(why) => Wish::Refused(why.clone()),
+            status.set(match &checked {
+                Ok(_) => ApplyStatus::None,
+                Err(reason) => ApplyStatus::Refused(reason.clone()),
             });
-            engine.read(read.unwrap_or_default());
+            engine.parse_config(checked.unwrap_or_default());
         })
     };
     let replace = {
-        let (stands, wish) = (props.situation.clone(), wish.clone());
+        let (current, status) = (props.spec.clone(), status.clone());
         Callback::from(move |cluster: Cluster| {
-            if let Some(stands) = stands.get() {
-                wish.set(granted(stands, cluster, &engine));
+            if let Some(current) = current.get() {
+                status.set(apply_cluster(current, cluster, &engine));
             }
         })
     };
-    let wrong = wrong(&wish, &props.read);
-    let stands = props.situation.get();
-    let stand = stands.map(|situation| &situation.nodes);
-    let is_done = matches!(&*wish, Wish::Granted(nodes) if stand == Some(nodes));
-    let after = after(is_done);
+    let error = error_message(&status, &props.parsed);
+    let current = props.spec.get();
+    let current_nodes = current.map(|spec| &spec.nodes);
+    let is_done = matches!(&*status, ApplyStatus::Applied(nodes) if current_nodes == Some(nodes));
+    let footer = footer(is_done);
     html! {
         <details class="topology">
             <summary>{ text::TITLE }</summary>
             <p>{ text::FORMATS }</p>
-            <Text {field} unseen={*unseen} {wrong} {take} />
-            if let TopologyRead::Told(whose, clusters, _) = &*props.read {
-                <Offer
-                    whose={*whose}
+            <ConfigField {field} hidden_lines={*hidden_lines} {error} {on_text} />
+            if let ParsedConfig::Clusters(config_format, clusters, _) = &*props.parsed {
+                <ClusterPreview
+                    config_format={*config_format}
                     clusters={clusters.clone()}
                     {replace}
-                    reads={props.reads}
-                    virtual_nodes={stands.map(|stands| stands.settings.virtual_nodes)}
-                    comparing={props.comparing.clone()}
+                    parse_count={props.parse_count}
+                    virtual_nodes={current.map(|current| current.settings.virtual_nodes)}
+                    comparison_status={props.comparison_status.clone()}
                     comparison={props.comparison.clone()}
                 >
-                    { after }
-                </Offer>
+                    { footer }
+                </ClusterPreview>
             } else {
-                { after }
+                { footer }
             }
         </details>
     }
 }
 
 /// Renders the confirmation and the note below the parse result.
-fn after(is_done: bool) -> Html {
+fn footer(is_done: bool) -> Html {
     html! {
         <>
             // Rendered even when empty, so that screen readers announce later content.
@@ -147,29 +147,29 @@ fn after(is_done: bool) -> Html {
 }
 
 /// Replaces the ring's nodes with those of `cluster`, if the resulting spec is valid.
-fn granted(stands: &Situation, cluster: Cluster, engine: &Engine) -> Wish {
-    match with_nodes(stands, &cluster) {
-        Ok(situation) => {
-            engine.send(Command::Open(situation));
-            Wish::Granted(cluster.nodes)
+fn apply_cluster(current: &Situation, cluster: Cluster, engine: &EngineHandle) -> ApplyStatus {
+    match with_nodes(current, &cluster) {
+        Ok(spec) => {
+            engine.send(Command::Open(spec));
+            ApplyStatus::Applied(cluster.nodes)
         }
-        Err(why) => Wish::Refused(why),
+        Err(reason) => ApplyStatus::Refused(reason),
     }
 }
 
 /// Returns the error to display. A refusal takes precedence over a parse error.
-fn wrong(wish: &Wish, read: &TopologyRead) -> Option<AttrValue> {
-    match (wish, read) {
-        (Wish::Refused(why), _) => Some(why.clone().into()),
-        (_, TopologyRead::Wrong(wrong) | TopologyRead::Told(_, _, Some(wrong))) => {
-            Some(text::wrong(wrong).into())
+fn error_message(status: &ApplyStatus, parsed: &ParsedConfig) -> Option<AttrValue> {
+    match (status, parsed) {
+        (ApplyStatus::Refused(reason), _) => Some(reason.clone().into()),
+        (_, ParsedConfig::Invalid(error) | ParsedConfig::Clusters(_, _, Some(error))) => {
+            Some(text::error_message(error).into())
         }
         _ => None,
     }
 }
 
-fn short_enough(text: String) -> Result<String, String> {
-    if text.len() > SYSTEM_TEXT_BYTES_MAX {
+fn check_size(text: String) -> Result<String, String> {
+    if text.len() > CONFIG_BYTES_MAX {
         return Err(text::too_large(text::THE_TEXT));
     }
     Ok(text)
@@ -180,7 +180,7 @@ fn is_long(text: &str) -> bool {
 }
 
 /// Sets the text area's value, unless it is unchanged, so that the caret does not move.
-fn show(field: &NodeRef, text: &str) {
+fn set_text(field: &NodeRef, text: &str) {
     if let Some(area) = field.cast::<HtmlTextAreaElement>()
         && area.value() != text
     {
@@ -189,89 +189,89 @@ fn show(field: &NodeRef, text: &str) {
 }
 
 #[derive(PartialEq, Properties)]
-struct TextProps {
+struct ConfigFieldProps {
     field: NodeRef,
     /// The line count of a text that was parsed but is too long to display.
-    unseen: Option<usize>,
-    wrong: Option<AttrValue>,
-    take: Callback<Came>,
+    hidden_lines: Option<usize>,
+    error: Option<AttrValue>,
+    on_text: Callback<ConfigInput>,
 }
 
 /// Renders the text area and the file picker.
 #[component]
-fn Text(props: &TextProps) -> Html {
-    let wrong = &props.wrong;
+fn ConfigField(props: &ConfigFieldProps) -> Html {
+    let error = &props.error;
     let oninput = {
-        let take = props.take.clone();
+        let on_text = props.on_text.clone();
         Callback::from(move |event: InputEvent| {
-            let way = event.input_type();
+            let input_type = event.input_type();
             if let Some(area) = event.target_dyn_into::<HtmlTextAreaElement>() {
-                take.emit(Came {
+                on_text.emit(ConfigInput {
                     text: Ok(area.value()),
                     // Pasted or dropped, not typed.
-                    is_whole: way.starts_with("insertFrom"),
+                    is_bulk: input_type.starts_with("insertFrom"),
                 });
             }
         })
     };
     let ondragover = Callback::from(|event: DragEvent| {
-        if carries_files(&event) {
+        if has_files(&event) {
             // Stop the page-wide handler from offering to load the file as keys.
             event.prevent_default();
         }
     });
     let ondrop = {
-        let take = props.take.clone();
+        let on_text = props.on_text.clone();
         Callback::from(move |event: DragEvent| {
             if let Some(file) = first_file(&event) {
                 // Stop the page-wide handler from loading the file as keys.
                 event.prevent_default();
-                take_file(file, take.clone());
+                load_file(file, on_text.clone());
             }
         })
     };
     html! {
         <>
             <div class="field-box">
-                <label class="field" for={FIELD}>
+                <label class="field" for={FIELD_ID}>
                     <span class="field-label">{ text::TEXT }</span>
                 </label>
                 <textarea
-                    id={FIELD}
+                    id={FIELD_ID}
                     ref={props.field.clone()}
                     class="input"
                     rows="6"
                     spellcheck="false"
                     autocomplete="off"
-                    placeholder={props.unseen.map(text::unseen)}
-                    aria-invalid={wrong.is_some().then_some("true")}
-                    aria-describedby={wrong.is_some().then_some(WRONG)}
+                    placeholder={props.hidden_lines.map(text::hidden_lines)}
+                    aria-invalid={error.is_some().then_some("true")}
+                    aria-describedby={error.is_some().then_some(ERROR_ID)}
                     {oninput}
                     {ondragover}
                     {ondrop}
                 />
-                { complaint(WRONG, wrong.as_ref()) }
+                { inline_error(ERROR_ID, error.as_ref()) }
             </div>
-            <FromFile take={props.take.clone()} />
+            <FilePicker on_text={props.on_text.clone()} />
         </>
     }
 }
 
 #[derive(PartialEq, Properties)]
-struct FromFileProps {
-    take: Callback<Came>,
+struct FilePickerProps {
+    on_text: Callback<ConfigInput>,
 }
 
 /// Renders the button that opens a configuration file.
 #[component]
-fn FromFile(props: &FromFileProps) -> Html {
+fn FilePicker(props: &FilePickerProps) -> Html {
     let onchange = {
-        let take = props.take.clone();
+        let on_text = props.on_text.clone();
         Callback::from(move |event: Event| {
             let input = event.target_dyn_into::<HtmlInputElement>();
             let file = input.as_ref().and_then(|input| input.files()?.get(0));
             if let Some(file) = file {
-                take_file(file, take.clone());
+                load_file(file, on_text.clone());
             }
             // Reset the input so that choosing the same file again fires an event.
             if let Some(input) = input {
@@ -288,28 +288,29 @@ fn FromFile(props: &FromFileProps) -> Html {
 }
 
 /// Reads `file` in the background and passes the result to `on_text`.
-fn take_file(file: File, take: Callback<Came>) {
+fn load_file(file: File, on_text: Callback<ConfigInput>) {
     spawn_local(async move {
-        take.emit(Came {
-            text: text_of(&file).await,
-            is_whole: true,
+        on_text.emit(ConfigInput {
+            text: read_text(&file).await,
+            is_bulk: true,
         });
     });
 }
 
 /// Reads `file` as text. Fails if it is too large or unreadable.
-async fn text_of(file: &File) -> Result<String, String> {
-    if file.size() > SYSTEM_TEXT_BYTES_MAX as f64 {
+async fn read_text(file: &File) -> Result<String, String> {
+    if file.size() > CONFIG_BYTES_MAX as f64 {
         return Err(text::too_large(&file.name()));
     }
-    let told = JsFuture::from(file.array_buffer()).await;
-    told.and_then(|bytes| decoded(&Uint8Array::new(&bytes)))
+    let buffer = JsFuture::from(file.array_buffer()).await;
+    buffer
+        .and_then(|bytes| decode_text(&Uint8Array::new(&bytes)))
         .map_err(|_| text::unreadable(&file.name()))
 }
 
 /// Decodes `bytes` as UTF-8, or as UTF-16 if they start with its byte order mark, as files written
 /// by Windows shells do.
-fn decoded(bytes: &Uint8Array) -> Result<String, JsValue> {
+fn decode_text(bytes: &Uint8Array) -> Result<String, JsValue> {
     let encoding = match (bytes.at(0), bytes.at(1)) {
         (Some(0xff), Some(0xfe)) => "utf-16le",
         (Some(0xfe), Some(0xff)) => "utf-16be",
@@ -319,14 +320,14 @@ fn decoded(bytes: &Uint8Array) -> Result<String, JsValue> {
 }
 
 #[derive(PartialEq, Properties)]
-struct OfferProps {
-    whose: SystemText,
+struct ClusterPreviewProps {
+    config_format: ConfigFormat,
     clusters: Vec<Cluster>,
     replace: Callback<Cluster>,
-    reads: u32,
+    parse_count: u32,
     /// The current ring's virtual nodes per unit of weight, once there is a ring.
     virtual_nodes: Option<u32>,
-    comparing: Comparing,
+    comparison_status: ComparisonStatus,
     comparison: Option<Rc<Comparison>>,
     /// Content rendered below the button.
     children: Children,
@@ -334,21 +335,21 @@ struct OfferProps {
 
 /// Renders a parsed cluster, the button that applies it, and the placement comparison.
 #[component]
-fn Offer(props: &OfferProps) -> Html {
-    let which = use_state_eq(|| 0_usize);
+fn ClusterPreview(props: &ClusterPreviewProps) -> Html {
+    let selected_index = use_state_eq(|| 0_usize);
     let clusters = &props.clusters;
     // A newer configuration may have fewer clusters.
-    let place = Some(*which).filter(|which| *which < clusters.len());
-    let place = place.unwrap_or_default();
-    let Some(cluster) = clusters.get(place) else {
+    let index = Some(*selected_index).filter(|selected_index| *selected_index < clusters.len());
+    let index = index.unwrap_or_default();
+    let Some(cluster) = clusters.get(index) else {
         return Html::default();
     };
     let onchange = {
-        let which = which.clone();
+        let selected_index = selected_index.clone();
         Callback::from(move |event: Event| {
             let select = event.target_dyn_into::<HtmlSelectElement>();
-            let place = select.and_then(|select| usize::try_from(select.selected_index()).ok());
-            which.set(place.unwrap_or_default());
+            let index = select.and_then(|select| usize::try_from(select.selected_index()).ok());
+            selected_index.set(index.unwrap_or_default());
         })
     };
     let onclick = {
@@ -358,14 +359,14 @@ fn Offer(props: &OfferProps) -> Html {
     html! {
         <>
             <div class="form-line">
-                <p role="status">{ text::found(props.whose, &cluster.name, cluster.nodes.len()) }</p>
+                <p role="status">{ text::found(props.config_format, &cluster.name, cluster.nodes.len()) }</p>
                 if clusters.len() > 1 {
                     <label class="field inline">
                         <span class="field-label">{ text::WHICH }</span>
                         <select class="input" {onchange}>
-                            for offered in clusters {
-                                <option selected={offered == cluster}>
-                                    { &offered.name }
+                            for candidate in clusters {
+                                <option selected={candidate == cluster}>
+                                    { &candidate.name }
                                 </option>
                             }
                         </select>
@@ -375,12 +376,12 @@ fn Offer(props: &OfferProps) -> Html {
             </div>
             { props.children.clone() }
             if let Some(virtual_nodes) = props.virtual_nodes {
-                <Beside
-                    key={format!("{} {place}", props.reads)}
-                    whose={props.whose}
-                    cluster={place}
+                <PlacementComparison
+                    key={format!("{} {index}", props.parse_count)}
+                    config_format={props.config_format}
+                    cluster={index}
                     {virtual_nodes}
-                    comparing={props.comparing.clone()}
+                    comparison_status={props.comparison_status.clone()}
                     comparison={props.comparison.clone()}
                 />
             }

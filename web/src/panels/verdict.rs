@@ -22,11 +22,11 @@ pub struct Props {
 /// Renders the headline, the movement bars and the key figures.
 #[component]
 pub fn Verdict(props: &Props) -> Html {
-    let said = use_memo(
+    let summary = use_memo(
         (props.nodes.clone(), props.change.clone()),
         |(nodes, change)| nodes.get().map(|table| verdict(table, change.get())),
     );
-    let Some(said) = said.as_ref() else {
+    let Some(summary) = summary.as_ref() else {
         return html! {
             <section class="verdict" aria-label={text::REGION}>
                 <p class="verdict-headline">{ text::WAITING }</p>
@@ -36,19 +36,19 @@ pub fn Verdict(props: &Props) -> Html {
     html! {
         <section class="verdict" aria-label={text::REGION}>
             <div class="verdict-words">
-                <p class="verdict-headline" aria-live="polite">{ &said.headline }</p>
-                <p class="verdict-details">{ said.details.join(" ") }</p>
+                <p class="verdict-headline" aria-live="polite">{ &summary.headline }</p>
+                <p class="verdict-details">{ summary.details.join(" ") }</p>
             </div>
-            if !said.measures.is_empty() {
+            if !summary.measures.is_empty() {
                 <div class="measures">
-                    for part in &said.measures {
-                        { measure(part) }
+                    for item in &summary.measures {
+                        { measure(item) }
                     }
                 </div>
             }
             <dl class="figures">
-                for part in &said.figures {
-                    { figure(part) }
+                for item in &summary.figures {
+                    { figure(item) }
                 }
             </dl>
         </section>
@@ -56,12 +56,12 @@ pub fn Verdict(props: &Props) -> Html {
 }
 
 fn measure(measure: &Measure) -> Html {
-    let style = format!("--part: {:.4}", measure.part.clamp(0.0, 1.0));
+    let style = format!("--part: {:.4}", measure.fraction.clamp(0.0, 1.0));
     html! {
         <div class="measure">
             <span class="measure-label">{ &measure.label }</span>
             <span class="measure-bar" {style} />
-            <span class="measure-value">{ percent(measure.part) }</span>
+            <span class="measure-value">{ percent(measure.fraction) }</span>
         </div>
     }
 }

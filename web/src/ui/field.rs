@@ -8,7 +8,7 @@ use yew::{
 };
 
 use super::text_field::TextField;
-use crate::hooks::use_sent;
+use crate::hooks::use_command_count;
 
 /// Properties of [`Field`].
 #[derive(Clone, Debug, PartialEq, Properties)]
@@ -20,22 +20,22 @@ pub struct Props {
     /// The current value, shown when there is no draft.
     pub value: AttrValue,
     /// Called with the committed text. Returns an error message to reject it.
-    pub enter: Callback<String, Result<(), String>>,
+    pub on_commit: Callback<String, Result<(), String>>,
     /// The engine's reason for refusing a value that `on_commit` accepted.
     #[prop_or_default]
     pub refusal: Option<AttrValue>,
     /// Called when the draft is edited or discarded, which makes `refusal` obsolete.
     #[prop_or_default]
-    pub edited: Callback<()>,
+    pub on_edit: Callback<()>,
     /// Whether the value is queued behind another change.
     #[prop_or_default]
-    pub is_waiting: bool,
+    pub is_pending: bool,
     /// Whether only digits are expected.
     #[prop_or_default]
     pub is_number: bool,
     /// Whether the label is for screen readers only.
     #[prop_or_default]
-    pub is_bare: bool,
+    pub hide_label: bool,
     /// Whether the field is disabled.
     #[prop_or_default]
     pub is_disabled: bool,
@@ -52,8 +52,8 @@ pub struct Props {
 enum Draft {
     None,
     Typing(String),
-    Wrong(String, String),
-    Entered(String),
+    Invalid(String, String),
+    Committed(String),
 }
 
 /// Renders a text field that validates on commit and reverts on Escape.
@@ -61,51 +61,54 @@ enum Draft {
 pub fn Field(props: &Props) -> Html {
     let draft = use_state_eq(|| Draft::None);
     let oninput = {
-        let (draft, edited) = (draft.clone(), props.edited.clone());
+        let (draft, on_edit) = (draft.clone(), props.on_edit.clone());
         let value = props.value.clone();
         Callback::from(move |event: InputEvent| {
             // Text edited back to the current value fires no `change` event on blur, so drop the
             // draft here.
-            let typed = text_of(&event).filter(|text| **text != *value);
-            draft.set(typed.map_or(Draft::None, Draft::Typing));
-            edited.emit(());
+            let input = event_value(&event).filter(|text| **text != *value);
+            draft.set(input.map_or(Draft::None, Draft::Typing));
+            on_edit.emit(());
         })
     };
     let onchange = {
-        let (draft, enter) = (draft.clone(), props.enter.clone());
+        let (draft, on_commit) = (draft.clone(), props.on_commit.clone());
         Callback::from(move |event: Event| {
-            let Some(text) = text_of(&event) else {
+            let Some(text) = event_value(&event) else {
                 return;
             };
-            draft.set(match enter.emit(text.clone()) {
-                Ok(()) => Draft::Entered(text),
-                Err(wrong) => Draft::Wrong(text, wrong),
+            draft.set(match on_commit.emit(text.clone()) {
+                Ok(()) => Draft::Committed(text),
+                Err(error) => Draft::Invalid(text, error),
             });
         })
     };
     let is_refused = props.refusal.is_some();
-    let forgotten = draft.clone();
-    let is_open = is_refused || props.is_waiting;
-    use_effect_with((props.value.clone(), is_open), move |(_, is_open)| {
-        if !is_open && matches!(*forgotten, Draft::Entered(_)) {
-            forgotten.set(Draft::None);
-        }
-    });
-    let mistaken = draft.clone();
-    let sent = use_sent();
+    let committed_draft = draft.clone();
+    let is_unresolved = is_refused || props.is_pending;
+    use_effect_with(
+        (props.value.clone(), is_unresolved),
+        move |(_, is_unresolved)| {
+            if !is_unresolved && matches!(*committed_draft, Draft::Committed(_)) {
+                committed_draft.set(Draft::None);
+            }
+        },
+    );
+    let invalid_draft = draft.clone();
+    let sent = use_command_count();
     use_effect_with(sent, move |_| {
-        if matches!(*mistaken, Draft::Wrong(..)) {
-            mistaken.set(Draft::None);
+        if matches!(*invalid_draft, Draft::Invalid(..)) {
+            invalid_draft.set(Draft::None);
         }
     });
-    let (value, wrong) = shown(&draft, props);
+    let (value, error) = displayed(&draft, props);
     let onkeydown = {
-        let (draft, edited) = (draft.clone(), props.edited.clone());
-        let is_edited = value != props.value || wrong.is_some();
+        let (draft, on_edit) = (draft.clone(), props.on_edit.clone());
+        let is_edited = value != props.value || error.is_some();
         Callback::from(move |event: KeyboardEvent| {
             if event.key() == "Escape" {
                 draft.set(Draft::None);
-                edited.emit(());
+                on_edit.emit(());
                 if is_edited {
                     // Only a second Escape should reach the enclosing panel.
                     event.stop_propagation();
@@ -118,10 +121,10 @@ pub fn Field(props: &Props) -> Html {
             id={&props.id}
             label={&props.label}
             {value}
-            {wrong}
-            is_waiting={props.is_waiting}
+            {error}
+            is_pending={props.is_pending}
             is_number={props.is_number}
-            is_bare={props.is_bare}
+            hide_label={props.hide_label}
             is_disabled={props.is_disabled}
             note={&props.note}
             class={props.class.clone()}
@@ -133,18 +136,18 @@ pub fn Field(props: &Props) -> Html {
 }
 
 /// Returns the text and the error to display.
-fn shown(draft: &Draft, props: &Props) -> (AttrValue, Option<AttrValue>) {
+fn displayed(draft: &Draft, props: &Props) -> (AttrValue, Option<AttrValue>) {
     let refusal = props.refusal.clone();
     match draft {
         Draft::Typing(text) => (text.clone().into(), None),
-        Draft::Wrong(text, wrong) => (text.clone().into(), Some(wrong.clone().into())),
-        Draft::Entered(text) if refusal.is_some() => (text.clone().into(), refusal),
-        Draft::Entered(_) | Draft::None => (props.value.clone(), refusal),
+        Draft::Invalid(text, error) => (text.clone().into(), Some(error.clone().into())),
+        Draft::Committed(text) if refusal.is_some() => (text.clone().into(), refusal),
+        Draft::Committed(_) | Draft::None => (props.value.clone(), refusal),
     }
 }
 
 /// Returns the value of the input element that `event` targets.
-pub fn text_of(event: &Event) -> Option<String> {
+pub fn event_value(event: &Event) -> Option<String> {
     let input: HtmlInputElement = event.target()?.dyn_into().ok()?;
     Some(input.value())
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use ringlab::ring::hash::Token;
 
-use super::text::whole_number;
+use super::text::integer_expected;
 
 #[cfg(test)]
 mod tests;
@@ -19,8 +19,8 @@ const THIN_SPACE: char = '\u{202f}';
 pub fn count(number: u64) -> String {
     let digits = number.to_string();
     let mut grouped = String::with_capacity(digits.len() + digits.len() / 3);
-    for (place, digit) in digits.chars().enumerate() {
-        if place > 0 && (digits.len() - place).is_multiple_of(3) {
+    for (index, digit) in digits.chars().enumerate() {
+        if index > 0 && (digits.len() - index).is_multiple_of(3) {
             grouped.push(',');
         }
         grouped.push(digit);
@@ -103,14 +103,14 @@ pub fn factor(number: f64) -> String {
 
 /// Formats a duration: `412 µs`, `3.2 ms`, `1.24 s`, `2 min 3 s`.
 #[must_use]
-pub fn span(span: Duration) -> String {
-    let micros = span.as_micros();
+pub fn duration(duration: Duration) -> String {
+    let micros = duration.as_micros();
     match micros {
         0..1_000 => format!("{micros}{THIN_SPACE}µs"),
-        1_000..1_000_000 => format!("{}{THIN_SPACE}ms", figures(micros as f64 / 1e3)),
-        1_000_000..60_000_000 => format!("{}{THIN_SPACE}s", figures(micros as f64 / 1e6)),
+        1_000..1_000_000 => format!("{}{THIN_SPACE}ms", three_digits(micros as f64 / 1e3)),
+        1_000_000..60_000_000 => format!("{}{THIN_SPACE}s", three_digits(micros as f64 / 1e6)),
         _ => {
-            let seconds = span.as_secs();
+            let seconds = duration.as_secs();
             format!(
                 "{}{THIN_SPACE}min {}{THIN_SPACE}s",
                 count(seconds / 60),
@@ -137,15 +137,15 @@ pub fn token(token: Token) -> String {
 ///
 /// Returns `None` if the prefix is missing, which means the input is a key, and an error if the
 /// digits are invalid.
-pub fn typed_token(typed: &str) -> Option<Result<Token, ParseIntError>> {
-    let digits = typed.strip_prefix("0x")?;
+pub fn parse_token(input: &str) -> Option<Result<Token, ParseIntError>> {
+    let digits = input.strip_prefix("0x")?;
     // Reject the leading plus sign that `from_str_radix` would accept.
     let digits = if digits.starts_with('+') { "" } else { digits };
     Some(u64::from_str_radix(digits, 16).map(Token))
 }
 
-fn scaled(number: u64, step: u64, whole_below: u64, units: &[&str], space: &str) -> String {
-    if number < whole_below {
+fn scaled(number: u64, step: u64, exact_below: u64, units: &[&str], space: &str) -> String {
+    if number < exact_below {
         return format!("{}{space}{}", count(number), units[0]);
     }
     let mut scale = number as f64;
@@ -155,11 +155,11 @@ fn scaled(number: u64, step: u64, whole_below: u64, units: &[&str], space: &str)
         scale /= step as f64;
         unit += 1;
     }
-    format!("{}{space}{}", figures(scale), units[unit])
+    format!("{}{space}{}", three_digits(scale), units[unit])
 }
 
 /// Formats `number` with three significant digits, dropping trailing decimal zeros.
-fn figures(number: f64) -> String {
+fn three_digits(number: f64) -> String {
     let decimals = match number {
         _ if number < 9.995 => 2,
         _ if number < 99.95 => 1,
@@ -177,21 +177,21 @@ fn figures(number: f64) -> String {
 /// # Errors
 ///
 /// Returns a user-facing message that states the allowed range.
-pub fn whole<T>(typed: &str, low: T, high: T) -> Result<T, String>
+pub fn parse_integer<T>(input: &str, low: T, high: T) -> Result<T, String>
 where
     T: FromStr + PartialOrd + Copy + Into<u64>,
 {
-    let number = without_commas(typed).and_then(|digits| digits.parse().ok());
+    let number = strip_separators(input).and_then(|digits| digits.parse().ok());
     number
         .filter(|number| (low..=high).contains(number))
-        .ok_or_else(|| whole_number(low.into(), high.into()))
+        .ok_or_else(|| integer_expected(low.into(), high.into()))
 }
 
 /// Removes thousands separators. Returns `None` if a comma appears anywhere else, because it may be
 /// meant as a decimal separator.
-fn without_commas(typed: &str) -> Option<String> {
-    let mut groups = typed.split(',');
+fn strip_separators(input: &str) -> Option<String> {
+    let mut groups = input.split(',');
     let first = groups.next()?.len();
     let is_grouped = groups.clone().next().is_none() || (1..=3).contains(&first);
-    (is_grouped && groups.all(|group| group.len() == 3)).then(|| typed.replace(',', ""))
+    (is_grouped && groups.all(|group| group.len() == 3)).then(|| input.replace(',', ""))
 }

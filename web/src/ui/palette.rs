@@ -13,7 +13,7 @@ mod tests;
 
 /// A light or dark colour scheme.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Look {
+pub enum ColourScheme {
     /// Dark text on a light background.
     #[default]
     Light,
@@ -47,13 +47,13 @@ const LIGHTNESS_ON_DARK: [f64; LIGHTNESS_STEPS] = [0.56, 0.74, 0.86, 0.68];
 
 /// Returns the colour of `node`. O(1).
 #[must_use]
-pub fn of_node(node: NodeId, look: Look) -> Rgb {
-    let lightness = match look {
-        Look::Light => LIGHTNESS_ON_LIGHT,
-        Look::Dark => LIGHTNESS_ON_DARK,
+pub fn node_colour(node: NodeId, scheme: ColourScheme) -> Rgb {
+    let lightness = match scheme {
+        ColourScheme::Light => LIGHTNESS_ON_LIGHT,
+        ColourScheme::Dark => LIGHTNESS_ON_DARK,
     }[node.0 as usize % LIGHTNESS_STEPS];
     let hue = FIRST_HUE_DEGREES + GOLDEN_ANGLE_DEGREES * f64::from(node.0);
-    in_gamut(lightness, CHROMA, hue.to_radians())
+    fit_to_gamut(lightness, CHROMA, hue.to_radians())
 }
 
 impl Rgb {
@@ -71,7 +71,7 @@ impl Rgb {
     /// Returns black or white, whichever contrasts more with this colour. The contrast ratio is
     /// always at least 4.5.
     #[must_use]
-    pub fn ink(self) -> Self {
+    pub fn text_colour(self) -> Self {
         if contrast(self, Self::BLACK) >= contrast(self, Self::WHITE) {
             Self::BLACK
         } else {
@@ -87,37 +87,40 @@ fn contrast(one: Rgb, other: Rgb) -> f64 {
 }
 
 fn luminance(colour: Rgb) -> f64 {
-    let [red, green, blue] = [colour.red, colour.green, colour.blue].map(linear_of_byte);
+    let [red, green, blue] = [colour.red, colour.green, colour.blue].map(srgb_to_linear);
     0.2126 * red + 0.7152 * green + 0.0722 * blue
 }
 
-fn linear_of_byte(byte: u8) -> f64 {
-    let part = f64::from(byte) / 255.0;
-    if part <= 0.040_45 {
-        part / 12.92
+fn srgb_to_linear(byte: u8) -> f64 {
+    let channel = f64::from(byte) / 255.0;
+    if channel <= 0.040_45 {
+        channel / 12.92
     } else {
-        ((part + 0.055) / 1.055).powf(2.4)
+        ((channel + 0.055) / 1.055).powf(2.4)
     }
 }
 
 /// Converts an Oklch colour to sRGB, reducing `chroma` until it fits the gamut.
-fn in_gamut(lightness: f64, chroma: f64, hue: f64) -> Rgb {
+fn fit_to_gamut(lightness: f64, chroma: f64, hue: f64) -> Rgb {
     const TRIES: u32 = 16;
     let mut chroma = chroma;
     for _ in 0..TRIES {
-        let linear = linear_of_oklch(lightness, chroma, hue);
-        if linear.iter().all(|part| (-0.0005..=1.0005).contains(part)) {
+        let linear = oklch_to_linear(lightness, chroma, hue);
+        if linear
+            .iter()
+            .all(|channel| (-0.0005..=1.0005).contains(channel))
+        {
             break;
         }
         chroma *= 0.93;
     }
-    let [red, green, blue] = linear_of_oklch(lightness, chroma, hue).map(byte_of_linear);
+    let [red, green, blue] = oklch_to_linear(lightness, chroma, hue).map(linear_to_srgb);
     Rgb { red, green, blue }
 }
 
 /// Converts Oklch to linear RGB, following Björn Ottosson, "A perceptual color space for image
 /// processing" (2020).
-fn linear_of_oklch(lightness: f64, chroma: f64, hue: f64) -> [f64; 3] {
+fn oklch_to_linear(lightness: f64, chroma: f64, hue: f64) -> [f64; 3] {
     let (a, b) = (chroma * hue.cos(), chroma * hue.sin());
     let long = (lightness + 0.396_337_777_4 * a + 0.215_803_757_3 * b).powi(3);
     let medium = (lightness - 0.105_561_345_8 * a - 0.063_854_172_8 * b).powi(3);
@@ -129,12 +132,12 @@ fn linear_of_oklch(lightness: f64, chroma: f64, hue: f64) -> [f64; 3] {
     ]
 }
 
-fn byte_of_linear(part: f64) -> u8 {
-    let part = part.clamp(0.0, 1.0);
-    let encoded = if part <= 0.003_130_8 {
-        part * 12.92
+fn linear_to_srgb(channel: f64) -> u8 {
+    let channel = channel.clamp(0.0, 1.0);
+    let encoded = if channel <= 0.003_130_8 {
+        channel * 12.92
     } else {
-        1.055 * part.powf(1.0 / 2.4) - 0.055
+        1.055 * channel.powf(1.0 / 2.4) - 0.055
     };
     (encoded * 255.0).round() as u8
 }

@@ -8,7 +8,7 @@ use ringlab::ring::hash::Token;
 use ringlab_sim::engine::protocol::{KeySource, User};
 use yew::Reducible;
 
-use super::palette::Look;
+use super::palette::ColourScheme;
 use crate::engine::pace::Pace;
 use crate::panels::nodes::model::{Column, Order};
 
@@ -54,7 +54,7 @@ pub enum KeyChoice {
 impl KeyChoice {
     /// Returns the tab for `source`.
     #[must_use]
-    pub const fn of(source: &KeySource) -> Self {
+    pub const fn from_source(source: &KeySource) -> Self {
         match source {
             KeySource::Sample => Self::Sample,
             KeySource::Generated(_) => Self::Generated,
@@ -65,7 +65,7 @@ impl KeyChoice {
 
 /// The state of the user interface. Only `theme` and `letters_off` persist between visits.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct View {
+pub struct ViewState {
     /// The selected theme.
     pub theme: Theme,
     /// Whether the system prefers a dark colour scheme.
@@ -131,13 +131,13 @@ impl Focus {
     }
 }
 
-impl View {
+impl ViewState {
     /// Resolves the theme to a colour scheme.
     #[must_use]
-    pub const fn look(&self) -> Look {
+    pub const fn scheme(&self) -> ColourScheme {
         match (self.theme, self.system_dark) {
-            (Theme::Dark, _) | (Theme::System, true) => Look::Dark,
-            (Theme::Light, _) | (Theme::System, false) => Look::Light,
+            (Theme::Dark, _) | (Theme::System, true) => ColourScheme::Dark,
+            (Theme::Light, _) | (Theme::System, false) => ColourScheme::Light,
         }
     }
 
@@ -150,7 +150,7 @@ impl View {
         }
     }
 
-    fn after(&self, action: Action) -> Self {
+    fn apply(&self, action: Action) -> Self {
         let view = self.clone();
         match action {
             Action::Theme(theme) => Self { theme, ..view },
@@ -215,12 +215,12 @@ impl View {
     }
 }
 
-impl Reducible for View {
+impl Reducible for ViewState {
     type Action = Action;
 
     fn reduce(self: Rc<Self>, action: Action) -> Rc<Self> {
-        let after = self.after(action);
+        let next = self.apply(action);
         // Returning the same `Rc` makes Yew skip the render.
-        if *self == after { self } else { Rc::new(after) }
+        if *self == next { self } else { Rc::new(next) }
     }
 }

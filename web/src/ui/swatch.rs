@@ -3,7 +3,7 @@
 use ringlab::ring::NodeId;
 use yew::{AttrValue, Html, Properties, component, html};
 
-use super::palette::{Look, of_node};
+use super::palette::{ColourScheme, node_colour};
 use crate::panels::nodes::model::tag;
 
 /// Properties of [`Swatch`].
@@ -14,13 +14,13 @@ pub struct Props {
     /// The node's name, which determines the tag.
     pub name: AttrValue,
     /// The active colour scheme.
-    pub look: Look,
+    pub scheme: ColourScheme,
 }
 
 /// Renders the node's tag on its colour.
 #[component]
 pub fn Swatch(props: &Props) -> Html {
-    let colour = of_node(props.node, props.look);
-    let style = format!("--node: {colour}; --node-ink: {}", colour.ink());
+    let colour = node_colour(props.node, props.scheme);
+    let style = format!("--node: {colour}; --node-ink: {}", colour.text_colour());
     html! { <span class="swatch" {style} aria-hidden="true">{ tag(&props.name) }</span> }
 }

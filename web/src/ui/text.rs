@@ -9,11 +9,11 @@ pub const CLOSE: &str = "Close";
 /// The skip link at the top of the page.
 pub const SKIP: &str = "Skip to the node table";
 /// Tooltip of an edit that is queued behind another change.
-pub const WAITS: &str = "waits for the change under way";
+pub const PENDING: &str = "waits for the change under way";
 
 /// Formats the error for input that is not an integer in `low..=high`.
 #[must_use]
-pub fn whole_number(low: u64, high: u64) -> String {
+pub fn integer_expected(low: u64, high: u64) -> String {
     format!(
         "A whole number from {} to {} is expected.",
         count(low),

@@ -23,23 +23,23 @@ pub struct Props {
     pub value: Option<AttrValue>,
     /// The placeholder text.
     #[prop_or_default]
-    pub hint: AttrValue,
+    pub placeholder: AttrValue,
     /// The error to display.
     #[prop_or_default]
-    pub wrong: Option<AttrValue>,
+    pub error: Option<AttrValue>,
     /// Whether only digits are expected. Do not set it for decimals: a numeric keypad may have no
     /// decimal point, or a different one.
     #[prop_or_default]
     pub is_number: bool,
     /// Whether the label is for screen readers only.
     #[prop_or_default]
-    pub is_bare: bool,
+    pub hide_label: bool,
     /// Whether the field is disabled.
     #[prop_or_default]
     pub is_disabled: bool,
     /// Whether the value is queued behind another change.
     #[prop_or_default]
-    pub is_waiting: bool,
+    pub is_pending: bool,
     /// A short explanation displayed next to the label.
     #[prop_or_default]
     pub note: AttrValue,
@@ -63,12 +63,12 @@ pub struct Props {
 /// Renders a labelled text input.
 #[component]
 pub fn TextField(props: &Props) -> Html {
-    let complaint_id = format!("{}-error", props.id);
+    let error_id = format!("{}-error", props.id);
     // Keep the error outside the label, or it would become part of the accessible name.
     html! {
         <div class={classes!("field-box", props.class.clone())}>
             <label class="field">
-                <span class={if props.is_bare { "hidden" } else { "field-label" }}>
+                <span class={if props.hide_label { "hidden" } else { "field-label" }}>
                     { &props.label }
                     if !props.note.is_empty() {
                         <span class="field-note">{ &props.note }</span>
@@ -80,60 +80,60 @@ pub fn TextField(props: &Props) -> Html {
                     type="text"
                     class="input"
                     inputmode={if props.is_number { "numeric" } else { "text" }}
-                    placeholder={&props.hint}
+                    placeholder={&props.placeholder}
                     autocomplete="off"
                     spellcheck="false"
                     disabled={props.is_disabled}
-                    aria-invalid={props.wrong.is_some().then_some("true")}
-                    aria-describedby={props.wrong.is_some().then(|| complaint_id.clone())}
+                    aria-invalid={props.error.is_some().then_some("true")}
+                    aria-describedby={props.error.is_some().then(|| error_id.clone())}
                     value={props.value.clone()}
                     oninput={&props.oninput}
                     onchange={&props.onchange}
                     onkeydown={&props.onkeydown}
                 />
             </label>
-            if props.is_waiting {
-                { waiting_mark() }
+            if props.is_pending {
+                { pending_indicator() }
             }
-            { complaint(complaint_id, props.wrong.as_ref()) }
+            { inline_error(error_id, props.error.as_ref()) }
         </div>
     }
 }
 
 /// Renders `error`, if any. The related control should refer to `id` in `aria-describedby`.
-pub fn complaint(id: impl Into<AttrValue>, wrong: Option<&AttrValue>) -> Html {
-    wrong.map_or_else(Html::default, move |wrong| {
-        html! { <Complaint id={id.into()} {wrong} /> }
+pub fn inline_error(id: impl Into<AttrValue>, error: Option<&AttrValue>) -> Html {
+    error.map_or_else(Html::default, move |error| {
+        html! { <InlineError id={id.into()} {error} /> }
     })
 }
 
 #[derive(PartialEq, Properties)]
-struct ComplaintProps {
+struct InlineErrorProps {
     id: AttrValue,
-    wrong: AttrValue,
+    error: AttrValue,
 }
 
 /// Renders an error and scrolls it into view, since it may be in the last row of a long table.
 #[component]
-fn Complaint(props: &ComplaintProps) -> Html {
-    let place = use_node_ref();
-    use_effect_with((props.wrong.clone(), place.clone()), |(_, place)| {
-        if let Some(place) = place.cast::<Element>() {
+fn InlineError(props: &InlineErrorProps) -> Html {
+    let element = use_node_ref();
+    use_effect_with((props.error.clone(), element.clone()), |(_, element)| {
+        if let Some(element) = element.cast::<Element>() {
             let options = ScrollIntoViewOptions::new();
             options.set_block(ScrollLogicalPosition::Nearest);
             options.set_inline(ScrollLogicalPosition::Nearest);
-            place.scroll_into_view_with_scroll_into_view_options(&options);
+            element.scroll_into_view_with_scroll_into_view_options(&options);
         }
     });
     html! {
-        <span ref={place} class="field-error" id={&props.id} role="alert">
-            <span class="field-error-text">{ &props.wrong }</span>
+        <span ref={element} class="field-error" id={&props.id} role="alert">
+            <span class="field-error-text">{ &props.error }</span>
         </span>
     }
 }
 
 /// Returns the value of the referenced input, or an empty string if it is not mounted.
-pub fn typed(field: &NodeRef) -> String {
+pub fn input_value(field: &NodeRef) -> String {
     field
         .cast::<HtmlInputElement>()
         .map(|input| input.value())
@@ -141,11 +141,11 @@ pub fn typed(field: &NodeRef) -> String {
 }
 
 /// Renders the indicator for a value that is queued behind another change.
-pub fn waiting_mark() -> Html {
+pub fn pending_indicator() -> Html {
     html! {
-        <span class="field-waiting" title={text::WAITS}>
+        <span class="field-waiting" title={text::PENDING}>
             <span aria-hidden="true">{ "◔" }</span>
-            <span class="hidden">{ text::WAITS }</span>
+            <span class="hidden">{ text::PENDING }</span>
         </span>
     }
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 /// The parameters of a comparison.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ToCompare {
+pub struct ComparisonRequest {
     /// The index of the cluster in the most recently parsed configuration.
     pub cluster: usize,
     /// The ring's virtual nodes per unit of weight.
@@ -18,19 +18,19 @@ pub struct ToCompare {
 
 /// The status of a comparison.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Comparing {
+pub enum ComparisonStatus {
     /// No comparison was requested, or there are no keys.
     #[default]
     Nothing,
     /// Keys are being placed, once with all nodes and once with one node removed.
-    Counting {
+    Running {
         /// The number of placements computed so far.
         done: u64,
         /// The total number of placements to compute.
         total: u64,
     },
     /// The comparison has finished.
-    Counted(Rc<Comparison>),
+    Finished(Rc<Comparison>),
     /// The system or the ring rejected the nodes, for this reason.
     Refused(String),
     /// The user cancelled the comparison.
@@ -43,26 +43,26 @@ pub struct Comparison {
     /// The index of the cluster in the configuration.
     pub cluster: usize,
     /// The per-node counts, in configuration order.
-    pub nodes: Vec<Compared>,
+    pub nodes: Vec<NodeCounts>,
     /// The number of keys that the system assigns to a node.
     pub keys: u64,
     /// The number of keys that the system assigns to no node.
-    pub homeless: u64,
+    pub unassigned: u64,
     /// The effect of removing a node, or `None` if no other node could take its keys.
     pub removal: Option<Removal>,
 }
 
 /// The number of keys for which a node is the primary, under both placements.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Compared {
+pub struct NodeCounts {
     /// The node's name.
     pub name: NodeName,
     /// The configured weight, or the number of slots or tokens in systems that use those.
     pub weight: u64,
     /// The key count in the imported system.
-    pub theirs: u64,
+    pub in_system: u64,
     /// The key count on Ringlab's ring.
-    pub ours: u64,
+    pub on_ring: u64,
 }
 
 /// The effect of removing one node.
@@ -71,9 +71,9 @@ pub struct Removal {
     /// The index of the removed node.
     pub leaving: usize,
     /// The keys that move in the imported system, or `None` if operators reassign them manually.
-    pub theirs: Option<Moved>,
+    pub in_system: Option<Moved>,
     /// The keys that move on Ringlab's ring.
-    pub ours: Moved,
+    pub on_ring: Moved,
 }
 
 /// Counts of the keys whose primary changes.

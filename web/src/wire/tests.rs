@@ -11,20 +11,20 @@ use super::*;
 
 #[test]
 fn poll_round_trips() {
-    let ask = Ask {
+    let request = Ask {
         number: 7,
         commands: vec![Command::Settle, Command::Undo],
         ..Ask::default()
     };
-    let Some(ToWorker::Ask(read)) = decode(&encode(&ToWorker::Ask(ask.clone()))) else {
+    let Some(ToWorker::Poll(decoded)) = decode(&encode(&ToWorker::Poll(request.clone()))) else {
         panic!("failed to decode the poll");
     };
-    assert_eq!(read, ask);
+    assert_eq!(decoded, request);
 }
 
 #[test]
 fn rejects_truncated_message() {
-    let report = Report::Failed {
+    let report = LoadOutcome::Failed {
         label: "keys.csv".into(),
         reason: "it is empty".into(),
     };
@@ -39,25 +39,25 @@ fn comparison_round_trips() {
         keys: 3,
         needless: 1,
     };
-    let comparing = Comparing::Counted(Rc::new(Comparison {
+    let comparison_status = ComparisonStatus::Finished(Rc::new(Comparison {
         cluster: 1,
-        nodes: vec![Compared {
+        nodes: vec![NodeCounts {
             name: "amber".parse().expect("a short name"),
             weight: 2,
-            theirs: 3,
-            ours: 4,
+            in_system: 3,
+            on_ring: 4,
         }],
         keys: 3,
-        homeless: 1,
+        unassigned: 1,
         removal: Some(Removal {
             leaving: 0,
-            theirs: Some(moved),
-            ours: moved,
+            in_system: Some(moved),
+            on_ring: moved,
         }),
     }));
-    let bytes = encode(&FromWorker::Comparing(comparing.clone()));
-    let Some(FromWorker::Comparing(read)) = decode(&bytes) else {
+    let bytes = encode(&FromWorker::ComparisonStatus(comparison_status.clone()));
+    let Some(FromWorker::ComparisonStatus(decoded)) = decode(&bytes) else {
         panic!("failed to decode the comparison");
     };
-    assert_eq!(read, comparing);
+    assert_eq!(decoded, comparison_status);
 }

@@ -10,80 +10,81 @@ use std::sync::{Arc, Weak};
 use ringlab::keyspace::Keyspace;
 use wasm_bindgen_futures::spawn_local;
 
-use self::count::Count;
-pub(super) use self::placement::Places;
+use self::count::Counter;
+pub(super) use self::placement::PlacementConfig;
 use super::loading::SLICE_MS;
 use super::scope;
-use super::state::Desk;
-use super::topology::ClusterRead;
-use crate::wire::{Comparing, FromWorker, ToCompare};
+use super::state::WorkerState;
+use super::topology::ImportedCluster;
+use crate::wire::{ComparisonRequest, ComparisonStatus, FromWorker};
 
 /// The most recently imported clusters and the comparison requested for them.
 #[derive(Default)]
 pub(super) struct Comparisons {
-    told: RefCell<Vec<Rc<ClusterRead>>>,
-    wish: Cell<Option<ToCompare>>,
+    imported: RefCell<Vec<Rc<ImportedCluster>>>,
+    request: Cell<Option<ComparisonRequest>>,
     /// The keys used by the running or latest comparison.
     keys: RefCell<Weak<Keyspace>>,
     // Incremented on every start and stop. A task whose id is older stops itself.
-    ticket: Cell<u64>,
+    task_id: Cell<u64>,
 }
 
 /// Replaces the imported clusters and stops any comparison of the previous ones.
-pub(super) fn read(desk: &Desk, told: Vec<ClusterRead>) {
-    let comparisons = &desk.comparisons;
+pub(super) fn set_clusters(worker: &WorkerState, imported: Vec<ImportedCluster>) {
+    let comparisons = &worker.comparisons;
     comparisons.stop();
-    *comparisons.told.borrow_mut() = told.into_iter().map(Rc::new).collect();
+    *comparisons.imported.borrow_mut() = imported.into_iter().map(Rc::new).collect();
 }
 
 /// Starts a comparison, which is repeated whenever the loaded keys change.
-pub(super) fn compare(desk: &Rc<Desk>, wish: ToCompare) {
-    desk.comparisons.wish.set(Some(wish));
-    begin(desk);
+pub(super) fn compare(worker: &Rc<WorkerState>, request: ComparisonRequest) {
+    worker.comparisons.request.set(Some(request));
+    start(worker);
 }
 
 /// Cancels the comparison at the user's request.
-pub(super) fn cancel(desk: &Desk) {
-    desk.comparisons.stop();
-    post(Comparing::Cancelled);
+pub(super) fn cancel(worker: &WorkerState) {
+    worker.comparisons.stop();
+    post(ComparisonStatus::Cancelled);
 }
 
 /// Restarts the comparison if different keys have been loaded since it started.
-pub(super) fn follow(desk: &Rc<Desk>) {
-    let comparisons = &desk.comparisons;
-    if comparisons.wish.get().is_none() {
+pub(super) fn restart_if_keys_changed(worker: &Rc<WorkerState>) {
+    let comparisons = &worker.comparisons;
+    if comparisons.request.get().is_none() {
         return;
     }
     let compared = comparisons.keys.borrow().as_ptr();
-    if desk
+    if worker
         .keys()
         .is_some_and(|keys| Arc::as_ptr(&keys) != compared)
     {
-        begin(desk);
+        start(worker);
     }
 }
 
-fn begin(desk: &Rc<Desk>) {
-    let comparisons = &desk.comparisons;
-    let ticket = comparisons.new_ticket();
-    let wish = comparisons.wish.get();
-    let told = wish.and_then(|wish| comparisons.told.borrow().get(wish.cluster).cloned());
-    let (Some(wish), Some(told), Some(keys)) = (wish, told, desk.keys()) else {
-        return post(Comparing::Nothing);
+fn start(worker: &Rc<WorkerState>) {
+    let comparisons = &worker.comparisons;
+    let task_id = comparisons.next_task_id();
+    let request = comparisons.request.get();
+    let imported =
+        request.and_then(|request| comparisons.imported.borrow().get(request.cluster).cloned());
+    let (Some(request), Some(imported), Some(keys)) = (request, imported, worker.keys()) else {
+        return post(ComparisonStatus::Nothing);
     };
     let compared = comparisons.keys.replace(Arc::downgrade(&keys));
     if keys.is_empty() || compared.as_ptr() != Arc::as_ptr(&keys) {
         // Invalidate the previous result, which was computed for different keys.
-        post(Comparing::Nothing);
+        post(ComparisonStatus::Nothing);
     }
     if keys.is_empty() {
         return;
     }
-    let desk = Rc::clone(desk);
+    let worker = Rc::clone(worker);
     spawn_local(async move {
         // Typing sends a request per keystroke. Yield first, so that only the latest one runs.
-        scope::pause().await;
-        if let Some(status) = run(&desk.comparisons, ticket, told, wish, keys).await {
+        scope::yield_now().await;
+        if let Some(status) = run(&worker.comparisons, task_id, imported, request, keys).await {
             post(status);
         }
     });
@@ -92,50 +93,50 @@ fn begin(desk: &Rc<Desk>) {
 /// Runs a comparison to completion. Returns `None` if it is cancelled or superseded.
 async fn run(
     comparisons: &Comparisons,
-    ticket: u64,
-    told: Rc<ClusterRead>,
-    wish: ToCompare,
+    task_id: u64,
+    imported: Rc<ImportedCluster>,
+    request: ComparisonRequest,
     keys: Arc<Keyspace>,
-) -> Option<Comparing> {
-    if comparisons.ticket.get() != ticket {
+) -> Option<ComparisonStatus> {
+    if comparisons.task_id.get() != task_id {
         return None;
     }
-    let mut began_ms = scope::now_ms();
-    let mut count = match Count::new(told, wish, keys) {
+    let mut slice_start_ms = scope::now_ms();
+    let mut count = match Counter::new(imported, request, keys) {
         Ok(count) => count,
-        Err(why) => return Some(Comparing::Refused(why)),
+        Err(reason) => return Some(ComparisonStatus::Refused(reason)),
     };
     loop {
         match count.step() {
-            Ok(Some(comparison)) => return Some(Comparing::Counted(Rc::new(comparison))),
+            Ok(Some(comparison)) => return Some(ComparisonStatus::Finished(Rc::new(comparison))),
             Ok(None) => {}
-            Err(why) => return Some(Comparing::Refused(why)),
+            Err(reason) => return Some(ComparisonStatus::Refused(reason)),
         }
-        if scope::now_ms() - began_ms < SLICE_MS {
+        if scope::now_ms() - slice_start_ms < SLICE_MS {
             continue;
         }
         let (done, total) = count.progress();
-        post(Comparing::Counting { done, total });
-        scope::pause().await;
-        if comparisons.ticket.get() != ticket {
+        post(ComparisonStatus::Running { done, total });
+        scope::yield_now().await;
+        if comparisons.task_id.get() != task_id {
             return None;
         }
-        began_ms = scope::now_ms();
+        slice_start_ms = scope::now_ms();
     }
 }
 
 impl Comparisons {
-    fn new_ticket(&self) -> u64 {
-        self.ticket.set(self.ticket.get() + 1);
-        self.ticket.get()
+    fn next_task_id(&self) -> u64 {
+        self.task_id.set(self.task_id.get() + 1);
+        self.task_id.get()
     }
 
     fn stop(&self) {
-        self.new_ticket();
-        self.wish.set(None);
+        self.next_task_id();
+        self.request.set(None);
     }
 }
 
-fn post(comparing: Comparing) {
-    scope::post(&FromWorker::Comparing(comparing));
+fn post(comparison_status: ComparisonStatus) {
+    scope::post(&FromWorker::ComparisonStatus(comparison_status));
 }

@@ -12,9 +12,9 @@ use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{File, ReadableStream, ReadableStreamDefaultReader, Response};
 
 use super::scope;
-use super::state::{Desk, Purpose};
+use super::state::{Purpose, WorkerState};
 use crate::panels::keys::text as keys_text;
-use crate::wire::{FromWorker, LoadingState, Report, SAMPLE_NAME};
+use crate::wire::{FromWorker, LoadOutcome, LoadingState, SAMPLE_NAME};
 
 /// The length of a time slice, which bounds how long a poll waits.
 pub(super) const SLICE_MS: f64 = 20.0;
@@ -22,76 +22,80 @@ pub(super) const SLICE_MS: f64 = 20.0;
 const SAMPLE_URL: &str = "./keys/npm-downloads-50k.csv";
 
 /// The reason a load produced no keys.
-enum Ended {
+enum LoadError {
     /// The load was cancelled or superseded.
-    Unwanted,
+    Cancelled,
     /// The load failed with this message.
     Failed(String),
 }
 
 /// A load in progress.
 struct Task {
-    desk: Rc<Desk>,
-    ticket: u64,
+    worker: Rc<WorkerState>,
+    task_id: u64,
     label: String,
-    began_ms: f64,
+    slice_start_ms: f64,
 }
 
 /// Starts loading the user's file.
-pub(super) fn file(desk: &Rc<Desk>, file: File) {
-    let mut task = Task::new(desk, file.name());
+pub(super) fn load_file(worker: &Rc<WorkerState>, file: File) {
+    let mut task = Task::new(worker, file.name());
     spawn_local(async move {
         let loaded = task.read(&file.stream(), Some(file.size() as u64)).await;
         let label = task.label.clone();
         let source = |keys| KeySource::Own { label, keys };
-        task.end(loaded, &Purpose::Replace, source);
+        task.finish(loaded, &Purpose::Replace, source);
     });
 }
 
 /// Starts loading the sample or generating keys.
-pub(super) fn source(desk: &Rc<Desk>, source: KeySource, purpose: Purpose) {
+pub(super) fn load_source(worker: &Rc<WorkerState>, source: KeySource, purpose: Purpose) {
     let label = match &source {
         KeySource::Sample => SAMPLE_NAME.to_owned(),
         KeySource::Generated(_) => String::new(),
         KeySource::Own { label, .. } => label.clone(),
     };
-    let mut task = Task::new(desk, label);
+    let mut task = Task::new(worker, label);
     spawn_local(async move {
         let loaded = match &source {
             KeySource::Sample => task.fetch().await,
-            KeySource::Generated(population) => match Loader::making(*population) {
+            KeySource::Generated(dataset) => match Loader::making(*dataset) {
                 Ok(loader) => task.run(loader).await,
-                Err(error) => Err(Ended::Failed(error.to_string())),
+                Err(error) => Err(LoadError::Failed(error.to_string())),
             },
             // Links do not contain the user's keys, so the dashboard requests the sample instead.
-            KeySource::Own { .. } => Err(Ended::Failed(keys_text::OWN_MISSING.to_owned())),
+            KeySource::Own { .. } => Err(LoadError::Failed(keys_text::OWN_MISSING.to_owned())),
         };
-        task.end(loaded, &purpose, |_| source);
+        task.finish(loaded, &purpose, |_| source);
     });
 }
 
 impl Task {
-    fn new(desk: &Rc<Desk>, label: String) -> Self {
-        let ticket = desk.begin_loading();
+    fn new(worker: &Rc<WorkerState>, label: String) -> Self {
+        let task_id = worker.begin_loading();
         Self {
-            desk: Rc::clone(desk),
-            ticket,
+            worker: Rc::clone(worker),
+            task_id,
             label,
-            began_ms: scope::now_ms(),
+            slice_start_ms: scope::now_ms(),
         }
     }
 
-    async fn fetch(&mut self) -> Result<Loaded, Ended> {
-        let failed = |_| Ended::Failed(keys_text::NOT_FETCHED.to_owned());
-        let answer = JsFuture::from(scope::scope().fetch_with_str(SAMPLE_URL)).await;
-        let answer: Response = answer.and_then(JsCast::dyn_into).map_err(failed)?;
-        let body = answer.body().filter(|_| answer.ok());
+    async fn fetch(&mut self) -> Result<Loaded, LoadError> {
+        let failed = |_| LoadError::Failed(keys_text::NOT_FETCHED.to_owned());
+        let response = JsFuture::from(scope::scope().fetch_with_str(SAMPLE_URL)).await;
+        let response: Response = response.and_then(JsCast::dyn_into).map_err(failed)?;
+        let body = response.body().filter(|_| response.ok());
         let body = body.ok_or(JsValue::NULL).map_err(failed)?;
         self.read(&body, None).await
     }
 
-    async fn read(&mut self, stream: &ReadableStream, bytes: Option<u64>) -> Result<Loaded, Ended> {
-        let failed = |_| Ended::Failed(keys_text::NOT_READ.to_owned());
+    async fn read(
+        &mut self,
+        stream: &ReadableStream,
+        bytes: Option<u64>,
+    ) -> Result<Loaded, LoadError> {
+        let failed = |_| LoadError::Failed(keys_text::NOT_READ.to_owned());
         let reader: ReadableStreamDefaultReader = stream
             .get_reader()
             .dyn_into()
@@ -105,8 +109,8 @@ impl Task {
                     return Ok(());
                 };
                 let pushed = keys.push(&bytes.to_vec());
-                pushed.map_err(|error| Ended::Failed(error.to_string()))?;
-                self.breathe(keys.progress()).await?;
+                pushed.map_err(|error| LoadError::Failed(error.to_string()))?;
+                self.checkpoint(keys.progress()).await?;
             }
         };
         let read = read.await;
@@ -115,54 +119,55 @@ impl Task {
         read?;
         let loader = keys
             .finish()
-            .map_err(|error| Ended::Failed(error.to_string()))?;
+            .map_err(|error| LoadError::Failed(error.to_string()))?;
         self.run(loader).await
     }
 
-    async fn run(&mut self, mut loader: Loader) -> Result<Loaded, Ended> {
+    async fn run(&mut self, mut loader: Loader) -> Result<Loaded, LoadError> {
         loop {
             if let Some(loaded) = loader.step() {
                 return Ok(loaded);
             }
-            self.breathe(loader.progress()).await?;
+            self.checkpoint(loader.progress()).await?;
         }
     }
 
     /// Fails if the load was cancelled. Otherwise, at the end of a time slice, reports progress and
     /// yields to the event loop.
-    async fn breathe(&mut self, loading: Loading) -> Result<(), Ended> {
+    async fn checkpoint(&mut self, loading: Loading) -> Result<(), LoadError> {
         // Check before reporting progress, because the dashboard treats a cancelled load as over.
-        if !self.desk.is_wanted(self.ticket) {
-            return Err(Ended::Unwanted);
+        if !self.worker.is_current(self.task_id) {
+            return Err(LoadError::Cancelled);
         }
-        if scope::now_ms() - self.began_ms < SLICE_MS {
+        if scope::now_ms() - self.slice_start_ms < SLICE_MS {
             return Ok(());
         }
         let label = self.label.clone();
         scope::post(&FromWorker::Loading(LoadingState { label, loading }));
-        scope::pause().await;
-        self.began_ms = scope::now_ms();
+        scope::yield_now().await;
+        self.slice_start_ms = scope::now_ms();
         Ok(())
     }
 
-    fn end(
+    fn finish(
         self,
-        loaded: Result<Loaded, Ended>,
+        loaded: Result<Loaded, LoadError>,
         purpose: &Purpose,
         source: impl FnOnce(u64) -> KeySource,
     ) {
-        let is_wanted = self.desk.end_loading(self.ticket);
+        let is_current = self.worker.end_loading(self.task_id);
         let report = match loaded {
             // A cancellation has already been reported.
-            Err(Ended::Unwanted) => return self.desk.open_anyway(purpose),
-            _ if !is_wanted => return self.desk.open_anyway(purpose),
+            Err(LoadError::Cancelled) => return self.worker.open_fallback(purpose),
+            _ if !is_current => return self.worker.open_fallback(purpose),
             Ok(Loaded { keyspace, report }) => {
-                self.desk.take(purpose, source(report.total.keys), keyspace);
-                Report::Loaded(report)
+                self.worker
+                    .install_keys(purpose, source(report.total.keys), keyspace);
+                LoadOutcome::Loaded(report)
             }
-            Err(Ended::Failed(reason)) => {
-                self.desk.open_anyway(purpose);
-                Report::Failed {
+            Err(LoadError::Failed(reason)) => {
+                self.worker.open_fallback(purpose);
+                LoadOutcome::Failed {
                     label: self.label,
                     reason,
                 }

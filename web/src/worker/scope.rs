@@ -25,7 +25,7 @@ pub(super) fn now_ms() -> f64 {
 }
 
 /// Yields to the event loop so that pending messages are handled.
-pub(super) async fn pause() {
+pub(super) async fn yield_now() {
     let promise = Promise::new(&mut |resolve, _| {
         // Every worker has timers, so the promise always resolves.
         let _ = scope().set_timeout_with_callback(&resolve);

@@ -11,19 +11,19 @@ use wasm_bindgen_futures::spawn_local;
 
 use super::compare::Comparisons;
 use super::{compare, loading, scope, topology, warmup};
-use crate::wire::{FromWorker, Report, ToWorker};
+use crate::wire::{FromWorker, LoadOutcome, ToWorker};
 
 /// The wall-clock budget for answering a poll. A longer delay would be visible, so any remaining
 /// work is left for the next poll.
-const ANSWER_MS: f64 = 12.0;
+const POLL_BUDGET_MS: f64 = 12.0;
 
 /// The engine, the most recently loaded keys, and the running background tasks.
 #[derive(Default)]
-pub(super) struct Desk {
+pub(super) struct WorkerState {
     engine: RefCell<Option<Engine>>,
     loaded: RefCell<Option<(KeySource, Arc<Keyspace>)>>,
     // Incremented whenever a load starts or stops. A load whose id is older stops itself.
-    ticket: Cell<u64>,
+    task_id: Cell<u64>,
     is_loading: Cell<bool>,
     pub(super) comparisons: Comparisons,
 }
@@ -38,57 +38,57 @@ pub(super) enum Purpose {
 }
 
 /// Handles a message from the dashboard.
-pub(super) fn receive(desk: &Rc<Desk>, message: ToWorker) {
+pub(super) fn handle_message(worker: &Rc<WorkerState>, message: ToWorker) {
     match message {
-        ToWorker::Open(situation) => match desk.keys_of(&situation.keys) {
+        ToWorker::Open(spec) => match worker.cached_keys(&spec.keys) {
             Some(keyspace) => {
-                desk.stop_loading();
-                desk.open(&situation, keyspace);
+                worker.stop_loading();
+                worker.open(&spec, keyspace);
             }
-            None => loading::source(desk, situation.keys.clone(), Purpose::Open(situation)),
+            None => loading::load_source(worker, spec.keys.clone(), Purpose::Open(spec)),
         },
-        ToWorker::Load(source) => loading::source(desk, source, Purpose::Replace),
-        ToWorker::CancelLoading => desk.cancel(),
-        ToWorker::Read(text) => {
-            let (read, told) = topology::read(&text);
-            compare::read(desk, told);
-            scope::post(&FromWorker::Topology(read));
+        ToWorker::Load(source) => loading::load_source(worker, source, Purpose::Replace),
+        ToWorker::CancelLoading => worker.cancel(),
+        ToWorker::ParseConfig(text) => {
+            let (parsed, imported) = topology::parse(&text);
+            compare::set_clusters(worker, imported);
+            scope::post(&FromWorker::Topology(parsed));
         }
-        ToWorker::Compare(wish) => compare::compare(desk, wish),
-        ToWorker::CancelComparing => compare::cancel(desk),
-        ToWorker::Ask(ask) => {
-            if let Some(engine) = &mut *desk.engine.borrow_mut() {
-                let until_ms = scope::now_ms() + ANSWER_MS;
-                let snapshot = engine.answer(ask, || scope::now_ms() < until_ms);
+        ToWorker::Compare(request) => compare::compare(worker, request),
+        ToWorker::CancelComparison => compare::cancel(worker),
+        ToWorker::Poll(request) => {
+            if let Some(engine) = &mut *worker.engine.borrow_mut() {
+                let until_ms = scope::now_ms() + POLL_BUDGET_MS;
+                let snapshot = engine.answer(request, || scope::now_ms() < until_ms);
                 scope::post(&FromWorker::Snapshot(Box::new(snapshot)));
             }
-            compare::follow(desk);
+            compare::restart_if_keys_changed(worker);
         }
     }
 }
 
-impl Desk {
+impl WorkerState {
     /// Starts a load, superseding any other, and returns its task id.
     pub(super) fn begin_loading(&self) -> u64 {
         self.stop_loading();
         self.is_loading.set(true);
-        self.ticket.get()
+        self.task_id.get()
     }
 
     /// Stops the running load. Returns whether there was one.
     fn stop_loading(&self) -> bool {
-        self.ticket.set(self.ticket.get() + 1);
+        self.task_id.set(self.task_id.get() + 1);
         self.is_loading.replace(false)
     }
 
     /// Marks a load as finished. Returns `false` if it was cancelled or superseded.
-    pub(super) fn end_loading(&self, ticket: u64) -> bool {
-        self.is_wanted(ticket) && self.stop_loading()
+    pub(super) fn end_loading(&self, task_id: u64) -> bool {
+        self.is_current(task_id) && self.stop_loading()
     }
 
     /// Returns whether the load with this id should continue.
-    pub(super) fn is_wanted(&self, ticket: u64) -> bool {
-        self.ticket.get() == ticket
+    pub(super) fn is_current(&self, task_id: u64) -> bool {
+        self.task_id.get() == task_id
     }
 
     /// Returns the keys of the current cluster.
@@ -98,22 +98,27 @@ impl Desk {
     }
 
     /// Caches newly loaded keys and passes them to the current engine or a new one.
-    pub(super) fn take(&self, purpose: &Purpose, source: KeySource, keyspace: Arc<Keyspace>) {
+    pub(super) fn install_keys(
+        &self,
+        purpose: &Purpose,
+        source: KeySource,
+        keyspace: Arc<Keyspace>,
+    ) {
         *self.loaded.borrow_mut() = Some((source.clone(), Arc::clone(&keyspace)));
         match (purpose, &mut *self.engine.borrow_mut()) {
             (Purpose::Replace, Some(engine)) => return engine.load(source, keyspace),
             (Purpose::Replace, None) => return,
             (Purpose::Open(_), _) => {}
         }
-        if let Purpose::Open(situation) = purpose {
-            self.open(situation, keyspace);
+        if let Purpose::Open(spec) = purpose {
+            self.open(spec, keyspace);
         }
     }
 
     /// Opens a cluster with the cached keys, or with none, unless one is already open. This keeps
     /// the dashboard usable when the initial load fails or is cancelled.
-    pub(super) fn open_anyway(&self, purpose: &Purpose) {
-        let Purpose::Open(situation) = purpose else {
+    pub(super) fn open_fallback(&self, purpose: &Purpose) {
+        let Purpose::Open(spec) = purpose else {
             return;
         };
         if self.engine.borrow().is_some() {
@@ -121,18 +126,18 @@ impl Desk {
         }
         let loaded = self.loaded.borrow().clone();
         let (keys, keyspace) = loaded.unwrap_or_else(|| {
-            let nothing = KeyspaceBuilder::new(0).finish();
-            (situation.keys.clone(), Arc::new(nothing))
+            let empty = KeyspaceBuilder::new(0).finish();
+            (spec.keys.clone(), Arc::new(empty))
         });
-        let situation = Situation {
+        let spec = Situation {
             keys,
-            ..Situation::clone(situation)
+            ..Situation::clone(spec)
         };
-        self.open(&situation, keyspace);
+        self.open(&spec, keyspace);
     }
 
-    fn open(&self, situation: &Situation, keyspace: Arc<Keyspace>) {
-        match Engine::new(situation.clone(), keyspace) {
+    fn open(&self, spec: &Situation, keyspace: Arc<Keyspace>) {
+        match Engine::new(spec.clone(), keyspace) {
             Ok(engine) => {
                 let is_first = self.engine.replace(Some(engine)).is_none();
                 scope::post(&FromWorker::Opened);
@@ -140,16 +145,16 @@ impl Desk {
                     spawn_local(warmup::run());
                 }
             }
-            Err(refused) => {
-                let (label, reason) = (String::new(), refused.to_string());
-                scope::post(&FromWorker::Loaded(Report::Failed { label, reason }));
+            Err(error) => {
+                let (label, reason) = (String::new(), error.to_string());
+                scope::post(&FromWorker::Loaded(LoadOutcome::Failed { label, reason }));
             }
         }
     }
 
-    fn keys_of(&self, source: &KeySource) -> Option<Arc<Keyspace>> {
+    fn cached_keys(&self, source: &KeySource) -> Option<Arc<Keyspace>> {
         let loaded = self.loaded.borrow();
-        if let Some((_, keyspace)) = loaded.as_ref().filter(|(stands, _)| stands == source) {
+        if let Some((_, keyspace)) = loaded.as_ref().filter(|(cached, _)| cached == source) {
             return Some(Arc::clone(keyspace));
         }
         // Undo may have restored keys other than the most recently loaded ones.
@@ -163,7 +168,7 @@ impl Desk {
     /// Cancels the running load. If it has already ended, its outcome was reported then.
     fn cancel(&self) {
         if self.stop_loading() {
-            scope::post(&FromWorker::Loaded(Report::Cancelled));
+            scope::post(&FromWorker::Loaded(LoadOutcome::Cancelled));
         }
     }
 }

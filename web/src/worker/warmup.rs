@@ -31,16 +31,16 @@ pub(super) async fn run() {
     let Ok(mut engine) = Engine::new(Situation::fresh(0), Arc::new(keys())) else {
         return;
     };
-    let mut commands = vec![Command::Add(vec![newcomer(); JOINING])];
+    let mut commands = vec![Command::Add(vec![new_node(); JOINING])];
     for _ in 0..SLICES_MAX {
-        scope::pause().await;
+        scope::yield_now().await;
         let until_ms = scope::now_ms() + SLICE_MS;
-        let ask = Ask {
+        let request = Ask {
             commands: std::mem::take(&mut commands),
             advance: STEP,
             ..Ask::default()
         };
-        let snapshot = engine.answer(ask, || scope::now_ms() < until_ms);
+        let snapshot = engine.answer(request, || scope::now_ms() < until_ms);
         // Encoding is on the path of every poll, so warm it up too.
         drop(encode(&FromWorker::Snapshot(Box::new(snapshot))));
         if engine.is_settled() {
@@ -58,7 +58,7 @@ fn keys() -> Keyspace {
     builder.finish()
 }
 
-fn newcomer() -> NewNode {
+fn new_node() -> NewNode {
     NewNode {
         name: None,
         weight: Weight::ONE,

@@ -13,19 +13,19 @@ use super::*;
 /// Returns the wall-clock milliseconds that a transfer of `length` takes at 60 frames per second.
 fn wall_ms(length: Duration, pace: Pace) -> f64 {
     const FRAME_MS: f64 = 1_000.0 / 60.0;
-    let mut metronome = Metronome::default();
+    let mut pacer = Pacer::default();
     let mut left = length;
-    let mut shown_ms = 0.0;
+    let mut elapsed_ms = 0.0;
     while !left.is_zero() {
-        let motion = Motion {
+        let activity = Activity {
             transfer: Some((2, left)),
-            ..Motion::default()
+            ..Activity::default()
         };
-        left = left.saturating_sub(metronome.tick(FRAME_MS, pace, motion));
-        shown_ms += FRAME_MS;
-        assert!(shown_ms < 60_000.0, "{length:?} does not end");
+        left = left.saturating_sub(pacer.tick(FRAME_MS, pace, activity));
+        elapsed_ms += FRAME_MS;
+        assert!(elapsed_ms < 60_000.0, "{length:?} does not end");
     }
-    shown_ms
+    elapsed_ms
 }
 
 #[test]
@@ -50,11 +50,11 @@ fn change_takes_about_four_seconds() {
 
 #[test]
 fn late_frame_is_capped() {
-    let motion = Motion {
+    let activity = Activity {
         transfer: Some((2, Duration::from_secs(40))),
-        ..Motion::default()
+        ..Activity::default()
     };
-    let jump = Metronome::default().tick(30_000.0, Pace::Normal, motion);
+    let jump = Pacer::default().tick(30_000.0, Pace::Normal, activity);
     assert!(jump <= Duration::from_secs(1), "{jump:?}");
 }
 
@@ -62,12 +62,12 @@ fn late_frame_is_capped() {
 fn request_duration_depends_on_pace() {
     // The duration of a put within a data centre: a read followed by a write.
     const PUT: Duration = Duration::from_millis(4);
-    let motion = Motion {
+    let activity = Activity {
         pending: true,
-        ..Motion::default()
+        ..Activity::default()
     };
     let frames = |pace| {
-        let frame = Metronome::default().tick(16.0, pace, motion);
+        let frame = Pacer::default().tick(16.0, pace, activity);
         PUT.as_micros().div_ceil(frame.as_micros())
     };
     assert!(frames(Pace::Fast) <= 10);
@@ -84,25 +84,25 @@ fn at(now: u64) -> Snapshot {
 
 #[test]
 fn faults_speed_up_time_except_during_requests() {
-    let uneasy = Motion {
-        is_uneasy: true,
-        ..Motion::default()
+    let degraded = Activity {
+        is_degraded: true,
+        ..Activity::default()
     };
-    assert!(uneasy.is_moving());
-    let in_a_second = |motion| {
-        let mut metronome = Metronome::default();
-        let frames = (0..60).map(|_| metronome.tick(1_000.0 / 60.0, Pace::Normal, motion));
+    assert!(degraded.is_active());
+    let in_a_second = |activity| {
+        let mut pacer = Pacer::default();
+        let frames = (0..60).map(|_| pacer.tick(1_000.0 / 60.0, Pace::Normal, activity));
         frames.sum::<Duration>()
     };
-    assert!(in_a_second(uneasy) >= Duration::from_secs(1));
-    let asked = Motion {
+    assert!(in_a_second(degraded) >= Duration::from_secs(1));
+    let requested = Activity {
         pending: true,
-        ..uneasy
+        ..degraded
     };
-    assert!(in_a_second(asked) < Duration::from_millis(100));
-    let waiting = Motion {
-        waits_long: true,
-        ..asked
+    assert!(in_a_second(requested) < Duration::from_millis(100));
+    let waiting = Activity {
+        is_request_stalled: true,
+        ..requested
     };
     assert!(
         in_a_second(waiting) >= Duration::from_secs(1),
@@ -132,7 +132,7 @@ fn trace_is_pending_until_all_replicas_reply() {
         )],
         answer: None,
     };
-    let pending = |trace: &Trace, now| Motion::of(&at(now), Some(trace)).pending;
+    let pending = |trace: &Trace, now| Activity::from_snapshot(&at(now), Some(trace)).pending;
     assert!(pending(&trace, 10));
     let reply = StepKind::Reply {
         from: NodeId(1),

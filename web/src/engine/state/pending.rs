@@ -10,22 +10,22 @@ use crate::panels::settings::model::value_text;
 
 /// The pending edits, at most one per subject. Cheap to clone.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Wanted(Rc<Vec<Wish>>);
+pub struct PendingEdits(Rc<Vec<PendingEdit>>);
 
 #[derive(Clone, Debug, PartialEq)]
-struct Wish {
+struct PendingEdit {
     subject: Subject,
     value: AttrValue,
     /// The number of the poll that carries the command.
     number: u64,
 }
 
-impl Wanted {
+impl PendingEdits {
     /// Returns the pending value of `subject`.
     #[must_use]
-    pub fn of(&self, subject: &Subject) -> Option<AttrValue> {
-        let wish = self.0.iter().find(|wish| wish.subject == *subject)?;
-        Some(wish.value.clone())
+    pub fn get(&self, subject: &Subject) -> Option<AttrValue> {
+        let edit = self.0.iter().find(|edit| edit.subject == *subject)?;
+        Some(edit.value.clone())
     }
 
     /// Returns a copy that includes the edit made by `command`, if it makes one.
@@ -41,53 +41,54 @@ impl Wanted {
             },
             _ => return self.clone(),
         };
-        let others = self.0.iter().filter(|wish| wish.subject != subject);
-        let mut wishes: Vec<Wish> = others.cloned().collect();
-        wishes.push(Wish {
+        let others = self.0.iter().filter(|edit| edit.subject != subject);
+        let mut edits: Vec<PendingEdit> = others.cloned().collect();
+        edits.push(PendingEdit {
             subject,
             value: value.into(),
             number,
         });
-        Self(Rc::new(wishes))
+        Self(Rc::new(edits))
     }
 
     /// Returns the edits that `snapshot` shows to be neither applied nor refused.
     pub(super) fn after(&self, snapshot: &Snapshot) -> Self {
-        let waits = |wish: &&Wish| {
-            let is_known = snapshot.number >= wish.number;
+        let is_pending = |edit: &&PendingEdit| {
+            let is_received = snapshot.number >= edit.number;
             let is_refused = || {
                 let mut refusals = snapshot.refusals.iter();
-                refusals.any(|refusal| refusal.subject == wish.subject)
+                refusals.any(|refusal| refusal.subject == edit.subject)
             };
             // A new virtual node count is never queued behind another change.
-            let may_wait = snapshot.waiting > 0 && wish.subject != Subject::VirtualNodes;
-            !is_known || (may_wait && !is_refused() && !wish.stands(snapshot))
+            let may_wait = snapshot.waiting > 0 && edit.subject != Subject::VirtualNodes;
+            !is_received || (may_wait && !is_refused() && !edit.is_applied(snapshot))
         };
-        let left: Vec<Wish> = self.0.iter().filter(waits).cloned().collect();
-        if left.len() == self.0.len() {
+        let remaining: Vec<PendingEdit> = self.0.iter().filter(is_pending).cloned().collect();
+        if remaining.len() == self.0.len() {
             return self.clone();
         }
-        Self(Rc::new(left))
+        Self(Rc::new(remaining))
     }
 }
 
-impl Wish {
-    fn stands(&self, snapshot: &Snapshot) -> bool {
+impl PendingEdit {
+    fn is_applied(&self, snapshot: &Snapshot) -> bool {
         if let Subject::Setting(setting) = self.subject {
-            let now = snapshot
+            let spec = snapshot
                 .situation
                 .as_ref()
-                .map(|now| now.settings.get(setting));
-            return now.is_some_and(|value| self.value == value_text(setting, value));
+                .map(|spec| spec.settings.get(setting));
+            return spec.is_some_and(|value| self.value == value_text(setting, value));
         }
-        if let Subject::Removal(gone) = &self.subject {
-            let is_there = |now: &Situation| now.nodes.iter().any(|node| gone.contains(&node.id));
+        if let Subject::Removal(removed) = &self.subject {
+            let is_present =
+                |spec: &Situation| spec.nodes.iter().any(|node| removed.contains(&node.id));
             return snapshot
                 .situation
                 .as_deref()
-                .is_some_and(|now| !is_there(now));
+                .is_some_and(|spec| !is_present(spec));
         }
-        let mut nodes = snapshot.situation.iter().flat_map(|now| &now.nodes);
+        let mut nodes = snapshot.situation.iter().flat_map(|spec| &spec.nodes);
         nodes.any(|node| match &self.subject {
             Subject::Weight(id) => *id == node.id && self.value == node.weight.to_string(),
             Subject::Zone(id) => *id == node.id && self.value == node.zone.as_str(),

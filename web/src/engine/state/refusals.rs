@@ -15,7 +15,7 @@ pub struct Refusals(Rc<Vec<Refusal>>);
 impl Refusals {
     /// Returns the reason `subject` was refused, formatted as a sentence.
     #[must_use]
-    pub fn why(&self, subject: &Subject) -> Option<AttrValue> {
+    pub fn reason(&self, subject: &Subject) -> Option<AttrValue> {
         let refusal = self.0.iter().rfind(|refusal| refusal.subject == *subject)?;
         Some(text::reason(&refusal.reason).into())
     }

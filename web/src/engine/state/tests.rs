@@ -9,8 +9,8 @@ use ringlab_sim::engine::protocol::{Refusal, Refused, Setting};
 
 use super::*;
 
-fn snapshot(number: u64, nodes: u64, table: Option<NodeTable>) -> News {
-    News::Snapshot(Box::new(Snapshot {
+fn snapshot(number: u64, nodes: u64, table: Option<NodeTable>) -> EngineUpdate {
+    EngineUpdate::Snapshot(Box::new(Snapshot {
         number,
         revisions: Revisions {
             nodes,
@@ -22,46 +22,47 @@ fn snapshot(number: u64, nodes: u64, table: Option<NodeTable>) -> News {
 }
 
 /// Returns a snapshot with one queued change.
-fn waiting(situation: Option<Arc<Situation>>) -> News {
-    News::Snapshot(Box::new(Snapshot {
+fn waiting(spec: Option<Arc<Situation>>) -> EngineUpdate {
+    EngineUpdate::Snapshot(Box::new(Snapshot {
         number: 6,
         waiting: 1,
-        situation,
+        situation: spec,
         ..Snapshot::default()
     }))
 }
 
-fn after(news: Vec<News>) -> Rc<Held> {
-    news.into_iter()
-        .fold(Rc::new(Held::default()), Reducible::reduce)
+fn reduce_all(update: Vec<EngineUpdate>) -> Rc<EngineState> {
+    update
+        .into_iter()
+        .fold(Rc::new(EngineState::default()), Reducible::reduce)
 }
 
 #[test]
 fn keeps_section_with_unchanged_revision() {
-    let held = after(vec![
+    let state = reduce_all(vec![
         snapshot(1, 4, Some(NodeTable::default())),
         snapshot(2, 4, None),
     ]);
-    assert_eq!((held.number, held.seen().nodes), (2, 4));
-    assert!(held.nodes.get().is_some());
+    assert_eq!((state.number, state.seen().nodes), (2, 4));
+    assert!(state.nodes.get().is_some());
 }
 
 #[test]
 fn drops_section_when_new_revision_is_empty() {
-    let held = after(vec![
+    let state = reduce_all(vec![
         snapshot(1, 4, Some(NodeTable::default())),
         snapshot(2, 5, None),
     ]);
-    assert!(held.nodes.get().is_none());
+    assert!(state.nodes.get().is_none());
 }
 
 #[test]
 fn sections_of_different_clusters_differ() {
-    let first = after(vec![
-        News::Opened,
+    let first = reduce_all(vec![
+        EngineUpdate::Opened,
         snapshot(1, 1, Some(NodeTable::default())),
     ]);
-    let second = Rc::clone(&first).reduce(News::Opened);
+    let second = Rc::clone(&first).reduce(EngineUpdate::Opened);
     assert_eq!(
         second.seen(),
         Revisions::default(),
@@ -81,75 +82,78 @@ fn edit_or_command_clears_refusal() {
         }],
         ..Snapshot::default()
     };
-    let held = after(vec![
-        News::Snapshot(Box::new(refused)),
+    let state = reduce_all(vec![
+        EngineUpdate::Snapshot(Box::new(refused)),
         snapshot(2, 0, None),
-        News::Edited(weight(3)),
+        EngineUpdate::Edited(weight(3)),
     ]);
-    let why = held.refusals.why(&weight(2)).unwrap();
-    assert_eq!(why, crate::ui::text::reason(&Refused::TooManyWaiting));
-    assert_eq!(held.refusals.why(&weight(3)), None);
-    assert_eq!(held.refusals.why(&Subject::Zone(NodeId(2))), None);
-    for news in [News::Edited(weight(2)), News::Sent(Command::Settle, 3)] {
-        let held = Rc::clone(&held).reduce(news);
-        assert_eq!(held.refusals, Refusals::default());
+    let reason = state.refusals.reason(&weight(2)).unwrap();
+    assert_eq!(reason, crate::ui::text::reason(&Refused::TooManyWaiting));
+    assert_eq!(state.refusals.reason(&weight(3)), None);
+    assert_eq!(state.refusals.reason(&Subject::Zone(NodeId(2))), None);
+    for update in [
+        EngineUpdate::Edited(weight(2)),
+        EngineUpdate::CommandSent(Command::Settle, 3),
+    ] {
+        let state = Rc::clone(&state).reduce(update);
+        assert_eq!(state.refusals, Refusals::default());
     }
 }
 
 #[test]
 fn unrelated_edit_returns_same_state() {
-    let held = after(vec![snapshot(1, 0, None)]);
-    let edited = Rc::clone(&held).reduce(News::Edited(Subject::Setting(Setting::N)));
-    assert!(Rc::ptr_eq(&held, &edited));
+    let state = reduce_all(vec![snapshot(1, 0, None)]);
+    let edited = Rc::clone(&state).reduce(EngineUpdate::Edited(Subject::Setting(Setting::N)));
+    assert!(Rc::ptr_eq(&state, &edited));
 }
 
 #[test]
 fn counts_only_sent_commands() {
-    let before = after(vec![
+    let before = reduce_all(vec![
         snapshot(1, 0, None),
-        News::Edited(Subject::Setting(Setting::N)),
+        EngineUpdate::Edited(Subject::Setting(Setting::N)),
     ]);
-    assert_eq!(before.sent, Sent::default());
-    let sent = Rc::clone(&before).reduce(News::Sent(Command::Settle, 1));
+    assert_eq!(before.sent, CommandCount::default());
+    let sent = Rc::clone(&before).reduce(EngineUpdate::CommandSent(Command::Settle, 1));
     assert!(sent.sent != before.sent);
-    let opened = Rc::clone(&sent).reduce(News::Opened);
+    let opened = Rc::clone(&sent).reduce(EngineUpdate::Opened);
     assert_eq!(opened.sent, sent.sent, "opening is not a command");
 }
 
 #[test]
 fn counts_loads_with_identical_outcomes() {
-    let ended = || News::Loaded(Report::Cancelled);
-    let held = after(vec![ended(), News::Opened, ended()]);
-    assert_eq!(held.loadings, 2);
+    let ended = || EngineUpdate::Loaded(LoadOutcome::Cancelled);
+    let state = reduce_all(vec![ended(), EngineUpdate::Opened, ended()]);
+    assert_eq!(state.load_count, 2);
 }
 
 #[test]
 fn edit_is_pending_until_applied_or_refused() {
     let (subject, weight) = (Subject::Weight(NodeId(2)), "3".parse().unwrap());
-    let sent = News::Sent(Command::Reweight(NodeId(2), weight), 5);
-    let answer = |number, waiting| {
-        News::Snapshot(Box::new(Snapshot {
+    let sent = EngineUpdate::CommandSent(Command::Reweight(NodeId(2), weight), 5);
+    let reply = |number, waiting| {
+        EngineUpdate::Snapshot(Box::new(Snapshot {
             number,
             waiting,
             ..Snapshot::default()
         }))
     };
-    let asked = after(vec![sent, answer(4, 0), answer(5, 2)]);
-    assert_eq!(asked.wanted.of(&subject).as_deref(), Some("3"));
-    assert_eq!(asked.wanted.of(&Subject::Zone(NodeId(2))), None);
-    let ended = Rc::clone(&asked).reduce(answer(6, 0));
-    assert_eq!(ended.wanted, Wanted::default());
-    let mut situation = Situation::fresh(1);
-    situation.nodes[1].weight = weight;
-    let begun = News::Snapshot(Box::new(Snapshot {
+    let queued = reduce_all(vec![sent, reply(4, 0), reply(5, 2)]);
+    assert_eq!(queued.pending.get(&subject).as_deref(), Some("3"));
+    assert_eq!(queued.pending.get(&Subject::Zone(NodeId(2))), None);
+    let ended = Rc::clone(&queued).reduce(reply(6, 0));
+    assert_eq!(ended.pending, PendingEdits::default());
+    let mut spec = Situation::fresh(1);
+    spec.nodes[1].weight = weight;
+    let applied = EngineUpdate::Snapshot(Box::new(Snapshot {
         number: 6,
         waiting: 1,
-        situation: Some(Arc::new(situation)),
+        situation: Some(Arc::new(spec)),
         ..Snapshot::default()
     }));
-    let begun = Rc::clone(&asked).reduce(begun);
-    assert_eq!(begun.wanted, Wanted::default());
-    let refused = News::Snapshot(Box::new(Snapshot {
+    let applied = Rc::clone(&queued).reduce(applied);
+    assert_eq!(applied.pending, PendingEdits::default());
+    let refused = EngineUpdate::Snapshot(Box::new(Snapshot {
         number: 6,
         waiting: 1,
         refusals: vec![Refusal {
@@ -158,24 +162,24 @@ fn edit_is_pending_until_applied_or_refused() {
         }],
         ..Snapshot::default()
     }));
-    assert_eq!(asked.reduce(refused).wanted, Wanted::default());
+    assert_eq!(queued.reduce(refused).pending, PendingEdits::default());
 }
 
 #[test]
 fn removal_is_pending_until_node_leaves_spec() {
     let subject = Subject::Removal(vec![NodeId(2)]);
-    let sent = News::Sent(Command::Remove(vec![NodeId(2)]), 5);
-    let mut situation = Situation::fresh(1);
-    let asked = after(vec![sent, waiting(Some(Arc::new(situation.clone())))]);
-    assert!(asked.wanted.of(&subject).is_some());
-    situation.nodes.retain(|node| node.id != NodeId(2));
-    let begun = asked.reduce(waiting(Some(Arc::new(situation))));
-    assert_eq!(begun.wanted, Wanted::default());
+    let sent = EngineUpdate::CommandSent(Command::Remove(vec![NodeId(2)]), 5);
+    let mut spec = Situation::fresh(1);
+    let queued = reduce_all(vec![sent, waiting(Some(Arc::new(spec.clone())))]);
+    assert!(queued.pending.get(&subject).is_some());
+    spec.nodes.retain(|node| node.id != NodeId(2));
+    let applied = queued.reduce(waiting(Some(Arc::new(spec))));
+    assert_eq!(applied.pending, PendingEdits::default());
 }
 
 #[test]
 fn command_or_load_clears_failure_report() {
-    let failed = after(vec![News::Loaded(Report::Cancelled)]);
+    let failed = reduce_all(vec![EngineUpdate::Loaded(LoadOutcome::Cancelled)]);
     assert!(failed.report.is_some());
     let loading = Loading {
         stage: Stage::Reading,
@@ -184,53 +188,67 @@ fn command_or_load_clears_failure_report() {
         rows: 0,
         bad_rows: 0,
     };
-    let loading = News::Loading(LoadingState {
+    let loading = EngineUpdate::Loading(LoadingState {
         label: String::new(),
         loading,
     });
-    for news in [News::Sent(Command::Settle, 1), loading] {
-        assert!(Rc::clone(&failed).reduce(news).report.is_none());
+    for update in [EngineUpdate::CommandSent(Command::Settle, 1), loading] {
+        assert!(Rc::clone(&failed).reduce(update).report.is_none());
     }
 }
 
 #[test]
 fn virtual_node_count_is_pending_until_reply() {
-    let asked = after(vec![
-        News::Sent(Command::VirtualNodes(99), 5),
+    let queued = reduce_all(vec![
+        EngineUpdate::CommandSent(Command::VirtualNodes(99), 5),
         snapshot(4, 0, None),
     ]);
-    let shown = asked.wanted.of(&Subject::VirtualNodes);
+    let shown = queued.pending.get(&Subject::VirtualNodes);
     assert_eq!(shown.as_deref(), Some("99"));
-    assert_eq!(asked.reduce(waiting(None)).wanted, Wanted::default());
+    assert_eq!(
+        queued.reduce(waiting(None)).pending,
+        PendingEdits::default()
+    );
 }
 
 #[test]
 fn layout_setting_is_pending_until_applied() {
     let subject = Subject::Setting(Setting::N);
-    let sent = News::Sent(Command::Set(vec![(Setting::N, 5)]), 5);
-    let asked = after(vec![sent, waiting(None)]);
-    assert_eq!(asked.wanted.of(&subject).as_deref(), Some("5"));
-    let mut situation = Situation::fresh(1);
-    situation.settings = situation.settings.with(&[(Setting::N, 5)]).unwrap();
-    let begun = asked.reduce(waiting(Some(Arc::new(situation))));
-    assert_eq!(begun.wanted, Wanted::default());
+    let sent = EngineUpdate::CommandSent(Command::Set(vec![(Setting::N, 5)]), 5);
+    let queued = reduce_all(vec![sent, waiting(None)]);
+    assert_eq!(queued.pending.get(&subject).as_deref(), Some("5"));
+    let mut spec = Situation::fresh(1);
+    spec.settings = spec.settings.with(&[(Setting::N, 5)]).unwrap();
+    let applied = queued.reduce(waiting(Some(Arc::new(spec))));
+    assert_eq!(applied.pending, PendingEdits::default());
 }
 
 #[test]
 fn keeps_comparison_until_next_import() {
-    let counted = || News::Comparing(Comparing::Counted(Rc::new(Comparison::default())));
-    let counting = Comparing::Counting { done: 1, total: 2 };
-    let held = after(vec![
-        News::Topology(TopologyRead::Nothing),
+    let counted = || {
+        EngineUpdate::ComparisonStatus(ComparisonStatus::Finished(Rc::new(Comparison::default())))
+    };
+    let counting = ComparisonStatus::Running { done: 1, total: 2 };
+    let state = reduce_all(vec![
+        EngineUpdate::Topology(ParsedConfig::Nothing),
         counted(),
-        News::Comparing(counting.clone()),
-        News::Opened,
+        EngineUpdate::ComparisonStatus(counting.clone()),
+        EngineUpdate::Opened,
     ]);
-    assert_eq!((held.reads, &held.comparing), (1, &counting));
-    assert!(held.comparison.is_some());
-    let why = Comparing::Refused("too many".into());
-    assert_eq!(held.clone().reduce(News::Comparing(why)).comparison, None);
-    let held = held.reduce(News::Topology(TopologyRead::Nothing));
-    assert_eq!((held.reads, &held.comparison), (2, &None));
-    assert_eq!(held.comparing, Comparing::Nothing);
+    assert_eq!(
+        (state.parse_count, &state.comparison_status),
+        (1, &counting)
+    );
+    assert!(state.comparison.is_some());
+    let reason = ComparisonStatus::Refused("too many".into());
+    assert_eq!(
+        state
+            .clone()
+            .reduce(EngineUpdate::ComparisonStatus(reason))
+            .comparison,
+        None
+    );
+    let state = state.reduce(EngineUpdate::Topology(ParsedConfig::Nothing));
+    assert_eq!((state.parse_count, &state.comparison), (2, &None));
+    assert_eq!(state.comparison_status, ComparisonStatus::Nothing);
 }

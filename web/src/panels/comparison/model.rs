@@ -1,12 +1,12 @@
 //! View model of the placement comparison: each node's keys relative to its fair share.
 
-use crate::wire::{Compared, Comparison};
+use crate::wire::{Comparison, NodeCounts};
 
 #[cfg(test)]
 mod tests;
 
 /// The number of rows shown initially. More would take longer than a frame to render.
-pub const ROWS_FIRST: usize = 50;
+pub const ROWS_INITIAL: usize = 50;
 /// The maximum number of rows shown.
 pub const ROWS_MAX: usize = 500;
 
@@ -14,25 +14,25 @@ pub const ROWS_MAX: usize = 500;
 #[derive(Clone, Debug, PartialEq)]
 pub struct Row<'a> {
     /// The node's zero-based position in the configuration.
-    pub number: usize,
+    pub index: usize,
     /// The node's name.
     pub name: &'a str,
     /// The node's share in the imported system.
-    pub theirs: Part,
+    pub in_system: Share,
     /// The node's share on Ringlab's ring.
-    pub ours: Part,
+    pub on_ring: Share,
 }
 
 /// A node's share of the keys under one placement.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Part {
+pub struct Share {
     /// The number of keys on the node.
     pub keys: u64,
     /// The total number of keys.
-    pub of: u64,
+    pub total: u64,
     /// The ratio of `keys` to the node's weighted fair share of the assigned keys, or `None` if
     /// that share is zero.
-    pub over: Option<f64>,
+    pub fair_ratio: Option<f64>,
 }
 
 /// Returns the rows, starting with the imported system's fullest node. Ties keep the
@@ -40,45 +40,47 @@ pub struct Part {
 #[must_use]
 pub fn rows(comparison: &Comparison) -> Vec<Row<'_>> {
     let weight = total_weight(comparison);
-    let all = comparison.keys + comparison.homeless;
+    let all = comparison.keys + comparison.unassigned;
     let nodes = comparison.nodes.iter().enumerate();
-    let rows = nodes.map(|(number, node)| Row {
-        number,
+    let rows = nodes.map(|(index, node)| Row {
+        index,
         name: node.name.as_str(),
-        theirs: Part {
-            of: all,
-            ..part(node, node.theirs, comparison.keys, weight)
+        in_system: Share {
+            total: all,
+            ..share(node, node.in_system, comparison.keys, weight)
         },
-        ours: part(node, node.ours, all, weight),
+        on_ring: share(node, node.on_ring, all, weight),
     });
     let mut rows: Vec<Row<'_>> = rows.collect();
-    let over = |row: &Row<'_>| row.theirs.over.unwrap_or(-1.0);
-    rows.sort_by(|one, other| over(other).total_cmp(&over(one)));
+    let fair_ratio = |row: &Row<'_>| row.in_system.fair_ratio.unwrap_or(-1.0);
+    rows.sort_by(|one, other| fair_ratio(other).total_cmp(&fair_ratio(one)));
     rows
 }
 
 /// Returns the index of the node with the most keys for its weight, and its ratio to the fair
 /// share. The first node wins a tie. O(nodes).
 #[must_use]
-pub fn fullest(comparison: &Comparison, keys: impl Fn(&Compared) -> u64) -> Option<(usize, f64)> {
+pub fn fullest(comparison: &Comparison, keys: impl Fn(&NodeCounts) -> u64) -> Option<(usize, f64)> {
     let weight = total_weight(comparison);
     let all = comparison.nodes.iter().map(&keys).sum();
-    let over = |(number, node)| Some((number, part(node, keys(node), all, weight).over?));
-    let fuller = |one: (usize, f64), other: (usize, f64)| if other.1 > one.1 { other } else { one };
+    let fair_ratio =
+        |(index, node)| Some((index, share(node, keys(node), all, weight).fair_ratio?));
+    let max_by_ratio =
+        |one: (usize, f64), other: (usize, f64)| if other.1 > one.1 { other } else { one };
     comparison
         .nodes
         .iter()
         .enumerate()
-        .filter_map(over)
-        .reduce(fuller)
+        .filter_map(fair_ratio)
+        .reduce(max_by_ratio)
 }
 
-fn part(node: &Compared, keys: u64, of: u64, total_weight: u64) -> Part {
-    let fair = of as f64 * node.weight as f64 / total_weight as f64;
-    Part {
+fn share(node: &NodeCounts, keys: u64, total: u64, total_weight: u64) -> Share {
+    let fair = total as f64 * node.weight as f64 / total_weight as f64;
+    Share {
         keys,
-        of,
-        over: (fair > 0.0).then(|| keys as f64 / fair),
+        total,
+        fair_ratio: (fair > 0.0).then(|| keys as f64 / fair),
     }
 }
 

@@ -2,10 +2,10 @@
 
 use crate::ui::numbers::{count, factor, percent_of};
 use crate::ui::text::plural;
-use crate::wire::{Moved, SystemText};
+use crate::wire::{ConfigFormat, Moved};
 
 /// Heading of the columns for Ringlab's ring.
-pub const OURS: &str = "Ringlab's ring";
+pub const RING_NAME: &str = "Ringlab's ring";
 /// Heading of the node column.
 pub const NODE: &str = "Node";
 /// Column headings for each placement: the key count and its ratio to the fair share.
@@ -27,39 +27,39 @@ pub const NONE: &str = "–";
 
 /// Returns the name of the system that uses `config_format`.
 #[must_use]
-pub const fn system(whose: SystemText) -> &'static str {
-    match whose {
-        SystemText::Twemproxy => "twemproxy",
-        SystemText::Nginx => "nginx",
-        SystemText::Haproxy => "HAProxy",
-        SystemText::RedisNodes | SystemText::RedisGroups => "Redis Cluster",
-        SystemText::Cassandra | SystemText::CassandraRanges => "Cassandra",
+pub const fn system(config_format: ConfigFormat) -> &'static str {
+    match config_format {
+        ConfigFormat::Twemproxy => "twemproxy",
+        ConfigFormat::Nginx => "nginx",
+        ConfigFormat::Haproxy => "HAProxy",
+        ConfigFormat::RedisNodes | ConfigFormat::RedisGroups => "Redis Cluster",
+        ConfigFormat::Cassandra | ConfigFormat::CassandraRanges => "Cassandra",
     }
 }
 
 /// Formats the section title.
 #[must_use]
-pub fn title(whose: SystemText) -> String {
-    format!("How {} itself places these keys", system(whose))
+pub fn title(config_format: ConfigFormat) -> String {
+    format!("How {} itself places these keys", system(config_format))
 }
 
 /// Explains how the system places keys and what the comparison leaves out.
 #[must_use]
-pub const fn note(whose: SystemText) -> &'static str {
-    match whose {
-        SystemText::Nginx => {
+pub const fn note(config_format: ConfigFormat) -> &'static str {
+    match config_format {
+        ConfigFormat::Nginx => {
             "Right to the bit as hash … consistent does it; a key stands for the value that is hashed. Primaries only: what is tried when a node does not answer is not counted. Fair is by weight."
         }
-        SystemText::Haproxy => {
+        ConfigFormat::Haproxy => {
             "Right to the bit by hash-type consistent and the hash function of this backend; a key stands for the value that balance takes. Ids are hashed, not names: where the text states none, those after a node that goes become smaller by one. Primaries only. Fair is by weight."
         }
-        SystemText::Twemproxy => {
+        ConfigFormat::Twemproxy => {
             "Right to the bit by ketama and the hash of this pool. Primaries only: nodes that are ejected are not counted. Fair is by weight."
         }
-        SystemText::RedisNodes | SystemText::RedisGroups => {
+        ConfigFormat::RedisNodes | ConfigFormat::RedisGroups => {
             "By CRC16 and the slots as they are told; of a key with braces what stands in the first pair counts. Primaries only. Fair is by slots."
         }
-        SystemText::Cassandra | SystemText::CassandraRanges => {
+        ConfigFormat::Cassandra | ConfigFormat::CassandraRanges => {
             "By Murmur3 and the tokens as they are told, of all datacenters together; a key stands for the key of a row, one column of text. Primaries only: further copies go by a keyspace's strategy. Fair is by the number of tokens."
         }
     }
@@ -73,14 +73,18 @@ pub fn counting(done: u64, total: u64) -> String {
 
 /// Describes the fullest node of each placement, given its name and its ratio to the fair share.
 #[must_use]
-pub fn fullest(whose: SystemText, theirs: (&str, f64), ours: (&str, f64)) -> String {
+pub fn fullest(
+    config_format: ConfigFormat,
+    in_system: (&str, f64),
+    on_ring: (&str, f64),
+) -> String {
     format!(
-        "{}: {} is fullest with {} × its fair share. {OURS}: {}, {} ×.",
-        system(whose),
-        theirs.0,
-        factor(theirs.1),
-        ours.0,
-        factor(ours.1),
+        "{}: {} is fullest with {} × its fair share. {RING_NAME}: {}, {} ×.",
+        system(config_format),
+        in_system.0,
+        factor(in_system.1),
+        on_ring.0,
+        factor(on_ring.1),
     )
 }
 
@@ -90,15 +94,15 @@ pub fn fullest(whose: SystemText, theirs: (&str, f64), ours: (&str, f64)) -> Str
 /// keys are then given as a lower bound.
 #[must_use]
 pub fn removal(
-    whose: SystemText,
+    config_format: ConfigFormat,
     leaving: &str,
     keys: u64,
     held: u64,
-    theirs: Option<Moved>,
-    ours: Moved,
+    in_system: Option<Moved>,
+    on_ring: Moved,
 ) -> String {
-    let system = system(whose);
-    let theirs = match theirs {
+    let system = system(config_format);
+    let in_system = match in_system {
         Some(moved) => format!("{system} moves {}", moves(moved, keys)),
         None => format!(
             "{system} moves its {} ({}) at least: operators say to which nodes, and what else",
@@ -107,12 +111,12 @@ pub fn removal(
         ),
     };
     format!(
-        "Without {leaving}, {theirs}. {OURS} moves {}.",
-        moves(ours, keys)
+        "Without {leaving}, {in_system}. {RING_NAME} moves {}.",
+        moves(on_ring, keys)
     )
 }
 
-fn moves(moved: Moved, of: u64) -> String {
+fn moves(moved: Moved, total: u64) -> String {
     let needless = match moved.needless {
         0 => "none needlessly".to_owned(),
         needless => format!(
@@ -121,28 +125,31 @@ fn moves(moved: Moved, of: u64) -> String {
         ),
     };
     let keys = plural(moved.keys, "key", "keys");
-    format!("{keys} ({}), {needless}", percent_of(moved.keys, of))
+    format!("{keys} ({}), {needless}", percent_of(moved.keys, total))
 }
 
 /// Reports keys that fall in unassigned slots.
 #[must_use]
-pub fn homeless(keys: u64) -> String {
-    let lie = if keys == 1 { "lies" } else { "lie" };
+pub fn unassigned(keys: u64) -> String {
+    let verb = if keys == 1 { "lies" } else { "lie" };
     format!(
-        "{} {lie} in slots that no node has.",
+        "{} {verb} in slots that no node has.",
         plural(keys, "key", "keys")
     )
 }
 
 /// Formats the table caption for screen readers.
 #[must_use]
-pub fn caption(whose: SystemText) -> String {
-    format!("Keys of each node, by {} and by {OURS}", system(whose))
+pub fn caption(config_format: ConfigFormat) -> String {
+    format!(
+        "Keys of each node, by {} and by {RING_NAME}",
+        system(config_format)
+    )
 }
 
 /// Formats the note below a truncated table.
 #[must_use]
-pub fn cut(shown: usize, nodes: usize) -> String {
+pub fn truncated(shown: usize, nodes: usize) -> String {
     format!(
         "The {} fullest of {} nodes.",
         count(shown as u64),
@@ -158,6 +165,6 @@ pub fn more(nodes: usize) -> String {
 
 /// Formats the error for nodes that cannot form a placement.
 #[must_use]
-pub fn refused(why: &str) -> String {
-    format!("It cannot be placed: {why}.")
+pub fn refused(reason: &str) -> String {
+    format!("It cannot be placed: {reason}.")
 }

@@ -8,43 +8,43 @@ use ringlab_sim::engine::protocol::{Condition, NodeRow, NodeState, NodeTable};
 mod tests;
 
 /// The maximum number of nodes listed.
-pub const TROUBLED_SHOWN_MAX: usize = 50;
+pub const AFFECTED_SHOWN_MAX: usize = 50;
 
 /// Returns whether a node has a fault or is suspected of having one.
 #[must_use]
-pub fn is_troubled(row: &NodeRow) -> bool {
+pub fn is_unhealthy(row: &NodeRow) -> bool {
     row.condition != Condition::Well || row.health != Health::Up
 }
 
 /// Returns whether a node is unhealthy, stores hints, or differs from its peers.
-fn is_told(row: &NodeRow) -> bool {
-    is_troubled(row) || row.hints > 0 || row.differing.is_some_and(|buckets| buckets > 0)
+fn is_affected(row: &NodeRow) -> bool {
+    is_unhealthy(row) || row.hints > 0 || row.differing.is_some_and(|buckets| buckets > 0)
 }
 
 /// Returns the affected nodes, up to [`AFFECTED_SHOWN_MAX`].
-pub fn troubled(table: &NodeTable) -> impl Iterator<Item = &NodeRow> {
-    let rows = table.rows.iter().filter(|row| is_told(row));
-    rows.take(TROUBLED_SHOWN_MAX)
+pub fn affected(table: &NodeTable) -> impl Iterator<Item = &NodeRow> {
+    let rows = table.rows.iter().filter(|row| is_affected(row));
+    rows.take(AFFECTED_SHOWN_MAX)
 }
 
 /// Returns the number of affected nodes that are not listed.
 #[must_use]
-pub fn left_out(table: &NodeTable) -> u64 {
-    let told = table.rows.iter().filter(|row| is_told(row)).count();
-    told.saturating_sub(TROUBLED_SHOWN_MAX) as u64
+pub fn omitted(table: &NodeTable) -> u64 {
+    let total = table.rows.iter().filter(|row| is_affected(row)).count();
+    total.saturating_sub(AFFECTED_SHOWN_MAX) as u64
 }
 
 /// Returns the number of unhealthy nodes and the total number of hints.
 #[must_use]
 pub fn counts(table: &NodeTable) -> (u64, u64) {
-    let troubled = table.rows.iter().filter(|row| is_troubled(row)).count();
+    let unhealthy = table.rows.iter().filter(|row| is_unhealthy(row)).count();
     let hints = table.rows.iter().map(|row| row.hints).sum();
-    (troubled as u64, hints)
+    (unhealthy as u64, hints)
 }
 
 /// Returns the sorted ids of the nodes that actually have a fault.
 #[must_use]
-pub fn not_well(table: &NodeTable) -> Vec<NodeId> {
+pub fn faulty_nodes(table: &NodeTable) -> Vec<NodeId> {
     let rows = table.rows.iter();
     let rows = rows.filter(|row| row.condition != Condition::Well);
     rows.map(|row| row.id).collect()
@@ -64,17 +64,17 @@ pub fn is_replaceable(row: &NodeRow) -> bool {
 
 /// The stopped nodes that can be replaced.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Down {
+pub struct Replaceable {
     /// The node ids, sorted.
     pub ids: Vec<NodeId>,
     /// The node names, in the same order.
     pub names: Vec<String>,
 }
 
-impl Down {
+impl Replaceable {
     /// Collects the replaceable nodes of `table`. O(rows).
     #[must_use]
-    pub fn of(table: &NodeTable) -> Self {
+    pub fn new(table: &NodeTable) -> Self {
         let rows = || table.rows.iter().filter(|row| is_replaceable(row));
         Self {
             ids: rows().map(|row| row.id).collect(),
@@ -96,14 +96,14 @@ pub fn conditions(table: &NodeTable) -> Vec<Condition> {
 }
 
 /// Returns the nodes that a fault can be injected into.
-pub fn there(table: &NodeTable) -> impl Iterator<Item = &NodeRow> {
+pub fn fault_targets(table: &NodeTable) -> impl Iterator<Item = &NodeRow> {
     let rows = table.rows.iter();
     rows.filter(|row| row.state != NodeState::Removed)
 }
 
 /// Returns the far side of the partition after adding `node` to it or removing `node` from it.
 #[must_use]
-pub fn apart_with(table: &NodeTable, node: NodeId, is_apart: bool) -> Vec<NodeId> {
+pub fn partition_with(table: &NodeTable, node: NodeId, is_apart: bool) -> Vec<NodeId> {
     let others = table
         .rows
         .iter()

@@ -5,12 +5,12 @@ use std::rc::Rc;
 use ringlab_sim::engine::protocol::{Command, Subject};
 use yew::{AttrValue, Classes, Html, Properties, classes, component, html, use_state_eq};
 
-use super::model::Down;
+use super::model::Replaceable;
 use super::text;
 use crate::engine::state::Refusals;
 use crate::hooks::use_engine;
-use crate::ui::click::once;
-use crate::ui::text_field::complaint;
+use crate::ui::click::on_single_click;
+use crate::ui::text_field::inline_error;
 
 /// Properties of [`Replace`].
 #[derive(Clone, Debug, PartialEq, Properties)]
@@ -18,7 +18,7 @@ pub struct Props {
     /// The element id. Must be unique in the document.
     pub id: AttrValue,
     /// The nodes to replace.
-    pub down: Rc<Down>,
+    pub down: Rc<Replaceable>,
     /// The commands that the engine most recently refused.
     pub refusals: Refusals,
     /// Extra CSS classes.
@@ -30,15 +30,15 @@ pub struct Props {
 #[component]
 pub fn Replace(props: &Props) -> Html {
     let engine = use_engine();
-    let Down { ids, names } = &*props.down;
+    let Replaceable { ids, names } = &*props.down;
     // The button appears in several places. Show a refusal only at the one that was clicked.
-    let is_asked = use_state_eq(|| false);
-    let refusal = props.refusals.why(&Subject::Replacement(ids.clone()));
-    let refusal = refusal.filter(|_| *is_asked);
-    let complaint_id = format!("{}-error", props.id);
+    let was_clicked = use_state_eq(|| false);
+    let refusal = props.refusals.reason(&Subject::Replacement(ids.clone()));
+    let refusal = refusal.filter(|_| *was_clicked);
+    let error_id = format!("{}-error", props.id);
     let lost = ids.clone();
-    let onclick = once(move || {
-        is_asked.set(true);
+    let onclick = on_single_click(move || {
+        was_clicked.set(true);
         engine.send(Command::Replace(lost.clone()));
     });
     html! {
@@ -46,7 +46,7 @@ pub fn Replace(props: &Props) -> Html {
             <button
                 class={classes!("button", props.class.clone())}
                 aria-label={text::replace(names)}
-                aria-describedby={refusal.is_some().then(|| complaint_id.clone())}
+                aria-describedby={refusal.is_some().then(|| error_id.clone())}
                 title={text::replace_note(ids.len())}
                 {onclick}
             >
@@ -55,7 +55,7 @@ pub fn Replace(props: &Props) -> Html {
                     { format!(" {}", ids.len()) }
                 }
             </button>
-            { complaint(complaint_id, refusal.as_ref()) }
+            { inline_error(error_id, refusal.as_ref()) }
         </>
     }
 }

@@ -28,11 +28,11 @@ pub const REPLACE: &str = "Replace";
 /// Button that ends all faults.
 pub const HEAL: &str = "Heal all";
 /// Caption of the table of affected nodes.
-pub const TROUBLED: &str = "Nodes in trouble";
+pub const AFFECTED: &str = "Nodes in trouble";
 /// Column heading: the node's actual condition.
 pub const CONDITION: &str = "Condition";
 /// Column heading: the node's health as seen by the coordinator.
-pub const BELIEVED: &str = "Believed";
+pub const HEALTH: &str = "Believed";
 /// Column heading: the hints stored for other nodes.
 pub const HINTS: &str = "Hints";
 /// Column heading: the buckets that differed in the latest anti-entropy round.
@@ -101,20 +101,20 @@ pub const fn health(health: Health) -> &'static str {
 
 /// Formats the panel's one-line summary.
 #[must_use]
-pub fn summary(troubled: u64, hints: u64) -> String {
-    if troubled == 0 && hints == 0 {
+pub fn summary(unhealthy: u64, hints: u64) -> String {
+    if unhealthy == 0 && hints == 0 {
         return "none".to_owned();
     }
     let hints = plural(hints, "hint kept", "hints kept");
-    if troubled == 0 {
+    if unhealthy == 0 {
         return hints;
     }
-    let nodes = plural(troubled, "node in trouble", "nodes in trouble");
+    let nodes = plural(unhealthy, "node in trouble", "nodes in trouble");
     format!("{nodes} · {hints}")
 }
 
 /// Formats the note below a truncated table.
 #[must_use]
-pub fn left_out(nodes: u64) -> String {
+pub fn omitted(nodes: u64) -> String {
     format!("and {} more", plural(nodes, "node", "nodes"))
 }

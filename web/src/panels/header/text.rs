@@ -58,14 +58,14 @@ pub const fn theme(theme: Theme) -> &'static str {
 
 /// Formats the tooltip of the undo button.
 #[must_use]
-pub fn undo_of(deed: &str) -> String {
-    format!("Undo: {deed}")
+pub fn undo_tooltip(action: &str) -> String {
+    format!("Undo: {action}")
 }
 
 /// Formats the tooltip of the redo button.
 #[must_use]
-pub fn redo_of(deed: &str) -> String {
-    format!("Redo: {deed}")
+pub fn redo_tooltip(action: &str) -> String {
+    format!("Redo: {action}")
 }
 
 /// Formats the number of queued changes.

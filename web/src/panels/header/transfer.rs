@@ -7,7 +7,7 @@ use super::text;
 use crate::engine::state::Section;
 use crate::hooks::use_engine;
 use crate::panels::nodes::model::name_of;
-use crate::ui::numbers::{ratio, span};
+use crate::ui::numbers::{duration, ratio};
 
 /// Properties of [`Transfer`].
 #[derive(Clone, Debug, PartialEq, Properties)]
@@ -32,7 +32,7 @@ pub fn Transfer(props: &Props) -> Html {
         is_stalled,
         ..
     } = props.transfer;
-    let remaining = (!is_stalled).then(|| span(remaining));
+    let remaining = (!is_stalled).then(|| duration(remaining));
     let waits_for = match (&*props.transfer.waits_for, props.nodes.get()) {
         ([first, others @ ..], Some(table)) => Some(text::waits_for(
             &name_of(table, *first),
@@ -41,7 +41,7 @@ pub fn Transfer(props: &Props) -> Html {
         _ => None,
     };
     let settle = Callback::from(move |_| engine.send(Command::Settle));
-    let part = ratio(copied.keys, planned.keys).min(1.0);
+    let fraction = ratio(copied.keys, planned.keys).min(1.0);
     html! {
         <div class="transfer">
             <div class="transfer-words">
@@ -49,7 +49,7 @@ pub fn Transfer(props: &Props) -> Html {
                 <progress
                     class="progress"
                     max="1"
-                    value={format!("{part:.4}")}
+                    value={format!("{fraction:.4}")}
                     aria-label={text::phase(phase)}
                 />
                 <span class="transfer-numbers">

@@ -3,7 +3,7 @@
 use crate::ui::text::plural;
 
 /// The panel title.
-pub const INSPECT: &str = "Look closely";
+pub const TITLE: &str = "Look closely";
 /// Label of the search field.
 pub const FIND: &str = "Key or token";
 /// Placeholder of the search field.
@@ -37,13 +37,13 @@ pub const NONE_HOT: &str = "none with requests";
 
 /// Describes where a key is stored, or would be if it existed.
 #[must_use]
-pub fn found(key: &str, token: &str, is_there: bool) -> String {
-    let lies = if is_there {
+pub fn found(key: &str, token: &str, exists: bool) -> String {
+    let location = if exists {
         "belongs here"
     } else {
         "is not among the keys; it would belong here"
     };
-    format!("{} (token {token}) {lies}", crate::ui::text::key(key))
+    format!("{} (token {token}) {location}", crate::ui::text::key(key))
 }
 
 /// Formats the key, request and byte totals.
@@ -54,9 +54,9 @@ pub fn load(keys: u64, requests: &str, bytes: &str) -> String {
 
 /// Appends the matching noun to an already formatted request count.
 #[must_use]
-pub fn requests_in_short(requests: u64, told: &str) -> String {
-    let word = if requests == 1 { "request" } else { "requests" };
-    format!("{told} {word}")
+pub fn short_requests(requests: u64, formatted: &str) -> String {
+    let noun = if requests == 1 { "request" } else { "requests" };
+    format!("{formatted} {noun}")
 }
 
 /// Formats an exact request count.

@@ -7,12 +7,12 @@ use web_sys::{HtmlSelectElement, SubmitEvent};
 use yew::{Callback, Event, Html, Properties, component, html, use_effect_with, use_state_eq};
 
 use super::text;
-use crate::hooks::{Mistakes, use_engine, use_mistakes};
+use crate::hooks::{InvalidFields, use_engine, use_invalid_fields};
 use crate::ui::field::Field;
-use crate::ui::numbers::whole;
+use crate::ui::numbers::parse_integer;
 
 /// The form's initial values.
-const FIRST: Population = Population {
+const DEFAULT_DATASET: Population = Population {
     shape: ZIPF,
     keys: 100_000,
     seed: 1,
@@ -34,50 +34,47 @@ const SEED: &str = "generator-seed";
 #[derive(Clone, Copy, Debug, PartialEq, Properties)]
 pub struct Props {
     /// The parameters of the loaded dataset, if it was generated.
-    pub standing: Option<Population>,
+    pub current: Option<Population>,
 }
 
 /// Renders the distribution selector and its parameters.
 #[component]
 pub fn Generator(props: &Props) -> Html {
     let engine = use_engine();
-    let population = use_state_eq(|| props.standing.unwrap_or(FIRST));
-    let mistakes = use_mistakes();
-    let known = population.clone();
-    use_effect_with(props.standing, move |&standing| {
-        if let Some(standing) = standing {
-            known.set(standing);
+    let dataset = use_state_eq(|| props.current.unwrap_or(DEFAULT_DATASET));
+    let invalid_fields = use_invalid_fields();
+    let dataset_handle = dataset.clone();
+    use_effect_with(props.current, move |&current| {
+        if let Some(current) = current {
+            dataset_handle.set(current);
         }
     });
-    let Population { shape, keys, seed } = *population;
+    let Population { shape, keys, seed } = *dataset;
     let onsubmit = {
-        let population = *population;
+        let dataset = *dataset;
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
-            engine.load(KeySource::Generated(population));
+            engine.load(KeySource::Generated(dataset));
         })
     };
     let onchange = {
-        let (population, mistakes) = (population.clone(), mistakes.clone());
+        let (dataset, invalid_fields) = (dataset.clone(), invalid_fields.clone());
         Callback::from(move |event: Event| {
             let select = event.target().and_then(|select| select.dyn_into().ok());
-            let place = select.map(|select: HtmlSelectElement| select.selected_index());
-            let place = place.and_then(|place| usize::try_from(place).ok());
-            if let Some(&(_, shape)) = place.and_then(|place| SHAPES.get(place)) {
-                population.set(Population {
-                    shape,
-                    ..*population
-                });
-                mistakes.note(PARAMETER, false);
+            let index = select.map(|select: HtmlSelectElement| select.selected_index());
+            let index = index.and_then(|index| usize::try_from(index).ok());
+            if let Some(&(_, shape)) = index.and_then(|index| SHAPES.get(index)) {
+                dataset.set(Population { shape, ..*dataset });
+                invalid_fields.set(PARAMETER, false);
             }
         })
     };
-    let enter = |field, read: Read| {
-        let (population, mistakes) = (population.clone(), mistakes.clone());
-        Callback::from(move |typed: String| {
-            let read = read(*population, typed.trim());
-            mistakes.note(field, read.is_err());
-            population.set(read?);
+    let on_commit = |field, parse: Parser| {
+        let (dataset, invalid_fields) = (dataset.clone(), invalid_fields.clone());
+        Callback::from(move |input: String| {
+            let parsed = parse(*dataset, input.trim());
+            invalid_fields.set(field, parsed.is_err());
+            dataset.set(parsed?);
             Ok(())
         })
     };
@@ -92,14 +89,14 @@ pub fn Generator(props: &Props) -> Html {
                     }
                 </select>
             </label>
-            { parameter(shape, &mistakes, &enter) }
+            { parameter(shape, &invalid_fields, &on_commit) }
             <Field
                 id={KEYS}
                 class="inline"
                 label={text::COUNT}
                 value={keys.to_string()}
-                enter={enter(KEYS, with_keys)}
-                edited={edits(&mistakes, KEYS)}
+                on_commit={on_commit(KEYS, with_keys)}
+                on_edit={clear_error(&invalid_fields, KEYS)}
                 is_number={true}
             />
             <Field
@@ -107,31 +104,31 @@ pub fn Generator(props: &Props) -> Html {
                 class="inline short"
                 label={text::SEED}
                 value={seed.to_string()}
-                enter={enter(SEED, with_seed)}
-                edited={edits(&mistakes, SEED)}
+                on_commit={on_commit(SEED, with_seed)}
+                on_edit={clear_error(&invalid_fields, SEED)}
                 is_number={true}
             />
-            <button class="button primary" type="submit" disabled={!mistakes.is_none()}>
+            <button class="button primary" type="submit" disabled={!invalid_fields.is_empty()}>
                 { text::GENERATE }
             </button>
         </form>
     }
 }
 
-type Read = fn(Population, &str) -> Result<Population, String>;
+type Parser = fn(Population, &str) -> Result<Population, String>;
 
 /// Returns a callback that clears the error of `field`.
-fn edits(mistakes: &Mistakes, field: &'static str) -> Callback<()> {
-    let mistakes = mistakes.clone();
-    Callback::from(move |()| mistakes.note(field, false))
+fn clear_error(invalid_fields: &InvalidFields, field: &'static str) -> Callback<()> {
+    let invalid_fields = invalid_fields.clone();
+    Callback::from(move |()| invalid_fields.set(field, false))
 }
 
 fn parameter(
     shape: Shape,
-    mistakes: &Mistakes,
-    enter: &impl Fn(&'static str, Read) -> Callback<String, Result<(), String>>,
+    invalid_fields: &InvalidFields,
+    on_commit: &impl Fn(&'static str, Parser) -> Callback<String, Result<(), String>>,
 ) -> Html {
-    let (label, value, read): (_, _, Read) = match shape {
+    let (label, value, parse): (_, _, Parser) = match shape {
         Shape::Zipf { exponent } => (
             text::EXPONENT,
             (f64::from(exponent) / 1_000.0).to_string(),
@@ -147,39 +144,36 @@ fn parameter(
             class="inline short"
             {label}
             {value}
-            enter={enter(PARAMETER, read)}
-            edited={edits(mistakes, PARAMETER)}
+            on_commit={on_commit(PARAMETER, parse)}
+            on_edit={clear_error(invalid_fields, PARAMETER)}
             is_number={matches!(shape, Shape::HotKey { .. })}
         />
     }
 }
 
-fn with_keys(population: Population, typed: &str) -> Result<Population, String> {
+fn with_keys(dataset: Population, input: &str) -> Result<Population, String> {
     Ok(Population {
-        keys: whole(typed, 1, KEYS_MAX)?,
-        ..population
+        keys: parse_integer(input, 1, KEYS_MAX)?,
+        ..dataset
     })
 }
 
-fn with_seed(population: Population, typed: &str) -> Result<Population, String> {
+fn with_seed(dataset: Population, input: &str) -> Result<Population, String> {
     Ok(Population {
-        seed: whole(typed, 0, u64::MAX)?,
-        ..population
+        seed: parse_integer(input, 0, u64::MAX)?,
+        ..dataset
     })
 }
 
-fn with_percent(population: Population, typed: &str) -> Result<Population, String> {
+fn with_percent(dataset: Population, input: &str) -> Result<Population, String> {
     let shape = Shape::HotKey {
-        percent: whole(typed, 1, 99)?,
+        percent: parse_integer(input, 1, 99)?,
     };
-    Ok(Population {
-        shape,
-        ..population
-    })
+    Ok(Population { shape, ..dataset })
 }
 
-fn with_exponent(population: Population, typed: &str) -> Result<Population, String> {
-    let exponent: f64 = typed
+fn with_exponent(dataset: Population, input: &str) -> Result<Population, String> {
+    let exponent: f64 = input
         .parse()
         .map_err(|_| text::NOT_AN_EXPONENT.to_owned())?;
     // NaN casts to 0, which fails the range check.
@@ -188,8 +182,5 @@ fn with_exponent(population: Population, typed: &str) -> Result<Population, Stri
         return Err(text::NOT_AN_EXPONENT.to_owned());
     }
     let shape = Shape::Zipf { exponent };
-    Ok(Population {
-        shape,
-        ..population
-    })
+    Ok(Population { shape, ..dataset })
 }

@@ -6,7 +6,7 @@ use ringlab_sim::engine::protocol::KeySource;
 use crate::ui::numbers::{bytes, count, percent};
 use crate::ui::state::KeyChoice;
 use crate::ui::text::plural;
-use crate::wire::Report;
+use crate::wire::LoadOutcome;
 
 /// The panel title.
 pub const TITLE: &str = "Keys";
@@ -70,21 +70,23 @@ pub const fn choice(choice: KeyChoice) -> &'static str {
 /// Formats the progress of a load.
 #[must_use]
 pub fn loading(loading: &Loading) -> String {
-    let part = loading.total.filter(|&total| total > 0);
-    let part = part.map(|total| percent(loading.done as f64 / total as f64));
-    match (loading.stage, part) {
-        (Stage::Reading, Some(part)) => format!("Reading: {part}"),
+    let percentage = loading.total.filter(|&total| total > 0);
+    let percentage = percentage.map(|total| percent(loading.done as f64 / total as f64));
+    match (loading.stage, percentage) {
+        (Stage::Reading, Some(percentage)) => format!("Reading: {percentage}"),
         (Stage::Reading, None) => format!("Reading: {}", bytes(loading.done)),
-        (Stage::Making, part) => format!("Making keys: {}", part.unwrap_or_default()),
-        (Stage::Sorting, part) => format!("Sorting by token: {}", part.unwrap_or_default()),
+        (Stage::Making, percentage) => format!("Making keys: {}", percentage.unwrap_or_default()),
+        (Stage::Sorting, percentage) => {
+            format!("Sorting by token: {}", percentage.unwrap_or_default())
+        }
     }
 }
 
 /// Formats the outcome of a load.
 #[must_use]
-pub fn report(report: &Report) -> String {
+pub fn report(report: &LoadOutcome) -> String {
     match report {
-        Report::Loaded(report) => {
+        LoadOutcome::Loaded(report) => {
             let mut parts = vec![
                 plural(report.total.keys, "distinct key", "distinct keys"),
                 plural(report.rows, "row", "rows"),
@@ -106,15 +108,17 @@ pub fn report(report: &Report) -> String {
                 format!("{}: {parts}", report.label)
             }
         }
-        Report::Failed { label, reason } if label.is_empty() => format!("Not loaded: {reason}."),
-        Report::Failed { label, reason } => format!("{label} was not loaded: {reason}."),
-        Report::Cancelled => CANCELLED.to_owned(),
+        LoadOutcome::Failed { label, reason } if label.is_empty() => {
+            format!("Not loaded: {reason}.")
+        }
+        LoadOutcome::Failed { label, reason } => format!("{label} was not loaded: {reason}."),
+        LoadOutcome::Cancelled => CANCELLED.to_owned(),
     }
 }
 
 /// Describes the loaded dataset.
 #[must_use]
-pub fn standing(source: &KeySource, keys: u64) -> String {
+pub fn loaded_dataset(source: &KeySource, keys: u64) -> String {
     let name = match source {
         KeySource::Sample => "the sample",
         KeySource::Generated(_) => "generated keys",

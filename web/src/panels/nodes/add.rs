@@ -11,22 +11,22 @@ use yew::{
 };
 
 use super::text;
-use crate::engine::Engine;
+use crate::engine::EngineHandle;
 use crate::engine::state::Refusals;
-use crate::hooks::{use_engine, use_mistakes, use_sent};
+use crate::hooks::{use_command_count, use_engine, use_invalid_fields};
 use crate::ui::field::Field;
-use crate::ui::numbers::whole;
+use crate::ui::numbers::parse_integer;
 use crate::ui::text as ui_text;
-use crate::ui::text_field::{TextField, complaint, typed};
+use crate::ui::text_field::{TextField, inline_error, input_value};
 
 /// The default number of nodes to add in bulk.
-const MANY: u32 = 10;
+const BULK_COUNT_DEFAULT: u32 = 10;
 
 /// Properties of [`AddNode`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
     /// The number of nodes that can still be added.
-    pub room: u32,
+    pub capacity: u32,
     /// Whether the queue of layout changes is full.
     pub is_full: bool,
     /// The name of the most recently added node.
@@ -36,50 +36,51 @@ pub struct Props {
 }
 
 /// Validation errors for the name, weight and zone fields.
-type Wrong = [Option<String>; 3];
+type FieldErrors = [Option<String>; 3];
 
 /// Renders the form that adds one node, followed by the bulk form.
 #[component]
 pub fn AddNode(props: &Props) -> Html {
     let engine = use_engine();
     let [name, weight, zone] = [use_node_ref(), use_node_ref(), use_node_ref()];
-    let wrong = use_state_eq(Wrong::default);
+    let error = use_state_eq(FieldErrors::default);
     let onsubmit = {
-        let (engine, wrong) = (engine.clone(), wrong.clone());
+        let (engine, error) = (engine.clone(), error.clone());
         let fields = [name.clone(), weight.clone(), zone.clone()];
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
-            forget_refusals(&engine);
-            let node = node_of(fields.each_ref().map(typed));
-            wrong.set(node.as_ref().err().cloned().unwrap_or_default());
+            clear_refusals(&engine);
+            let node = parse_node(fields.each_ref().map(input_value));
+            error.set(node.as_ref().err().cloned().unwrap_or_default());
             if let Ok(node) = node {
                 engine.send(Command::Add(vec![node]));
             }
         })
     };
     let oninput = {
-        let (engine, wrong) = (engine.clone(), wrong.clone());
+        let (engine, error) = (engine.clone(), error.clone());
         Callback::from(move |_: InputEvent| {
-            forget_refusals(&engine);
-            wrong.set(Wrong::default());
+            clear_refusals(&engine);
+            error.set(FieldErrors::default());
         })
     };
     // Clear the name field once a node with that name exists.
-    let named = name.clone();
+    let name_field = name.clone();
     use_effect_with(props.newest.clone(), move |newest| {
-        let field = named.cast::<HtmlInputElement>();
+        let field = name_field.cast::<HtmlInputElement>();
         if let (Some(field), Some(newest)) = (field, newest)
             && field.value() == newest.as_str()
         {
             field.set_value("");
         }
     });
-    let mended = wrong.clone();
-    let sent = use_sent();
-    use_effect_with(sent, move |_| mended.set(Wrong::default()));
-    let [wrong_name, wrong_weight, wrong_zone] = (*wrong).clone().map(|why| why.map(Into::into));
-    let wrong_name = wrong_name.or_else(|| props.refusals.why(&Subject::NewName));
-    let refused = props.refusals.why(&Subject::NewNodes);
+    let error_handle = error.clone();
+    let sent = use_command_count();
+    use_effect_with(sent, move |_| error_handle.set(FieldErrors::default()));
+    let [name_error, weight_error, zone_error] =
+        (*error).clone().map(|reason| reason.map(Into::into));
+    let name_error = name_error.or_else(|| props.refusals.reason(&Subject::NewName));
+    let refused = props.refusals.reason(&Subject::NewNodes);
     let refused = refused.or_else(|| {
         let full = || ui_text::reason(&Refused::TooManyWaiting).into();
         props.is_full.then(full)
@@ -91,8 +92,8 @@ pub fn AddNode(props: &Props) -> Html {
                     id="new-name"
                     class="inline"
                     label={text::NAME}
-                    hint={text::NAME_HINT}
-                    wrong={wrong_name}
+                    placeholder={text::NAME_HINT}
+                    error={name_error}
                     input={name}
                     oninput={&oninput}
                 />
@@ -100,8 +101,8 @@ pub fn AddNode(props: &Props) -> Html {
                     id="new-weight"
                     class="inline short"
                     label={text::WEIGHT}
-                    hint="1"
-                    wrong={wrong_weight}
+                    placeholder="1"
+                    error={weight_error}
                     input={weight}
                     oninput={&oninput}
                 />
@@ -109,8 +110,8 @@ pub fn AddNode(props: &Props) -> Html {
                     id="new-zone"
                     class="inline"
                     label={text::ZONE}
-                    hint={text::ZONE_HINT}
-                    wrong={wrong_zone}
+                    placeholder={text::ZONE_HINT}
+                    error={zone_error}
                     input={zone}
                     {oninput}
                 />
@@ -123,17 +124,17 @@ pub fn AddNode(props: &Props) -> Html {
                     >
                         { text::ADD }
                     </button>
-                    { complaint(REFUSED_ID, refused.as_ref()) }
+                    { inline_error(REFUSED_ID, refused.as_ref()) }
                 </span>
             </form>
-            <AddMany room={props.room} is_full={props.is_full} />
+            <AddMany capacity={props.capacity} is_full={props.is_full} />
         </div>
     }
 }
 
 #[derive(PartialEq, Properties)]
 struct ManyProps {
-    room: u32,
+    capacity: u32,
     is_full: bool,
 }
 
@@ -141,27 +142,27 @@ struct ManyProps {
 #[component]
 fn AddMany(props: &ManyProps) -> Html {
     let engine = use_engine();
-    let many = use_state_eq(|| MANY);
-    let mistakes = use_mistakes();
-    let room = props.room;
-    let enter = {
-        let (many, mistakes) = (many.clone(), mistakes.clone());
-        Callback::from(move |typed: String| {
-            let read = whole(typed.trim(), 1, room.max(1));
-            mistakes.note(HOW_MANY, read.is_err());
-            many.set(read?);
+    let count = use_state_eq(|| BULK_COUNT_DEFAULT);
+    let invalid_fields = use_invalid_fields();
+    let capacity = props.capacity;
+    let on_commit = {
+        let (count, invalid_fields) = (count.clone(), invalid_fields.clone());
+        Callback::from(move |input: String| {
+            let parsed = parse_integer(input.trim(), 1, capacity.max(1));
+            invalid_fields.set(HOW_MANY, parsed.is_err());
+            count.set(parsed?);
             Ok(())
         })
     };
-    let edited = {
-        let mistakes = mistakes.clone();
-        Callback::from(move |()| mistakes.note(HOW_MANY, false))
+    let on_edit = {
+        let invalid_fields = invalid_fields.clone();
+        Callback::from(move |()| invalid_fields.set(HOW_MANY, false))
     };
     let onsubmit = {
-        let many = *many;
+        let count = *count;
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
-            engine.send(Command::Add(vec![NewNode::default(); many as usize]));
+            engine.send(Command::Add(vec![NewNode::default(); count as usize]));
         })
     };
     html! {
@@ -170,18 +171,18 @@ fn AddMany(props: &ManyProps) -> Html {
                 id={HOW_MANY}
                 class="short how-many"
                 label={text::HOW_MANY}
-                value={many.to_string()}
-                {enter}
-                {edited}
+                value={count.to_string()}
+                {on_commit}
+                {on_edit}
                 is_number={true}
-                is_bare={true}
+                hide_label={true}
             />
             <button
                 class="button"
                 type="submit"
-                disabled={props.is_full || !mistakes.is_none()}
+                disabled={props.is_full || !invalid_fields.is_empty()}
             >
-                { text::add_many(*many) }
+                { text::add_many(*count) }
             </button>
         </form>
     }
@@ -192,14 +193,18 @@ const HOW_MANY: &str = "how-many";
 /// The element id of the error shown when no node can be added.
 const REFUSED_ID: &str = "new-nodes-error";
 
-fn forget_refusals(engine: &Engine) {
-    engine.edited(Subject::NewName);
-    engine.edited(Subject::NewNodes);
+fn clear_refusals(engine: &EngineHandle) {
+    engine.clear_refusal(Subject::NewName);
+    engine.clear_refusal(Subject::NewNodes);
 }
 
 /// Parses the form's fields. The engine checks whether the name is already in use.
-fn node_of([name, weight, zone]: [String; 3]) -> Result<NewNode, Wrong> {
-    match (given(&name), given(weight.trim()), given(&zone)) {
+fn parse_node([name, weight, zone]: [String; 3]) -> Result<NewNode, FieldErrors> {
+    match (
+        parse_optional(&name),
+        parse_optional(weight.trim()),
+        parse_optional(&zone),
+    ) {
         (Ok(name), Ok(weight), Ok(zone)) => Ok(NewNode {
             name,
             weight: weight.unwrap_or_default(),
@@ -209,11 +214,11 @@ fn node_of([name, weight, zone]: [String; 3]) -> Result<NewNode, Wrong> {
     }
 }
 
-fn given<T: FromStr<Err = RingError>>(typed: &str) -> Result<Option<T>, String> {
-    if typed.is_empty() {
+fn parse_optional<T: FromStr<Err = RingError>>(input: &str) -> Result<Option<T>, String> {
+    if input.is_empty() {
         return Ok(None);
     }
-    typed
+    input
         .parse()
         .map(Some)
         .map_err(|error| ui_text::reason(&error))

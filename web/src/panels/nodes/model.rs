@@ -14,7 +14,7 @@ pub const ROW_HEIGHT: f64 = 31.0;
 /// The height of the heading row in CSS pixels. Must match `--head` in `tokens.css`.
 pub const HEAD_HEIGHT: f64 = 30.0;
 /// Extra rows rendered on each side of the viewport, so that fast scrolling shows no gap.
-const ROWS_BEYOND: usize = 6;
+const OVERSCAN_ROWS: usize = 6;
 /// The maximum length of a node's tag, in characters.
 const TAG_CHARACTERS: usize = 3;
 
@@ -92,9 +92,9 @@ impl Order {
 
     /// Returns the indices of `rows` in this order, breaking ties by id. O(rows log rows).
     #[must_use]
-    pub fn places(self, rows: &[NodeRow]) -> Vec<usize> {
-        let mut places: Vec<usize> = (0..rows.len()).collect();
-        places.sort_by(|&one, &other| {
+    pub fn sorted_indices(self, rows: &[NodeRow]) -> Vec<usize> {
+        let mut indices: Vec<usize> = (0..rows.len()).collect();
+        indices.sort_by(|&one, &other| {
             let order = compare(self.column, &rows[one], &rows[other]);
             let order = if self.descending {
                 order.reverse()
@@ -103,14 +103,14 @@ impl Order {
             };
             order.then(rows[one].id.cmp(&rows[other].id))
         });
-        places
+        indices
     }
 }
 
 impl Scale {
     /// Computes the scale of `table`. O(rows).
     #[must_use]
-    pub fn of(table: &NodeTable) -> Self {
+    pub fn new(table: &NodeTable) -> Self {
         let keys = |row: &NodeRow| {
             let before = row.before.map_or(0, |before| before.keys);
             row.primary
@@ -136,13 +136,13 @@ impl Scale {
 impl Window {
     /// Computes the window for a viewport of `height` pixels, scrolled down by `scrolled` pixels.
     #[must_use]
-    pub fn of(rows: usize, scrolled: f64, height: f64) -> Self {
+    pub fn new(rows: usize, scrolled: f64, height: f64) -> Self {
         let first = (scrolled.max(0.0) / ROW_HEIGHT) as usize;
-        let seen = (height.max(0.0) / ROW_HEIGHT).ceil() as usize + 1;
+        let visible = (height.max(0.0) / ROW_HEIGHT).ceil() as usize + 1;
         let first = first.min(rows);
         Self {
-            first: first.saturating_sub(ROWS_BEYOND),
-            end: (first + seen + ROWS_BEYOND).min(rows),
+            first: first.saturating_sub(OVERSCAN_ROWS),
+            end: (first + visible + OVERSCAN_ROWS).min(rows),
         }
     }
 }
@@ -169,8 +169,8 @@ pub fn tag(name: &str) -> String {
 /// Looks up the row of `node`. O(log rows).
 #[must_use]
 pub fn row_of(table: &NodeTable, node: NodeId) -> Option<&NodeRow> {
-    let place = table.rows.binary_search_by_key(&node, |row| row.id).ok()?;
-    table.rows.get(place)
+    let index = table.rows.binary_search_by_key(&node, |row| row.id).ok()?;
+    table.rows.get(index)
 }
 
 /// Returns the name of `node`, or its id if it is no longer in the table.

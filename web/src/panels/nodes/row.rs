@@ -9,20 +9,20 @@ use yew::{AttrValue, Callback, Html, Properties, classes, component, html};
 
 use super::model::{Scale, fair_keys};
 use super::text;
-use crate::engine::Engine;
-use crate::engine::state::{Refusals, Wanted};
+use crate::engine::EngineHandle;
+use crate::engine::state::{PendingEdits, Refusals};
 use crate::hooks::{use_dispatch, use_engine};
-use crate::panels::faults::model::Down;
+use crate::panels::faults::model::Replaceable;
 use crate::panels::faults::replace::Replace;
 use crate::panels::faults::text as faults_text;
-use crate::ui::click::once;
+use crate::ui::click::on_single_click;
 use crate::ui::field::Field;
 use crate::ui::numbers::{bytes, count, percent, percent_of, ratio, short_count, signed};
-use crate::ui::palette::{Look, of_node};
+use crate::ui::palette::{ColourScheme, node_colour};
 use crate::ui::state::{Action, Focus};
 use crate::ui::swatch::Swatch;
 use crate::ui::text as ui_text;
-use crate::ui::text_field::complaint;
+use crate::ui::text_field::inline_error;
 
 /// Properties of [`NodeRow`].
 #[derive(Clone, Debug, PartialEq, Properties)]
@@ -30,17 +30,17 @@ pub struct Props {
     /// The node's data.
     pub row: Row,
     /// The 1-based ARIA row index, where the heading is row 1.
-    pub place: usize,
+    pub aria_index: usize,
     /// The scale of the bars.
     pub scale: Scale,
     /// All replaceable nodes, if this node is one of them.
-    pub down: Option<Rc<Down>>,
+    pub down: Option<Rc<Replaceable>>,
     /// The active colour scheme.
-    pub look: Look,
+    pub scheme: ColourScheme,
     /// Whether the node is selected.
     pub is_selected: bool,
     /// Edits that the engine has not applied yet.
-    pub wanted: Wanted,
+    pub pending: PendingEdits,
     /// The commands that the engine most recently refused.
     pub refusals: Refusals,
 }
@@ -49,24 +49,24 @@ pub struct Props {
 #[component]
 pub fn NodeRow(props: &Props) -> Html {
     let row = &props.row;
-    let is_gone = row.state == NodeState::Removed;
-    let style = format!("--node: {}", of_node(row.id, props.look));
+    let is_removed = row.state == NodeState::Removed;
+    let style = format!("--node: {}", node_colour(row.id, props.scheme));
     let class = classes!(
         "node-row",
-        is_gone.then_some("is-gone"),
+        is_removed.then_some("is-gone"),
         props.is_selected.then_some("is-selected"),
     );
     html! {
         <tr
             {class}
             {style}
-            aria-rowindex={props.place.to_string()}
+            aria-rowindex={props.aria_index.to_string()}
         >
             <NameCell
                 row={row.clone()}
                 is_selected={props.is_selected}
                 down={props.down.clone()}
-                look={props.look}
+                scheme={props.scheme}
                 refusals={props.refusals.clone()}
             />
             { keys_cell(row, &props.scale) }
@@ -83,18 +83,18 @@ pub fn NodeRow(props: &Props) -> Html {
             { held_cell(row, &props.scale) }
             <WeightCell
                 row={row.clone()}
-                wanted={props.wanted.clone()}
+                pending={props.pending.clone()}
                 refusals={props.refusals.clone()}
             />
             <td class="number">{ count(row.virtual_nodes.into()) }</td>
             <ZoneCell
                 row={row.clone()}
-                wanted={props.wanted.clone()}
+                pending={props.pending.clone()}
                 refusals={props.refusals.clone()}
             />
             <RemoveCell
                 row={row.clone()}
-                wanted={props.wanted.clone()}
+                pending={props.pending.clone()}
                 refusals={props.refusals.clone()}
             />
         </tr>
@@ -105,8 +105,8 @@ pub fn NodeRow(props: &Props) -> Html {
 struct NameProps {
     row: Row,
     is_selected: bool,
-    down: Option<Rc<Down>>,
-    look: Look,
+    down: Option<Rc<Replaceable>>,
+    scheme: ColourScheme,
     refusals: Refusals,
 }
 
@@ -117,7 +117,7 @@ fn NameCell(props: &NameProps) -> Html {
     let node = row.id;
     let onclick =
         Callback::from(move |_: MouseEvent| dispatch.dispatch(Action::Focus(Focus::Node(node))));
-    let (glyph, word) = text::state(row.state, row.condition);
+    let (glyph, label) = text::state(row.state, row.condition);
     html! {
         <th scope="row" class="name">
             <button
@@ -126,12 +126,12 @@ fn NameCell(props: &NameProps) -> Html {
                 disabled={row.state == NodeState::Removed}
                 {onclick}
             >
-                <Swatch node={row.id} name={row.name.to_string()} look={props.look} />
+                <Swatch node={row.id} name={row.name.to_string()} scheme={props.scheme} />
                 <span class="name-text" title={row.name.to_string()}>{ row.name.as_str() }</span>
             </button>
-            <span class={classes!("state", word)} title={faults_text::advice(row.condition).unwrap_or(word)}>
+            <span class={classes!("state", label)} title={faults_text::advice(row.condition).unwrap_or(label)}>
                 <span aria-hidden="true">{ glyph }</span>
-                <span class="state-word">{ " " }{ word }</span>
+                <span class="state-word">{ " " }{ label }</span>
             </span>
             if let Some(down) = props.down.clone() {
                 <Replace
@@ -148,7 +148,7 @@ fn NameCell(props: &NameProps) -> Html {
 #[derive(PartialEq, Properties)]
 struct CellProps {
     row: Row,
-    wanted: Wanted,
+    pending: PendingEdits,
     refusals: Refusals,
 }
 
@@ -157,18 +157,18 @@ fn WeightCell(props: &CellProps) -> Html {
     let engine = use_engine();
     let Row { id, weight, .. } = props.row;
     let value = weight.to_string();
-    let enter = {
+    let on_commit = {
         let engine = engine.clone();
-        let stands = stands(props, &Subject::Weight(id), &value);
+        let current = displayed_value(props, &Subject::Weight(id), &value);
         Callback::from(move |text: String| {
-            let asked: Weight = text.parse().map_err(|error| ui_text::reason(&error))?;
-            if asked.to_string() != *stands {
-                engine.send(Command::Reweight(id, asked));
+            let requested: Weight = text.parse().map_err(|error| ui_text::reason(&error))?;
+            if requested.to_string() != *current {
+                engine.send(Command::Reweight(id, requested));
             }
             Ok(())
         })
     };
-    cell(props, &engine, Subject::Weight(id), value, enter)
+    cell(props, &engine, Subject::Weight(id), value, on_commit)
 }
 
 #[component]
@@ -176,32 +176,32 @@ fn ZoneCell(props: &CellProps) -> Html {
     let engine = use_engine();
     let id = props.row.id;
     let value = props.row.zone.to_string();
-    let enter = {
+    let on_commit = {
         let engine = engine.clone();
-        let stands = stands(props, &Subject::Zone(id), &value);
+        let current = displayed_value(props, &Subject::Zone(id), &value);
         Callback::from(move |text: String| {
-            let asked: Zone = text.parse().map_err(|error| ui_text::reason(&error))?;
-            if asked.as_str() != &*stands {
-                engine.send(Command::Rezone(id, asked));
+            let requested: Zone = text.parse().map_err(|error| ui_text::reason(&error))?;
+            if requested.as_str() != &*current {
+                engine.send(Command::Rezone(id, requested));
             }
             Ok(())
         })
     };
-    cell(props, &engine, Subject::Zone(id), value, enter)
+    cell(props, &engine, Subject::Zone(id), value, on_commit)
 }
 
 /// Returns the pending value of `subject` if there is one, and otherwise `value`.
-fn stands(props: &CellProps, subject: &Subject, value: &str) -> AttrValue {
-    let wanted = props.wanted.of(subject);
-    wanted.unwrap_or_else(|| AttrValue::from(value.to_owned()))
+fn displayed_value(props: &CellProps, subject: &Subject, value: &str) -> AttrValue {
+    let pending = props.pending.get(subject);
+    pending.unwrap_or_else(|| AttrValue::from(value.to_owned()))
 }
 
 fn cell(
     props: &CellProps,
-    engine: &Engine,
+    engine: &EngineHandle,
     subject: Subject,
     value: String,
-    enter: Callback<String, Result<(), String>>,
+    on_commit: Callback<String, Result<(), String>>,
 ) -> Html {
     let row = &props.row;
     let is_disabled = matches!(row.state, NodeState::Leaving | NodeState::Removed);
@@ -215,13 +215,13 @@ fn cell(
             <Field
                 id={format!("{id}-{}", row.id.0)}
                 {label}
-                value={stands(props, &subject, &value)}
-                is_waiting={props.wanted.of(&subject).is_some()}
-                {enter}
-                refusal={props.refusals.why(&subject)}
-                edited={engine.edits(subject)}
+                value={displayed_value(props, &subject, &value)}
+                is_pending={props.pending.get(&subject).is_some()}
+                {on_commit}
+                refusal={props.refusals.reason(&subject)}
+                on_edit={engine.on_edit(subject)}
                 {is_disabled}
-                is_bare={true}
+                hide_label={true}
             />
         </td>
     }
@@ -232,30 +232,31 @@ fn RemoveCell(props: &CellProps) -> Html {
     let engine = use_engine();
     let node = props.row.id;
     let subject = Subject::Removal(vec![node]);
-    let waits = props.wanted.of(&subject).is_some();
-    let is_going = waits || matches!(props.row.state, NodeState::Leaving | NodeState::Removed);
+    let is_pending = props.pending.get(&subject).is_some();
+    let is_leaving =
+        is_pending || matches!(props.row.state, NodeState::Leaving | NodeState::Removed);
     // In a sorted table, the second click of a double click could land on another row.
-    let onclick = once(move || {
-        if !is_going {
+    let onclick = on_single_click(move || {
+        if !is_leaving {
             engine.send(Command::Remove(vec![node]));
         }
     });
     let label = text::remove(props.row.name.as_str());
-    let refusal = props.refusals.why(&subject);
-    let complaint_id = format!("remove-{}-error", node.0);
+    let refusal = props.refusals.reason(&subject);
+    let error_id = format!("remove-{}-error", node.0);
     html! {
         <td class="remove">
             <button
                 class="button quiet square"
                 aria-label={label.clone()}
-                title={if waits { ui_text::WAITS.to_owned() } else { label }}
-                aria-disabled={is_going.to_string()}
-                aria-describedby={refusal.is_some().then(|| complaint_id.clone())}
+                title={if is_pending { ui_text::PENDING.to_owned() } else { label }}
+                aria-disabled={is_leaving.to_string()}
+                aria-describedby={refusal.is_some().then(|| error_id.clone())}
                 {onclick}
             >
                 { "×" }
             </button>
-            { complaint(complaint_id, refusal.as_ref()) }
+            { inline_error(error_id, refusal.as_ref()) }
         </td>
     }
 }
@@ -263,13 +264,13 @@ fn RemoveCell(props: &CellProps) -> Html {
 /// Renders the key count as a bar, the previous count as an outline and the fair share as a tick.
 fn keys_cell(row: &Row, scale: &Scale) -> Html {
     let fair = fair_keys(row, scale.total.keys);
-    let part = |keys: u64| format!("{:.4}", ratio(keys, scale.keys));
+    let fraction = |keys: u64| format!("{:.4}", ratio(keys, scale.keys));
     let before = row.before.map(|before| before.keys);
     let style = format!(
         "--now: {}; --before: {}; --fair: {}",
-        part(row.primary.keys),
-        part(before.unwrap_or(0)),
-        part(fair),
+        fraction(row.primary.keys),
+        fraction(before.unwrap_or(0)),
+        fraction(fair),
     );
     let before = before.map(count);
     let title = text::bar(row.primary.keys, before.as_deref(), &count(fair));

@@ -8,7 +8,7 @@ mod tests;
 /// Returns whether a get returned a preloaded value, which is the key's request count until it is
 /// overwritten. A non-numeric value without a recorded write comes from a failed put.
 #[must_use]
-pub fn is_loaded(trace: &Trace, situation: &Situation) -> bool {
+pub fn is_preloaded(trace: &Trace, spec: &Situation) -> bool {
     let Request::Get { key } = &trace.request else {
         return false;
     };
@@ -18,20 +18,17 @@ pub fn is_loaded(trace: &Trace, situation: &Situation) -> bool {
     let is_number = |value: &Vec<u8>| value.iter().all(u8::is_ascii_digit);
     !values.is_empty()
         && values.iter().all(is_number)
-        && situation
-            .writes
-            .iter()
-            .all(|(written, _)| **written != **key)
+        && spec.writes.iter().all(|(written, _)| **written != **key)
 }
 
 /// Returns whether the contacted replicas are known to still own the key, which holds if no layout
 /// change has started or finished since they were contacted.
 #[must_use]
 pub fn is_current(trace: &Trace, last_change: Option<&ChangeReport>) -> bool {
-    let is_ask = |what: &StepKind| matches!(what, StepKind::Ask { .. });
-    let asked = trace.steps.iter().rfind(|step| is_ask(&step.what));
-    match (asked, last_change) {
-        (Some(asked), Some(change)) => asked.at >= change.ended.unwrap_or(change.began),
+    let is_ask = |kind: &StepKind| matches!(kind, StepKind::Ask { .. });
+    let last_ask = trace.steps.iter().rfind(|step| is_ask(&step.what));
+    match (last_ask, last_change) {
+        (Some(last_ask), Some(change)) => last_ask.at >= change.ended.unwrap_or(change.began),
         _ => true,
     }
 }

@@ -10,7 +10,7 @@ use yew::{
 use super::text;
 use crate::engine::state::{Refusals, Section};
 use crate::hooks::use_engine;
-use crate::ui::field::text_of;
+use crate::ui::field::event_value;
 use crate::ui::text_field::TextField;
 
 /// Properties of [`Siblings`].
@@ -30,8 +30,8 @@ pub struct Props {
 #[component]
 pub fn Siblings(props: &Props) -> Html {
     let engine = use_engine();
-    let typed = use_state_eq(|| None::<String>);
-    let merged = (*typed).clone();
+    let input = use_state_eq(|| None::<String>);
+    let merged = (*input).clone();
     let merged = merged.unwrap_or_else(|| text::joined(&props.values));
     let onsubmit = {
         let (resolve, merged) = (props.resolve.clone(), merged.clone());
@@ -41,8 +41,8 @@ pub fn Siblings(props: &Props) -> Html {
         })
     };
     let oninput = Callback::from(move |event: InputEvent| {
-        typed.set(text_of(&event));
-        engine.edited(Subject::Value);
+        input.set(event_value(&event));
+        engine.clear_refusal(Subject::Value);
     });
     html! {
         <div class="siblings" role="group" aria-label={text::SIBLINGS}>
@@ -58,7 +58,7 @@ pub fn Siblings(props: &Props) -> Html {
                     class="inline grow"
                     label={text::MERGED}
                     value={AttrValue::from(merged)}
-                    wrong={props.refusals.why(&Subject::Value)}
+                    error={props.refusals.reason(&Subject::Value)}
                     {oninput}
                 />
                 <button class="button" type="submit">{ text::PUT_MERGED }</button>

@@ -6,7 +6,7 @@ use ringlab_sim::engine::protocol::{Answer, Fallback, NotTried, Request, StepKin
 use crate::ui::text::plural;
 
 /// The panel title.
-pub const REQUEST: &str = "Request";
+pub const TITLE: &str = "Request";
 /// Name of the dedicated coordinator node, which owns no ranges.
 pub const COORDINATOR: &str = "coordinator";
 /// Accessible name of the operation selector.
@@ -31,11 +31,11 @@ pub const NO_TRACE: &str =
 /// Note on a trace whose replicas may no longer own the key.
 pub const RING_CHANGED: &str = "before the ring changed; not marked now";
 /// Note on a value that comes from the dataset instead of a put.
-pub const LOADED_VALUE: &str = "a loaded key's value: its requests";
+pub const PRELOADED_VALUE: &str = "a loaded key's value: its requests";
 /// Label of the hashing step, which precedes the steps reported by the engine.
 pub const STEP_HASH: &str = "Hash";
 /// Shown until the response arrives.
-pub const UNDER_WAY: &str = "under way …";
+pub const IN_PROGRESS: &str = "under way …";
 /// Accessible name of the user selector.
 pub const USER: &str = "End user";
 /// Visible prefix of the user selector.
@@ -67,16 +67,20 @@ pub fn step(step: &StepKind, name: impl Fn(NodeId) -> String) -> (&'static str, 
             let names: Vec<String> = replicas.iter().map(|&replica| name(replica)).collect();
             let names = names.join(", ");
             // One replica assigns the write's version before it is sent to the others.
-            let is_naming = replicas.len() == 1 && *needed > 1;
-            let why = if is_naming { "names the version; " } else { "" };
-            ("Ask", format!("{names} ({why}needs {needed})"))
+            let assigns_version = replicas.len() == 1 && *needed > 1;
+            let note = if assigns_version {
+                "names the version; "
+            } else {
+                ""
+            };
+            ("Ask", format!("{names} ({note}needs {needed})"))
         }
         StepKind::Reply {
             from,
             counted,
             needed,
         } => ("Reply", format!("{}: {counted} of {needed}", name(*from))),
-        StepKind::Fallbacks(asked) => ("Fallbacks", fallbacks(asked, name)),
+        StepKind::Fallbacks(contacted) => ("Fallbacks", fallbacks(contacted, name)),
         StepKind::Repaired(replicas) => {
             let names: Vec<String> = replicas.iter().map(|&replica| name(replica)).collect();
             (
@@ -126,11 +130,11 @@ pub fn answer(request: &Request, answer: &Answer) -> String {
     match answer {
         Answer::Stored { beside } => {
             let is_deletion = matches!(request, Request::Delete { .. });
-            let what = if is_deletion { "Deleted" } else { "Stored" };
+            let verb = if is_deletion { "Deleted" } else { "Stored" };
             match beside {
-                0 => what.to_owned(),
+                0 => verb.to_owned(),
                 beside => format!(
-                    "{what}, beside {}",
+                    "{verb}, beside {}",
                     plural(u64::from(*beside), "sibling", "siblings")
                 ),
             }

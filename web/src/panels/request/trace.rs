@@ -9,16 +9,16 @@ use ringlab_sim::engine::protocol::{
 };
 use yew::{Html, Properties, classes, component, html};
 
-use super::model::{is_current, is_loaded};
+use super::model::{is_current, is_preloaded};
 use super::siblings::{Siblings, use_resolve};
 use super::text;
 use crate::engine::state::{Refusals, Section};
 use crate::panels::nodes::model::{name_of, row_of};
-use crate::ui::numbers::{bytes, span, token};
-use crate::ui::palette::{Look, of_node};
+use crate::ui::numbers::{bytes, duration, token};
+use crate::ui::palette::{ColourScheme, node_colour};
 
 /// The longest response, in bytes, that fits in three lines.
-const ANSWER_SHORT: u64 = 90;
+const SHORT_ANSWER_BYTES: u64 = 90;
 
 /// Properties of [`TraceView`].
 #[derive(Clone, Debug, PartialEq, Properties)]
@@ -26,13 +26,13 @@ pub struct Props {
     /// The trace of the latest request.
     pub trace: Section<Trace>,
     /// The current cluster spec.
-    pub situation: Section<Arc<Situation>>,
+    pub spec: Section<Arc<Situation>>,
     /// The report on the latest layout change.
     pub change: Section<ChangeReport>,
     /// The node table.
     pub nodes: Section<NodeTable>,
     /// The active colour scheme.
-    pub look: Look,
+    pub scheme: ColourScheme,
     /// The commands that the engine most recently refused.
     pub refusals: Refusals,
 }
@@ -48,7 +48,7 @@ pub fn TraceView(props: &Props) -> Html {
         None if node == trace.coordinator => text::COORDINATOR.to_owned(),
         _ => name_of(table, node),
     };
-    let began = trace.steps.first().map_or(Instant::ZERO, |step| step.at);
+    let started = trace.steps.first().map_or(Instant::ZERO, |step| step.at);
     let verb = match &trace.request {
         Request::Put { .. } => text::PUT,
         Request::Get { .. } => text::GET,
@@ -65,10 +65,10 @@ pub fn TraceView(props: &Props) -> Html {
                     { " " }
                     <code>{ crate::ui::text::key(&key) }</code>
                     { " → " }
-                    <strong>{ answer.unwrap_or_else(|| text::UNDER_WAY.to_owned()) }</strong>
+                    <strong>{ answer.unwrap_or_else(|| text::IN_PROGRESS.to_owned()) }</strong>
                 </p>
-                if props.situation.get().is_some_and(|situation| is_loaded(trace, situation)) {
-                    <p class="trace-note">{ text::LOADED_VALUE }</p>
+                if props.spec.get().is_some_and(|spec| is_preloaded(trace, spec)) {
+                    <p class="trace-note">{ text::PRELOADED_VALUE }</p>
                 }
                 if !trace.fallbacks.is_empty() {
                     <p class="trace-note">{ text::sloppy(&trace.fallbacks, name) }</p>
@@ -92,7 +92,7 @@ pub fn TraceView(props: &Props) -> Html {
             <ol class="trace-steps">
                 { step_line(text::STEP_HASH, &text::hashed(&key, &token(trace.token)), None, "") }
                 for step in &trace.steps {
-                    { step_row(step.at.since(began), &step.what, trace, name, props.look) }
+                    { step_row(step.at.since(started), &step.what, trace, name, props.scheme) }
                 }
             </ol>
         </div>
@@ -113,21 +113,21 @@ fn long_answer(answer: Option<&Answer>) -> Option<u64> {
         return None;
     };
     let length = values.iter().map(|value| value.len() as u64).sum();
-    (length > ANSWER_SHORT).then_some(length)
+    (length > SHORT_ANSWER_BYTES).then_some(length)
 }
 
 fn step_row(
-    after: std::time::Duration,
-    what: &StepKind,
+    elapsed: std::time::Duration,
+    kind: &StepKind,
     trace: &Trace,
     name: impl Fn(NodeId) -> String,
-    look: Look,
+    scheme: ColourScheme,
 ) -> Html {
-    let (label, mut sentence) = text::step(what, &name);
-    if matches!(what, StepKind::Coordinate { .. }) {
+    let (label, mut sentence) = text::step(kind, &name);
+    if matches!(kind, StepKind::Coordinate { .. }) {
         sentence = format!("{} {sentence}", name(trace.coordinator));
     }
-    let node = match what {
+    let node = match kind {
         StepKind::Reply { from, .. } | StepKind::Late { from } => Some(*from),
         StepKind::Coordinate { .. }
         | StepKind::Ask { .. }
@@ -138,16 +138,16 @@ fn step_row(
         | StepKind::Dropped(_)
         | StepKind::Answer => None,
     };
-    let colour = node.map(|node| of_node(node, look).to_string());
-    step_line(label, &sentence, colour, &span(after))
+    let colour = node.map(|node| node_colour(node, scheme).to_string());
+    step_line(label, &sentence, colour, &duration(elapsed))
 }
 
-fn step_line(label: &'static str, sentence: &str, colour: Option<String>, after: &str) -> Html {
+fn step_line(label: &'static str, sentence: &str, colour: Option<String>, elapsed: &str) -> Html {
     let class = classes!("trace-step", label.to_lowercase());
     let style = colour.map(|colour| format!("--node: {colour}"));
     html! {
         <li {class} {style}>
-            <span class="trace-time">{ after }</span>
+            <span class="trace-time">{ elapsed }</span>
             <span class="trace-label">{ label }</span>
             <span class="trace-sentence">{ sentence }</span>
         </li>

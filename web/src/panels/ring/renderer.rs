@@ -16,29 +16,29 @@ use ringlab_sim::engine::protocol::Flight;
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlCanvasElement, window};
 
-use super::canvas::animation::{Lights, Swarm};
-use super::canvas::layout::{Arc, Bar, Geometry, Seat, portions};
-use super::canvas::paint::{Acting, Ink, Sheet, Still};
-use crate::ui::palette::Look;
+use super::canvas::animation::{Animations, RequestHighlight};
+use super::canvas::layout::{Arc, Bar, Geometry, Marker, batches};
+use super::canvas::paint::{CanvasStyle, OverlayLayer, Painter, RingLayer};
+use crate::ui::palette::ColourScheme;
 
 /// The number of frames left to the rest of the page before a new ring is drawn.
-const FRAMES_LATE: u32 = 3;
+const RING_DELAY_FRAMES: u32 = 3;
 
 /// The inputs of the ring layer.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Backdrop {
+pub(super) struct RingScene {
     /// Revision of the ring.
     pub(super) revision: u64,
     /// Width and height in CSS pixels.
     pub(super) size: f64,
     /// The active colour scheme.
-    pub(super) look: Look,
+    pub(super) scheme: ColourScheme,
     /// The token ranges, sorted by node.
     pub(super) arcs: Rc<Vec<Arc>>,
     /// The key histogram.
     pub(super) bars: Rc<Vec<Bar>>,
     /// The node markers, sorted by node.
-    pub(super) seats: Rc<Vec<Seat>>,
+    pub(super) markers: Rc<Vec<Marker>>,
     /// One tag per marker, or none if the markers are too small.
     pub(super) tags: Rc<Vec<String>>,
     /// The sorted ids of the faulty nodes.
@@ -51,11 +51,11 @@ pub(super) struct Backdrop {
 
 /// The inputs of the overlay layer.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Action {
+pub(super) struct OverlayScene {
     /// The source, target and key count of each transfer in progress.
-    pub(super) ways: Vec<(NodeId, NodeId, u64)>,
+    pub(super) transfers: Vec<(NodeId, NodeId, u64)>,
     /// The request to highlight.
-    pub(super) lights: Option<Lights>,
+    pub(super) highlight: Option<RequestHighlight>,
     /// The range under the pointer.
     pub(super) hovered: Option<TokenRange>,
     /// The selected range.
@@ -64,211 +64,219 @@ pub(super) struct Action {
 
 /// A handle to the drawing state. Clones share the same canvases.
 #[derive(Clone, Default)]
-pub(super) struct Stage(Rc<RefCell<Inner>>);
+pub(super) struct Renderer(Rc<RefCell<Inner>>);
 
 #[derive(Default)]
 struct Inner {
-    still: Option<HtmlCanvasElement>,
-    acting: Option<HtmlCanvasElement>,
-    moving: Option<HtmlCanvasElement>,
-    before: Option<HtmlCanvasElement>,
-    ink: Option<Ink>,
-    backdrop: Backdrop,
+    ring_layer: Option<HtmlCanvasElement>,
+    overlay: Option<HtmlCanvasElement>,
+    animation_layer: Option<HtmlCanvasElement>,
+    previous_ring: Option<HtmlCanvasElement>,
+    style: Option<CanvasStyle>,
+    ring_scene: RingScene,
     // The next scene, and the number of frames to wait before drawing it.
-    later: Option<(Backdrop, u32)>,
+    next_scene: Option<(RingScene, u32)>,
     // The batches still to paint, in reverse order.
-    portions: Vec<Range<usize>>,
+    batches: Vec<Range<usize>>,
     // `Some` while the previous ring hides an unfinished one; `true` if it then fades out.
     cover: Option<bool>,
-    action: Action,
-    is_stale: bool,
-    swarm: Swarm,
+    overlay_scene: OverlayScene,
+    is_overlay_stale: bool,
+    animations: Animations,
     frame: Option<AnimationFrame>,
 }
 
-impl Stage {
+impl Renderer {
     /// Attaches the ring, overlay and animation canvases, in that order.
-    pub(super) fn furnish(&self, canvases: [HtmlCanvasElement; 3]) {
+    pub(super) fn attach(&self, canvases: [HtmlCanvasElement; 3]) {
         let mut inner = self.0.borrow_mut();
-        if inner.before.is_none() {
+        if inner.previous_ring.is_none() {
             let document = window().and_then(|page| page.document());
             let canvas = document.and_then(|document| document.create_element("canvas").ok());
-            inner.before = canvas.and_then(|canvas| canvas.dyn_into().ok());
+            inner.previous_ring = canvas.and_then(|canvas| canvas.dyn_into().ok());
         }
-        [inner.still, inner.acting, inner.moving] = canvases.map(Some);
+        [inner.ring_layer, inner.overlay, inner.animation_layer] = canvases.map(Some);
     }
 
     /// Schedules a redraw of the ring, with a crossfade if its revision changed.
-    pub(super) fn set_backdrop(&self, backdrop: Backdrop) {
+    pub(super) fn set_ring(&self, ring_scene: RingScene) {
         let mut inner = self.0.borrow_mut();
-        let is_other = backdrop.revision != inner.backdrop.revision;
-        let frames = if is_other { FRAMES_LATE } else { 0 };
-        let frames = inner.later.take().map_or(frames, |(_, frames)| frames);
-        inner.later = Some((backdrop, frames));
+        let is_new_ring = ring_scene.revision != inner.ring_scene.revision;
+        let frames = if is_new_ring { RING_DELAY_FRAMES } else { 0 };
+        let frames = inner.next_scene.take().map_or(frames, |(_, frames)| frames);
+        inner.next_scene = Some((ring_scene, frames));
         drop(inner);
-        self.keep_running();
+        self.schedule_frame();
     }
 
     /// Schedules a redraw of the overlay for the next frame.
-    pub(super) fn set_action(&self, action: Action) {
+    pub(super) fn set_overlay(&self, overlay_scene: OverlayScene) {
         let mut inner = self.0.borrow_mut();
-        (inner.action, inner.is_stale) = (action, true);
+        (inner.overlay_scene, inner.is_overlay_stale) = (overlay_scene, true);
         drop(inner);
-        self.keep_running();
+        self.schedule_frame();
     }
 
     /// Starts dots for `flights`. A user who prefers reduced motion sees only the transfer curves
     /// and the crossfade.
     pub(super) fn launch(&self, flights: &[Flight]) {
-        if flights.is_empty() || wants_no_motion() {
+        if flights.is_empty() || prefers_reduced_motion() {
             return;
         }
-        self.0.borrow_mut().swarm.launch(flights, now_ms());
-        self.keep_running();
+        self.0.borrow_mut().animations.launch(flights, now_ms());
+        self.schedule_frame();
     }
 
     /// Stops drawing and releases the canvases.
-    pub(super) fn strike(&self) {
+    pub(super) fn detach(&self) {
         *self.0.borrow_mut() = Inner::default();
     }
 
-    fn frame(&self, now_ms: f64) {
+    fn on_frame(&self, now_ms: f64) {
         {
             let mut inner = self.0.borrow_mut();
             inner.frame = None;
-            inner.swarm.land(now_ms);
+            inner.animations.remove_finished(now_ms);
             let inner = &mut *inner;
-            match inner.later.take() {
-                Some((next, 0)) => inner.begin_still(next),
-                Some((next, frames)) => inner.later = Some((next, frames - 1)),
+            match inner.next_scene.take() {
+                Some((next, 0)) => inner.begin_ring(next),
+                Some((next, frames)) => inner.next_scene = Some((next, frames - 1)),
                 None => {}
             }
-            inner.draw_still(now_ms);
-            if std::mem::take(&mut inner.is_stale) {
-                inner.draw_acting();
+            inner.draw_ring_batch(now_ms);
+            if std::mem::take(&mut inner.is_overlay_stale) {
+                inner.draw_overlay();
             }
-            inner.draw_moving(now_ms);
+            inner.draw_animation(now_ms);
         }
-        self.keep_running();
+        self.schedule_frame();
     }
 
-    fn keep_running(&self) {
+    fn schedule_frame(&self) {
         let mut inner = self.0.borrow_mut();
         if inner.frame.is_some() || !inner.has_work() {
             return;
         }
-        let stage = self.clone();
-        inner.frame = Some(request_animation_frame(move |now_ms| stage.frame(now_ms)));
+        let renderer = self.clone();
+        inner.frame = Some(request_animation_frame(move |now_ms| {
+            renderer.on_frame(now_ms)
+        }));
     }
 }
 
 impl Inner {
     fn has_work(&self) -> bool {
-        let is_drawn = self.later.is_none() && self.portions.is_empty();
-        !is_drawn || self.is_stale || self.swarm.is_moving()
+        let is_drawn = self.next_scene.is_none() && self.batches.is_empty();
+        !is_drawn || self.is_overlay_stale || self.animations.is_moving()
     }
 
     /// Copies the ring layer to the off-screen canvas. Returns whether it succeeded.
-    fn remember(&self) -> bool {
-        if let (Some(still), Some(before)) = (&self.still, &self.before)
-            && still.width() > 0
-            && let Some(sheet) = Sheet::new(before, self.backdrop.size)
+    fn save_previous_ring(&self) -> bool {
+        if let (Some(ring_layer), Some(previous_ring)) = (&self.ring_layer, &self.previous_ring)
+            && ring_layer.width() > 0
+            && let Some(painter) = Painter::new(previous_ring, self.ring_scene.size)
         {
-            sheet.clear();
-            sheet.lay(still, 1.0);
+            painter.clear();
+            painter.draw_canvas(ring_layer, 1.0);
             return true;
         }
         false
     }
 
-    fn begin_still(&mut self, next: Backdrop) {
-        let last = &self.backdrop;
+    fn begin_ring(&mut self, next: RingScene) {
+        let last = &self.ring_scene;
         // Compare revisions only: the text above can resize the canvas without changing the ring.
-        let is_other = last.size > 0.0 && last.revision != next.revision;
-        let mut portions = portions(next.bars.len(), &next.arcs, &next.seats);
-        portions.reverse();
+        let is_new_ring = last.size > 0.0 && last.revision != next.revision;
+        let mut batches = batches(next.bars.len(), &next.arcs, &next.markers);
+        batches.reverse();
         self.cover = match self.cover {
             // The current ring is unfinished, so keep the existing cover.
-            Some(fades) => Some(fades || is_other),
-            None if last.size > 0.0 && (is_other || portions.len() > 1) => {
-                self.remember().then_some(is_other)
+            Some(fades) => Some(fades || is_new_ring),
+            None if last.size > 0.0 && (is_new_ring || batches.len() > 1) => {
+                self.save_previous_ring().then_some(is_new_ring)
             }
             None => None,
         };
-        (self.backdrop, self.portions) = (next, portions);
+        (self.ring_scene, self.batches) = (next, batches);
         // Reading computed styles forces a layout, so do it only when the scheme changes.
-        let look = self.backdrop.look;
-        let is_inked = self.ink.as_ref().is_some_and(|ink| ink.look == look);
-        if let Some((canvas, sheet)) = self.sheet(&self.still) {
-            let ink = (!is_inked).then(|| Ink::of(canvas, look));
-            sheet.clear();
-            self.ink = ink.or(self.ink.take());
+        let scheme = self.ring_scene.scheme;
+        let has_style = self
+            .style
+            .as_ref()
+            .is_some_and(|style| style.scheme == scheme);
+        if let Some((canvas, painter)) = self.painter(&self.ring_layer) {
+            let style = (!has_style).then(|| CanvasStyle::from_element(canvas, scheme));
+            painter.clear();
+            self.style = style.or(self.style.take());
         }
-        self.is_stale = true;
+        self.is_overlay_stale = true;
     }
 
     /// Draws the next batch of the ring.
-    fn draw_still(&mut self, now_ms: f64) {
-        let Some(portion) = self.portions.pop() else {
+    fn draw_ring_batch(&mut self, now_ms: f64) {
+        let Some(batch) = self.batches.pop() else {
             return;
         };
-        let backdrop = &self.backdrop;
-        if let (Some((_, sheet)), Some(ink)) = (self.sheet(&self.still), &self.ink) {
-            let still = Still {
-                arcs: &backdrop.arcs,
-                bars: &backdrop.bars,
-                seats: &backdrop.seats,
-                tags: &backdrop.tags,
-                hollow: &backdrop.hollow,
-                selected: backdrop.selected,
-                tokens: &backdrop.tokens,
+        let ring_scene = &self.ring_scene;
+        if let (Some((_, painter)), Some(style)) = (self.painter(&self.ring_layer), &self.style) {
+            let ring_layer = RingLayer {
+                arcs: &ring_scene.arcs,
+                bars: &ring_scene.bars,
+                markers: &ring_scene.markers,
+                tags: &ring_scene.tags,
+                hollow: &ring_scene.hollow,
+                selected: ring_scene.selected,
+                tokens: &ring_scene.tokens,
             };
-            sheet.still(&still, portion, ink);
+            painter.draw_ring(&ring_layer, batch, style);
         }
-        if self.portions.is_empty() && self.cover.take() == Some(true) {
-            self.swarm.fade(now_ms);
+        if self.batches.is_empty() && self.cover.take() == Some(true) {
+            self.animations.start_fade(now_ms);
         }
     }
 
-    fn draw_acting(&self) {
-        let (Some((_, sheet)), Some(ink)) = (self.sheet(&self.acting), &self.ink) else {
+    fn draw_overlay(&self) {
+        let (Some((_, painter)), Some(style)) = (self.painter(&self.overlay), &self.style) else {
             return;
         };
-        let acting = Acting {
-            seats: &self.backdrop.seats,
-            ways: &self.action.ways,
-            lights: self.action.lights.as_ref(),
-            hovered: self.action.hovered,
-            pinned: self.action.pinned,
+        let overlay = OverlayLayer {
+            markers: &self.ring_scene.markers,
+            transfers: &self.overlay_scene.transfers,
+            highlight: self.overlay_scene.highlight.as_ref(),
+            hovered: self.overlay_scene.hovered,
+            pinned: self.overlay_scene.pinned,
         };
-        sheet.clear();
-        sheet.acting(&acting, ink);
+        painter.clear();
+        painter.draw_overlay(&overlay, style);
     }
 
-    fn draw_moving(&self, now_ms: f64) {
-        let (Some((_, sheet)), Some(ink)) = (self.sheet(&self.moving), &self.ink) else {
+    fn draw_animation(&self, now_ms: f64) {
+        let (Some((_, painter)), Some(style)) = (self.painter(&self.animation_layer), &self.style)
+        else {
             return;
         };
-        sheet.clear();
-        let faded = match self.cover {
+        painter.clear();
+        let fade_opacity = match self.cover {
             Some(_) => 1.0,
-            None => self.swarm.faded(now_ms),
+            None => self.animations.fade_opacity(now_ms),
         };
-        if let Some(before) = self.before.as_ref().filter(|_| faded > 0.0) {
-            sheet.lay(before, faded);
+        if let Some(previous_ring) = self.previous_ring.as_ref().filter(|_| fade_opacity > 0.0) {
+            painter.draw_canvas(previous_ring, fade_opacity);
         }
-        let Backdrop { size, seats, .. } = &self.backdrop;
-        let dots = self.swarm.placed(&Geometry::new(*size), seats, now_ms);
-        sheet.dots(&dots, ink);
+        let RingScene { size, markers, .. } = &self.ring_scene;
+        let dots = self
+            .animations
+            .dot_positions(&Geometry::new(*size), markers, now_ms);
+        painter.draw_dots(&dots, style);
     }
 
     /// Returns a painter for `canvas` once it is attached and has a size.
-    fn sheet<'a>(
+    fn painter<'a>(
         &self,
         canvas: &'a Option<HtmlCanvasElement>,
-    ) -> Option<(&'a HtmlCanvasElement, Sheet)> {
-        let canvas = canvas.as_ref().filter(|_| self.backdrop.size > 0.0)?;
-        Some((canvas, Sheet::new(canvas, self.backdrop.size)?))
+    ) -> Option<(&'a HtmlCanvasElement, Painter)> {
+        let canvas = canvas.as_ref().filter(|_| self.ring_scene.size > 0.0)?;
+        Some((canvas, Painter::new(canvas, self.ring_scene.size)?))
     }
 }
 
@@ -279,7 +287,7 @@ fn now_ms() -> f64 {
         .map_or(0.0, |clock| clock.now())
 }
 
-fn wants_no_motion() -> bool {
+fn prefers_reduced_motion() -> bool {
     let query =
         window().and_then(|page| page.match_media("(prefers-reduced-motion: reduce)").ok()?);
     query.is_some_and(|query| query.matches())

@@ -7,7 +7,7 @@ pub const TITLE: &str = "Ring";
 
 /// Appends a faulty node's condition to a tooltip.
 #[must_use]
-pub fn in_trouble(sentence: &str, condition: &str) -> String {
+pub fn with_condition(sentence: &str, condition: &str) -> String {
     format!("{sentence} · {condition}")
 }
 
@@ -19,8 +19,8 @@ pub fn hovered(owner: &str, share: &str) -> String {
 
 /// Formats the tooltip of a bin.
 #[must_use]
-pub fn hovered_bin(owner: &str, part: &str) -> String {
-    format!("many ranges · {part} of them {owner}")
+pub fn hovered_bin(owner: &str, fraction: &str) -> String {
+    format!("many ranges · {fraction} of them {owner}")
 }
 
 /// Formats the two lines below the key count in the centre.
@@ -38,8 +38,8 @@ pub const fn keys(keys: u64) -> &'static str {
 
 /// Formats the selected node's share of the keys.
 #[must_use]
-pub fn of_keys(part: &str) -> String {
-    format!("{part} of keys")
+pub fn key_share(fraction: &str) -> String {
+    format!("{fraction} of keys")
 }
 
 /// Describes the canvas for screen readers.

@@ -8,7 +8,7 @@ use super::text::GROUPS;
 mod tests;
 
 /// Duration units in milliseconds, largest first.
-const SPANS: [(u64, &str); 5] = [
+const DURATION_UNITS: [(u64, &str); 5] = [
     (86_400_000, "d"),
     (3_600_000, "h"),
     (60_000, "min"),
@@ -16,7 +16,7 @@ const SPANS: [(u64, &str); 5] = [
     (1, "ms"),
 ];
 /// Size units in bytes, largest first.
-const SIZES: [(u64, &str); 4] = [
+const SIZE_UNITS: [(u64, &str); 4] = [
     (1 << 30, "GiB"),
     (1 << 20, "MiB"),
     (1 << 10, "KiB"),
@@ -29,13 +29,13 @@ const SIZES: [(u64, &str); 4] = [
 pub fn value_text(setting: Setting, value: u64) -> String {
     let row = setting.row();
     let multiples: &[(u64, &str)] = match row.unit {
-        Unit::Milliseconds => &SPANS,
-        Unit::Bytes => &SIZES,
+        Unit::Milliseconds => &DURATION_UNITS,
+        Unit::Bytes => &SIZE_UNITS,
         _ => &[],
     };
-    let fits = |&&(times, _): &&(u64, &str)| value > 0 && value.is_multiple_of(times);
+    let fits = |&&(factor, _): &&(u64, &str)| value > 0 && value.is_multiple_of(factor);
     match multiples.iter().find(fits) {
-        Some(&(times, unit)) => format!("{} {unit}", value / times),
+        Some(&(factor, unit)) => format!("{} {unit}", value / factor),
         None => row.text(value),
     }
 }
@@ -44,7 +44,7 @@ pub fn value_text(setting: Setting, value: u64) -> String {
 #[must_use]
 pub fn bounds_text(row: &Row) -> String {
     match row.unit {
-        Unit::Choice(words) => words.join(", "),
+        Unit::Choice(choices) => choices.join(", "),
         // R and W cannot exceed the number of replicas.
         _ if matches!(row.setting, Setting::R | Setting::W) => "1 – N".to_owned(),
         _ => format!(
@@ -57,12 +57,12 @@ pub fn bounds_text(row: &Row) -> String {
 
 /// Returns each group's heading and settings. A new setting joins the group of the one before it.
 pub fn groups() -> impl Iterator<Item = (&'static str, &'static [Row])> {
-    let end = |place: usize| {
-        let next = GROUPS.get(place + 1);
+    let end = |index: usize| {
+        let next = GROUPS.get(index + 1);
         next.map_or(TABLE.len(), |(first, _)| *first as usize)
     };
-    let rows = move |(place, &(first, name)): (usize, &(Setting, &'static str))| {
-        (name, &TABLE[first as usize..end(place)])
+    let rows = move |(index, &(first, name)): (usize, &(Setting, &'static str))| {
+        (name, &TABLE[first as usize..end(index)])
     };
     GROUPS.iter().enumerate().map(rows)
 }

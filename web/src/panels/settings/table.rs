@@ -13,23 +13,23 @@ use yew::{
 
 use super::model::{bounds_text, groups, value_text};
 use super::text;
-use crate::engine::state::{Refusals, Section, Wanted};
+use crate::engine::state::{PendingEdits, Refusals, Section};
 use crate::hooks::use_engine;
 use crate::ui::field::Field;
 use crate::ui::text as ui_text;
-use crate::ui::text_field::{complaint, waiting_mark};
+use crate::ui::text_field::{inline_error, pending_indicator};
 
 /// Properties of [`SettingsTable`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
     /// The current cluster spec.
-    pub situation: Section<Arc<Situation>>,
+    pub spec: Section<Arc<Situation>>,
     /// The settings that the nodes currently use.
     pub settings: Section<SettingsInForce>,
     /// N, R and W, capped by the number of nodes.
     pub effective: Option<(u32, u32, u32)>,
     /// Edits that the engine has not applied yet.
-    pub wanted: Wanted,
+    pub pending: PendingEdits,
     /// The commands that the engine most recently refused.
     pub refusals: Refusals,
 }
@@ -37,20 +37,20 @@ pub struct Props {
 /// Renders one row per setting, in groups.
 #[component]
 pub fn SettingsTable(props: &Props) -> Html {
-    let (Some(situation), Some(in_force)) = (props.situation.get(), props.settings.get()) else {
+    let (Some(spec), Some(current)) = (props.spec.get(), props.settings.get()) else {
         return Html::default();
     };
-    let row = |in_force: &SettingInForce| {
-        let setting = in_force.setting;
+    let row = |current: &SettingInForce| {
+        let setting = current.setting;
         let subject = Subject::Setting(setting);
         html! {
             <SettingRow
                 key={setting.row().name}
-                in_force={*in_force}
-                value={situation.settings.get(setting)}
+                current={*current}
+                value={spec.settings.get(setting)}
                 effective={effective(props.effective, setting)}
-                waits={props.wanted.of(&subject)}
-                refusal={props.refusals.why(&subject)}
+                pending_value={props.pending.get(&subject)}
+                refusal={props.refusals.reason(&subject)}
             />
         }
     };
@@ -71,7 +71,7 @@ pub fn SettingsTable(props: &Props) -> Html {
                             <th scope="rowgroup" colspan={text::COLUMNS.len().to_string()}>{ name }</th>
                         </tr>
                         for setting in rows.iter().map(|row| row.setting) {
-                            { in_force.all.get(setting as usize).map(row).unwrap_or_default() }
+                            { current.all.get(setting as usize).map(row).unwrap_or_default() }
                         }
                     </tbody>
                 }
@@ -81,8 +81,8 @@ pub fn SettingsTable(props: &Props) -> Html {
 }
 
 /// Returns the capped value of N, R or W, and `None` for any other setting.
-const fn effective(sizes: Option<(u32, u32, u32)>, setting: Setting) -> Option<u32> {
-    match (sizes, setting) {
+const fn effective(quorum: Option<(u32, u32, u32)>, setting: Setting) -> Option<u32> {
+    match (quorum, setting) {
         (Some((n, _, _)), Setting::N) => Some(n),
         (Some((_, r, _)), Setting::R) => Some(r),
         (Some((_, _, w)), Setting::W) => Some(w),
@@ -93,24 +93,24 @@ const fn effective(sizes: Option<(u32, u32, u32)>, setting: Setting) -> Option<u
 #[derive(Clone, PartialEq, Properties)]
 struct RowProps {
     /// The value that the nodes currently use.
-    in_force: SettingInForce,
+    current: SettingInForce,
     /// The requested value.
     value: u64,
     effective: Option<u32>,
-    waits: Option<AttrValue>,
+    pending_value: Option<AttrValue>,
     refusal: Option<AttrValue>,
 }
 
 #[component]
 fn SettingRow(props: &RowProps) -> Html {
-    let row = props.in_force.setting.row();
-    let is_chosen = props.value != row.default();
+    let row = props.current.setting.row();
+    let is_customized = props.value != row.default();
     html! {
-        <tr class={classes!(is_chosen.then_some("is-chosen"))}>
+        <tr class={classes!(is_customized.then_some("is-chosen"))}>
             <th scope="row">{ row.name }</th>
             <td class="setting-value">
-                if let Unit::Choice(words) = row.unit {
-                    <Choice {words} row={props.clone()} />
+                if let Unit::Choice(choices) = row.unit {
+                    <Choice {choices} row={props.clone()} />
                 } else {
                     <Number ..props.clone() />
                 }
@@ -130,7 +130,7 @@ fn state(props: &RowProps) -> Html {
         setting,
         value,
         since,
-    } = props.in_force;
+    } = props.current;
     let capped = props.effective;
     let capped = capped.filter(|&size| value == props.value && u64::from(size) < value);
     html! {
@@ -149,20 +149,20 @@ fn state(props: &RowProps) -> Html {
 #[component]
 fn Number(props: &RowProps) -> Html {
     let engine = use_engine();
-    let setting = props.in_force.setting;
+    let setting = props.current.setting;
     let name = setting.row().name;
-    let stands = match &props.waits {
-        Some(waits) => waits.clone(),
+    let displayed = match &props.pending_value {
+        Some(pending_value) => pending_value.clone(),
         None => AttrValue::from(value_text(setting, props.value)),
     };
-    let enter = {
-        let (engine, stands) = (engine.clone(), stands.clone());
+    let on_commit = {
+        let (engine, displayed) = (engine.clone(), displayed.clone());
         Callback::from(move |text: String| {
-            let asked = setting
+            let requested = setting
                 .parse(&text)
                 .map_err(|error| ui_text::reason(&error))?;
-            if value_text(setting, asked) != *stands {
-                engine.send(Command::Set(vec![(setting, asked)]));
+            if value_text(setting, requested) != *displayed {
+                engine.send(Command::Set(vec![(setting, requested)]));
             }
             Ok(())
         })
@@ -171,19 +171,19 @@ fn Number(props: &RowProps) -> Html {
         <Field
             id={format!("setting-{name}")}
             label={name}
-            value={stands}
-            is_waiting={props.waits.is_some()}
-            {enter}
+            value={displayed}
+            is_pending={props.pending_value.is_some()}
+            {on_commit}
             refusal={props.refusal.clone()}
-            edited={engine.edits(Subject::Setting(setting))}
-            is_bare={true}
+            on_edit={engine.on_edit(Subject::Setting(setting))}
+            hide_label={true}
         />
     }
 }
 
 #[derive(PartialEq, Properties)]
 struct ChoiceProps {
-    words: &'static [&'static str],
+    choices: &'static [&'static str],
     row: RowProps,
 }
 
@@ -192,15 +192,17 @@ struct ChoiceProps {
 fn Choice(props: &ChoiceProps) -> Html {
     let engine = use_engine();
     let RowProps {
-        in_force: SettingInForce { setting, .. },
+        current: SettingInForce { setting, .. },
         value,
-        waits,
+        pending_value,
         refusal,
         ..
     } = &props.row;
     let setting = *setting;
-    let waiting = waits.as_ref().and_then(|word| setting.parse(word).ok());
-    let stands = waiting.unwrap_or(*value);
+    let waiting = pending_value
+        .as_ref()
+        .and_then(|choice| setting.parse(choice).ok());
+    let displayed = waiting.unwrap_or(*value);
     let onchange = Callback::from(move |event: Event| {
         let select = event.target_dyn_into::<HtmlSelectElement>();
         if let Some(value) = select.and_then(|select| setting.parse(&select.value()).ok()) {
@@ -208,13 +210,13 @@ fn Choice(props: &ChoiceProps) -> Html {
         }
     });
     let id = format!("setting-{}", setting.row().name);
-    let complaint_id = format!("{id}-error");
+    let error_id = format!("{id}-error");
     let select = use_node_ref();
-    let chosen = select.clone();
+    let select_ref = select.clone();
     // Revert to the current value after a refusal.
-    use_effect_with((stands, refusal.is_some()), move |(stands, _)| {
-        if let Some(select) = chosen.cast::<HtmlSelectElement>() {
-            select.set_selected_index(*stands as i32);
+    use_effect_with((displayed, refusal.is_some()), move |(displayed, _)| {
+        if let Some(select) = select_ref.cast::<HtmlSelectElement>() {
+            select.set_selected_index(*displayed as i32);
         }
     });
     html! {
@@ -225,17 +227,17 @@ fn Choice(props: &ChoiceProps) -> Html {
                 class="input"
                 aria-label={setting.row().name}
                 aria-invalid={refusal.is_some().then_some("true")}
-                aria-describedby={refusal.is_some().then(|| complaint_id.clone())}
+                aria-describedby={refusal.is_some().then(|| error_id.clone())}
                 {onchange}
             >
-                for word in props.words {
-                    <option value={*word}>{ *word }</option>
+                for choice in props.choices {
+                    <option value={*choice}>{ *choice }</option>
                 }
             </select>
-            if waits.is_some() {
-                { waiting_mark() }
+            if pending_value.is_some() {
+                { pending_indicator() }
             }
-            { complaint(complaint_id, refusal.as_ref()) }
+            { inline_error(error_id, refusal.as_ref()) }
         </div>
     }
 }

@@ -32,9 +32,9 @@ pub const LIVE: &str = "Settings of the store";
 /// Explains how those settings propagate.
 pub const LIVE_NOTE: &str = "They change while the cluster runs: those of the layout step by step, all others from node to node, by epoch.";
 /// Name of the settings that rebuild the ring.
-pub const ANEW: &str = "Settings of a new ring";
+pub const REBUILD: &str = "Settings of a new ring";
 /// Explains the effects of rebuilding the ring.
-pub const ANEW_NOTE: &str =
+pub const REBUILD_NOTE: &str =
     "These make the ring anew. That is not counted as a move, and faults end.";
 /// Label of the virtual node count field.
 pub const VIRTUAL_NODES: &str = "Virtual nodes per node";
@@ -45,18 +45,18 @@ pub const SEED_NOTE: &str = "latencies";
 /// Summary item for zone-aware replica placement.
 pub const ZONES: &str = "zone-aware";
 /// Accessible name of the propagation progress bar.
-pub const SPREAD: &str = "Nodes that go by the newest epoch";
+pub const PROPAGATION: &str = "Nodes that go by the newest epoch";
 
 /// Formats the panel's one-line summary.
 #[must_use]
-pub fn summary(virtual_nodes: u32, (n, r, w): (u64, u64, u64), more: &[&str]) -> String {
+pub fn summary(virtual_nodes: u32, (n, r, w): (u64, u64, u64), extras: &[&str]) -> String {
     let virtual_nodes = plural(virtual_nodes.into(), "virtual node", "virtual nodes");
-    let mut facts = vec![
+    let mut items = vec![
         format!("{virtual_nodes} per node"),
         format!("N {n} R {r} W {w}"),
     ];
-    facts.extend(more.iter().map(|&fact| fact.to_owned()));
-    facts.join(" · ")
+    items.extend(extras.iter().map(|&item| item.to_owned()));
+    items.join(" · ")
 }
 
 /// Formats the effective quorum of a cluster with fewer than N nodes.
@@ -112,7 +112,7 @@ pub fn effective(number: u32) -> String {
 /// Explains whether read and write quorums overlap.
 #[must_use]
 pub fn overlap((n, r, w): (u32, u32, u32), is_sloppy: bool) -> String {
-    let (sign, means) = match (r + w > n, is_sloppy) {
+    let (sign, meaning) = match (r + w > n, is_sloppy) {
         (true, false) => (">", "every read meets the last write"),
         (true, true) => (
             ">",
@@ -120,5 +120,5 @@ pub fn overlap((n, r, w): (u32, u32, u32), is_sloppy: bool) -> String {
         ),
         (false, _) => ("≤", "a read may miss the last write"),
     };
-    format!("R + W = {} {sign} N = {n}: {means}.", r + w)
+    format!("R + W = {} {sign} N = {n}: {meaning}.", r + w)
 }

@@ -14,11 +14,11 @@ mod tests;
 /// # Errors
 ///
 /// Returns a message if there are too many nodes or virtual nodes, or if no node stores keys.
-pub fn with_nodes(stands: &Situation, cluster: &Cluster) -> Result<Arc<Situation>, String> {
-    let mut situation = stands.clone();
-    situation.nodes.clone_from(&cluster.nodes);
-    situation.next_id = cluster.nodes.len() as u32 + 1;
-    let checked = situation.check();
+pub fn with_nodes(current: &Situation, cluster: &Cluster) -> Result<Arc<Situation>, String> {
+    let mut spec = current.clone();
+    spec.nodes.clone_from(&cluster.nodes);
+    spec.next_id = cluster.nodes.len() as u32 + 1;
+    let checked = spec.check();
     checked.map_err(|error| error.to_string())?;
-    Ok(Arc::new(situation))
+    Ok(Arc::new(spec))
 }

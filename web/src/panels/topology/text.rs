@@ -2,7 +2,7 @@
 
 use crate::panels::comparison::text::system;
 use crate::ui::text::plural;
-use crate::wire::{SYSTEM_TEXT_BYTES_MAX, SystemText, Wrong};
+use crate::wire::{CONFIG_BYTES_MAX, ConfigError, ConfigFormat};
 
 /// Title of the collapsible section.
 pub const TITLE: &str = "Nodes from a configuration";
@@ -22,24 +22,26 @@ pub const NOTE: &str = "They take the place of the nodes that stand; keys and se
 pub const REPLACED: &str = "These nodes are the ring's.";
 
 /// Returns a suffix that names the command whose output has this format, if there is one.
-const fn told_by(whose: SystemText) -> &'static str {
-    match whose {
-        SystemText::Twemproxy | SystemText::Nginx | SystemText::Haproxy => "",
-        SystemText::RedisNodes => ", CLUSTER NODES",
-        SystemText::RedisGroups => ", CLUSTER SHARDS",
-        SystemText::Cassandra => ", nodetool ring",
-        SystemText::CassandraRanges => ", nodetool describering",
+const fn source_command(config_format: ConfigFormat) -> &'static str {
+    match config_format {
+        ConfigFormat::Twemproxy | ConfigFormat::Nginx | ConfigFormat::Haproxy => "",
+        ConfigFormat::RedisNodes => ", CLUSTER NODES",
+        ConfigFormat::RedisGroups => ", CLUSTER SHARDS",
+        ConfigFormat::Cassandra => ", nodetool ring",
+        ConfigFormat::CassandraRanges => ", nodetool describering",
     }
 }
 
 /// Describes a parsed cluster.
 #[must_use]
-pub fn found(whose: SystemText, name: &str, nodes: usize) -> String {
+pub fn found(config_format: ConfigFormat, name: &str, nodes: usize) -> String {
     let nodes = plural(nodes as u64, "node", "nodes");
-    let weighs = match whose {
-        SystemText::Twemproxy | SystemText::Nginx | SystemText::Haproxy => "",
-        SystemText::RedisNodes | SystemText::RedisGroups => ", the masters, weighed by their slots",
-        SystemText::Cassandra | SystemText::CassandraRanges => {
+    let weighting = match config_format {
+        ConfigFormat::Twemproxy | ConfigFormat::Nginx | ConfigFormat::Haproxy => "",
+        ConfigFormat::RedisNodes | ConfigFormat::RedisGroups => {
+            ", the masters, weighed by their slots"
+        }
+        ConfigFormat::Cassandra | ConfigFormat::CassandraRanges => {
             ", weighed by their tokens, with racks as zones"
         }
     };
@@ -48,13 +50,13 @@ pub fn found(whose: SystemText, name: &str, nodes: usize) -> String {
     } else {
         format!(" {name}")
     };
-    let (system, told_by) = (system(whose), told_by(whose));
-    format!("{system}{told_by}{name}: {nodes}{weighs}.")
+    let (system, source_command) = (system(config_format), source_command(config_format));
+    format!("{system}{source_command}{name}: {nodes}{weighting}.")
 }
 
 /// Formats a parse error with its position.
 #[must_use]
-pub fn wrong(Wrong { line, column, what }: &Wrong) -> String {
+pub fn error_message(ConfigError { line, column, what }: &ConfigError) -> String {
     format!("Line {line}, column {column}: {what}.")
 }
 
@@ -63,16 +65,16 @@ pub const THE_TEXT: &str = "The text";
 
 /// Formats the placeholder for text that was parsed but is too long to display.
 #[must_use]
-pub fn unseen(lines: usize) -> String {
+pub fn hidden_lines(lines: usize) -> String {
     let lines = plural(lines as u64, "line", "lines");
     format!("Read: {lines}, too long to show. What you type or paste here takes its place.")
 }
 
 /// Formats the error for input that exceeds the size limit.
 #[must_use]
-pub fn too_large(what: &str) -> String {
-    let most = SYSTEM_TEXT_BYTES_MAX >> 20;
-    format!("{what} has more than {most} MiB, the most that is read: is it a configuration?")
+pub fn too_large(name: &str) -> String {
+    let max = CONFIG_BYTES_MAX >> 20;
+    format!("{name} has more than {max} MiB, the most that is read: is it a configuration?")
 }
 
 /// Formats the error for an unreadable file.

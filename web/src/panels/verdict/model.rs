@@ -13,7 +13,7 @@ use crate::ui::numbers::{bytes, count, factor, percent, percent_of, ratio};
 pub(crate) mod tests;
 
 /// The fraction of a node's excess requests that a factor must explain to be named as the cause.
-const GOOD_PART: f64 = 0.5;
+const CAUSE_THRESHOLD: f64 = 0.5;
 
 /// The contents of the verdict panel.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -34,7 +34,7 @@ pub struct Measure {
     /// The bar's label.
     pub label: String,
     /// The fraction, from 0 to 1.
-    pub part: f64,
+    pub fraction: f64,
 }
 
 /// A labelled statistic.
@@ -52,85 +52,89 @@ pub struct Figure {
 #[must_use]
 pub fn verdict(table: &NodeTable, change: Option<&ChangeReport>) -> Verdict {
     match change {
-        Some(change) if is_of_settings(change) => of_settings(change),
-        Some(change) => of_change(table, change),
-        None => of_state(table),
+        Some(change) if is_settings_change(change) => settings_verdict(change),
+        Some(change) => change_verdict(table, change),
+        None => state_verdict(table),
     }
 }
 
-const fn is_of_settings(change: &ChangeReport) -> bool {
+const fn is_settings_change(change: &ChangeReport) -> bool {
     matches!(change.deed, Deed::Set(..) | Deed::Configure)
 }
 
 /// Summarizes a settings change. It affects replicas but no primaries, so there are no baselines.
-fn of_settings(change: &ChangeReport) -> Verdict {
-    let deed = deed(&change.deed);
+fn settings_verdict(change: &ChangeReport) -> Verdict {
+    let action = describe_action(&change.deed);
     let headline = match change.to_copy {
-        Load { keys: 0, .. } => text::no_copies(&deed),
+        Load { keys: 0, .. } => text::no_copies(&action),
         Load {
             keys, bytes: size, ..
-        } => text::copies(&deed, keys, &bytes(size)),
+        } => text::copies(&action, keys, &bytes(size)),
     };
     Verdict {
         headline,
-        details: sent_more(change),
+        details: extra_traffic(change),
         measures: Vec::new(),
         figures: change_figures(change),
     }
 }
 
 /// Explains any traffic beyond the new copies.
-fn sent_more(change: &ChangeReport) -> Vec<String> {
+fn extra_traffic(change: &ChangeReport) -> Vec<String> {
     let Load {
         keys, bytes: size, ..
     } = change.sent_again;
-    let again = (keys > 0).then(|| text::sent_again(keys, &bytes(size)));
-    let wanted = change.to_copy.keys + keys;
-    let often = (change.sent.keys > wanted).then(|| text::sent_often(change.sent.keys));
-    again.into_iter().chain(often).collect()
+    let resent = (keys > 0).then(|| text::sent_again(keys, &bytes(size)));
+    let needed = change.to_copy.keys + keys;
+    let duplicates = (change.sent.keys > needed).then(|| text::duplicate_sends(change.sent.keys));
+    resent.into_iter().chain(duplicates).collect()
 }
 
-fn of_change(table: &NodeTable, change: &ChangeReport) -> Verdict {
+fn change_verdict(table: &NodeTable, change: &ChangeReport) -> Verdict {
     let total = change.total;
-    let of_keys = |keys: u64| ratio(keys, total.keys);
-    let is_over = change.ended.is_some();
+    let key_fraction = |keys: u64| ratio(keys, total.keys);
+    let is_finished = change.ended.is_some();
     let headline = if change.moved.keys == 0 {
-        text::nothing_moved(&deed(&change.deed), is_over)
+        text::nothing_moved(&describe_action(&change.deed), is_finished)
     } else {
         text::moved(
-            &deed(&change.deed),
-            is_over,
+            &describe_action(&change.deed),
+            is_finished,
             &count(change.moved.keys),
             total.keys,
-            &percent(of_keys(change.moved.keys)),
+            &percent(key_fraction(change.moved.keys)),
             &bytes(change.moved.bytes),
             &percent_of(change.moved.requests, total.requests),
         )
     };
-    let balance = percent(of_keys(change.balance.keys));
-    let unknown = unknown_to_modulo(change);
-    let modulo = match (unknown, change.modulo) {
-        (Some(unknown), _) => unknown.to_owned(),
-        (None, Some(modulo)) => text::modulo(&percent(of_keys(modulo.keys))),
+    let balance = percent(key_fraction(change.balance.keys));
+    let caveat = modulo_caveat(change);
+    let modulo = match (caveat, change.modulo) {
+        (Some(caveat), _) => caveat.to_owned(),
+        (None, Some(modulo)) => text::modulo(&percent(key_fraction(modulo.keys))),
         (None, None) => text::MODULO_COUNTING.to_owned(),
     };
-    let mut details = change.bereft.map(lost_with).unwrap_or_default();
-    details.push(text::beside(&balance, &modulo));
-    details.extend(sent_more(change));
+    let mut details = change.bereft.map(data_loss).unwrap_or_default();
+    details.push(text::baselines(&balance, &modulo));
+    details.extend(extra_traffic(change));
     if let Some(hottest) = &change.hottest {
         let node = name_of(table, hottest.node);
-        let part = percent_of(hottest.load.requests, total.requests);
-        details.push(text::hottest(&node, &part, &cause(table, hottest, total)));
+        let fraction = percent_of(hottest.load.requests, total.requests);
+        details.push(text::hottest(
+            &node,
+            &fraction,
+            &cause(table, hottest, total),
+        ));
     }
     let measure = |label: &str, keys| Measure {
         label: label.to_owned(),
-        part: of_keys(keys),
+        fraction: key_fraction(keys),
     };
     let mut measures = vec![
         measure(text::MOVED, change.moved.keys),
         measure(text::BALANCE, change.balance.keys),
     ];
-    if let (None, Some(modulo)) = (unknown, change.modulo) {
+    if let (None, Some(modulo)) = (caveat, change.modulo) {
         measures.push(measure(text::MODULO, modulo.keys));
     }
     Verdict {
@@ -142,18 +146,18 @@ fn of_change(table: &NodeTable, change: &ChangeReport) -> Verdict {
 }
 
 /// Describes the data that was, or may have been, lost with the replaced nodes.
-fn lost_with(bereft: Bereft) -> Vec<String> {
+fn data_loss(loss: Bereft) -> Vec<String> {
     let Bereft {
         of_all,
         of_a_quorum,
-    } = bereft;
-    let gone = (of_all > 0.0).then(|| text::gone(&percent(of_all)));
-    let in_doubt = (of_a_quorum > 0.0).then(|| text::in_doubt(&percent(of_a_quorum)));
-    let said: Vec<String> = gone.into_iter().chain(in_doubt).collect();
-    if said.is_empty() {
+    } = loss;
+    let certain_loss = (of_all > 0.0).then(|| text::certain_loss(&percent(of_all)));
+    let possible_loss = (of_a_quorum > 0.0).then(|| text::possible_loss(&percent(of_a_quorum)));
+    let sentences: Vec<String> = certain_loss.into_iter().chain(possible_loss).collect();
+    if sentences.is_empty() {
         return vec![text::NOTHING_LOST.to_owned()];
     }
-    said
+    sentences
 }
 
 /// Explains why a node is the hottest. The cause is its hottest key if that accounts for enough of
@@ -163,24 +167,24 @@ fn cause(table: &NodeTable, hottest: &Hottest, total: Load) -> String {
         return String::new();
     };
     let fair = row_of(table, hottest.node).map_or(0.0, |row| row.fair);
-    let above = |amount: u64, total: u64| amount as f64 - fair * total as f64;
-    let requests_above = above(hottest.load.requests, total.requests);
-    let keys_above = above(hottest.load.keys, total.keys) / total.keys as f64;
+    let excess = |amount: u64, total: u64| amount as f64 - fair * total as f64;
+    let excess_requests = excess(hottest.load.requests, total.requests);
+    let excess_keys = excess(hottest.load.keys, total.keys) / total.keys as f64;
     let name = key_text(&key.key);
-    let part = percent_of(key.requests, total.requests);
-    if requests_above <= 0.0 {
-        text::hottest_key(&name, &part)
-    } else if key.requests as f64 >= requests_above * GOOD_PART {
-        text::because_of_key(&name, &part)
-    } else if keys_above * total.requests as f64 >= requests_above * GOOD_PART {
-        text::because_of_keys(&name, &part)
+    let fraction = percent_of(key.requests, total.requests);
+    if excess_requests <= 0.0 {
+        text::hottest_key(&name, &fraction)
+    } else if key.requests as f64 >= excess_requests * CAUSE_THRESHOLD {
+        text::because_of_key(&name, &fraction)
+    } else if excess_keys * total.requests as f64 >= excess_requests * CAUSE_THRESHOLD {
+        text::because_of_keys(&name, &fraction)
     } else {
-        text::because_of_popular_keys(&name, &part)
+        text::because_of_popular_keys(&name, &fraction)
     }
 }
 
 /// Returns why the modulo baseline does not apply to a change that keeps the node count.
-fn unknown_to_modulo(change: &ChangeReport) -> Option<&'static str> {
+fn modulo_caveat(change: &ChangeReport) -> Option<&'static str> {
     if change.modulo.is_some_and(|modulo| modulo.keys > 0) {
         return None;
     }
@@ -212,7 +216,7 @@ fn change_figures(change: &ChangeReport) -> Vec<Figure> {
     ]
 }
 
-fn of_state(table: &NodeTable) -> Verdict {
+fn state_verdict(table: &NodeTable) -> Verdict {
     let nodes = present(table).count() as u64;
     if table.total.keys == 0 {
         return Verdict {
@@ -233,8 +237,8 @@ fn of_state(table: &NodeTable) -> Verdict {
     if let Some(hot) = storing().max_by_key(requests)
         && hot.primary.requests > 0
     {
-        let part = percent_of(hot.primary.requests, table.total.requests);
-        details.push(text::hottest(hot.name.as_str(), &part, ""));
+        let fraction = percent_of(hot.primary.requests, table.total.requests);
+        details.push(text::hottest(hot.name.as_str(), &fraction, ""));
     }
     let fullness = |row: &&NodeRow| ratio(row.primary.keys, table.total.keys) / row.fair;
     let fullest = storing().max_by(|one, other| fullness(one).total_cmp(&fullness(other)));
@@ -266,8 +270,8 @@ fn state_figures(table: &NodeTable) -> Vec<Figure> {
 
 /// Describes an action as the subject of a sentence.
 #[must_use]
-pub fn deed(deed: &Deed) -> String {
-    match deed {
+pub fn describe_action(action: &Deed) -> String {
+    match action {
         Deed::Add(_, Some(name)) => text::adding(name.as_str()),
         Deed::Add(nodes, None) => text::adding_many(*nodes),
         Deed::Remove(_, Some(name)) => text::removing(name.as_str()),

@@ -54,29 +54,31 @@ pub const REGION: &str = "Verdict";
 /// Formats the headline of a change, in the past tense if it has finished.
 #[must_use]
 pub fn moved(
-    deed: &str,
-    is_over: bool,
+    action: &str,
+    is_finished: bool,
     keys: &str,
     total: u64,
-    part: &str,
+    fraction: &str,
     bytes: &str,
     traffic: &str,
 ) -> String {
     let total = plural(total, "key", "keys");
-    let moves = if is_over { "moved" } else { "moves" };
-    format!("{deed} {moves} {keys} of {total} ({part}), {bytes} and {traffic} of the traffic.")
+    let moves = if is_finished { "moved" } else { "moves" };
+    format!(
+        "{action} {moves} {keys} of {total} ({fraction}), {bytes} and {traffic} of the traffic."
+    )
 }
 
 /// Formats the headline of a change that moves no keys.
 #[must_use]
-pub fn nothing_moved(deed: &str, is_over: bool) -> String {
-    let moves = if is_over { "moved" } else { "moves" };
-    format!("{deed} {moves} no key.")
+pub fn nothing_moved(action: &str, is_finished: bool) -> String {
+    let moves = if is_finished { "moved" } else { "moves" };
+    format!("{action} {moves} no key.")
 }
 
 /// Formats the two baselines that a change is compared with.
 #[must_use]
-pub fn beside(balance: &str, modulo: &str) -> String {
+pub fn baselines(balance: &str, modulo: &str) -> String {
     format!("For perfect balance {balance} would move; {modulo}.")
 }
 
@@ -89,7 +91,7 @@ pub fn sent_again(copies: u64, bytes: &str) -> String {
 
 /// Explains why more copies are sent than are missing.
 #[must_use]
-pub fn sent_often(copies: u64) -> String {
+pub fn duplicate_sends(copies: u64) -> String {
     let copies = plural(copies, "copy travels", "copies travel");
     format!(
         "{copies}: several owners send the same key to the same node, in case any of them missed a write."
@@ -102,17 +104,17 @@ pub const NOTHING_LOST: &str =
 
 /// Describes the share of the ring that lost all of its replicas.
 #[must_use]
-pub fn gone(part: &str) -> String {
+pub fn certain_loss(fraction: &str) -> String {
     format!(
-        "All owners of {part} of the ring were lost: what was written there is gone, though its keys are still counted here."
+        "All owners of {fraction} of the ring were lost: what was written there is gone, though its keys are still counted here."
     )
 }
 
 /// Describes the share of the ring that lost a write quorum.
 #[must_use]
-pub fn in_doubt(part: &str) -> String {
+pub fn possible_loss(fraction: &str) -> String {
     format!(
-        "Of {part} of the ring not all owners were lost, but so many that a write may be gone with them."
+        "Of {fraction} of the ring not all owners were lost, but so many that a write may be gone with them."
     )
 }
 
@@ -124,32 +126,32 @@ pub fn modulo(moved: &str) -> String {
 
 /// Describes the hottest node. `reason` is a trailing clause and may be empty.
 #[must_use]
-pub fn hottest(node: &str, part: &str, why: &str) -> String {
-    format!("Hottest: {node} with {part} of requests{why}.")
+pub fn hottest(node: &str, fraction: &str, reason: &str) -> String {
+    format!("Hottest: {node} with {fraction} of requests{reason}.")
 }
 
 /// Formats the clause for a node that is hot because of one key.
 #[must_use]
-pub fn because_of_key(key: &str, part: &str) -> String {
-    format!(", because of {key} ({part})")
+pub fn because_of_key(key: &str, fraction: &str) -> String {
+    format!(", because of {key} ({fraction})")
 }
 
 /// Formats the clause for a node that is hot because it owns many keys.
 #[must_use]
-pub fn because_of_keys(key: &str, part: &str) -> String {
-    format!(", because it owns many keys; its hottest is {key} ({part})")
+pub fn because_of_keys(key: &str, fraction: &str) -> String {
+    format!(", because it owns many keys; its hottest is {key} ({fraction})")
 }
 
 /// Formats the clause for a node that is hot because its keys are popular.
 #[must_use]
-pub fn because_of_popular_keys(key: &str, part: &str) -> String {
-    format!(", because its keys are popular ones, {key} first ({part})")
+pub fn because_of_popular_keys(key: &str, fraction: &str) -> String {
+    format!(", because its keys are popular ones, {key} first ({fraction})")
 }
 
 /// Formats a clause that names the hottest key without giving a cause.
 #[must_use]
-pub fn hottest_key(key: &str, part: &str) -> String {
-    format!("; its hottest key is {key} ({part})")
+pub fn hottest_key(key: &str, fraction: &str) -> String {
+    format!("; its hottest key is {key} ({fraction})")
 }
 
 /// Formats the headline shown before the first change.
@@ -233,15 +235,15 @@ pub fn setting(name: &str, value: &str) -> String {
 
 /// Formats the headline of a setting change that creates copies.
 #[must_use]
-pub fn copies(deed: &str, copies: u64, bytes: &str) -> String {
+pub fn copies(action: &str, copies: u64, bytes: &str) -> String {
     let copies = plural(copies, "new copy", "new copies");
-    format!("{deed} makes {copies} ({bytes}); no key changes its primary.")
+    format!("{action} makes {copies} ({bytes}); no key changes its primary.")
 }
 
 /// Formats the headline of a setting change that creates no copies.
 #[must_use]
-pub fn no_copies(deed: &str) -> String {
-    format!("{deed} makes no new copy; no key changes its primary.")
+pub fn no_copies(action: &str) -> String {
+    format!("{action} makes no new copy; no key changes its primary.")
 }
 
 /// Describes changing a node's zone.

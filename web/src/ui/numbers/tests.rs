@@ -75,19 +75,19 @@ fn formats_durations_with_unit() {
         (1_240_000, "1.24\u{202f}s"),
         (123_000_000, "2\u{202f}min 3\u{202f}s"),
     ] {
-        assert_eq!(span(Duration::from_micros(micros)), text);
+        assert_eq!(duration(Duration::from_micros(micros)), text);
     }
     assert_eq!(clock(Duration::from_micros(1_234_567)), "1.234\u{202f}s");
 }
 
 #[test]
 fn token_round_trips() {
-    let of = |typed: &str| typed_token(typed).map(Result::ok);
-    assert_eq!(of(&token(Token(0xab))), Some(Some(Token(0xab))));
-    assert_eq!(of("0xff"), Some(Some(Token(255))));
-    assert_eq!(of("react"), None);
-    for none in ["0x", "0xzz", "0x+1", "0xfffffffffffffffff"] {
-        assert_eq!(of(none), Some(None), "{none}");
+    let parse = |input: &str| parse_token(input).map(Result::ok);
+    assert_eq!(parse(&token(Token(0xab))), Some(Some(Token(0xab))));
+    assert_eq!(parse("0xff"), Some(Some(Token(255))));
+    assert_eq!(parse("react"), None);
+    for invalid in ["0x", "0xzz", "0x+1", "0xfffffffffffffffff"] {
+        assert_eq!(parse(invalid), Some(None), "{invalid}");
     }
 }
 
@@ -98,10 +98,10 @@ fn tokens_have_sixteen_digits() {
 
 #[test]
 fn accepts_commas_only_between_thousands() {
-    let read = |typed| whole(typed, 1, 5_000_000_u32).ok();
+    let read = |input| parse_integer(input, 1, 5_000_000_u32).ok();
     assert_eq!(read("1000000"), Some(1_000_000));
     assert_eq!(read("1,000,000"), Some(1_000_000));
-    for typed in ["2,5", "1,00", "1000,000", ",100", "1,", "1,,000", ""] {
-        assert_eq!(read(typed), None, "{typed}");
+    for input in ["2,5", "1,00", "1000,000", ",100", "1,", "1,,000", ""] {
+        assert_eq!(read(input), None, "{input}");
     }
 }

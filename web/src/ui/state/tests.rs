@@ -5,30 +5,33 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
 
-fn after(actions: &[Action]) -> Rc<View> {
+fn apply(actions: &[Action]) -> Rc<ViewState> {
     actions
         .iter()
-        .fold(Rc::new(View::default()), |view, &action| {
+        .fold(Rc::new(ViewState::default()), |view, &action| {
             view.reduce(action)
         })
 }
 
 #[test]
 fn theme_follows_system_until_set() {
-    assert_eq!(after(&[Action::SystemDark(true)]).look(), Look::Dark);
+    assert_eq!(
+        apply(&[Action::SystemDark(true)]).scheme(),
+        ColourScheme::Dark
+    );
     let chosen = [Action::SystemDark(true), Action::Theme(Theme::Light)];
-    assert_eq!(after(&chosen).look(), Look::Light);
+    assert_eq!(apply(&chosen).scheme(), ColourScheme::Light);
 }
 
 #[test]
 fn selecting_twice_deselects() {
     let node = Action::Focus(Focus::Node(NodeId(3)));
-    assert_eq!(after(&[node]).selected(), Some(NodeId(3)));
-    assert_eq!(after(&[node, node]).focus, Focus::Ring);
+    assert_eq!(apply(&[node]).selected(), Some(NodeId(3)));
+    assert_eq!(apply(&[node, node]).focus, Focus::Ring);
     let other = Action::Focus(Focus::Token(Token(9)));
-    assert_eq!(after(&[node, other]).focus, Focus::Token(Token(9)));
+    assert_eq!(apply(&[node, other]).focus, Focus::Token(Token(9)));
     let found = Action::Find(Token(9));
-    assert_eq!(after(&[found, found]).focus, Focus::Token(Token(9)));
+    assert_eq!(apply(&[found, found]).focus, Focus::Token(Token(9)));
 }
 
 #[test]
@@ -36,19 +39,19 @@ fn selection_hides_request_until_next_request() {
     let token = Token(9);
     let found = Action::Focus(Focus::Token(token));
     let other = Action::Focus(Focus::Token(Token(8)));
-    assert!(after(&[]).focus.shows(token));
+    assert!(apply(&[]).focus.shows(token));
     assert!(
-        after(&[found]).focus.shows(token),
+        apply(&[found]).focus.shows(token),
         "the request's own token is selected"
     );
-    assert!(!after(&[other]).focus.shows(token));
+    assert!(!apply(&[other]).focus.shows(token));
     assert!(
-        !after(&[Action::Focus(Focus::Node(NodeId(1)))])
+        !apply(&[Action::Focus(Focus::Node(NodeId(1)))])
             .focus
             .shows(token)
     );
-    assert_eq!(after(&[other, Action::Request(token)]).focus, Focus::Ring);
-    let kept = after(&[found, Action::Request(token)]);
+    assert_eq!(apply(&[other, Action::Request(token)]).focus, Focus::Ring);
+    let kept = apply(&[found, Action::Request(token)]);
     assert_eq!(kept.focus, Focus::Token(token));
 }
 
@@ -60,7 +63,7 @@ fn escape_closes_one_thing_at_a_time() {
         Action::ToggleShortcuts,
         Action::Escape,
     ];
-    let view = after(&open);
+    let view = apply(&open);
     assert!(!view.shortcuts_open && view.settings_open);
     let view = view.reduce(Action::Escape);
     assert!(!view.settings_open && view.selected().is_some());
@@ -69,7 +72,7 @@ fn escape_closes_one_thing_at_a_time() {
 
 #[test]
 fn no_op_action_returns_same_state() {
-    let view = Rc::new(View::default());
+    let view = Rc::new(ViewState::default());
     let same = Rc::clone(&view).reduce(Action::Pace(Pace::Normal));
     assert!(Rc::ptr_eq(&view, &same));
     let other = Rc::clone(&view).reduce(Action::Pace(Pace::Fast));

@@ -8,7 +8,7 @@ use ringlab::placement::{
 
 /// The part of a configuration that determines where keys are placed.
 #[derive(Clone, Debug)]
-pub(in crate::worker) enum Places {
+pub(in crate::worker) enum PlacementConfig {
     /// A proxy's server pool and hash settings.
     Pool(Pool),
     /// Redis Cluster slot assignments, one group per master.
@@ -18,32 +18,35 @@ pub(in crate::worker) enum Places {
 }
 
 /// An imported system's placement. Nodes are identified by their index in the configuration.
-pub(super) enum AsSystem {
+pub(super) enum SystemPlacement {
     Pool(Compatible),
     Slots(RedisCluster),
     Tokens(Cassandra),
 }
 
-impl AsSystem {
+impl SystemPlacement {
     /// Builds the placement with all nodes.
-    pub(super) fn new(places: &Places) -> Result<Self, PlacementError> {
-        Ok(match places {
-            Places::Pool(pool) => Self::Pool(pool.clone().place()?),
-            Places::Slots(groups) => Self::Slots(RedisCluster::new(&masters(groups))?),
-            Places::Tokens(nodes) => Self::Tokens(Cassandra::new(nodes, &ONE)?),
+    pub(super) fn new(placement: &PlacementConfig) -> Result<Self, PlacementError> {
+        Ok(match placement {
+            PlacementConfig::Pool(pool) => Self::Pool(pool.clone().place()?),
+            PlacementConfig::Slots(groups) => Self::Slots(RedisCluster::new(&masters(groups))?),
+            PlacementConfig::Tokens(nodes) => Self::Tokens(Cassandra::new(nodes, &PRIMARY_ONLY)?),
         })
     }
 
     /// Builds the placement without node `leaving`, which shifts later indices down by one. Returns
     /// `None` for Redis Cluster, whose operators reassign slots manually.
-    pub(super) fn without(places: &Places, leaving: usize) -> Option<Result<Self, PlacementError>> {
-        let mut less = places.clone();
-        match &mut less {
-            Places::Pool(pool) => drop(pool.nodes.remove(leaving)),
-            Places::Tokens(nodes) => drop(nodes.remove(leaving)),
-            Places::Slots(_) => return None,
+    pub(super) fn without(
+        placement: &PlacementConfig,
+        leaving: usize,
+    ) -> Option<Result<Self, PlacementError>> {
+        let mut reduced = placement.clone();
+        match &mut reduced {
+            PlacementConfig::Pool(pool) => drop(pool.nodes.remove(leaving)),
+            PlacementConfig::Tokens(nodes) => drop(nodes.remove(leaving)),
+            PlacementConfig::Slots(_) => return None,
         }
-        Some(Self::new(&less))
+        Some(Self::new(&reduced))
     }
 
     pub(super) fn primary(&self, key: &[u8]) -> Option<usize> {
@@ -56,7 +59,7 @@ impl AsSystem {
 }
 
 /// Selects only the owner of a token's range, which is the first replica under any strategy.
-const ONE: CassandraStrategy = CassandraStrategy::Simple(1);
+const PRIMARY_ONLY: CassandraStrategy = CassandraStrategy::Simple(1);
 
 /// Strips the replicas from each group, so that a node's index equals its group's index.
 fn masters(groups: &[RedisGroup]) -> Vec<RedisGroup> {

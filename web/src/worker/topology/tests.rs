@@ -5,9 +5,9 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
 
-fn told(text: &str) -> Vec<(String, Vec<String>)> {
-    let (TopologyRead::Told(_, clusters, None), _) = read(text) else {
-        panic!("{:?}", read(text));
+fn describe(text: &str) -> Vec<(String, Vec<String>)> {
+    let (ParsedConfig::Clusters(_, clusters, None), _) = parse(text) else {
+        panic!("{:?}", parse(text));
     };
     let node = |node: &NodeSpec| format!("{} {} {}", node.name, node.weight, node.zone);
     clusters
@@ -24,16 +24,19 @@ upstream two {\n hash $uri consistent;\n server c:80 weight=100;\n server d:80 w
 ";
     let nodes = |list: &[&str]| list.iter().map(|node| (*node).to_owned()).collect();
     assert_eq!(
-        told(nginx),
+        describe(nginx),
         [
             ("one".to_owned(), nodes(&["a:80 3 ", "b:80 1 "])),
             ("two".to_owned(), nodes(&["c:80 1 ", "d:80 1 "])),
         ]
     );
     let haproxy = "backend x\n balance uri\n hash-type consistent\n server a h:1 weight 256\n server b h:2 weight 0\n";
-    assert_eq!(told(haproxy)[0].1, ["a 1 ", "b 0 "]);
+    assert_eq!(describe(haproxy)[0].1, ["a 1 ", "b 0 "]);
     let twemproxy = "pool:\n  servers:\n   - 10.0.0.1:6379:1 amber\n";
-    assert_eq!(told(twemproxy), [("pool".to_owned(), nodes(&["amber 1 "]))]);
+    assert_eq!(
+        describe(twemproxy),
+        [("pool".to_owned(), nodes(&["amber 1 "]))]
+    );
 }
 
 #[test]
@@ -43,7 +46,7 @@ fn weights_follow_slots_and_tokens() {
     };
     let redis = line(7001, "0-5460") + &line(7002, "5461-16383");
     assert_eq!(
-        told(&redis)[0].1,
+        describe(&redis)[0].1,
         ["127.0.0.1:7001 0.667 ", "127.0.0.1:7002 1.333 "]
     );
     let row = |address: &str, rack: &str, token: i64| {
@@ -54,7 +57,7 @@ fn weights_follow_slots_and_tokens() {
         + &row("10.0.0.2", "r2", 2)
         + &row("10.0.0.1", "r1", 3);
     assert_eq!(
-        told(&cassandra)[0].1,
+        describe(&cassandra)[0].1,
         ["10.0.0.1 2 dc1/r1", "10.0.0.2 1 dc1/r2"]
     );
 }
@@ -62,7 +65,7 @@ fn weights_follow_slots_and_tokens() {
 #[test]
 fn cassandra_formats_agree() {
     let nodes = |text: &str| {
-        let mut nodes = told(text).remove(0).1;
+        let mut nodes = describe(text).remove(0).1;
         nodes.sort();
         nodes
     };
@@ -78,16 +81,16 @@ fn cassandra_formats_agree() {
 
 #[test]
 fn parse_error_has_position() {
-    let place = |text: &str| match read(text).0 {
-        TopologyRead::Wrong(Wrong { line, column, .. }) => (line, column),
-        told => panic!("{told:?}"),
+    let position = |text: &str| match parse(text).0 {
+        ParsedConfig::Invalid(ConfigError { line, column, .. }) => (line, column),
+        other => panic!("{other:?}"),
     };
-    assert_eq!(place("hello"), (1, 1));
+    assert_eq!(position("hello"), (1, 1));
     assert_eq!(
-        place("upstream a {\n hash $x consistent;\n server b:1 weight=x;\n}\n"),
+        position("upstream a {\n hash $x consistent;\n server b:1 weight=x;\n}\n"),
         (3, 20)
     );
-    assert_eq!(read(" \n").0, TopologyRead::Nothing);
+    assert_eq!(parse(" \n").0, ParsedConfig::Nothing);
 }
 
 #[test]
@@ -96,17 +99,20 @@ fn reports_unsupported_pool_and_keeps_others() {
 upstream one {\n hash $uri consistent;\n server a:80 backup;\n}
 upstream two {\n hash $uri consistent;\n server c:80;\n}
 ";
-    let (TopologyRead::Told(_, clusters, Some(wrong)), read) = read(text) else {
+    let (ParsedConfig::Clusters(_, clusters, Some(error)), parsed) = parse(text) else {
         panic!("{text}");
     };
-    assert_eq!((clusters.len(), read.len(), wrong.line), (1, 1, 3));
+    assert_eq!((clusters.len(), parsed.len(), error.line), (1, 1, 3));
     assert_eq!(clusters[0].name, "two");
 }
 
 #[test]
 fn normalizes_weights_proportionally() {
-    assert_eq!(in_proportion(&[2, 4, 0]), [1_000, 2_000, 0]);
-    assert_eq!(in_proportion(&[0, 0]), [0, 0]);
-    assert_eq!(in_proportion(&[1, 99]), [20, 1_980]);
-    assert_eq!(in_proportion(&[1, 1_000_000, 1_000_000]), [1, 1_500, 1_500]);
+    assert_eq!(normalize_weights(&[2, 4, 0]), [1_000, 2_000, 0]);
+    assert_eq!(normalize_weights(&[0, 0]), [0, 0]);
+    assert_eq!(normalize_weights(&[1, 99]), [20, 1_980]);
+    assert_eq!(
+        normalize_weights(&[1, 1_000_000, 1_000_000]),
+        [1, 1_500, 1_500]
+    );
 }

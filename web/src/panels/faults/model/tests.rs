@@ -44,28 +44,31 @@ fn only_stopped_nodes_are_replaceable() {
         Condition::Crashed,
     ]);
     table.rows[5].state = NodeState::Leaving;
-    let down = Down::of(&table);
+    let down = Replaceable::new(&table);
     assert_eq!(down.ids, [NodeId(0), NodeId(2), NodeId(4)]);
     assert_eq!(down.names, ["node-0", "node-2", "node-4"]);
-    let each_once = [
+    let distinct = [
         Condition::Crashed,
         Condition::Paused,
         Condition::Wiped,
         Condition::Blank,
     ];
-    assert_eq!(conditions(&table), each_once);
+    assert_eq!(conditions(&table), distinct);
 }
 
 #[test]
 fn partition_keeps_other_isolated_nodes() {
     let table = table(&[Condition::Apart, Condition::Well, Condition::Paused]);
-    assert_eq!(apart_with(&table, NodeId(2), true), [NodeId(0), NodeId(2)]);
-    assert_eq!(apart_with(&table, NodeId(0), false), []);
-    assert_eq!(apart_with(&table, NodeId(0), true), [NodeId(0)]);
+    assert_eq!(
+        partition_with(&table, NodeId(2), true),
+        [NodeId(0), NodeId(2)]
+    );
+    assert_eq!(partition_with(&table, NodeId(0), false), []);
+    assert_eq!(partition_with(&table, NodeId(0), true), [NodeId(0)]);
     let mut crashed = table.clone();
     crashed.rows[0].condition = Condition::Crashed;
     assert_eq!(
-        apart_with(&crashed, NodeId(2), true),
+        partition_with(&crashed, NodeId(2), true),
         [NodeId(0), NodeId(2)],
         "a crashed node stays partitioned"
     );
@@ -80,15 +83,15 @@ fn lists_affected_nodes_up_to_limit() {
     table.rows[3].condition = Condition::Paused;
     assert_eq!(counts(&table), (2, 3), "storing hints is not unhealthy");
     assert_eq!(
-        not_well(&table),
+        faulty_nodes(&table),
         [NodeId(3)],
         "a suspected node is not faulty"
     );
-    assert_eq!(troubled(&table).count(), 3);
+    assert_eq!(affected(&table).count(), 3);
     let mut many = table.clone();
-    many.rows = vec![table.rows[3].clone(); 2 * TROUBLED_SHOWN_MAX];
-    assert_eq!(troubled(&many).count(), TROUBLED_SHOWN_MAX);
-    assert_eq!(left_out(&many), TROUBLED_SHOWN_MAX as u64);
+    many.rows = vec![table.rows[3].clone(); 2 * AFFECTED_SHOWN_MAX];
+    assert_eq!(affected(&many).count(), AFFECTED_SHOWN_MAX);
+    assert_eq!(omitted(&many), AFFECTED_SHOWN_MAX as u64);
 }
 
 #[test]
@@ -96,7 +99,7 @@ fn lists_recovered_node_until_in_sync() {
     let mut table = table(&[Condition::Well; 3]);
     table.rows[0].differing = Some(0);
     table.rows[1].differing = Some(1);
-    let listed: Vec<_> = troubled(&table).map(|row| row.id).collect();
+    let listed: Vec<_> = affected(&table).map(|row| row.id).collect();
     assert_eq!(listed, [NodeId(1)]);
     assert_eq!(counts(&table), (0, 0));
 }

@@ -50,9 +50,9 @@ fn table(rows: Vec<NodeRow>) -> NodeTable {
 fn sorted(column: Column, rows: &[NodeRow]) -> Vec<u32> {
     let order = Order::default().clicked(column);
     order
-        .places(rows)
+        .sorted_indices(rows)
         .into_iter()
-        .map(|place| rows[place].id.0)
+        .map(|index| rows[index].id.0)
         .collect()
 }
 
@@ -75,29 +75,29 @@ fn heading_click_sorts_then_reverses() {
 
 #[test]
 fn window_covers_viewport_with_overscan() {
-    const SIGHT: f64 = 400.0;
+    const VIEWPORT: f64 = 400.0;
     let rows = 1_000;
-    let seen_most = (SIGHT / ROW_HEIGHT).ceil() as usize + 1;
-    for first_seen in [0, 3, 500, 985, 1_000, 5_000] {
-        let scrolled = first_seen as f64 * ROW_HEIGHT;
-        let window = Window::of(rows, scrolled, SIGHT);
-        assert!(window.end <= rows && window.end - window.first <= seen_most + 2 * ROWS_BEYOND);
-        assert!(window.first <= first_seen);
+    let visible_max = (VIEWPORT / ROW_HEIGHT).ceil() as usize + 1;
+    for first_visible in [0, 3, 500, 985, 1_000, 5_000] {
+        let scrolled = first_visible as f64 * ROW_HEIGHT;
+        let window = Window::new(rows, scrolled, VIEWPORT);
+        assert!(window.end <= rows && window.end - window.first <= visible_max + 2 * OVERSCAN_ROWS);
+        assert!(window.first <= first_visible);
         assert!(
-            window.end >= (first_seen + seen_most).min(rows),
-            "{first_seen}"
+            window.end >= (first_visible + visible_max).min(rows),
+            "{first_visible}"
         );
     }
-    assert_eq!(Window::of(3, 0.0, SIGHT), Window { first: 0, end: 3 });
-    assert_eq!(Window::of(0, 50.0, SIGHT), Window { first: 0, end: 0 });
+    assert_eq!(Window::new(3, 0.0, VIEWPORT), Window { first: 0, end: 3 });
+    assert_eq!(Window::new(0, 50.0, VIEWPORT), Window { first: 0, end: 0 });
 }
 
 #[test]
 fn scale_fits_longest_bar() {
-    let scale = Scale::of(&table(vec![row(1, 10, 700), row(2, 90, 10)]));
+    let scale = Scale::new(&table(vec![row(1, 10, 700), row(2, 90, 10)]));
     assert_eq!((scale.keys, scale.held), (700, 270));
     assert_eq!(
-        Scale::of(&NodeTable::default()).keys,
+        Scale::new(&NodeTable::default()).keys,
         1,
         "the scale is a divisor and must not be zero"
     );

@@ -13,7 +13,7 @@ use ringlab_sim::engine::protocol::User;
 use super::*;
 use crate::panels::verdict::model::tests::change;
 
-fn asked_at(at: u64) -> Trace {
+fn trace_at(at: u64) -> Trace {
     Trace {
         user: User::Ada,
         fallbacks: Vec::new(),
@@ -43,30 +43,30 @@ fn layout_change_outdates_trace() {
         ended: Some(Instant(200)),
         ..during.clone()
     };
-    assert!(is_current(&asked_at(50), None));
-    assert!(!is_current(&asked_at(50), Some(&during)));
+    assert!(is_current(&trace_at(50), None));
+    assert!(!is_current(&trace_at(50), Some(&during)));
     assert!(
-        is_current(&asked_at(150), Some(&during)),
+        is_current(&trace_at(150), Some(&during)),
         "old and new owners"
     );
     assert!(
-        !is_current(&asked_at(150), Some(&after)),
+        !is_current(&trace_at(150), Some(&after)),
         "only the new ones"
     );
-    assert!(is_current(&asked_at(250), Some(&after)));
+    assert!(is_current(&trace_at(250), Some(&after)));
     // Only the latest change is known, and a node may have joined before W was set.
     let quorum = ChangeReport {
         deed: Deed::Set(Setting::W, 3),
         ..after
     };
-    assert!(!is_current(&asked_at(50), Some(&quorum)));
+    assert!(!is_current(&trace_at(50), Some(&quorum)));
 }
 
 #[test]
 fn trace_without_replicas_is_current() {
     let trace = Trace {
         steps: Vec::new(),
-        ..asked_at(0)
+        ..trace_at(0)
     };
     assert!(is_current(&trace, Some(&change())));
 }
@@ -75,19 +75,19 @@ fn trace_without_replicas_is_current() {
 fn detects_preloaded_value() {
     let got = |values: &[&[u8]]| Trace {
         answer: Some(Answer::Values(values.iter().map(|v| v.to_vec()).collect())),
-        ..asked_at(1)
+        ..trace_at(1)
     };
     let fresh = Situation::fresh(1);
     let written = Situation {
         writes: vec![(b"k".to_vec().into(), Some(b"mine".to_vec().into()))],
         ..fresh.clone()
     };
-    assert!(is_loaded(&got(&[b"7"]), &fresh));
-    assert!(!is_loaded(&got(&[]), &fresh), "the key is absent");
-    assert!(!is_loaded(&asked_at(1), &fresh), "no answer yet");
-    assert!(!is_loaded(&got(&[b"mine"]), &written));
+    assert!(is_preloaded(&got(&[b"7"]), &fresh));
+    assert!(!is_preloaded(&got(&[]), &fresh), "the key is absent");
+    assert!(!is_preloaded(&trace_at(1), &fresh), "no answer yet");
+    assert!(!is_preloaded(&got(&[b"mine"]), &written));
     assert!(
-        !is_loaded(&got(&[b"mine"]), &fresh),
+        !is_preloaded(&got(&[b"mine"]), &fresh),
         "the value comes from a failed write"
     );
 }

@@ -14,20 +14,20 @@ use ringlab_sim::engine::protocol::{Owners, RingPicture};
 mod tests;
 
 /// The largest number of markers that leaves each one room for a text tag.
-pub const TAGGED_SEATS_MAX: usize = 48;
+pub const TAGGED_MARKERS_MAX: usize = 48;
 /// The maximum number of bars in the key histogram, about one per three pixels of the rim.
 pub const DENSITY_BARS_MAX: usize = 512;
 
 /// The number of shapes to paint per frame, which takes a few milliseconds.
-pub const PIECES_PER_FRAME: usize = 640;
+pub const SHAPES_PER_FRAME: usize = 640;
 
 /// The distance that transfer curves keep from the centre, relative to the marker circle's radius.
-const CLEAR_OF_CENTRE: f64 = 0.72;
+const CENTRE_CLEARANCE: f64 = 0.72;
 /// The radius of the coordinator circle, relative to the marker circle's radius.
-const COORDINATOR: f64 = 0.7;
+const COORDINATOR_RADIUS: f64 = 0.7;
 
 /// The number of line segments that approximate a curve.
-pub const PIECES: usize = 20;
+pub const CURVE_SEGMENTS: usize = 20;
 
 /// A position on the canvas, in CSS pixels.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -46,7 +46,7 @@ pub struct Geometry {
     /// The centre of all circles.
     pub centre: Point,
     /// Radius of the token labels on the rim.
-    pub bearings: f64,
+    pub rim_labels: f64,
     /// Outer radius of the histogram, reached by its longest bar.
     pub density_outer: f64,
     /// Inner radius of the histogram.
@@ -56,7 +56,7 @@ pub struct Geometry {
     /// Inner radius of the band of token ranges.
     pub band_inner: f64,
     /// Radius of the circle of node markers.
-    pub seats: f64,
+    pub markers: f64,
     /// Radius of the coordinator circle, which surrounds the key count.
     pub coordinator: f64,
 }
@@ -71,7 +71,7 @@ pub struct Arc {
     /// The owner. For a bin, the node that owns the largest share.
     pub node: NodeId,
     /// The fraction that `node` owns. Less than 1 only for bins.
-    pub part: f64,
+    pub fraction: f64,
 }
 
 /// One bar of the key histogram.
@@ -87,7 +87,7 @@ pub struct Bar {
 
 /// The disc that represents a node inside the ring. Transfers are drawn between markers.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Seat {
+pub struct Marker {
     /// The node that the marker represents.
     pub node: NodeId,
     /// The centre of the disc.
@@ -107,13 +107,13 @@ impl Geometry {
                 x: radius,
                 y: radius,
             },
-            bearings: radius - 9.0,
+            rim_labels: radius - 9.0,
             density_outer: radius - 19.0,
             density_inner: (radius - 19.0) * 0.865,
             band_outer: (radius - 19.0) * 0.855,
             band_inner: (radius - 19.0) * 0.745,
-            seats: (radius - 19.0) * 0.615,
-            coordinator: (radius - 19.0) * 0.615 * COORDINATOR,
+            markers: (radius - 19.0) * 0.615,
+            coordinator: (radius - 19.0) * 0.615 * COORDINATOR_RADIUS,
         }
     }
 
@@ -137,7 +137,7 @@ impl Geometry {
     /// Returns the control point of a curve between two markers, chosen so that the curve avoids
     /// the key count in the centre.
     #[must_use]
-    pub fn bend(&self, from: Point, to: Point) -> Point {
+    pub fn control_point(&self, from: Point, to: Point) -> Point {
         let middle = Point {
             x: (from.x + to.x) / 2.0 - self.centre.x,
             y: (from.y + to.y) / 2.0 - self.centre.y,
@@ -151,7 +151,7 @@ impl Geometry {
             (middle.x / distance, middle.y / distance)
         };
         // The curve's midpoint lies halfway between `distance` and `reach`.
-        let reach = distance.max(2.0 * CLEAR_OF_CENTRE * self.seats - distance);
+        let reach = distance.max(2.0 * CENTRE_CLEARANCE * self.markers - distance);
         Point {
             x: self.centre.x + x * reach,
             y: self.centre.y + y * reach,
@@ -174,23 +174,37 @@ pub fn token_at(turns: f64) -> Token {
 
 /// Evaluates a quadratic Bézier curve at `fraction`, from 0 to 1.
 #[must_use]
-pub fn along(from: Point, bend: Point, to: Point, part: f64) -> Point {
-    let rest = 1.0 - part;
-    let mix = |a: f64, b: f64, c: f64| rest * rest * a + 2.0 * rest * part * b + part * part * c;
+pub fn curve_point(from: Point, control_point: Point, to: Point, fraction: f64) -> Point {
+    let rest = 1.0 - fraction;
+    let mix = |a: f64, b: f64, c: f64| {
+        rest * rest * a + 2.0 * rest * fraction * b + fraction * fraction * c
+    };
     Point {
-        x: mix(from.x, bend.x, to.x),
-        y: mix(from.y, bend.y, to.y),
+        x: mix(from.x, control_point.x, to.x),
+        y: mix(from.y, control_point.y, to.y),
     }
 }
 
 /// Approximates a curve by a polyline that stops about `edge` CSS pixels short of each end.
 #[must_use]
-pub fn trimmed(from: Point, bend: Point, to: Point, edge: f64) -> [Point; PIECES + 1] {
+pub fn trimmed_curve(
+    from: Point,
+    control_point: Point,
+    to: Point,
+    edge: f64,
+) -> [Point; CURVE_SEGMENTS + 1] {
     // At each end, the curve's derivative is twice the vector to the control point.
-    let part = |end: Point| edge / (2.0 * (bend.x - end.x).hypot(bend.y - end.y).max(edge));
-    let (first, last) = (part(from), 1.0 - part(to));
-    let step = (last - first) / PIECES as f64;
-    std::array::from_fn(|piece| along(from, bend, to, first + step * piece as f64))
+    let fraction = |end: Point| {
+        edge / (2.0
+            * (control_point.x - end.x)
+                .hypot(control_point.y - end.y)
+                .max(edge))
+    };
+    let (first, last) = (fraction(from), 1.0 - fraction(to));
+    let step = (last - first) / CURVE_SEGMENTS as f64;
+    std::array::from_fn(|segment| {
+        curve_point(from, control_point, to, first + step * segment as f64)
+    })
 }
 
 /// Converts token ranges to arcs, merging adjacent ranges that have the same owner. A virtual node
@@ -201,11 +215,11 @@ pub fn arcs(picture: &RingPicture) -> Vec<Arc> {
         Owners::Arcs(points) => arcs_between(points),
         Owners::Bins(bins) => {
             let width = 1.0 / bins.len().max(1) as f64;
-            let arc = |(place, &(node, part)): (usize, &(NodeId, u8))| Arc {
-                start: place as f64 * width,
-                end: (place + 1) as f64 * width,
+            let arc = |(index, &(node, fraction)): (usize, &(NodeId, u8))| Arc {
+                start: index as f64 * width,
+                end: (index + 1) as f64 * width,
                 node,
-                part: f64::from(part) / 255.0,
+                fraction: f64::from(fraction) / 255.0,
             };
             bins.iter().enumerate().map(arc).collect()
         }
@@ -226,7 +240,7 @@ fn arcs_between(points: &[(Token, NodeId)]) -> Vec<Arc> {
                 start,
                 end,
                 node,
-                part: 1.0,
+                fraction: 1.0,
             }),
         }
         start = end;
@@ -248,18 +262,18 @@ pub fn bars(density: &[u32]) -> Vec<Bar> {
         return Vec::new();
     }
     // Merge the same number of buckets into each bar, or every other bar would look twice as full.
-    let merged = density.len().div_ceil(DENSITY_BARS_MAX);
-    let parts = density.chunks(merged);
-    let keys: Vec<u64> = parts
-        .map(|parts| parts.iter().map(|&part| u64::from(part)).sum())
+    let buckets_per_bar = density.len().div_ceil(DENSITY_BARS_MAX);
+    let buckets = density.chunks(buckets_per_bar);
+    let keys: Vec<u64> = buckets
+        .map(|buckets| buckets.iter().map(|&count| u64::from(count)).sum())
         .collect();
     let count = keys.len();
-    let most = keys.iter().copied().max().unwrap_or(0).max(1) as f64;
+    let max = keys.iter().copied().max().unwrap_or(0).max(1) as f64;
     let width = 1.0 / count as f64;
-    let bar = |(place, &keys): (usize, &u64)| Bar {
-        start: place as f64 * width,
-        end: (place + 1) as f64 * width,
-        height: keys as f64 / most,
+    let bar = |(index, &keys): (usize, &u64)| Bar {
+        start: index as f64 * width,
+        end: (index + 1) as f64 * width,
+        height: keys as f64 / max,
     };
     keys.iter().enumerate().map(bar).collect()
 }
@@ -271,44 +285,44 @@ pub fn range_at(picture: &RingPicture, token: Token) -> Option<(TokenRange, Node
     match &picture.owners {
         Owners::Arcs(points) => {
             let after = points.partition_point(|&(end, _)| end < token);
-            let place = if after == points.len() { 0 } else { after };
-            let &(to, node) = points.get(place)?;
-            let before = points[(place + points.len() - 1) % points.len()].0;
+            let index = if after == points.len() { 0 } else { after };
+            let &(to, node) = points.get(index)?;
+            let before = points[(index + points.len() - 1) % points.len()].0;
             Some((TokenRange { after: before, to }, node, 1.0))
         }
         Owners::Bins(bins) => {
             let count = bins.len() as u128;
-            let place = u128::from(token.0) * count / TokenRange::RING_WIDTH;
-            let &(node, part) = bins.get(usize::try_from(place).ok()?)?;
+            let index = u128::from(token.0) * count / TokenRange::RING_WIDTH;
+            let &(node, fraction) = bins.get(usize::try_from(index).ok()?)?;
             // The last token before a bin boundary. For the first boundary this wraps around.
             let below = |edge: u128| {
                 Token(((edge * TokenRange::RING_WIDTH).div_ceil(count) as u64).wrapping_sub(1))
             };
             let range = TokenRange {
-                after: below(place),
-                to: below(place + 1),
+                after: below(index),
+                to: below(index + 1),
             };
-            Some((range, node, f64::from(part) / 255.0))
+            Some((range, node, f64::from(fraction) / 255.0))
         }
     }
 }
 
 /// Spaces one marker per node evenly around the marker circle, in the given order.
 #[must_use]
-pub fn seats(geometry: &Geometry, nodes: &[NodeId]) -> Vec<Seat> {
-    let between = TAU * geometry.seats / nodes.len().max(1) as f64;
-    let radius = (between * 0.36).clamp(0.45, 12.0);
-    let seat = |(place, &node): (usize, &NodeId)| Seat {
+pub fn markers(geometry: &Geometry, nodes: &[NodeId]) -> Vec<Marker> {
+    let spacing = TAU * geometry.markers / nodes.len().max(1) as f64;
+    let radius = (spacing * 0.36).clamp(0.45, 12.0);
+    let marker = |(index, &node): (usize, &NodeId)| Marker {
         node,
-        at: geometry.at(place as f64 / nodes.len() as f64, geometry.seats),
+        at: geometry.at(index as f64 / nodes.len() as f64, geometry.markers),
         radius,
     };
-    nodes.iter().enumerate().map(seat).collect()
+    nodes.iter().enumerate().map(marker).collect()
 }
 
 /// Sorts arcs by node, so that all arcs of one colour can be painted together.
 #[must_use]
-pub fn by_node(mut arcs: Vec<Arc>) -> Vec<Arc> {
+pub fn sort_by_node(mut arcs: Vec<Arc>) -> Vec<Arc> {
     arcs.sort_by_key(|arc| arc.node);
     arcs
 }
@@ -326,23 +340,23 @@ pub fn arcs_of(arcs: &[Arc], node: NodeId) -> &[Arc] {
 /// A batch ends when another marker would exceed [`SHAPES_PER_FRAME`]; the histogram bars count
 /// towards the first. Returns at least one batch. `arcs` must be sorted by node.
 #[must_use]
-pub fn portions(bars: usize, arcs: &[Arc], seats: &[Seat]) -> Vec<Range<usize>> {
-    let mut portions = Vec::new();
-    let (mut first, mut pieces) = (0, bars);
-    for (place, seat) in seats.iter().enumerate() {
-        let more = 1 + arcs_of(arcs, seat.node).len();
-        if pieces + more > PIECES_PER_FRAME && pieces > 0 {
-            portions.push(first..place);
-            (first, pieces) = (place, 0);
+pub fn batches(bars: usize, arcs: &[Arc], markers: &[Marker]) -> Vec<Range<usize>> {
+    let mut batches = Vec::new();
+    let (mut first, mut shapes) = (0, bars);
+    for (index, marker) in markers.iter().enumerate() {
+        let marker_shapes = 1 + arcs_of(arcs, marker.node).len();
+        if shapes + marker_shapes > SHAPES_PER_FRAME && shapes > 0 {
+            batches.push(first..index);
+            (first, shapes) = (index, 0);
         }
-        pieces += more;
+        shapes += marker_shapes;
     }
-    portions.push(first..seats.len());
-    portions
+    batches.push(first..markers.len());
+    batches
 }
 
 /// Returns the line width in CSS pixels for a transfer of `keys` keys, where the largest has `max`.
 #[must_use]
-pub fn way_width(keys: u64, most: u64) -> f64 {
-    1.0 + 7.0 * (keys as f64 / most.max(1) as f64).sqrt()
+pub fn transfer_width(keys: u64, max: u64) -> f64 {
+    1.0 + 7.0 * (keys as f64 / max.max(1) as f64).sqrt()
 }

@@ -9,23 +9,25 @@ use ringlab::ring::{NodeId, TokenRange};
 use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, Element, HtmlCanvasElement};
 
-use super::animation::{Lights, Placed, seat_of};
-use super::layout::{Arc, Bar, Geometry, Point, Seat, arcs_of, trimmed, turns, way_width};
-use crate::ui::palette::{Look, of_node};
+use super::animation::{DotPosition, RequestHighlight, marker_centre};
+use super::layout::{
+    Arc, Bar, Geometry, Marker, Point, arcs_of, transfer_width, trimmed_curve, turns,
+};
+use crate::ui::palette::{ColourScheme, node_colour};
 
 /// Labels on the rim: an angle in turns and the first byte of the token there.
-const BEARINGS: [(f64, &str); 4] = [(0.0, "00"), (0.25, "40"), (0.5, "80"), (0.75, "c0")];
+const RIM_LABELS: [(f64, &str); 4] = [(0.0, "00"), (0.25, "40"), (0.5, "80"), (0.75, "c0")];
 /// Sectors narrower than this many CSS pixels are drawn with straight edges. The error is a
 /// hundredth of a pixel, and thousands of them paint in half the time.
-const NARROW: f64 = 4.0;
+const NARROW_SECTOR_WIDTH: f64 = 4.0;
 /// The radius of the hole in a hollow marker, relative to the marker's radius.
-const HOLLOW: f64 = 0.8;
+const HOLE_RATIO: f64 = 0.8;
 /// Discs with a smaller radius than this are drawn as squares of equal area.
-const SQUARE: f64 = 1.0;
+const DISC_RADIUS_MIN: f64 = 1.0;
 
 /// The colours and font read from the stylesheet.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Ink {
+pub struct CanvasStyle {
     /// The colour of text and marks.
     pub text: String,
     /// The colour of secondary text.
@@ -33,22 +35,22 @@ pub struct Ink {
     /// The colour of hairlines, and of the other nodes while one is selected.
     pub line: String,
     /// The background colour.
-    pub ground: String,
+    pub background: String,
     /// The active colour scheme.
-    pub look: Look,
+    pub scheme: ColourScheme,
     /// The font family.
     pub font: String,
 }
 
 /// The contents of the bottom layer, which rarely changes: the ring itself.
 #[derive(Clone, Copy, Debug)]
-pub struct Still<'a> {
+pub struct RingLayer<'a> {
     /// The token ranges, sorted by node.
     pub arcs: &'a [Arc],
     /// The key histogram.
     pub bars: &'a [Bar],
     /// The node markers, sorted by node.
-    pub seats: &'a [Seat],
+    pub markers: &'a [Marker],
     /// One tag per marker, or none if the markers are too small.
     pub tags: &'a [String],
     /// The sorted ids of the faulty nodes, whose markers are drawn hollow.
@@ -61,13 +63,13 @@ pub struct Still<'a> {
 
 /// The contents of the overlay, which changes often: transfers, requests and outlines.
 #[derive(Clone, Copy, Debug)]
-pub struct Acting<'a> {
+pub struct OverlayLayer<'a> {
     /// The node markers, sorted by node.
-    pub seats: &'a [Seat],
+    pub markers: &'a [Marker],
     /// The source, target and key count of each transfer in progress.
-    pub ways: &'a [(NodeId, NodeId, u64)],
+    pub transfers: &'a [(NodeId, NodeId, u64)],
     /// The request to highlight.
-    pub lights: Option<&'a Lights>,
+    pub highlight: Option<&'a RequestHighlight>,
     /// The range under the pointer.
     pub hovered: Option<TokenRange>,
     /// The selected range.
@@ -76,34 +78,34 @@ pub struct Acting<'a> {
 
 /// Draws in CSS pixels on a canvas whose backing store is sized in device pixels.
 #[derive(Clone, Debug)]
-pub struct Sheet {
+pub struct Painter {
     context: CanvasRenderingContext2d,
     geometry: Geometry,
 }
 
-impl Ink {
+impl CanvasStyle {
     /// Reads the style from the computed properties of `element`.
     #[must_use]
-    pub fn of(element: &Element, look: Look) -> Self {
-        let style = web_sys::window().and_then(|page| page.get_computed_style(element).ok()?);
+    pub fn from_element(element: &Element, scheme: ColourScheme) -> Self {
+        let computed = web_sys::window().and_then(|page| page.get_computed_style(element).ok()?);
         let read = |name: &str| {
-            let value = style
+            let value = computed
                 .as_ref()
-                .and_then(|style| style.get_property_value(name).ok());
+                .and_then(|computed| computed.get_property_value(name).ok());
             value.unwrap_or_default().trim().to_owned()
         };
         Self {
             text: read("--ink"),
             muted: read("--ink-muted"),
             line: read("--line-strong"),
-            ground: read("--ground"),
-            look,
+            background: read("--ground"),
+            scheme,
             font: read("font-family"),
         }
     }
 }
 
-impl Sheet {
+impl Painter {
     /// Prepares `canvas` for drawing, which clears it if its size changed. Returns `None` if there
     /// is no 2D context.
     #[must_use]
@@ -132,9 +134,9 @@ impl Sheet {
     }
 
     /// Draws another canvas on top of this one.
-    pub fn lay(&self, other: &HtmlCanvasElement, visible: f64) {
+    pub fn draw_canvas(&self, other: &HtmlCanvasElement, opacity: f64) {
         let size = self.geometry.size;
-        self.context.set_global_alpha(visible);
+        self.context.set_global_alpha(opacity);
         // Fails only for an empty canvas, which has nothing to draw.
         let _ = self
             .context
@@ -144,95 +146,102 @@ impl Sheet {
 
     /// Draws one batch of markers with their ranges. The first batch also draws the histogram and
     /// the rim labels, and the last draws the selected node's tokens on top.
-    pub fn still(&self, still: &Still<'_>, seats: Range<usize>, ink: &Ink) {
-        if seats.start == 0 {
-            self.bars(still.bars, ink);
-            self.bearings(ink);
+    pub fn draw_ring(
+        &self,
+        ring_layer: &RingLayer<'_>,
+        markers: Range<usize>,
+        style: &CanvasStyle,
+    ) {
+        if markers.start == 0 {
+            self.draw_bars(ring_layer.bars, style);
+            self.draw_rim_labels(style);
         }
-        self.nodes(still, seats.clone(), ink);
-        if seats.end == still.seats.len() {
-            self.ticks(still, ink);
+        self.draw_nodes(ring_layer, markers.clone(), style);
+        if markers.end == ring_layer.markers.len() {
+            self.draw_ticks(ring_layer, style);
         }
     }
 
     /// Draws the overlay.
-    pub fn acting(&self, acting: &Acting<'_>, ink: &Ink) {
-        self.ways(acting, ink);
-        for range in [acting.pinned, acting.hovered].into_iter().flatten() {
-            self.outline(range, ink);
+    pub fn draw_overlay(&self, overlay: &OverlayLayer<'_>, style: &CanvasStyle) {
+        self.draw_transfers(overlay, style);
+        for range in [overlay.pinned, overlay.hovered].into_iter().flatten() {
+            self.draw_outline(range, style);
         }
-        if let Some(lights) = acting.lights {
-            self.lights(lights, acting.seats, ink);
+        if let Some(highlight) = overlay.highlight {
+            self.draw_highlight(highlight, overlay.markers, style);
         }
     }
 
     /// Draws the dots in flight: all outlines first, then the fills grouped by node, because
     /// changing the colour costs more than painting.
-    pub fn dots(&self, dots: &[Placed], ink: &Ink) {
-        self.context.set_fill_style_str(&ink.ground);
+    pub fn draw_dots(&self, dots: &[DotPosition], style: &CanvasStyle) {
+        self.context.set_fill_style_str(&style.background);
         for dot in dots {
-            self.spot(dot.at, 4.0);
+            self.fill_disc(dot.at, 4.0);
         }
-        let mut dots: Vec<&Placed> = dots.iter().collect();
+        let mut dots: Vec<&DotPosition> = dots.iter().collect();
         dots.sort_by_key(|dot| dot.node);
         for dots in dots.chunk_by(|one, other| one.node == other.node) {
-            let colour = of_node(dots[0].node, ink.look);
+            let colour = node_colour(dots[0].node, style.scheme);
             self.context.set_fill_style_str(&colour.to_string());
             for dot in dots {
-                self.spot(dot.at, 3.0);
+                self.fill_disc(dot.at, 3.0);
             }
         }
     }
 
-    fn bars(&self, bars: &[Bar], ink: &Ink) {
+    fn draw_bars(&self, bars: &[Bar], style: &CanvasStyle) {
         let Geometry {
             density_inner: inner,
             density_outer: outer,
             ..
         } = self.geometry;
-        self.context.set_fill_style_str(&ink.muted);
+        self.context.set_fill_style_str(&style.muted);
         self.context.set_global_alpha(0.55);
         for bar in bars {
             let gap = (bar.end - bar.start) * 0.12;
             let top = inner + (outer - inner) * bar.height;
-            self.piece(bar.start + gap, bar.end - gap, inner, top);
+            self.fill_sector(bar.start + gap, bar.end - gap, inner, top);
         }
         self.context.set_global_alpha(1.0);
     }
 
     /// Draws ranges and markers node by node, because changing the colour costs more than painting.
     /// Every owner of a range has a marker.
-    fn nodes(&self, still: &Still<'_>, seats: Range<usize>, ink: &Ink) {
-        self.context.set_font(&format!("600 11px {}", ink.font));
+    fn draw_nodes(&self, ring_layer: &RingLayer<'_>, markers: Range<usize>, style: &CanvasStyle) {
+        self.context.set_font(&format!("600 11px {}", style.font));
         self.context.set_text_align("center");
         self.context.set_text_baseline("middle");
-        for place in seats {
-            let seat = &still.seats[place];
-            let is_rest = still.selected.is_some_and(|selected| selected != seat.node);
-            let colour = of_node(seat.node, ink.look);
-            let paint = (!is_rest).then(|| colour.to_string());
+        for index in markers {
+            let marker = &ring_layer.markers[index];
+            let is_dimmed = ring_layer
+                .selected
+                .is_some_and(|selected| selected != marker.node);
+            let colour = node_colour(marker.node, style.scheme);
+            let paint = (!is_dimmed).then(|| colour.to_string());
             self.context
-                .set_fill_style_str(paint.as_ref().unwrap_or(&ink.line));
-            self.ranges(arcs_of(still.arcs, seat.node), is_rest);
-            self.spot(seat.at, seat.radius);
-            let is_hollow = still.hollow.binary_search(&seat.node).is_ok();
+                .set_fill_style_str(paint.as_ref().unwrap_or(&style.line));
+            self.draw_ranges(arcs_of(ring_layer.arcs, marker.node), is_dimmed);
+            self.fill_disc(marker.at, marker.radius);
+            let is_hollow = ring_layer.hollow.binary_search(&marker.node).is_ok();
             if is_hollow {
-                self.disc(seat.at, seat.radius * HOLLOW, &ink.ground);
+                self.disc(marker.at, marker.radius * HOLE_RATIO, &style.background);
             }
-            if still.selected == Some(seat.node) {
-                self.circle(seat.at, seat.radius + 3.0, &ink.text, 1.5);
+            if ring_layer.selected == Some(marker.node) {
+                self.circle(marker.at, marker.radius + 3.0, &style.text, 1.5);
             }
-            if let Some(tag) = still.tags.get(place) {
-                let text = (!is_rest && !is_hollow).then(|| colour.ink().to_string());
+            if let Some(tag) = ring_layer.tags.get(index) {
+                let text = (!is_dimmed && !is_hollow).then(|| colour.text_colour().to_string());
                 self.context
-                    .set_fill_style_str(text.as_ref().unwrap_or(&ink.text));
+                    .set_fill_style_str(text.as_ref().unwrap_or(&style.text));
                 // If the tag cannot be drawn, the disc is still visible.
-                let _ = self.context.fill_text(tag, seat.at.x, seat.at.y + 0.5);
+                let _ = self.context.fill_text(tag, marker.at.x, marker.at.y + 0.5);
             }
         }
     }
 
-    fn ranges(&self, arcs: &[Arc], is_rest: bool) {
+    fn draw_ranges(&self, arcs: &[Arc], is_dimmed: bool) {
         let Geometry {
             band_inner,
             band_outer,
@@ -240,26 +249,30 @@ impl Sheet {
         } = self.geometry;
         // On a large ring most pixels span several arcs. Additive blending makes the result
         // independent of the drawing order.
-        self.compose("lighter");
+        self.set_composite("lighter");
         for arc in arcs {
             // A shared bin shows its largest owner, with an opacity that grows with its share.
-            let alpha = if is_rest { 1.0 } else { 0.25 + 0.75 * arc.part };
+            let alpha = if is_dimmed {
+                1.0
+            } else {
+                0.25 + 0.75 * arc.fraction
+            };
             self.context.set_global_alpha(alpha);
-            self.piece(arc.start, arc.end, band_inner, band_outer);
+            self.fill_sector(arc.start, arc.end, band_inner, band_outer);
         }
         self.context.set_global_alpha(1.0);
-        self.compose("source-over");
+        self.set_composite("source-over");
     }
 
     /// Sets the compositing operation for subsequent drawing.
-    fn compose(&self, operation: &str) {
+    fn set_composite(&self, operation: &str) {
         // Fails only for an unknown operation.
         let _ = self.context.set_global_composite_operation(operation);
     }
 
     /// Draws a tick at each token of the selected node.
-    fn ticks(&self, still: &Still<'_>, ink: &Ink) {
-        let Some(node) = still.selected else {
+    fn draw_ticks(&self, ring_layer: &RingLayer<'_>, style: &CanvasStyle) {
+        let Some(node) = ring_layer.selected else {
             return;
         };
         let Geometry {
@@ -268,7 +281,7 @@ impl Sheet {
             ..
         } = self.geometry;
         self.context.begin_path();
-        for &token in still.tokens {
+        for &token in ring_layer.tokens {
             let (from, to) = (
                 self.geometry.at(turns(token), band_inner - 5.0),
                 self.geometry.at(turns(token), band_outer),
@@ -278,85 +291,99 @@ impl Sheet {
         }
         self.context.set_line_width(1.0);
         self.context
-            .set_stroke_style_str(&of_node(node, ink.look).to_string());
+            .set_stroke_style_str(&node_colour(node, style.scheme).to_string());
         self.context.stroke();
     }
 
-    fn bearings(&self, ink: &Ink) {
-        self.context.set_font(&format!("10px {}", ink.font));
+    fn draw_rim_labels(&self, style: &CanvasStyle) {
+        self.context.set_font(&format!("10px {}", style.font));
         self.context.set_text_align("center");
         self.context.set_text_baseline("middle");
-        self.context.set_fill_style_str(&ink.muted);
-        for (turns, text) in BEARINGS {
-            let at = self.geometry.at(turns, self.geometry.bearings);
+        self.context.set_fill_style_str(&style.muted);
+        for (turns, text) in RIM_LABELS {
+            let at = self.geometry.at(turns, self.geometry.rim_labels);
             let _ = self.context.fill_text(text, at.x, at.y);
         }
     }
 
-    fn ways(&self, acting: &Acting<'_>, ink: &Ink) {
-        let most = acting
-            .ways
+    fn draw_transfers(&self, overlay: &OverlayLayer<'_>, style: &CanvasStyle) {
+        let max = overlay
+            .transfers
             .iter()
             .map(|&(_, _, keys)| keys)
             .max()
             .unwrap_or(0);
-        let radius = acting.seats.first().map_or(0.0, |seat| seat.radius);
+        let radius = overlay.markers.first().map_or(0.0, |marker| marker.radius);
         self.context.set_line_join("round");
         self.context.set_global_alpha(0.3);
-        for &(from, to, keys) in acting.ways {
-            let (Some(start), Some(end)) = (seat_of(acting.seats, from), seat_of(acting.seats, to))
-            else {
+        for &(from, to, keys) in overlay.transfers {
+            let (Some(start), Some(end)) = (
+                marker_centre(overlay.markers, from),
+                marker_centre(overlay.markers, to),
+            ) else {
                 continue;
             };
-            self.context.set_line_width(way_width(keys, most));
+            self.context.set_line_width(transfer_width(keys, max));
             self.context
-                .set_stroke_style_str(&of_node(to, ink.look).to_string());
-            self.way(start, end, radius + 1.0);
+                .set_stroke_style_str(&node_colour(to, style.scheme).to_string());
+            self.transfer_curve(start, end, radius + 1.0);
         }
         self.context.set_global_alpha(1.0);
     }
 
     /// Draws the coordinator circle, a line to each contacted replica, and the key's position.
-    fn lights(&self, lights: &Lights, seats: &[Seat], ink: &Ink) {
+    fn draw_highlight(
+        &self,
+        highlight: &RequestHighlight,
+        markers: &[Marker],
+        style: &CanvasStyle,
+    ) {
         let geometry = self.geometry;
-        let radius = seats.first().map_or(0.0, |seat| seat.radius);
-        self.circle(geometry.centre, geometry.coordinator, &ink.muted, 1.0);
-        for &(node, replied) in &lights.replicas {
-            let Some(replica) = seat_of(seats, node) else {
+        let radius = markers.first().map_or(0.0, |marker| marker.radius);
+        self.circle(geometry.centre, geometry.coordinator, &style.muted, 1.0);
+        for &(node, replied) in &highlight.replicas {
+            let Some(replica) = marker_centre(markers, node) else {
                 continue;
             };
             // The line runs radially from the coordinator circle to the replica's marker.
-            let on_way = |distance: f64| Point {
-                x: geometry.centre.x + (replica.x - geometry.centre.x) * distance / geometry.seats,
-                y: geometry.centre.y + (replica.y - geometry.centre.y) * distance / geometry.seats,
+            let on_radius = |distance: f64| Point {
+                x: geometry.centre.x
+                    + (replica.x - geometry.centre.x) * distance / geometry.markers,
+                y: geometry.centre.y
+                    + (replica.y - geometry.centre.y) * distance / geometry.markers,
             };
             let (edge, end) = (
-                on_way(geometry.coordinator),
-                on_way(geometry.seats - radius - 4.0),
+                on_radius(geometry.coordinator),
+                on_radius(geometry.markers - radius - 4.0),
             );
-            self.line(edge, end, &ink.text, if replied { 2.0 } else { 0.75 });
+            self.line(edge, end, &style.text, if replied { 2.0 } else { 0.75 });
             self.circle(
                 replica,
                 radius + 4.0,
-                &ink.text,
+                &style.text,
                 if replied { 2.5 } else { 1.0 },
             );
         }
-        let key = geometry.at(turns(lights.token), geometry.band_inner - 7.0);
-        if let Some(&(primary, _)) = lights.replicas.first()
-            && let Some(primary) = seat_of(seats, primary)
+        let key = geometry.at(turns(highlight.token), geometry.band_inner - 7.0);
+        if let Some(&(primary, _)) = highlight.replicas.first()
+            && let Some(primary) = marker_centre(markers, primary)
         {
-            self.context.set_stroke_style_str(&ink.muted);
+            self.context.set_stroke_style_str(&style.muted);
             self.context.set_line_width(1.0);
             // Bend the curve as if it started on the marker circle, so that it avoids the centre.
-            let start = geometry.at(turns(lights.token), geometry.seats);
-            self.curve(key, geometry.bend(start, primary), primary, radius + 4.0);
+            let start = geometry.at(turns(highlight.token), geometry.markers);
+            self.curve(
+                key,
+                geometry.control_point(start, primary),
+                primary,
+                radius + 4.0,
+            );
         }
-        self.disc(key, 5.5, &ink.ground);
-        self.disc(key, 4.0, &ink.text);
+        self.disc(key, 5.5, &style.background);
+        self.disc(key, 4.0, &style.text);
     }
 
-    fn outline(&self, range: TokenRange, ink: &Ink) {
+    fn draw_outline(&self, range: TokenRange, style: &CanvasStyle) {
         let start = turns(range.after);
         let end = start + range.share();
         let Geometry {
@@ -365,25 +392,25 @@ impl Sheet {
             ..
         } = self.geometry;
         self.context.begin_path();
-        self.sector(start, end, band_inner - 4.0, band_outer + 4.0);
+        self.add_sector(start, end, band_inner - 4.0, band_outer + 4.0);
         self.context.set_line_width(1.5);
-        self.context.set_stroke_style_str(&ink.text);
+        self.context.set_stroke_style_str(&style.text);
         self.context.stroke();
     }
 
     /// Fills one sector as its own path. A single path around the whole ring paints more slowly.
-    fn piece(&self, start: f64, end: f64, inner: f64, outer: f64) {
+    fn fill_sector(&self, start: f64, end: f64, inner: f64, outer: f64) {
         self.context.begin_path();
-        if (end - start) * TAU * outer < NARROW {
-            self.wedge(start, end, inner, outer);
+        if (end - start) * TAU * outer < NARROW_SECTOR_WIDTH {
+            self.add_wedge(start, end, inner, outer);
         } else {
-            self.sector(start, end, inner, outer);
+            self.add_sector(start, end, inner, outer);
         }
         self.context.fill();
     }
 
     /// Adds a narrow sector to the path, approximated with straight edges.
-    fn wedge(&self, start: f64, end: f64, inner: f64, outer: f64) {
+    fn add_wedge(&self, start: f64, end: f64, inner: f64, outer: f64) {
         let [(left, far_left), (far_right, right)] = [
             self.geometry.spoke(start, inner, outer),
             self.geometry.spoke(end, outer, inner),
@@ -396,7 +423,7 @@ impl Sheet {
     }
 
     /// Adds an annular sector to the path.
-    fn sector(&self, start: f64, end: f64, inner: f64, outer: f64) {
+    fn add_sector(&self, start: f64, end: f64, inner: f64, outer: f64) {
         let Point { x, y } = self.geometry.centre;
         let (from, to) = (start * TAU - FRAC_PI_2, end * TAU - FRAC_PI_2);
         let first = self.geometry.at(start, outer);
@@ -418,12 +445,12 @@ impl Sheet {
         self.context.stroke();
     }
 
-    fn way(&self, from: Point, to: Point, edge: f64) {
-        self.curve(from, self.geometry.bend(from, to), to, edge);
+    fn transfer_curve(&self, from: Point, to: Point, edge: f64) {
+        self.curve(from, self.geometry.control_point(from, to), to, edge);
     }
 
-    fn curve(&self, from: Point, bend: Point, to: Point, edge: f64) {
-        let [first, rest @ ..] = trimmed(from, bend, to, edge);
+    fn curve(&self, from: Point, control_point: Point, to: Point, edge: f64) {
+        let [first, rest @ ..] = trimmed_curve(from, control_point, to, edge);
         self.context.begin_path();
         self.context.move_to(first.x, first.y);
         for point in rest {
@@ -434,12 +461,12 @@ impl Sheet {
 
     fn disc(&self, at: Point, radius: f64, colour: &str) {
         self.context.set_fill_style_str(colour);
-        self.spot(at, radius);
+        self.fill_disc(at, radius);
     }
 
     /// Fills a disc with the current colour.
-    fn spot(&self, at: Point, radius: f64) {
-        if radius < SQUARE {
+    fn fill_disc(&self, at: Point, radius: f64) {
+        if radius < DISC_RADIUS_MIN {
             let side = radius * PI.sqrt();
             let (left, top) = (at.x - side / 2.0, at.y - side / 2.0);
             return self.context.fill_rect(left, top, side, side);

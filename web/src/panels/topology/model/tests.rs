@@ -23,23 +23,23 @@ fn cluster(weights: &[Weight]) -> Cluster {
 
 #[test]
 fn replaces_only_nodes() {
-    let stands = Situation::fresh(7);
-    let told = cluster(&[Weight::ONE, Weight::ZERO]);
-    let situation = with_nodes(&stands, &told).expect("the cluster is valid");
-    assert_eq!((&situation.nodes, situation.next_id), (&told.nodes, 3));
-    let back = Situation {
-        nodes: stands.nodes.clone(),
-        next_id: stands.next_id,
-        ..(*situation).clone()
+    let current = Situation::fresh(7);
+    let imported = cluster(&[Weight::ONE, Weight::ZERO]);
+    let spec = with_nodes(&current, &imported).expect("the cluster is valid");
+    assert_eq!((&spec.nodes, spec.next_id), (&imported.nodes, 3));
+    let restored = Situation {
+        nodes: current.nodes.clone(),
+        next_id: current.next_id,
+        ..(*spec).clone()
     };
-    assert_eq!(back, stands);
+    assert_eq!(restored, current);
 }
 
 #[test]
 fn rejects_invalid_clusters() {
-    let stands = Situation::fresh(7);
-    let why = with_nodes(&stands, &cluster(&[Weight::ZERO])).expect_err("no node stores keys");
-    assert_eq!(why, SituationError::NoStorage.to_string());
-    let why = with_nodes(&stands, &cluster(&[Weight::ONE; 1_001])).expect_err("too many");
-    assert!(why.contains("1001"), "{why}");
+    let current = Situation::fresh(7);
+    let reason = with_nodes(&current, &cluster(&[Weight::ZERO])).expect_err("no node stores keys");
+    assert_eq!(reason, SituationError::NoStorage.to_string());
+    let reason = with_nodes(&current, &cluster(&[Weight::ONE; 1_001])).expect_err("too many");
+    assert!(reason.contains("1001"), "{reason}");
 }

@@ -119,14 +119,14 @@ fn compares_change_with_baselines() {
 
 #[test]
 fn attributes_hot_node_to_dominant_cause() {
-    let told = |keys, requests| {
+    let describe = |keys, requests| {
         let mut change = change();
         let hottest = change.hottest.as_mut().expect("node-3 is hottest");
         hottest.load = load(keys, requests, 0);
         plain(&verdict(&table(), Some(&change)).details[1])
     };
     // `semver` has 21 requests. The fair share is 25,000 keys and 500 requests.
-    for (keys, requests, why) in [
+    for (keys, requests, reason) in [
         (30_000, 540, "because of semver (2.1 %)."),
         (
             30_000,
@@ -140,8 +140,8 @@ fn attributes_hot_node_to_dominant_cause() {
         ),
         (24_000, 490, "; its hottest key is semver (2.1 %)."),
     ] {
-        let words = told(keys, requests);
-        assert!(words.ends_with(why), "{words}");
+        let sentence = describe(keys, requests);
+        assert!(sentence.ends_with(reason), "{sentence}");
     }
 }
 
@@ -176,14 +176,14 @@ fn perfect_balance_is_not_called_a_minimum() {
     let change = change();
     assert!(change.moved.keys < change.balance.keys);
     let verdict = verdict(&table(), Some(&change));
-    let words = verdict.headline + &verdict.details.join(" ");
+    let sentence = verdict.headline + &verdict.details.join(" ");
     let labels = verdict.measures.into_iter().map(|measure| measure.label);
-    assert!(!(words + &labels.collect::<String>()).contains("least"));
+    assert!(!(sentence + &labels.collect::<String>()).contains("least"));
 }
 
 #[test]
 fn omits_inapplicable_modulo_baseline() {
-    let told = |deed, modulo| {
+    let describe = |deed, modulo| {
         let change = ChangeReport {
             deed,
             modulo: Some(load(modulo, 0, 0)),
@@ -193,15 +193,21 @@ fn omits_inapplicable_modulo_baseline() {
         (plain(&verdict.details[0]), verdict.measures.len())
     };
     let name = || "node-9".parse().expect("a short name");
-    let (words, measures) = told(Deed::Reweight(name()), 0);
-    assert!(words.ends_with("hash mod n knows no weights."), "{words}");
+    let (sentence, measures) = describe(Deed::Reweight(name()), 0);
+    assert!(
+        sentence.ends_with("hash mod n knows no weights."),
+        "{sentence}"
+    );
     assert_eq!(measures, 2);
-    let (words, measures) = told(Deed::Rezone(name()), 0);
-    assert!(words.ends_with("hash mod n knows no zones."), "{words}");
+    let (sentence, measures) = describe(Deed::Rezone(name()), 0);
+    assert!(
+        sentence.ends_with("hash mod n knows no zones."),
+        "{sentence}"
+    );
     assert_eq!(measures, 2);
     // Reweighting to or from 0 changes the number of nodes that store keys.
-    let (words, measures) = told(Deed::Reweight(name()), 44_444);
-    assert!(words.ends_with("would have moved 88.9 %."), "{words}");
+    let (sentence, measures) = describe(Deed::Reweight(name()), 44_444);
+    assert!(sentence.ends_with("would have moved 88.9 %."), "{sentence}");
     assert_eq!(measures, 3);
 }
 
@@ -218,13 +224,13 @@ fn omits_modulo_bar_until_computed() {
 
 #[test]
 fn truncates_long_key_in_action() {
-    let words = deed(&Deed::Put(vec![b'k'; 900]));
-    assert_eq!(words, format!("Putting {}…", "k".repeat(40)));
+    let sentence = describe_action(&Deed::Put(vec![b'k'; 900]));
+    assert_eq!(sentence, format!("Putting {}…", "k".repeat(40)));
 }
 
 #[test]
 fn replacement_reports_data_loss() {
-    let told = |of_all, of_a_quorum| {
+    let describe = |of_all, of_a_quorum| {
         let change = ChangeReport {
             deed: Deed::Replace(1, Some(name(3))),
             bereft: Some(Bereft {
@@ -242,20 +248,20 @@ fn replacement_reports_data_loss() {
         );
         plain(&verdict.details.join(" "))
     };
-    assert!(told(0.0, 0.0).starts_with("Nothing is lost: "));
-    assert!(told(0.0, 0.0).contains("hash mod n moves none while n stays."));
-    let words = told(0.012, 0.0);
+    assert!(describe(0.0, 0.0).starts_with("Nothing is lost: "));
+    assert!(describe(0.0, 0.0).contains("hash mod n moves none while n stays."));
+    let sentence = describe(0.012, 0.0);
     assert!(
-        words.starts_with("All owners of 1.2 % of the ring were lost: "),
-        "{words}"
+        sentence.starts_with("All owners of 1.2 % of the ring were lost: "),
+        "{sentence}"
     );
-    assert!(!words.contains("not all owners"), "{words}");
-    let words = told(0.0, 0.083);
+    assert!(!sentence.contains("not all owners"), "{sentence}");
+    let sentence = describe(0.0, 0.083);
     assert!(
-        words.starts_with("Of 8.3 % of the ring not all owners were lost"),
-        "{words}"
+        sentence.starts_with("Of 8.3 % of the ring not all owners were lost"),
+        "{sentence}"
     );
-    assert!(told(0.012, 0.083).contains("counted here. Of 8.3 % "));
+    assert!(describe(0.012, 0.083).contains("counted here. Of 8.3 % "));
 }
 
 fn name(id: u32) -> NodeName {
@@ -264,11 +270,11 @@ fn name(id: u32) -> NodeName {
 
 #[test]
 fn reports_change_without_movement() {
-    let still = ChangeReport {
+    let unmoved = ChangeReport {
         moved: Load::default(),
         ..change()
     };
-    let verdict = verdict(&table(), Some(&still));
+    let verdict = verdict(&table(), Some(&unmoved));
     assert_eq!(plain(&verdict.headline), "Adding node-9 moved no key.");
 }
 
@@ -280,17 +286,17 @@ fn setting_change_reports_copies() {
         to_copy: load(keys, 0, 90_000),
         ..change()
     };
-    let told = verdict(&table(), Some(&set(9_000)));
+    let summary = verdict(&table(), Some(&set(9_000)));
     assert_eq!(
-        plain(&told.headline),
+        plain(&summary.headline),
         "Setting hint-lifetime to 1 h makes 9,000 new copies (90 kB); no key changes its primary."
     );
-    assert!(told.measures.is_empty() && told.details.is_empty());
-    let told = verdict(&table(), Some(&set(0)));
+    assert!(summary.measures.is_empty() && summary.details.is_empty());
+    let summary = verdict(&table(), Some(&set(0)));
     assert!(
-        told.headline.contains("makes no new copy;"),
+        summary.headline.contains("makes no new copy;"),
         "{}",
-        told.headline
+        summary.headline
     );
 }
 

@@ -8,7 +8,7 @@ use ringlab::keyspace::KeyspaceBuilder;
 use ringlab::ring::hash::token;
 
 use super::*;
-use crate::worker::topology::read;
+use crate::worker::topology::parse;
 
 macro_rules! vector {
     ($name:literal) => {
@@ -23,30 +23,30 @@ macro_rules! vector {
 const KEYS: &str = vector!("keys");
 const DIGITS: &str = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 /// The index of the node that is in the `equal` vectors but not in the `removed` ones.
-const FIFTH: usize = 4;
+const REMOVED_INDEX: usize = 4;
 
 /// A recorded placement: the nodes' names and weights, and the index of each key's owner.
-struct Answers {
+struct Recording {
     nodes: Vec<(&'static str, &'static str)>,
     owners: Vec<usize>,
 }
 
-impl Answers {
-    fn of(text: &'static str) -> Self {
+impl Recording {
+    fn parse(text: &'static str) -> Self {
         let (nodes, owners) = text.split_once("\nowners").unwrap();
         let node = |line: &'static str| {
-            let mut words = line.strip_prefix("node ")?.split(' ');
-            Some((words.next()?, words.next()?))
+            let mut fields = line.strip_prefix("node ")?.split(' ');
+            Some((fields.next()?, fields.next()?))
         };
-        let (each, owners) = owners.split_once('\n').unwrap();
+        let (replicas, owners) = owners.split_once('\n').unwrap();
         let digits: Vec<usize> = owners
             .chars()
             .filter_map(|digit| DIGITS.find(digit))
             .collect();
-        let each = each.trim().parse().unwrap_or(1);
+        let replicas = replicas.trim().parse().unwrap_or(1);
         Self {
             nodes: nodes.lines().filter_map(node).collect(),
-            owners: digits.chunks(each).map(|owners| owners[0]).collect(),
+            owners: digits.chunks(replicas).map(|owners| owners[0]).collect(),
         }
     }
 
@@ -69,14 +69,14 @@ fn keys() -> Arc<Keyspace> {
     Arc::new(builder.finish())
 }
 
-fn counted(text: &str, leaving: Option<usize>) -> Result<Comparison, String> {
-    let told = read(text).1.into_iter().next().unwrap();
-    let wish = ToCompare {
+fn compare(text: &str, leaving: Option<usize>) -> Result<Comparison, String> {
+    let imported = parse(text).1.into_iter().next().unwrap();
+    let request = ComparisonRequest {
         cluster: 0,
         virtual_nodes: 160,
         leaving,
     };
-    let mut count = Count::new(Rc::new(told), wish, keys())?;
+    let mut count = Counter::new(Rc::new(imported), request, keys())?;
     loop {
         let (done, total) = count.progress();
         assert!(done <= total, "{done} of {total}");
@@ -87,140 +87,147 @@ fn counted(text: &str, leaving: Option<usize>) -> Result<Comparison, String> {
 }
 
 /// Asserts that the counts match the recording with all nodes and, if given, with one removed.
-fn is_held(text: &str, all: &Answers, less: Option<&Answers>) {
-    let gone = all.nodes.get(FIFTH).map_or("", |(name, _)| *name);
+fn assert_matches_recording(text: &str, all: &Recording, reduced: Option<&Recording>) {
+    let removed = all.nodes.get(REMOVED_INDEX).map_or("", |(name, _)| *name);
     // The configuration may list the nodes in a different order.
-    let nodes = &read(text).1[0].cluster.nodes;
-    let leaving = nodes.iter().position(|node| node.name.as_str() == gone);
-    let comparison = counted(text, leaving).unwrap();
+    let nodes = &parse(text).1[0].cluster.nodes;
+    let leaving = nodes.iter().position(|node| node.name.as_str() == removed);
+    let comparison = compare(text, leaving).unwrap();
     assert_eq!(comparison.nodes.len(), all.nodes.len());
     for node in &comparison.nodes {
-        assert_eq!(node.theirs, all.keys_of(node.name.as_str()), "{text}");
+        assert_eq!(node.in_system, all.keys_of(node.name.as_str()), "{text}");
     }
-    assert_eq!((comparison.keys, comparison.homeless), (10_000, 0));
-    let Some(less) = less else {
+    assert_eq!((comparison.keys, comparison.unassigned), (10_000, 0));
+    let Some(reduced) = reduced else {
         return;
     };
     let removal = comparison.removal.unwrap();
-    assert!(!less.nodes.iter().any(|(name, _)| *name == gone));
-    let (was, is) = (all.names(), less.names());
-    let differ = || was.iter().zip(&is).filter(|(was, is)| was != is);
+    assert!(!reduced.nodes.iter().any(|(name, _)| *name == removed));
+    let (old_owner, new_owner) = (all.names(), reduced.names());
+    let differ = || {
+        old_owner
+            .iter()
+            .zip(&new_owner)
+            .filter(|(old_owner, new_owner)| old_owner != new_owner)
+    };
     let moved = Moved {
         keys: differ().count() as u64,
-        needless: differ().filter(|(was, _)| **was != gone).count() as u64,
+        needless: differ()
+            .filter(|(old_owner, _)| **old_owner != removed)
+            .count() as u64,
     };
     assert_eq!(
-        (removal.leaving, removal.theirs),
+        (removal.leaving, removal.in_system),
         (leaving.unwrap(), Some(moved))
     );
     assert!(moved.keys > 0);
 }
 
-fn nginx(answers: &Answers) -> String {
+fn nginx(recording: &Recording) -> String {
     let line = |(name, weight): &(&str, &str)| format!(" server {name} weight={weight};\n");
-    let lines: String = answers.nodes.iter().map(line).collect();
+    let lines: String = recording.nodes.iter().map(line).collect();
     format!("upstream a {{\n hash $http_x_key consistent;\n{lines}}}\n")
 }
 
-fn haproxy(answers: &Answers) -> String {
+fn haproxy(recording: &Recording) -> String {
     let line = |(name, weight): &(&str, &str)| format!(" server {name} {name} weight {weight}\n");
-    let lines: String = answers.nodes.iter().map(line).collect();
+    let lines: String = recording.nodes.iter().map(line).collect();
     format!("backend a\n balance hdr(x-key)\n hash-type consistent\n{lines}")
 }
 
-fn twemproxy(answers: &Answers, hash: &str) -> String {
+fn twemproxy(recording: &Recording, hash: &str) -> String {
     let line = |(name, weight): &(&str, &str)| format!("   - {name}:{weight}\n");
-    let lines: String = answers.nodes.iter().map(line).collect();
+    let lines: String = recording.nodes.iter().map(line).collect();
     format!("a:\n  hash: {hash}\n  distribution: ketama\n  servers:\n{lines}")
 }
 
 #[test]
 fn matches_recorded_proxy_placements() {
-    let all = Answers::of(vector!("nginx-equal"));
-    let less = Answers::of(vector!("nginx-removed"));
-    is_held(&nginx(&all), &all, Some(&less));
-    let weighted = Answers::of(vector!("nginx-weighted"));
-    is_held(&nginx(&weighted), &weighted, None);
-    let all = Answers::of(vector!("haproxy-equal"));
+    let all = Recording::parse(vector!("nginx-equal"));
+    let reduced = Recording::parse(vector!("nginx-removed"));
+    assert_matches_recording(&nginx(&all), &all, Some(&reduced));
+    let weighted = Recording::parse(vector!("nginx-weighted"));
+    assert_matches_recording(&nginx(&weighted), &weighted, None);
+    let all = Recording::parse(vector!("haproxy-equal"));
     // The ids are implicit, so those after the removed server shift down by one.
-    let less = Answers::of(vector!("haproxy-renumbered"));
-    is_held(&haproxy(&all), &all, Some(&less));
-    let weighted = Answers::of(vector!("haproxy-weighted"));
-    is_held(&haproxy(&weighted), &weighted, None);
-    let all = Answers::of(vector!("twemproxy-fnv1a_64-equal"));
-    let less = Answers::of(vector!("twemproxy-fnv1a_64-removed"));
-    is_held(&twemproxy(&all, "fnv1a_64"), &all, Some(&less));
-    let weighted = Answers::of(vector!("twemproxy-md5-weighted"));
-    is_held(&twemproxy(&weighted, "md5"), &weighted, None);
+    let reduced = Recording::parse(vector!("haproxy-renumbered"));
+    assert_matches_recording(&haproxy(&all), &all, Some(&reduced));
+    let weighted = Recording::parse(vector!("haproxy-weighted"));
+    assert_matches_recording(&haproxy(&weighted), &weighted, None);
+    let all = Recording::parse(vector!("twemproxy-fnv1a_64-equal"));
+    let reduced = Recording::parse(vector!("twemproxy-fnv1a_64-removed"));
+    assert_matches_recording(&twemproxy(&all, "fnv1a_64"), &all, Some(&reduced));
+    let weighted = Recording::parse(vector!("twemproxy-md5-weighted"));
+    assert_matches_recording(&twemproxy(&weighted, "md5"), &weighted, None);
 }
 
 #[test]
 fn matches_recorded_cluster_placements() {
-    let uneven = Answers::of(vector!("redis-uneven"));
-    is_held(vector!("redis-uneven-nodes"), &uneven, None);
-    is_held(vector!("redis-uneven-shards"), &uneven, None);
+    let uneven = Recording::parse(vector!("redis-uneven"));
+    assert_matches_recording(vector!("redis-uneven-nodes"), &uneven, None);
+    assert_matches_recording(vector!("redis-uneven-shards"), &uneven, None);
     // Replicas own no keys.
-    let replicated = counted(vector!("redis-replicated-nodes"), None).unwrap();
+    let replicated = compare(vector!("redis-replicated-nodes"), None).unwrap();
     assert_eq!(replicated.nodes.len(), 3);
-    let all = Answers::of(vector!("cassandra-simple-equal"));
-    let less = Answers::of(vector!("cassandra-simple-removed"));
-    is_held(vector!("cassandra-simple-equal-ring"), &all, Some(&less));
+    let all = Recording::parse(vector!("cassandra-simple-equal"));
+    let reduced = Recording::parse(vector!("cassandra-simple-removed"));
+    assert_matches_recording(vector!("cassandra-simple-equal-ring"), &all, Some(&reduced));
 }
 
 #[test]
 fn redis_removal_has_no_movement_count() {
-    let comparison = counted(vector!("redis-uneven-nodes"), None).unwrap();
+    let comparison = compare(vector!("redis-uneven-nodes"), None).unwrap();
     let removal = comparison.removal.unwrap();
-    let fullest = fullest(&comparison, |node| node.theirs).unwrap().0;
-    assert_eq!((removal.leaving, removal.theirs), (fullest, None));
-    assert_eq!(removal.ours.keys, comparison.nodes[fullest].ours);
+    let fullest = fullest(&comparison, |node| node.in_system).unwrap().0;
+    assert_eq!((removal.leaving, removal.in_system), (fullest, None));
+    assert_eq!(removal.on_ring.keys, comparison.nodes[fullest].on_ring);
 }
 
 #[test]
 fn counts_keys_in_unassigned_slots() {
     let half = "07c3 127.0.0.1:7001@17001 master - 0 0 1 connected 0-8191\n";
-    let comparison = counted(half, None).unwrap();
-    assert_eq!(comparison.keys + comparison.homeless, 10_000);
-    assert!((4_000..6_000).contains(&comparison.homeless));
+    let comparison = compare(half, None).unwrap();
+    assert_eq!(comparison.keys + comparison.unassigned, 10_000);
+    assert!((4_000..6_000).contains(&comparison.unassigned));
     assert_eq!(comparison.removal, None, "the only node cannot be removed");
 }
 
 #[test]
 fn ring_counts_match_per_key_lookup() {
-    let text = nginx(&Answers::of(vector!("nginx-weighted")));
-    let comparison = counted(&text, None).unwrap();
+    let text = nginx(&Recording::parse(vector!("nginx-weighted")));
+    let comparison = compare(&text, None).unwrap();
     let removal = comparison.removal.unwrap();
-    let cluster = read(&text).1.remove(0).cluster;
+    let cluster = parse(&text).1.remove(0).cluster;
     let before = Ring::with_nodes(160, cluster.nodes.iter().cloned()).unwrap();
-    let gone = cluster.nodes[removal.leaving].id;
+    let removed = cluster.nodes[removal.leaving].id;
     let mut after = before.clone();
-    after.remove(gone).unwrap();
+    after.remove(removed).unwrap();
     let mut moved = Moved::default();
     let mut counts = vec![0; cluster.nodes.len()];
     for key in KEYS.lines().map(|key| token(key.as_bytes())) {
-        let was = before.primary(key).unwrap();
-        counts[was.0 as usize - 1] += 1;
-        if Some(was) != after.primary(key) {
+        let old_owner = before.primary(key).unwrap();
+        counts[old_owner.0 as usize - 1] += 1;
+        if Some(old_owner) != after.primary(key) {
             moved.keys += 1;
-            moved.needless += u64::from(was != gone);
+            moved.needless += u64::from(old_owner != removed);
         }
     }
-    let told: Vec<u64> = comparison.nodes.iter().map(|node| node.ours).collect();
-    assert_eq!((told, removal.ours), (counts, moved));
+    let actual: Vec<u64> = comparison.nodes.iter().map(|node| node.on_ring).collect();
+    assert_eq!((actual, removal.on_ring), (counts, moved));
     assert_eq!((moved.keys > 0, moved.needless), (true, 0));
 }
 
 #[test]
 fn rejects_invalid_ring() {
-    let told = read("backend a\n balance hdr(x-key)\n hash-type consistent\n server a h:1\n")
+    let imported = parse("backend a\n balance hdr(x-key)\n hash-type consistent\n server a h:1\n")
         .1
         .remove(0);
-    let wish = ToCompare {
+    let request = ComparisonRequest {
         cluster: 0,
         virtual_nodes: 0,
         leaving: None,
     };
-    let mut count = Count::new(Rc::new(told), wish, keys()).unwrap();
+    let mut count = Counter::new(Rc::new(imported), request, keys()).unwrap();
     let ended = std::iter::repeat_with(|| count.step()).find(|step| *step != Ok(None));
     assert!(matches!(ended, Some(Err(_))), "{ended:?}");
 }

@@ -8,7 +8,7 @@ use ringlab::time::Instant;
 use ringlab_sim::engine::protocol::{Request, Step, User};
 
 use super::*;
-use crate::panels::ring::canvas::layout::seats;
+use crate::panels::ring::canvas::layout::markers;
 
 fn flight(from: u32, to: u32, keys: u64) -> Flight {
     Flight {
@@ -25,52 +25,56 @@ fn flight(from: u32, to: u32, keys: u64) -> Flight {
 #[test]
 fn dots_fly_from_source_to_target_and_land() {
     let geometry = Geometry::new(560.0);
-    let seats = seats(&geometry, &[NodeId(1), NodeId(2), NodeId(3)]);
-    let mut swarm = Swarm::default();
-    swarm.launch(&[flight(1, 3, 10)], 1_000.0);
-    let at = |swarm: &Swarm, now_ms| swarm.placed(&geometry, &seats, now_ms);
-    let apart =
-        |placed: Placed, seat: Seat| (placed.at.x - seat.at.x).hypot(placed.at.y - seat.at.y);
+    let markers = markers(&geometry, &[NodeId(1), NodeId(2), NodeId(3)]);
+    let mut animations = Animations::default();
+    animations.launch(&[flight(1, 3, 10)], 1_000.0);
+    let at =
+        |animations: &Animations, now_ms| animations.dot_positions(&geometry, &markers, now_ms);
+    let distance =
+        |dot: DotPosition, marker: Marker| (dot.at.x - marker.at.x).hypot(dot.at.y - marker.at.y);
     let (first, last) = (
-        at(&swarm, 1_000.0)[0],
-        at(&swarm, 1_000.0 + FLIGHT_MS * 0.95)[0],
+        at(&animations, 1_000.0)[0],
+        at(&animations, 1_000.0 + FLIGHT_MS * 0.95)[0],
     );
     assert_eq!((first.node, last.node), (NodeId(1), NodeId(3)));
-    assert!(apart(first, seats[0]) < apart(first, seats[2]));
-    assert!(apart(last, seats[2]) < apart(last, seats[0]));
-    swarm.land(1_000.0 + FLIGHT_MS + 1.0);
-    assert!(!swarm.is_moving());
+    assert!(distance(first, markers[0]) < distance(first, markers[2]));
+    assert!(distance(last, markers[2]) < distance(last, markers[0]));
+    animations.remove_finished(1_000.0 + FLIGHT_MS + 1.0);
+    assert!(!animations.is_moving());
 }
 
 #[test]
 fn dot_count_is_capped() {
-    let mut swarm = Swarm::default();
+    let mut animations = Animations::default();
     for _ in 0..1_000 {
-        swarm.launch(&[flight(1, 2, 1_000_000)], 0.0);
+        animations.launch(&[flight(1, 2, 1_000_000)], 0.0);
     }
-    assert_eq!(swarm.dots.len(), DOTS_MAX);
+    assert_eq!(animations.dots.len(), DOTS_MAX);
 }
 
 #[test]
 fn skips_dot_without_marker() {
     let geometry = Geometry::new(560.0);
-    let mut swarm = Swarm::default();
-    swarm.launch(&[flight(1, 9, 10)], 0.0);
+    let mut animations = Animations::default();
+    animations.launch(&[flight(1, 9, 10)], 0.0);
     assert!(
-        swarm
-            .placed(&geometry, &seats(&geometry, &[NodeId(1)]), 10.0)
+        animations
+            .dot_positions(&geometry, &markers(&geometry, &[NodeId(1)]), 10.0)
             .is_empty()
     );
 }
 
 #[test]
 fn previous_ring_fades_out() {
-    let mut swarm = Swarm::default();
-    assert!(swarm.faded(0.0) == 0.0);
-    swarm.fade(100.0);
-    assert!(swarm.faded(100.0) == 1.0 && swarm.faded(100.0 + FADE_MS / 2.0) == 0.5);
-    swarm.land(100.0 + FADE_MS);
-    assert!(swarm.faded(100.0 + FADE_MS) == 0.0 && !swarm.is_moving());
+    let mut animations = Animations::default();
+    assert!(animations.fade_opacity(0.0) == 0.0);
+    animations.start_fade(100.0);
+    assert!(
+        animations.fade_opacity(100.0) == 1.0
+            && animations.fade_opacity(100.0 + FADE_MS / 2.0) == 0.5
+    );
+    animations.remove_finished(100.0 + FADE_MS);
+    assert!(animations.fade_opacity(100.0 + FADE_MS) == 0.0 && !animations.is_moving());
 }
 
 #[test]
@@ -114,8 +118,8 @@ fn highlight_shows_latest_round() {
         ],
         answer: None,
     };
-    let lights = Lights::of(&trace);
+    let highlight = RequestHighlight::from_trace(&trace);
     let expected = [(NodeId(1), false), (NodeId(2), false), (NodeId(3), true)];
-    assert_eq!(lights.replicas, expected);
-    assert!(!lights.answered);
+    assert_eq!(highlight.replicas, expected);
+    assert!(!highlight.answered);
 }

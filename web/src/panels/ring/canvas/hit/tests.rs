@@ -4,7 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
-use crate::panels::ring::canvas::layout::{seats, turns};
+use crate::panels::ring::canvas::layout::{markers, turns};
 
 #[test]
 fn band_hit_returns_token() {
@@ -15,9 +15,9 @@ fn band_hit_returns_token() {
         let Some(Hit::Token(token)) = hit(&geometry, &[], geometry.at(expected, middle)) else {
             panic!("nothing hit at {expected} turns");
         };
-        let apart = (turns(token) - expected).abs();
+        let distance_to = (turns(token) - expected).abs();
         assert!(
-            apart.min(1.0 - apart) < 1e-9,
+            distance_to.min(1.0 - distance_to) < 1e-9,
             "{expected} turns gave {}",
             turns(token)
         );
@@ -28,10 +28,13 @@ fn band_hit_returns_token() {
 fn marker_hit_returns_node_and_background_misses() {
     let geometry = Geometry::new(560.0);
     let nodes: Vec<NodeId> = (0..8).map(NodeId).collect();
-    let seats = seats(&geometry, &nodes);
-    for seat in &seats {
-        assert_eq!(hit(&geometry, &seats, seat.at), Some(Hit::Node(seat.node)));
+    let markers = markers(&geometry, &nodes);
+    for marker in &markers {
+        assert_eq!(
+            hit(&geometry, &markers, marker.at),
+            Some(Hit::Node(marker.node))
+        );
     }
-    assert_eq!(hit(&geometry, &seats, geometry.centre), None);
-    assert_eq!(hit(&geometry, &seats, Point { x: 1.0, y: 1.0 }), None);
+    assert_eq!(hit(&geometry, &markers, geometry.centre), None);
+    assert_eq!(hit(&geometry, &markers, Point { x: 1.0, y: 1.0 }), None);
 }

@@ -23,7 +23,7 @@ fn three_arcs() -> RingPicture {
     ]))
 }
 
-fn near(one: f64, other: f64) -> bool {
+fn approx_eq(one: f64, other: f64) -> bool {
     (one - other).abs() < 1e-9
 }
 
@@ -31,8 +31,8 @@ fn near(one: f64, other: f64) -> bool {
 fn arcs_end_at_their_token_and_wrap() {
     let arcs = arcs(&three_arcs());
     assert_eq!(arcs.len(), 2, "adjacent ranges of one owner merge");
-    assert!(near(arcs[0].start, -0.25) && near(arcs[0].end, 0.25));
-    assert!(near(arcs[1].start, 0.25) && near(arcs[1].end, 0.75));
+    assert!(approx_eq(arcs[0].start, -0.25) && approx_eq(arcs[0].end, 0.25));
+    assert!(approx_eq(arcs[1].start, 0.25) && approx_eq(arcs[1].end, 0.75));
 }
 
 #[test]
@@ -41,10 +41,10 @@ fn arcs_cover_the_ring_once() {
         .iter()
         .map(|arc| arc.end - arc.start)
         .sum();
-    assert!(near(covered, 1.0));
+    assert!(approx_eq(covered, 1.0));
     let one = picture(Owners::Arcs(vec![(Token(5), NodeId(7))]));
     let covered: f64 = arcs(&one).iter().map(|arc| arc.end - arc.start).sum();
-    assert!(near(covered, 1.0));
+    assert!(approx_eq(covered, 1.0));
     assert!(arcs(&picture(Owners::Arcs(Vec::new()))).is_empty());
 }
 
@@ -52,7 +52,7 @@ fn arcs_cover_the_ring_once() {
 fn bins_keep_owner_fraction() {
     let bins = picture(Owners::Bins(vec![(NodeId(1), 255), (NodeId(2), 51)]));
     let arcs = arcs(&bins);
-    assert!(near(arcs[1].start, 0.5) && near(arcs[1].part, 0.2));
+    assert!(approx_eq(arcs[1].start, 0.5) && approx_eq(arcs[1].fraction, 0.2));
 }
 
 #[test]
@@ -90,10 +90,10 @@ fn range_at_returns_containing_bin() {
 
 #[test]
 fn bars_are_capped_and_normalized() {
-    let density: Vec<u32> = (0..2_048).map(|part| part % 7).collect();
+    let density: Vec<u32> = (0..2_048).map(|bucket| bucket % 7).collect();
     let bars = bars(&density);
     assert_eq!(bars.len(), DENSITY_BARS_MAX);
-    assert!(bars.iter().any(|bar| near(bar.height, 1.0)));
+    assert!(bars.iter().any(|bar| approx_eq(bar.height, 1.0)));
     assert!(bars.iter().all(|bar| (0.0..=1.0).contains(&bar.height)));
     assert!(super::bars(&[]).is_empty());
     assert!(super::bars(&[0, 0]).iter().all(|bar| bar.height == 0.0));
@@ -102,7 +102,7 @@ fn bars_are_capped_and_normalized() {
 #[test]
 fn turns_and_tokens_are_inverse() {
     for turns_in in [0.0, 0.25, 0.5, 0.999] {
-        assert!(near(turns(token_at(turns_in)), turns_in));
+        assert!(approx_eq(turns(token_at(turns_in)), turns_in));
     }
     assert_eq!(token_at(-0.25), token_at(0.75));
 }
@@ -112,10 +112,10 @@ fn markers_do_not_overlap() {
     let geometry = Geometry::new(560.0);
     for count in [1_u32, 8, 48, 1_000] {
         let nodes: Vec<NodeId> = (0..count).map(NodeId).collect();
-        let seats = seats(&geometry, &nodes);
-        for pair in seats.windows(2) {
-            let apart = (pair[0].at.x - pair[1].at.x).hypot(pair[0].at.y - pair[1].at.y);
-            assert!(apart >= pair[0].radius + pair[1].radius, "{count} seats");
+        let markers = markers(&geometry, &nodes);
+        for pair in markers.windows(2) {
+            let distance = (pair[0].at.x - pair[1].at.x).hypot(pair[0].at.y - pair[1].at.y);
+            assert!(distance >= pair[0].radius + pair[1].radius, "{count} seats");
         }
     }
 }
@@ -124,29 +124,26 @@ fn markers_do_not_overlap() {
 fn batches_cover_markers_within_frame_budget() {
     let bins = |nodes: u32| (0..2_048).map(|bin| (NodeId(bin % nodes), 255)).collect();
     for nodes in [1, 2, 10, 1_000] {
-        let arcs = by_node(arcs(&picture(Owners::Bins(bins(nodes)))));
+        let arcs = sort_by_node(arcs(&picture(Owners::Bins(bins(nodes)))));
         let ids: Vec<NodeId> = (0..nodes).map(NodeId).collect();
-        let seats = seats(&Geometry::new(600.0), &ids);
-        let portions = portions(512, &arcs, &seats);
-        assert_eq!(portions.first().map(|portion| portion.start), Some(0));
-        assert!(portions.windows(2).all(|pair| pair[0].end == pair[1].start));
-        assert_eq!(
-            portions.last().map(|portion| portion.end),
-            Some(seats.len())
-        );
-        for portion in portions.iter().filter(|portion| portion.len() > 1) {
-            let of = |place| arcs_of(&arcs, NodeId(place as u32)).len() + 1;
-            let pieces: usize = portion.clone().map(of).sum();
+        let markers = markers(&Geometry::new(600.0), &ids);
+        let batches = batches(512, &arcs, &markers);
+        assert_eq!(batches.first().map(|batch| batch.start), Some(0));
+        assert!(batches.windows(2).all(|pair| pair[0].end == pair[1].start));
+        assert_eq!(batches.last().map(|batch| batch.end), Some(markers.len()));
+        for batch in batches.iter().filter(|batch| batch.len() > 1) {
+            let shape_count = |index| arcs_of(&arcs, NodeId(index as u32)).len() + 1;
+            let shapes: usize = batch.clone().map(shape_count).sum();
             assert!(
-                pieces <= PIECES_PER_FRAME,
-                "{pieces} in {portion:?} of {nodes}"
+                shapes <= SHAPES_PER_FRAME,
+                "{shapes} in {batch:?} of {nodes}"
             );
         }
-        let least = 3_560_usize.min(2_560 + nodes as usize) / PIECES_PER_FRAME;
-        assert!(portions.len() <= 2 * (least + 1), "{portions:?}");
+        let min_batches = 3_560_usize.min(2_560 + nodes as usize) / SHAPES_PER_FRAME;
+        assert!(batches.len() <= 2 * (min_batches + 1), "{batches:?}");
     }
     assert_eq!(
-        portions(0, &[], &[]),
+        batches(0, &[], &[]),
         vec![Range::default()],
         "an empty ring still has one batch"
     );
@@ -155,13 +152,13 @@ fn batches_cover_markers_within_frame_budget() {
 #[test]
 fn curve_joins_markers_and_avoids_centre() {
     let geometry = Geometry::new(560.0);
-    let from = geometry.at(0.1, geometry.seats);
+    let from = geometry.at(0.1, geometry.markers);
     for turns in [0.15, 0.4, 0.6, 0.9] {
-        let to = geometry.at(turns, geometry.seats);
-        let bend = geometry.bend(from, to);
-        assert_eq!(along(from, bend, to, 0.0), from);
-        assert_eq!(along(from, bend, to, 1.0), to);
-        let middle = along(from, bend, to, 0.5);
+        let to = geometry.at(turns, geometry.markers);
+        let control_point = geometry.control_point(from, to);
+        assert_eq!(curve_point(from, control_point, to, 0.0), from);
+        assert_eq!(curve_point(from, control_point, to, 1.0), to);
+        let middle = curve_point(from, control_point, to, 0.5);
         let distance = (middle.x - geometry.centre.x).hypot(middle.y - geometry.centre.y);
         assert!(distance > geometry.coordinator, "{turns}: {distance}");
     }
@@ -171,12 +168,12 @@ fn curve_joins_markers_and_avoids_centre() {
 fn trimmed_curve_stops_short_of_markers() {
     let geometry = Geometry::new(560.0);
     let (from, to) = (
-        geometry.at(0.1, geometry.seats),
-        geometry.at(0.6, geometry.seats),
+        geometry.at(0.1, geometry.markers),
+        geometry.at(0.6, geometry.markers),
     );
-    let way = trimmed(from, geometry.bend(from, to), to, 14.0);
-    for (end, seat) in [(way[0], from), (way[PIECES], to)] {
-        let apart = (end.x - seat.x).hypot(end.y - seat.y);
-        assert!((12.0..16.0).contains(&apart), "{apart}");
+    let curve = trimmed_curve(from, geometry.control_point(from, to), to, 14.0);
+    for (end, marker) in [(curve[0], from), (curve[CURVE_SEGMENTS], to)] {
+        let distance = (end.x - marker.x).hypot(end.y - marker.y);
+        assert!((12.0..16.0).contains(&distance), "{distance}");
     }
 }
