@@ -1,84 +1,64 @@
-//! What nodes say of each other: up, suspect or down, and which word is the later one. It knows no
-//! messages and no clock.
+//! Node health as spread by gossip, following Das, Gupta and Motivala, "SWIM" (2002).
 //!
-//! Das, Gupta, Motivala: SWIM (2002). A node counts its incarnations, and it alone raises the
-//! count: to say that it is up after all. So words about a node are in one order, by incarnation
-//! and then by how bad the news is, and to join two of them is to keep the later one: whatever
-//! way news travels, and however often, everyone ends with the same.
+//! Each node has an incarnation number that only it may increment, to refute a suspicion. Statuses
+//! are totally ordered, by incarnation and then by severity, and merging keeps the greater one. All
+//! nodes therefore converge, however updates are reordered or duplicated.
 
 use crate::ring::NodeId;
 
-/// How a node seems to be. Within an incarnation a later one replaces an earlier one.
+/// The perceived health of a node. Within an incarnation, later variants override earlier ones.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum Health {
-    /// Nothing is said against it.
+    /// No failure has been reported.
     #[default]
     Up,
-    /// It did not answer. It may say that it is up after all.
+    /// The node missed a probe and may refute the suspicion.
     Suspect,
-    /// It was suspect for so long that it would have. It still may.
+    /// The node did not refute a suspicion in time. It may still do so.
     Down,
 }
 
-/// What is known of a node; later words are greater.
+/// A node's health in one incarnation. Newer statuses compare greater.
 ///
 /// ```
 /// use ringlab::store::model::health::{Health, Status};
 /// let suspect = Status::default().but(Health::Suspect);
-/// // Only the node itself has a later word for it.
+/// // Only a refutation by the node itself clears the suspicion.
 /// assert_eq!(suspect.join(Status::default()), suspect);
 /// assert_eq!(suspect.join(suspect.refuted()).health, Health::Up);
 /// ```
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Status {
-    /// How often the node said that it is up after all.
+    /// Counter that the node increments to refute a suspicion.
     pub incarnation: u64,
-    /// What was said since.
+    /// The health reported in this incarnation.
     pub health: Health,
 }
 
-/// A word about a node, on its way.
+/// A gossiped status of one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rumour {
-    /// About whom.
+    /// The node that the update describes.
     pub node: NodeId,
-    /// What.
+    /// The node's status.
     pub status: Status,
 }
 
 impl Status {
-    /// The later of two words.
-    ///
-    /// ```
-    /// use ringlab::store::model::health::{Health, Status};
-    /// let down = Status::default().but(Health::Down);
-    /// assert_eq!(down.join(Status::default()), down);
-    /// ```
+    /// Returns the newer of two statuses.
     #[must_use]
     pub fn join(self, other: Self) -> Self {
         self.max(other)
     }
 
-    /// The same incarnation, said to be so.
-    ///
-    /// ```
-    /// use ringlab::store::model::health::{Health, Status};
-    /// let status = Status { incarnation: 7, health: Health::Up };
-    /// assert_eq!(status.but(Health::Suspect).incarnation, 7);
-    /// ```
+    /// Returns a status with the same incarnation and the given health.
     #[must_use]
     pub const fn but(self, health: Health) -> Self {
         Self { health, ..self }
     }
 
-    /// What the node itself says to it: the least that is later and says that it is up.
-    ///
-    /// ```
-    /// use ringlab::store::model::health::{Health, Status};
-    /// let suspect = Status { incarnation: 7, health: Health::Suspect };
-    /// assert_eq!(suspect.refuted(), Status { incarnation: 8, health: Health::Up });
-    /// ```
+    /// Returns the node's refutation: the lowest `Up` status that is not older than this one.
     #[must_use]
     pub const fn refuted(self) -> Self {
         Self {

@@ -1,4 +1,4 @@
-//! A key and its value as clients give them: bytes within limits. It knows no versions.
+//! Keys and values: byte strings with size limits.
 
 use std::fmt;
 use std::sync::Arc;
@@ -6,11 +6,12 @@ use std::sync::Arc;
 use crate::keyspace::{KEY_BYTES_MAX, KeyError};
 use crate::ring::hash::{Token, token};
 
-/// Longest value, in bytes.
+/// Maximum length of a value, in bytes.
 pub const VALUE_BYTES_MAX: usize = 1 << 20;
 
-/// A key: 1 byte to 64 KiB. Keys compare by their place on the ring first, so that a sorted map of
-/// keys is sorted like the ring. Cheap to clone.
+/// A key of 1 byte to 64 KiB. Cheap to clone.
+///
+/// Keys compare by token first, so a sorted map of keys is in ring order.
 ///
 /// ```
 /// use ringlab::store::model::pair::Key;
@@ -26,17 +27,12 @@ pub struct Key {
 }
 
 impl Key {
-    /// A key of these bytes. O(length).
-    ///
-    /// ```
-    /// use ringlab::{keyspace::KeyError, store::model::pair::Key};
-    /// assert_eq!(Key::new(b""), Err(KeyError::Empty));
-    /// assert!(Key::new(&[7; 1 << 16]).is_ok());
-    /// ```
+    /// Creates a key by copying and hashing `bytes`. O(length).
     ///
     /// # Errors
     ///
-    /// [`KeyError::Empty`] without bytes, [`KeyError::TooLong`] above [`KEY_BYTES_MAX`].
+    /// Returns [`KeyError::Empty`] if `bytes` is empty, or [`KeyError::TooLong`] if it exceeds
+    /// [`KEY_BYTES_MAX`].
     pub fn new(bytes: &[u8]) -> Result<Self, KeyError> {
         if bytes.is_empty() {
             return Err(KeyError::Empty);
@@ -52,7 +48,7 @@ impl Key {
         })
     }
 
-    /// Not a key, but where the keys of `token` begin in a sorted map.
+    /// Returns a range bound that sorts before every key at `token`. It is not a valid key.
     pub(crate) fn lowest_at(token: Token) -> Self {
         Self {
             token,
@@ -60,24 +56,13 @@ impl Key {
         }
     }
 
-    /// Its place on the ring.
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::token, store::model::pair::Key};
-    /// assert_eq!(Key::new(b"left-pad")?.token(), token(b"left-pad"));
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Returns the key's position on the ring.
     #[must_use]
     pub const fn token(&self) -> Token {
         self.token
     }
 
-    /// Its bytes.
-    ///
-    /// ```
-    /// assert_eq!(ringlab::store::model::pair::Key::new(b"left-pad")?.bytes(), b"left-pad");
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Returns the key's bytes.
     #[must_use]
     pub fn bytes(&self) -> &[u8] {
         &self.bytes
@@ -90,30 +75,16 @@ impl fmt::Debug for Key {
     }
 }
 
-/// A value: up to 1 MiB, possibly empty. Cheap to clone.
-///
-/// ```
-/// use ringlab::store::model::pair::{VALUE_BYTES_MAX, Value, ValueTooLong};
-/// assert_eq!(Value::new(b"42")?.bytes(), b"42");
-/// let bytes = VALUE_BYTES_MAX + 1;
-/// assert_eq!(Value::new(&vec![0; bytes]), Err(ValueTooLong { bytes: bytes as u64 }));
-/// # Ok::<(), ValueTooLong>(())
-/// ```
+/// A value of up to 1 MiB, possibly empty. Cheap to clone.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Value(Arc<[u8]>);
 
 impl Value {
-    /// A value of these bytes. O(length).
-    ///
-    /// ```
-    /// use ringlab::store::model::pair::{VALUE_BYTES_MAX, Value};
-    /// assert!(Value::new(b"").is_ok());
-    /// assert!(Value::new(&vec![0; VALUE_BYTES_MAX + 1]).is_err());
-    /// ```
+    /// Creates a value by copying `bytes`. O(length).
     ///
     /// # Errors
     ///
-    /// [`ValueTooLong`] above [`VALUE_BYTES_MAX`].
+    /// Returns [`ValueTooLong`] if `bytes` exceeds [`VALUE_BYTES_MAX`].
     pub fn new(bytes: &[u8]) -> Result<Self, ValueTooLong> {
         if bytes.len() > VALUE_BYTES_MAX {
             return Err(ValueTooLong {
@@ -123,12 +94,7 @@ impl Value {
         Ok(Self(bytes.into()))
     }
 
-    /// Its bytes.
-    ///
-    /// ```
-    /// assert_eq!(ringlab::store::model::pair::Value::new(b"42")?.bytes(), b"42");
-    /// # Ok::<(), ringlab::store::model::pair::ValueTooLong>(())
-    /// ```
+    /// Returns the value's bytes.
     #[must_use]
     pub fn bytes(&self) -> &[u8] {
         &self.0
@@ -141,24 +107,13 @@ impl fmt::Debug for Value {
     }
 }
 
-/// A value has more than [`VALUE_BYTES_MAX`] bytes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The error for a value that exceeds [`VALUE_BYTES_MAX`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the value has {bytes} bytes; the limit is {VALUE_BYTES_MAX}")]
 pub struct ValueTooLong {
-    /// Its length.
+    /// Length of the rejected value.
     pub bytes: u64,
 }
-
-impl fmt::Display for ValueTooLong {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let bytes = self.bytes;
-        write!(
-            f,
-            "the value has {bytes} bytes; {VALUE_BYTES_MAX} are the most"
-        )
-    }
-}
-
-impl std::error::Error for ValueTooLong {}
 
 #[cfg(test)]
 mod tests;

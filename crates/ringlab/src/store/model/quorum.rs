@@ -1,36 +1,36 @@
-//! N, R and W: whether enough of the asked nodes replied, over one list or over two at once, with
-//! fallbacks in the place of those that do not. It knows no messages and no time.
+//! Quorum counting: decides whether enough replicas, or their fallbacks, have answered a request.
 
-mod bytes;
-mod sizes;
+mod config;
 
 use crate::ring::NodeId;
 
-pub use self::sizes::{Sizes, SizesError};
+pub use self::config::{Sizes, SizesError};
 
-/// A node that answers in the place of a replica.
+/// A node that answers on behalf of an unreachable replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Fallback {
-    /// Who answers.
+    /// The node that answers.
     pub node: NodeId,
-    /// In whose place.
+    /// The intended replica.
     pub place: NodeId,
 }
 
-/// How a count stands.
+/// The outcome of a quorum so far.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
-    /// More replies are needed, and can still come.
+    /// More votes are needed and may still arrive.
     Pending,
-    /// Enough.
+    /// Enough nodes voted yes.
     Reached,
-    /// Too many said no.
+    /// Too many nodes voted no.
     Impossible,
 }
 
-/// The replies to one request. During a membership change a write counts in the old list and in
-/// the new one: it needs enough in each, and a node in both counts in both.
+/// A tally of the replies to one request.
+///
+/// During a membership change, a write needs a quorum in both the old and the new preference list.
+/// A node on both lists counts towards both.
 ///
 /// ```
 /// use ringlab::store::model::quorum::{Quorum, State};
@@ -45,133 +45,85 @@ pub enum State {
 /// ```
 #[derive(Clone, Debug)]
 pub struct Quorum {
-    /// Replies that are enough from each list; none where there is no second one.
+    /// Votes required from each list. The second is 0 if there is only one list.
     needed: [u32; 2],
-    /// Everyone on either list, once, in order of the lists; then fallbacks.
+    /// The distinct replicas in list order, followed by the fallbacks.
     voters: Vec<Voter>,
 }
 
 #[derive(Clone, Debug)]
 struct Voter {
     node: NodeId,
-    /// Whose place it takes: its own, or that of the node it is a fallback of.
-    place: NodeId,
-    /// On which of the lists it is.
+    /// The replica that this vote counts for: `node` itself, unless it is a fallback.
+    replica: NodeId,
+    /// Whether the node is on the first and on the second list.
     listed: [bool; 2],
-    said: Option<bool>,
+    vote: Option<bool>,
 }
 
 impl Quorum {
-    /// A count that needs `wanted` replies from `list`, or all when it has fewer. An empty list is
-    /// impossible from the start: nobody could answer.
-    ///
-    /// ```
-    /// use ringlab::store::model::quorum::{Quorum, State};
-    /// assert_eq!(Quorum::new(2, &[]).state(), State::Impossible);
-    /// ```
+    /// Creates a quorum that needs `required` votes from `list`, or all of them if the list is
+    /// shorter. An empty list is [`State::Impossible`] from the start.
     #[must_use]
-    pub fn new(wanted: u32, list: &[NodeId]) -> Self {
+    pub fn new(required: u32, list: &[NodeId]) -> Self {
         let mut quorum = Self {
             needed: [0; 2],
             voters: Vec::with_capacity(list.len()),
         };
-        quorum.add_list(0, wanted, list);
+        quorum.add_list(0, required, list);
         quorum
     }
 
-    /// A count that needs so many from each of two lists.
-    ///
-    /// ```
-    /// use ringlab::store::model::quorum::{Quorum, State};
-    /// use ringlab::ring::NodeId;
-    /// let (leaves, stays, comes) = (NodeId(1), NodeId(2), NodeId(3));
-    /// let mut quorum = Quorum::over_two((1, &[leaves, stays]), (1, &[stays, comes]));
-    /// quorum.vote(leaves, true);
-    /// assert_eq!(quorum.state(), State::Pending);
-    /// quorum.vote(stays, true);
-    /// assert_eq!(quorum.state(), State::Reached);
-    /// ```
+    /// Creates a quorum that must be reached in both lists, each given with its required votes.
     #[must_use]
     pub fn over_two(
-        (wanted, list): (u32, &[NodeId]),
-        (wanted_too, other): (u32, &[NodeId]),
+        (required, list): (u32, &[NodeId]),
+        (other_required, other): (u32, &[NodeId]),
     ) -> Self {
-        let mut quorum = Self::new(wanted, list);
-        quorum.add_list(1, wanted_too, other);
+        let mut quorum = Self::new(required, list);
+        quorum.add_list(1, other_required, other);
         quorum
     }
 
-    /// Lets `fallback` answer in the place of `node`: from now on either's yes counts, once.
-    /// Whether it may: it is not asked already, so that every reply counted is another machine's.
+    /// Lets `fallback` vote on behalf of `node`. A yes from either or both counts as one vote.
     ///
-    /// ```
-    /// use ringlab::store::model::quorum::{Quorum, State};
-    /// use ringlab::ring::NodeId;
-    /// let (down, up, fallback) = (NodeId(1), NodeId(2), NodeId(3));
-    /// let mut quorum = Quorum::new(2, &[down, up]);
-    /// assert!(!quorum.stand_in(down, up), "it is asked already");
-    /// assert!(quorum.stand_in(down, fallback));
-    /// quorum.vote(up, true);
-    /// quorum.vote(fallback, true);
-    /// assert_eq!(quorum.state(), State::Reached);
-    /// ```
+    /// Returns `false` and does nothing if `fallback` is already a voter, so that every counted
+    /// vote comes from a different machine.
     pub fn stand_in(&mut self, node: NodeId, fallback: NodeId) -> bool {
-        let may = !self.has_voter(fallback);
-        if may {
+        let is_new = !self.has_voter(fallback);
+        if is_new {
             self.voters.push(Voter {
                 node: fallback,
-                place: node,
+                replica: node,
                 listed: [false; 2],
-                said: None,
+                vote: None,
             });
         }
-        may
+        is_new
     }
 
-    /// Counts what a node said; whether it is the first time and the node was asked.
-    ///
-    /// ```
-    /// use ringlab::{store::model::quorum::Quorum, ring::NodeId};
-    /// let mut quorum = Quorum::new(1, &[NodeId(1)]);
-    /// assert!(quorum.vote(NodeId(1), true) && !quorum.vote(NodeId(1), true));
-    /// assert!(!quorum.vote(NodeId(2), true), "nobody asked it");
-    /// ```
+    /// Records a vote. Returns `false` if `node` is not a voter or has already voted.
     pub fn vote(&mut self, node: NodeId, yes: bool) -> bool {
-        let asked = self.voters.iter_mut().find(|voter| voter.node == node);
-        match asked {
+        let entry = self.voters.iter_mut().find(|voter| voter.node == node);
+        match entry {
             Some(Voter {
-                said: said @ None, ..
+                vote: vote @ None, ..
             }) => {
-                *said = Some(yes);
+                *vote = Some(yes);
                 true
             }
             _ => false,
         }
     }
 
-    /// Counts all who said nothing yet as saying no: they will not be asked.
-    ///
-    /// ```
-    /// use ringlab::store::model::quorum::{Quorum, State};
-    /// let mut quorum = Quorum::new(1, &[ringlab::ring::NodeId(1)]);
-    /// quorum.give_up();
-    /// assert_eq!(quorum.state(), State::Impossible);
-    /// ```
+    /// Records a no for every node that has not voted, for when those nodes will not be asked.
     pub fn give_up(&mut self) {
         for voter in &mut self.voters {
-            voter.said.get_or_insert(false);
+            voter.vote.get_or_insert(false);
         }
     }
 
-    /// How it stands. O(N).
-    ///
-    /// ```
-    /// use ringlab::store::model::quorum::{Quorum, State};
-    /// use ringlab::ring::NodeId;
-    /// let mut quorum = Quorum::new(2, &[NodeId(1), NodeId(2)]);
-    /// quorum.vote(NodeId(1), false);
-    /// assert_eq!(quorum.state(), State::Impossible);
-    /// ```
+    /// Returns the outcome so far. O(N).
     #[must_use]
     pub fn state(&self) -> State {
         match [0, 1].map(|list| self.state_of(list)) {
@@ -181,189 +133,103 @@ impl Quorum {
         }
     }
 
-    /// Replies that are enough; over two lists, in the one that needs more.
-    ///
-    /// ```
-    /// use ringlab::{store::model::quorum::Quorum, ring::NodeId};
-    /// assert_eq!(Quorum::new(2, &[NodeId(1)]).needed(), 1, "there are no more");
-    /// ```
+    /// Returns the number of votes required; with two lists, the larger requirement.
     #[must_use]
     pub fn needed(&self) -> u32 {
         let [one, other] = self.needed;
         one.max(other)
     }
 
-    /// Replies counted towards [`Quorum::needed`]: as many as are not missing any more from the list
-    /// that lacks most.
-    ///
-    /// ```
-    /// use ringlab::{store::model::quorum::Quorum, ring::NodeId};
-    /// let mut quorum = Quorum::new(2, &[NodeId(1), NodeId(2)]);
-    /// quorum.vote(NodeId(2), true);
-    /// assert_eq!((quorum.counted(), quorum.needed()), (1, 2));
-    /// ```
+    /// Returns [`Quorum::needed`] minus the votes missing from the list that is furthest behind.
     #[must_use]
     pub fn counted(&self) -> u32 {
         self.needed() - self.missing(0).max(self.missing(1))
     }
 
-    /// The list that it was made with.
-    ///
-    /// ```
-    /// use ringlab::{store::model::quorum::Quorum, ring::NodeId};
-    /// let quorum = Quorum::over_two((1, &[NodeId(1)]), (1, &[NodeId(2)]));
-    /// assert!(quorum.first_list().eq([NodeId(1)]));
-    /// ```
+    /// Returns the replicas of the first list.
     pub fn first_list(&self) -> impl Iterator<Item = NodeId> {
         self.listed(0).map(|voter| voter.node)
     }
 
-    /// Everyone to ask, once each: in order of the lists, then fallbacks.
-    ///
-    /// ```
-    /// use ringlab::{store::model::quorum::Quorum, ring::NodeId};
-    /// let quorum = Quorum::over_two((1, &[NodeId(1)]), (1, &[NodeId(1), NodeId(2)]));
-    /// assert!(quorum.voters().eq([NodeId(1), NodeId(2)]));
-    /// ```
+    /// Returns each voter once: the replicas in list order, then the fallbacks.
     pub fn voters(&self) -> impl Iterator<Item = NodeId> + Clone {
         self.voters.iter().map(|voter| voter.node)
     }
 
-    /// Those of the lists who said yes.
-    ///
-    /// ```
-    /// use ringlab::{store::model::quorum::Quorum, ring::NodeId};
-    /// let mut quorum = Quorum::new(2, &[NodeId(1), NodeId(2)]);
-    /// quorum.vote(NodeId(1), false);
-    /// quorum.vote(NodeId(2), true);
-    /// assert!(quorum.for_it().eq([NodeId(2)]));
-    /// ```
+    /// Returns the replicas that voted yes, excluding fallbacks.
     pub fn for_it(&self) -> impl Iterator<Item = NodeId> {
-        let said_yes = |voter: &&Voter| voter.said == Some(true) && voter.place == voter.node;
-        self.voters.iter().filter(said_yes).map(|voter| voter.node)
+        let voted_yes = |voter: &&Voter| voter.vote == Some(true) && voter.replica == voter.node;
+        self.voters.iter().filter(voted_yes).map(|voter| voter.node)
     }
 
-    /// Fallbacks that said yes.
-    ///
-    /// ```
-    /// use ringlab::store::model::quorum::{Fallback, Quorum};
-    /// use ringlab::ring::NodeId;
-    /// let (place, node) = (NodeId(1), NodeId(2));
-    /// let mut quorum = Quorum::new(1, &[place]);
-    /// quorum.stand_in(place, node);
-    /// quorum.vote(node, true);
-    /// assert!(quorum.fallbacks_for_it().eq([Fallback { node, place }]));
-    /// ```
+    /// Returns the fallbacks that voted yes.
     pub fn fallbacks_for_it(&self) -> impl Iterator<Item = Fallback> {
-        let said_yes = |voter: &&Voter| voter.said == Some(true) && voter.place != voter.node;
+        let voted_yes = |voter: &&Voter| voter.vote == Some(true) && voter.replica != voter.node;
         let fallback = |voter: &Voter| Fallback {
             node: voter.node,
-            place: voter.place,
+            place: voter.replica,
         };
-        self.voters.iter().filter(said_yes).map(fallback)
+        self.voters.iter().filter(voted_yes).map(fallback)
     }
 
-    /// Whether a node is asked, or was.
-    ///
-    /// ```
-    /// use ringlab::{store::model::quorum::Quorum, ring::NodeId};
-    /// let quorum = Quorum::new(1, &[NodeId(1)]);
-    /// assert!(quorum.has_voter(NodeId(1)) && !quorum.has_voter(NodeId(2)));
-    /// ```
+    /// Returns whether `node` is one of the replicas or fallbacks.
     #[must_use]
     pub fn has_voter(&self, node: NodeId) -> bool {
         self.voters.iter().any(|voter| voter.node == node)
     }
 
-    /// Everyone on the lists, once each; no fallbacks.
-    ///
-    /// ```
-    /// use ringlab::{store::model::quorum::Quorum, ring::NodeId};
-    /// let mut quorum = Quorum::new(1, &[NodeId(1)]);
-    /// quorum.stand_in(NodeId(1), NodeId(2));
-    /// assert!(quorum.own_places().eq([NodeId(1)]));
-    /// ```
+    /// Returns each replica on the lists once, excluding fallbacks.
     pub fn own_places(&self) -> impl Iterator<Item = NodeId> {
-        let own = self.voters.iter().filter(|voter| voter.place == voter.node);
-        own.map(|voter| voter.place)
+        let replicas = self
+            .voters
+            .iter()
+            .filter(|voter| voter.replica == voter.node);
+        replicas.map(|voter| voter.replica)
     }
 
-    /// Places of the lists in which nobody has said yes.
-    ///
-    /// ```
-    /// use ringlab::{store::model::quorum::Quorum, ring::NodeId};
-    /// let mut quorum = Quorum::new(1, &[NodeId(1), NodeId(2)]);
-    /// quorum.vote(NodeId(1), true);
-    /// assert!(quorum.open_places().eq([NodeId(2)]));
-    /// ```
+    /// Returns the replicas that have no yes vote, either their own or a fallback's.
     pub fn open_places(&self) -> impl Iterator<Item = NodeId> {
-        let own = self.voters.iter().filter(|voter| voter.place == voter.node);
-        let open = own.filter(|voter| !self.is_won(voter));
-        open.map(|voter| voter.place)
+        let replicas = self
+            .voters
+            .iter()
+            .filter(|voter| voter.replica == voter.node);
+        let unacked = replicas.filter(|voter| !self.is_acked(voter));
+        unacked.map(|voter| voter.replica)
     }
 
-    /// Whether a fallback was asked in a place.
-    ///
-    /// ```
-    /// use ringlab::{store::model::quorum::Quorum, ring::NodeId};
-    /// let mut quorum = Quorum::new(1, &[NodeId(1)]);
-    /// quorum.stand_in(NodeId(1), NodeId(2));
-    /// assert!(quorum.has_fallback(NodeId(1)));
-    /// ```
+    /// Returns whether a fallback has been added for `replica`.
     #[must_use]
-    pub fn has_fallback(&self, place: NodeId) -> bool {
-        self.fallbacks().any(|voter| voter.place == place)
+    pub fn has_fallback(&self, replica: NodeId) -> bool {
+        self.fallbacks().any(|voter| voter.replica == replica)
     }
 
-    /// The same voters, of whom none has said anything.
-    ///
-    /// ```
-    /// use ringlab::store::model::quorum::{Quorum, State};
-    /// let mut quorum = Quorum::new(1, &[ringlab::ring::NodeId(1)]);
-    /// quorum.give_up();
-    /// assert_eq!(quorum.unanswered().state(), State::Pending);
-    /// ```
+    /// Returns a copy with the same voters and no votes.
     #[must_use]
     pub fn unanswered(&self) -> Self {
         let mut quorum = self.clone();
         for voter in &mut quorum.voters {
-            voter.said = None;
+            voter.vote = None;
         }
         quorum
     }
 
-    /// Those who said nothing yet.
-    ///
-    /// ```
-    /// use ringlab::{store::model::quorum::Quorum, ring::NodeId};
-    /// let mut quorum = Quorum::new(1, &[NodeId(1), NodeId(2)]);
-    /// quorum.vote(NodeId(1), true);
-    /// assert!(quorum.silent().eq([NodeId(2)]));
-    /// ```
+    /// Returns the voters that have not voted yet.
     pub fn silent(&self) -> impl Iterator<Item = NodeId> {
-        let silent = self.voters.iter().filter(|voter| voter.said.is_none());
-        silent.map(|voter| voter.node)
+        let pending = self.voters.iter().filter(|voter| voter.vote.is_none());
+        pending.map(|voter| voter.node)
     }
 
-    /// Whether everyone said something.
-    ///
-    /// ```
-    /// use ringlab::{store::model::quorum::Quorum, ring::NodeId};
-    /// let mut quorum = Quorum::new(1, &[NodeId(1)]);
-    /// assert!(!quorum.all_voted());
-    /// quorum.vote(NodeId(1), false);
-    /// assert!(quorum.all_voted());
-    /// ```
+    /// Returns whether every voter has voted.
     #[must_use]
     pub fn all_voted(&self) -> bool {
-        self.voters.iter().all(|voter| voter.said.is_some())
+        self.voters.iter().all(|voter| voter.vote.is_some())
     }
 
-    fn add_list(&mut self, list: usize, wanted: u32, nodes: &[NodeId]) {
-        self.needed[list] = wanted.min(nodes.len() as u32).max(1);
+    fn add_list(&mut self, list: usize, required: u32, nodes: &[NodeId]) {
+        self.needed[list] = required.min(nodes.len() as u32).max(1);
         for &node in nodes {
-            let known = self.voters.iter_mut().find(|voter| voter.node == node);
-            if let Some(voter) = known {
+            let existing = self.voters.iter_mut().find(|voter| voter.node == node);
+            if let Some(voter) = existing {
                 voter.listed[list] = true;
                 continue;
             }
@@ -371,68 +237,69 @@ impl Quorum {
             listed[list] = true;
             self.voters.push(Voter {
                 node,
-                place: node,
+                replica: node,
                 listed,
-                said: None,
+                vote: None,
             });
         }
     }
 
     fn state_of(&self, list: usize) -> State {
-        // Mostly there is no second list.
+        // Fast path: there is usually no second list.
         if self.needed[list] == 0 {
             return State::Reached;
         }
-        let (mut won, mut possible) = (0, 0);
+        let (mut acked, mut possible) = (0, 0);
         for voter in self.listed(list) {
-            let is_won = self.is_won(voter);
-            won += u32::from(is_won);
-            possible += u32::from(is_won || !self.is_lost(voter));
+            let is_acked = self.is_acked(voter);
+            acked += u32::from(is_acked);
+            possible += u32::from(is_acked || !self.is_rejected(voter));
         }
         if possible < self.needed[list] {
             State::Impossible
-        } else if won < self.needed[list] {
+        } else if acked < self.needed[list] {
             State::Pending
         } else {
             State::Reached
         }
     }
 
-    /// Replies that a list still lacks.
+    /// Returns the number of votes that `list` still needs.
     fn missing(&self, list: usize) -> u32 {
         if self.needed[list] == 0 {
             return 0;
         }
-        let yes = self.listed(list).filter(|voter| self.is_won(voter));
+        let yes = self.listed(list).filter(|voter| self.is_acked(voter));
         self.needed[list].saturating_sub(yes.count() as u32)
     }
 
-    /// The nodes on a list, in its order; of the second one those first that are on both.
+    /// Returns the voters on `list` in order. For the second list, nodes on both lists come first.
     fn listed(&self, list: usize) -> impl Iterator<Item = &Voter> {
         self.voters.iter().filter(move |voter| voter.listed[list])
     }
 
-    /// Whoever was asked and is on no list: they stand behind all others.
+    /// Returns the fallbacks, which are stored after all replicas.
     fn fallbacks(&self) -> impl Iterator<Item = &Voter> {
         let voters = self.voters.iter().rev();
         voters.take_while(|voter| voter.listed == [false; 2])
     }
 
-    /// Whether a node of a list said yes, or a fallback in its place.
-    fn is_won(&self, voter: &Voter) -> bool {
-        let yes = |other: &Voter| other.said == Some(true);
-        yes(voter) || self.in_place_of(voter).any(yes)
+    /// Returns whether the replica or one of its fallbacks voted yes.
+    fn is_acked(&self, voter: &Voter) -> bool {
+        let yes = |other: &Voter| other.vote == Some(true);
+        yes(voter) || self.fallbacks_of(voter).any(yes)
     }
 
-    /// Whether all of them said no.
-    fn is_lost(&self, voter: &Voter) -> bool {
-        let no = |other: &Voter| other.said == Some(false);
-        no(voter) && self.in_place_of(voter).all(no)
+    /// Returns whether the replica and all its fallbacks voted no.
+    fn is_rejected(&self, voter: &Voter) -> bool {
+        let no = |other: &Voter| other.vote == Some(false);
+        no(voter) && self.fallbacks_of(voter).all(no)
     }
 
-    fn in_place_of(&self, voter: &Voter) -> impl Iterator<Item = &Voter> {
-        let place = voter.place;
-        self.fallbacks().filter(move |other| other.place == place)
+    fn fallbacks_of(&self, voter: &Voter) -> impl Iterator<Item = &Voter> {
+        let replica = voter.replica;
+        self.fallbacks()
+            .filter(move |other| other.replica == replica)
     }
 }
 

@@ -1,7 +1,7 @@
-//! What an operator chooses for a cluster. It knows no node.
+//! Cluster settings, which an operator can change at run time.
 //!
-//! [`TABLE`] names every setting with its unit, bounds and default: texts, pages and errors are made from
-//! it. [`Settings`] is the same as a struct, for the code.
+//! [`TABLE`] lists each setting's name, unit, bounds and default, and drives parsing, error
+//! messages and the dashboard. [`Settings`] holds the values as typed fields.
 //!
 //! [`TABLE`]: crate::store::model::settings::TABLE
 //! [`Settings`]: crate::store::model::settings::Settings
@@ -35,19 +35,19 @@ pub use setting::Setting;
 pub use table::{Row, TABLE};
 pub use unit::Unit;
 
-/// How long a request waits for replies before it is answered as unreachable: many times a round
-/// trip, well below a person's patience.
+/// Default time after which a request fails as unreachable: many round trips, yet short for a
+/// waiting user.
 pub const REQUEST_DEADLINE: Duration = Duration::from_secs(1);
 
-/// How long a coordinator waits for a replica before it asks a fallback in its place, where
-/// quorums are sloppy: several round trips, so that a slow replica is not given up at once.
+/// Default time that a coordinator waits for a replica before trying a fallback, with sloppy
+/// quorums. It spans several round trips so that a slow replica is not abandoned at once.
 pub const FALLBACK_PATIENCE: Duration = Duration::from_millis(100);
 
-/// How long a tombstone stands before it may go: a day, as Garage's does. Cassandra's `gc_grace_seconds`
-/// is ten, but there no replica is asked.
+/// Default minimum age of a tombstone before it is purged: one day, as in Garage. Cassandra's
+/// `gc_grace_seconds` is ten days, but Cassandra does not confirm with the other replicas.
 pub const TOMBSTONE_GRACE: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// Settings of a cluster: the same on every node, but for a moment while a change spreads.
+/// The settings of a cluster. All nodes have the same values, except while a change propagates.
 ///
 /// ```
 /// use ringlab::store::model::settings::{Setting, Settings};
@@ -58,90 +58,89 @@ pub const TOMBSTONE_GRACE: Duration = Duration::from_secs(24 * 60 * 60);
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Settings {
-    /// How many replicas a key has, and how they are spread. A part of the layout, as are R and W:
-    /// a node goes by its layout's, these are what a cluster begins with.
+    /// The initial replication factor and zone policy. Like R and W, these belong to the layout,
+    /// and a running node uses its layout's values.
     pub replication: Replication,
-    /// Replies that a read waits for, at least 1; fewer replicas than that: all of them.
+    /// Replies required for a read: at least 1, and capped at the number of replicas.
     pub r: u32,
-    /// Replies that a write waits for, at least 1; fewer replicas than that: all of them.
+    /// Acknowledgements required for a write: at least 1, and capped at the number of replicas.
     pub w: u32,
-    /// Whose replies count.
+    /// Whether fallbacks count towards a quorum.
     pub strictness: Strictness,
-    /// When replicas that a read finds behind are told what they lack.
+    /// When a read updates stale replicas.
     pub read_repair: ReadRepair,
-    /// What becomes of concurrent versions.
+    /// How concurrent versions are resolved.
     pub merge: Merge,
-    /// A read asks R replicas, and the others when these take longer than this many of a hundred
-    /// reads took of late; 0: it asks all at once.
+    /// Percentile of recent read latency after which a read sent to R replicas is also sent to the
+    /// rest. With 0, a read goes to all replicas at once.
     pub hedge_percentile: u32,
-    /// How long a request waits for replies before it is answered as unreachable.
+    /// Time after which a request fails as unreachable.
     pub request_deadline: Duration,
-    /// How long a coordinator waits for a replica before it asks a fallback in its place, where
-    /// quorums are sloppy.
+    /// Fallback timeout: with sloppy quorums, how long a coordinator waits for a replica before
+    /// trying a fallback.
     pub fallback_patience: Duration,
-    /// Whether nodes watch each other. If not, everyone passes for up.
+    /// Whether failure detection is enabled. Without it, every node is assumed to be up.
     pub gossips: bool,
-    /// How nodes watch each other.
+    /// Failure detector parameters.
     pub gossip: GossipSettings,
-    /// Whether replicas compare themselves with each other.
+    /// Whether anti-entropy is enabled.
     pub compares: bool,
-    /// How replicas find out that they differ.
+    /// Anti-entropy parameters.
     pub anti_entropy: AntiEntropy,
-    /// Pairs of an actor and a counter that a new version's context keeps at most.
+    /// Maximum number of (actor, counter) pairs in the context of a new version.
     pub clock_pairs: u32,
-    /// Versions that may stand beside each other in a cell before it takes no new one.
+    /// Number of siblings at which a record accepts no more.
     pub siblings_max: u32,
-    /// Bytes of a value at most.
+    /// Maximum size of a value, in bytes.
     pub value_bytes_max: u64,
-    /// What is kept in the place of replicas that could not be reached.
+    /// Hinted handoff parameters.
     pub hints: HintSettings,
-    /// How long a tombstone stands unchanged before its nodes ask each other whether it may go.
-    /// Longer than a hint is kept.
+    /// How long a tombstone must stay unchanged before its replicas try to purge it. Must exceed
+    /// the hint lifetime.
     pub tombstone_grace: Duration,
-    /// A Bloom filter takes one absent key of so many for present.
+    /// Inverse of the Bloom filter false positive rate: 100 means 1%.
     pub filter_one_in: u32,
-    /// Bytes in memory that become a table.
+    /// Size at which a memtable is flushed to a table, in bytes.
     pub memtable_bytes: u64,
-    /// Bytes of a segment of the log before the next begins.
+    /// Size at which the write-ahead log starts a new segment, in bytes.
     pub log_segment_bytes: u64,
 }
 
-/// Whose replies count towards R and W.
+/// Which nodes count towards R and W.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Strictness {
-    /// Those of the key's own replicas: R + W > N reads what was written.
+    /// Only the key's replicas count. With R + W > N, reads see acknowledged writes.
     #[default]
     Strict,
-    /// Also those of fallbacks, which answer in the place of replicas that do not and hand over
-    /// later what they took (Dynamo, section 4.6): more is accepted, and a read may miss it.
+    /// Fallbacks count too, and hand off their writes later (Dynamo, section 4.6). More writes
+    /// succeed, but a read may miss them.
     Sloppy,
 }
 
-/// When replicas that a read finds behind are told what they lack. A read that finds none behind
-/// writes nothing.
+/// When a read updates stale replicas. A read that finds none writes nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ReadRepair {
-    /// After the answer (Dynamo, section 5).
+    /// Repair after replying to the client (Dynamo, section 5).
     #[default]
     Background,
-    /// Before it (Cassandra's default). Where 2R > N, what a read has shown every later one shows,
-    /// as long as the layout stays.
+    /// Repair before replying (Cassandra's default). With 2R > N, reads are monotonic as long as
+    /// the layout does not change.
     Blocking,
 }
 
-/// What becomes of versions that were written without knowledge of each other.
+/// How concurrent versions of a key are resolved.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Merge {
-    /// They stand beside each other until a client that has read them writes (Dynamo, section 4.4).
+    /// Keep all versions until a client that has read them overwrites them (Dynamo, section 4.4).
     #[default]
     Siblings,
-    /// One of them is answered, and the next write drops the others: fewer surprises, and writes
-    /// that were acknowledged are lost. The dropped ones are counted.
+    /// Return one version and drop the others on the next write. This is simpler for clients but
+    /// loses acknowledged writes. Dropped versions are counted.
     LastWriterWins,
 }
 
 impl Settings {
-    /// Three replicas, two of which answer: the paper's most common choice (section 6).
+    /// The defaults. N = 3 and R = W = 2 is the common configuration in Dynamo, section 6.
     pub const DEFAULT: Self = Self {
         replication: Replication {
             n: 3,
@@ -169,20 +168,14 @@ impl Settings {
         log_segment_bytes: 16 << 20,
     };
 
-    /// For one of a thousand nodes in one program: 256 KiB of memtable and of a segment of the log.
+    /// Settings for running a thousand nodes in one process: 256 KiB memtables and log segments.
     pub const SMALL: Self = Self {
         memtable_bytes: 256 << 10,
         log_segment_bytes: 256 << 10,
         ..Self::DEFAULT
     };
 
-    /// N, R and W, for a layout's first version.
-    ///
-    /// ```
-    /// use ringlab::store::model::settings::Settings;
-    /// let sizes = Settings::DEFAULT.sizes();
-    /// assert_eq!((sizes.replication.n, sizes.r, sizes.w), (3, 2, 2));
-    /// ```
+    /// Returns the quorum configuration for the initial layout.
     #[must_use]
     pub const fn sizes(&self) -> Sizes {
         Sizes {
@@ -192,46 +185,24 @@ impl Settings {
         }
     }
 
-    /// The same with the N, R and W of a layout.
-    ///
-    /// ```
-    /// use ringlab::store::model::settings::{Setting, Settings};
-    /// let of_five = Settings::DEFAULT.with(&[(Setting::N, 5)])?.sizes();
-    /// assert_eq!(Settings::SMALL.with_sizes(of_five).replication.n, 5);
-    /// # Ok::<(), ringlab::store::model::settings::SettingError>(())
-    /// ```
+    /// Returns these settings with the given quorum configuration.
     #[must_use]
-    pub const fn with_sizes(mut self, sizes: Sizes) -> Self {
-        (self.replication, self.r, self.w) = (sizes.replication, sizes.r, sizes.w);
+    pub const fn with_sizes(mut self, config: Sizes) -> Self {
+        (self.replication, self.r, self.w) = (config.replication, config.r, config.w);
         self
     }
 
-    /// The value of a setting, in its unit; of a choice, its place among the choices.
-    ///
-    /// ```
-    /// use ringlab::store::model::settings::{Setting, Settings};
-    /// assert_eq!(Settings::DEFAULT.get(Setting::R), 2);
-    /// assert_eq!(Setting::GossipInterval.row().unit.text(1_500), "1500 ms");
-    /// ```
+    /// Returns the value of `setting` in its unit. For a choice, this is the option's index.
     #[must_use]
     pub fn get(&self, setting: Setting) -> u64 {
         (setting.row().get)(self)
     }
 
-    /// The same with other values, all at once.
-    ///
-    /// ```
-    /// use ringlab::store::model::settings::{Setting, Settings};
-    /// let settings = Settings::DEFAULT.with(&[(Setting::N, 5), (Setting::R, 3)])?;
-    /// assert_eq!((settings.replication.n, settings.r), (5, 3));
-    /// let refused = Settings::DEFAULT.with(&[(Setting::R, 4)]).unwrap_err();
-    /// assert_eq!(refused.to_string(), "r is 4; it is at most 3, which is n");
-    /// # Ok::<(), ringlab::store::model::settings::SettingError>(())
-    /// ```
+    /// Returns these settings with all of `values` applied together.
     ///
     /// # Errors
     ///
-    /// [`SettingError`] when a value is out of its bounds, or two do not go together.
+    /// Returns a [`SettingError`] if a value is out of range or two settings conflict.
     pub fn with(mut self, values: &[(Setting, u64)]) -> Result<Self, SettingError> {
         for &(setting, value) in values {
             let row = setting.row();
@@ -242,18 +213,12 @@ impl Settings {
         Ok(self)
     }
 
-    /// Makes sure that every setting is within its bounds, and that they go together.
-    ///
-    /// ```
-    /// use ringlab::store::model::settings::Settings;
-    /// assert_eq!(Settings { r: 3, ..Settings::DEFAULT }.check(), Ok(()));
-    /// assert!(Settings { r: 4, ..Settings::DEFAULT }.check().is_err(), "of three replicas");
-    /// ```
+    /// Checks that all settings are in range and consistent with each other.
     ///
     /// # Errors
     ///
-    /// As [`Row::check`]; [`SettingError::AboveAnother`] when one is above what another leaves it.
-    /// Tells the first that is wrong.
+    /// Returns the first error from [`Row::check`], or [`SettingError::AboveAnother`] if a setting
+    /// exceeds a limit imposed by another.
     pub fn check(&self) -> Result<(), SettingError> {
         for row in &TABLE {
             row.check((row.get)(self))?;
@@ -272,11 +237,11 @@ impl Settings {
                 Setting::TombstoneGrace,
             ),
         ] {
-            let asked = self.get(setting);
-            if asked > most {
+            let value = self.get(setting);
+            if value > most {
                 return Err(SettingError::AboveAnother {
                     setting,
-                    asked,
+                    asked: value,
                     most,
                     by,
                 });

@@ -1,18 +1,18 @@
-//! Versions of a key's value: dots, version vectors, siblings (dotted version vectors). It knows
-//! no replicas, no messages.
+//! Causality tracking with dotted version vectors.
 //!
-//! Almeida, Baquero, Gonçalves, Preguiça, Fonte: "Scalable and Accurate Causality Tracking for
-//! Eventually Consistent Stores" (2014).
+//! See Almeida, Baquero, Gonçalves, Preguiça and Fonte, "Scalable and Accurate Causality Tracking
+//! for Eventually Consistent Stores" (2014).
 //!
-//! A vector says "all dots of this actor up to this counter". That is only true of what a reader
-//! saw when whoever sees a dot has also seen, or seen superseded, every earlier dot of that actor
-//! for that key. Two rules give it:
+//! A version vector entry covers all of an actor's dots up to a counter. This is accurate only if a
+//! reader that sees a dot has also seen, or seen superseded, every earlier dot of that actor for
+//! the key. Two rules ensure it:
 //!
-//! 1. The actor is a *replica of the key*, not any coordinator: it makes the new version in its
-//!    stored cell, and the whole cell travels, never the new version alone.
-//! 2. A replica that let a key go and received it again is a new actor, for it may have been
-//!    handed a cell without dots that it gave itself (the mistake of riak_kv#679). So is each hint
-//!    of a fallback, which forgets what it handed over.
+//! 1. Dots are assigned by a *replica of the key*, not by an arbitrary coordinator. The replica
+//!    adds the version to its stored record and sends the whole record, never the new version
+//!    alone.
+//! 2. A replica that drops a key and later regains it becomes a new actor, because the record it
+//!    receives may lack dots that it assigned (the bug in riak_kv#679). Each hint has its own actor
+//!    too, because a fallback deletes the hints it has delivered.
 
 mod bytes;
 mod context;
@@ -26,19 +26,21 @@ pub use self::context::{ClusterId, ContextError};
 pub(crate) use self::vector::SINCE_OF_HINT;
 pub use self::vector::{Actor, Dot, VersionVector};
 
-/// One write: never changed once made.
+/// An immutable version of a key, created by one write.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Version {
-    /// Its name.
+    /// The unique identifier of the write.
     pub dot: Dot,
-    /// What its writer had read: what it supersedes.
+    /// The versions that the writer had read, which this one supersedes.
     pub context: VersionVector,
-    /// What was written; `None` is a tombstone.
+    /// The value, or `None` for a tombstone.
     pub value: Option<Value>,
 }
 
-/// A cell: the versions of a key that do not supersede each other; none for a key never written.
-/// Cheap to clone: whoever was handed a cell shares it until there is another.
+/// A key's record: the versions that no other version supersedes. Empty if the key was never
+/// written.
+///
+/// Clones are cheap and share their versions until one is modified.
 ///
 /// ```
 /// use ringlab::store::model::pair::Value;
@@ -47,32 +49,25 @@ pub struct Version {
 /// let dot = |node| Dot { actor: Actor { node: NodeId(node), since: 1 }, counter: 1 };
 /// let (one, other) = (Value::new(b"one")?, Value::new(b"other")?);
 ///
-/// // Two writers who have read nothing.
-/// let mut cell = Siblings::default();
-/// cell.write(dot(1), VersionVector::default(), Some(one));
-/// cell.write(dot(2), VersionVector::default(), Some(other.clone()));
-/// assert_eq!(cell.values().count(), 2);
+/// // Two blind writes become siblings.
+/// let mut record = Siblings::default();
+/// record.write(dot(1), VersionVector::default(), Some(one));
+/// record.write(dot(2), VersionVector::default(), Some(other.clone()));
+/// assert_eq!(record.values().count(), 2);
 ///
-/// // One who has read both.
-/// cell.write(dot(3), cell.context(), Some(other.clone()));
-/// assert!(cell.values().eq([&other]));
+/// // A write that has read both replaces them.
+/// record.write(dot(3), record.context(), Some(other.clone()));
+/// assert!(record.values().eq([&other]));
 /// # Ok::<(), ringlab::store::model::pair::ValueTooLong>(())
 /// ```
 #[derive(Clone, Debug, Default, Eq, PartialOrd, Ord)]
 pub struct Siblings {
-    /// By dot.
+    /// Sorted by dot.
     versions: Arc<[Version]>,
 }
 
 impl Siblings {
-    /// The cell of a bulk-loaded row.
-    ///
-    /// ```
-    /// use ringlab::{store::model::pair::Value, store::model::version::Siblings};
-    /// let value = Value::new(b"42")?;
-    /// assert!(Siblings::loaded(value.clone()).values().eq([&value]));
-    /// # Ok::<(), ringlab::store::model::pair::ValueTooLong>(())
-    /// ```
+    /// Creates the record of a preloaded row: one version with [`Dot::LOADED`].
     #[must_use]
     pub fn loaded(value: Value) -> Self {
         let (dot, context) = (Dot::LOADED, VersionVector::default());
@@ -85,161 +80,110 @@ impl Siblings {
         }
     }
 
-    /// Takes all that `other` knows: commutative, associative, idempotent, as long as no context was cut.
-    /// O(siblings of both).
+    /// Merges `other` into this record, dropping superseded versions. O(siblings of both).
     ///
-    /// ```
-    /// use ringlab::store::model::pair::Value;
-    /// use ringlab::store::model::version::{Dot, Siblings};
-    /// let loaded = Siblings::loaded(Value::new(b"42")?);
-    /// let mut newer = loaded.clone();
-    /// newer.write(Dot { counter: 2, ..Dot::LOADED }, loaded.context(), None);
-    /// let mut replica = loaded;
-    /// replica.join(&newer);
-    /// assert_eq!(replica, newer);
-    /// # Ok::<(), ringlab::store::model::pair::ValueTooLong>(())
-    /// ```
+    /// The merge is commutative, associative and idempotent as long as no context was truncated.
     pub fn join(&mut self, other: &Self) {
         if Arc::ptr_eq(&self.versions, &other.versions) {
             return;
         }
-        let is_gone = |version: &Version| supersede(&other.versions, version.dot);
-        if self.versions.iter().all(is_gone) {
+        let is_superseded = |version: &Version| any_supersedes(&other.versions, version.dot);
+        if self.versions.iter().all(is_superseded) {
             self.versions = other.versions.clone();
             return;
         }
         let is_known = |version: &Version| self.knows(version.dot);
-        if !self.versions.iter().any(is_gone) && other.versions.iter().all(is_known) {
+        if !self.versions.iter().any(is_superseded) && other.versions.iter().all(is_known) {
             return;
         }
-        let stays = |version: &&Version| !is_gone(version);
-        let mut versions: Vec<Version> = self.versions.iter().filter(stays).cloned().collect();
+        let survives = |version: &&Version| !is_superseded(version);
+        let mut versions: Vec<Version> = self.versions.iter().filter(survives).cloned().collect();
         for version in &*other.versions {
-            if let Err(place) = place(&versions, version.dot)
-                && !supersede(&versions, version.dot)
+            if let Err(index) = find_dot(&versions, version.dot)
+                && !any_supersedes(&versions, version.dot)
             {
-                versions.insert(place, version.clone());
+                versions.insert(index, version.clone());
             }
         }
         self.versions = versions.into();
     }
 
-    /// Writes over what `context` has read. `dot` must be new, and its actor must have this cell
-    /// in its store. O(siblings).
+    /// Adds a version that supersedes those covered by `context`. O(siblings).
     ///
-    /// ```
-    /// use ringlab::store::model::version::{Dot, Siblings, VersionVector};
-    /// let mut cell = Siblings::default();
-    /// cell.write(Dot::LOADED, VersionVector::default(), None);
-    /// assert_eq!((cell.versions().len(), cell.values().count()), (1, 0), "a tombstone");
-    /// ```
+    /// The caller must supply a new `dot` whose actor stores this record.
     pub fn write(&mut self, dot: Dot, context: VersionVector, value: Option<Value>) {
         self.write_with(dot, context, value, usize::MAX);
     }
 
-    /// Writes over what `context` has read, and keeps so many actors of it; see
-    /// [`VersionVector::truncated`]. Only here, where a version is made, is a context ever cut: a
-    /// version never changes, so replicas that keep more or fewer agree (riak_kv cut what it
-    /// merged, and its replicas never did).
+    /// Adds a version like [`write`](Self::write), keeping at most `max_actors` entries of its
+    /// context. See [`VersionVector::truncated`].
     ///
-    /// ```
-    /// use ringlab::store::model::version::{Dot, Siblings, VersionVector};
-    /// let mut read = VersionVector::default();
-    /// read.include(Dot::LOADED);
-    /// let mut cell = Siblings::default();
-    /// cell.write_with(Dot { counter: 2, ..Dot::LOADED }, read, None, 0);
-    /// assert!(cell.versions()[0].context.is_empty());
-    /// ```
+    /// Contexts are truncated only here, when a version is created. Versions are immutable, so
+    /// replicas with different limits still converge. (riak_kv truncated on merge, which kept its
+    /// replicas from converging.)
     pub fn write_with(
         &mut self,
         dot: Dot,
         context: VersionVector,
         value: Option<Value>,
-        actors: usize,
+        max_actors: usize,
     ) {
-        let stays = |version: &&Version| !context.includes(version.dot);
-        let mut versions: Vec<Version> = self.versions.iter().filter(stays).cloned().collect();
-        let place = place(&versions, dot)
-            .expect_err("a dot is given once: the caller counts and never repeats");
-        let is_here = |actor| {
+        let survives = |version: &&Version| !context.includes(version.dot);
+        let mut versions: Vec<Version> = self.versions.iter().filter(survives).cloned().collect();
+        let index = find_dot(&versions, dot).expect_err("the caller never reuses a dot");
+        let has_version = |actor| {
             self.versions
                 .iter()
                 .any(|version| version.dot.actor == actor)
         };
         let version = Version {
             dot,
-            context: context.truncated(actors, dot.actor, is_here),
+            context: context.truncated(max_actors, dot.actor, has_version),
             value,
         };
-        versions.insert(place, version);
+        versions.insert(index, version);
         self.versions = versions.into();
     }
 
-    /// The largest counter of an actor that a writer of these versions had read, or 0.
+    /// Returns the highest counter of `actor` in any version's context, or 0.
     pub(crate) fn counter_of(&self, actor: Actor) -> u64 {
-        let read = self.versions.iter();
-        let read = read.map(|version| version.context.counter_of(actor));
-        read.max().unwrap_or_default()
+        let versions = self.versions.iter();
+        let counters = versions.map(|version| version.context.counter_of(actor));
+        counters.max().unwrap_or_default()
     }
 
-    /// Versions that a reader of `context` has not read.
-    ///
-    /// ```
-    /// use ringlab::store::model::pair::Value;
-    /// use ringlab::store::model::version::{Dot, Siblings, VersionVector};
-    /// let cell = Siblings::loaded(Value::new(b"42")?);
-    /// assert!(cell.unread(&VersionVector::default()).eq([Dot::LOADED]));
-    /// assert_eq!(cell.unread(&cell.context()).count(), 0);
-    /// # Ok::<(), ringlab::store::model::pair::ValueTooLong>(())
-    /// ```
+    /// Returns the dots of the versions that `context` does not cover.
     pub fn unread(&self, context: &VersionVector) -> impl Iterator<Item = Dot> {
         let dots = self.versions.iter().map(|version| version.dot);
         dots.filter(|&dot| !context.includes(dot))
     }
 
-    /// One of the versions, the same on every replica that has the same ones, as if its writer had
-    /// read all others: the one with the highest counter, then of the highest actor. No clock is
-    /// asked, for clocks that differ would only seem to know which was the last.
+    /// Resolves the siblings to one version whose context covers all the others.
     ///
-    /// ```
-    /// use ringlab::store::model::version::{Dot, Siblings, VersionVector};
-    /// let second = Dot { counter: 2, ..Dot::LOADED };
-    /// let mut cell = Siblings::default();
-    /// cell.write(second, VersionVector::default(), None);
-    /// cell.write(Dot::LOADED, VersionVector::default(), None);
-    /// let last = cell.last_alone();
-    /// assert!(last.versions().iter().map(|version| version.dot).eq([second]));
-    /// assert!(last.knows(Dot::LOADED));
-    /// ```
+    /// The highest counter wins, then the highest actor, so replicas with the same versions agree.
+    /// Timestamps are not used, because skewed clocks cannot tell which write was last.
     #[must_use]
     pub fn last_alone(&self) -> Self {
         let versions = self.versions.iter();
-        let last = versions.max_by_key(|version| (version.dot.counter, version.dot.actor));
-        let Some(last) = last else {
+        let winner = versions.max_by_key(|version| (version.dot.counter, version.dot.actor));
+        let Some(winner) = winner else {
             return Self::default();
         };
-        let mut context = last.context.clone();
-        for other in self.versions.iter().filter(|other| other.dot != last.dot) {
+        let mut context = winner.context.clone();
+        for other in self.versions.iter().filter(|other| other.dot != winner.dot) {
             context.join(&other.context);
             context.include(other.dot);
         }
         let version = Version {
             context,
-            ..last.clone()
+            ..winner.clone()
         };
         Self {
             versions: Arc::new([version]),
         }
     }
 
-    /// What a reader of this cell has read, and carries into its next write.
-    ///
-    /// ```
-    /// use ringlab::store::model::pair::Value;
-    /// use ringlab::store::model::version::{Dot, Siblings};
-    /// assert!(Siblings::loaded(Value::new(b"42")?).context().includes(Dot::LOADED));
-    /// # Ok::<(), ringlab::store::model::pair::ValueTooLong>(())
-    /// ```
+    /// Returns the causal context that a reader of this record passes to its next write.
     #[must_use]
     pub fn context(&self) -> VersionVector {
         let mut context = VersionVector::default();
@@ -250,91 +194,58 @@ impl Siblings {
         context
     }
 
-    /// The versions, by dot.
-    ///
-    /// ```
-    /// use ringlab::store::model::pair::Value;
-    /// use ringlab::store::model::version::{Dot, Siblings};
-    /// assert_eq!(Siblings::loaded(Value::new(b"42")?).versions()[0].dot, Dot::LOADED);
-    /// # Ok::<(), ringlab::store::model::pair::ValueTooLong>(())
-    /// ```
+    /// Returns the versions, sorted by dot.
     #[must_use]
     pub fn versions(&self) -> &[Version] {
         &self.versions
     }
 
-    /// The values, without tombstones; none when the key is not there.
-    ///
-    /// ```
-    /// use ringlab::{store::model::pair::Value, store::model::version::Siblings};
-    /// let values: Vec<_> = Siblings::loaded(Value::new(b"42")?).values().cloned().collect();
-    /// assert_eq!(values[0].bytes(), b"42");
-    /// # Ok::<(), ringlab::store::model::pair::ValueTooLong>(())
-    /// ```
+    /// Returns the values, skipping tombstones. An absent or deleted key has none.
     pub fn values(&self) -> impl Iterator<Item = &Value> {
         self.versions
             .iter()
             .filter_map(|version| version.value.as_ref())
     }
 
-    /// What its values take, in bytes.
-    ///
-    /// ```
-    /// use ringlab::{store::model::pair::Value, store::model::version::Siblings};
-    /// assert_eq!(Siblings::loaded(Value::new(b"42")?).bytes(), 2);
-    /// # Ok::<(), ringlab::store::model::pair::ValueTooLong>(())
-    /// ```
+    /// Returns the total size of the values, in bytes.
     #[must_use]
     pub fn bytes(&self) -> u64 {
         self.values().map(|value| value.bytes().len() as u64).sum()
     }
 
-    /// Whether the key was never written.
-    ///
-    /// ```
-    /// assert!(ringlab::store::model::version::Siblings::default().is_empty());
-    /// ```
+    /// Returns whether the record has no versions, not even a tombstone.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.versions.is_empty()
     }
 
-    /// Whether it holds `dot` or knows a version that supersedes it.
-    ///
-    /// ```
-    /// use ringlab::store::model::pair::Value;
-    /// use ringlab::store::model::version::{Dot, Siblings};
-    /// let mut cell = Siblings::loaded(Value::new(b"42")?);
-    /// cell.write(Dot { counter: 2, ..Dot::LOADED }, cell.context(), None);
-    /// assert!(cell.knows(Dot::LOADED), "what replaced it is there");
-    /// # Ok::<(), ringlab::store::model::pair::ValueTooLong>(())
-    /// ```
+    /// Returns whether the record contains or supersedes `dot`.
     #[must_use]
     pub fn knows(&self, dot: Dot) -> bool {
-        self.place(dot).is_ok() || self.supersedes(dot)
+        self.find_dot(dot).is_ok() || self.supersedes(dot)
     }
 
     fn supersedes(&self, dot: Dot) -> bool {
-        supersede(&self.versions, dot)
+        any_supersedes(&self.versions, dot)
     }
 
-    fn place(&self, dot: Dot) -> Result<usize, usize> {
-        place(&self.versions, dot)
+    fn find_dot(&self, dot: Dot) -> Result<usize, usize> {
+        find_dot(&self.versions, dot)
     }
 }
 
 impl PartialEq for Siblings {
-    /// Replicas mostly share a cell: then nothing of it is read.
+    /// Compares pointers first, because replicas usually share the allocation.
     fn eq(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.versions, &other.versions) || self.versions == other.versions
     }
 }
 
-fn supersede(versions: &[Version], dot: Dot) -> bool {
+fn any_supersedes(versions: &[Version], dot: Dot) -> bool {
     versions.iter().any(|version| version.context.includes(dot))
 }
 
-fn place(versions: &[Version], dot: Dot) -> Result<usize, usize> {
+fn find_dot(versions: &[Version], dot: Dot) -> Result<usize, usize> {
     versions.binary_search_by_key(&dot, |version| version.dot)
 }
 

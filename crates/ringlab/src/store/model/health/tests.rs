@@ -1,4 +1,4 @@
-//! The laws of words about a node, on random ones.
+//! Property tests of status merging.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -12,7 +12,7 @@ const CASES: u32 = 2_000;
 
 fn status() -> impl Strategy<Value = Status> {
     let health = prop_oneof![Just(Health::Up), Just(Health::Suspect), Just(Health::Down)];
-    // Few incarnations, so that equal ones meet.
+    // A small range makes equal incarnations likely.
     (0..4_u64, health).prop_map(|(incarnation, health)| Status {
         incarnation,
         health,
@@ -21,45 +21,49 @@ fn status() -> impl Strategy<Value = Status> {
 
 type Join = fn(Status, Status) -> Status;
 
-fn is_a_join((a, b, c): (Status, Status, Status), join: Join) -> Result<(), TestCaseError> {
+fn check_join_laws((a, b, c): (Status, Status, Status), join: Join) -> Result<(), TestCaseError> {
     prop_assert_eq!(join(a, b), join(b, a), "commutative");
     prop_assert_eq!(join(join(a, b), c), join(a, join(b, c)), "associative");
     prop_assert_eq!(join(a, a), a, "idempotent");
-    prop_assert!(join(a, b) >= a && join(a, b) >= b, "never goes back");
-    prop_assert_eq!(join(a, Status::default()), a, "at first nothing is said");
+    prop_assert!(join(a, b) >= a && join(a, b) >= b, "monotonic");
+    prop_assert_eq!(join(a, Status::default()), a, "the default is the identity");
     Ok(())
 }
 
 #[test]
-fn words_about_a_node_are_joined() {
-    let words = (status(), status(), status());
-    holds("words_about_a_node_are_joined", CASES, words, |words| {
-        is_a_join(words, Status::join)
+fn join_obeys_semilattice_laws() {
+    let statuses = (status(), status(), status());
+    holds("join_obeys_semilattice_laws", CASES, statuses, |statuses| {
+        check_join_laws(statuses, Status::join)
     });
 }
 
 #[test]
-fn to_believe_the_last_who_spoke_is_caught() {
-    let words = (status(), status(), status());
-    assert!(is_broken(CASES, words, |words| {
-        is_a_join(words, |_, last| last)
+fn detects_order_dependent_join() {
+    let statuses = (status(), status(), status());
+    assert!(is_broken(CASES, statuses, |statuses| {
+        check_join_laws(statuses, |_, last| last)
     }));
 }
 
 #[test]
-fn a_node_has_the_last_word_about_itself() {
-    holds("a_node_has_the_last_word", CASES, status(), |said| {
-        let refuted = said.refuted();
+fn refutation_wins() {
+    holds("refutation_wins", CASES, status(), |reported| {
+        let refuted = reported.refuted();
         prop_assert_eq!(refuted.health, Health::Up);
-        prop_assert_eq!(said.join(refuted), refuted);
-        let earlier = refuted.incarnation > said.incarnation;
-        prop_assert_eq!(earlier, said.health != Health::Up, "no more than it takes");
+        prop_assert_eq!(reported.join(refuted), refuted);
+        let incremented = refuted.incarnation > reported.incarnation;
+        prop_assert_eq!(
+            incremented,
+            reported.health != Health::Up,
+            "increments only when needed"
+        );
         Ok(())
     });
 }
 
 #[test]
-fn bad_news_of_an_earlier_incarnation_is_old_news() {
+fn orders_by_incarnation_then_severity() {
     let (up, down) = (
         Status {
             incarnation: 3,

@@ -1,34 +1,36 @@
-//! Every way that up to six nodes in two lists can answer, against counting by hand.
+//! Exhaustive tests of quorum counting over five nodes, against a naive reference.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
+use crate::codec::Reader;
+use crate::store::model::settings::Settings;
 
 const NODES: u32 = 5;
 
 fn lists() -> Vec<Vec<NodeId>> {
-    let in_it = |mask: u32| (0..NODES).filter(move |node| mask >> node & 1 == 1);
+    let members = |mask: u32| (0..NODES).filter(move |node| mask >> node & 1 == 1);
     (0..1 << NODES)
-        .map(|mask| in_it(mask).map(NodeId).collect())
+        .map(|mask| members(mask).map(NodeId).collect())
         .collect()
 }
 
-/// Each node said nothing, yes or no: by digits in base 3.
+/// Decodes each base-3 digit of `number` as a node's vote: none, yes or no.
 fn votes(number: u32) -> Vec<Option<bool>> {
     let digit = |node| number / 3_u32.pow(node) % 3;
     let vote = |node| [None, Some(true), Some(false)][digit(node) as usize];
     (0..NODES).map(vote).collect()
 }
 
-/// The dumb version: tries every way the silent ones may still answer.
-fn dumb(sides: &[(u32, &[NodeId])], votes: &[Option<bool>]) -> State {
+/// Computes the expected state from the votes cast and the best case for the remaining ones.
+fn reference_state(sides: &[(u32, &[NodeId])], votes: &[Option<bool>]) -> State {
     let reached = |votes: &[Option<bool>]| {
-        sides.iter().all(|(wanted, side)| {
+        sides.iter().all(|(required, side)| {
             let yes = side
                 .iter()
                 .filter(|node| votes[node.0 as usize] == Some(true));
-            yes.count() >= (*wanted as usize).min(side.len()).max(1)
+            yes.count() >= (*required as usize).min(side.len()).max(1)
         })
     };
     let best: Vec<_> = votes
@@ -52,13 +54,17 @@ fn counted(mut quorum: Quorum, votes: &[Option<bool>]) -> Quorum {
 }
 
 #[test]
-fn one_list_is_counted_like_the_dumb_version() {
+fn single_list_matches_reference() {
     for list in lists() {
-        for (wanted, number) in (1..=4).flat_map(|w| (0..3_u32.pow(NODES)).map(move |n| (w, n))) {
+        for (required, number) in (1..=4).flat_map(|w| (0..3_u32.pow(NODES)).map(move |n| (w, n))) {
             let votes = votes(number);
-            let quorum = counted(Quorum::new(wanted, &list), &votes);
-            let expected = dumb(&[(wanted, &list)], &votes);
-            assert_eq!(quorum.state(), expected, "{wanted} of {list:?}: {votes:?}");
+            let quorum = counted(Quorum::new(required, &list), &votes);
+            let expected = reference_state(&[(required, &list)], &votes);
+            assert_eq!(
+                quorum.state(),
+                expected,
+                "{required} of {list:?}: {votes:?}"
+            );
             assert_eq!(
                 quorum.counted() == quorum.needed(),
                 expected == State::Reached
@@ -68,25 +74,25 @@ fn one_list_is_counted_like_the_dumb_version() {
 }
 
 #[test]
-fn two_lists_are_counted_like_the_dumb_version() {
-    let three = |list: &&Vec<NodeId>| list.len() == 3 || list.len() == 1;
-    for old in lists().iter().filter(three) {
-        for new in lists().iter().filter(three) {
-            let wanted = |number| [(2, 2), (1, 3), (3, 2)][number as usize % 3];
+fn joint_quorum_matches_reference() {
+    let is_tested = |list: &&Vec<NodeId>| list.len() == 3 || list.len() == 1;
+    for old in lists().iter().filter(is_tested) {
+        for new in lists().iter().filter(is_tested) {
+            let required = |number| [(2, 2), (1, 3), (3, 2)][number as usize % 3];
             for number in 0..3_u32.pow(NODES) {
-                let (w, w_too) = wanted(number / 7);
+                let (w, new_w) = required(number / 7);
                 let votes = votes(number);
-                let quorum = counted(Quorum::over_two((w, old), (w_too, new)), &votes);
-                let expected = dumb(&[(w, old), (w_too, new)], &votes);
+                let quorum = counted(Quorum::over_two((w, old), (new_w, new)), &votes);
+                let expected = reference_state(&[(w, old), (new_w, new)], &votes);
                 assert_eq!(quorum.state(), expected, "{old:?} {new:?}: {votes:?}");
             }
         }
     }
 }
 
-/// The dumb version is no mirror of the clever one: a count over the union is caught.
+/// Shows that the reference can tell a joint quorum from one quorum over the union.
 #[test]
-fn counting_the_union_once_is_caught() {
+fn detects_counting_over_union() {
     let (old, new) = (
         [NodeId(0), NodeId(1), NodeId(2)],
         [NodeId(0), NodeId(3), NodeId(4)],
@@ -94,13 +100,14 @@ fn counting_the_union_once_is_caught() {
     let union: Vec<NodeId> = (0..NODES).map(NodeId).collect();
     let differs = (0..3_u32.pow(NODES)).any(|number| {
         let votes = votes(number);
-        counted(Quorum::new(2, &union), &votes).state() != dumb(&[(2, &old), (2, &new)], &votes)
+        counted(Quorum::new(2, &union), &votes).state()
+            != reference_state(&[(2, &old), (2, &new)], &votes)
     });
     assert!(differs);
 }
 
 #[test]
-fn a_node_votes_once_and_strangers_do_not() {
+fn ignores_duplicate_and_unknown_votes() {
     let mut quorum = Quorum::new(2, &[NodeId(0), NodeId(1)]);
     assert!(quorum.vote(NodeId(0), true));
     assert!(!quorum.vote(NodeId(0), true) && !quorum.vote(NodeId(7), true));
@@ -108,16 +115,36 @@ fn a_node_votes_once_and_strangers_do_not() {
 }
 
 #[test]
-fn nobody_to_ask_is_impossible_and_more_than_all_is_all() {
+fn giving_up_rejects_pending_votes() {
+    let mut quorum = Quorum::new(2, &[NodeId(0), NodeId(1)]);
+    quorum.vote(NodeId(0), true);
+    assert!(!quorum.all_voted() && quorum.silent().eq([NodeId(1)]));
+    quorum.give_up();
+    assert!(quorum.all_voted());
+    assert_eq!(quorum.state(), State::Impossible);
+}
+
+#[test]
+fn config_encoding_is_stable_and_validated() {
+    let config = Settings::DEFAULT.sizes();
+    let mut bytes = Vec::new();
+    config.encode(&mut bytes);
+    assert_eq!(bytes, [3, 2, 2, 0]);
+    assert_eq!(Sizes::decode(&mut Reader::new(&bytes)), Ok(config));
+    assert!(Sizes::decode(&mut Reader::new(&[3, 4, 3, 0])).is_err());
+}
+
+#[test]
+fn handles_empty_and_short_lists() {
     assert_eq!(Quorum::new(2, &[]).state(), State::Impossible);
     let mut alone = Quorum::new(3, &[NodeId(1)]);
     alone.vote(NodeId(1), true);
     assert_eq!(alone.state(), State::Reached);
 }
 
-/// A fallback's yes counts in one place, once, whatever the node itself says.
+/// A fallback's yes counts once, for one replica, regardless of that replica's own vote.
 #[test]
-fn fallbacks_are_counted_like_the_dumb_version() {
+fn fallbacks_match_reference() {
     let list = [NodeId(0), NodeId(1), NodeId(2)];
     for number in 0..3_u32.pow(NODES) {
         let votes = votes(number);
@@ -129,20 +156,21 @@ fn fallbacks_are_counted_like_the_dumb_version() {
             (Some(false), Some(false)) => Some(false),
             _ => None,
         };
-        let places = [votes[0], either(1, 3), either(2, 4), None, None];
-        assert_eq!(quorum.state(), dumb(&[(2, &list)], &places), "{votes:?}");
+        let effective = [votes[0], either(1, 3), either(2, 4), None, None];
+        assert_eq!(
+            quorum.state(),
+            reference_state(&[(2, &list)], &effective),
+            "{votes:?}"
+        );
     }
 }
 
 #[test]
-fn a_fallback_is_another_machine() {
+fn fallback_must_be_new_voter() {
     let mut quorum = Quorum::new(2, &[NodeId(0), NodeId(1), NodeId(2)]);
-    assert!(!quorum.stand_in(NodeId(2), NodeId(1)), "it is a replica");
+    assert!(!quorum.stand_in(NodeId(2), NodeId(1)), "already a replica");
     assert!(quorum.stand_in(NodeId(2), NodeId(3)));
-    assert!(
-        !quorum.stand_in(NodeId(1), NodeId(3)),
-        "it stands in already"
-    );
+    assert!(!quorum.stand_in(NodeId(1), NodeId(3)), "already a fallback");
     quorum.vote(NodeId(0), true);
     quorum.vote(NodeId(3), true);
     assert_eq!(quorum.for_it().collect::<Vec<_>>(), [NodeId(0)]);
@@ -154,17 +182,17 @@ fn a_fallback_is_another_machine() {
 }
 
 #[test]
-fn open_places_want_a_fallback() {
+fn tracks_unacked_replicas() {
     let mut quorum = Quorum::new(2, &[NodeId(0), NodeId(1), NodeId(2)]);
-    let open = |quorum: &Quorum| quorum.open_places().map(|node| node.0).collect::<Vec<_>>();
-    assert_eq!(open(&quorum), [0, 1, 2]);
+    let unacked = |quorum: &Quorum| quorum.open_places().map(|node| node.0).collect::<Vec<_>>();
+    assert_eq!(unacked(&quorum), [0, 1, 2]);
     quorum.vote(NodeId(0), true);
     quorum.vote(NodeId(1), false);
-    assert_eq!(open(&quorum), [1, 2]);
+    assert_eq!(unacked(&quorum), [1, 2]);
     quorum.stand_in(NodeId(1), NodeId(3));
-    assert_eq!(open(&quorum), [1, 2], "its fallback is silent, too");
+    assert_eq!(unacked(&quorum), [1, 2], "the fallback has not voted");
     assert!(quorum.has_fallback(NodeId(1)) && !quorum.has_fallback(NodeId(2)));
     quorum.vote(NodeId(3), true);
-    assert_eq!(open(&quorum), [2]);
-    assert_eq!(open(&quorum.unanswered()), [0, 1, 2]);
+    assert_eq!(unacked(&quorum), [2]);
+    assert_eq!(unacked(&quorum.unanswered()), [0, 1, 2]);
 }

@@ -1,15 +1,9 @@
-//! What settings are, and where their defaults come from: beside the table, for who shows neither is to
-//! load neither.
+//! Human-readable descriptions of the settings and the sources of their defaults.
 
 use super::Setting;
 
 impl Setting {
-    /// Where its default comes from: a paper with the section, a system, or ourselves.
-    ///
-    /// ```
-    /// use ringlab::store::model::settings::Setting;
-    /// assert_eq!(Setting::R.source(), "Dynamo, section 6");
-    /// ```
+    /// Returns the source of the default value: a paper, another system or a short rationale.
     #[must_use]
     pub const fn source(self) -> &'static str {
         match self {
@@ -17,7 +11,7 @@ impl Setting {
             Self::R => "Dynamo, section 6",
             Self::W => "Dynamo, section 6",
             Self::Spread => "Dynamo, section 4.3",
-            Self::Strictness => "ours: strict unless asked for; Dynamo, section 4.6, is sloppy",
+            Self::Strictness => "strict by default; Dynamo, section 4.6, is sloppy",
             Self::ReadRepair => "Dynamo, section 5; Cassandra blocks",
             Self::Merge => "Dynamo, section 4.4",
             Self::HedgePercentile => {
@@ -25,80 +19,77 @@ impl Setting {
             }
             Self::RequestDeadline => "many round trips; Cassandra waits 2 to 5 s, Riak 60 s",
             Self::FallbackPatience => "several round trips",
-            Self::Gossip => "off: a driver switches it on",
+            Self::Gossip => "off until the application enables it",
             Self::GossipInterval => "memberlist, Dynamo section 4.8.1, Cassandra: 1 s",
             Self::ProbeTimeout => "memberlist",
             Self::IndirectProbes => "memberlist",
             Self::SuspicionMultiplier => "memberlist",
-            Self::AntiEntropy => "off: a driver switches it on",
+            Self::AntiEntropy => "off until the application enables it",
             Self::AntiEntropyInterval => "Garage: 10 min; Riak: 8 min",
             Self::BucketCount => "the width of a level of Riak's hashtree",
             Self::ClockPairs => "Riak's small_vclock: 50; Dynamo, section 4.4: say 10",
             Self::SiblingsMax => "Riak's max_siblings",
-            Self::ValueBytesMax => "what a cell can hold here; Riak's object limit is 50 MB",
-            Self::HintsMax => "memory of a node",
-            Self::HintBytesMax => "memory of a node",
-            Self::HintsPerRound => "ours: what an hour left is handed over in as long",
-            Self::HintInterval => "as often as gossip",
+            Self::ValueBytesMax => "the largest supported value; Riak's object limit is 50 MB",
+            Self::HintsMax => "limited by node memory",
+            Self::HintBytesMax => "limited by node memory",
+            Self::HintsPerRound => "sized to deliver an hour's backlog in about an hour",
+            Self::HintInterval => "same as the gossip interval",
             Self::HintLifetime => "Cassandra's max_hint_window",
-            Self::TombstoneGrace => "Garage: 24 h; Cassandra, which asks no replica: 10 days",
+            Self::TombstoneGrace => {
+                "Garage: 24 h; Cassandra, without replica confirmation: 10 days"
+            }
             Self::FilterOneIn => "Cassandra's bloom_filter_fp_chance: 0.01",
-            Self::MemtableBytes => "memory of a node",
-            Self::LogSegmentBytes => "as a memtable; Cassandra's is 32 MiB",
+            Self::MemtableBytes => "limited by node memory",
+            Self::LogSegmentBytes => "same as the memtable; Cassandra uses 32 MiB",
         }
     }
 
-    /// What it is.
-    ///
-    /// ```
-    /// use ringlab::store::model::settings::Setting;
-    /// assert_eq!(Setting::R.about(), "replies that a read waits for");
-    /// ```
+    /// Returns a one-line description of the setting.
     #[must_use]
     pub const fn about(self) -> &'static str {
         match self {
-            Self::N => "nodes that hold a key",
-            Self::R => "replies that a read waits for",
-            Self::W => "acknowledgements that a write waits for",
-            Self::Spread => "which nodes hold a key: the next ones, or first one of each zone",
-            Self::Strictness => "whether replies of fallbacks count",
-            Self::ReadRepair => {
-                "when a read tells replicas what they lack: after its answer, or before"
+            Self::N => "number of replicas of each key",
+            Self::R => "replies required for a read",
+            Self::W => "acknowledgements required for a write",
+            Self::Spread => {
+                "replica selection: the next nodes on the ring, or distinct zones first"
             }
-            Self::Merge => "what becomes of concurrent versions",
+            Self::Strictness => "whether fallbacks count towards a quorum",
+            Self::ReadRepair => "whether a read repairs stale replicas after or before replying",
+            Self::Merge => "how concurrent versions are resolved",
             Self::HedgePercentile => {
-                "a read asks R replicas first, and the others after this percentile of recent reads; 0: all at once"
+                "latency percentile after which a read asks more than R replicas; 0 asks all at once"
             }
             Self::RequestDeadline => "how long a request waits for replies",
-            Self::FallbackPatience => "how long a replica is waited for before a fallback is asked",
-            Self::Gossip => "whether nodes watch each other",
-            Self::GossipInterval => "how often a node probes another",
+            Self::FallbackPatience => "how long to wait for a replica before trying a fallback",
+            Self::Gossip => "whether failure detection is enabled",
+            Self::GossipInterval => "time between a node's probes",
             Self::ProbeTimeout => {
-                "how long an answer to a probe may take; at most half a gossip-interval"
+                "how long to wait for a probe reply; at most half of gossip-interval"
             }
-            Self::IndirectProbes => "others that probe a node which does not answer",
+            Self::IndirectProbes => "number of peers asked to probe an unresponsive node",
             Self::SuspicionMultiplier => {
-                "tolerance: a suspect is down after this times log4(nodes) periods"
+                "a suspect is marked down after this times log4(nodes) gossip intervals"
             }
-            Self::AntiEntropy => "whether replicas compare themselves",
-            Self::AntiEntropyInterval => "from one comparison that a node begins to the next",
-            Self::BucketCount => "leaves of a Merkle tree, a power of two",
-            Self::ClockPairs => "pairs that the context of a new version keeps at most",
-            Self::SiblingsMax => "versions beside each other before a cell takes no new one",
-            Self::ValueBytesMax => "the largest value",
-            Self::HintsMax => "hints that a node keeps",
-            Self::HintBytesMax => "bytes of values in them",
+            Self::AntiEntropy => "whether replicas synchronize in the background",
+            Self::AntiEntropyInterval => "time between the exchanges that a node starts",
+            Self::BucketCount => "number of Merkle tree leaves; a power of two",
+            Self::ClockPairs => "maximum number of entries in a new version's context",
+            Self::SiblingsMax => "number of siblings at which a key accepts no more",
+            Self::ValueBytesMax => "maximum size of a value",
+            Self::HintsMax => "maximum number of hints on a node",
+            Self::HintBytesMax => "maximum total size of hinted values on a node",
             Self::HintsPerRound => {
-                "hints handed to one replica in a round, by one holder or by all"
+                "maximum hints delivered to a replica per round, per sender and in total"
             }
-            Self::HintInterval => "from one round to the next",
-            Self::HintLifetime => "how long a hint is kept; below tombstone-grace",
+            Self::HintInterval => "time between hint delivery rounds",
+            Self::HintLifetime => "how long a hint is kept; less than tombstone-grace",
             Self::TombstoneGrace => {
-                "how long a tombstone stands before it may go; longer than any message travels"
+                "minimum age of a tombstone before it is purged; must exceed any message delay"
             }
-            Self::FilterOneIn => "absent keys of which a Bloom filter takes one for present",
-            Self::MemtableBytes => "bytes in memory that become a table",
-            Self::LogSegmentBytes => "bytes of a segment of the log",
+            Self::FilterOneIn => "false positive rate of the Bloom filters",
+            Self::MemtableBytes => "approximate size at which a memtable is flushed",
+            Self::LogSegmentBytes => "size of a write-ahead log segment",
         }
     }
 }

@@ -1,28 +1,22 @@
-//! Settings as bytes, for a journal: the epoch, then every value in the order of the table.
+//! The journal encoding of settings: the epoch, the number of values, then each value in table
+//! order.
 
 use crate::codec::{Malformed, Reader, write_number};
 use crate::ring::NodeId;
 
 use super::{Adopted, Epoch, SettingError, Settings, TABLE};
 
-/// Why bytes are no settings.
+/// An error from decoding settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DecodeError {
-    /// They are not what was written.
+    /// The encoding is invalid.
     Malformed,
-    /// They are, and this setting cannot be.
+    /// The encoding is valid, but a setting is not.
     Setting(SettingError),
 }
 
 impl Adopted {
-    /// Writes the epoch and every setting. O(settings).
-    ///
-    /// ```
-    /// use ringlab::store::model::settings::{Adopted, Settings};
-    /// let (adopted, mut bytes) = (Adopted::from(Settings::SMALL), Vec::new());
-    /// adopted.encode(&mut bytes);
-    /// assert_eq!(Adopted::decode(&bytes), Ok(adopted));
-    /// ```
+    /// Appends the epoch and every setting to `out`. O(settings).
     pub fn encode(&self, out: &mut Vec<u8>) {
         write_number(out, self.epoch.number);
         write_number(out, self.epoch.by.0.into());
@@ -33,25 +27,17 @@ impl Adopted {
         }
     }
 
-    /// Reads what [`encode`](Self::encode) wrote, to the last byte.
-    ///
-    /// ```
-    /// use ringlab::store::model::settings::{Adopted, DecodeError};
-    /// let mut bytes = Vec::new();
-    /// Adopted::default().encode(&mut bytes);
-    /// assert_eq!(Adopted::decode(&bytes), Ok(Adopted::default()));
-    /// bytes.push(0);
-    /// assert_eq!(Adopted::decode(&bytes), Err(DecodeError::Malformed));
-    /// ```
+    /// Decodes settings written by [`encode`](Self::encode).
     ///
     /// # Errors
     ///
-    /// [`DecodeError`] for anything else, and for settings that cannot be.
+    /// Returns a [`DecodeError`] if the input is malformed, has trailing bytes or contains invalid
+    /// settings.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let reader = &mut Reader::new(bytes);
         let number = reader.number()?;
         let by = NodeId(u32::try_from(reader.number()?).map_err(|_| Malformed)?);
-        let life = reader.number()?;
+        let generation = reader.number()?;
         if reader.length()? != TABLE.len() {
             return Err(DecodeError::Malformed);
         }
@@ -60,9 +46,13 @@ impl Adopted {
             values.push((row.setting, reader.number()?));
         }
         reader.end()?;
-        let with = Settings::DEFAULT.with(&values);
-        let settings = with.map_err(DecodeError::Setting)?;
-        let epoch = Epoch { number, by, life };
+        let validated = Settings::DEFAULT.with(&values);
+        let settings = validated.map_err(DecodeError::Setting)?;
+        let epoch = Epoch {
+            number,
+            by,
+            life: generation,
+        };
         Ok(Self { epoch, settings })
     }
 }

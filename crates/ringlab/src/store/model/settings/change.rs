@@ -1,4 +1,4 @@
-//! A change of settings, and which of two states of them is the later one.
+//! Settings changes and the epochs that order them.
 
 use std::sync::Arc;
 
@@ -6,56 +6,47 @@ use crate::ring::NodeId;
 
 use super::{Setting, SettingError, Settings};
 
-/// What an operator wants: all of it can be, or nothing of it is decided. N, R, W and the spread then
-/// come into force by a change of the layout, the others at once.
+/// A requested change, which is accepted or rejected as a whole. N, R, W and the spread take effect
+/// through a layout change; other settings take effect immediately.
 pub type SettingsChange = Arc<[(Setting, u64)]>;
 
-/// When settings were decided: the later one wins on every node.
+/// The version of a cluster's settings. Every node keeps the settings with the highest epoch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Epoch {
-    /// From 1; 0 for what a cluster begins with.
+    /// The number of the change, counting from 1. The initial settings have 0.
     pub number: u64,
-    /// Who decided. Two nodes may both take themselves for the claimant for a moment.
+    /// The node that made the change. It breaks ties when two nodes briefly both act as claimant.
     pub by: NodeId,
-    /// In which life: what it decided in the one before it may have forgotten, and others not.
+    /// That node's process generation. After a restart, the node may have lost a change that its
+    /// peers still have.
     pub life: u64,
 }
 
-/// Settings that were decided.
+/// Settings together with their epoch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Adopted {
-    /// When.
+    /// The version of the settings.
     pub epoch: Epoch,
-    /// What.
+    /// The values at that version.
     pub settings: Settings,
 }
 
 impl Adopted {
-    /// The next state, decided by a node in one of its lives.
-    ///
-    /// ```
-    /// use ringlab::ring::NodeId;
-    /// use ringlab::store::model::settings::{Adopted, Setting};
-    /// let first = Adopted::default();
-    /// let next = first.next((NodeId(1), 0), &[(Setting::ClockPairs, 10)])?;
-    /// assert!(next.epoch > first.epoch);
-    /// assert_eq!(next.settings.clock_pairs, 10);
-    /// # Ok::<(), ringlab::store::model::settings::SettingError>(())
-    /// ```
+    /// Applies `values` and advances the epoch on behalf of node `by` in the given generation.
     ///
     /// # Errors
     ///
-    /// As [`Settings::with`].
+    /// Returns any error from [`Settings::with`].
     pub fn next(
         &self,
-        (by, life): (NodeId, u64),
+        (by, generation): (NodeId, u64),
         values: &[(Setting, u64)],
     ) -> Result<Self, SettingError> {
         Ok(Self {
             epoch: Epoch {
                 number: self.epoch.number + 1,
                 by,
-                life,
+                life: generation,
             },
             settings: self.settings.with(values)?,
         })

@@ -1,108 +1,79 @@
-//! Why a setting is not taken: which one, which bound, in which unit.
-
-use std::fmt;
+//! Errors from parsing and validating settings.
 
 use super::Setting;
 
-/// Why a setting is not taken.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+/// The reason that a setting was rejected.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum SettingError {
     /// No setting has this name.
+    #[error("unknown setting {name:?}")]
     Unknown {
-        /// What was asked for.
+        /// The requested name.
         name: String,
     },
-    /// A text that is no value of the setting's unit.
+    /// The text cannot be parsed in the setting's unit.
+    #[error("{}: cannot parse {text:?}; {}", .setting.row().name, format_bounds(*.setting))]
     Spelling {
-        /// Which setting.
+        /// The rejected setting.
         setting: Setting,
-        /// The text.
+        /// The invalid text.
         text: String,
     },
-    /// Below or above all that it can be.
+    /// The value is outside the setting's range.
+    #[error("{}; {}", format_value(*.setting, *.asked), format_bounds(*.setting))]
     OutOfBounds {
-        /// Which setting.
+        /// The rejected setting.
         setting: Setting,
-        /// What was asked for, in its unit.
+        /// The requested value, in the setting's unit.
         asked: u64,
     },
-    /// Not a power of two.
+    /// The value is not a power of two.
+    #[error("{} is {asked}; it must be a power of two", .setting.row().name)]
     PowerOfTwo {
-        /// Which setting.
+        /// The rejected setting.
         setting: Setting,
-        /// What was asked for.
+        /// The requested value.
         asked: u64,
     },
-    /// Above what another setting leaves it.
+    /// The value exceeds a limit imposed by another setting.
+    #[error("{}; {}", format_value(*.setting, *.asked), format_limit(*.setting, *.most, *.by))]
     AboveAnother {
-        /// Which setting.
+        /// The rejected setting.
         setting: Setting,
-        /// What was asked for, in its unit.
+        /// The requested value, in the setting's unit.
         asked: u64,
-        /// The most it can be beside the other one.
+        /// The maximum that the other setting allows.
         most: u64,
-        /// The other one.
+        /// The setting that imposes the limit.
         by: Setting,
     },
-    /// One request cannot have it otherwise than its cluster.
+    /// The setting is cluster-wide, so a request cannot override it.
+    #[error("{} is cluster-wide and cannot be set per request", .setting.row().name)]
     OfTheCluster {
-        /// Which setting.
+        /// The rejected setting.
         setting: Setting,
     },
 }
 
-fn tell_bounds(setting: Setting, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+fn format_value(setting: Setting, value: u64) -> String {
     let row = setting.row();
-    let (least, most) = (row.text(row.least), row.text(row.most));
-    write!(f, "it goes from {least} to {most}")
+    format!("{} is {}", row.name, row.text(value))
 }
 
-impl fmt::Display for SettingError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unknown { name } => write!(f, "{name:?} is no setting"),
-            Self::Spelling { setting, text } => {
-                write!(f, "{}: {text:?} is no value; ", setting.row().name)?;
-                tell_bounds(*setting, f)
-            }
-            Self::OutOfBounds { setting, asked } => {
-                let row = setting.row();
-                write!(f, "{} is {}; ", row.name, row.text(*asked))?;
-                tell_bounds(*setting, f)
-            }
-            Self::PowerOfTwo { setting, asked } => {
-                write!(f, "{} is {asked}; it is a power of two", setting.row().name)
-            }
-            Self::OfTheCluster { setting } => {
-                write!(
-                    f,
-                    "{} is the cluster's, not a request's",
-                    setting.row().name
-                )
-            }
-            Self::AboveAnother {
-                setting,
-                asked,
-                most,
-                by,
-            } => {
-                let (row, by) = (setting.row(), by.row());
-                write!(f, "{} is {}; ", row.name, row.text(*asked))?;
-                let which = match *setting {
-                    Setting::ProbeTimeout => "half of ",
-                    Setting::HintLifetime => "just below ",
-                    _ => "",
-                };
-                write!(
-                    f,
-                    "it is at most {}, which is {which}{}",
-                    row.text(*most),
-                    by.name
-                )
-            }
-        }
-    }
+fn format_bounds(setting: Setting) -> String {
+    let row = setting.row();
+    let (min, max) = (row.text(row.least), row.text(row.most));
+    format!("it must be from {min} to {max}")
 }
 
-impl std::error::Error for SettingError {}
+/// Describes a limit imposed by another setting. Scenario output depends on this exact wording.
+fn format_limit(setting: Setting, max: u64, limited_by: Setting) -> String {
+    let relation = match setting {
+        Setting::ProbeTimeout => "half of ",
+        Setting::HintLifetime => "just below ",
+        _ => "",
+    };
+    let (max, other) = (setting.row().text(max), limited_by.row().name);
+    format!("it is at most {max}, which is {relation}{other}")
+}

@@ -1,25 +1,25 @@
-//! How nodes watch each other. It knows no node.
+//! Failure detector settings.
 
 use std::time::Duration;
 
-/// How nodes watch each other. The defaults are those of memberlist in a data centre.
+/// Parameters of the SWIM failure detector.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GossipSettings {
-    /// A period: how often a node probes another one.
+    /// The protocol period: the time between a node's probes.
     pub interval: Duration,
-    /// How long an answer to a probe may take before others are asked to probe, too: at most half
-    /// a period, so that they have the other half.
+    /// How long to wait for a reply before probing indirectly. At most half the interval, which
+    /// leaves the other half for the indirect probes.
     pub probe_timeout: Duration,
-    /// How many others are asked.
+    /// Number of peers asked to probe an unresponsive node.
     pub indirect_probes: u32,
-    /// A suspect has about this times log4(nodes) periods to say that it is up; 4 makes that the
-    /// 3 ln(nodes) of the SWIM paper. Below 2, a node that is cut off would convict others before
-    /// it can know.
+    /// Scales the suspicion timeout, which is about this value times log4(nodes) periods. A value
+    /// of 4 gives the SWIM paper's 3 ln(nodes). Below 2, an isolated node would mark its peers down
+    /// before it could detect its own isolation.
     pub suspicion_multiplier: u32,
 }
 
 impl GossipSettings {
-    /// Memberlist's.
+    /// The defaults, which match memberlist's LAN configuration.
     pub const DEFAULT: Self = Self {
         interval: Duration::from_secs(1),
         probe_timeout: Duration::from_millis(500),

@@ -1,28 +1,27 @@
-//! What is kept in the place of replicas that could not be reached, and for how long. It knows no
-//! node.
+//! Hinted handoff settings.
 
 use std::time::Duration;
 
-/// Limits of what one node keeps for others, and how it hands it over.
+/// Limits on the hints that a node stores and the rate at which it delivers them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HintSettings {
-    /// Hints that a node keeps at most, of all replicas; it declines more, but for those of a node that
-    /// leaves.
+    /// Maximum number of hints on a node, across all replicas. Further hints are rejected unless
+    /// they come from a leaving node.
     pub count_max: u64,
-    /// Bytes of values in them at most.
+    /// Maximum total size of the hinted values, in bytes.
     pub bytes_max: u64,
-    /// Hints that one holder hands to one replica in one round, and that a replica takes from all holders in
-    /// that time.
+    /// Maximum number of hints that a node sends to one replica per round, and that a replica
+    /// accepts from all nodes per round.
     pub per_round: u64,
-    /// From one round to the next.
+    /// Time between delivery rounds.
     pub interval: Duration,
-    /// How long a hint is kept. Shorter than tombstones stand, or one that is handed over late
-    /// would bring back what was deleted.
+    /// How long a hint is kept. Must be less than the tombstone grace period, or a late hint could
+    /// resurrect a deleted value.
     pub lifetime: Duration,
 }
 
 impl HintSettings {
-    /// Three hours, as Cassandra's `max_hint_window`.
+    /// The defaults. The three-hour lifetime matches Cassandra's `max_hint_window`.
     pub const DEFAULT: Self = Self {
         count_max: 65_536,
         bytes_max: 256 << 20,
@@ -31,15 +30,7 @@ impl HintSettings {
         lifetime: Duration::from_secs(3 * 60 * 60),
     };
 
-    /// The same, kept for no longer than half the time that tombstones stand; for a millisecond at
-    /// least.
-    ///
-    /// ```
-    /// use ringlab::store::model::settings::HintSettings;
-    /// use std::time::Duration;
-    /// let hour = Duration::from_secs(3_600);
-    /// assert_eq!(HintSettings::DEFAULT.within(hour).lifetime, hour / 2);
-    /// ```
+    /// Caps the lifetime at half the tombstone grace period, with a minimum of one millisecond.
     #[must_use]
     pub fn within(mut self, grace: Duration) -> Self {
         let least = Duration::from_millis(1);

@@ -1,106 +1,97 @@
-//! The settings by name: each has a row in the table.
+//! Identifiers of the settings, with lookup by name and value parsing.
 
 use super::{Row, SettingError, TABLE};
 
-/// A setting; its place is that of its row in [`TABLE`].
+/// Identifies a setting. The discriminant is the setting's index in [`TABLE`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum Setting {
-    /// `n`: nodes that hold a key.
+    /// `n`: number of replicas of each key.
     N,
-    /// `r`: replies that a read waits for.
+    /// `r`: replies required for a read.
     R,
-    /// `w`: acknowledgements that a write waits for.
+    /// `w`: acknowledgements required for a write.
     W,
-    /// `spread`: which nodes hold a key: the next ones, or first one of each zone.
+    /// `spread`: replica selection: the next nodes on the ring, or distinct zones first.
     Spread,
-    /// `strictness`: whether replies of fallbacks count.
+    /// `strictness`: whether fallbacks count towards a quorum.
     Strictness,
-    /// `read-repair`: when a read tells replicas what they lack: after its answer, or before.
+    /// `read-repair`: whether a read repairs stale replicas after or before replying.
     ReadRepair,
-    /// `merge`: what becomes of concurrent versions.
+    /// `merge`: how concurrent versions are resolved.
     Merge,
-    /// `hedge-percentile`: a read asks R replicas first, and the others after this percentile of recent reads; 0: all at once.
+    /// `hedge-percentile`: latency percentile after which a read asks more than R replicas; 0 asks
+    /// all at once.
     HedgePercentile,
     /// `request-deadline`: how long a request waits for replies.
     RequestDeadline,
-    /// `fallback-patience`: how long a replica is waited for before a fallback is asked.
+    /// `fallback-patience`: how long to wait for a replica before trying a fallback.
     FallbackPatience,
-    /// `gossip`: whether nodes watch each other.
+    /// `gossip`: whether failure detection is enabled.
     Gossip,
-    /// `gossip-interval`: how often a node probes another.
+    /// `gossip-interval`: time between a node's probes.
     GossipInterval,
-    /// `probe-timeout`: how long an answer to a probe may take; at most half a gossip-interval.
+    /// `probe-timeout`: how long to wait for a probe reply; at most half of gossip-interval.
     ProbeTimeout,
-    /// `indirect-probes`: others that probe a node which does not answer.
+    /// `indirect-probes`: number of peers asked to probe an unresponsive node.
     IndirectProbes,
-    /// `suspicion-multiplier`: tolerance: a suspect is down after this times log4(nodes) periods.
+    /// `suspicion-multiplier`: a suspect is marked down after this times log4(nodes) gossip
+    /// intervals.
     SuspicionMultiplier,
-    /// `anti-entropy`: whether replicas compare themselves.
+    /// `anti-entropy`: whether replicas synchronize in the background.
     AntiEntropy,
-    /// `anti-entropy-interval`: from one comparison that a node begins to the next.
+    /// `anti-entropy-interval`: time between the exchanges that a node starts.
     AntiEntropyInterval,
-    /// `bucket-count`: leaves of a Merkle tree, a power of two.
+    /// `bucket-count`: number of Merkle tree leaves; a power of two.
     BucketCount,
-    /// `clock-pairs`: pairs that the context of a new version keeps at most.
+    /// `clock-pairs`: maximum number of entries in a new version's context.
     ClockPairs,
-    /// `siblings-max`: versions beside each other before a cell takes no new one.
+    /// `siblings-max`: number of siblings at which a key accepts no more.
     SiblingsMax,
-    /// `value-bytes-max`: the largest value.
+    /// `value-bytes-max`: maximum size of a value.
     ValueBytesMax,
-    /// `hints-max`: hints that a node keeps.
+    /// `hints-max`: maximum number of hints on a node.
     HintsMax,
-    /// `hint-bytes-max`: bytes of values in them.
+    /// `hint-bytes-max`: maximum total size of hinted values on a node.
     HintBytesMax,
-    /// `hints-per-round`: hints that a holder hands to one replica in a round.
+    /// `hints-per-round`: maximum hints delivered to a replica per round, per sender and in total.
     HintsPerRound,
-    /// `hint-interval`: from one round to the next.
+    /// `hint-interval`: time between hint delivery rounds.
     HintInterval,
-    /// `hint-lifetime`: how long a hint is kept; below tombstone-grace.
+    /// `hint-lifetime`: how long a hint is kept; less than tombstone-grace.
     HintLifetime,
-    /// `tombstone-grace`: how long a tombstone stands before it may go.
+    /// `tombstone-grace`: minimum age of a tombstone before it is purged; must exceed any message
+    /// delay.
     TombstoneGrace,
-    /// `filter-one-in`: absent keys of which a Bloom filter takes one for present.
+    /// `filter-one-in`: false positive rate of the Bloom filters.
     FilterOneIn,
-    /// `memtable-bytes`: about how much memory cells take when they become a table.
+    /// `memtable-bytes`: approximate size at which a memtable is flushed.
     MemtableBytes,
-    /// `log-segment-bytes`: bytes of a segment of the log.
+    /// `log-segment-bytes`: size of a write-ahead log segment.
     LogSegmentBytes,
 }
 
 impl Setting {
-    /// What there is to say of it.
-    ///
-    /// ```
-    /// use ringlab::store::model::settings::Setting;
-    /// let row = Setting::GossipInterval.row();
-    /// assert_eq!(row.name, "gossip-interval");
-    /// ```
+    /// Returns the setting's entry in [`TABLE`].
     #[must_use]
     pub fn row(self) -> &'static Row {
         &TABLE[self as usize]
     }
 
-    /// The setting of a name.
-    ///
-    /// ```
-    /// use ringlab::store::model::settings::Setting;
-    /// assert_eq!(Setting::named("read-repair"), Ok(Setting::ReadRepair));
-    /// assert!(Setting::named("write-repair").is_err());
-    /// ```
+    /// Looks up a setting by name.
     ///
     /// # Errors
     ///
-    /// [`SettingError::Unknown`].
+    /// Returns [`SettingError::Unknown`] if there is no such setting.
     pub fn named(name: &str) -> Result<Self, SettingError> {
         let row = TABLE.iter().find(|row| row.name == name);
         row.map(|row| row.setting)
             .ok_or_else(|| SettingError::Unknown {
-                name: name.chars().take(NAME_SHOWN_MAX).collect(),
+                name: name.chars().take(ERROR_INPUT_CHARS_MAX).collect(),
             })
     }
 
-    /// Reads a value of it; see [`Unit::parse`](super::Unit::parse).
+    /// Parses and validates a value. See [`Unit::parse`](super::Unit::parse) for the syntax.
     ///
     /// ```
     /// use ringlab::store::model::settings::Setting;
@@ -110,29 +101,25 @@ impl Setting {
     ///
     /// # Errors
     ///
-    /// [`SettingError::Spelling`], and [`SettingError::OutOfBounds`].
+    /// Returns [`SettingError::Spelling`] if `text` cannot be parsed, or any error from
+    /// [`Row::check`].
     pub fn parse(self, text: &str) -> Result<u64, SettingError> {
         let row = self.row();
         let value = row.unit.parse(text).ok_or_else(|| SettingError::Spelling {
             setting: self,
-            text: text.chars().take(NAME_SHOWN_MAX).collect(),
+            text: text.chars().take(ERROR_INPUT_CHARS_MAX).collect(),
         })?;
         row.check(value)?;
         Ok(value)
     }
 
-    /// Whether it belongs to the layout: a change of it is carried out step by step, as one of the
-    /// nodes is.
-    ///
-    /// ```
-    /// use ringlab::store::model::settings::Setting;
-    /// assert!(Setting::N.is_of_the_layout() && !Setting::Merge.is_of_the_layout());
-    /// ```
+    /// Returns whether the setting is part of the layout, and so changes in stages as membership
+    /// does.
     #[must_use]
     pub const fn is_of_the_layout(self) -> bool {
         matches!(self, Self::N | Self::R | Self::W | Self::Spread)
     }
 }
 
-/// Letters of a name or text that nothing knows and an error shows.
-const NAME_SHOWN_MAX: usize = 64;
+/// Maximum number of characters of invalid input to include in an error.
+const ERROR_INPUT_CHARS_MAX: usize = 64;

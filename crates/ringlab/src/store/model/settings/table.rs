@@ -1,5 +1,7 @@
-//! Every setting: its name, unit, bounds and default. Documents, pages and errors are made from this table,
-//! and a setting that is not in it does not exist.
+//! The name, unit, bounds and default of every setting.
+//!
+//! Documentation, the dashboard and error messages are derived from this table, so every setting
+//! must have an entry.
 
 use std::time::Duration;
 
@@ -11,27 +13,27 @@ use super::{
     SettingError, Settings, Strictness, Unit,
 };
 
-/// What there is to say of a setting.
+/// The definition of one setting.
 #[derive(Debug)]
 pub struct Row {
-    /// Which.
+    /// The setting's identifier.
     pub setting: Setting,
-    /// How operators call it.
+    /// The name that operators use.
     pub name: &'static str,
-    /// What its number counts.
+    /// The unit of the value.
     pub unit: Unit,
-    /// The least it can be.
+    /// The minimum value.
     pub least: u64,
-    /// The most it can be, if no other setting leaves it less.
+    /// The maximum value. Another setting may impose a lower limit.
     pub most: u64,
     pub(super) get: fn(&Settings) -> u64,
-    /// Sets a value within its bounds.
+    /// Stores a value that has already been validated.
     pub(super) set: fn(&mut Settings, u64),
 }
 
 const ON_OR_OFF: Unit = Unit::Choice(&["off", "on"]);
 
-/// Every setting, in the order in which they are shown.
+/// All settings, in the order in which they are displayed and encoded.
 ///
 /// ```
 /// use ringlab::store::model::settings::{Settings, TABLE};
@@ -210,7 +212,7 @@ pub static TABLE: [Row; 30] = [
         least: EXCHANGE_INTERVAL_MIN.as_millis() as u64,
         most: EXCHANGE_INTERVAL_MAX.as_millis() as u64,
         get: |s| millis(s.anti_entropy.interval()),
-        set: |s, v| s.anti_entropy = s.anti_entropy.every(Duration::from_millis(v)),
+        set: |s, v| s.anti_entropy = s.anti_entropy.with_interval(Duration::from_millis(v)),
     },
     Row {
         setting: Setting::BucketCount,
@@ -219,7 +221,7 @@ pub static TABLE: [Row; 30] = [
         least: 1,
         most: BUCKETS_MAX as u64,
         get: |s| u64::from(s.anti_entropy.buckets().get()),
-        set: |s, v| s.anti_entropy = s.anti_entropy.in_buckets(v as u32),
+        set: |s, v| s.anti_entropy = s.anti_entropy.with_buckets(v as u32),
     },
     Row {
         setting: Setting::ClockPairs,
@@ -332,56 +334,46 @@ pub static TABLE: [Row; 30] = [
 ];
 
 impl Row {
-    /// A value with its unit.
-    ///
-    /// ```
-    /// use ringlab::store::model::settings::Setting;
-    /// assert_eq!(Setting::Merge.row().text(1), "last-writer-wins");
-    /// ```
+    /// Formats `value` with the setting's unit.
     #[must_use]
     pub fn text(&self, value: u64) -> String {
         self.unit.text(value)
     }
 
-    /// What the setting is unless an operator chooses otherwise.
-    ///
-    /// ```
-    /// use ringlab::store::model::settings::Setting;
-    /// assert_eq!(Setting::SiblingsMax.row().default(), 100);
-    /// ```
+    /// Returns the default value.
     #[must_use]
     pub fn default(&self) -> u64 {
         (self.get)(&Settings::DEFAULT)
     }
 
-    /// Makes sure that a value is one that the setting can have.
-    ///
-    /// ```
-    /// use ringlab::store::model::settings::Setting;
-    /// let buckets = Setting::BucketCount.row();
-    /// assert!(buckets.check(64).is_ok() && buckets.check(65).is_err());
-    /// ```
+    /// Checks that `value` is valid for this setting, ignoring other settings.
     ///
     /// # Errors
     ///
-    /// [`SettingError::OutOfBounds`], and [`SettingError::PowerOfTwo`] for a setting that has to be
-    /// one.
+    /// Returns [`SettingError::OutOfBounds`] if the value is out of range, or
+    /// [`SettingError::PowerOfTwo`] if it must be a power of two and is not.
     pub fn check(&self, value: u64) -> Result<(), SettingError> {
-        let (setting, asked) = (self.setting, value);
+        let (setting, requested) = (self.setting, value);
         if !(self.least..=self.most).contains(&value) {
-            return Err(SettingError::OutOfBounds { setting, asked });
+            return Err(SettingError::OutOfBounds {
+                setting,
+                asked: requested,
+            });
         }
         if setting == Setting::BucketCount && !value.is_power_of_two() {
-            return Err(SettingError::PowerOfTwo { setting, asked });
+            return Err(SettingError::PowerOfTwo {
+                setting,
+                asked: requested,
+            });
         }
         Ok(())
     }
 }
 
-const fn millis(span: Duration) -> u64 {
-    span.as_millis() as u64
+const fn millis(duration: Duration) -> u64 {
+    duration.as_millis() as u64
 }
 
-const fn choice(second: bool) -> u64 {
-    second as u64
+const fn choice(is_second_option: bool) -> u64 {
+    is_second_option as u64
 }

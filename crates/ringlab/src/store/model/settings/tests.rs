@@ -1,4 +1,4 @@
-//! The table against the struct: every setting there and back, its bounds, its errors.
+//! Tests of settings validation, parsing and encoding.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -11,8 +11,8 @@ fn with(values: &[(Setting, u64)]) -> Result<Settings, SettingError> {
     Settings::DEFAULT.with(values)
 }
 
-/// Another value than the default, that goes together with all other defaults.
-fn another(row: &Row) -> u64 {
+/// Returns a non-default value that is compatible with all other defaults.
+fn non_default(row: &Row) -> u64 {
     let default = row.default();
     match row.setting {
         Setting::BucketCount => 2 * default,
@@ -23,29 +23,29 @@ fn another(row: &Row) -> u64 {
 }
 
 #[test]
-fn a_row_stands_in_its_setting_s_place_and_has_a_name_of_its_own() {
-    for (place, row) in TABLE.iter().enumerate() {
-        assert_eq!(row.setting as usize, place);
+fn table_matches_enum_and_names_are_unique() {
+    for (index, row) in TABLE.iter().enumerate() {
+        assert_eq!(row.setting as usize, index);
         assert_eq!(Setting::named(row.name), Ok(row.setting));
         assert!(!row.setting.about().is_empty() && !row.setting.source().is_empty());
     }
     let unknown = Setting::named("number-of-things").unwrap_err();
-    assert_eq!(unknown.to_string(), "\"number-of-things\" is no setting");
+    assert_eq!(unknown.to_string(), "unknown setting \"number-of-things\"");
 }
 
 #[test]
-fn defaults_are_within_their_bounds() {
+fn defaults_are_valid() {
     assert_eq!(Settings::DEFAULT.check(), Ok(()));
 }
 
-/// Each row reads and sets a field of its own.
+/// Each table entry must read and write a distinct field.
 #[test]
-fn a_setting_that_is_changed_leaves_all_others_as_they_were() {
+fn settings_change_independently() {
     for row in &TABLE {
-        let changed = with(&[(row.setting, another(row))]).unwrap();
+        let changed = with(&[(row.setting, non_default(row))]).unwrap();
         for other in &TABLE {
             let expected = match other.setting == row.setting {
-                true => another(row),
+                true => non_default(row),
                 false => other.default(),
             };
             assert_eq!(
@@ -60,13 +60,19 @@ fn a_setting_that_is_changed_leaves_all_others_as_they_were() {
 }
 
 #[test]
-fn bounds_are_kept_and_an_error_names_setting_bound_and_unit() {
+fn rejects_out_of_range_values() {
     for row in &TABLE {
         let above = row.most.checked_add(1);
-        for wrong in row.least.checked_sub(1).into_iter().chain(above) {
-            let error = with(&[(row.setting, wrong)]).unwrap_err();
-            let (setting, asked) = (row.setting, wrong);
-            assert_eq!(error, SettingError::OutOfBounds { setting, asked });
+        for invalid in row.least.checked_sub(1).into_iter().chain(above) {
+            let error = with(&[(row.setting, invalid)]).unwrap_err();
+            let (setting, requested) = (row.setting, invalid);
+            assert_eq!(
+                error,
+                SettingError::OutOfBounds {
+                    setting,
+                    asked: requested
+                }
+            );
             let text = error.to_string();
             for part in [row.name, &row.text(row.least), &row.text(row.most)] {
                 assert!(text.contains(part), "{text}");
@@ -76,12 +82,12 @@ fn bounds_are_kept_and_an_error_names_setting_bound_and_unit() {
     let deadline = Setting::RequestDeadline;
     assert_eq!(
         with(&[(deadline, 5)]).unwrap_err().to_string(),
-        "request-deadline is 5 ms; it goes from 10 ms to 3600000 ms"
+        "request-deadline is 5 ms; it must be from 10 ms to 3600000 ms"
     );
 }
 
 #[test]
-fn settings_that_do_not_go_together_are_refused() {
+fn rejects_conflicting_settings() {
     let rows = [
         (vec![(Setting::R, 4)], "r is 4; it is at most 3, which is n"),
         (vec![(Setting::N, 1)], "r is 2; it is at most 1, which is n"),
@@ -96,19 +102,19 @@ fn settings_that_do_not_go_together_are_refused() {
         ),
         (
             vec![(Setting::BucketCount, 1_000)],
-            "bucket-count is 1000; it is a power of two",
+            "bucket-count is 1000; it must be a power of two",
         ),
     ];
     for (values, expected) in rows {
         assert_eq!(with(&values).unwrap_err().to_string(), expected);
     }
-    // Together they do.
+    // Dependent settings can be changed together.
     assert!(with(&[(Setting::N, 5), (Setting::W, 4)]).is_ok());
     assert!(with(&[(Setting::HintLifetime, 9), (Setting::TombstoneGrace, 10)]).is_ok());
 }
 
 #[test]
-fn a_value_is_read_as_it_is_shown() {
+fn formatted_values_round_trip() {
     for row in &TABLE {
         for value in [row.least, row.default(), row.most] {
             assert_eq!(
@@ -119,20 +125,20 @@ fn a_value_is_read_as_it_is_shown() {
             );
         }
     }
-    for wrong in ["", "-1", "1.5", "3 parsecs", "99999999999999999999", "1 B"] {
-        let error = Setting::GossipInterval.parse(wrong).unwrap_err();
-        assert!(matches!(error, SettingError::Spelling { .. }), "{wrong}");
+    for invalid in ["", "-1", "1.5", "3 parsecs", "99999999999999999999", "1 B"] {
+        let error = Setting::GossipInterval.parse(invalid).unwrap_err();
+        assert!(matches!(error, SettingError::Spelling { .. }), "{invalid}");
     }
     let text = Setting::Merge.parse("both").unwrap_err().to_string();
     assert_eq!(
         text,
-        "merge: \"both\" is no value; it goes from siblings to last-writer-wins"
+        "merge: cannot parse \"both\"; it must be from siblings to last-writer-wins"
     );
 }
 
-/// The store has the last word on its own settings; the table must not say otherwise.
+/// The engine validates its own settings, so the table must use the same bounds.
 #[test]
-fn the_store_takes_what_the_table_offers() {
+fn bounds_match_storage_engine() {
     for (setting, least, most) in [
         (
             Setting::MemtableBytes,
@@ -155,25 +161,34 @@ fn the_store_takes_what_the_table_offers() {
 }
 
 #[test]
-fn settings_come_back_from_bytes_and_no_part_of_them_does() {
-    let mut adopted = Adopted::from(Settings::DEFAULT);
+fn anti_entropy_config_converts_to_values() {
+    assert!(AntiEntropy::new(Duration::ZERO, 16).is_err());
+    let config = AntiEntropy::new(Duration::from_secs(1), 16).unwrap();
+    let enabled = with(&AntiEntropy::chosen(Some(config))).unwrap();
+    assert!(enabled.compares && enabled.anti_entropy == config);
+    assert!(!enabled.with(&AntiEntropy::chosen(None)).unwrap().compares);
+}
+
+#[test]
+fn round_trips_and_rejects_wrong_length() {
+    let mut versioned = Adopted::from(Settings::DEFAULT);
     for row in &TABLE {
-        let values = [(row.setting, another(row))];
-        adopted = adopted.next((NodeId(3), 0), &values).unwrap_or(adopted);
+        let values = [(row.setting, non_default(row))];
+        versioned = versioned.next((NodeId(3), 0), &values).unwrap_or(versioned);
         let mut bytes = Vec::new();
-        adopted.encode(&mut bytes);
-        assert_eq!(Adopted::decode(&bytes), Ok(adopted));
+        versioned.encode(&mut bytes);
+        assert_eq!(Adopted::decode(&bytes), Ok(versioned));
         for end in 0..bytes.len() {
             assert_eq!(Adopted::decode(&bytes[..end]), Err(DecodeError::Malformed));
         }
         bytes.push(0);
         assert_eq!(Adopted::decode(&bytes), Err(DecodeError::Malformed));
     }
-    assert!(adopted.epoch > Epoch::default());
+    assert!(versioned.epoch > Epoch::default());
 }
 
 #[test]
-fn settings_that_cannot_be_are_not_read_from_bytes() {
+fn decode_rejects_invalid_settings() {
     let mut settings = Settings::DEFAULT;
     settings.hints.lifetime = settings.tombstone_grace;
     let mut bytes = Vec::new();
@@ -183,7 +198,7 @@ fn settings_that_cannot_be_are_not_read_from_bytes() {
 }
 
 #[test]
-fn hints_are_kept_for_less_than_tombstones_stand_however_short_that_is() {
+fn hint_lifetime_fits_any_grace_period() {
     for millis in [2, 3, 1_000, 864_000_000, 31_536_000_000] {
         let grace = Duration::from_millis(millis);
         let settings = Settings {

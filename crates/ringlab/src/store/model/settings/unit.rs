@@ -1,24 +1,24 @@
-//! In what a setting is counted, and how a value of it is read and shown.
+//! Units of settings, with formatting and parsing of values.
 
-/// What a setting's number counts.
+/// The unit of a setting's numeric value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unit {
-    /// Things.
+    /// A plain number.
     Count,
-    /// Thousandths of a second.
+    /// A duration in milliseconds.
     Milliseconds,
-    /// Bytes.
+    /// A size in bytes.
     Bytes,
-    /// Of a hundred.
+    /// A percentage.
     Percent,
-    /// One of so many.
+    /// A rate of one in N, stored as N.
     OneIn,
-    /// The place of a word among these.
+    /// An index into the given option names.
     Choice(&'static [&'static str]),
 }
 
-/// Words for a multiple of a unit, and how many of the unit it is.
-const MULTIPLES: [(&str, Unit, u64); 10] = [
+/// Accepted suffixes, each with its base unit and multiplier.
+const SUFFIXES: [(&str, Unit, u64); 10] = [
     ("ms", Unit::Milliseconds, 1),
     ("s", Unit::Milliseconds, 1_000),
     ("min", Unit::Milliseconds, 60_000),
@@ -32,13 +32,7 @@ const MULTIPLES: [(&str, Unit, u64); 10] = [
 ];
 
 impl Unit {
-    /// A value as it is shown, and read again by [`parse`](Self::parse).
-    ///
-    /// ```
-    /// use ringlab::store::model::settings::Unit;
-    /// assert_eq!(Unit::Milliseconds.text(1_500), "1500 ms");
-    /// assert_eq!(Unit::OneIn.text(100), "1 in 100");
-    /// ```
+    /// Formats `value` in a form that [`parse`](Self::parse) accepts.
     #[must_use]
     pub fn text(self, value: u64) -> String {
         match self {
@@ -47,15 +41,15 @@ impl Unit {
             Self::Bytes => format!("{value} B"),
             Self::Percent => format!("{value} %"),
             Self::OneIn => format!("1 in {value}"),
-            Self::Choice(words) => match words.get(value as usize) {
-                Some(word) => (*word).to_owned(),
+            Self::Choice(options) => match options.get(value as usize) {
+                Some(option) => (*option).to_owned(),
                 None => value.to_string(),
             },
         }
     }
 
-    /// Reads a value: a word, or a whole number with or without a unit; without one it counts the
-    /// setting's own. `None` for anything else.
+    /// Parses an option name, or an integer with an optional unit suffix. A bare integer is in the
+    /// base unit. Returns `None` if the text is invalid.
     ///
     /// ```
     /// use ringlab::store::model::settings::Unit;
@@ -68,23 +62,24 @@ impl Unit {
     #[must_use]
     pub fn parse(self, text: &str) -> Option<u64> {
         let text = text.trim();
-        if let Self::Choice(words) = self {
-            let place = words.iter().position(|word| *word == text)?;
-            return Some(place as u64);
+        if let Self::Choice(options) = self {
+            let index = options.iter().position(|option| *option == text)?;
+            return Some(index as u64);
         }
         let text = match (self, text.strip_prefix("1 in ")) {
-            (Self::OneIn, Some(many)) => many,
+            (Self::OneIn, Some(denominator)) => denominator,
             _ => text,
         };
         let digits = text.bytes().take_while(u8::is_ascii_digit).count();
-        let (number, word) = text.split_at(digits);
+        let (number, suffix) = text.split_at(digits);
         let number: u64 = number.parse().ok()?;
-        match word.trim_start() {
+        match suffix.trim_start() {
             "" => Some(number),
-            word => {
-                let mut multiples = MULTIPLES.iter();
-                let (_, _, times) = multiples.find(|known| (known.0, known.1) == (word, self))?;
-                number.checked_mul(*times)
+            suffix => {
+                let mut suffixes = SUFFIXES.iter();
+                let (_, _, multiplier) =
+                    suffixes.find(|entry| (entry.0, entry.1) == (suffix, self))?;
+                number.checked_mul(*multiplier)
             }
         }
     }

@@ -1,4 +1,4 @@
-//! A cell as bytes: the same cell is the same bytes everywhere, and other bytes are no cell.
+//! The canonical binary encoding of a record. Each record has exactly one valid encoding.
 
 use crate::codec::{Malformed, Reader, write_number};
 use crate::ring::NodeId;
@@ -6,54 +6,35 @@ use crate::store::model::pair::Value;
 
 use super::{Actor, Dot, Siblings, Version, VersionVector};
 
-/// The shortest version: a dot of three numbers, no context, no value.
+/// Minimum encoded size of a version: a dot of three varints, an empty context and no value.
 const VERSION_BYTES_MIN: usize = 5;
-/// The shortest entry of a context.
+/// Minimum encoded size of a context entry.
 const ENTRY_BYTES_MIN: usize = 3;
 
 impl Siblings {
-    /// Writes it as bytes: each version's dot, context and value, by dot. O(bytes).
-    ///
-    /// ```
-    /// use ringlab::{store::model::pair::Value, store::model::version::Siblings};
-    /// let cell = Siblings::loaded(Value::new(b"42")?);
-    /// let mut bytes = Vec::new();
-    /// cell.encode(&mut bytes);
-    /// assert_eq!(Siblings::decode(&bytes), Ok(cell));
-    /// # Ok::<(), ringlab::store::model::pair::ValueTooLong>(())
-    /// ```
+    /// Appends each version's dot, context and value to `out`, in dot order. O(bytes).
     pub fn encode(&self, out: &mut Vec<u8>) {
         write_number(out, self.versions.len() as u64);
         for version in &*self.versions {
             write_dot(out, version.dot);
             write_context(out, &version.context);
-            // A tombstone is 0, so a value's length is told one larger.
+            // The length is stored plus one, because 0 marks a tombstone.
             let value = version.value.as_ref().map(Value::bytes);
             write_number(out, value.map_or(0, |value| value.len() as u64 + 1));
             out.extend_from_slice(value.unwrap_or_default());
         }
     }
 
-    /// Reads what [`encode`](Self::encode) wrote, to the last byte.
-    ///
-    /// ```
-    /// use ringlab::{codec::Malformed, store::model::pair::Value, store::model::version::Siblings};
-    /// let (value, mut bytes) = (Value::new(b"42")?, Vec::new());
-    /// Siblings::loaded(value.clone()).encode(&mut bytes);
-    /// assert!(Siblings::decode(&bytes).is_ok_and(|cell| cell.values().eq([&value])));
-    /// bytes.pop();
-    /// assert_eq!(Siblings::decode(&bytes), Err(Malformed));
-    /// # Ok::<(), ringlab::store::model::pair::ValueTooLong>(())
-    /// ```
+    /// Decodes a record written by [`encode`](Self::encode).
     ///
     /// # Errors
     ///
-    /// [`Malformed`] for anything else.
+    /// Returns [`Malformed`] unless `bytes` is exactly one canonically encoded record.
     pub fn decode(bytes: &[u8]) -> Result<Self, Malformed> {
         let reader = &mut Reader::new(bytes);
         let count = reader.length()?;
-        let room = count.min(reader.rest().len() / VERSION_BYTES_MIN);
-        let mut versions = Vec::<Version>::with_capacity(room);
+        let capacity = count.min(reader.rest().len() / VERSION_BYTES_MIN);
+        let mut versions = Vec::<Version>::with_capacity(capacity);
         for _ in 0..count {
             let version = read_version(reader)?;
             if versions.last().is_some_and(|last| last.dot >= version.dot) {
@@ -96,8 +77,8 @@ pub(super) fn write_context(out: &mut Vec<u8>, context: &VersionVector) {
 
 pub(super) fn read_context(reader: &mut Reader<'_>) -> Result<VersionVector, Malformed> {
     let count = reader.length()?;
-    let room = count.min(reader.rest().len() / ENTRY_BYTES_MIN);
-    let mut counters = Vec::<(Actor, u64)>::with_capacity(room);
+    let capacity = count.min(reader.rest().len() / ENTRY_BYTES_MIN);
+    let mut counters = Vec::<(Actor, u64)>::with_capacity(capacity);
     for _ in 0..count {
         let Dot { actor, counter } = read_dot(reader)?;
         if counters.last().is_some_and(|last| last.0 >= actor) {

@@ -1,57 +1,48 @@
-//! What a client carries from a read to its write, as bytes that leave the cluster: with the
-//! cluster's name in them, and a checksum. It knows no cluster.
+//! The encoding of the causal context that a client passes from a read to its next write.
 //!
-//! A context of another cluster would supersede writes that its client never saw, for dots of two
-//! clusters are alike; so would one with a bit flipped. Both are refused. The checksum is none
-//! against forgery: who may write may delete anyway. What a replica names after it has seen a context, that
-//! context does not supersede, unless it names more than any actor reaches.
-
-use std::fmt;
+//! Dots are not unique across clusters, so a context from another cluster could supersede writes
+//! that the client never saw. So could a context with a flipped bit. The encoding includes a
+//! cluster id and a checksum in order to reject both.
+//!
+//! The checksum does not prevent forgery; a client that can write can already delete. A context
+//! never supersedes dots that a replica assigns after seeing it, unless its counter is higher than
+//! any actor can reach.
 
 use crate::codec::{Malformed, Reader, write_number};
 use crate::ring::hash::token;
 
 use super::VersionVector;
 
-/// The name of a cluster: any number, given once, the same on all its nodes.
+/// Identifies a cluster: an arbitrary number, chosen once and shared by all nodes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ClusterId(pub u64);
 
-/// The first byte: which spelling follows.
-const SPELLING: u8 = 1;
-/// What the checksum takes, at the end.
+/// The format version, stored in the first byte.
+const FORMAT_VERSION: u8 = 1;
+/// Length of the trailing checksum.
 const CHECKSUM_BYTES: usize = 8;
 
-/// Why bytes are not taken for a context.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// An error from decoding a client's causal context.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ContextError {
-    /// They are not what was given out: cut short, changed, or never a context.
+    /// The input is truncated, modified or not a context at all.
+    #[error("the causal context is corrupt")]
     Corrupt,
-    /// They are a context of another cluster.
+    /// The context was issued by another cluster.
+    #[error("the causal context belongs to cluster {}, but this is cluster {}", .theirs.0, .ours.0)]
     OtherCluster {
-        /// Whose.
+        /// The cluster that issued the context.
         theirs: ClusterId,
-        /// This one's.
+        /// The local cluster.
         ours: ClusterId,
     },
 }
 
 impl VersionVector {
-    /// Writes it for a client of a cluster. O(actors).
-    ///
-    /// ```
-    /// use ringlab::store::model::version::{ClusterId, ContextError, VersionVector};
-    /// let (ours, theirs) = (ClusterId(7), ClusterId(8));
-    /// let context = VersionVector::default();
-    /// let bytes = context.encode(ours);
-    /// assert_eq!(VersionVector::decode(&bytes, ours), Ok(context));
-    /// let error = ContextError::OtherCluster { theirs: ours, ours: theirs };
-    /// assert_eq!(VersionVector::decode(&bytes, theirs), Err(error));
-    /// assert_eq!(VersionVector::decode(b"", ours), Err(ContextError::Corrupt));
-    /// ```
+    /// Encodes the vector as an opaque context for a client of `cluster`. O(actors).
     #[must_use]
     pub fn encode(&self, cluster: ClusterId) -> Vec<u8> {
-        let mut out = vec![SPELLING];
+        let mut out = vec![FORMAT_VERSION];
         write_number(&mut out, cluster.0);
         super::bytes::write_context(&mut out, self);
         let checksum = token(&out).0;
@@ -59,35 +50,32 @@ impl VersionVector {
         out
     }
 
-    /// Reads what [`encode`](Self::encode) wrote for a client of `ours`.
-    ///
-    /// ```
-    /// use ringlab::store::model::version::{ClusterId, ContextError, VersionVector};
-    /// let told = VersionVector::default().encode(ClusterId(7));
-    /// assert!(VersionVector::decode(&told, ClusterId(7)).is_ok());
-    /// assert_eq!(VersionVector::decode(&told[1..], ClusterId(7)), Err(ContextError::Corrupt));
-    /// ```
+    /// Decodes a context written by [`encode`](Self::encode).
     ///
     /// # Errors
     ///
-    /// [`ContextError`].
-    pub fn decode(bytes: &[u8], ours: ClusterId) -> Result<Self, ContextError> {
+    /// Returns a [`ContextError`] if the context is corrupt or was not issued by `cluster`.
+    pub fn decode(bytes: &[u8], cluster: ClusterId) -> Result<Self, ContextError> {
         let end = bytes.len().checked_sub(CHECKSUM_BYTES);
-        let (told, checksum) = bytes.split_at(end.ok_or(ContextError::Corrupt)?);
-        if token(told).0.to_le_bytes() != checksum {
+        let (payload, checksum) = bytes.split_at(end.ok_or(ContextError::Corrupt)?);
+        if token(payload).0.to_le_bytes() != checksum {
             return Err(ContextError::Corrupt);
         }
-        let (theirs, context) = read(told).map_err(|Malformed| ContextError::Corrupt)?;
-        if theirs != ours {
-            return Err(ContextError::OtherCluster { theirs, ours });
+        let (issuer, context) =
+            decode_payload(payload).map_err(|Malformed| ContextError::Corrupt)?;
+        if issuer != cluster {
+            return Err(ContextError::OtherCluster {
+                theirs: issuer,
+                ours: cluster,
+            });
         }
         Ok(context)
     }
 }
 
-fn read(bytes: &[u8]) -> Result<(ClusterId, VersionVector), Malformed> {
+fn decode_payload(bytes: &[u8]) -> Result<(ClusterId, VersionVector), Malformed> {
     let reader = &mut Reader::new(bytes);
-    if reader.take(1)? != [SPELLING] {
+    if reader.take(1)? != [FORMAT_VERSION] {
         return Err(Malformed);
     }
     let cluster = ClusterId(reader.number()?);
@@ -95,21 +83,6 @@ fn read(bytes: &[u8]) -> Result<(ClusterId, VersionVector), Malformed> {
     reader.end()?;
     Ok((cluster, context))
 }
-
-impl fmt::Display for ContextError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Corrupt => write!(f, "the context is not what was given out"),
-            Self::OtherCluster { theirs, ours } => write!(
-                f,
-                "the context is of cluster {}, and this is cluster {}",
-                theirs.0, ours.0
-            ),
-        }
-    }
-}
-
-impl std::error::Error for ContextError {}
 
 #[cfg(test)]
 mod tests;

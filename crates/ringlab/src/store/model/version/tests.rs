@@ -1,5 +1,7 @@
-//! Versions against exact sets of dots: replicas of one key write with fresh, stale and no
-//! context, hand cells to each other, lose the key and receive it again.
+//! Checks dotted version vectors against a model that tracks exact sets of dots.
+//!
+//! Replicas of one key write with current, stale or empty contexts, exchange records, and drop and
+//! regain the key.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -17,73 +19,72 @@ use crate::ring::NodeId;
 
 const REPLICAS: usize = 3;
 
-/// Ways to get it wrong; the first is none.
+/// Bugs to inject, to show that the model detects them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Mistake {
+enum Bug {
     None,
     /// The counter starts again when a replica receives the key again.
     CounterRestarts,
-    /// A replica that receives the key again goes on as the same actor.
+    /// A replica keeps its old actor after regaining the key.
     SameActor,
-    /// The new version travels without the cell it was made in.
+    /// A new version is sent without the rest of its record.
     VersionAlone,
-    /// A coordinator gives the name, from a counter of its own that never repeats, and does not
-    /// hold the cell.
-    NamedByCoordinator,
-    /// The next counter is one above what the context has of the actor.
+    /// A coordinator that does not store the record assigns the dot from its own monotonic counter.
+    DotFromCoordinator,
+    /// The next counter is derived from the client's context.
     CounterFromContext,
 }
 
 #[derive(Clone, Debug)]
-enum Act {
-    /// At a replica, with what was read at another (or nothing) this many acts ago.
+enum Op {
+    /// Writes at replica `at` with the context read at `read_at`, if any, `ago` operations earlier.
     Write {
         at: usize,
         read_at: Option<usize>,
         ago: usize,
     },
-    /// A cell goes from one to another.
+    /// Sends one replica's record to another.
     Send { from: usize, to: usize },
-    /// A replica lets the key go, then receives it from another.
+    /// Drops the key at one replica, which then receives it from another.
     Regain { at: usize, from: usize },
 }
 
-fn act() -> impl Strategy<Value = Act> {
+fn op() -> impl Strategy<Value = Op> {
     let replica = || 0..REPLICAS;
     prop_oneof![
         3 => (replica(), proptest::option::of(replica()), 0_usize..4)
-            .prop_map(|(at, read_at, ago)| Act::Write { at, read_at, ago }),
-        3 => (replica(), replica()).prop_map(|(from, to)| Act::Send { from, to }),
-        1 => (replica(), replica()).prop_map(|(at, from)| Act::Regain { at, from }),
+            .prop_map(|(at, read_at, ago)| Op::Write { at, read_at, ago }),
+        3 => (replica(), replica()).prop_map(|(from, to)| Op::Send { from, to }),
+        1 => (replica(), replica()).prop_map(|(at, from)| Op::Regain { at, from }),
     ]
 }
 
-/// A cell, and what it knows by exact sets.
+/// A replica's record and its exact causal history.
 #[derive(Clone, Default)]
-struct Known {
-    cell: Siblings,
+struct ReplicaState {
+    record: Siblings,
     dots: BTreeSet<Dot>,
 }
 
 struct Model {
-    mistake: Mistake,
-    replicas: Vec<Known>,
+    bug: Bug,
+    replicas: Vec<ReplicaState>,
     actors: Vec<Actor>,
     counters: Vec<u64>,
-    /// Each write and all that it replaced.
+    /// The dots that each write superseded.
     writes: BTreeMap<Dot, BTreeSet<Dot>>,
-    history: Vec<Vec<Known>>,
+    history: Vec<Vec<ReplicaState>>,
 }
 
 impl Model {
-    fn new(mistake: Mistake) -> Self {
+    fn new(bug: Bug) -> Self {
         let actor = |node| Actor {
             node: NodeId(node as u32),
             since: 0,
         };
         Self {
-            mistake,
-            replicas: vec![Known::default(); REPLICAS],
+            bug,
+            replicas: vec![ReplicaState::default(); REPLICAS],
             actors: (0..REPLICAS).map(actor).collect(),
             counters: vec![0; REPLICAS],
             writes: BTreeMap::new(),
@@ -91,25 +92,25 @@ impl Model {
         }
     }
 
-    fn act(&mut self, act: &Act) -> Result<(), TestCaseError> {
+    fn apply(&mut self, op: &Op) -> Result<(), TestCaseError> {
         self.history.push(self.replicas.clone());
-        match *act {
-            Act::Write { at, read_at, ago } => self.write(at, read_at, ago)?,
-            Act::Send { from, to } => self.send(from, to),
-            Act::Regain { at, from } => {
-                self.replicas[at] = Known::default();
-                if self.mistake != Mistake::SameActor {
+        match *op {
+            Op::Write { at, read_at, ago } => self.write(at, read_at, ago)?,
+            Op::Send { from, to } => self.send(from, to),
+            Op::Regain { at, from } => {
+                self.replicas[at] = ReplicaState::default();
+                if self.bug != Bug::SameActor {
                     self.actors[at].since += 1;
                 }
-                if self.mistake == Mistake::CounterRestarts {
+                if self.bug == Bug::CounterRestarts {
                     (self.actors[at].since, self.counters[at]) = (0, 0);
                 }
                 self.send(from, at);
             }
         }
-        for known in &self.replicas {
-            let stored: BTreeSet<Dot> = known.cell.versions().iter().map(|v| v.dot).collect();
-            prop_assert_eq!(stored, self.greatest(&known.dots));
+        for replica in &self.replicas {
+            let stored: BTreeSet<Dot> = replica.record.versions().iter().map(|v| v.dot).collect();
+            prop_assert_eq!(stored, self.unsuperseded(&replica.dots));
         }
         Ok(())
     }
@@ -120,51 +121,51 @@ impl Model {
         read_at: Option<usize>,
         ago: usize,
     ) -> Result<(), TestCaseError> {
-        let moment = self.history.len().saturating_sub(1 + ago);
-        let read = read_at.map(|read_at| self.history[moment][read_at].clone());
+        let step = self.history.len().saturating_sub(1 + ago);
+        let read = read_at.map(|read_at| self.history[step][read_at].clone());
         let read = read.unwrap_or_default();
-        let context = read.cell.context();
+        let context = read.record.context();
         self.counters[at] += 1;
         let mut dot = Dot {
             actor: self.actors[at],
             counter: self.counters[at],
         };
-        if self.mistake == Mistake::CounterFromContext {
+        if self.bug == Bug::CounterFromContext {
             dot.counter = 1;
             while context.includes(dot) {
                 dot.counter += 1;
             }
         }
-        if self.mistake == Mistake::NamedByCoordinator {
+        if self.bug == Bug::DotFromCoordinator {
             dot.actor.node = NodeId(9);
             dot.counter = self.writes.len() as u64 + 1;
         }
         let unique = self.writes.insert(dot, read.dots.clone()).is_none();
-        prop_assert!(unique, "a name given twice");
-        let known = &mut self.replicas[at];
-        known.cell.write(dot, context, None);
-        known.dots.extend(read.dots);
-        known.dots.insert(dot);
+        prop_assert!(unique, "duplicate dot");
+        let replica = &mut self.replicas[at];
+        replica.record.write(dot, context, None);
+        replica.dots.extend(read.dots);
+        replica.dots.insert(dot);
         Ok(())
     }
 
     fn send(&mut self, from: usize, to: usize) {
         let mut sent = self.replicas[from].clone();
-        if self.mistake == Mistake::VersionAlone
-            && let Some(newest) = sent.cell.versions.iter().max_by_key(|v| v.dot.counter)
+        if self.bug == Bug::VersionAlone
+            && let Some(newest) = sent.record.versions.iter().max_by_key(|v| v.dot.counter)
         {
             let newest = newest.clone();
             sent.dots = self.writes[&newest.dot].clone();
             sent.dots.insert(newest.dot);
-            sent.cell.versions = [newest].into();
+            sent.record.versions = [newest].into();
         }
-        let known = &mut self.replicas[to];
-        known.cell.join(&sent.cell);
-        known.dots.extend(sent.dots);
+        let replica = &mut self.replicas[to];
+        replica.record.join(&sent.record);
+        replica.dots.extend(sent.dots);
     }
 
-    /// The dots that none of the others replaced.
-    fn greatest(&self, dots: &BTreeSet<Dot>) -> BTreeSet<Dot> {
+    /// Returns the members of `dots` that no other member supersedes.
+    fn unsuperseded(&self, dots: &BTreeSet<Dot>) -> BTreeSet<Dot> {
         let replaced: BTreeSet<Dot> = dots
             .iter()
             .flat_map(|dot| &self.writes[dot])
@@ -174,47 +175,47 @@ impl Model {
     }
 }
 
-fn runs(mistake: Mistake) -> impl Fn(Vec<Act>) -> Result<(), TestCaseError> {
-    move |acts| {
-        let mut model = Model::new(mistake);
-        acts.iter().try_for_each(|act| model.act(act))
+fn run_model(bug: Bug) -> impl Fn(Vec<Op>) -> Result<(), TestCaseError> {
+    move |ops| {
+        let mut model = Model::new(bug);
+        ops.iter().try_for_each(|op| model.apply(op))
     }
 }
 
 #[test]
-fn a_cell_has_exactly_the_writes_that_none_replaced() {
-    let test = "version::tests::a_cell_has_exactly_the_writes_that_none_replaced";
-    holds(test, 2_000, vec(act(), 1..40), runs(Mistake::None));
+fn keeps_exactly_unsuperseded_writes() {
+    let test = "version::tests::keeps_exactly_unsuperseded_writes";
+    holds(test, 2_000, vec(op(), 1..40), run_model(Bug::None));
 }
 
 #[test]
-fn every_mistake_is_found() {
-    for mistake in [
-        Mistake::CounterRestarts,
-        Mistake::SameActor,
-        Mistake::VersionAlone,
-        Mistake::NamedByCoordinator,
-        Mistake::CounterFromContext,
+fn detects_injected_bugs() {
+    for bug in [
+        Bug::CounterRestarts,
+        Bug::SameActor,
+        Bug::VersionAlone,
+        Bug::DotFromCoordinator,
+        Bug::CounterFromContext,
     ] {
-        let found = is_broken(4_000, vec(act(), 1..40), runs(mistake));
-        assert!(found, "{mistake:?} goes unnoticed");
+        let found = is_broken(4_000, vec(op(), 1..40), run_model(bug));
+        assert!(found, "{bug:?} was not detected");
     }
 }
 
-/// How two cells become one.
+/// A function that merges two records.
 type Join = fn(&Siblings, &Siblings) -> Siblings;
 
-/// The laws of a join. Cells are equal when their bytes are.
-fn is_a_join(join: Join) -> impl Fn(Vec<Act>) -> Result<(), TestCaseError> {
-    let bytes = |cell: &Siblings| {
+/// Checks the semilattice laws, comparing records by their encoding.
+fn check_join_laws(join: Join) -> impl Fn(Vec<Op>) -> Result<(), TestCaseError> {
+    let bytes = |record: &Siblings| {
         let mut bytes = Vec::new();
-        cell.encode(&mut bytes);
+        record.encode(&mut bytes);
         bytes
     };
-    move |acts| {
-        let mut model = Model::new(Mistake::None);
-        acts.iter().try_for_each(|act| model.act(act))?;
-        let [a, b, c] = [0, 1, 2].map(|at: usize| &model.replicas[at].cell);
+    move |ops| {
+        let mut model = Model::new(Bug::None);
+        ops.iter().try_for_each(|op| model.apply(op))?;
+        let [a, b, c] = [0, 1, 2].map(|at: usize| &model.replicas[at].record);
         prop_assert_eq!(bytes(&join(a, b)), bytes(&join(b, a)));
         let [left, right] = [join(&join(a, b), c), join(a, &join(b, c))];
         prop_assert_eq!(bytes(&left), bytes(&right));
@@ -231,13 +232,13 @@ fn joined(a: &Siblings, b: &Siblings) -> Siblings {
 }
 
 #[test]
-fn joining_is_commutative_associative_and_idempotent() {
-    let test = "version::tests::joining_is_commutative_associative_and_idempotent";
-    holds(test, 1_000, vec(act(), 1..40), is_a_join(joined));
+fn join_obeys_semilattice_laws() {
+    let test = "version::tests::join_obeys_semilattice_laws";
+    holds(test, 1_000, vec(op(), 1..40), check_join_laws(joined));
 }
 
 #[test]
-fn what_is_no_join_is_found() {
+fn detects_faulty_joins() {
     let in_order_of_arrival: Join = |a, b| {
         let mut versions = a.versions.to_vec();
         versions.retain(|version| !b.supersedes(version.dot));
@@ -246,23 +247,23 @@ fn what_is_no_join_is_found() {
         let versions = versions.into();
         Siblings { versions }
     };
-    let own_cell_stays: Join = |a, b| if a.is_empty() { b.clone() } else { a.clone() };
+    let prefer_local: Join = |a, b| if a.is_empty() { b.clone() } else { a.clone() };
     let counted_twice: Join = |a, b| {
         let mut versions = [joined(a, b).versions, joined(b, a).versions].concat();
         versions.sort();
         let versions = versions.into();
         Siblings { versions }
     };
-    for join in [in_order_of_arrival, own_cell_stays, counted_twice] {
-        assert!(is_broken(1_000, vec(act(), 1..40), is_a_join(join)));
+    for join in [in_order_of_arrival, prefer_local, counted_twice] {
+        assert!(is_broken(1_000, vec(op(), 1..40), check_join_laws(join)));
     }
 }
 
 #[test]
-fn a_tombstone_is_a_version_without_a_value() {
-    let mut cell = Siblings::loaded(Value::new(b"1").unwrap());
+fn tombstone_is_version_without_value() {
+    let mut record = Siblings::loaded(Value::new(b"1").unwrap());
     let actor = Actor::default();
-    cell.write(Dot { actor, counter: 1 }, cell.context(), None);
-    assert!(!cell.is_empty() && cell.values().next().is_none());
-    assert!(cell.knows(Dot::LOADED) && cell.context().includes(Dot::LOADED));
+    record.write(Dot { actor, counter: 1 }, record.context(), None);
+    assert!(!record.is_empty() && record.values().next().is_none());
+    assert!(record.knows(Dot::LOADED) && record.context().includes(Dot::LOADED));
 }

@@ -1,50 +1,45 @@
-//! Dots, and what a reader has seen as a largest one of each actor.
+//! Actors, dots and version vectors.
 
 use crate::ring::NodeId;
-use crate::sorted::{sort, sort_by_key};
 
-/// From this number on, [`Actor::since`] is a hint's own.
+/// The lowest [`Actor::since`] that denotes a hint's actor.
 pub(crate) const SINCE_OF_HINT: u64 = 1 << 63;
 
-/// A higher counter is none: no actor lives for so long.
+/// The highest plausible counter. No actor assigns this many dots.
 const COUNTER_MAX: u64 = 1 << 62;
 
-/// Who gives dots: a node since the layout version in which it last received ranges.
+/// An identity that assigns dots: a node, qualified by the layout version in which it last received
+/// ranges.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Actor {
-    /// The node.
+    /// The node that assigns the dots.
     pub node: NodeId,
-    /// The layout version since when it keeps every cell that it gave dots in; for what a fallback
-    /// names, a number above all versions that is the hint's own.
+    /// The layout version since which the node has kept every record that it assigned dots in. On a
+    /// fallback, a number above all layout versions that is unique to the hint.
     pub since: u64,
 }
 
 impl Actor {
-    /// Whether it is a hint's own.
-    ///
-    /// ```
-    /// use ringlab::store::model::version::Actor;
-    /// assert!(!Actor { since: 1, ..Actor::default() }.is_hint());
-    /// ```
+    /// Returns whether this actor belongs to a hint.
     #[must_use]
     pub const fn is_hint(self) -> bool {
         self.since >= SINCE_OF_HINT
     }
 }
 
-/// The name of one write of a key: unique for ever.
+/// The permanently unique identifier of one write to a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Dot {
-    /// Who gave it.
+    /// The actor that assigned the dot.
     pub actor: Actor,
-    /// From 1, growing, never given twice.
+    /// The actor's counter, which starts at 1 and strictly increases.
     pub counter: u64,
 }
 
 impl Dot {
-    /// The dot of every bulk-loaded row: the same on each replica, as the rows are.
+    /// The dot of every preloaded row. Like the rows, it is the same on all replicas.
     pub const LOADED: Self = Self {
         actor: Actor {
             node: NodeId(u32::MAX),
@@ -54,179 +49,131 @@ impl Dot {
     };
 }
 
-/// The dots that a client has read, and a version supersedes: for each actor a largest counter.
+/// A set of dots, stored as the highest counter of each actor. It describes the writes that a
+/// client has read or that a version supersedes.
 ///
 /// ```
 /// use ringlab::store::model::version::{Dot, VersionVector};
 /// let dot = |counter| Dot { counter, ..Dot::LOADED };
 /// let mut read = VersionVector::default();
 /// read.include(dot(2));
-/// // Who has read a dot has read all before it of the same actor.
+/// // A dot implies all earlier dots of the same actor.
 /// assert!(read.includes(dot(1)) && !read.includes(dot(3)));
 /// ```
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct VersionVector {
-    /// By actor, each once, counters above 0: equal vectors are equal bytes.
+    /// Sorted by actor, without duplicates or zero counters, so equal vectors encode identically.
     pub(super) counters: Vec<(Actor, u64)>,
 }
 
 impl VersionVector {
-    /// Whether `dot` was read. O(log actors).
-    ///
-    /// ```
-    /// use ringlab::store::model::version::{Dot, VersionVector};
-    /// let mut read = VersionVector::default();
-    /// assert!(!read.includes(Dot::LOADED));
-    /// read.include(Dot::LOADED);
-    /// assert!(read.includes(Dot::LOADED));
-    /// ```
+    /// Returns whether the vector includes `dot`. O(log actors).
     #[must_use]
     pub fn includes(&self, dot: Dot) -> bool {
-        match self.place(dot.actor) {
-            Ok(place) => dot.counter <= self.counters[place].1,
+        match self.find_actor(dot.actor) {
+            Ok(index) => dot.counter <= self.counters[index].1,
             Err(_) => false,
         }
     }
 
-    /// Whether all of `other` was read, too. O(actors of other, times log actors).
-    ///
-    /// ```
-    /// use ringlab::store::model::version::{Dot, VersionVector};
-    /// let (mut more, less) = (VersionVector::default(), VersionVector::default());
-    /// more.include(Dot::LOADED);
-    /// assert!(more.covers(&less) && !less.covers(&more));
-    /// ```
+    /// Returns whether the vector includes every dot of `other`. O(actors of other x log actors).
     #[must_use]
     pub fn covers(&self, other: &Self) -> bool {
         other.dots().all(|dot| self.includes(dot))
     }
 
-    /// Notes that `dot`, and all of its actor before it, was read. O(actors).
-    ///
-    /// ```
-    /// use ringlab::store::model::version::{Dot, VersionVector};
-    /// let mut read = VersionVector::default();
-    /// read.include(Dot { counter: 7, ..Dot::LOADED });
-    /// assert!(read.includes(Dot::LOADED), "an earlier one of the same actor");
-    /// ```
+    /// Adds `dot` and all earlier dots of its actor. O(actors).
     pub fn include(&mut self, dot: Dot) {
-        match self.place(dot.actor) {
-            Ok(place) => {
-                let counter = &mut self.counters[place].1;
+        match self.find_actor(dot.actor) {
+            Ok(index) => {
+                let counter = &mut self.counters[index].1;
                 *counter = dot.counter.max(*counter);
             }
-            Err(place) => self.counters.insert(place, (dot.actor, dot.counter)),
+            Err(index) => self.counters.insert(index, (dot.actor, dot.counter)),
         }
     }
 
-    /// Notes that all of `other` was read. O(actors of both).
-    ///
-    /// ```
-    /// use ringlab::store::model::version::{Dot, VersionVector};
-    /// let (mut one, mut other) = (VersionVector::default(), VersionVector::default());
-    /// other.include(Dot::LOADED);
-    /// one.join(&other);
-    /// assert_eq!(one, other);
-    /// ```
+    /// Adds every dot of `other`. O(actors of both).
     pub fn join(&mut self, other: &Self) {
         for &(actor, counter) in &other.counters {
             self.include(Dot { actor, counter });
         }
     }
 
-    /// The same with so many actors at most. Dropped last is that of loaded rows: a row stays below its
-    /// key for ever, and only a version that has read it hides it. Before it go the actors of what is
-    /// `replaced` right now, and before them `own`. Dropped first are those of hints, which give no dots
-    /// any more once they are handed over; then lives of a node with a lower number than another, which are
-    /// mostly over; then those since whose first layout version is longest ago; then those who gave the
-    /// fewest dots.
+    /// Returns the vector reduced to at most `max_actors` entries.
     ///
-    /// Whoever has read less supersedes less: a version may stand beside one that it replaced, and
-    /// none is lost.
+    /// A smaller context supersedes fewer versions, so truncation may create false siblings but
+    /// never loses a write. Entries are kept in this order of priority:
     ///
-    /// ```
-    /// use ringlab::store::model::version::{Actor, Dot, VersionVector};
-    /// let since = |since| Actor { since, ..Actor::default() };
-    /// let mut read = VersionVector::default();
-    /// (1..=9).for_each(|version| read.include(Dot { actor: since(version), counter: 1 }));
-    /// let short = read.truncated(2, since(1), |_| false);
-    /// // Its own, and the youngest.
-    /// assert!(short.includes(Dot { actor: since(1), counter: 1 }));
-    /// assert!(short.includes(Dot { actor: since(9), counter: 1 }));
-    /// assert_eq!(short.len(), 2);
-    /// ```
+    /// 1. The actor of preloaded rows. A row is never removed, so it stays hidden only while some
+    ///    version supersedes it.
+    /// 2. Actors whose versions are being `replaced` by this write.
+    /// 3. The writer's actor, `own`.
+    /// 4. Actors other than hints, since a delivered hint assigns no more dots.
+    /// 5. The latest actor of each node, since earlier ones are usually retired.
+    /// 6. Actors with a later layout version, then those with a higher counter.
     #[must_use]
     pub fn truncated(
         mut self,
-        actors: usize,
+        max_actors: usize,
         own: Actor,
         replaced: impl Fn(Actor) -> bool,
     ) -> Self {
-        if self.counters.len() <= actors {
+        if self.counters.len() <= max_actors {
             return self;
         }
-        let known = self.counters.clone();
-        let is_over = |actor: Actor| {
+        let entries = self.counters.clone();
+        let is_retired = |actor: Actor| {
             let is_later = |other: Actor| other.node == actor.node && other > actor;
-            known
+            entries
                 .iter()
                 .any(|&(other, _)| is_later(other) && !other.is_hint())
         };
-        let worth = |&(actor, counter): &(Actor, u64)| {
+        let priority = |&(actor, counter): &(Actor, u64)| {
             (
                 actor == Dot::LOADED.actor,
                 replaced(actor),
                 actor == own,
                 !actor.is_hint(),
-                !is_over(actor),
+                !is_retired(actor),
                 actor.since,
                 counter,
                 actor.node,
             )
         };
-        sort_by_key(&mut self.counters, |entry| std::cmp::Reverse(worth(entry)));
-        self.counters.truncate(actors);
-        sort(&mut self.counters);
+        self.counters
+            .sort_by_key(|entry| std::cmp::Reverse(priority(entry)));
+        self.counters.truncate(max_actors);
+        self.counters.sort_unstable();
         self
     }
 
-    /// The largest counter of an actor that can be, or 0.
+    /// Returns the counter of `actor`, or 0 if it is absent or exceeds [`COUNTER_MAX`].
     pub(crate) fn counter_of(&self, actor: Actor) -> u64 {
-        let counter = self.place(actor).map(|place| self.counters[place].1);
+        let counter = self.find_actor(actor).map(|index| self.counters[index].1);
         let counter = counter.ok().filter(|&counter| counter <= COUNTER_MAX);
         counter.unwrap_or_default()
     }
 
-    /// Whether nothing was read.
-    ///
-    /// ```
-    /// assert!(ringlab::store::model::version::VersionVector::default().is_empty());
-    /// ```
+    /// Returns whether the vector has no dots.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.counters.is_empty()
     }
 
-    /// How many actors it names.
-    ///
-    /// ```
-    /// use ringlab::store::model::version::{Dot, VersionVector};
-    /// let mut read = VersionVector::default();
-    /// (1..=9).for_each(|counter| read.include(Dot { counter, ..Dot::LOADED }));
-    /// assert_eq!(read.len(), 1);
-    /// ```
+    /// Returns the number of actors.
     #[must_use]
     pub fn len(&self) -> usize {
         self.counters.len()
     }
 
-    /// The largest dot of each actor, by actor.
+    /// Returns the highest dot of each actor, sorted by actor.
     pub(crate) fn dots(&self) -> impl Iterator<Item = Dot> {
         let counters = self.counters.iter();
         counters.map(|&(actor, counter)| Dot { actor, counter })
     }
 
-    fn place(&self, actor: Actor) -> Result<usize, usize> {
+    fn find_actor(&self, actor: Actor) -> Result<usize, usize> {
         self.counters.binary_search_by_key(&actor, |entry| entry.0)
     }
 }

@@ -1,4 +1,4 @@
-//! Cells there and back, one spelling for each, and bytes that nothing wrote.
+//! Tests of the record encoding.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -10,12 +10,12 @@ use super::*;
 use crate::property::holds;
 use crate::ring::vectors::to_hex;
 
-/// Writes by four actors, each after reading the cell, an older one or nothing.
-fn cells() -> impl Strategy<Value = Siblings> {
+/// Generates records written by four actors with current, stale or empty contexts.
+fn records() -> impl Strategy<Value = Siblings> {
     let value = proptest::option::of(vec(any::<u8>(), 0..20));
     let write = (0_u32..4, 0_usize..4, value);
     vec(write, 0..12).prop_map(|writes| {
-        let (mut cell, mut contexts) = (Siblings::default(), vec![VersionVector::default()]);
+        let (mut record, mut contexts) = (Siblings::default(), vec![VersionVector::default()]);
         for (counter, (node, read, value)) in (1..).zip(writes) {
             let since = u64::from(node) * 1_000;
             let actor = Actor {
@@ -24,25 +24,25 @@ fn cells() -> impl Strategy<Value = Siblings> {
             };
             let context = contexts[read.min(contexts.len() - 1)].clone();
             let value = value.map(|bytes| Value::new(&bytes).unwrap());
-            cell.write(Dot { actor, counter }, context, value);
-            contexts.insert(0, cell.context());
+            record.write(Dot { actor, counter }, context, value);
+            contexts.insert(0, record.context());
         }
-        cell
+        record
     })
 }
 
-fn encoded(cell: &Siblings) -> Vec<u8> {
+fn encoded(record: &Siblings) -> Vec<u8> {
     let mut out = Vec::new();
-    cell.encode(&mut out);
+    record.encode(&mut out);
     out
 }
 
 #[test]
-fn a_cell_comes_back_as_it_was_and_no_part_of_it_does() {
-    let test = "version::bytes::tests::a_cell_comes_back_as_it_was_and_no_part_of_it_does";
-    holds(test, 2_000, cells(), |cell| {
-        let bytes = encoded(&cell);
-        prop_assert_eq!(Siblings::decode(&bytes), Ok(cell));
+fn round_trips_and_rejects_truncation() {
+    let test = "version::bytes::tests::round_trips_and_rejects_truncation";
+    holds(test, 2_000, records(), |record| {
+        let bytes = encoded(&record);
+        prop_assert_eq!(Siblings::decode(&bytes), Ok(record));
         for end in 0..bytes.len() {
             prop_assert_eq!(Siblings::decode(&bytes[..end]), Err(Malformed));
         }
@@ -51,22 +51,22 @@ fn a_cell_comes_back_as_it_was_and_no_part_of_it_does() {
 }
 
 #[test]
-fn whatever_is_read_is_written_as_the_same_bytes() {
-    let test = "version::bytes::tests::whatever_is_read_is_written_as_the_same_bytes";
+fn encoding_is_canonical() {
+    let test = "version::bytes::tests::encoding_is_canonical";
     let garbage = (
-        cells(),
+        records(),
         vec((any::<usize>(), any::<u8>()), 0..3),
         vec(0_u8..4, 0..16),
     );
-    holds(test, 5_000, garbage, |(cell, changes, small)| {
-        let mut changed = encoded(&cell);
+    holds(test, 5_000, garbage, |(record, changes, small)| {
+        let mut changed = encoded(&record);
         for (at, byte) in changes {
             let at = at % changed.len();
             changed[at] = byte;
         }
         for bytes in [changed, small] {
-            if let Ok(cell) = Siblings::decode(&bytes) {
-                prop_assert_eq!(encoded(&cell), bytes);
+            if let Ok(record) = Siblings::decode(&bytes) {
+                prop_assert_eq!(encoded(&record), bytes);
             }
         }
         Ok(())
@@ -74,55 +74,55 @@ fn whatever_is_read_is_written_as_the_same_bytes() {
 }
 
 #[test]
-fn cells_that_cannot_be_are_refused() {
-    // One version: node, since, counter; entries of the context; value.
+fn rejects_invalid_records() {
+    // Each version is: node, since, counter, context length, value length.
     let (one, two) = ([1, 0, 5, 0, 0].as_slice(), [2, 0, 5, 0, 0].as_slice());
-    let cell = |count: u8, parts: &[&[u8]]| [&[count], parts.concat().as_slice()].concat();
-    assert!(Siblings::decode(&cell(2, &[one, two])).is_ok());
+    let record = |count: u8, parts: &[&[u8]]| [&[count], parts.concat().as_slice()].concat();
+    assert!(Siblings::decode(&record(2, &[one, two])).is_ok());
     let supersedes_one = [2, 0, 5, 1, 1, 0, 5, 0].as_slice();
-    for (what, bytes) in [
-        ("versions out of order", cell(2, &[two, one])),
-        ("a version twice", cell(2, &[one, one])),
-        ("a superseded version", cell(2, &[one, supersedes_one])),
-        ("a counter of 0", cell(1, &[&[1, 0, 0, 0, 0]])),
+    for (case, bytes) in [
+        ("versions out of order", record(2, &[two, one])),
+        ("duplicate version", record(2, &[one, one])),
+        ("a superseded version", record(2, &[one, supersedes_one])),
+        ("a counter of 0", record(1, &[&[1, 0, 0, 0, 0]])),
         (
             "actors out of order",
-            cell(1, &[&[1, 0, 5, 2, 3, 0, 1, 2, 0, 1, 0]]),
+            record(1, &[&[1, 0, 5, 2, 3, 0, 1, 2, 0, 1, 0]]),
         ),
-        ("more bytes after it", cell(1, &[one, two])),
+        ("trailing bytes", record(1, &[one, two])),
         (
-            "a count beyond all bytes",
+            "count exceeds the input",
             vec![0xff, 0xff, 0xff, 0xff, 0x7f],
         ),
         (
-            "a node beyond 32 bits",
-            cell(1, &[&[0xff, 0xff, 0xff, 0xff, 0x7f, 0, 1, 0, 0]]),
+            "node id exceeds 32 bits",
+            record(1, &[&[0xff, 0xff, 0xff, 0xff, 0x7f, 0, 1, 0, 0]]),
         ),
     ] {
-        assert_eq!(Siblings::decode(&bytes), Err(Malformed), "{what}");
+        assert_eq!(Siblings::decode(&bytes), Err(Malformed), "{case}");
     }
 }
 
 #[test]
-fn the_bytes_of_a_cell_are_fixed_for_ever() {
+fn encoding_is_stable() {
     let actor = |node, since| Actor {
         node: NodeId(node),
         since,
     };
-    let mut cell = Siblings::loaded(Value::new(b"42").unwrap());
+    let mut record = Siblings::loaded(Value::new(b"42").unwrap());
     let blind = VersionVector::default();
     let dot = Dot {
         actor: actor(7, 300),
         counter: 1_000_000,
     };
-    cell.write(dot, blind, Some(Value::new(b"left-pad").unwrap()));
+    record.write(dot, blind, Some(Value::new(b"left-pad").unwrap()));
     let mut read = VersionVector::default();
     read.include(dot);
     read.include(Dot {
         actor: actor(2, 1),
         counter: 3,
     });
-    cell.write(
+    record.write(
         Dot {
             actor: actor(7, 300),
             counter: 1_000_001,
@@ -133,5 +133,5 @@ fn the_bytes_of_a_cell_are_fixed_for_ever() {
     let golden = "0207ac02c1843d02020103\
         07ac02c0843d00ffffffff0f0001000334 32"
         .replace(' ', "");
-    assert_eq!(to_hex(&encoded(&cell)), golden);
+    assert_eq!(to_hex(&encoded(&record)), golden);
 }

@@ -1,4 +1,4 @@
-//! Contexts there and back, and every bit flipped.
+//! Tests of the client context encoding.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -25,22 +25,22 @@ fn contexts() -> impl Strategy<Value = VersionVector> {
 }
 
 #[test]
-fn a_context_comes_back_to_its_cluster_alone() {
-    let test = "version::context::tests::a_context_comes_back_to_its_cluster_alone";
+fn decodes_only_in_issuing_cluster() {
+    let test = "version::context::tests::decodes_only_in_issuing_cluster";
     holds(
         test,
         500,
         (contexts(), any::<u64>(), any::<u64>()),
-        |(context, ours, theirs)| {
-            let (ours, theirs) = (ClusterId(ours), ClusterId(theirs));
-            let bytes = context.encode(ours);
-            prop_assert_eq!(VersionVector::decode(&bytes, ours), Ok(context));
-            if ours != theirs {
+        |(context, cluster, other)| {
+            let (cluster, other) = (ClusterId(cluster), ClusterId(other));
+            let bytes = context.encode(cluster);
+            prop_assert_eq!(VersionVector::decode(&bytes, cluster), Ok(context));
+            if cluster != other {
                 let expected = ContextError::OtherCluster {
-                    theirs: ours,
-                    ours: theirs,
+                    theirs: cluster,
+                    ours: other,
                 };
-                prop_assert_eq!(VersionVector::decode(&bytes, theirs), Err(expected));
+                prop_assert_eq!(VersionVector::decode(&bytes, other), Err(expected));
             }
             Ok(())
         },
@@ -48,20 +48,20 @@ fn a_context_comes_back_to_its_cluster_alone() {
 }
 
 #[test]
-fn one_bit_flipped_or_a_byte_less_is_noticed() {
-    let test = "version::context::tests::one_bit_flipped_or_a_byte_less_is_noticed";
+fn detects_bit_flips_and_truncation() {
+    let test = "version::context::tests::detects_bit_flips_and_truncation";
     holds(test, 100, contexts(), |context| {
-        let ours = ClusterId(3);
-        let bytes = context.encode(ours);
+        let cluster = ClusterId(3);
+        let bytes = context.encode(cluster);
         for bit in 0..bytes.len() * 8 {
             let mut flipped = bytes.clone();
             flipped[bit / 8] ^= 1 << (bit % 8);
-            let read = VersionVector::decode(&flipped, ours);
-            prop_assert_eq!(read, Err(ContextError::Corrupt));
+            let decoded = VersionVector::decode(&flipped, cluster);
+            prop_assert_eq!(decoded, Err(ContextError::Corrupt));
         }
         for end in 0..bytes.len() {
-            let read = VersionVector::decode(&bytes[..end], ours);
-            prop_assert_eq!(read, Err(ContextError::Corrupt));
+            let decoded = VersionVector::decode(&bytes[..end], cluster);
+            prop_assert_eq!(decoded, Err(ContextError::Corrupt));
         }
         Ok(())
     });
