@@ -1,5 +1,4 @@
-//! A disk that is a directory of the system. It knows no records, and only one program at a time
-//! has it.
+//! A [`Disk`] backed by a file system directory.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -9,40 +8,40 @@ use std::path::{Path, PathBuf};
 
 use ringlab::store::storage::disk::{Disk, DiskError, Operation};
 
-/// Held by the program that has the directory.
-const LOCK: &str = ".lock";
+/// Name of the file that is locked while the directory is in use.
+const LOCK_FILE: &str = ".lock";
 
-/// Files in a directory.
+/// A [`Disk`] that stores its files in one directory, which it locks until it is dropped.
 #[derive(Debug)]
 pub struct Directory {
     path: PathBuf,
-    /// Files that were used, open.
-    files: RefCell<BTreeMap<String, Open>>,
-    /// The lock lasts as long as the file is open.
+    /// Cached file handles, by name.
+    files: RefCell<BTreeMap<String, OpenFile>>,
+    /// Holds the directory lock. Closing the file releases it.
     _lock: File,
 }
 
 #[derive(Debug)]
-struct Open {
+struct OpenFile {
     file: File,
     length: u64,
 }
 
 impl Directory {
-    /// The directory of this path, made if it is not there.
+    /// Opens and locks the directory at `path`, creating it if necessary.
     ///
     /// # Errors
     ///
-    /// [`DiskError::Failed`] when another program has it; any [`DiskError`] that the system gives
-    /// cause for when it cannot be made.
+    /// Returns [`DiskError::Failed`] if the directory is already locked, or the corresponding
+    /// [`DiskError`] if it cannot be created.
     pub fn open(path: impl AsRef<Path>) -> Result<Self, DiskError> {
         let path = path.as_ref().to_path_buf();
-        let named = |error| failed(Operation::Name, LOCK, &error);
-        make_directory(&path).map_err(named)?;
+        let lock_error = |error| to_disk_error(Operation::Name, LOCK_FILE, &error);
+        make_directory(&path).map_err(lock_error)?;
         let mut options = OpenOptions::new();
         options.create(true).truncate(false).write(true);
-        let lock = options.open(path.join(LOCK)).map_err(named)?;
-        lock.try_lock().map_err(|error| named(error.into()))?;
+        let lock = options.open(path.join(LOCK_FILE)).map_err(lock_error)?;
+        lock.try_lock().map_err(|error| lock_error(error.into()))?;
         Ok(Self {
             path,
             files: RefCell::default(),
@@ -50,12 +49,12 @@ impl Directory {
         })
     }
 
-    /// Does something with a file, opened when it is not.
-    fn with<T>(
+    /// Runs `action` on the file `name`, opening the file on first use.
+    fn with_file<T>(
         &self,
         name: &str,
         operation: Operation,
-        work: impl FnOnce(&mut Open) -> io::Result<T>,
+        action: impl FnOnce(&mut OpenFile) -> io::Result<T>,
     ) -> Result<T, DiskError> {
         let mut files = self.files.borrow_mut();
         if !files.contains_key(name) {
@@ -65,20 +64,20 @@ impl Directory {
                 .open(self.path.join(name));
             let opened = opened.and_then(|file| {
                 let length = file.metadata()?.len();
-                Ok(Open { file, length })
+                Ok(OpenFile { file, length })
             });
-            let opened = opened.map_err(|error| failed(operation, name, &error))?;
+            let opened = opened.map_err(|error| to_disk_error(operation, name, &error))?;
             files.insert(name.to_owned(), opened);
         }
-        let open = files.get_mut(name).expect("it was just put in");
-        work(open).map_err(|error| failed(operation, name, &error))
+        let open = files.get_mut(name).expect("the handle was inserted above");
+        action(open).map_err(|error| to_disk_error(operation, name, &error))
     }
 
-    /// Makes a change of names survive a crash. Where it was made and cannot be synced nobody knows
-    /// which names there are.
+    /// Makes a create, rename or delete durable. If the change succeeded but the sync fails, it is
+    /// unknown which names will survive a crash.
     fn sync_names(&self, name: &str, changed: io::Result<()>) -> Result<(), DiskError> {
-        changed.map_err(|error| failed(Operation::Name, name, &error))?;
-        sync_directory(&self.path).map_err(|error| unknown(Operation::Name, name, &error))
+        changed.map_err(|error| to_disk_error(Operation::Name, name, &error))?;
+        sync_directory(&self.path).map_err(|error| indeterminate(Operation::Name, name, &error))
     }
 }
 
@@ -87,18 +86,19 @@ impl Disk for Directory {
         let mut options = OpenOptions::new();
         options.create_new(true).read(true).append(true);
         let created = options.open(self.path.join(name));
-        let file = created.map_err(|error| failed(Operation::Name, name, &error))?;
-        let open = Open { file, length: 0 };
+        let file = created.map_err(|error| to_disk_error(Operation::Name, name, &error))?;
+        let open = OpenFile { file, length: 0 };
         self.files.get_mut().insert(name.to_owned(), open);
         self.sync_names(name, Ok(()))
     }
 
     fn append(&mut self, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
-        self.with(name, Operation::Append, |open| {
+        self.with_file(name, Operation::Append, |open| {
             let written = open.file.write_all(bytes);
             if let Err(error) = written {
                 if is_full(&error) {
-                    // Where that cannot be done the file is not as it was.
+                    // `Full` guarantees an unchanged file, so a failed rollback is a different
+                    // error.
                     open.file.set_len(open.length).map_err(io::Error::other)?;
                 }
                 return Err(error);
@@ -109,18 +109,18 @@ impl Disk for Directory {
     }
 
     fn sync(&mut self, name: &str) -> Result<(), DiskError> {
-        let synced = self.with(name, Operation::Sync, |open| Ok(open.file.sync_data()))?;
-        synced.map_err(|error| unknown(Operation::Sync, name, &error))
+        let synced = self.with_file(name, Operation::Sync, |open| Ok(open.file.sync_data()))?;
+        synced.map_err(|error| indeterminate(Operation::Sync, name, &error))
     }
 
     fn read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> Result<(), DiskError> {
-        self.with(name, Operation::Read, |open| {
+        self.with_file(name, Operation::Read, |open| {
             read_at(&open.file, offset, bytes)
         })
     }
 
     fn length(&self, name: &str) -> Result<u64, DiskError> {
-        self.with(name, Operation::Read, |open| Ok(open.length))
+        self.with_file(name, Operation::Read, |open| Ok(open.length))
     }
 
     fn rename(&mut self, from: &str, to: &str) -> Result<(), DiskError> {
@@ -146,47 +146,49 @@ impl Disk for Directory {
             let entries = fs::read_dir(&self.path)?;
             let name = |entry: io::Result<fs::DirEntry>| Ok(entry?.file_name());
             let names = entries.map(name).collect::<io::Result<Vec<_>>>()?;
-            // What no disk calls a file so is not ours.
+            // A name that is not UTF-8 cannot have been created through `Disk`.
             let names = names.into_iter().filter_map(|name| name.into_string().ok());
-            Ok(names.filter(|name| name != LOCK).collect())
+            Ok(names.filter(|name| name != LOCK_FILE).collect())
         };
-        let mut names = list().map_err(|error| failed(Operation::Name, "", &error))?;
+        let mut names = list().map_err(|error| to_disk_error(Operation::Name, "", &error))?;
         names.sort();
         Ok(names)
     }
 }
 
-/// Makes a directory where there is none, and those above it: a crash takes none of them.
+/// Durably creates `path` and any missing ancestors.
 fn make_directory(path: &Path) -> io::Result<()> {
     let missing: Vec<&Path> = path.ancestors().take_while(|path| !path.exists()).collect();
     fs::create_dir_all(path)?;
     if missing.is_empty() {
-        // Somebody may have made it just before. Who may not read what it stands in cannot make that sure.
-        sync_above(path).ok();
+        // The directory may have just been created without a sync. This is best effort, because the
+        // parent may not be readable.
+        sync_parent(path).ok();
     }
-    missing.into_iter().try_for_each(sync_above)
+    missing.into_iter().try_for_each(sync_parent)
 }
 
-fn sync_above(path: &Path) -> io::Result<()> {
+fn sync_parent(path: &Path) -> io::Result<()> {
     match path.parent() {
-        Some(above) if above.as_os_str().is_empty() => sync_directory(Path::new(".")),
-        Some(above) => sync_directory(above),
+        Some(parent) if parent.as_os_str().is_empty() => sync_directory(Path::new(".")),
+        Some(parent) => sync_directory(parent),
         None => Ok(()),
     }
 }
 
-fn failed(operation: Operation, name: &str, error: &io::Error) -> DiskError {
+fn to_disk_error(operation: Operation, name: &str, error: &io::Error) -> DiskError {
     match error.kind() {
         ErrorKind::NotFound => DiskError::Missing { name: name.into() },
         ErrorKind::AlreadyExists => DiskError::Exists { name: name.into() },
         ErrorKind::UnexpectedEof => DiskError::PastEnd { name: name.into() },
         _ if is_full(error) => DiskError::Full,
-        _ => unknown(operation, name, error),
+        _ => indeterminate(operation, name, error),
     }
 }
 
-/// Nobody knows what the disk holds now: not even a full one is as it was.
-fn unknown(operation: Operation, name: &str, error: &io::Error) -> DiskError {
+/// Builds the error for a failure that leaves the disk in an unknown state, even if the cause was a
+/// lack of space.
+fn indeterminate(operation: Operation, name: &str, error: &io::Error) -> DiskError {
     DiskError::Failed {
         operation,
         name: name.to_owned(),
@@ -218,7 +220,7 @@ fn sync_directory(path: &Path) -> io::Result<()> {
     File::open(path)?.sync_all()
 }
 
-/// Where directories cannot be synced the system does it with the file.
+/// Does nothing: platforms that cannot sync a directory persist the entry with the file.
 #[cfg(not(unix))]
 fn sync_directory(_path: &Path) -> io::Result<()> {
     Ok(())

@@ -1,9 +1,10 @@
-//! Real disks for Ringlab's nodes: a directory, and redb as another engine.
+//! File-backed storage for Ringlab.
 //!
-//! In reading order:
+//! - `directory` implements the `Disk` trait on a file system directory. Use it to give a node
+//!   persistent storage. It is not available on wasm32.
+//! - [`redb_cells`] implements the storage engine trait on redb, for tests and benchmarks. No node
+//!   can run on it: nodes always use the built-in LSM engine.
 
-/// Named files in a directory.
 #[cfg(not(target_arch = "wasm32"))]
 pub mod directory;
-/// Cells in redb.
 pub mod redb_cells;

@@ -1,6 +1,10 @@
-//! Cells in redb, a store of others that runs natively and as wasm32: the same trait, so that
-//! either engine can be held against the other. It knows no node. A value that the disk has damaged it
-//! returns as it is: redb looks at its checksums only when it opens a database that was not closed.
+//! The storage engine trait implemented on redb, for native targets and wasm32.
+//!
+//! This engine is a point of comparison for the built-in LSM engine in tests and benchmarks. No
+//! node can run on it, because a node's engine is fixed to the LSM.
+//!
+//! Reads may return corrupt values: redb verifies its checksums only when it opens a database that
+//! was not closed cleanly.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -13,42 +17,46 @@ use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::Siblings;
 use ringlab::store::storage::{Cells, RangeSet, Stats, Ticket, Work};
 
-/// Keys with their tokens before them, so that they are in order of the ring.
-const CELLS: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("cells");
-/// What a token takes.
+/// The table of records. Each key is prefixed with its big-endian token, which gives ring order.
+const RECORDS: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("cells");
+/// Length of the token prefix.
 const TOKEN_BYTES: usize = 8;
 
-/// Cells in a database of redb. A sync is a commit of all that was written since the last.
+/// A storage engine backed by a redb database. Writes share one transaction, which `sync` commits.
 pub struct RedbCells {
     database: Database,
     transaction: Option<WriteTransaction>,
     written: u64,
     durable: u64,
-    /// A write or a sync failed: what was written since the last sync is gone.
+    /// Whether a write or sync has failed, discarding all writes since the last sync.
     stopped: bool,
 }
 
-/// Why redb could not.
-#[derive(Debug)]
+/// An error from [`RedbCells`].
+#[derive(Debug, thiserror::Error)]
 pub enum RedbError {
-    /// In its own words.
-    Redb(Box<redb::Error>),
-    /// What it has was not written by this version of the program.
-    Malformed(Malformed),
-    /// A write or a sync failed earlier, and took all that was not synced: it has to be opened anew.
+    /// An error reported by redb.
+    #[error("{0}")]
+    Redb(#[source] Box<redb::Error>),
+    /// A stored record cannot be decoded. It was not written by this version of Ringlab.
+    #[error("{0}")]
+    Malformed(#[source] Malformed),
+    /// An earlier write or sync failed and discarded all unsynced writes. Reopen the database.
+    #[error("an earlier write failed and all unsynced writes were lost; reopen the database")]
     Stopped,
 }
 
 impl RedbCells {
-    /// The cells that a database has.
+    /// Opens the engine on `database`, creating its table if necessary.
     ///
     /// # Errors
     ///
-    /// [`RedbError::Redb`] when the database cannot be written, or its table is another program's.
+    /// Returns [`RedbError::Redb`] if the database is not writable or has an incompatible table of
+    /// the same name.
     pub fn new(database: Database) -> Result<Self, RedbError> {
-        let transaction = database.begin_write().map_err(told)?;
-        transaction.open_table(CELLS).map_err(told)?;
-        transaction.commit().map_err(told)?;
+        let transaction = database.begin_write().map_err(redb_error)?;
+        transaction.open_table(RECORDS).map_err(redb_error)?;
+        transaction.commit().map_err(redb_error)?;
         Ok(Self {
             database,
             transaction: None,
@@ -58,14 +66,15 @@ impl RedbCells {
         })
     }
 
-    /// Gives the database back, without what was not synced.
+    /// Returns the database, discarding unsynced writes.
     #[must_use]
     pub fn into_database(self) -> Database {
         self.database
     }
 
-    /// Writes something. Where that fails redb gives up the transaction, with all that was in it.
-    fn unless_stopped(
+    /// Runs `write` unless the engine has stopped. A failure stops the engine, because redb aborts
+    /// the whole transaction.
+    fn guarded_write(
         &mut self,
         write: impl FnOnce(&mut Self) -> Result<(), RedbError>,
     ) -> Result<(), RedbError> {
@@ -80,39 +89,39 @@ impl RedbCells {
     fn write(&mut self, key: &Key, siblings: &Siblings) -> Result<(), RedbError> {
         let transaction = match self.transaction.take() {
             Some(transaction) => transaction,
-            None => self.database.begin_write().map_err(told)?,
+            None => self.database.begin_write().map_err(redb_error)?,
         };
         {
-            let mut table = transaction.open_table(CELLS).map_err(told)?;
+            let mut table = transaction.open_table(RECORDS).map_err(redb_error)?;
             let key = row_key(key);
             if siblings.is_empty() {
-                table.remove(key.as_slice()).map_err(told)?;
+                table.remove(key.as_slice()).map_err(redb_error)?;
             } else {
-                let mut cell = Vec::new();
-                siblings.encode(&mut cell);
+                let mut record = Vec::new();
+                siblings.encode(&mut record);
                 table
-                    .insert(key.as_slice(), cell.as_slice())
-                    .map_err(told)?;
+                    .insert(key.as_slice(), record.as_slice())
+                    .map_err(redb_error)?;
             }
         }
         self.transaction = Some(transaction);
         Ok(())
     }
 
-    /// Does something with what is there, synced or not.
+    /// Runs `query` on the current contents, including unsynced writes.
     fn read<T>(
         &self,
-        work: impl FnOnce(&dyn Rows) -> Result<T, RedbError>,
+        query: impl FnOnce(&dyn Rows) -> Result<T, RedbError>,
     ) -> Result<T, RedbError> {
         if let Some(transaction) = &self.transaction {
-            return work(&transaction.open_table(CELLS).map_err(told)?);
+            return query(&transaction.open_table(RECORDS).map_err(redb_error)?);
         }
-        let transaction = self.database.begin_read().map_err(told)?;
-        work(&transaction.open_table(CELLS).map_err(told)?)
+        let transaction = self.database.begin_read().map_err(redb_error)?;
+        query(&transaction.open_table(RECORDS).map_err(redb_error)?)
     }
 }
 
-/// A table of a transaction, whichever kind.
+/// Read access to the table of either a read or a write transaction.
 trait Rows {
     fn get(&self, key: &[u8]) -> Result<Option<Siblings>, RedbError>;
 
@@ -120,7 +129,7 @@ trait Rows {
         &self,
         from: &[u8],
         to: Option<&[u8]>,
-        each: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
+        visitor: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
     ) -> Result<ControlFlow<()>, RedbError>;
 
     fn stats(&self) -> Result<Stats, RedbError>;
@@ -128,27 +137,27 @@ trait Rows {
 
 impl<T: ReadableTable<&'static [u8], &'static [u8]>> Rows for T {
     fn get(&self, key: &[u8]) -> Result<Option<Siblings>, RedbError> {
-        let row = ReadableTable::get(self, key).map_err(told)?;
-        let cell = row.map(|row| Siblings::decode(row.value()));
-        cell.transpose().map_err(RedbError::Malformed)
+        let row = ReadableTable::get(self, key).map_err(redb_error)?;
+        let record = row.map(|row| Siblings::decode(row.value()));
+        record.transpose().map_err(RedbError::Malformed)
     }
 
     fn visit(
         &self,
         from: &[u8],
         to: Option<&[u8]>,
-        each: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
+        visitor: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
     ) -> Result<ControlFlow<()>, RedbError> {
         let to = to.map_or(Bound::Unbounded, Bound::Excluded);
         let range = (Bound::Included(from), to);
-        for row in self.range::<&[u8]>(range).map_err(told)? {
-            let (key, cell) = row.map_err(told)?;
+        for row in self.range::<&[u8]>(range).map_err(redb_error)? {
+            let (key, record) = row.map_err(redb_error)?;
             let key = key.value().get(TOKEN_BYTES..).map(Key::new);
             let key = key
                 .and_then(Result::ok)
                 .ok_or(RedbError::Malformed(Malformed))?;
-            let cell = Siblings::decode(cell.value()).map_err(RedbError::Malformed)?;
-            if each(&key, &cell).is_break() {
+            let record = Siblings::decode(record.value()).map_err(RedbError::Malformed)?;
+            if visitor(&key, &record).is_break() {
                 return Ok(ControlFlow::Break(()));
             }
         }
@@ -157,8 +166,8 @@ impl<T: ReadableTable<&'static [u8], &'static [u8]>> Rows for T {
 
     fn stats(&self) -> Result<Stats, RedbError> {
         Ok(Stats {
-            cells: self.len().map_err(told)?,
-            bytes: self.stats().map_err(told)?.stored_bytes(),
+            cells: self.len().map_err(redb_error)?,
+            bytes: self.stats().map_err(redb_error)?.stored_bytes(),
         })
     }
 }
@@ -167,12 +176,12 @@ impl Cells for RedbCells {
     type Error = RedbError;
 
     fn get(&self, key: &Key) -> Result<Option<Cow<'_, Siblings>>, RedbError> {
-        let cell = self.read(|rows| rows.get(&row_key(key)))?;
-        Ok(cell.map(Cow::Owned))
+        let record = self.read(|rows| rows.get(&row_key(key)))?;
+        Ok(record.map(Cow::Owned))
     }
 
     fn put(&mut self, key: &Key, siblings: &Siblings) -> Result<Ticket, RedbError> {
-        self.unless_stopped(|cells| cells.write(key, siblings))?;
+        self.guarded_write(|engine| engine.write(key, siblings))?;
         self.written += 1;
         Ok(Ticket(self.written))
     }
@@ -180,14 +189,14 @@ impl Cells for RedbCells {
     fn visit(
         &self,
         range: TokenRange,
-        each: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
+        visitor: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
     ) -> Result<(), RedbError> {
         self.read(|rows| {
             for range in RangeSet::from(range).ranges() {
                 let from = range.after.0.wrapping_add(1).to_be_bytes();
                 let to = range.to.0.checked_add(1).map(u64::to_be_bytes);
                 if rows
-                    .visit(&from, to.as_ref().map(|to| to.as_slice()), each)?
+                    .visit(&from, to.as_ref().map(|to| to.as_slice()), visitor)?
                     .is_break()
                 {
                     break;
@@ -198,8 +207,8 @@ impl Cells for RedbCells {
     }
 
     fn sync(&mut self) -> Result<Ticket, RedbError> {
-        self.unless_stopped(|cells| match cells.transaction.take() {
-            Some(transaction) => transaction.commit().map_err(told),
+        self.guarded_write(|engine| match engine.transaction.take() {
+            Some(transaction) => transaction.commit().map_err(redb_error),
             None => Ok(()),
         })?;
         self.durable = self.written;
@@ -229,21 +238,7 @@ impl fmt::Debug for RedbCells {
     }
 }
 
-impl fmt::Display for RedbError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Redb(error) => error.fmt(f),
-            Self::Malformed(error) => error.fmt(f),
-            Self::Stopped => {
-                f.write_str("a write failed earlier: nothing since the last sync is left")
-            }
-        }
-    }
-}
-
-impl std::error::Error for RedbError {}
-
-fn told(error: impl Into<redb::Error>) -> RedbError {
+fn redb_error(error: impl Into<redb::Error>) -> RedbError {
     RedbError::Redb(Box::new(error.into()))
 }
 

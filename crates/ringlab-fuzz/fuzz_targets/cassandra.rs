@@ -1,4 +1,4 @@
-//! What holds of every input: `ringlab_fuzz::cassandra`.
+//! libFuzzer entry point for `ringlab_fuzz::cassandra`.
 
 #![no_main]
 

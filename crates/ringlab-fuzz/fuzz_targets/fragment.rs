@@ -1,4 +1,4 @@
-//! What holds of every input: `ringlab_fuzz::fragment`.
+//! libFuzzer entry point for `ringlab_fuzz::fragment`.
 
 #![no_main]
 

@@ -1,4 +1,4 @@
-//! What holds of every input: `ringlab_fuzz::haproxy`.
+//! libFuzzer entry point for `ringlab_fuzz::haproxy`.
 
 #![no_main]
 

@@ -1,4 +1,4 @@
-//! What holds of every input: `ringlab_fuzz::key_file`.
+//! libFuzzer entry point for `ringlab_fuzz::key_file`.
 
 #![no_main]
 

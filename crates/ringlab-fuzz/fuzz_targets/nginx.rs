@@ -1,4 +1,4 @@
-//! What holds of every input: `ringlab_fuzz::nginx`.
+//! libFuzzer entry point for `ringlab_fuzz::nginx`.
 
 #![no_main]
 

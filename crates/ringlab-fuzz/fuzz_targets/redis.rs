@@ -1,4 +1,4 @@
-//! What holds of every input: `ringlab_fuzz::redis`.
+//! libFuzzer entry point for `ringlab_fuzz::redis`.
 
 #![no_main]
 

@@ -1,4 +1,4 @@
-//! What holds of every input: `ringlab_fuzz::scenario`.
+//! libFuzzer entry point for `ringlab_fuzz::scenario`.
 
 #![no_main]
 

@@ -1,4 +1,4 @@
-//! What holds of every input: `ringlab_fuzz::twemproxy`.
+//! libFuzzer entry point for `ringlab_fuzz::twemproxy`.
 
 #![no_main]
 

@@ -1,5 +1,7 @@
-//! Texts of other systems: an error has a place, what is accepted can be placed, and each key has a
-//! node.
+//! Fuzz targets for the configuration importers.
+//!
+//! An error must point into the input. An accepted configuration must yield a placement that
+//! assigns keys to valid nodes.
 
 use std::collections::BTreeSet;
 
@@ -10,59 +12,59 @@ use ringlab::placement::{
 use ringlab::ring::POINTS_MAX;
 use ringlab::sorted::SortedMap;
 
-use crate::place::{assert_within, text};
+use crate::text::{assert_within, text};
 
-/// Keys that are placed.
+/// Sample keys to look up in each placement.
 const KEYS: [&[u8]; 5] = [b"", b"a", b"user:42", b"{tag}rest", b"\xff\x00\xfe"];
-/// Pools of more weight take too long to place.
+/// Maximum total weight of a pool to build. Heavier pools take too long.
 const WEIGHT_MAX: u64 = 1_000;
 
-/// A configuration of twemproxy.
+/// Checks the importer of twemproxy configurations.
 pub fn twemproxy(bytes: &[u8]) {
     pools(import::twemproxy_pools, bytes);
 }
 
-/// A configuration of nginx.
+/// Checks the importer of nginx configurations.
 pub fn nginx(bytes: &[u8]) {
     pools(import::nginx_upstreams, bytes);
 }
 
-/// A configuration of `HAProxy`.
+/// Checks the importer of `HAProxy` configurations.
 pub fn haproxy(bytes: &[u8]) {
     pools(import::haproxy_backends, bytes);
 }
 
-/// What Redis Cluster says of its nodes, or of its groups.
+/// Checks the importers of Redis Cluster node and group lists.
 pub fn redis(bytes: &[u8]) {
     for reader in [import::redis_nodes, import::redis_groups] {
         let Some(groups) = read(reader, bytes) else {
             continue;
         };
-        assert!(!groups.is_empty(), "no group was accepted");
-        let cluster = RedisCluster::new(&groups).expect("what was accepted can be placed");
+        assert!(!groups.is_empty(), "accepted an input with no groups");
+        let cluster = RedisCluster::new(&groups).expect("imported groups are valid");
         assert_placed(&cluster, cluster.slots_without_master() == 0);
     }
 }
 
-/// What `nodetool describering` says, or `nodetool ring`.
+/// Checks the importers of `nodetool describering` and `nodetool ring` output.
 pub fn cassandra(bytes: &[u8]) {
     if let Some((nodes, listed)) = read(import::cassandra_ranges, bytes) {
-        let cluster = Cassandra::new(&nodes, &listed).expect("what was accepted can be placed");
+        let cluster = Cassandra::new(&nodes, &listed).expect("imported ranges are valid");
         assert_placed(&cluster, true);
     }
     let Some(nodes) = read(import::cassandra_ring, bytes) else {
         return;
     };
-    assert!(!nodes.is_empty(), "no node was accepted");
-    let two_of_each: SortedMap<String, usize> = nodes
+    assert!(!nodes.is_empty(), "accepted an input with no nodes");
+    let replication_factors: SortedMap<String, usize> = nodes
         .iter()
         .map(|node| (node.datacenter.clone(), 2))
         .collect();
     for strategy in [
         CassandraStrategy::Simple(3),
-        CassandraStrategy::NetworkTopology(two_of_each),
+        CassandraStrategy::NetworkTopology(replication_factors),
     ] {
-        let cluster = Cassandra::new(&nodes, &strategy).expect("what was accepted can be placed");
+        let cluster = Cassandra::new(&nodes, &strategy).expect("imported nodes are valid");
         assert_placed(&cluster, true);
     }
 }
@@ -71,45 +73,45 @@ fn pools(reader: fn(&str) -> Result<Pools, ImportError>, bytes: &[u8]) {
     let (Some(text), Some(pools)) = (text(bytes), read(reader, bytes)) else {
         return;
     };
-    assert!(!pools.is_empty(), "no pool was read");
+    assert!(!pools.is_empty(), "accepted an input with no pools");
     for (_, pool) in pools {
         match pool {
             Ok(pool) => assert_pool(pool),
-            Err(error) => assert_told(&text, &error),
+            Err(error) => assert_valid_error(&text, &error),
         }
     }
 }
 
 fn assert_pool(pool: Pool) {
     let weight: u64 = pool.nodes.iter().map(|node| u64::from(node.weight)).sum();
-    let is_refused = weight > POINTS_MAX as u64;
-    if weight > WEIGHT_MAX && !is_refused {
+    let exceeds_limit = weight > POINTS_MAX as u64;
+    if weight > WEIGHT_MAX && !exceeds_limit {
         return;
     }
-    // Ketama gives its points out by share, however large the weights are.
-    let is_by_share = matches!(pool.system, System::Twemproxy | System::TwemproxyMd5);
+    // Ketama assigns points by relative weight, so large weights cannot exceed the limit.
+    let is_relative = matches!(pool.system, System::Twemproxy | System::TwemproxyMd5);
     match pool.place() {
         Ok(placed) => assert_placed(&placed, weight > 0),
-        Err(PlacementError::Full { .. }) if is_refused && !is_by_share => {}
-        Err(error) => panic!("accepted, and not placed: {error}"),
+        Err(PlacementError::Full { .. }) if exceeds_limit && !is_relative => {}
+        Err(error) => panic!("cannot place an imported pool: {error}"),
     }
 }
 
-/// What a reader accepts of the bytes; what it does not has a place.
+/// Runs `reader` on the input. If it fails, checks the error and returns `None`.
 fn read<T>(reader: fn(&str) -> Result<T, ImportError>, bytes: &[u8]) -> Option<T> {
     let text = text(bytes)?;
     match reader(&text) {
         Ok(read) => Some(read),
         Err(error) => {
-            assert_told(&text, &error);
+            assert_valid_error(&text, &error);
             None
         }
     }
 }
 
-fn assert_told(text: &str, error: &ImportError) {
+fn assert_valid_error(text: &str, error: &ImportError) {
     assert_within(text, error.line, error.column);
-    assert!(!error.what.is_empty(), "an error says nothing");
+    assert!(!error.what.is_empty(), "empty error message");
 }
 
 fn assert_placed(placement: &impl Placement, owns_every_key: bool) {
@@ -118,14 +120,14 @@ fn assert_placed(placement: &impl Placement, owns_every_key: bool) {
     assert_eq!(names.len(), nodes.len(), "two nodes share a name");
     for key in KEYS {
         let primary = placement.primary(key);
-        assert!(primary.is_none_or(|number| number < nodes.len()));
-        assert!(primary.is_some() || !owns_every_key, "nobody has {key:?}");
+        assert!(primary.is_none_or(|index| index < nodes.len()));
+        assert!(primary.is_some() || !owns_every_key, "no owner for {key:?}");
         let mut owners = [usize::MAX; 3];
         let found = placement.first(key, &mut owners);
         let owners = &owners[..found];
         assert_eq!(owners.first().copied(), primary, "the primary is first");
-        let different: BTreeSet<usize> = owners.iter().copied().collect();
-        assert_eq!(different.len(), found, "an owner twice: {owners:?}");
-        assert!(owners.iter().all(|number| *number < nodes.len()));
+        let distinct: BTreeSet<usize> = owners.iter().copied().collect();
+        assert_eq!(distinct.len(), found, "duplicate owner: {owners:?}");
+        assert!(owners.iter().all(|index| *index < nodes.len()));
     }
 }

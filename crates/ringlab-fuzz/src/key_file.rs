@@ -1,7 +1,7 @@
-//! Key files: however one is cut and packed, it says the same.
+//! Fuzz target for key files: the result must not depend on chunking or compression.
 //!
-//! The first byte says how it is cut: into chunks of half of it. When it is odd, what follows the
-//! first line is pushed behind the head, which is read at once, by a long blank line.
+//! The first input byte selects the chunk size, `byte / 2 + 1`. If the byte is odd, a long blank
+//! line pushes everything after the first line past the head, which the parser reads in one piece.
 
 use std::io::Write as _;
 
@@ -14,32 +14,32 @@ use crate::INPUT_BYTES_MAX;
 
 const GZIP_MAGIC: &[u8] = b"\x1f\x8b";
 
-/// Each key with its requests and bytes, and the report.
-type Said = Result<(Vec<(Vec<u8>, u64, u64)>, ImportReport), ImportError>;
+/// Each parsed key with its request count and size, and the import report.
+type ParseResult = Result<(Vec<(Vec<u8>, u64, u64)>, ImportReport), ImportError>;
 
-/// A file of keys, plain or gzip.
+/// Checks the key file parser on plain or gzip input.
 pub fn key_file(bytes: &[u8]) {
-    let Some((&cut, rest)) = bytes.split_first() else {
+    let Some((&mode, rest)) = bytes.split_first() else {
         return;
     };
     if rest.len() > INPUT_BYTES_MAX {
         return;
     }
-    let is_packed = rest.starts_with(GZIP_MAGIC);
-    let (file, head_bytes) = match cut % 2 {
-        1 if !is_packed => (stretched(rest), HEAD_BYTES - 1),
+    let is_gzip = rest.starts_with(GZIP_MAGIC);
+    let (file, head_bytes) = match mode % 2 {
+        1 if !is_gzip => (padded(rest), HEAD_BYTES - 1),
         _ => (rest.to_vec(), 0),
     };
-    let chunk_bytes = usize::from(cut / 2) + 1;
-    let whole = said(&file, file.len(), 1);
-    if let Ok((keys, report)) = &whole {
+    let chunk_bytes = usize::from(mode / 2) + 1;
+    let expected = parse(&file, file.len(), 1);
+    if let Ok((keys, report)) = &expected {
         let good = keys.len() as u64 + report.duplicates;
         assert_eq!(report.rows, report.bad_rows + good, "{report:?}");
     }
-    assert_eq!(said(&file, head_bytes, chunk_bytes), whole, "in chunks");
-    if !is_packed {
-        let packed = gzip(&file);
-        let whole = whole.map(|(keys, report)| {
+    assert_eq!(parse(&file, head_bytes, chunk_bytes), expected, "in chunks");
+    if !is_gzip {
+        let compressed = gzip(&file);
+        let expected = expected.map(|(keys, report)| {
             (
                 keys,
                 ImportReport {
@@ -48,20 +48,28 @@ pub fn key_file(bytes: &[u8]) {
                 },
             )
         });
-        assert_eq!(said(&packed, packed.len(), 1), whole, "packed");
-        assert_eq!(said(&packed, 0, chunk_bytes), whole, "packed, in chunks");
+        assert_eq!(
+            parse(&compressed, compressed.len(), 1),
+            expected,
+            "compressed"
+        );
+        assert_eq!(
+            parse(&compressed, 0, chunk_bytes),
+            expected,
+            "compressed, in chunks"
+        );
     }
 }
 
-/// What a file says whose first bytes are read at once, the others in chunks.
-fn said(file: &[u8], first_bytes: usize, chunk_bytes: usize) -> Said {
-    let mut reading = KeyFile::new("keys", None);
+/// Parses `file`, pushing `first_bytes` at once and the rest in chunks of `chunk_bytes`.
+fn parse(file: &[u8], first_bytes: usize, chunk_bytes: usize) -> ParseResult {
+    let mut parser = KeyFile::new("keys", None);
     let (first, rest) = file.split_at(first_bytes.min(file.len()));
-    reading.push(first)?;
+    parser.push(first)?;
     for chunk in rest.chunks(chunk_bytes) {
-        reading.push(chunk)?;
+        parser.push(chunk)?;
     }
-    let loaded = reading.finish()?.finish();
+    let loaded = parser.finish()?.finish();
     let keyspace = &loaded.keyspace;
     let row = |row| {
         let load = keyspace.load_of(row);
@@ -72,15 +80,15 @@ fn said(file: &[u8], first_bytes: usize, chunk_bytes: usize) -> Said {
     Ok((keys, loaded.report))
 }
 
-/// The same rows, all but the first behind the head.
-fn stretched(file: &[u8]) -> Vec<u8> {
+/// Inserts padding so that every row but the first lies past the head.
+fn padded(file: &[u8]) -> Vec<u8> {
     let end = file.iter().position(|byte| *byte == b'\n');
     let (first, rest) = file.split_at(end.unwrap_or(file.len()));
-    let mut stretched = first.to_vec();
-    stretched.push(b'\n');
-    stretched.resize(HEAD_BYTES.max(stretched.len()), b'\r');
-    stretched.extend_from_slice(rest);
-    stretched
+    let mut padded = first.to_vec();
+    padded.push(b'\n');
+    padded.resize(HEAD_BYTES.max(padded.len()), b'\r');
+    padded.extend_from_slice(rest);
+    padded
 }
 
 fn gzip(bytes: &[u8]) -> Vec<u8> {
@@ -88,5 +96,5 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
     encoder
         .write_all(bytes)
         .and_then(|()| encoder.finish())
-        .expect("memory takes every write")
+        .expect("writing to a Vec cannot fail")
 }

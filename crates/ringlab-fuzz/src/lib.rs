@@ -1,24 +1,23 @@
-//! What must hold of every text and file that Ringlab reads, whatever stands in it: a function a
-//! target, which panics where it does not. `cargo xtask fuzz` looks for such inputs; the tests
-//! replay those in `corpus/`.
+//! Fuzz targets for Ringlab's text and file parsers.
 //!
-//! In reading order:
+//! Each target takes arbitrary bytes and panics if an invariant is violated. `cargo xtask fuzz`
+//! searches for such inputs, and the tests replay those saved in `corpus/`.
 
 mod import;
 mod key_file;
 mod link;
-mod place;
-mod steps;
+mod text;
+mod scenario;
 
 pub use import::{cassandra, haproxy, nginx, redis, twemproxy};
 pub use key_file::key_file;
 pub use link::fragment;
-pub use steps::scenario;
+pub use scenario::scenario;
 
-/// A property of bytes.
+/// A function that checks invariants on arbitrary input.
 pub type Target = fn(&[u8]);
 
-/// Every target by its name: that of its binary and of its corpus.
+/// All targets, each with the name of its binary and corpus directory.
 pub const TARGETS: [(&str, Target); 8] = [
     ("cassandra", cassandra),
     ("fragment", fragment),
@@ -30,5 +29,5 @@ pub const TARGETS: [(&str, Target); 8] = [
     ("twemproxy", twemproxy),
 ];
 
-/// Longer inputs are left alone: they would take time and find nothing else.
+/// Maximum input size. Longer inputs are skipped, as they cost time without finding new bugs.
 pub const INPUT_BYTES_MAX: usize = 64 * 1024;

@@ -1,7 +1,8 @@
-//! Links: what one stands for can be opened, and comes back from a link of its own.
+//! Fuzz target for dashboard links: a decoded cluster spec must be valid and must round-trip.
 //!
-//! The first byte says how the others are meant: `1` and `2` as what is packed in a link of that
-//! version, so that a fuzzer need not know how to pack; `t` as the text of a fragment.
+//! The first byte selects the meaning of the rest. `1` and `2` mark the uncompressed payload of a
+//! link of that version, so the fuzzer need not discover the encoding. `t` marks a literal
+//! fragment.
 
 use std::io::Write as _;
 
@@ -11,29 +12,29 @@ use flate2::Compression;
 use flate2::write::DeflateEncoder;
 use ringlab_sim::engine::spec::Situation;
 
-use crate::place::text;
+use crate::text::text;
 
-/// The fragment of a link.
+/// Checks the decoder of link fragments.
 pub fn fragment(bytes: &[u8]) {
     let fragment = match bytes {
         [b't', rest @ ..] => text(rest).map(std::borrow::Cow::into_owned),
-        [version @ (b'1' | b'2'), rest @ ..] => packed(char::from(*version), rest),
+        [version @ (b'1' | b'2'), rest @ ..] => encode_fragment(char::from(*version), rest),
         _ => None,
     };
     let Some(fragment) = fragment else {
         return;
     };
     match Situation::from_fragment(&fragment) {
-        Ok(situation) => {
-            assert_eq!(situation.check(), Ok(()), "it can be opened");
-            let again = situation.to_fragment().expect("it was in a link before");
-            assert_eq!(Situation::from_fragment(&again), Ok(situation));
+        Ok(spec) => {
+            assert_eq!(spec.check(), Ok(()), "a decoded spec is valid");
+            let encoded = spec.to_fragment().expect("a decoded spec fits in a link");
+            assert_eq!(Situation::from_fragment(&encoded), Ok(spec));
         }
-        Err(error) => assert!(!error.to_string().is_empty(), "an error says nothing"),
+        Err(error) => assert!(!error.to_string().is_empty(), "empty error message"),
     }
 }
 
-fn packed(version: char, bytes: &[u8]) -> Option<String> {
+fn encode_fragment(version: char, bytes: &[u8]) -> Option<String> {
     if bytes.len() > crate::INPUT_BYTES_MAX {
         return None;
     }

@@ -1,10 +1,11 @@
-//! Scenarios: an error has a place, and each step stands in the line that it says.
+//! Fuzz target for scenarios: errors must point into the input, and steps must report the correct
+//! line numbers.
 
 use ringlab_sim::scenario::Scenario;
 
-use crate::place::{assert_within, text};
+use crate::text::{assert_within, text};
 
-/// The text of a scenario.
+/// Checks the scenario parser.
 pub fn scenario(bytes: &[u8]) {
     let Some(text) = text(bytes) else {
         return;
@@ -13,7 +14,7 @@ pub fn scenario(bytes: &[u8]) {
         Ok(parsed) => parsed,
         Err(error) => {
             assert_within(&text, error.line, error.column);
-            assert!(!error.expected.is_empty(), "an error says nothing");
+            assert!(!error.expected.is_empty(), "empty error message");
             return;
         }
     };
@@ -21,6 +22,6 @@ pub fn scenario(bytes: &[u8]) {
     let steps = steps.filter(|(_, line)| line.starts_with("> "));
     let lines: Vec<usize> = steps.map(|(number, _)| number).collect();
     assert_eq!(parsed.lines().collect::<Vec<_>>(), lines);
-    let again = Scenario::parse(&text).expect("it was read before");
-    assert_eq!(format!("{parsed:?}"), format!("{again:?}"));
+    let reparsed = Scenario::parse(&text).expect("the same text parsed above");
+    assert_eq!(format!("{parsed:?}"), format!("{reparsed:?}"));
 }

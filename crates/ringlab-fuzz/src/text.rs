@@ -1,15 +1,16 @@
-//! Texts, and whether a place that an error names lies within one. It knows no reader.
+//! Helpers for targets that parse text.
 
 use std::borrow::Cow;
 
 use crate::INPUT_BYTES_MAX;
 
-/// The bytes as text, with a mark for each that is none, if they are not too many.
+/// Decodes `bytes` as lossy UTF-8. Returns `None` if the input is too long.
 pub(crate) fn text(bytes: &[u8]) -> Option<Cow<'_, str>> {
     (bytes.len() <= INPUT_BYTES_MAX).then(|| String::from_utf8_lossy(bytes))
 }
 
-/// A line and a column from 1; one behind the last of either is its end.
+/// Asserts that a 1-based position lies within `text`. One past the last line or column is allowed
+/// and denotes the end.
 pub(crate) fn assert_within(text: &str, line: usize, column: usize) {
     let lines = text.lines().count();
     assert!(
@@ -33,7 +34,7 @@ mod tests {
     }
 
     #[test]
-    fn places_outside_are_caught() {
+    fn rejects_positions_outside_text() {
         assert!(is_within(1, 1) && is_within(1, 2) && is_within(2, 1));
         assert!(!is_within(0, 1) && !is_within(1, 0));
         assert!(!is_within(1, 3) && !is_within(2, 2) && !is_within(3, 1));

@@ -1,4 +1,4 @@
-//! Every input of the corpora, replayed: what was found once is not lost again.
+//! Replays the fuzz corpora as regression tests.
 
 #![cfg(not(target_arch = "wasm32"))]
 
@@ -7,25 +7,27 @@ use std::path::{Path, PathBuf};
 
 use ringlab_fuzz::TARGETS;
 
-/// A corpus is read by people, too.
+/// Size limit that keeps corpus files readable.
 const FILE_BYTES_MAX: usize = 4 * 1024;
 
 fn files(folder: &str) -> Vec<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
     let entries = fs::read_dir(folder).expect("the folder is committed");
-    let file = |entry: std::io::Result<fs::DirEntry>| entry.expect("it can be read").path();
+    let file = |entry: std::io::Result<fs::DirEntry>| {
+        entry.expect("the directory entry is readable").path()
+    };
     let mut files: Vec<_> = entries.map(file).collect();
     files.sort();
     files
 }
 
 #[test]
-fn what_must_hold_holds_of_every_corpus() {
+fn corpus_inputs_pass() {
     for (name, target) in TARGETS {
         let files = files(&format!("corpus/{name}"));
         assert!(!files.is_empty(), "{name} has no corpus");
         for file in files {
-            // Seen when the target panics.
+            // Identifies the input if the target panics.
             println!("{}", file.display());
             let bytes = fs::read(&file).unwrap();
             assert!(bytes.len() <= FILE_BYTES_MAX, "{} bytes", bytes.len());

@@ -1,4 +1,4 @@
-//! A directory as a disk, and a store on it.
+//! Tests of `Directory`, alone and under the LSM engine.
 
 use ringlab::store::model::version::Siblings;
 use ringlab::store::storage::conformance::{Ground, TINY, conforms, key};
@@ -7,10 +7,10 @@ use tempfile::TempDir;
 
 use super::*;
 
-/// A store in a directory of its own. A crash is one of the program: what it held in memory goes.
-struct DirectoryGround(TempDir);
+/// Runs the LSM engine in a temporary directory. A crash loses process memory only.
+struct DirectoryFixture(TempDir);
 
-impl Ground for DirectoryGround {
+impl Ground for DirectoryFixture {
     type Cells = Lsm<Directory>;
 
     fn open(&mut self) -> Result<Lsm<Directory>, String> {
@@ -18,19 +18,19 @@ impl Ground for DirectoryGround {
         Lsm::open(disk, TINY).map_err(|error| error.to_string())
     }
 
-    fn close(&mut self, cells: Lsm<Directory>) {
-        drop(cells);
+    fn close(&mut self, lsm: Lsm<Directory>) {
+        drop(lsm);
     }
 }
 
 #[test]
-fn a_log_structured_store_conforms_in_a_directory() {
-    let test = "directory::tests::a_log_structured_store_conforms_in_a_directory";
-    conforms(test, 30, |_| DirectoryGround(TempDir::new().unwrap()));
+fn lsm_conforms_on_directory() {
+    let test = "directory::tests::lsm_conforms_on_directory";
+    conforms(test, 30, |_| DirectoryFixture(TempDir::new().unwrap()));
 }
 
 #[test]
-fn a_directory_is_a_disk() {
+fn supports_disk_operations() {
     let folder = TempDir::new().unwrap();
     let mut disk = Directory::open(folder.path().join("made")).unwrap();
     let missing = DiskError::Missing { name: "a".into() };
@@ -62,7 +62,7 @@ fn a_directory_is_a_disk() {
 }
 
 #[test]
-fn a_directory_has_one_owner_at_a_time() {
+fn lock_is_exclusive() {
     let folder = TempDir::new().unwrap();
     let first = Directory::open(folder.path()).unwrap();
     assert!(matches!(
@@ -74,20 +74,20 @@ fn a_directory_has_one_owner_at_a_time() {
 }
 
 #[test]
-fn a_file_that_somebody_damaged_is_told_with_its_name() {
+fn corruption_error_names_file() {
     let folder = TempDir::new().unwrap();
-    let mut cells = Lsm::open(Directory::open(folder.path()).unwrap(), TINY).unwrap();
-    let cell = Siblings::loaded(ringlab::store::model::pair::Value::new(b"1").unwrap());
+    let mut lsm = Lsm::open(Directory::open(folder.path()).unwrap(), TINY).unwrap();
+    let record = Siblings::loaded(ringlab::store::model::pair::Value::new(b"1").unwrap());
     for number in 0..10 {
-        cells.put(&key(number), &cell).unwrap();
-        cells.sync().unwrap();
+        lsm.put(&key(number), &record).unwrap();
+        lsm.sync().unwrap();
     }
-    drop(cells);
+    drop(lsm);
     let log = folder.path().join("000000000001.log");
     let mut bytes = fs::read(&log).unwrap();
     bytes[60] ^= 4;
     fs::write(&log, bytes).unwrap();
-    let refused = Lsm::open(Directory::open(folder.path()).unwrap(), TINY).unwrap_err();
-    assert!(matches!(&refused, LsmError::Damaged(damage) if damage.file == "000000000001.log"));
-    assert!(refused.to_string().contains("is damaged"), "{refused}");
+    let error = Lsm::open(Directory::open(folder.path()).unwrap(), TINY).unwrap_err();
+    assert!(matches!(&error, LsmError::Damaged(damage) if damage.file == "000000000001.log"));
+    assert!(error.to_string().contains("is corrupt"), "{error}");
 }

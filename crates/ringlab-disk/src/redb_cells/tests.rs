@@ -1,4 +1,4 @@
-//! redb behind the trait: in memory everywhere, in a file where there are any.
+//! Tests of the redb engine: in memory on all targets, and in a file on native targets.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -14,51 +14,54 @@ use ringlab::store::storage::conformance::{Ground, conforms};
 
 use super::*;
 
-/// A database in memory, which outlives who writes to it.
-struct MemoryGround(Option<Database>);
+/// Keeps an in-memory database between restarts of the engine.
+struct MemoryFixture(Option<Database>);
 
-impl MemoryGround {
+impl MemoryFixture {
     fn new() -> Self {
         let database = Database::builder().create_with_backend(InMemoryBackend::new());
         Self(Some(database.unwrap()))
     }
 }
 
-impl Ground for MemoryGround {
+impl Ground for MemoryFixture {
     type Cells = RedbCells;
 
     fn open(&mut self) -> Result<RedbCells, String> {
-        let database = self.0.take().ok_or("it is open, or was refused")?;
+        let database = self
+            .0
+            .take()
+            .ok_or("the engine is already open, or failed to open")?;
         RedbCells::new(database).map_err(|error| error.to_string())
     }
 
-    fn close(&mut self, cells: RedbCells) {
-        self.0 = Some(cells.into_database());
+    fn close(&mut self, engine: RedbCells) {
+        self.0 = Some(engine.into_database());
     }
 }
 
 #[test]
 fn redb_in_memory_conforms() {
     let test = "redb_cells::tests::redb_in_memory_conforms";
-    conforms(test, 30, |_| MemoryGround::new());
+    conforms(test, 30, |_| MemoryFixture::new());
 }
 
-/// A disk that fails at some time.
+/// A backend whose writes fail while the flag is set.
 #[derive(Debug)]
-struct Fails(InMemoryBackend, Arc<AtomicBool>);
+struct FailingBackend(InMemoryBackend, Arc<AtomicBool>);
 
-impl Fails {
-    fn unless_failed(&self) -> io::Result<()> {
+impl FailingBackend {
+    fn check_healthy(&self) -> io::Result<()> {
         let fails = self.1.load(Ordering::Relaxed);
         if fails {
-            Err(io::Error::other("the disk is gone"))
+            Err(io::Error::other("injected disk failure"))
         } else {
             Ok(())
         }
     }
 }
 
-impl StorageBackend for Fails {
+impl StorageBackend for FailingBackend {
     fn len(&self) -> io::Result<u64> {
         self.0.len()
     }
@@ -68,42 +71,42 @@ impl StorageBackend for Fails {
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {
-        self.unless_failed()?;
+        self.check_healthy()?;
         self.0.set_len(len)
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        self.unless_failed()?;
+        self.check_healthy()?;
         self.0.sync_data()
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.unless_failed()?;
+        self.check_healthy()?;
         self.0.write(offset, data)
     }
 }
 
-/// redb gives a transaction up that it cannot commit: what was in it is never called durable.
+/// redb aborts a transaction that fails to commit, so its writes must never be reported durable.
 #[test]
-fn after_a_failed_sync_nothing_is_durable_that_was_not() {
+fn failed_sync_stops_engine() {
     let fails = Arc::new(AtomicBool::new(false));
-    let backend = Fails(InMemoryBackend::new(), fails.clone());
+    let backend = FailingBackend(InMemoryBackend::new(), fails.clone());
     let database = Database::builder().create_with_backend(backend).unwrap();
-    let mut cells = RedbCells::new(database).unwrap();
-    let cell = Siblings::loaded(Value::new(b"1.3.0").unwrap());
-    let put = |cells: &mut RedbCells, key: &[u8]| cells.put(&Key::new(key).unwrap(), &cell);
-    put(&mut cells, b"left-pad").unwrap();
-    let durable = cells.sync().unwrap();
-    put(&mut cells, b"is-odd").unwrap();
+    let mut engine = RedbCells::new(database).unwrap();
+    let record = Siblings::loaded(Value::new(b"1.3.0").unwrap());
+    let put = |engine: &mut RedbCells, key: &[u8]| engine.put(&Key::new(key).unwrap(), &record);
+    put(&mut engine, b"left-pad").unwrap();
+    let durable = engine.sync().unwrap();
+    put(&mut engine, b"is-odd").unwrap();
     fails.store(true, Ordering::Relaxed);
-    assert!(cells.sync().is_err());
+    assert!(engine.sync().is_err());
     fails.store(false, Ordering::Relaxed);
-    assert!(matches!(cells.sync(), Err(RedbError::Stopped)));
+    assert!(matches!(engine.sync(), Err(RedbError::Stopped)));
     assert!(matches!(
-        put(&mut cells, b"is-even"),
+        put(&mut engine, b"is-even"),
         Err(RedbError::Stopped)
     ));
-    assert_eq!(cells.durable(), durable);
+    assert_eq!(engine.durable(), durable);
 }
 
 #[cfg(not(target_arch = "wasm32"))]
@@ -112,25 +115,25 @@ mod in_a_file {
 
     use super::*;
 
-    struct FileGround(TempDir);
+    struct FileFixture(TempDir);
 
-    impl Ground for FileGround {
+    impl Ground for FileFixture {
         type Cells = RedbCells;
 
         fn open(&mut self) -> Result<RedbCells, String> {
             let database = Database::create(self.0.path().join("cells.redb"));
-            let cells = database.map_err(told).and_then(RedbCells::new);
-            cells.map_err(|error| error.to_string())
+            let engine = database.map_err(redb_error).and_then(RedbCells::new);
+            engine.map_err(|error| error.to_string())
         }
 
-        fn close(&mut self, cells: RedbCells) {
-            drop(cells);
+        fn close(&mut self, engine: RedbCells) {
+            drop(engine);
         }
     }
 
     #[test]
     fn redb_in_a_file_conforms() {
         let test = "redb_cells::tests::in_a_file::redb_in_a_file_conforms";
-        conforms(test, 10, |_| FileGround(TempDir::new().unwrap()));
+        conforms(test, 10, |_| FileFixture(TempDir::new().unwrap()));
     }
 }

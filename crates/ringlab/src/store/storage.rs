@@ -1,13 +1,14 @@
-//! What one replica stores: ranges of a bulk-loaded population that all nodes share, and the
-//! cells that were written since. It knows no ring, no messages and no disk.
+//! A replica's local storage.
 //!
-//! A population of five million keys lies in memory once; a replica only says which ranges of it
-//! are its own. A cell shadows the row of its key: what a key holds is the join of both.
+//! A *record* (or *cell*, in some names) is a key with its siblings. An engine that implements
+//! [`Cells`] stores records in ring order; nodes use [`Lsm`] on top of a [`disk::Disk`].
+//! [`Storage`] wraps an engine, tracks how much data it holds, and overlays its records on an
+//! optional preloaded dataset that all nodes share.
 
 pub mod disk;
 
 mod batch;
-mod cells;
+mod engine;
 #[cfg(any(test, feature = "testing"))]
 pub mod conformance;
 mod infallible;
@@ -30,7 +31,7 @@ use crate::store::model::version::{Dot, Siblings};
 use load::load_of;
 
 pub use batch::Batch;
-pub use cells::{Cells, Stats, Ticket, Work};
+pub use engine::{Cells, Stats, Ticket, Work};
 pub use lsm::{
     BLOCK_BYTES, CACHE_BYTES, Damage, FILTER_ONE_IN, LOG_SEGMENT_BYTES, Lsm, LsmError, LsmSettings,
     MEMTABLE_BYTES, MERGE_WIDTH, OutOfBounds, Part, Recovery, TABLES_MAX, Torn,
@@ -39,17 +40,33 @@ pub use memory::MemoryCells;
 pub use ranges::RangeSet;
 pub use tombstones::Tombstones;
 
-/// A replica's data. Its cells are in memory unless told otherwise; then nothing fails, and
-/// `get` and its like say so where `try_get` and its like hand on what an engine answers.
+/// A replica's data: written records layered over preloaded rows.
+///
+/// The `try_` methods work with any engine and return its errors. The default in-memory engine
+/// cannot fail, so it also has infallible methods such as [`get`](Self::get).
+///
+/// ```
+/// use ringlab::store::model::pair::{Key, Value};
+/// use ringlab::store::model::version::Siblings;
+/// use ringlab::store::storage::Storage;
+///
+/// let key = Key::new(b"left-pad")?;
+/// let record = Siblings::loaded(Value::new(b"1.3.0")?);
+/// let mut storage = Storage::default();
+/// storage.join(&key, &record);
+/// assert_eq!(storage.get(&key), record);
+/// assert_eq!(storage.load().keys, 1);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Clone, Debug, Default)]
 pub struct Storage<C = MemoryCells> {
     /// Rows that may be held.
     keyspace: Option<Arc<Keyspace>>,
     /// The ranges whose rows are held.
     held: RangeSet,
-    /// Written keys, in order of the ring.
-    cells: C,
-    /// All of it, kept with each change.
+    /// Stores the written records.
+    engine: C,
+    /// Total load, updated on every change.
     load: Load,
 }
 
@@ -57,66 +74,37 @@ pub struct Storage<C = MemoryCells> {
 type Row<'a> = (&'a Keyspace, u32);
 
 impl<C: Cells> Storage<C> {
-    /// Nothing but the cells that an engine has. O(cells).
-    ///
-    /// ```
-    /// use ringlab::{store::model::pair::{Key, Value}, store::model::version::Siblings};
-    /// use ringlab::store::storage::{Cells, MemoryCells, Storage};
-    /// let mut cells = MemoryCells::default();
-    /// cells.put(&Key::new(b"left-pad")?, &Siblings::loaded(Value::new(b"1.3.0")?))?;
-    /// assert_eq!(Storage::of(cells)?.load().bytes, 8 + 5);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Wraps `engine` and counts its records. No preloaded rows are held. O(records).
     ///
     /// # Errors
     ///
-    /// As [`Cells::visit`].
-    pub fn of(cells: C) -> Result<Self, C::Error> {
-        let mut storage = Self::uncounted(cells);
+    /// Returns any error from [`Cells::visit`].
+    pub fn of(engine: C) -> Result<Self, C::Error> {
+        let mut storage = Self::uncounted(engine);
         storage.recount()?;
         Ok(storage)
     }
 
-    /// The same, before [`recount`](Self::recount) has told how much it is.
-    ///
-    /// ```
-    /// use ringlab::{store::model::pair::{Key, Value}, store::model::version::Siblings};
-    /// use ringlab::store::storage::{Cells, MemoryCells, Storage};
-    /// let mut cells = MemoryCells::default();
-    /// cells.put(&Key::new(b"left-pad")?, &Siblings::loaded(Value::new(b"1.3.0")?))?;
-    /// let mut storage = Storage::uncounted(cells);
-    /// assert_eq!(storage.load().keys, 0);
-    /// storage.recount()?;
-    /// assert_eq!(storage.load().keys, 1);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
-    pub fn uncounted(cells: C) -> Self {
+    /// Wraps `engine` without reading it. Unless the engine is empty, the caller must call
+    /// [`recount`](Self::recount) to initialize the load.
+    pub fn uncounted(engine: C) -> Self {
         Self {
             keyspace: None,
             held: RangeSet::default(),
-            cells,
+            engine,
             load: Load::default(),
         }
     }
 
-    /// The key's cell; empty when it is not there. O(log keys).
-    ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, store::model::pair::{Key, Value}, store::model::version::Siblings};
-    /// use ringlab::store::storage::{Lsm, LsmSettings, Storage};
-    /// let mut storage = Storage::of(Lsm::open(MemoryDisk::default(), LsmSettings::SMALL)?)?;
-    /// storage.try_join(&Key::new(b"ms")?, &Siblings::loaded(Value::new(b"42")?))?;
-    /// assert_eq!(storage.try_get(&Key::new(b"ms")?)?.values().count(), 1);
-    /// assert!(storage.try_get(&Key::new(b"left-pad")?)?.is_empty());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Returns the record of `key` merged with its preloaded row. The result is empty if the key
+    /// has neither. O(log keys).
     ///
     /// # Errors
     ///
-    /// As [`Cells::get`].
+    /// Returns any error from [`Cells::get`].
     pub fn try_get(&self, key: &Key) -> Result<Siblings, C::Error> {
-        Ok(match self.cells.get(key)? {
-            Some(cell) => self.with_row(key, &cell).into_owned(),
+        Ok(match self.engine.get(key)? {
+            Some(record) => self.with_row(key, &record).into_owned(),
             None => {
                 let row = self.row(key);
                 row.map_or_else(Siblings::default, |(keyspace, row)| row_cell(keyspace, row))
@@ -124,65 +112,48 @@ impl<C: Cells> Storage<C> {
         })
     }
 
-    /// Joins what is known of a key with `siblings`. O(log keys).
+    /// Merges `siblings` into the record of `key`. O(log keys).
     ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, store::model::pair::{Key, Value}, store::model::version::Siblings};
-    /// use ringlab::store::storage::{Cells, Lsm, LsmSettings, Storage};
-    /// let (key, cell) = (Key::new(b"left-pad")?, Siblings::loaded(Value::new(b"1.3.0")?));
-    /// let mut storage = Storage::of(Lsm::open(MemoryDisk::default(), LsmSettings::SMALL)?)?;
-    /// let ticket = storage.try_join(&key, &cell)?;
-    /// assert_eq!(storage.try_get(&key)?, cell);
-    /// assert_eq!(storage.engine_mut().sync()?, ticket);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// The caller must sync the engine before acknowledging the write.
     ///
     /// # Errors
     ///
-    /// As [`Cells::get`] and [`Cells::put`].
+    /// Returns any error from [`Cells::get`] or [`Cells::put`].
     pub fn try_join(&mut self, key: &Key, siblings: &Siblings) -> Result<Ticket, C::Error> {
-        let before = self.cells.get(key)?;
+        let before = self.engine.get(key)?;
         let row = self.row(key);
         let load_before = load_of(key, row, before.as_deref());
         let joined = match before {
-            Some(cell) => {
-                let mut cell = cell.into_owned();
-                cell.join(siblings);
-                Cow::Owned(cell)
+            Some(record) => {
+                let mut record = record.into_owned();
+                record.join(siblings);
+                Cow::Owned(record)
             }
             None => Cow::Borrowed(siblings),
         };
         let load_after = load_of(key, row, Some(&joined));
-        let ticket = self.cells.put(key, &joined)?;
+        let sequence = self.engine.put(key, &joined)?;
         self.load = self.load + load_after - load_before;
-        Ok(ticket)
+        Ok(sequence)
     }
 
-    /// Holds the rows of `keyspace` in `ranges`, too. All nodes share one population.
-    /// O(ranges + cells in them).
+    /// Adds the rows of `keyspace` in `ranges` to this replica. O(ranges + records in them).
     ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, ring::hash::Token, keyspace::KeyspaceBuilder, ring::TokenRange};
-    /// use ringlab::store::storage::{Lsm, LsmSettings, Storage};
-    /// let mut builder = KeyspaceBuilder::new(10);
-    /// builder.push(b"left-pad", 40, None)?;
-    /// let (keyspace, everything) = (builder.finish().into(), TokenRange::whole(Token(0)).into());
-    /// let mut storage = Storage::of(Lsm::open(MemoryDisk::default(), LsmSettings::SMALL)?)?;
-    /// storage.try_hold(&keyspace, &everything)?;
-    /// assert_eq!(storage.load(), keyspace.total());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Every call must pass the same dataset, which the whole cluster shares.
     ///
     /// # Errors
     ///
-    /// As [`Cells::visit`]: it holds what it held before.
+    /// Returns any error from [`Cells::visit`], leaving the held ranges unchanged.
     pub fn try_hold(
         &mut self,
         keyspace: &Arc<Keyspace>,
         ranges: &RangeSet,
     ) -> Result<(), C::Error> {
         let shared = self.keyspace.get_or_insert_with(|| keyspace.clone());
-        debug_assert!(Arc::ptr_eq(shared, keyspace), "one population a cluster");
+        debug_assert!(
+            Arc::ptr_eq(shared, keyspace),
+            "a cluster has only one dataset"
+        );
         let new = ranges.difference(&self.held);
         let before = self.load_within(&new)?;
         let holding = self.held.union(&new);
@@ -197,141 +168,84 @@ impl<C: Cells> Storage<C> {
         Ok(())
     }
 
-    /// Deletes everything in `ranges`; how much it was. O(ranges x log keys + cells in them).
-    ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, ring::hash::Token, store::model::pair::{Key, Value}, ring::TokenRange};
-    /// use ringlab::{store::storage::{Lsm, LsmSettings, Storage}, store::model::version::Siblings};
-    /// let mut storage = Storage::of(Lsm::open(MemoryDisk::default(), LsmSettings::SMALL)?)?;
-    /// storage.try_join(&Key::new(b"left-pad")?, &Siblings::loaded(Value::new(b"1.3.0")?))?;
-    /// let gone = storage.try_release(&TokenRange::whole(Token(0)).into())?;
-    /// assert_eq!((gone.keys, storage.load().keys), (1, 0));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Removes all records and rows in `ranges` and returns their load. O(ranges x log keys +
+    /// records in them).
     ///
     /// # Errors
     ///
-    /// As [`Cells::visit`] and [`Cells::remove`]: some cells may be gone.
+    /// Returns any error from [`Cells::visit`] or [`Cells::remove`]. Some records may already have
+    /// been removed.
     pub fn try_release(&mut self, ranges: &RangeSet) -> Result<Load, C::Error> {
-        let gone = self.load_within(ranges)?;
-        let mut each = ranges.ranges();
-        if let Err(error) = each.try_for_each(|range| self.cells.remove(range).map(drop)) {
-            let left = self.load_within(ranges)?;
-            self.load -= gone;
-            self.load += left;
+        let released = self.load_within(ranges)?;
+        let remove = |range| self.engine.remove(range).map(drop);
+        if let Err(error) = ranges.ranges().try_for_each(remove) {
+            let remaining = self.load_within(ranges)?;
+            self.load -= released;
+            self.load += remaining;
             return Err(error);
         }
-        self.load -= gone;
+        self.load -= released;
         self.held = self.held.difference(ranges);
-        Ok(gone)
+        Ok(released)
     }
 
-    /// The ranges of the population that are held.
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::Token, keyspace::Keyspace, ring::TokenRange, store::storage::Storage};
-    /// let range = TokenRange { after: Token(10), to: Token(20) };
-    /// let storage = Storage::loaded(Keyspace::default().into(), range.into());
-    /// assert!(storage.held().ranges().eq([range]));
-    /// ```
+    /// Returns the ranges in which this replica holds preloaded rows.
     #[must_use]
     pub const fn held(&self) -> &RangeSet {
         &self.held
     }
 
-    /// The population, if the node knows of one.
-    ///
-    /// ```
-    /// use ringlab::{keyspace::Keyspace, store::storage::{RangeSet, Storage}};
-    /// assert!(<Storage>::default().keyspace().is_none());
-    /// let storage = Storage::loaded(Keyspace::default().into(), RangeSet::default());
-    /// assert!(storage.keyspace().is_some_and(|keyspace| keyspace.is_empty()));
-    /// ```
+    /// Returns the preloaded dataset, if there is one.
     #[must_use]
     pub const fn keyspace(&self) -> Option<&Arc<Keyspace>> {
         self.keyspace.as_ref()
     }
 
-    /// Shows the cells that were written in a range, in order of the ring from token 0 upwards,
-    /// until told to stop.
-    ///
-    /// ```
-    /// use std::ops::ControlFlow;
-    /// use ringlab::{ring::hash::Token, store::model::pair::{Key, Value}, ring::TokenRange};
-    /// use ringlab::{store::storage::Storage, store::model::version::Siblings};
-    /// let (mut storage, mut bytes) = (Storage::default(), 0);
-    /// storage.join(&Key::new(b"left-pad")?, &Siblings::loaded(Value::new(b"1.3.0")?));
-    /// let whole = TokenRange::whole(Token(0));
-    /// storage.visit(whole, &mut |_, cell| { bytes += cell.bytes(); ControlFlow::Continue(()) })?;
-    /// assert_eq!(bytes, 5);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Calls `visitor` on each written record in `range`, in ascending token order, until it
+    /// breaks. Preloaded rows are not included.
     ///
     /// # Errors
     ///
-    /// As [`Cells::visit`].
+    /// Returns any error from [`Cells::visit`].
     pub fn visit(
         &self,
         range: TokenRange,
-        each: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
+        visitor: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
     ) -> Result<(), C::Error> {
-        self.cells.visit(range, each)
+        self.engine.visit(range, visitor)
     }
 
-    /// Every written cell, in order of the ring: to look at a small store as a whole.
-    ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, store::model::pair::{Key, Value}, store::model::version::Siblings};
-    /// use ringlab::store::storage::{Lsm, LsmSettings, Storage};
-    /// let (key, cell) = (Key::new(b"left-pad")?, Siblings::loaded(Value::new(b"1.3.0")?));
-    /// let mut storage = Storage::of(Lsm::open(MemoryDisk::default(), LsmSettings::SMALL)?)?;
-    /// storage.try_join(&key, &cell)?;
-    /// assert_eq!(storage.try_cells()?, [(key, cell)]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Collects all written records in ring order. Intended for inspecting small stores.
     ///
     /// # Errors
     ///
-    /// As [`Cells::visit`].
+    /// Returns any error from [`Cells::visit`].
     pub fn try_cells(&self) -> Result<Vec<(Key, Siblings)>, C::Error> {
-        let mut cells = Vec::new();
-        self.visit(TokenRange::whole(Token(0)), &mut |key, cell| {
-            cells.push((key.clone(), cell.clone()));
+        let mut records = Vec::new();
+        self.visit(TokenRange::whole(Token(0)), &mut |key, record| {
+            records.push((key.clone(), record.clone()));
             ControlFlow::Continue(())
         })?;
-        Ok(cells)
+        Ok(records)
     }
 
-    /// What keeps the written cells.
-    ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, store::storage::{Lsm, LsmSettings, Storage}};
-    /// let storage = Storage::of(Lsm::open(MemoryDisk::default(), LsmSettings::SMALL)?)?;
-    /// assert_eq!(storage.engine().tables(), 0);
-    /// # Ok::<(), ringlab::store::storage::LsmError>(())
-    /// ```
+    /// Returns the storage engine.
     pub const fn engine(&self) -> &C {
-        &self.cells
+        &self.engine
     }
 
-    /// What keeps the written cells: to sync it, to let it work, to look after it.
-    ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, store::storage::{Cells, Lsm, LsmSettings, Storage, Work}};
-    /// let mut storage = Storage::of(Lsm::open(MemoryDisk::default(), LsmSettings::SMALL)?)?;
-    /// assert_eq!(storage.engine_mut().work(1 << 20)?, Work::Idle);
-    /// # Ok::<(), ringlab::store::storage::LsmError>(())
-    /// ```
+    /// Returns the storage engine for syncing, compaction and repair. After changing records
+    /// through it, call [`recount`](Self::recount).
     pub const fn engine_mut(&mut self) -> &mut C {
-        &mut self.cells
+        &mut self.engine
     }
 
-    /// What a key holds that has this cell: the join of it with its row, if it has one.
-    pub(crate) fn with_row<'a>(&self, key: &Key, cell: &'a Siblings) -> Cow<'a, Siblings> {
-        if self.rows().is_some() && !cell.knows(Dot::LOADED) {
-            whole(self.row(key), cell)
+    /// Merges `record` with the preloaded row of `key`, if there is one.
+    pub(crate) fn with_row<'a>(&self, key: &Key, record: &'a Siblings) -> Cow<'a, Siblings> {
+        if self.rows().is_some() && !record.knows(Dot::LOADED) {
+            whole(self.row(key), record)
         } else {
-            Cow::Borrowed(cell)
+            Cow::Borrowed(record)
         }
     }
 
@@ -351,11 +265,11 @@ impl<C: Cells> Storage<C> {
 }
 
 /// What a key holds that has this row and this cell: the join of both.
-fn whole<'a>(row: Option<Row<'_>>, cell: &'a Siblings) -> Cow<'a, Siblings> {
-    let Some((keyspace, row)) = row.filter(|_| !cell.knows(Dot::LOADED)) else {
-        return Cow::Borrowed(cell);
+fn whole<'a>(row: Option<Row<'_>>, record: &'a Siblings) -> Cow<'a, Siblings> {
+    let Some((keyspace, row)) = row.filter(|_| !record.knows(Dot::LOADED)) else {
+        return Cow::Borrowed(record);
     };
-    let mut whole = cell.clone();
+    let mut whole = record.clone();
     whole.join(&row_cell(keyspace, row));
     Cow::Owned(whole)
 }

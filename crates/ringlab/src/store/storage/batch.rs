@@ -1,4 +1,4 @@
-//! What a source sends a target at a time. It knows neither.
+//! The unit of data transfer between replicas.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -10,41 +10,29 @@ use crate::store::model::version::Siblings;
 
 use super::{Cells, RangeSet, Storage};
 
-/// All that one node knows of some ranges.
+/// All of a replica's data in a set of token ranges.
 #[derive(Clone, Debug)]
 pub struct Batch {
-    /// The layout version that the receiver owns them in.
+    /// The layout version in which the receiver owns the ranges.
     pub version: u64,
-    /// Which batch of its source for its target, from 0.
+    /// The batch's index among those from this sender to this receiver, starting at 0.
     pub number: u64,
-    /// Which ranges: many small ones travel together.
+    /// The ranges covered. Small ranges are grouped into one batch.
     pub ranges: RangeSet,
-    /// Loaded rows in them, by reference, and where the source has them.
+    /// A reference to the preloaded dataset, and the part of `ranges` whose rows the sender holds.
     pub loaded: Option<(Arc<Keyspace>, RangeSet)>,
-    /// What was written in them since, by value.
+    /// Copies of the written records, including tombstones.
     pub cells: Vec<(Key, Siblings)>,
-    /// How much it is.
+    /// The total load of the rows and records.
     pub load: Load,
 }
 
 impl Batch {
-    /// All that `storage` has in `ranges`. O(ranges x log keys + cells in them).
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::Token, store::model::pair::Key, ring::TokenRange, store::storage::{Batch, Storage}};
-    /// use ringlab::store::model::version::{Dot, Siblings, VersionVector};
-    /// let (key, mut cell) = (Key::new(b"left-pad")?, Siblings::default());
-    /// cell.write(Dot::LOADED, VersionVector::default(), None);
-    /// let mut storage = Storage::default();
-    /// storage.join(&key, &cell);
-    /// let Ok(batch) = Batch::of(1, 0, TokenRange::whole(Token(0)).into(), &storage);
-    /// assert_eq!(batch.cells, [(key, cell)], "a tombstone travels, too");
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Reads all data in `ranges` from `storage`. O(ranges x log keys + records in them).
     ///
     /// # Errors
     ///
-    /// As [`Storage::visit`].
+    /// Returns any error from [`Storage::visit`].
     pub fn of<C: Cells>(
         version: u64,
         number: u64,
@@ -52,11 +40,11 @@ impl Batch {
         storage: &Storage<C>,
     ) -> Result<Self, C::Error> {
         let held = ranges.intersection(storage.held());
-        let mut cells = Vec::new();
+        let mut records = Vec::new();
         let mut load = Load::default();
         for range in ranges.ranges() {
-            storage.visit(range, &mut |key, cell| {
-                cells.push((key.clone(), cell.clone()));
+            storage.visit(range, &mut |key, record| {
+                records.push((key.clone(), record.clone()));
                 ControlFlow::Continue(())
             })?;
             load += storage.try_load_in(range)?;
@@ -65,20 +53,13 @@ impl Batch {
             version,
             number,
             loaded: storage.keyspace().map(|keyspace| (keyspace.clone(), held)),
-            cells,
+            cells: records,
             load,
             ranges,
         })
     }
 
-    /// A point of the ring among it; token 0 when it has no ranges.
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::Token, ring::TokenRange, store::storage::{Batch, Storage}};
-    /// let range = TokenRange { after: Token(10), to: Token(20) };
-    /// let Ok(batch) = Batch::of(1, 0, range.into(), &<Storage>::default());
-    /// assert!(range.contains(batch.at()));
-    /// ```
+    /// Returns the lowest token covered, or token 0 if the batch has no ranges.
     #[must_use]
     pub fn at(&self) -> Token {
         self.ranges.first().unwrap_or_default()

@@ -1,5 +1,7 @@
-//! One suite for every engine that keeps cells: random operations, crashes and openings against a
-//! plain sorted map. For tests alone, of this crate and of those that switch on `testing`.
+//! A conformance suite for storage engines, available with the `testing` feature.
+//!
+//! The suite applies random operations, crashes and restarts to an engine and compares it with a
+//! sorted map.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -16,98 +18,61 @@ use crate::store::model::pair::{Key, Value};
 use crate::store::model::version::{Actor, Dot, Siblings, VersionVector};
 use crate::store::storage::disk::Disk;
 
-/// What an engine stands on, and how it comes and goes.
+/// Opens and closes the engine under test, and keeps its persistent state in between.
 pub trait Ground {
-    /// The engine.
+    /// The engine under test.
     type Cells: Cells;
 
-    /// Opens it with all that is stored.
-    ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, store::storage::conformance::{Ground, LsmGround, TINY}};
-    /// let disk = Some(MemoryDisk::default());
-    /// let mut ground = LsmGround { disk, settings: TINY, crash: |_| {} };
-    /// let cells = ground.open()?;
-    /// assert!(ground.open().is_err(), "its disk is in use");
-    /// # Ok::<(), String>(())
-    /// ```
+    /// Opens the engine on the stored state.
     ///
     /// # Errors
     ///
-    /// In words, why it cannot be opened.
+    /// Returns a message if the engine cannot be opened.
     fn open(&mut self) -> Result<Self::Cells, String>;
 
-    /// Ends it, synced or not.
-    ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, store::storage::conformance::{Ground, LsmGround, TINY}};
-    /// let disk = Some(MemoryDisk::default());
-    /// let mut ground = LsmGround { disk, settings: TINY, crash: |_| {} };
-    /// let cells = ground.open()?;
-    /// ground.close(cells);
-    /// assert!(ground.open().is_ok());
-    /// # Ok::<(), String>(())
-    /// ```
-    fn close(&mut self, cells: Self::Cells);
+    /// Closes the engine, which may have unsynced writes.
+    fn close(&mut self, engine: Self::Cells);
 
-    /// Ends it as a power cut does.
-    ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, store::storage::conformance::{Ground, LsmGround, TINY}};
-    /// let disk = Some(MemoryDisk::default());
-    /// let all_is_lost = |disk: &mut MemoryDisk| *disk = MemoryDisk::default();
-    /// let mut ground = LsmGround { disk, settings: TINY, crash: all_is_lost };
-    /// let cells = ground.open()?;
-    /// ground.crash(cells);
-    /// assert_eq!(ground.disk, Some(MemoryDisk::default()));
-    /// # Ok::<(), String>(())
-    /// ```
-    fn crash(&mut self, cells: Self::Cells) {
-        self.close(cells);
+    /// Stops the engine as a power failure would.
+    fn crash(&mut self, engine: Self::Cells) {
+        self.close(engine);
     }
 }
 
-/// Holds an engine against the suite. `ground` makes a new one from a seed.
+/// Runs `cases` random cases and panics if one fails. `fixture` builds a fresh fixture from a seed,
+/// and `test` is the name to print in the replay command.
 ///
 /// ```
-/// use ringlab::{store::storage::disk::MemoryDisk, store::storage::conformance::{LsmGround, TINY, conforms}};
-/// conforms("a_store_in_memory_conforms", 20, |_seed| LsmGround {
+/// use ringlab::store::storage::conformance::{LsmGround, TINY, conforms};
+/// use ringlab::store::storage::disk::MemoryDisk;
+///
+/// conforms("lsm_conforms", 20, |_seed| LsmGround {
 ///     disk: Some(MemoryDisk::default()),
 ///     settings: TINY,
 ///     crash: |_| {},
 /// });
 /// ```
-pub fn conforms<G: Ground>(test: &str, cases: u32, ground: impl Fn(u64) -> G) {
-    holds(test, cases, inputs(), |(seed, acts)| {
-        Run::new(ground(seed))?.acts(&acts)
+pub fn conforms<G: Ground>(test: &str, cases: u32, fixture: impl Fn(u64) -> G) {
+    holds(test, cases, inputs(), |(seed, ops)| {
+        Run::new(fixture(seed))?.run(&ops)
     });
 }
 
-/// Whether the suite finds something wrong with an engine.
-///
-/// ```
-/// use ringlab::{store::storage::disk::MemoryDisk, store::storage::conformance::{LsmGround, TINY, is_caught}};
-/// assert!(is_caught(100, |_seed| LsmGround {
-///     disk: Some(MemoryDisk::default()),
-///     settings: TINY,
-///     // Takes what was synced, too.
-///     crash: |disk| *disk = MemoryDisk::default(),
-/// }));
-/// ```
-pub fn is_caught<G: Ground>(cases: u32, ground: impl Fn(u64) -> G) -> bool {
-    is_broken(cases, inputs(), |(seed, acts)| {
-        Run::new(ground(seed))?.acts(&acts)
+/// Returns whether the suite finds a bug in the engine within `cases` random cases.
+pub fn is_caught<G: Ground>(cases: u32, fixture: impl Fn(u64) -> G) -> bool {
+    is_broken(cases, inputs(), |(seed, ops)| {
+        Run::new(fixture(seed))?.run(&ops)
     })
 }
 
-/// The ground of a log-structured store: a disk, and what a power cut does to it.
+/// A fixture for the LSM engine on any disk.
 #[derive(Debug)]
 pub struct LsmGround<D> {
-    /// Without it while the store is open.
+    /// The disk, or `None` while the engine is open.
     pub disk: Option<D>,
-    /// What it opens with.
+    /// The settings to open the engine with.
     pub settings: LsmSettings,
-    /// A power cut.
+    /// Simulates a power failure on the disk.
     pub crash: fn(&mut D),
 }
 
@@ -115,22 +80,25 @@ impl<D: Disk> Ground for LsmGround<D> {
     type Cells = Lsm<D>;
 
     fn open(&mut self) -> Result<Lsm<D>, String> {
-        let disk = self.disk.take().ok_or("it is open, or was refused")?;
+        let disk = self
+            .disk
+            .take()
+            .ok_or("the engine is already open, or failed to open")?;
         Lsm::open(disk, self.settings).map_err(|error| error.to_string())
     }
 
-    fn close(&mut self, cells: Lsm<D>) {
-        self.disk = Some(cells.into_disk());
+    fn close(&mut self, engine: Lsm<D>) {
+        self.disk = Some(engine.into_disk());
     }
 
-    fn crash(&mut self, cells: Lsm<D>) {
-        let mut disk = cells.into_disk();
+    fn crash(&mut self, engine: Lsm<D>) {
+        let mut disk = engine.into_disk();
         (self.crash)(&mut disk);
         self.disk = Some(disk);
     }
 }
 
-/// So small that a few writes make segments, tables and merges.
+/// Settings so small that a few writes cause log rotation, flushes and compactions.
 pub const TINY: LsmSettings = LsmSettings {
     memtable_bytes: 1 << 10,
     log_segment_bytes: 1 << 10,
@@ -142,45 +110,41 @@ pub const TINY: LsmSettings = LsmSettings {
 
 const KEYS: u8 = 24;
 
-/// The keys of the suite; more than it writes at once.
-///
-/// ```
-/// assert_eq!(ringlab::store::storage::conformance::key(7).bytes(), b"key 7");
-/// ```
+/// Returns the test key with the given number. The suite writes only the first 24.
 #[must_use]
 pub fn key(number: u8) -> Key {
-    Key::new(format!("key {number}").as_bytes()).expect("some bytes are a key")
+    Key::new(format!("key {number}").as_bytes()).expect("test keys have a valid length")
 }
 
-/// One step.
+/// One operation in a test case. Keys are given by their number.
 #[derive(Clone, Debug)]
 pub enum Act {
-    /// A new version in a key's cell, over what is there or beside it.
+    /// Adds a version to a record.
     Write {
-        /// Which key.
+        /// The key to write.
         key: u8,
-        /// Without having read.
+        /// Whether to write with an empty context, creating a sibling.
         blind: bool,
-        /// Nothing for a tombstone, else a byte and how often.
+        /// A byte and its repeat count, or `None` for a tombstone.
         value: Option<(u8, u16)>,
     },
-    /// What another replica knows of a key.
+    /// Merges another replica's version, given as a key and a one-byte value.
     Join(u8, u8),
-    /// With the cell as it is, or as it is not.
+    /// Tries to purge a key, passing its current record if `true` and a different one otherwise.
     Forget(u8, bool),
-    /// From the place of one key to that of another.
+    /// Removes the range between the tokens of two keys.
     Remove(u8, u8),
-    /// The same, and how many keys to look at.
+    /// Scans the range between two keys, stopping once the given record count is exceeded.
     Visit(u8, u8, u8),
-    /// Everything so far is to survive.
+    /// Makes all writes durable.
     Sync,
-    /// Some merging.
+    /// Runs background work with the given budget.
     Work(u64),
-    /// All of it.
+    /// Runs background work until the engine is idle.
     Settle,
-    /// A clean end and a new beginning.
+    /// Syncs, closes and reopens the engine.
     Reopen,
-    /// A power cut and a new beginning.
+    /// Simulates a power failure and reopens the engine.
     Crash,
 }
 
@@ -188,16 +152,7 @@ fn inputs() -> impl Strategy<Value = (u64, Vec<Act>)> {
     (any::<u64>(), vec(act(), 1..80))
 }
 
-/// A random step.
-///
-/// ```
-/// use proptest::test_runner::TestCaseError;
-/// use ringlab::{property::is_broken, store::storage::conformance::{Act, act}};
-/// assert!(is_broken(500, act(), |act| match act {
-///     Act::Crash => Err(TestCaseError::fail("a power cut")),
-///     _ => Ok(()),
-/// }));
-/// ```
+/// Returns a strategy that generates random operations.
 pub fn act() -> impl Strategy<Value = Act> {
     let key = || 0..KEYS;
     let length = prop_oneof![3 => Just(0_u16), 3 => 1_u16..30, 1 => Just(150), 1 => Just(700)];
@@ -219,43 +174,43 @@ pub fn act() -> impl Strategy<Value = Act> {
 
 type State = BTreeMap<Key, Siblings>;
 
-/// An engine and what it should have.
+/// An engine under test and the model of its expected contents.
 struct Run<G: Ground> {
-    ground: G,
-    /// Nothing only while it is opened again.
-    cells: Option<G::Cells>,
-    /// What each write since it was opened made of it.
+    fixture: G,
+    /// `None` only while the engine is being reopened.
+    engine: Option<G::Cells>,
+    /// The expected contents at each sequence number since the engine was opened.
     states: Vec<State>,
     synced: usize,
     writes: u64,
 }
 
 impl<G: Ground> Run<G> {
-    fn new(mut ground: G) -> Result<Self, TestCaseError> {
-        let cells = ground.open().map_err(TestCaseError::fail)?;
+    fn new(mut fixture: G) -> Result<Self, TestCaseError> {
+        let engine = fixture.open().map_err(TestCaseError::fail)?;
         Ok(Self {
-            ground,
-            cells: Some(cells),
+            fixture,
+            engine: Some(engine),
             states: vec![State::new()],
             synced: 0,
             writes: 0,
         })
     }
 
-    fn acts(mut self, acts: &[Act]) -> Result<(), TestCaseError> {
-        for act in acts {
-            self.act(act)?;
+    fn run(mut self, ops: &[Act]) -> Result<(), TestCaseError> {
+        for op in ops {
+            self.apply(op)?;
             let key = key(self.writes as u8 % KEYS);
-            let got = fine(self.cells().get(&key))?.map(Cow::into_owned);
+            let got = or_fail(self.engine().get(&key))?.map(Cow::into_owned);
             prop_assert_eq!(got.as_ref(), self.state().get(&key));
         }
-        self.agrees()?;
+        self.check_contents()?;
         self.reopen(false)?;
-        self.agrees()
+        self.check_contents()
     }
 
-    fn act(&mut self, act: &Act) -> Result<(), TestCaseError> {
-        match *act {
+    fn apply(&mut self, op: &Act) -> Result<(), TestCaseError> {
+        match *op {
             Act::Write {
                 key: number,
                 blind,
@@ -266,9 +221,9 @@ impl<G: Ground> Run<G> {
             Act::Remove(from, to) => self.remove(between(from, to)),
             Act::Visit(from, to, keys) => self.visit(between(from, to), keys.into()),
             Act::Sync => self.sync(),
-            Act::Work(budget) => fine(self.cells().work(budget)).map(|_| ()),
+            Act::Work(budget) => or_fail(self.engine().work(budget)).map(|_| ()),
             Act::Settle => {
-                while fine(self.cells().work(u64::MAX))? == Work::More {}
+                while or_fail(self.engine().work(u64::MAX))? == Work::More {}
                 Ok(())
             }
             Act::Reopen => self.reopen(false),
@@ -282,46 +237,46 @@ impl<G: Ground> Run<G> {
         blind: bool,
         value: Option<(u8, u16)>,
     ) -> Result<(), TestCaseError> {
-        let mut cell = self.state().get(key).cloned().unwrap_or_default();
-        let context = if blind && cell.versions().len() < 3 {
+        let mut record = self.state().get(key).cloned().unwrap_or_default();
+        let context = if blind && record.versions().len() < 3 {
             VersionVector::default()
         } else {
-            cell.context()
+            record.context()
         };
         let value = value.map(|(byte, length)| vec![byte; length.into()]);
-        let value = value.map(|bytes| Value::new(&bytes).expect("it is short"));
+        let value = value.map(|bytes| Value::new(&bytes).expect("test values have a valid length"));
         let dot = self.dot(1);
-        cell.write(dot, context, value);
-        let ticket = fine(self.cells().put(key, &cell))?;
-        self.written(ticket, |state| {
-            state.insert(key.clone(), cell);
+        record.write(dot, context, value);
+        let sequence = or_fail(self.engine().put(key, &record))?;
+        self.record_write(sequence, |state| {
+            state.insert(key.clone(), record);
         })
     }
 
     fn join(&mut self, key: &Key, byte: u8) -> Result<(), TestCaseError> {
-        let (mut theirs, dot) = (Siblings::default(), self.dot(2));
+        let (mut incoming, dot) = (Siblings::default(), self.dot(2));
         let context = self.state().get(key).map(Siblings::context);
         let context = context
             .filter(|_| byte.is_multiple_of(2))
             .unwrap_or_default();
-        theirs.write(dot, context, Value::new(&[byte]).ok());
-        let ticket = fine(self.cells().join(key, &theirs))?;
-        self.written(ticket, |state| {
-            state.entry(key.clone()).or_default().join(&theirs);
+        incoming.write(dot, context, Value::new(&[byte]).ok());
+        let sequence = or_fail(self.engine().join(key, &incoming))?;
+        self.record_write(sequence, |state| {
+            state.entry(key.clone()).or_default().join(&incoming);
         })
     }
 
     fn forget(&mut self, key: &Key, same: bool) -> Result<(), TestCaseError> {
-        let mut cell = self.state().get(key).cloned().unwrap_or_default();
+        let mut record = self.state().get(key).cloned().unwrap_or_default();
         if !same {
             let dot = self.dot(3);
-            cell.write(dot, VersionVector::default(), None);
+            record.write(dot, VersionVector::default(), None);
         }
-        let there = self.state().contains_key(key);
-        prop_assert_eq!(fine(self.cells().forget(key, &cell))?, same && there);
-        if same && there {
-            let ticket = Ticket(self.states.len() as u64);
-            self.written(ticket, |state| {
+        let exists = self.state().contains_key(key);
+        prop_assert_eq!(or_fail(self.engine().forget(key, &record))?, same && exists);
+        if same && exists {
+            let sequence = Ticket(self.states.len() as u64);
+            self.record_write(sequence, |state| {
                 state.remove(key);
             })?;
         }
@@ -329,104 +284,111 @@ impl<G: Ground> Run<G> {
     }
 
     fn remove(&mut self, range: TokenRange) -> Result<(), TestCaseError> {
-        let ticket = fine(self.cells().remove(range))?;
+        let sequence = or_fail(self.engine().remove(range))?;
         let keys = self.keys_in(range);
         let Some(last) = keys.len().checked_sub(1) else {
             return Ok(());
         };
-        prop_assert_eq!(ticket, Ticket((self.states.len() + last) as u64));
+        prop_assert_eq!(sequence, Ticket((self.states.len() + last) as u64));
         for key in keys {
-            let ticket = Ticket(self.states.len() as u64);
-            self.written(ticket, |state| {
+            let sequence = Ticket(self.states.len() as u64);
+            self.record_write(sequence, |state| {
                 state.remove(&key);
             })?;
         }
         Ok(())
     }
 
-    fn visit(&mut self, range: TokenRange, most: usize) -> Result<(), TestCaseError> {
+    fn visit(&mut self, range: TokenRange, limit: usize) -> Result<(), TestCaseError> {
         let mut seen = Vec::new();
-        let visited = self.cells().visit(range, &mut |key, cell| {
-            seen.push((key.clone(), cell.clone()));
-            if seen.len() <= most {
+        let visited = self.engine().visit(range, &mut |key, record| {
+            seen.push((key.clone(), record.clone()));
+            if seen.len() <= limit {
                 ControlFlow::Continue(())
             } else {
                 ControlFlow::Break(())
             }
         });
-        fine(visited)?;
-        let keys = self.keys_in(range).into_iter().take(most + 1);
-        let there = keys.map(|key| (key.clone(), self.state()[&key].clone()));
-        prop_assert_eq!(seen, there.collect::<Vec<_>>());
+        or_fail(visited)?;
+        let keys = self.keys_in(range).into_iter().take(limit + 1);
+        let expected = keys.map(|key| (key.clone(), self.state()[&key].clone()));
+        prop_assert_eq!(seen, expected.collect::<Vec<_>>());
         Ok(())
     }
 
     fn sync(&mut self) -> Result<(), TestCaseError> {
-        let ticket = fine(self.cells().sync())?;
+        let sequence = or_fail(self.engine().sync())?;
         self.synced = self.states.len() - 1;
-        prop_assert_eq!(ticket, Ticket(self.synced as u64));
-        prop_assert_eq!(self.cells().durable(), ticket);
+        prop_assert_eq!(sequence, Ticket(self.synced as u64));
+        prop_assert_eq!(self.engine().durable(), sequence);
         Ok(())
     }
 
-    /// After a crash it may have any state from the last synced one on; after a clean end the last.
+    /// Restarts the engine. A crash may recover any state from the last durable one onwards; a
+    /// clean shutdown must recover the latest.
     fn reopen(&mut self, crash: bool) -> Result<(), TestCaseError> {
         if !crash {
             self.sync()?;
         }
-        let durable = self.cells().durable();
+        let durable = self.engine().durable();
         prop_assert!(
             durable.0 >= self.synced as u64,
-            "what was durable is no more"
+            "the durable sequence number decreased"
         );
         prop_assert!(
             durable.0 < self.states.len() as u64,
-            "durable before it was written"
+            "the durable sequence number is ahead of the writes"
         );
-        if let Some(cells) = self.cells.take() {
+        if let Some(engine) = self.engine.take() {
             if crash {
-                self.ground.crash(cells);
+                self.fixture.crash(engine);
             } else {
-                self.ground.close(cells);
+                self.fixture.close(engine);
             }
         }
-        self.cells = Some(self.ground.open().map_err(TestCaseError::fail)?);
-        let content = content(self.cells())?;
+        self.engine = Some(self.fixture.open().map_err(TestCaseError::fail)?);
+        let content = content(self.engine())?;
         let mut possible = self.states.drain(durable.0 as usize..);
         let found = possible.any(|state| state == content);
         drop(possible);
-        prop_assert!(found, "after ticket {} it has {content:?}", durable.0);
+        prop_assert!(
+            found,
+            "unexpected contents after durable write {}: {content:?}",
+            durable.0
+        );
         self.states = vec![content];
         self.synced = 0;
         Ok(())
     }
 
-    /// Every key, by itself and in order, and no other.
-    fn agrees(&mut self) -> Result<(), TestCaseError> {
-        prop_assert_eq!(&content(self.cells())?, self.state());
+    /// Compares a full scan and a lookup of every key with the model.
+    fn check_contents(&mut self) -> Result<(), TestCaseError> {
+        prop_assert_eq!(&content(self.engine())?, self.state());
         for number in 0..=KEYS {
             let key = key(number);
-            let got = fine(self.cells().get(&key))?.map(Cow::into_owned);
+            let got = or_fail(self.engine().get(&key))?.map(Cow::into_owned);
             prop_assert_eq!(got.as_ref(), self.state().get(&key));
         }
-        prop_assert!(self.cells().stats().cells >= self.state().len() as u64);
+        prop_assert!(self.engine().stats().cells >= self.state().len() as u64);
         Ok(())
     }
 
-    fn written(
+    fn record_write(
         &mut self,
-        ticket: Ticket,
+        sequence: Ticket,
         change: impl FnOnce(&mut State),
     ) -> Result<(), TestCaseError> {
-        prop_assert_eq!(ticket, Ticket(self.states.len() as u64));
+        prop_assert_eq!(sequence, Ticket(self.states.len() as u64));
         let mut state = self.state().clone();
         change(&mut state);
         self.states.push(state);
         Ok(())
     }
 
-    fn cells(&mut self) -> &mut G::Cells {
-        self.cells.as_mut().expect("it is open between acts")
+    fn engine(&mut self) -> &mut G::Cells {
+        self.engine
+            .as_mut()
+            .expect("the engine is open between operations")
     }
 
     fn state(&self) -> &State {
@@ -454,16 +416,19 @@ impl<G: Ground> Run<G> {
     }
 }
 
-/// All that an engine has, which it must show in order.
-fn content<C: Cells>(cells: &C) -> Result<State, TestCaseError> {
-    let mut shown = Vec::new();
-    let visited = cells.visit(TokenRange::whole(Token(u64::MAX)), &mut |key, cell| {
-        shown.push((key.clone(), cell.clone()));
+/// Reads all records and checks that the engine returns them in order.
+fn content<C: Cells>(engine: &C) -> Result<State, TestCaseError> {
+    let mut records = Vec::new();
+    let visited = engine.visit(TokenRange::whole(Token(u64::MAX)), &mut |key, record| {
+        records.push((key.clone(), record.clone()));
         ControlFlow::Continue(())
     });
-    fine(visited)?;
-    prop_assert!(shown.is_sorted_by(|a, b| a.0 < b.0), "in order: {shown:?}");
-    Ok(shown.into_iter().collect())
+    or_fail(visited)?;
+    prop_assert!(
+        records.is_sorted_by(|a, b| a.0 < b.0),
+        "out of order: {records:?}"
+    );
+    Ok(records.into_iter().collect())
 }
 
 fn between(from: u8, to: u8) -> TokenRange {
@@ -473,7 +438,7 @@ fn between(from: u8, to: u8) -> TokenRange {
     }
 }
 
-fn fine<T, E: std::fmt::Debug>(result: Result<T, E>) -> Result<T, TestCaseError> {
+fn or_fail<T, E: std::fmt::Debug>(result: Result<T, E>) -> Result<T, TestCaseError> {
     result.map_err(|error| TestCaseError::fail(format!("{error:?}")))
 }
 

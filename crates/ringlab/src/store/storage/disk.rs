@@ -1,30 +1,29 @@
-//! A disk as a node sees it: named files that grow at their end. It knows no records.
+//! The [`Disk`] trait: a flat set of append-only files, through which a node does all its I/O.
 //!
-//! What a crash leaves, and all that a disk promises:
+//! A disk gives only these guarantees after a crash:
 //!
-//! - What was appended before a `sync` of its file that succeeded is there.
-//! - What was appended since may be there, in part, with holes or not at all, and the file may be
-//!   shorter. A file is never longer than what was appended to it.
-//! - `create`, `rename` and `delete` are there once they return, and happen whole or not at all.
+//! - Bytes appended before a successful `sync` of their file are present.
+//! - Bytes appended later may be present, truncated or missing, or may contain holes. A file is
+//!   never longer than the bytes appended to it.
+//! - `create`, `rename` and `delete` are atomic, and durable once they return.
 //!
-//! Everything else a disk may do wrong (flip bits, write elsewhere, fail): whoever stores has to
-//! notice. A disk blocks; who drives a node decides where to wait for it.
+//! Callers must detect all other faults, such as bit flips, misdirected writes and I/O errors.
+//! Every operation blocks, so run a node on a thread that may block.
 
 pub(crate) mod checksum;
 pub(crate) mod log;
 mod memory;
 
 use std::cell::RefCell;
-use std::fmt;
 use std::rc::Rc;
 
 pub use memory::{MemoryDisk, read_within};
 
-/// Longest name of a file, in bytes.
+/// Maximum length of a file name, in bytes.
 pub const NAME_BYTES_MAX: usize = 64;
 
-/// Named files of a node, which gives them names of 1 to [`NAME_BYTES_MAX`] letters `a`-`z`, digits, `-`
-/// and `.` only.
+/// A node's files. Callers must use names of 1 to [`NAME_BYTES_MAX`] characters from `a`-`z`,
+/// digits, `-` and `.`.
 ///
 /// ```
 /// use ringlab::store::storage::disk::{Disk, MemoryDisk};
@@ -44,51 +43,50 @@ pub const NAME_BYTES_MAX: usize = 64;
 /// # Ok::<(), ringlab::store::storage::disk::DiskError>(())
 /// ```
 pub trait Disk {
-    /// A new file without bytes.
+    /// Creates an empty file.
     ///
     /// # Errors
     ///
-    /// [`DiskError::Exists`] when a file has the name; [`DiskError::Full`] and
+    /// Returns [`DiskError::Exists`] if the name is taken, [`DiskError::Full`] or
     /// [`DiskError::Failed`].
     fn create(&mut self, name: &str) -> Result<(), DiskError>;
 
-    /// Adds bytes at the end.
+    /// Appends `bytes` to a file.
     ///
     /// # Errors
     ///
-    /// [`DiskError::Missing`], [`DiskError::Full`] and [`DiskError::Failed`]. After
-    /// [`DiskError::Full`] the file is as it was; after any other error nobody knows what its end
-    /// is like.
+    /// Returns [`DiskError::Missing`], [`DiskError::Full`] or [`DiskError::Failed`]. `Full` leaves
+    /// the file unchanged. After any other error, the state of its tail is unknown.
     fn append(&mut self, name: &str, bytes: &[u8]) -> Result<(), DiskError>;
 
-    /// Makes all that was appended survive a crash.
+    /// Makes all bytes appended to a file durable.
     ///
     /// # Errors
     ///
-    /// [`DiskError::Missing`] and [`DiskError::Failed`], of a full disk, too: nobody knows then what
-    /// survives, and trying again tells nothing.
+    /// Returns [`DiskError::Missing`] or [`DiskError::Failed`], the latter also for a full disk. It
+    /// is then unknown which bytes are durable, even if a retry succeeds.
     fn sync(&mut self, name: &str) -> Result<(), DiskError>;
 
-    /// Fills `bytes` from `offset` on.
+    /// Fills `bytes` from a file, starting at `offset`.
     ///
     /// # Errors
     ///
-    /// [`DiskError::Missing`], [`DiskError::PastEnd`] when the file ends before, and
+    /// Returns [`DiskError::PastEnd`] if the file is too short, [`DiskError::Missing`] or
     /// [`DiskError::Failed`].
     fn read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> Result<(), DiskError>;
 
-    /// How many bytes a file has.
+    /// Returns the length of a file in bytes.
     ///
     /// # Errors
     ///
-    /// [`DiskError::Missing`] and [`DiskError::Failed`].
+    /// Returns [`DiskError::Missing`] or [`DiskError::Failed`].
     fn length(&self, name: &str) -> Result<u64, DiskError>;
 
-    /// Gives a file another name; a file that had it is gone.
+    /// Renames a file, replacing any file named `to`.
     ///
     /// # Errors
     ///
-    /// [`DiskError::Missing`] when no file has the first name; [`DiskError::Full`] and
+    /// Returns [`DiskError::Missing`] if `from` does not exist, [`DiskError::Full`] or
     /// [`DiskError::Failed`].
     fn rename(&mut self, from: &str, to: &str) -> Result<(), DiskError>;
 
@@ -96,22 +94,22 @@ pub trait Disk {
     ///
     /// # Errors
     ///
-    /// [`DiskError::Missing`] and [`DiskError::Failed`].
+    /// Returns [`DiskError::Missing`] or [`DiskError::Failed`].
     fn delete(&mut self, name: &str) -> Result<(), DiskError>;
 
-    /// The names of all files, sorted.
+    /// Returns the names of all files, sorted.
     ///
     /// # Errors
     ///
-    /// When the disk cannot tell, mostly [`DiskError::Failed`].
+    /// Fails if the files cannot be listed, usually with [`DiskError::Failed`].
     fn list(&self) -> Result<Vec<String>, DiskError>;
 
-    /// A whole file.
+    /// Reads a whole file.
     ///
     /// # Errors
     ///
-    /// As [`length`](Self::length) and [`read`](Self::read); [`DiskError::PastEnd`], too, for a
-    /// file that is longer than memory can be.
+    /// Returns any error from [`length`](Self::length) or [`read`](Self::read), or
+    /// [`DiskError::PastEnd`] if the file exceeds the address space.
     fn read_all(&self, name: &str) -> Result<Vec<u8>, DiskError> {
         let length = self.length(name)?;
         let length =
@@ -122,7 +120,7 @@ pub trait Disk {
     }
 }
 
-/// A disk that outlives who writes to it.
+/// A shared handle, which lets a disk outlive the node that writes to it.
 impl<D: Disk> Disk for Rc<RefCell<D>> {
     fn create(&mut self, name: &str) -> Result<(), DiskError> {
         self.borrow_mut().create(name)
@@ -157,72 +155,62 @@ impl<D: Disk> Disk for Rc<RefCell<D>> {
     }
 }
 
-/// What a disk was doing.
+/// The kind of disk operation that failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Operation {
-    /// Making, naming, deleting or listing files.
+    /// Creating, renaming, deleting or listing files.
     Name,
-    /// Adding bytes.
+    /// Appending to a file.
     Append,
-    /// Making them survive.
+    /// Syncing a file.
     Sync,
-    /// Reading them.
+    /// Reading from a file.
     Read,
 }
 
-/// Why a disk did not do it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum DiskError {
-    /// There is no such file.
-    Missing {
-        /// Its name.
-        name: String,
-    },
-    /// There is such a file already.
-    Exists {
-        /// Its name.
-        name: String,
-    },
-    /// The file ends before what was to be read.
-    PastEnd {
-        /// Its name.
-        name: String,
-    },
-    /// There is no room.
-    Full,
-    /// The disk failed.
-    Failed {
-        /// At what.
-        operation: Operation,
-        /// On which file.
-        name: String,
-        /// The system's own words.
-        reason: String,
-    },
-}
-
-impl fmt::Display for DiskError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Operation {
+    const fn verb(self) -> &'static str {
         match self {
-            Self::Missing { name } => write!(f, "there is no file {name}"),
-            Self::Exists { name } => write!(f, "there is a file {name} already"),
-            Self::PastEnd { name } => write!(f, "the file {name} is too short"),
-            Self::Full => f.write_str("the disk is full"),
-            Self::Failed {
-                operation,
-                name,
-                reason,
-            } => {
-                let doing = match operation {
-                    Operation::Name => "change",
-                    Operation::Append => "write to",
-                    Operation::Sync => "sync",
-                    Operation::Read => "read",
-                };
-                write!(f, "the disk failed to {doing} {name}: {reason}")
-            }
+            Self::Name => "change",
+            Self::Append => "write to",
+            Self::Sync => "sync",
+            Self::Read => "read",
         }
     }
 }
 
-impl std::error::Error for DiskError {}
+/// An error from a [`Disk`].
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum DiskError {
+    /// The file does not exist.
+    #[error("the file {name} does not exist")]
+    Missing {
+        /// The file name.
+        name: String,
+    },
+    /// The file already exists.
+    #[error("the file {name} already exists")]
+    Exists {
+        /// The file name.
+        name: String,
+    },
+    /// A read went past the end of the file.
+    #[error("cannot read past the end of the file {name}")]
+    PastEnd {
+        /// The file name.
+        name: String,
+    },
+    /// The disk is out of space.
+    #[error("the disk is full")]
+    Full,
+    /// Any other I/O error.
+    #[error("the disk failed to {} {name}: {reason}", .operation.verb())]
+    Failed {
+        /// The operation that failed.
+        operation: Operation,
+        /// The file name.
+        name: String,
+        /// The operating system's error message.
+        reason: String,
+    },
+}

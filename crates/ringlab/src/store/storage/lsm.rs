@@ -1,14 +1,14 @@
-//! Cells in a log-structured store on a disk: the log, a table in memory, sorted tables on the
-//! disk, merged in small steps. It has no threads: its caller drives it.
+//! A log-structured merge tree, after O'Neil, Cheng, Gawlick and O'Neil (1996).
 //!
-//! O'Neil, Cheng, Gawlick, O'Neil: "The Log-Structured Merge-Tree" (1996). What is written goes to
-//! the log and into memory. Full memory becomes a table; tables of about one size become one
-//! (size-tiered: each byte is rewritten once a tier). A key is looked for in the newest first.
+//! A write goes to the write-ahead log and the memtable. A full memtable is frozen and flushed to a
+//! sorted table. Tables of similar size are compacted into one (size-tiered compaction, which
+//! rewrites each byte once per tier). A read searches from the newest data to the oldest.
 //!
-//! In reading order:
+//! Removing a key writes a *deletion marker*: an empty entry that hides older ones. This differs
+//! from a tombstone, which is a replicated version that the engine stores like any other.
 
 mod settings;
-mod damage;
+mod error;
 mod bloom;
 mod memtable;
 mod sstable;
@@ -35,7 +35,7 @@ use crate::store::model::version::Siblings;
 use crate::store::storage::disk::log::{self, Log};
 use crate::store::storage::disk::{Disk, DiskError, checksum};
 
-use super::cells::{Cells, Stats, Ticket, Work, spans};
+use super::engine::{Cells, Stats, Ticket, Work, spans};
 use super::memory::keys_of;
 use cache::Cache;
 use compaction::Job;
@@ -44,35 +44,39 @@ use merge::{Merge, Source, Stored};
 use sstable::Table;
 use sstable::cursor::Cursor;
 
-pub use damage::{Damage, LsmError, Part};
+pub use error::{Damage, LsmError, Part};
 pub use recovery::{Recovery, Torn};
 pub use settings::{
     BLOCK_BYTES, CACHE_BYTES, FILTER_ONE_IN, LOG_SEGMENT_BYTES, LsmSettings, MEMTABLE_BYTES,
     MERGE_WIDTH, OutOfBounds,
 };
 
-/// Logs of stores. Tables count separately, and have odd numbers in their checksums.
-const LOGS: log::Family = log::Family {
+/// The format of the write-ahead log. Segments and tables are numbered independently, so checksums
+/// use even file numbers for segments and odd ones for tables.
+const WAL: log::Family = log::Family {
     suffix: ".log",
     mark: 0,
-    // Other replicas have what it loses.
+    // Lost records can be restored from other replicas.
     twice: false,
 };
-/// The first byte of a record of the log.
-const KIND_CELL: u8 = 1;
+/// The first payload byte of a log record that holds a write.
+const KIND_WRITE: u8 = 1;
 
-/// Tables that there may be before writes wait for merges.
+/// Number of tables at which writes stall until compaction catches up.
 pub const TABLES_MAX: usize = 64;
-/// How many times as long as a full memtable its log may be: writes of the same keys again and again
-/// make the log longer alone.
-const LOG_TIMES_MAX: u64 = 4;
-/// Segments of the log at most, however short they are to be; the last one gets longer then. Each is a
-/// file, and a system opens only so many.
+/// Maximum size of a memtable's log, as a multiple of the memtable size limit. Overwriting the same
+/// keys grows the log without filling the memtable.
+const LOG_SIZE_FACTOR_MAX: u64 = 4;
+/// Maximum number of closed log segments, to bound open files. At this limit, the active segment
+/// grows beyond its configured size.
 const SEGMENTS_MAX: u64 = 64;
-/// Bytes of work at a time while a write waits.
-const WAITING_BUDGET: u64 = 1 << 20;
+/// Bytes of background work per step while a write is stalled.
+const STALL_BUDGET: u64 = 1 << 20;
 
-/// A store on a disk of its own.
+/// A log-structured storage engine on a [`Disk`].
+///
+/// The engine has no threads. The caller must [`sync`](Cells::sync) before acknowledging a write,
+/// and should call [`work`](Cells::work) regularly; otherwise writes stall to flush and compact.
 ///
 /// ```
 /// use ringlab::store::storage::disk::MemoryDisk;
@@ -80,14 +84,14 @@ const WAITING_BUDGET: u64 = 1 << 20;
 /// use ringlab::store::storage::{Cells, Lsm, LsmSettings};
 /// use ringlab::store::model::version::Siblings;
 ///
-/// let mut cells = Lsm::open(MemoryDisk::default(), LsmSettings::DEFAULT)?;
-/// let (key, cell) = (Key::new(b"left-pad")?, Siblings::loaded(Value::new(b"42")?));
-/// let ticket = cells.put(&key, &cell)?;
-/// assert!(cells.durable() < ticket, "a crash may take it");
-/// assert_eq!(cells.sync()?, ticket, "from now on none can");
+/// let mut lsm = Lsm::open(MemoryDisk::default(), LsmSettings::DEFAULT)?;
+/// let (key, record) = (Key::new(b"left-pad")?, Siblings::loaded(Value::new(b"42")?));
+/// let sequence = lsm.put(&key, &record)?;
+/// assert!(lsm.durable() < sequence, "not durable until synced");
+/// assert_eq!(lsm.sync()?, sequence);
 ///
-/// let cells = Lsm::open(cells.into_disk(), LsmSettings::DEFAULT)?;
-/// assert_eq!(cells.get(&key)?.as_deref(), Some(&cell));
+/// let lsm = Lsm::open(lsm.into_disk(), LsmSettings::DEFAULT)?;
+/// assert_eq!(lsm.get(&key)?.as_deref(), Some(&record));
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Clone)]
@@ -95,61 +99,46 @@ pub struct Lsm<D> {
     disk: D,
     settings: LsmSettings,
     memtable: Memtable,
-    /// One that is full and becomes a table.
+    /// A full memtable that is waiting for its flush to finish.
     frozen: Option<Memtable>,
     log: Log,
-    /// The first segment that has something which is in no table.
+    /// The oldest segment with writes that have not been flushed to a table.
     first_log: u64,
-    /// The first segment of what is in `memtable`.
+    /// The oldest segment with writes in `memtable`.
     memtable_log: u64,
-    /// How long the segments of `memtable` before the last one are.
+    /// Total length of the closed segments that belong to `memtable`.
     logged: u64,
-    /// The oldest first.
+    /// The live tables, oldest first.
     tables: Vec<Arc<Table>>,
     next_table: u64,
-    /// Tables with a damaged block: merging them would fail again.
+    /// Tables with a corrupt block. Compaction skips them, since it would fail again.
     damaged: SortedSet<u64>,
     job: Option<Job>,
-    /// Merges that go on when no write waits, the one begun last first: its tables are the newest.
-    set_aside: Vec<Job>,
+    /// A stack of compactions paused in favour of flushes. The last one has the newest inputs and
+    /// resumes first.
+    paused_jobs: Vec<Job>,
     cache: RefCell<Cache>,
     written: u64,
     durable: u64,
     stopped: bool,
     recovery: Recovery,
-    /// The cell that is being written, as bytes.
+    /// A reusable buffer for encoding records.
     encoded: Vec<u8>,
 }
 
 impl<D: Disk> Lsm<D> {
-    /// What its settings are.
-    ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, store::storage::{Lsm, LsmSettings}};
-    /// let cells = Lsm::open(MemoryDisk::default(), LsmSettings::SMALL)?;
-    /// assert_eq!(cells.settings(), LsmSettings::SMALL);
-    /// # Ok::<(), ringlab::store::storage::LsmError>(())
-    /// ```
+    /// Returns the current settings.
     #[must_use]
     pub const fn settings(&self) -> LsmSettings {
         self.settings
     }
 
-    /// Changes its settings: new tables and segments take them, the cache does at once, and a
-    /// memtable that is full by them has become work.
-    ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, store::storage::{Lsm, LsmSettings}};
-    /// let mut cells = Lsm::open(MemoryDisk::default(), LsmSettings::DEFAULT)?;
-    /// cells.set_settings(LsmSettings::SMALL)?;
-    /// let refused = cells.set_settings(LsmSettings { block_bytes: 0, ..LsmSettings::DEFAULT });
-    /// assert!(refused.is_err() && cells.settings() == LsmSettings::SMALL);
-    /// # Ok::<(), ringlab::store::storage::LsmError>(())
-    /// ```
+    /// Changes the settings. The cache and memtable limits apply immediately; the rest apply to new
+    /// tables and segments.
     ///
     /// # Errors
     ///
-    /// [`OutOfBounds`]: the first that is. Nothing has changed then.
+    /// Returns [`OutOfBounds`] for the first invalid setting and changes nothing.
     pub fn set_settings(&mut self, settings: LsmSettings) -> Result<(), OutOfBounds> {
         settings.check()?;
         self.settings = settings;
@@ -157,112 +146,56 @@ impl<D: Disk> Lsm<D> {
         Ok(())
     }
 
-    /// What it found when it was opened.
-    ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, store::model::pair::{Key, Value}, store::model::version::Siblings};
-    /// use ringlab::store::storage::{Cells, Lsm, LsmSettings};
-    /// let mut cells = Lsm::open(MemoryDisk::default(), LsmSettings::SMALL)?;
-    /// cells.put(&Key::new(b"left-pad")?, &Siblings::loaded(Value::new(b"1.3.0")?))?;
-    /// cells.sync()?;
-    /// let cells = Lsm::open(cells.into_disk(), LsmSettings::SMALL)?;
-    /// assert_eq!(cells.recovery().replayed, 1);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Returns the report of the recovery that ran when the engine was opened.
     #[must_use]
     pub const fn recovery(&self) -> &Recovery {
         &self.recovery
     }
 
-    /// Whether [`work`](Cells::work) has something to do that was put off.
-    ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, store::model::pair::{Key, Value}, store::model::version::Siblings};
-    /// use ringlab::store::storage::{Cells, Lsm, LsmSettings, Work};
-    /// let settings = LsmSettings { memtable_bytes: 1 << 10, ..LsmSettings::SMALL };
-    /// let mut cells = Lsm::open(MemoryDisk::default(), settings)?;
-    /// cells.put(&Key::new(b"left-pad")?, &Siblings::loaded(Value::new(&[7; 1 << 10])?))?;
-    /// assert!(cells.puts_off(), "its memory is full");
-    /// while cells.work(64 << 10)? == Work::More {}
-    /// assert!(!cells.puts_off());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Returns whether [`work`](Cells::work) has a pending flush or an unfinished compaction.
     #[must_use]
     pub const fn puts_off(&self) -> bool {
-        self.job.is_some() || !self.set_aside.is_empty() || self.frozen.is_some() || self.is_full()
+        self.job.is_some()
+            || !self.paused_jobs.is_empty()
+            || self.frozen.is_some()
+            || self.is_full()
     }
 
-    /// Whether its memory is to become a table.
+    /// Returns whether the memtable or its log is large enough to require a flush.
     const fn is_full(&self) -> bool {
-        let most = self.settings.memtable_bytes;
+        let limit = self.settings.memtable_bytes;
         let logged = self.logged + self.log.bytes();
-        self.memtable.bytes() >= most || logged >= most.saturating_mul(LOG_TIMES_MAX)
+        self.memtable.bytes() >= limit || logged >= limit.saturating_mul(LOG_SIZE_FACTOR_MAX)
     }
 
-    /// Whether its disk failed in a way that leaves open what it holds.
-    ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, store::model::pair::{Key, Value}, store::model::version::Siblings};
-    /// use ringlab::store::storage::{Cells, Lsm, LsmSettings};
-    /// let mut cells = Lsm::open(MemoryDisk::default(), LsmSettings::SMALL)?;
-    /// cells.put(&Key::new(b"left-pad")?, &Siblings::loaded(Value::new(b"1.3.0")?))?;
-    /// // All its files are gone.
-    /// *cells.disk_mut() = MemoryDisk::default();
-    /// assert!(cells.sync().is_err() && cells.is_stopped());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Returns whether the engine rejects writes because an error left the disk in an unknown
+    /// state.
     #[must_use]
     pub const fn is_stopped(&self) -> bool {
         self.stopped
     }
 
-    /// How many tables a key may have to be looked for in.
-    ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, store::model::pair::{Key, Value}, store::model::version::Siblings};
-    /// use ringlab::store::storage::{Cells, Lsm, LsmSettings};
-    /// let mut cells = Lsm::open(MemoryDisk::default(), LsmSettings::SMALL)?;
-    /// cells.put(&Key::new(b"left-pad")?, &Siblings::loaded(Value::new(b"1.3.0")?))?;
-    /// cells.sync()?;
-    /// assert_eq!(cells.tables(), 0, "it is in the log");
-    /// assert_eq!(Lsm::open(cells.into_disk(), LsmSettings::SMALL)?.tables(), 1);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Returns the number of live tables, which bounds the tables searched by a read.
     #[must_use]
     pub const fn tables(&self) -> usize {
         self.tables.len()
     }
 
-    /// Bits of each table's filter for one of its entries, the oldest table first.
+    /// Returns each table's Bloom filter bits per entry, oldest table first.
     #[cfg(test)]
     pub(crate) fn filter_bits(&self) -> Vec<u64> {
-        self.tables.iter().map(|it| it.filter_bits()).collect()
+        self.tables
+            .iter()
+            .map(|table| table.filter_bits())
+            .collect()
     }
 
-    /// Its disk.
-    ///
-    /// ```
-    /// use ringlab::{store::storage::disk::{Disk, MemoryDisk}, store::storage::{Lsm, LsmSettings}};
-    /// let mut cells = Lsm::open(MemoryDisk::default(), LsmSettings::SMALL)?;
-    /// assert!(cells.disk_mut().length("manifest")? > 0);
-    /// # Ok::<(), ringlab::store::storage::LsmError>(())
-    /// ```
+    /// Returns the underlying disk.
     pub const fn disk_mut(&mut self) -> &mut D {
         &mut self.disk
     }
 
-    /// Gives its disk back. What was not synced is as after a crash.
-    ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, store::model::pair::{Key, Value}, store::model::version::Siblings};
-    /// use ringlab::store::storage::{Cells, Lsm, LsmSettings};
-    /// let key = Key::new(b"left-pad")?;
-    /// let mut cells = Lsm::open(MemoryDisk::default(), LsmSettings::SMALL)?;
-    /// cells.put(&key, &Siblings::loaded(Value::new(b"1.3.0")?))?;
-    /// let cells = Lsm::open(cells.into_disk(), LsmSettings::SMALL)?;
-    /// assert_eq!(cells.get(&key)?, None, "it was not synced");
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Closes the engine and returns its disk. Unsynced writes may be lost, as in a crash.
     #[must_use]
     pub fn into_disk(self) -> D {
         self.disk
@@ -271,14 +204,14 @@ impl<D: Disk> Lsm<D> {
     fn find(&self, key: &Key) -> Result<Option<Cow<'_, Siblings>>, LsmError> {
         let memory = self.memtable.get(key);
         let memory = memory.or_else(|| self.frozen.as_ref()?.get(key));
-        if let Some(cell) = memory {
-            return Ok((!cell.is_empty()).then_some(Cow::Borrowed(cell)));
+        if let Some(record) = memory {
+            return Ok((!record.is_empty()).then_some(Cow::Borrowed(record)));
         }
         for table in self.tables.iter().rev() {
-            let block = |at| {
+            let block = |index| {
                 let bytes_max = self.settings.cache_bytes;
                 let mut cache = self.cache.borrow_mut();
-                cache.block(&self.disk, table, at, bytes_max)
+                cache.block(&self.disk, table, index, bytes_max)
             };
             if let Some(found) = table.find(key, block)? {
                 return match found.bytes() {
@@ -290,8 +223,8 @@ impl<D: Disk> Lsm<D> {
         Ok(None)
     }
 
-    /// Shows what is stored in a range, and not erased.
-    fn entries(&self, range: TokenRange, each: &mut Each<'_>) -> Result<(), LsmError> {
+    /// Calls `visitor` on the newest entry of each key in `range`, skipping deletion markers.
+    fn entries(&self, range: TokenRange, visitor: &mut EntryVisitor<'_>) -> Result<(), LsmError> {
         for (from, to) in spans(range) {
             let memory = [Some(&self.memtable), self.frozen.as_ref()];
             let memory = memory.into_iter().flatten();
@@ -304,7 +237,7 @@ impl<D: Disk> Lsm<D> {
                 if token > to {
                     break;
                 }
-                if !stored.is_erased() && each(token, key, stored)?.is_break() {
+                if !stored.is_deletion() && visitor(token, key, stored)?.is_break() {
                     return Ok(());
                 }
                 merge.advance(&self.disk, newest)?;
@@ -313,11 +246,11 @@ impl<D: Disk> Lsm<D> {
         Ok(())
     }
 
-    /// Makes room for one more write, in memory and in the log.
+    /// Makes room for a write in the memtable and the log, stalling on background work if needed.
     fn make_room(&mut self) -> Result<(), LsmError> {
         if self.is_full() {
             while self.frozen.is_some() || self.tables.len() >= TABLES_MAX {
-                if self.work(WAITING_BUDGET)? == Work::Idle {
+                if self.work(STALL_BUDGET)? == Work::Idle {
                     break;
                 }
             }
@@ -325,42 +258,42 @@ impl<D: Disk> Lsm<D> {
         } else if self.log.bytes() >= self.settings.log_segment_bytes
             && self.log.number() - self.first_log < SEGMENTS_MAX
         {
-            self.begin_segment()?;
+            self.rotate_log()?;
         }
         if self.log.is_crowded() {
             let written = self.log.write_out(&mut self.disk);
-            self.unless_failed(written.map_err(LsmError::from))?;
+            self.stop_on_error(written.map_err(LsmError::from))?;
         }
         Ok(())
     }
 
-    /// What is in memory becomes a table from now on.
+    /// Freezes the memtable for flushing, and starts a new memtable and log segment.
     fn freeze(&mut self) -> Result<(), LsmError> {
-        self.begin_segment()?;
+        self.rotate_log()?;
         self.frozen = Some(std::mem::take(&mut self.memtable));
         self.memtable_log = self.log.number();
         self.logged = 0;
         Ok(())
     }
 
-    fn begin_segment(&mut self) -> Result<(), LsmError> {
+    fn rotate_log(&mut self) -> Result<(), LsmError> {
         self.sync()?;
         let (next, previous) = (self.log.number() + 1, self.log.bytes());
-        let log = Log::create(&mut self.disk, LOGS, next, previous);
-        self.log = self.unless_failed(log.map_err(LsmError::from))?;
+        let log = Log::create(&mut self.disk, WAL, next, previous);
+        self.log = self.stop_on_error(log.map_err(LsmError::from))?;
         self.logged += previous;
         Ok(())
     }
 
-    /// After a failure nobody knows what the disk holds: nothing more may be built on it. A full
-    /// disk is as it was.
-    fn unless_failed<T>(&mut self, done: Result<T, LsmError>) -> Result<T, LsmError> {
-        let full = matches!(done, Err(LsmError::Disk(DiskError::Full)));
-        self.stopped |= done.is_err() && !full;
-        done
+    /// Stops the engine if `result` is an error, because the state of the disk is then unknown. A
+    /// full disk is the exception: it is left unchanged.
+    fn stop_on_error<T>(&mut self, result: Result<T, LsmError>) -> Result<T, LsmError> {
+        let full = matches!(result, Err(LsmError::Disk(DiskError::Full)));
+        self.stopped |= result.is_err() && !full;
+        result
     }
 
-    const fn running(&self) -> Result<(), LsmError> {
+    const fn ensure_running(&self) -> Result<(), LsmError> {
         if self.stopped {
             Err(LsmError::Stopped)
         } else {
@@ -369,7 +302,7 @@ impl<D: Disk> Lsm<D> {
     }
 }
 
-/// What it is, and not how it came about.
+/// Shows only the stored data and whether the engine has stopped.
 impl<D> fmt::Debug for Lsm<D> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Lsm")
@@ -381,8 +314,9 @@ impl<D> fmt::Debug for Lsm<D> {
     }
 }
 
-/// Takes a token, a key and what is stored of it; whether it wants more.
-type Each<'a> = dyn FnMut(Token, &[u8], Stored<'_>) -> Result<ControlFlow<()>, LsmError> + 'a;
+/// A scan callback that receives a token, a key and its stored entry.
+type EntryVisitor<'a> =
+    dyn FnMut(Token, &[u8], Stored<'_>) -> Result<ControlFlow<()>, LsmError> + 'a;
 
 impl<D: Disk> Cells for Lsm<D> {
     type Error = LsmError;
@@ -392,12 +326,12 @@ impl<D: Disk> Cells for Lsm<D> {
     }
 
     fn put(&mut self, key: &Key, siblings: &Siblings) -> Result<Ticket, LsmError> {
-        self.running()?;
+        self.ensure_running()?;
         self.make_room()?;
         encode(siblings, &mut self.encoded);
         let encoded = &self.encoded;
         self.log.append(|out| {
-            out.push(KIND_CELL);
+            out.push(KIND_WRITE);
             write_bytes(out, key.bytes());
             out.extend_from_slice(encoded);
         });
@@ -413,21 +347,21 @@ impl<D: Disk> Cells for Lsm<D> {
     fn visit(
         &self,
         range: TokenRange,
-        each: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
+        visitor: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
     ) -> Result<(), LsmError> {
         self.entries(range, &mut |token, key, stored| match stored {
-            Stored::Memory(key, cell) => Ok(each(key, cell)),
+            Stored::Memory(key, record) => Ok(visitor(key, record)),
             Stored::Table(bytes) => {
                 let key = Key::new(key).map_err(|_| LsmError::Malformed(token))?;
-                Ok(each(&key, &decode(token, bytes)?))
+                Ok(visitor(&key, &decode(token, bytes)?))
             }
         })
     }
 
     fn sync(&mut self) -> Result<Ticket, LsmError> {
-        self.running()?;
+        self.ensure_running()?;
         let synced = self.log.sync(&mut self.disk);
-        self.unless_failed(synced.map_err(LsmError::from))?;
+        self.stop_on_error(synced.map_err(LsmError::from))?;
         self.durable = self.written;
         Ok(self.durable())
     }
@@ -441,7 +375,8 @@ impl<D: Disk> Cells for Lsm<D> {
         let memory = memory.into_iter().flatten();
         let memory = memory.map(|table| (table.len(), table.stored_bytes()));
         let tables = self.tables.iter();
-        let tables = tables.map(|table| (table.entries() - table.erased(), table.stored_bytes()));
+        let tables =
+            tables.map(|table| (table.entries() - table.deletions(), table.stored_bytes()));
         let mut stats = Stats::default();
         for (cells, bytes) in memory.chain(tables) {
             stats.cells += cells;
@@ -451,17 +386,17 @@ impl<D: Disk> Cells for Lsm<D> {
     }
 
     fn work(&mut self, budget: u64) -> Result<Work, LsmError> {
-        self.running()?;
-        self.let_writes_go_first();
+        self.ensure_running()?;
+        self.pause_compaction_for_flush();
         self.work_step(budget)
     }
 }
 
-/// A cell as it is stored: without bytes when the key is gone.
-fn encode(cell: &Siblings, bytes: &mut Vec<u8>) {
+/// Encodes `record` into `bytes`. An empty record becomes a deletion marker of zero bytes.
+fn encode(record: &Siblings, bytes: &mut Vec<u8>) {
     bytes.clear();
-    if !cell.is_empty() {
-        cell.encode(bytes);
+    if !record.is_empty() {
+        record.encode(bytes);
     }
 }
 

@@ -1,4 +1,5 @@
-//! A replica's data against a plain map and a recount key by key, while ranges come and go.
+//! Checks the contents and load of `Storage` against a plain map while ranges are added and
+//! released.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -15,11 +16,11 @@ use crate::ring::NodeId;
 use crate::store::model::version::{Actor, VersionVector};
 use crate::store::storage::disk::MemoryDisk;
 
-/// Keys 0..8 are loaded; as many again can only be written.
+/// Number of preloaded keys. The tests use as many keys again that have no preloaded row.
 const LOADED: u8 = 8;
 
 #[derive(Clone, Debug)]
-enum Act {
+enum Op {
     Write {
         key: u8,
         blind: bool,
@@ -29,30 +30,30 @@ enum Act {
     Release(u8, u8),
 }
 
-fn acts() -> impl Strategy<Value = Vec<Act>> {
+fn ops() -> impl Strategy<Value = Vec<Op>> {
     let number = || 0_u8..LOADED * 2;
     let value = proptest::option::of(any::<u8>());
-    let act = prop_oneof![
+    let op = prop_oneof![
         3 => (number(), any::<bool>(), value)
-            .prop_map(|(key, blind, value)| Act::Write { key, blind, value }),
-        1 => (number(), number()).prop_map(|(from, to)| Act::Hold(from, to)),
-        1 => (number(), number()).prop_map(|(from, to)| Act::Release(from, to)),
+            .prop_map(|(key, blind, value)| Op::Write { key, blind, value }),
+        1 => (number(), number()).prop_map(|(from, to)| Op::Hold(from, to)),
+        1 => (number(), number()).prop_map(|(from, to)| Op::Release(from, to)),
     ];
-    vec(act, 1..30)
+    vec(op, 1..30)
 }
 
 fn key(number: u8) -> Key {
     Key::new(format!("key {number}").as_bytes()).unwrap()
 }
 
-/// The range between the places of two keys.
+/// Returns the range between the tokens of two keys.
 fn range(from: u8, to: u8) -> RangeSet {
     let (after, to) = (key(from).token(), key(to).token());
     TokenRange { after, to }.into()
 }
 
-/// Some rows have a size of their own, some take it from their value.
-fn population() -> Arc<Keyspace> {
+/// Builds a dataset in which even rows declare a size and odd rows derive it from their value.
+fn dataset() -> Arc<Keyspace> {
     let mut builder = KeyspaceBuilder::new(LOADED.into());
     for number in 0..LOADED {
         let bytes = (number % 2 == 0).then_some(1_000 + u64::from(number));
@@ -63,10 +64,10 @@ fn population() -> Arc<Keyspace> {
     Arc::new(builder.finish())
 }
 
-/// What a store should have: each key's cell, and which rows are held.
+/// A `Storage` alongside the records and ranges it is expected to hold.
 struct Model {
     storage: Storage,
-    population: Arc<Keyspace>,
+    dataset: Arc<Keyspace>,
     written: BTreeMap<Key, Siblings>,
     held: RangeSet,
     counter: u64,
@@ -74,29 +75,29 @@ struct Model {
 
 impl Model {
     fn new() -> Self {
-        let (population, held) = (population(), range(0, 5));
+        let (dataset, held) = (dataset(), range(0, 5));
         Self {
-            storage: Storage::loaded(population.clone(), held.clone()),
-            population,
+            storage: Storage::loaded(dataset.clone(), held.clone()),
+            dataset,
             written: BTreeMap::new(),
             held,
             counter: 0,
         }
     }
 
-    fn act(&mut self, act: &Act) {
-        match *act {
-            Act::Write {
+    fn apply(&mut self, op: &Op) {
+        match *op {
+            Op::Write {
                 key: number,
                 blind,
                 value,
             } => {
                 let key = key(number);
-                let mut cell = self.storage.get(&key);
+                let mut record = self.storage.get(&key);
                 let context = if blind {
                     VersionVector::default()
                 } else {
-                    cell.context()
+                    record.context()
                 };
                 self.counter += 1;
                 let actor = Actor {
@@ -105,47 +106,47 @@ impl Model {
                 };
                 let counter = self.counter;
                 let value = value.map(|byte| Value::new(&vec![7; byte.into()]).unwrap());
-                cell.write(Dot { actor, counter }, context, value);
-                self.storage.join(&key, &cell);
-                self.written.entry(key).or_default().join(&cell);
+                record.write(Dot { actor, counter }, context, value);
+                self.storage.join(&key, &record);
+                self.written.entry(key).or_default().join(&record);
             }
-            Act::Hold(from, to) => {
-                self.storage.hold(&self.population, &range(from, to));
+            Op::Hold(from, to) => {
+                self.storage.hold(&self.dataset, &range(from, to));
                 self.held = self.held.union(&range(from, to));
             }
-            Act::Release(from, to) => {
+            Op::Release(from, to) => {
                 let before = self.storage.load();
                 let released = self.storage.release(&range(from, to));
                 assert_eq!(self.storage.load() + released, before);
                 self.held = self.held.difference(&range(from, to));
-                let gone = range(from, to);
-                self.written.retain(|key, _| !gone.contains(key.token()));
+                let removed = range(from, to);
+                self.written.retain(|key, _| !removed.contains(key.token()));
             }
         }
     }
 
-    fn cell(&self, key: &Key) -> Siblings {
-        let mut cell = self.written.get(key).cloned().unwrap_or_default();
+    fn record(&self, key: &Key) -> Siblings {
+        let mut record = self.written.get(key).cloned().unwrap_or_default();
         if let Some(row) = self.row(key) {
-            let value = Value::new(&self.population.value(row)).unwrap();
-            cell.join(&Siblings::loaded(value));
+            let value = Value::new(&self.dataset.value(row)).unwrap();
+            record.join(&Siblings::loaded(value));
         }
-        cell
+        record
     }
 
     fn row(&self, key: &Key) -> Option<u32> {
-        let row = self.population.find(key.bytes())?;
+        let row = self.dataset.find(key.bytes())?;
         self.held.contains(key.token()).then_some(row)
     }
 
     fn count(&self, key: &Key) -> Load {
-        let cell = self.cell(key);
-        if cell.values().next().is_none() {
+        let record = self.record(key);
+        if record.values().next().is_none() {
             return Load::default();
         }
-        let row = self.row(key).map(|row| self.population.load_of(row));
+        let row = self.row(key).map(|row| self.dataset.load_of(row));
         let mut bytes = key.bytes().len() as u64;
-        for version in cell.versions() {
+        for version in record.versions() {
             let value = version
                 .value
                 .as_ref()
@@ -165,11 +166,11 @@ impl Model {
     }
 }
 
-fn agrees(model: &Model) -> Result<(), TestCaseError> {
+fn check_model(model: &Model) -> Result<(), TestCaseError> {
     let keys = (0..LOADED * 2).map(key);
     let mut recount = Load::default();
     for key in keys {
-        prop_assert_eq!(model.storage.get(&key), model.cell(&key));
+        prop_assert_eq!(model.storage.get(&key), model.record(&key));
         recount += model.count(&key);
     }
     prop_assert_eq!(model.storage.load(), recount);
@@ -180,35 +181,35 @@ fn agrees(model: &Model) -> Result<(), TestCaseError> {
 }
 
 #[test]
-fn a_store_has_and_counts_what_the_model_has() {
-    let test = "storage::tests::a_store_has_and_counts_what_the_model_has";
-    holds(test, 2_000, acts(), |acts| {
+fn contents_and_load_match_model() {
+    let test = "storage::tests::contents_and_load_match_model";
+    holds(test, 2_000, ops(), |ops| {
         let mut model = Model::new();
-        for act in &acts {
-            model.act(act);
-            agrees(&model)?;
+        for op in &ops {
+            model.apply(op);
+            check_model(&model)?;
         }
         Ok(())
     });
 }
 
 #[test]
-fn it_does_not_matter_which_engine_keeps_the_cells() {
-    let test = "storage::tests::it_does_not_matter_which_engine_keeps_the_cells";
-    holds(test, 500, acts(), |acts| {
+fn lsm_matches_memory_engine() {
+    let test = "storage::tests::lsm_matches_memory_engine";
+    holds(test, 500, ops(), |ops| {
         let mut model = Model::new();
-        let cells = Lsm::open(MemoryDisk::default(), conformance::TINY).unwrap();
-        let mut other = Storage::of(cells).unwrap();
-        other.try_hold(&model.population, &model.held).unwrap();
-        for act in &acts {
-            model.act(act);
-            match *act {
-                Act::Write { key: number, .. } => {
+        let engine = Lsm::open(MemoryDisk::default(), conformance::TINY).unwrap();
+        let mut other = Storage::of(engine).unwrap();
+        other.try_hold(&model.dataset, &model.held).unwrap();
+        for op in &ops {
+            model.apply(op);
+            match *op {
+                Op::Write { key: number, .. } => {
                     let key = key(number);
                     other.try_join(&key, &model.storage.get(&key)).unwrap();
                 }
-                Act::Hold(from, to) => other.try_hold(&model.population, &range(from, to)).unwrap(),
-                Act::Release(from, to) => {
+                Op::Hold(from, to) => other.try_hold(&model.dataset, &range(from, to)).unwrap(),
+                Op::Release(from, to) => {
                     other.try_release(&range(from, to)).unwrap();
                 }
             }
@@ -220,25 +221,25 @@ fn it_does_not_matter_which_engine_keeps_the_cells() {
             prop_assert_eq!(other.try_get(&key).unwrap(), model.storage.get(&key));
         }
         let whole = TokenRange::whole(Token(u64::MAX));
-        let beginning = other.try_beginning(whole, 3, 5_000).unwrap();
-        prop_assert_eq!(beginning, model.storage.beginning(whole, 3, 5_000));
+        let prefix = other.try_beginning(whole, 3, 5_000).unwrap();
+        prop_assert_eq!(prefix, model.storage.beginning(whole, 3, 5_000));
         Ok(())
     });
 }
 
 #[test]
-fn a_count_that_forgets_shadowed_rows_is_caught() {
-    let caught = is_broken(500, acts(), |acts| {
+fn detects_double_counted_rows() {
+    let caught = is_broken(500, ops(), |ops| {
         let mut model = Model::new();
-        for act in &acts {
-            model.act(act);
-            // As if each written cell counted beside its row.
+        for op in &ops {
+            model.apply(op);
+            // Inject the bug: count a row in addition to the record that shadows it.
             let rows = model.written.keys().map(|key| {
                 let storage = &model.storage;
                 load_of(key, storage.row(key), None)
             });
             model.storage.load += rows.sum();
-            agrees(&model)?;
+            check_model(&model)?;
         }
         Ok(())
     });
@@ -246,47 +247,51 @@ fn a_count_that_forgets_shadowed_rows_is_caught() {
 }
 
 #[test]
-fn the_beginning_of_a_range_fits_and_is_as_long_as_it_can_be() {
-    let test = "storage::tests::the_beginning_of_a_range_fits_and_is_as_long_as_it_can_be";
+fn range_prefix_is_maximal_within_limits() {
+    let test = "storage::tests::range_prefix_is_maximal_within_limits";
     let limits = (1_u64..10, 0_u64..6_000);
-    holds(test, 2_000, (acts(), limits), |(acts, (keys, bytes))| {
+    holds(test, 2_000, (ops(), limits), |(ops, (keys, bytes))| {
         let mut model = Model::new();
-        acts.iter().for_each(|act| model.act(act));
+        ops.iter().for_each(|op| model.apply(op));
         let whole = TokenRange::whole(Token(u64::MAX));
         let storage = &model.storage;
-        let Some(beginning) = storage.beginning(whole, keys, bytes) else {
+        let Some(prefix) = storage.beginning(whole, keys, bytes) else {
             let first = storage.beginning(whole, 1, u64::MAX).unwrap();
             prop_assert!(storage.load_in(first).bytes > bytes);
             return Ok(());
         };
-        let load = storage.load_in(beginning);
+        let load = storage.load_in(prefix);
         prop_assert!(load.bytes <= bytes && load.keys <= 2 * keys);
-        if beginning.to != whole.to && storage.load_in(whole).bytes <= bytes {
-            let rows = model.population.rows(beginning);
-            let rows = rows.filter(|&row| model.held.contains(model.population.token(row)));
-            let (rows, cells) = (rows.count(), storage.cells_in(beginning).count());
-            prop_assert_eq!(rows.max(cells) as u64, keys, "it ends at a limit");
+        if prefix.to != whole.to && storage.load_in(whole).bytes <= bytes {
+            let rows = model.dataset.rows(prefix);
+            let rows = rows.filter(|&row| model.held.contains(model.dataset.token(row)));
+            let (rows, records) = (rows.count(), storage.cells_in(prefix).count());
+            prop_assert_eq!(
+                rows.max(records) as u64,
+                keys,
+                "the prefix ends at the key limit"
+            );
         }
         Ok(())
     });
 }
 
 #[test]
-fn thousands_of_keys_are_removed_from_a_range_over_token_zero_and_no_other() {
-    let mut cells = MemoryCells::default();
+fn removes_large_wrapping_range() {
+    let mut engine = MemoryCells::default();
     let keys: Vec<Key> = (0..5_000)
         .map(|number| Key::new(format!("{number}").as_bytes()).unwrap())
         .collect();
-    let mut cell = Siblings::default();
-    cell.write(Dot::LOADED, VersionVector::default(), None);
+    let mut record = Siblings::default();
+    record.write(Dot::LOADED, VersionVector::default(), None);
     for key in &keys {
-        cells.put(key, &cell).unwrap();
+        engine.put(key, &record).unwrap();
     }
     let (after, to) = (Token(u64::MAX / 4 * 3), Token(u64::MAX / 4));
     let range = TokenRange { after, to };
-    cells.remove(range).unwrap();
+    engine.remove(range).unwrap();
     for key in &keys {
-        let is_there = cells.get(key).unwrap().is_some();
-        assert_eq!(is_there, !range.contains(key.token()), "{key:?}");
+        let exists = engine.get(key).unwrap().is_some();
+        assert_eq!(exists, !range.contains(key.token()), "{key:?}");
     }
 }

@@ -1,4 +1,4 @@
-//! The suite on the engines of this crate, and on engines with planted mistakes.
+//! Runs the conformance suite on this crate's engines and on engines with injected bugs.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -7,18 +7,18 @@ use super::super::{MemoryCells, Stats};
 use super::*;
 use crate::store::storage::disk::MemoryDisk;
 
-/// Cells in memory that outlive their end.
-struct MemoryGround(MemoryCells);
+/// Keeps the in-memory engine's records across restarts.
+struct MemoryFixture(MemoryCells);
 
-impl Ground for MemoryGround {
+impl Ground for MemoryFixture {
     type Cells = MemoryCells;
 
     fn open(&mut self) -> Result<MemoryCells, String> {
-        Ok(std::mem::take(&mut self.0).opened_again())
+        Ok(std::mem::take(&mut self.0).reopened())
     }
 
-    fn close(&mut self, cells: MemoryCells) {
-        self.0 = cells;
+    fn close(&mut self, engine: MemoryCells) {
+        self.0 = engine;
     }
 }
 
@@ -31,162 +31,163 @@ fn lsm(_seed: u64) -> LsmGround<MemoryDisk> {
 }
 
 #[test]
-fn cells_in_memory_conform() {
-    let test = "storage::conformance::tests::cells_in_memory_conform";
-    conforms(test, 500, |_| MemoryGround(MemoryCells::default()));
+fn memory_engine_conforms() {
+    let test = "storage::conformance::tests::memory_engine_conforms";
+    conforms(test, 500, |_| MemoryFixture(MemoryCells::default()));
 }
 
 #[test]
-fn a_log_structured_store_conforms() {
-    let test = "storage::conformance::tests::a_log_structured_store_conforms";
+fn lsm_conforms() {
+    let test = "storage::conformance::tests::lsm_conforms";
     conforms(test, 1_000, lsm);
 }
 
-/// Ways to get it wrong; the first is none.
+/// Bugs to inject, to show that the suite detects them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Mistake {
+enum Bug {
     None,
-    /// A Bloom filter says of some keys that they are not there.
-    FilterForgets,
-    /// A merge takes a tombstone for nothing.
+    /// The Bloom filter has false negatives.
+    FilterFalseNegative,
+    /// Compaction drops tombstones.
     MergeDropsTombstones,
-    /// A merge lets an older cell win.
+    /// Compaction keeps the older of two records.
     MergeTakesOlder,
-    /// Opening leaves out the last record.
+    /// Recovery skips the last log record.
     RecoverySkips,
-    /// A sync says so and does nothing.
+    /// The engine reports an unsynced write as durable.
     SyncLies,
-    /// A range that goes over token 0 is cut there.
+    /// A scan of a wrapping range stops at the end of the token space.
     VisitStopsAtZero,
-    /// Whatever the cell is, it is forgotten.
-    ForgetsAnyway,
+    /// A purge does not compare the record first.
+    UnconditionalPurge,
 }
 
-struct Planted<C> {
-    cells: C,
-    mistake: Mistake,
+struct BuggyEngine<C> {
+    inner: C,
+    bug: Bug,
     last: Option<(Key, Siblings)>,
 }
 
-struct PlantedGround {
-    ground: LsmGround<MemoryDisk>,
-    mistake: Mistake,
+struct BuggyFixture {
+    fixture: LsmGround<MemoryDisk>,
+    bug: Bug,
     last: Option<Key>,
 }
 
-impl Ground for PlantedGround {
-    type Cells = Planted<Lsm<MemoryDisk>>;
+impl Ground for BuggyFixture {
+    type Cells = BuggyEngine<Lsm<MemoryDisk>>;
 
     fn open(&mut self) -> Result<Self::Cells, String> {
-        let mut cells = self.ground.open()?;
-        if let (Mistake::RecoverySkips, Some(last)) = (self.mistake, self.last.take()) {
-            let gone = cells.put(&last, &Siblings::default());
-            gone.and_then(|_| cells.sync())
+        let mut engine = self.fixture.open()?;
+        if let (Bug::RecoverySkips, Some(last)) = (self.bug, self.last.take()) {
+            let removed = engine.put(&last, &Siblings::default());
+            removed
+                .and_then(|_| engine.sync())
                 .map_err(|error| error.to_string())?;
-            self.ground.close(cells);
-            cells = self.ground.open()?;
+            self.fixture.close(engine);
+            engine = self.fixture.open()?;
         }
-        Ok(Planted {
-            cells,
-            mistake: self.mistake,
+        Ok(BuggyEngine {
+            inner: engine,
+            bug: self.bug,
             last: None,
         })
     }
 
-    fn close(&mut self, cells: Self::Cells) {
-        self.last = cells.last.map(|(key, _)| key);
-        self.ground.close(cells.cells);
+    fn close(&mut self, engine: Self::Cells) {
+        self.last = engine.last.map(|(key, _)| key);
+        self.fixture.close(engine.inner);
     }
 }
 
-impl<C: Cells> Cells for Planted<C> {
+impl<C: Cells> Cells for BuggyEngine<C> {
     type Error = C::Error;
 
     fn get(&self, key: &Key) -> Result<Option<Cow<'_, Siblings>>, C::Error> {
-        let forgotten = self.mistake == Mistake::FilterForgets && key.token().0.is_multiple_of(8);
-        Ok(self.cells.get(key)?.filter(|_| !forgotten))
+        let filtered_out = self.bug == Bug::FilterFalseNegative && key.token().0.is_multiple_of(8);
+        Ok(self.inner.get(key)?.filter(|_| !filtered_out))
     }
 
     fn put(&mut self, key: &Key, siblings: &Siblings) -> Result<Ticket, C::Error> {
-        let before = self.cells.get(key)?.map(Cow::into_owned);
+        let before = self.inner.get(key)?.map(Cow::into_owned);
         if let Some(before) = before {
             self.last = Some((key.clone(), before));
         }
-        self.cells.put(key, siblings)
+        self.inner.put(key, siblings)
     }
 
     fn visit(
         &self,
         range: TokenRange,
-        each: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
+        visitor: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
     ) -> Result<(), C::Error> {
-        let cut = self.mistake == Mistake::VisitStopsAtZero && range.after > range.to;
+        let cut = self.bug == Bug::VisitStopsAtZero && range.after > range.to;
         let to = if cut { Token(u64::MAX) } else { range.to };
-        self.cells.visit(TokenRange { to, ..range }, each)
+        self.inner.visit(TokenRange { to, ..range }, visitor)
     }
 
     fn sync(&mut self) -> Result<Ticket, C::Error> {
-        self.cells.sync()
+        self.inner.sync()
     }
 
     fn durable(&self) -> Ticket {
-        let more = u64::from(self.mistake == Mistake::SyncLies);
-        Ticket(self.cells.durable().0 + more)
+        let more = u64::from(self.bug == Bug::SyncLies);
+        Ticket(self.inner.durable().0 + more)
     }
 
     fn stats(&self) -> Stats {
-        self.cells.stats()
+        self.inner.stats()
     }
 
     fn work(&mut self, budget: u64) -> Result<Work, C::Error> {
         if let Some((key, older)) = self.last.take() {
-            let cell = self
-                .cells
+            let record = self
+                .inner
                 .get(&key)?
                 .map(Cow::into_owned)
                 .unwrap_or_default();
-            let dropped = match self.mistake {
-                Mistake::MergeDropsTombstones if cell.values().next().is_none() => {
+            let replacement = match self.bug {
+                Bug::MergeDropsTombstones if record.values().next().is_none() => {
                     Some(Siblings::default())
                 }
-                Mistake::MergeTakesOlder => Some(older),
+                Bug::MergeTakesOlder => Some(older),
                 _ => None,
             };
-            if let Some(dropped) = dropped {
-                self.cells.put(&key, &dropped)?;
+            if let Some(replacement) = replacement {
+                self.inner.put(&key, &replacement)?;
             }
         }
-        self.cells.work(budget)
+        self.inner.work(budget)
     }
 
     fn forget(&mut self, key: &Key, siblings: &Siblings) -> Result<bool, C::Error> {
-        if self.mistake == Mistake::ForgetsAnyway {
-            self.cells.put(key, &Siblings::default())?;
+        if self.bug == Bug::UnconditionalPurge {
+            self.inner.put(key, &Siblings::default())?;
             return Ok(true);
         }
-        self.cells.forget(key, siblings)
+        self.inner.forget(key, siblings)
     }
 }
 
 #[test]
-fn every_mistake_is_found() {
-    let caught = |mistake| {
-        is_caught(300, |seed| PlantedGround {
-            ground: lsm(seed),
-            mistake,
+fn detects_injected_bugs() {
+    let caught = |bug| {
+        is_caught(300, |seed| BuggyFixture {
+            fixture: lsm(seed),
+            bug,
             last: None,
         })
     };
-    assert!(!caught(Mistake::None), "what is right is not refused");
-    for mistake in [
-        Mistake::FilterForgets,
-        Mistake::MergeDropsTombstones,
-        Mistake::MergeTakesOlder,
-        Mistake::RecoverySkips,
-        Mistake::SyncLies,
-        Mistake::VisitStopsAtZero,
-        Mistake::ForgetsAnyway,
+    assert!(!caught(Bug::None), "a correct engine must pass");
+    for bug in [
+        Bug::FilterFalseNegative,
+        Bug::MergeDropsTombstones,
+        Bug::MergeTakesOlder,
+        Bug::RecoverySkips,
+        Bug::SyncLies,
+        Bug::VisitStopsAtZero,
+        Bug::UnconditionalPurge,
     ] {
-        assert!(caught(mistake), "{mistake:?}");
+        assert!(caught(bug), "{bug:?}");
     }
 }

@@ -1,52 +1,54 @@
-//! A log in segments: what must survive a crash, one record after the other. It knows not what
-//! they tell.
+//! A segmented write-ahead log of opaque records.
 //!
-//! A segment is records one after the other: checksum, length, how much of the segment was known
-//! to be synced, then what is told. Every segment but the last was synced whole before the next
-//! began, and that one tells how long it was. So a reader can tell what a crash may have torn from
-//! what was safe and is damaged. Of its last records it cannot. So a family whose records nobody else
-//! has writes each one twice.
+//! Each record holds a checksum, the payload length, the segment's synced length at the time of
+//! writing, and the payload. A segment is fully synced before the next is created, and the new
+//! segment's first record stores the length of the old one.
+//!
+//! These lengths let recovery distinguish a tail torn by a crash from corruption of synced data.
+//! They cannot do so for the last records, so a log whose contents are not replicated elsewhere
+//! writes every record twice.
 
 pub(crate) mod segment;
 
 use super::checksum::{Address, CHECKSUM_BYTES, checksum};
 use super::{Disk, DiskError};
 
-/// Checksum, length, synced bytes.
+/// Length of a record header: checksum (8 bytes), payload length (4) and synced length (4).
 pub(crate) const HEADER_BYTES: usize = CHECKSUM_BYTES + 8;
-/// Bytes that wait in memory before they are handed to the disk without a sync.
+/// Buffer size at which records should be written to the disk without waiting for a sync.
 pub(crate) const PENDING_BYTES_MAX: usize = 1 << 18;
 
-/// The first byte of what a segment's first record tells; no other record begins with it.
+/// The first payload byte of a segment's first record. No other payload may start with it.
 const KIND_BEGIN: u8 = 0;
 
-/// Logs of one purpose.
+/// The file naming and format of one kind of log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Family {
-    /// What the names of their files end with.
+    /// The suffix of segment file names.
     pub(crate) suffix: &'static str,
-    /// Sets the checksums of one family's files apart from those of all others.
+    /// A tag mixed into checksums to distinguish this log's files from all others.
     pub(crate) mark: u64,
-    /// Whether a copy follows each record: it counts where the record cannot be read.
+    /// Whether each record is followed by a copy, which is used if the original is unreadable.
     pub(crate) twice: bool,
 }
 
-/// The segment that is written to.
+/// The writer of a log's active segment.
 #[derive(Clone, Debug)]
 pub(crate) struct Log {
     family: Family,
     number: u64,
     name: String,
-    /// Bytes that the disk was given.
+    /// Number of bytes appended to the file.
     written: u64,
-    /// Bytes that survive a crash.
+    /// Number of bytes known to be durable.
     synced: u64,
-    /// Records that the disk was not given.
+    /// Buffered records that have not been appended to the file.
     pending: Vec<u8>,
 }
 
 impl Log {
-    /// A new segment; the one before it, if it counts, has `previous` bytes.
+    /// Creates a segment. `previous` is the length of the preceding live segment, or 0 if there is
+    /// none.
     pub(crate) fn create(
         disk: &mut impl Disk,
         family: Family,
@@ -70,12 +72,12 @@ impl Log {
         Ok(log)
     }
 
-    /// Whether so many bytes wait in memory that the disk should have them.
+    /// Returns whether the buffer is large enough to be written out.
     pub(crate) const fn is_crowded(&self) -> bool {
         self.pending.len() >= PENDING_BYTES_MAX
     }
 
-    /// Gives the disk what waits.
+    /// Appends the buffered records to the file without syncing.
     pub(crate) fn write_out(&mut self, disk: &mut impl Disk) -> Result<(), DiskError> {
         if !self.pending.is_empty() {
             disk.append(&self.name, &self.pending)?;
@@ -85,7 +87,7 @@ impl Log {
         Ok(())
     }
 
-    /// Makes all of it survive a crash.
+    /// Makes all records durable.
     pub(crate) fn sync(&mut self, disk: &mut impl Disk) -> Result<(), DiskError> {
         self.write_out(disk)?;
         if self.synced < self.written {
@@ -99,25 +101,25 @@ impl Log {
         self.number
     }
 
-    /// How much of it survives a crash.
+    /// Returns the durable length of the segment.
     pub(crate) const fn synced(&self) -> u64 {
         self.synced
     }
 
-    /// How long it is, with what waits.
+    /// Returns the length of the segment, including buffered records.
     pub(crate) const fn bytes(&self) -> u64 {
         self.written + self.pending.len() as u64
     }
 
-    /// Adds a record in memory. What it tells is never empty and does not begin with 0.
-    pub(crate) fn append(&mut self, tell: impl FnOnce(&mut Vec<u8>)) {
+    /// Buffers a record. `encode` must append a non-empty payload that does not start with 0.
+    pub(crate) fn append(&mut self, encode: impl FnOnce(&mut Vec<u8>)) {
         let address = self.family.address(self.number, self.bytes());
         let from = self.pending.len();
         self.pending.extend_from_slice(&[0; HEADER_BYTES]);
-        tell(&mut self.pending);
+        encode(&mut self.pending);
         let record = &mut self.pending[from..];
-        let told = (record.len() - HEADER_BYTES) as u32;
-        record[8..12].copy_from_slice(&told.to_le_bytes());
+        let payload_len = (record.len() - HEADER_BYTES) as u32;
+        record[8..12].copy_from_slice(&payload_len.to_le_bytes());
         record[12..16].copy_from_slice(&(self.synced as u32).to_le_bytes());
         let sum = checksum(address, &record[CHECKSUM_BYTES..]);
         record[..CHECKSUM_BYTES].copy_from_slice(&sum.to_le_bytes());
@@ -128,12 +130,12 @@ impl Log {
 }
 
 impl Family {
-    /// The name of a segment's file.
+    /// Returns the file name of segment `number`.
     pub(crate) fn file_name(self, number: u64) -> String {
         format!("{number:012}{}", self.suffix)
     }
 
-    /// The segment that a file is, if it is one.
+    /// Parses the segment number from a file name, if the file belongs to this log.
     pub(crate) fn number_of(self, name: &str) -> Option<u64> {
         name.strip_suffix(self.suffix)?.parse().ok()
     }

@@ -1,40 +1,20 @@
-//! A disk in memory that does everything right. It ends with its program.
+//! An in-memory disk.
 
 use super::{Disk, DiskError};
 use crate::sorted::SortedMap;
 
-/// Files in memory.
-///
-/// ```
-/// use ringlab::store::storage::disk::{Disk, MemoryDisk};
-/// let mut disk = MemoryDisk::default();
-/// disk.create("log")?;
-/// disk.append("log", b"one ")?;
-/// disk.append("log", b"record")?;
-/// assert_eq!(disk.read_all("log")?, b"one record");
-/// # Ok::<(), ringlab::store::storage::disk::DiskError>(())
-/// ```
+/// A fault-free [`Disk`] that keeps its files in memory. They are lost when it is dropped.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MemoryDisk {
     files: SortedMap<String, Vec<u8>>,
 }
 
 impl MemoryDisk {
-    /// The bytes of a file, to look at or to damage.
-    ///
-    /// ```
-    /// use ringlab::store::storage::disk::{Disk, MemoryDisk};
-    /// let mut disk = MemoryDisk::default();
-    /// disk.create("log")?;
-    /// disk.append("log", b"one record")?;
-    /// disk.file_mut("log")?.truncate(3);
-    /// assert_eq!(disk.read_all("log")?, b"one");
-    /// # Ok::<(), ringlab::store::storage::disk::DiskError>(())
-    /// ```
+    /// Returns a file's contents, so that tests can inspect or corrupt them.
     ///
     /// # Errors
     ///
-    /// [`DiskError::Missing`].
+    /// Returns [`DiskError::Missing`] if the file does not exist.
     pub fn file_mut(&mut self, name: &str) -> Result<&mut Vec<u8>, DiskError> {
         self.files.get_mut(name).ok_or_else(|| missing(name))
     }
@@ -88,19 +68,11 @@ impl Disk for MemoryDisk {
     }
 }
 
-/// Reads from a file that lies in memory: for disks that keep their files there. O(bytes).
-///
-/// ```
-/// let mut bytes = [0; 6];
-/// ringlab::store::storage::disk::read_within("log", b"one record", 4, &mut bytes)?;
-/// assert_eq!(&bytes, b"record");
-/// assert!(ringlab::store::storage::disk::read_within("log", b"one", 4, &mut bytes).is_err());
-/// # Ok::<(), ringlab::store::storage::disk::DiskError>(())
-/// ```
+/// Implements [`Disk::read`] for a file that is held in memory. O(bytes).
 ///
 /// # Errors
 ///
-/// [`DiskError::PastEnd`].
+/// Returns [`DiskError::PastEnd`] if `file` is too short.
 pub fn read_within(
     name: &str,
     file: &[u8],

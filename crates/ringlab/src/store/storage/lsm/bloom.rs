@@ -1,18 +1,18 @@
-//! A Bloom filter over tokens: it says "not there" of most tokens that are not, and of none that
-//! is. It knows no keys.
+//! A Bloom filter over tokens.
 //!
-//! Bloom: "Space/Time Trade-offs in Hash Coding with Allowable Errors" (1970); two hashes make all
-//! probes (Kirsch, Mitzenmacher 2006). Sizes are whole-number arithmetic: the same everywhere.
+//! See Bloom, "Space/Time Trade-offs in Hash Coding with Allowable Errors" (1970). All probes are
+//! derived from two hashes (Kirsch and Mitzenmacher, 2006). Sizing uses integer arithmetic so that
+//! filters are identical on every platform.
 
 use crate::codec::{Malformed, Reader, write_number};
 use crate::ring::hash::{Token, virtual_token_of};
 
-/// 1 / ln 2 in thousandths: what a filter takes beyond the logarithm of its rate.
+/// Bits per token needed to halve the false positive rate, in thousandths: 1 / ln 2.
 const BITS_PER_HALVING: u64 = 1_443;
-/// More probes than any rate within bounds wants.
+/// Upper bound on the probe count, above what any valid false positive rate needs.
 const PROBES_MAX: u64 = 32;
 
-/// A set of tokens, but for some that it takes for its own.
+/// An approximate set of tokens, with false positives but no false negatives.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Bloom {
     probes: u32,
@@ -20,7 +20,8 @@ pub(super) struct Bloom {
 }
 
 impl Bloom {
-    /// An empty filter for so many tokens, that takes one absent token of `one_in` for present.
+    /// Creates an empty filter sized for `tokens` entries and a false positive rate of `1 /
+    /// one_in`.
     pub(super) fn new(tokens: u64, one_in: u32) -> Self {
         let halvings = log2_thousandths(one_in);
         let bits = tokens.saturating_mul(halvings * BITS_PER_HALVING) / 1_000_000;
@@ -31,29 +32,29 @@ impl Bloom {
         }
     }
 
-    /// Puts a token in.
+    /// Adds `token` to the filter.
     pub(super) fn insert(&mut self, token: Token) {
         let bits = self.words.len() as u64 * 64;
-        for place in places(token, self.probes, bits) {
-            self.words[(place / 64) as usize] |= 1 << (place % 64);
+        for bit in probe_bits(token, self.probes, bits) {
+            self.words[(bit / 64) as usize] |= 1 << (bit % 64);
         }
     }
 
-    /// Whether a token may be in it.
+    /// Returns `false` only if `token` was never inserted.
     #[inline]
     pub(super) fn may_contain(&self, token: Token) -> bool {
         let bits = self.words.len() as u64 * 64;
-        places(token, self.probes, bits)
-            .all(|place| self.words[(place / 64) as usize] >> (place % 64) & 1 == 1)
+        probe_bits(token, self.probes, bits)
+            .all(|bit| self.words[(bit / 64) as usize] >> (bit % 64) & 1 == 1)
     }
 
-    /// How many bits it has.
+    /// Returns the size of the filter in bits.
     #[cfg(test)]
     pub(super) const fn bits(&self) -> u64 {
         self.words.len() as u64 * 64
     }
 
-    /// Writes it as bytes.
+    /// Appends the encoded filter to `out`.
     pub(super) fn encode(&self, out: &mut Vec<u8>) {
         write_number(out, u64::from(self.probes));
         write_number(out, self.words.len() as u64);
@@ -62,7 +63,7 @@ impl Bloom {
         }
     }
 
-    /// Reads what `encode` wrote.
+    /// Decodes a filter written by `encode`.
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, Malformed> {
         let mut reader = Reader::new(bytes);
         let probes = reader.number()?;
@@ -80,9 +81,10 @@ impl Bloom {
     }
 }
 
-/// The bits of a token. A table has a narrow range of tokens, so they are mixed first.
+/// Returns the bits to probe for `token`. The token is rehashed first, because a table covers only
+/// a narrow range of tokens.
 #[inline]
-fn places(token: Token, probes: u32, bits: u64) -> impl Iterator<Item = u64> {
+fn probe_bits(token: Token, probes: u32, bits: u64) -> impl Iterator<Item = u64> {
     let first = virtual_token_of(token, 0).0;
     let step = virtual_token_of(token, 1).0 | 1;
     (0..u64::from(probes)).map(move |probe| {
@@ -91,20 +93,20 @@ fn places(token: Token, probes: u32, bits: u64) -> impl Iterator<Item = u64> {
     })
 }
 
-/// The binary logarithm, rounded up to a thousandth: by squaring, one binary digit a step.
+/// Returns log2 of `number` in thousandths, rounded up. Each squaring yields one fractional bit.
 fn log2_thousandths(number: u32) -> u64 {
     const DIGITS: u32 = 16;
-    let whole = number.max(1).ilog2();
-    // From 1 to 2, with 32 binary places.
-    let mut rest = (u64::from(number.max(1)) << 32) >> whole;
+    let exponent = number.max(1).ilog2();
+    // A fixed-point number in [1, 2) with 32 fractional bits.
+    let mut mantissa = (u64::from(number.max(1)) << 32) >> exponent;
     let mut digits = 0_u64;
     for _ in 0..DIGITS {
-        let square = (u128::from(rest) * u128::from(rest)) >> 32;
-        let twice = square >> 33 != 0;
-        rest = (square >> u32::from(twice)) as u64;
-        digits = digits << 1 | u64::from(twice);
+        let square = (u128::from(mantissa) * u128::from(mantissa)) >> 32;
+        let carry = square >> 33 != 0;
+        mantissa = (square >> u32::from(carry)) as u64;
+        digits = digits << 1 | u64::from(carry);
     }
-    u64::from(whole) * 1_000 + (digits * 1_000).div_ceil(1 << DIGITS)
+    u64::from(exponent) * 1_000 + (digits * 1_000).div_ceil(1 << DIGITS)
 }
 
 #[cfg(test)]

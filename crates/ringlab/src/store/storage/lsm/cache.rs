@@ -1,5 +1,4 @@
-//! Blocks that were read and are kept, up to a number of bytes. A block that was asked for again
-//! gets a second chance before it goes.
+//! A size-limited block cache with second-chance eviction.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -7,82 +6,85 @@ use std::sync::Arc;
 use crate::sorted::SortedMap;
 use crate::store::storage::disk::Disk;
 
-use super::damage::LsmError;
+use super::error::LsmError;
 use super::sstable::Table;
 
-/// Blocks by table and place.
+/// Cached blocks, by table number and block index.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Cache {
-    tables: SortedMap<u64, Vec<Option<Kept>>>,
-    /// In order of coming; those of deleted tables are passed over.
+    tables: SortedMap<u64, Vec<Option<CachedBlock>>>,
+    /// The eviction queue of `(table, block index)`, oldest first.
     queue: VecDeque<(u64, usize)>,
     bytes: u64,
 }
 
 #[derive(Clone, Debug)]
-struct Kept {
+struct CachedBlock {
     block: Arc<[u8]>,
-    again: bool,
+    referenced: bool,
 }
 
 impl Cache {
-    /// A block of a table: kept, or read and then kept.
+    /// Returns a block of `table`, reading and caching it on a miss.
     pub(super) fn block(
         &mut self,
         disk: &impl Disk,
         table: &Table,
-        at: usize,
+        index: usize,
         bytes_max: u64,
     ) -> Result<Arc<[u8]>, LsmError> {
-        let kept = self.tables.get_mut(&table.number());
-        if let Some(Some(kept)) = kept.map(|blocks| &mut blocks[at]) {
-            kept.again = true;
-            return Ok(kept.block.clone());
+        let cached = self.tables.get_mut(&table.number());
+        if let Some(Some(cached)) = cached.map(|blocks| &mut blocks[index]) {
+            cached.referenced = true;
+            return Ok(cached.block.clone());
         }
-        let block = table.read_block(disk, at)?;
-        self.keep(table, at, block.clone());
+        let block = table.read_block(disk, index)?;
+        self.insert(table, index, block.clone());
         self.shrink(bytes_max);
         Ok(block)
     }
 
-    /// Lets go of a table's blocks.
+    /// Evicts all blocks of `table`.
     pub(super) fn forget(&mut self, table: u64) {
         let blocks = self.tables.remove(&table).unwrap_or_default();
-        let bytes = blocks.iter().flatten().map(|kept| kept.block.len() as u64);
+        let bytes = blocks
+            .iter()
+            .flatten()
+            .map(|cached| cached.block.len() as u64);
         self.bytes -= bytes.sum::<u64>();
-        self.queue.retain(|place| place.0 != table);
+        self.queue.retain(|slot| slot.0 != table);
     }
 
-    /// Lets go of blocks until no more than so many bytes are kept.
+    /// Evicts blocks until the cache holds at most `bytes_max` bytes.
     pub(super) fn shrink(&mut self, bytes_max: u64) {
         while self.bytes > bytes_max
-            && let Some((table, at)) = self.queue.pop_front()
+            && let Some((table, index)) = self.queue.pop_front()
         {
-            let place = self.tables.get_mut(&table).map(|blocks| &mut blocks[at]);
-            let Some(place) = place else { continue };
-            match place {
-                Some(kept) if kept.again => {
-                    kept.again = false;
-                    self.queue.push_back((table, at));
+            let slot = self.tables.get_mut(&table).map(|blocks| &mut blocks[index]);
+            let Some(slot) = slot else { continue };
+            match slot {
+                Some(cached) if cached.referenced => {
+                    cached.referenced = false;
+                    self.queue.push_back((table, index));
                 }
-                place => {
-                    let gone = place.take().map_or(0, |kept| kept.block.len() as u64);
-                    self.bytes -= gone;
+                slot => {
+                    let freed = slot.take().map_or(0, |cached| cached.block.len() as u64);
+                    self.bytes -= freed;
                 }
             }
         }
     }
 
-    fn keep(&mut self, table: &Table, at: usize, block: Arc<[u8]>) {
+    fn insert(&mut self, table: &Table, index: usize, block: Arc<[u8]>) {
         let blocks = self.tables.entry(table.number()).or_default();
         if blocks.is_empty() {
             blocks.resize_with(table.blocks(), || None);
         }
         self.bytes += block.len() as u64;
-        self.queue.push_back((table.number(), at));
-        blocks[at] = Some(Kept {
+        self.queue.push_back((table.number(), index));
+        blocks[index] = Some(CachedBlock {
             block,
-            again: false,
+            referenced: false,
         });
     }
 }

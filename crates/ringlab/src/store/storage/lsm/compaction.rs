@@ -1,4 +1,6 @@
-//! What is rewritten next, and rewriting it in steps. It changes nothing of what counts.
+//! Incremental flush and compaction jobs, and the choice of tables to compact.
+//!
+//! A job only writes its output file. The `work` module commits that file to the manifest.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -7,8 +9,8 @@ use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
 use crate::store::storage::disk::Disk;
 
-use super::damage::LsmError;
 use super::encode;
+use super::error::LsmError;
 use super::memtable::Memtable;
 use super::merge::{Merge, Source};
 use super::settings::LsmSettings;
@@ -16,24 +18,24 @@ use super::sstable::Table;
 use super::sstable::cursor::Cursor;
 use super::sstable::writer::TableWriter;
 
-/// A table that is being written.
+/// A flush or compaction in progress.
 #[derive(Clone)]
 pub(super) struct Job {
     pub(super) writer: TableWriter,
-    pub(super) from: Origin,
+    pub(super) from: JobInput,
 }
 
-/// What it is written from.
+/// The input of a job.
 #[derive(Clone)]
-pub(super) enum Origin {
-    /// The frozen memtable, up to a key.
+pub(super) enum JobInput {
+    /// The frozen memtable, with the last key written so far.
     Memtable(Option<Key>),
-    /// Tables that follow each other in age.
+    /// A run of tables that are adjacent in age.
     Tables {
         merge: Merge<'static>,
         inputs: Vec<u64>,
-        /// None is older, so what says that a key is gone has nothing left to hide.
-        oldest: bool,
+        /// Whether the inputs include the oldest table, so that deletion markers can be dropped.
+        includes_oldest: bool,
     },
 }
 
@@ -44,7 +46,7 @@ impl std::fmt::Debug for Job {
 }
 
 impl Job {
-    /// Begins a table of what is frozen.
+    /// Starts flushing `frozen` to table `number`.
     pub(super) fn flush(
         disk: &mut impl Disk,
         number: u64,
@@ -53,16 +55,17 @@ impl Job {
     ) -> Result<Self, LsmError> {
         Ok(Self {
             writer: TableWriter::create(disk, number, frozen.len(), settings)?,
-            from: Origin::Memtable(None),
+            from: JobInput::Memtable(None),
         })
     }
 
-    /// Begins one table of several, given the oldest first.
+    /// Starts compacting `cursors`, given oldest first, into table `number`.
     pub(super) fn merge(
         disk: &mut impl Disk,
         number: u64,
         cursors: Vec<(u64, Cursor)>,
-        (entries_max, oldest): (u64, bool),
+        entries_max: u64,
+        includes_oldest: bool,
         settings: &LsmSettings,
     ) -> Result<Self, LsmError> {
         let inputs = cursors.iter().map(|(number, _)| *number).collect();
@@ -71,61 +74,65 @@ impl Job {
         let merge = Merge::new(disk, sources, Token(0))?;
         Ok(Self {
             writer: TableWriter::create(disk, number, entries_max, settings)?,
-            from: Origin::Tables {
+            from: JobInput::Tables {
                 merge,
                 inputs,
-                oldest,
+                includes_oldest,
             },
         })
     }
 
-    /// Whether it makes a table of tables.
+    /// Returns whether this job is a compaction rather than a flush.
     pub(super) const fn is_merge(&self) -> bool {
-        matches!(self.from, Origin::Tables { .. })
+        matches!(self.from, JobInput::Tables { .. })
     }
 
-    /// The numbers of the tables that it is made of, the oldest first.
+    /// Returns the numbers of the input tables, oldest first.
     pub(super) fn inputs(&self) -> &[u64] {
         match &self.from {
-            Origin::Memtable(_) => &[],
-            Origin::Tables { inputs, .. } => inputs,
+            JobInput::Memtable(_) => &[],
+            JobInput::Tables { inputs, .. } => inputs,
         }
     }
 
-    /// Rewrites about so many bytes; whether nothing is left.
+    /// Processes about `budget` bytes. Returns `true` once the input is exhausted.
     pub(super) fn step(
         &mut self,
         disk: &mut impl Disk,
         frozen: Option<&Memtable>,
         budget: u64,
     ) -> Result<bool, LsmError> {
-        let mut left = budget.max(1);
+        let mut remaining = budget.max(1);
         match &mut self.from {
-            Origin::Memtable(after) => {
+            JobInput::Memtable(after) => {
                 let Some(frozen) = frozen else {
                     return Ok(true);
                 };
                 let mut last: Option<&Key> = None;
                 let mut value = Vec::new();
                 for (key, entry) in frozen.after(after.as_ref()) {
-                    if left == 0 {
+                    if remaining == 0 {
                         *after = last.cloned();
                         return Ok(false);
                     }
                     encode(&entry.cell, &mut value);
                     self.writer.add(disk, key.token(), key.bytes(), &value)?;
-                    left = left.saturating_sub((key.bytes().len() + value.len()) as u64);
+                    remaining = remaining.saturating_sub((key.bytes().len() + value.len()) as u64);
                     last = Some(key);
                 }
             }
-            Origin::Tables { merge, oldest, .. } => {
+            JobInput::Tables {
+                merge,
+                includes_oldest,
+                ..
+            } => {
                 while let Some((newest, (token, key, stored))) = merge.first() {
-                    if left == 0 {
+                    if remaining == 0 {
                         return Ok(false);
                     }
                     let value = stored.bytes();
-                    left = left.saturating_sub((key.len() + value.len()) as u64);
-                    if !(*oldest && value.is_empty()) {
+                    remaining = remaining.saturating_sub((key.len() + value.len()) as u64);
+                    if !(*includes_oldest && value.is_empty()) {
                         self.writer.add(disk, token, key, &value)?;
                     }
                     merge.advance(disk, newest)?;
@@ -136,9 +143,12 @@ impl Job {
     }
 }
 
-/// The tables that become one next, by their place: at least `merge_width` of about one size that
-/// follow each other in age, the smallest first and of these the oldest. At most its square, for a write
-/// may have to wait for it. `None` stands for one that cannot be read.
+/// Chooses the indices of the next tables to compact. `bytes` has the size of each table, oldest
+/// first, or `None` for a corrupt table.
+///
+/// A candidate is a run of at least `merge_width` adjacent tables of similar size. The run in the
+/// lowest tier wins, and its oldest tables are taken. At most `merge_width` squared are compacted
+/// at once, because a write may have to wait for the job.
 pub(super) fn choose(bytes: &[Option<u64>], settings: &LsmSettings) -> Option<Range<usize>> {
     let width = settings.merge_width as usize;
     let mut best: Option<(u32, Range<usize>)> = None;
@@ -148,11 +158,11 @@ pub(super) fn choose(bytes: &[Option<u64>], settings: &LsmSettings) -> Option<Ra
             end -= 1;
             continue;
         };
-        // Going back in age; a small one behind a large one counts as large.
+        // Extend the run towards older tables. A smaller, older table joins the newer one's tier.
         let tier = tier_of(newest, settings);
-        let same = |bytes: &&Option<u64>| bytes.is_some_and(|b| tier_of(b, settings) <= tier);
-        let begin = end - bytes[..end].iter().rev().take_while(same).count();
-        if end - begin >= width && best.as_ref().is_none_or(|(least, _)| tier < *least) {
+        let in_tier = |bytes: &&Option<u64>| bytes.is_some_and(|b| tier_of(b, settings) <= tier);
+        let begin = end - bytes[..end].iter().rev().take_while(in_tier).count();
+        if end - begin >= width && best.as_ref().is_none_or(|(best_tier, _)| tier < *best_tier) {
             best = Some((tier, begin..end.min(begin + width * width)));
         }
         end = begin;
@@ -160,14 +170,14 @@ pub(super) fn choose(bytes: &[Option<u64>], settings: &LsmSettings) -> Option<Ra
     best.map(|(_, range)| range)
 }
 
-/// How many times a table of this size has been merged, about.
+/// Returns a table's size tier, which approximates how often its data has been compacted.
 fn tier_of(bytes: u64, settings: &LsmSettings) -> u32 {
-    // Half a memtable is still one: an estimate of memory became bytes of a file.
+    // The memtable limit estimates memory use, so a flushed file may be only half as large.
     let unit = (settings.memtable_bytes / 2).max(1);
     (bytes / unit).max(1).ilog(u64::from(settings.merge_width))
 }
 
-/// Cursors over tables, from their beginning.
+/// Returns each table's number with a cursor at its start.
 pub(super) fn cursors(tables: &[Arc<Table>]) -> Vec<(u64, Cursor)> {
     let cursor = |table: &Arc<Table>| (table.number(), Cursor::new(table.clone(), Token(0)));
     tables.iter().map(cursor).collect()

@@ -1,4 +1,4 @@
-//! What may be wrong with a store on a disk, told with its place. It repairs nothing.
+//! Errors and corruption reports of the LSM engine.
 
 use std::fmt;
 
@@ -8,33 +8,33 @@ use crate::store::storage::disk::DiskError;
 
 use super::settings::OutOfBounds;
 
-/// Something on the disk is not what was written.
+/// The location and extent of corrupt data on disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Damage {
-    /// In which file.
+    /// The name of the corrupt file.
     pub file: String,
-    /// At which byte.
+    /// The byte offset of the corrupt structure.
     pub offset: u64,
-    /// What it should be.
+    /// The kind of structure that is corrupt.
     pub part: Part,
-    /// The keys that may be concerned: what to fetch from other replicas.
+    /// The tokens that may be affected and must be resynced from other replicas.
     pub range: TokenRange,
 }
 
-/// The parts of a store.
+/// A kind of on-disk structure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Part {
-    /// A record of the log that had been synced.
+    /// A synced record in the write-ahead log.
     Record,
-    /// The list of the tables.
+    /// The manifest, which lists the live tables.
     Manifest,
-    /// The end of a table, which tells where the rest is.
+    /// A table's footer, which locates its index and filter.
     Footer,
-    /// The places of a table's blocks.
+    /// A table's block index.
     Index,
     /// A table's Bloom filter.
     Filter,
-    /// Cells.
+    /// A table's data block.
     Block,
 }
 
@@ -50,56 +50,35 @@ impl fmt::Display for Damage {
         };
         write!(
             f,
-            "{part} at byte {} of {} is damaged",
+            "{part} at byte {} of {} is corrupt",
             self.offset, self.file
         )
     }
 }
 
-/// Why a log-structured store could not.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// An error from the LSM engine.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LsmError {
-    /// The disk could not.
-    Disk(DiskError),
-    /// What the disk gave is not what was written.
+    /// A disk operation failed.
+    #[error("{0}")]
+    Disk(#[from] DiskError),
+    /// Stored data is corrupt.
+    #[error("{0}")]
     Damaged(Damage),
-    /// The cell of a key of this token has a right checksum and no meaning: it was never written
-    /// by this version of the program.
+    /// A record at this token has a valid checksum but cannot be decoded. It was not written by
+    /// this version of Ringlab.
+    #[error("cannot decode the record at token {}", .0.0)]
     Malformed(Token),
-    /// The disk failed earlier in a way that leaves open what it holds: open the store again.
+    /// An earlier error left the disk in an unknown state. The engine must be reopened.
+    #[error("the store stopped after a disk failure; reopen it")]
     Stopped,
-    /// A setting of the store is out of its bounds.
-    Settings(OutOfBounds),
-}
-
-impl From<DiskError> for LsmError {
-    fn from(error: DiskError) -> Self {
-        Self::Disk(error)
-    }
+    /// A setting is out of range.
+    #[error("{0}")]
+    Settings(#[from] OutOfBounds),
 }
 
 impl From<Damage> for LsmError {
-    fn from(damage: Damage) -> Self {
-        Self::Damaged(damage)
+    fn from(corruption: Damage) -> Self {
+        Self::Damaged(corruption)
     }
 }
-
-impl From<OutOfBounds> for LsmError {
-    fn from(error: OutOfBounds) -> Self {
-        Self::Settings(error)
-    }
-}
-
-impl fmt::Display for LsmError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Disk(error) => error.fmt(f),
-            Self::Damaged(damage) => damage.fmt(f),
-            Self::Malformed(token) => write!(f, "a cell at token {} is no cell", token.0),
-            Self::Stopped => f.write_str("the disk failed earlier: open the store again"),
-            Self::Settings(error) => error.fmt(f),
-        }
-    }
-}
-
-impl std::error::Error for LsmError {}

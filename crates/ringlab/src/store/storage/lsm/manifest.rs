@@ -1,5 +1,5 @@
-//! The manifest: which files are the store. It is written anew and renamed, so it is the old one
-//! or the new one, never between. It knows not what the files say.
+//! The manifest, which lists the live tables and log segments. It is replaced atomically by writing
+//! a temporary file and renaming it.
 
 use crate::codec::{Malformed, Reader, write_number};
 use crate::ring::TokenRange;
@@ -7,40 +7,40 @@ use crate::ring::hash::Token;
 use crate::store::storage::disk::Disk;
 
 use super::checksum::{Address, seal, unseal};
-use super::damage::{Damage, LsmError, Part};
+use super::error::{Damage, LsmError, Part};
 
-/// Its file.
+/// Name of the manifest file.
 pub(super) const MANIFEST: &str = "manifest";
-/// Its file until it is whole.
+/// Name of the temporary file.
 pub(super) const MANIFEST_NEW: &str = "manifest.new";
-/// The first format.
+/// The format version.
 const FORMAT: u64 = 1;
-/// No log and no table has this number.
+/// The checksum address, with a file number that no segment or table uses.
 const ADDRESS: Address = Address {
     file: u64::MAX,
     offset: 0,
 };
 
-/// The files of a store.
+/// The set of live files.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Manifest {
-    /// The first segment of the log that counts; all later ones do.
+    /// The oldest live log segment. All later segments are live too.
     pub(super) first_log: u64,
-    /// Above the number of every table that ever counted.
+    /// A number higher than that of any table ever committed.
     pub(super) next_table: u64,
-    /// The tables that count, the oldest first.
+    /// The live tables, oldest first.
     pub(super) tables: Vec<u64>,
 }
 
 impl Manifest {
-    /// Reads it; nothing when there is none.
+    /// Reads the manifest. Fails if it is missing or corrupt.
     pub(super) fn read(disk: &impl Disk) -> Result<Self, LsmError> {
         let bytes = disk.read_all(MANIFEST)?;
         let manifest = unseal(ADDRESS, &bytes).and_then(|bytes| Self::decode(bytes).ok());
-        manifest.ok_or_else(|| damage().into())
+        manifest.ok_or_else(|| corruption().into())
     }
 
-    /// Makes it the store's.
+    /// Atomically and durably replaces the manifest on `disk`.
     pub(super) fn write(&self, disk: &mut impl Disk) -> Result<(), LsmError> {
         let mut bytes = Vec::new();
         self.encode(&mut bytes);
@@ -85,8 +85,8 @@ impl Manifest {
     }
 }
 
-/// The manifest cannot be read.
-pub(super) fn damage() -> Damage {
+/// Returns the corruption report for an unreadable manifest.
+pub(super) fn corruption() -> Damage {
     Damage {
         file: MANIFEST.into(),
         offset: 0,

@@ -1,5 +1,6 @@
-//! Several sorted sources as one: of each key, the newest entry alone. It knows no versions: a
-//! newer entry has all that its key still is.
+//! A k-way merge of memtables and tables that yields the newest entry of each key.
+//!
+//! An entry holds its key's complete record, so older entries are skipped rather than combined.
 
 use std::borrow::Cow;
 use std::collections::btree_map;
@@ -10,27 +11,27 @@ use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::storage::disk::Disk;
 
-use super::damage::LsmError;
+use super::error::LsmError;
 use super::sstable::cursor::Cursor;
 use super::{encode, memtable};
 
-/// Entries in order of the ring.
+/// A stream of entries in ring order.
 #[derive(Clone)]
 pub(super) enum Source<'a> {
     Memory(Peekable<btree_map::Range<'a, Key, memtable::Entry>>),
     Table(Cursor),
 }
 
-/// Sources, the newest first.
+/// A merging cursor over sources ordered from newest to oldest.
 #[derive(Clone)]
 pub(super) struct Merge<'a> {
     sources: Vec<Source<'a>>,
 }
 
-/// Token, key and what is stored of it.
+/// A token, a key and the key's stored record.
 pub(super) type Entry<'a> = (Token, &'a [u8], Stored<'a>);
 
-/// What is stored of a key; nothing of one that is gone.
+/// A record, decoded in a memtable or encoded in a table. Empty for a deletion marker.
 #[derive(Clone, Copy)]
 pub(super) enum Stored<'a> {
     Memory(&'a Key, &'a Siblings),
@@ -38,18 +39,18 @@ pub(super) enum Stored<'a> {
 }
 
 impl<'a> Stored<'a> {
-    pub(super) fn is_erased(self) -> bool {
+    pub(super) fn is_deletion(self) -> bool {
         match self {
-            Self::Memory(_, cell) => cell.is_empty(),
+            Self::Memory(_, record) => record.is_empty(),
             Self::Table(bytes) => bytes.is_empty(),
         }
     }
 
     pub(super) fn bytes(self) -> Cow<'a, [u8]> {
         match self {
-            Self::Memory(_, cell) => {
+            Self::Memory(_, record) => {
                 let mut bytes = Vec::new();
-                encode(cell, &mut bytes);
+                encode(record, &mut bytes);
                 bytes.into()
             }
             Self::Table(bytes) => bytes.into(),
@@ -84,7 +85,7 @@ impl Source<'_> {
 }
 
 impl<'a> Merge<'a> {
-    /// Merges from the first entry of each source at `from` or later.
+    /// Positions each source at its first entry at or after `from`.
     pub(super) fn new(
         disk: &impl Disk,
         mut sources: Vec<Source<'a>>,
@@ -101,17 +102,16 @@ impl<'a> Merge<'a> {
         Ok(Self { sources })
     }
 
-    /// The first entry that is left: of the newest source that has its key.
+    /// Returns the newest entry of the lowest remaining key, with the index of its source.
     pub(super) fn first(&mut self) -> Option<(usize, Entry<'_>)> {
         let entries = self.sources.iter_mut().map(Source::entry);
         let entries = entries.enumerate();
-        let entries = entries.filter_map(|(at, entry)| Some((at, entry?)));
-        // Of equal ones `min_by` takes the first, which is the newest.
+        let entries = entries.filter_map(|(index, entry)| Some((index, entry?)));
+        // On a tie, `min_by` returns the first source, which is the newest.
         entries.min_by(|(_, a), (_, b)| (a.0, a.1).cmp(&(b.0, b.1)))
     }
 
-    /// Goes past the first entry, which `first` found in this source, and past older ones of its
-    /// key.
+    /// Moves all sources past the current key. `newest` must be the index returned by `first`.
     pub(super) fn advance(&mut self, disk: &impl Disk, newest: usize) -> Result<(), LsmError> {
         let (newer, older) = self.sources.split_at_mut(newest + 1);
         let first = &mut newer[newest];

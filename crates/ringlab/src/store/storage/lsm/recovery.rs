@@ -1,5 +1,5 @@
-//! Opening a store after anything: what the log has goes into memory and from there into a table,
-//! so that each opening begins with a log of its own.
+//! Opening and crash recovery. The log is replayed and flushed to a table, so the engine always
+//! starts with an empty log.
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -15,128 +15,109 @@ use crate::store::storage::disk::log::segment::Segment;
 use crate::store::storage::disk::{Disk, DiskError};
 
 use super::compaction::Job;
-use super::damage::{Damage, LsmError, Part};
-use super::manifest::{MANIFEST, Manifest, damage};
+use super::error::{Damage, LsmError, Part};
+use super::manifest::{MANIFEST, Manifest, corruption};
 use super::memtable::{Entry, Memtable};
 use super::settings::LsmSettings;
 use super::sstable::{self, Table};
-use super::{Cache, KIND_CELL, LOGS, Lsm};
+use super::{Cache, KIND_WRITE, Lsm, WAL};
 
-/// What a store found when it was opened.
+/// A report of the recovery that ran when the engine was opened.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Recovery {
-    /// Writes that were in the log alone.
+    /// Number of writes replayed from the log.
     pub replayed: u64,
-    /// Where a crash tore the log. All that was known to be synced lies before it; but when the
-    /// crash came right after a sync, before one more write, a record of that sync which the disk
-    /// damaged looks the same.
+    /// Where a crash tore the log, if it did. All data known to be synced precedes this point.
+    /// However, if no write followed the last sync, corruption of a record in that sync is
+    /// indistinguishable from a torn write.
     pub torn: Option<Torn>,
-    /// What was synced and cannot be read. Only a salvaged store has any.
+    /// Synced data that is unreadable. Empty unless the engine was opened with [`Lsm::salvage`].
     pub damaged: Vec<Damage>,
 }
 
-/// A place in the log after which nothing counts.
+/// The start of an incomplete log tail, which recovery discards.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Torn {
-    /// In which file.
+    /// The name of the segment file.
     pub file: String,
-    /// At which byte.
+    /// The byte offset at which the tail starts.
     pub offset: u64,
 }
 
 impl<D: Disk> Lsm<D> {
-    /// Opens the store that a disk has, or begins one on an empty disk.
-    ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, store::model::pair::{Key, Value}, store::model::version::Siblings};
-    /// use ringlab::store::storage::{Cells, Lsm, LsmSettings};
-    /// let (key, cell) = (Key::new(b"left-pad")?, Siblings::loaded(Value::new(b"1.3.0")?));
-    /// let mut cells = Lsm::open(MemoryDisk::default(), LsmSettings::SMALL)?;
-    /// cells.put(&key, &cell)?;
-    /// cells.sync()?;
-    /// let cells = Lsm::open(cells.into_disk(), LsmSettings::SMALL)?;
-    /// assert_eq!(cells.get(&key)?.as_deref(), Some(&cell));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Opens the store on `disk`, or creates one if there is none.
     ///
     /// # Errors
     ///
-    /// [`LsmError::Settings`] when a setting is out of its bounds, before the disk is touched;
-    /// [`LsmError::Damaged`] when something that was synced cannot be read: then
-    /// [`salvage`](Self::salvage) may open it; [`LsmError::Disk`] when the disk fails.
+    /// - [`LsmError::Settings`] if a setting is out of range. The disk is not touched.
+    /// - [`LsmError::Damaged`] if synced data is unreadable. [`salvage`](Self::salvage) may still
+    ///   succeed.
+    /// - [`LsmError::Disk`] if a disk operation fails.
     pub fn open(disk: D, settings: LsmSettings) -> Result<Self, LsmError> {
         open(disk, settings, &mut |damaged, _| match damaged.first() {
-            Some(damage) => Err(damage.clone().into()),
+            Some(corruption) => Err(corruption.clone().into()),
             None => Ok(()),
         })
     }
 
-    /// Opens a store with all that can be read of it, and tells what cannot in
-    /// [`recovery`](Self::recovery). Keys may be back at an earlier state: what uses it fetches
-    /// them from other replicas, and gives dots as a new actor.
+    /// Opens the store, discarding unreadable data and reporting it in
+    /// [`recovery`](Self::recovery).
     ///
-    /// The store goes on without what cannot be read, and at its next opening nothing tells that it
-    /// was there. So `remember` is told first, before anything is written; where it cannot, nothing
-    /// is. It is not called when all is well.
+    /// Affected keys may revert to an earlier state. The caller must resync them from other
+    /// replicas and assign future dots as a new actor.
     ///
-    /// ```
-    /// # use ringlab::{store::storage::disk::MemoryDisk, store::model::pair::{Key, Value}, store::storage::Cells, store::model::version::Siblings};
-    /// use ringlab::{store::storage::disk::Disk, store::storage::{Lsm, LsmSettings}};
-    /// # let mut cells = Lsm::open(MemoryDisk::default(), LsmSettings::SMALL)?;
-    /// # cells.put(&Key::new(b"left-pad")?, &Siblings::loaded(Value::new(b"1.3.0")?))?;
-    /// # cells.sync()?;
-    /// # let mut disk = Lsm::open(cells.into_disk(), LsmSettings::SMALL)?.into_disk();
-    /// // The disk of a store with one table.
-    /// disk.delete("000000000001.table")?;
-    /// assert!(Lsm::open(disk.clone(), LsmSettings::SMALL).is_err());
-    /// let mut lost = Vec::new();
-    /// Lsm::salvage(disk, LsmSettings::SMALL, |damaged, _| { lost = damaged.to_vec(); Ok(()) })?;
-    /// assert_eq!(lost[0].file, "000000000001.table");
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Salvaging removes all evidence of the loss, so `on_corruption` must record it durably. The
+    /// callback runs only if there is corruption, and before any write. If it fails, nothing is
+    /// written.
     ///
     /// # Errors
     ///
-    /// [`LsmError::Settings`] when a setting is out of its bounds, before the disk is touched;
-    /// [`LsmError::Damaged`] when the list of the tables is; [`LsmError::Disk`] when the disk fails,
-    /// or what `remember` fails with.
+    /// - [`LsmError::Settings`] if a setting is out of range. The disk is not touched.
+    /// - [`LsmError::Damaged`] if the manifest is corrupt.
+    /// - [`LsmError::Disk`] if a disk operation or `on_corruption` fails.
     pub fn salvage(
         disk: D,
         settings: LsmSettings,
-        remember: impl FnOnce(&[Damage], &mut D) -> Result<(), DiskError>,
+        on_corruption: impl FnOnce(&[Damage], &mut D) -> Result<(), DiskError>,
     ) -> Result<Self, LsmError> {
-        let mut remember = Some(remember);
-        open(disk, settings, &mut |damaged, disk| match remember.take() {
-            Some(remember) => Ok(remember(damaged, disk)?),
-            None => Ok(()),
-        })
+        let mut on_corruption = Some(on_corruption);
+        open(
+            disk,
+            settings,
+            &mut |damaged, disk| match on_corruption.take() {
+                Some(on_corruption) => Ok(on_corruption(damaged, disk)?),
+                None => Ok(()),
+            },
+        )
     }
 }
 
-/// Is told of damage before anything is written.
-type Told<'a, D> = dyn FnMut(&[Damage], &mut D) -> Result<(), LsmError> + 'a;
+/// A callback that receives the corruption found, before recovery writes anything.
+type CorruptionHandler<'a, D> = dyn FnMut(&[Damage], &mut D) -> Result<(), LsmError> + 'a;
 
 fn open<D: Disk>(
     mut disk: D,
     settings: LsmSettings,
-    damaged: &mut Told<'_, D>,
+    on_corruption: &mut CorruptionHandler<'_, D>,
 ) -> Result<Lsm<D>, LsmError> {
     settings.check()?;
     let names = disk.list()?;
     let manifest = read_manifest(&disk, &names)?;
     let mut recovery = Recovery::default();
     let mut tables = open_tables(&disk, &manifest, &mut recovery)?;
-    let logs = logs(&names, &manifest, &mut recovery);
+    let logs = live_segments(&names, &manifest, &mut recovery);
     let memtable = replay(&disk, &logs, &mut recovery)?;
     if !recovery.damaged.is_empty() {
-        damaged(&recovery.damaged, &mut disk)?;
+        on_corruption(&recovery.damaged, &mut disk)?;
     }
-    delete_others(&mut disk, &manifest)?;
-    let there = names
+    delete_obsolete_files(&mut disk, &manifest)?;
+    let highest = names
         .iter()
         .filter_map(|name| sstable::number_of(name))
         .max();
-    let mut next_table = manifest.next_table.max(there.map_or(0, |there| there + 1));
+    let mut next_table = manifest
+        .next_table
+        .max(highest.map_or(0, |highest| highest + 1));
     if memtable.len() > 0 {
         let mut job = Job::flush(&mut disk, next_table, &memtable, &settings)?;
         job.step(&mut disk, Some(&memtable), u64::MAX)?;
@@ -149,11 +130,11 @@ fn open<D: Disk>(
         next_table,
         tables: tables.iter().map(|table| table.number()).collect(),
     };
-    // Before there is a segment after the torn one: else that would count as whole.
+    // Commit before creating a segment, or the torn one would appear to have been fully synced.
     manifest.write(&mut disk)?;
-    delete_others(&mut disk, &manifest)?;
+    delete_obsolete_files(&mut disk, &manifest)?;
     Ok(Lsm {
-        log: Log::create(&mut disk, LOGS, first_log, 0)?,
+        log: Log::create(&mut disk, WAL, first_log, 0)?,
         disk,
         settings,
         memtable: Memtable::default(),
@@ -165,7 +146,7 @@ fn open<D: Disk>(
         next_table,
         damaged: SortedSet::new(),
         job: None,
-        set_aside: Vec::new(),
+        paused_jobs: Vec::new(),
         cache: RefCell::new(Cache::default()),
         written: 0,
         durable: 0,
@@ -179,9 +160,9 @@ fn read_manifest(disk: &impl Disk, names: &[String]) -> Result<Manifest, LsmErro
     if names.iter().any(|name| name == MANIFEST) {
         return Manifest::read(disk);
     }
-    let ours = |name: &String| LOGS.number_of(name).or(sstable::number_of(name));
-    if names.iter().any(|name| ours(name).is_some()) {
-        return Err(damage().into());
+    let file_number = |name: &String| WAL.number_of(name).or(sstable::number_of(name));
+    if names.iter().any(|name| file_number(name).is_some()) {
+        return Err(corruption().into());
     }
     Ok(Manifest {
         first_log: 1,
@@ -199,9 +180,11 @@ fn open_tables(
     for &number in &manifest.tables {
         match Table::open(disk, number) {
             Ok(table) => tables.push(Arc::new(table)),
-            Err(LsmError::Damaged(damage)) => recovery.damaged.push(damage),
+            Err(LsmError::Damaged(corruption)) => recovery.damaged.push(corruption),
             Err(LsmError::Disk(DiskError::Missing { name })) => {
-                recovery.damaged.push(anywhere(name, 0, Part::Footer));
+                recovery
+                    .damaged
+                    .push(whole_ring_corruption(name, 0, Part::Footer));
             }
             Err(error) => return Err(error),
         }
@@ -209,13 +192,13 @@ fn open_tables(
     Ok(tables)
 }
 
-/// The segments that are there and count. None may be missing between the first and the last.
-fn logs(names: &[String], manifest: &Manifest, recovery: &mut Recovery) -> Vec<u64> {
-    let numbers = names.iter().filter_map(|name| LOGS.number_of(name));
+/// Returns the numbers of the live segments, and reports gaps among them as corruption.
+fn live_segments(names: &[String], manifest: &Manifest, recovery: &mut Recovery) -> Vec<u64> {
+    let numbers = names.iter().filter_map(|name| WAL.number_of(name));
     let logs: SortedSet<u64> = numbers.filter(|&log| log >= manifest.first_log).collect();
     for log in manifest.first_log..logs.last().copied().unwrap_or(0) {
         if !logs.contains(&log) {
-            let missing = anywhere(LOGS.file_name(log), 0, Part::Record);
+            let missing = whole_ring_corruption(WAL.file_name(log), 0, Part::Record);
             recovery.damaged.push(missing);
         }
     }
@@ -226,58 +209,66 @@ fn replay(disk: &impl Disk, logs: &[u64], recovery: &mut Recovery) -> Result<Mem
     let mut memtable = Memtable::default();
     let mut next = logs
         .first()
-        .map(|&log| Segment::read(disk, LOGS, log))
+        .map(|&log| Segment::read(disk, WAL, log))
         .transpose()?;
     let mut rest = logs.iter().skip(1);
     while let Some(segment) = next {
-        let follower = rest
+        let successor = rest
             .next()
-            .map(|&log| Segment::read(disk, LOGS, log))
+            .map(|&log| Segment::read(disk, WAL, log))
             .transpose()?;
-        let synced = follower.as_ref().map_or_else(
+        let synced = successor.as_ref().map_or_else(
             || segment.synced(),
-            // It was whole when the next began, though that may have lost what tells how long.
+            // A segment with a successor was fully synced, even if its recorded length is lost.
             |next| next.previous().unwrap_or(segment.len()),
         );
-        let reading = segment.reading(synced);
-        for offset in reading.damaged {
-            let damage = anywhere(segment.file(), offset, Part::Record);
-            recovery.damaged.push(damage);
+        let scan = segment.reading(synced);
+        for offset in scan.damaged {
+            let corruption = whole_ring_corruption(segment.file(), offset, Part::Record);
+            recovery.damaged.push(corruption);
         }
-        recovery.torn = reading.torn.map(|offset| Torn {
+        recovery.torn = scan.torn.map(|offset| Torn {
             file: segment.file(),
             offset,
         });
-        for cell in segment.told(reading.records).map(read_cell) {
-            match cell {
+        for record in segment.told(scan.records).map(decode_write) {
+            match record {
                 Ok((key, entry)) => memtable.insert(&key, entry),
-                Err(Malformed) => recovery
-                    .damaged
-                    .push(anywhere(segment.file(), 0, Part::Record)),
+                Err(Malformed) => {
+                    recovery
+                        .damaged
+                        .push(whole_ring_corruption(segment.file(), 0, Part::Record))
+                }
             }
             recovery.replayed += 1;
         }
-        next = follower;
+        next = successor;
     }
     Ok(memtable)
 }
 
-fn read_cell(told: &[u8]) -> Result<(Key, Entry), Malformed> {
-    let [KIND_CELL, cell @ ..] = told else {
+fn decode_write(payload: &[u8]) -> Result<(Key, Entry), Malformed> {
+    let [KIND_WRITE, record @ ..] = payload else {
         return Err(Malformed);
     };
-    let mut reader = Reader::new(cell);
+    let mut reader = Reader::new(record);
     let key = Key::new(reader.bytes()?).map_err(|_| Malformed)?;
-    let cell = match reader.rest() {
+    let record = match reader.rest() {
         [] => Siblings::default(),
         bytes => Siblings::decode(bytes)?,
     };
     let bytes = reader.rest().len() as u64;
-    Ok((key, Entry { cell, bytes }))
+    Ok((
+        key,
+        Entry {
+            cell: record,
+            bytes,
+        },
+    ))
 }
 
-/// Damage that tells nothing of the keys concerned.
-pub(super) fn anywhere(file: String, offset: u64, part: Part) -> Damage {
+/// Builds a report of corruption that may affect any key.
+pub(super) fn whole_ring_corruption(file: String, offset: u64, part: Part) -> Damage {
     Damage {
         file,
         offset,
@@ -286,11 +277,11 @@ pub(super) fn anywhere(file: String, offset: u64, part: Part) -> Damage {
     }
 }
 
-/// Deletes files of the store that do not count: what an interrupted step left may take the room that is
-/// needed now.
-fn delete_others(disk: &mut impl Disk, manifest: &Manifest) -> Result<(), LsmError> {
+/// Deletes the segments and tables that are not live. Leftovers of an interrupted job may occupy
+/// space that recovery needs.
+fn delete_obsolete_files(disk: &mut impl Disk, manifest: &Manifest) -> Result<(), LsmError> {
     for name in disk.list()? {
-        let log = LOGS
+        let log = WAL
             .number_of(&name)
             .is_some_and(|log| log < manifest.first_log);
         let table = sstable::number_of(&name);

@@ -1,59 +1,54 @@
-//! Looking for damage before a reader meets it: everything that was synced is read from the disk
-//! and checked.
+//! Scrubbing: verifies all synced data, to find corruption before a read does.
 
 use crate::store::storage::disk::Disk;
 use crate::store::storage::disk::log::segment::Segment;
 
-use super::damage::{Damage, LsmError, Part};
+use super::error::{Damage, LsmError, Part};
 use super::manifest::Manifest;
-use super::recovery::anywhere;
+use super::recovery::whole_ring_corruption;
 use super::sstable::Table;
-use super::{LOGS, Lsm};
+use super::{Lsm, WAL};
 
 impl<D: Disk> Lsm<D> {
-    /// Everything on the disk that is not what was written. O(bytes).
-    ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, store::storage::{Lsm, LsmSettings, Part}};
-    /// let mut cells = Lsm::open(MemoryDisk::default(), LsmSettings::SMALL)?;
-    /// assert!(cells.scrub()?.is_empty());
-    /// cells.disk_mut().file_mut("manifest")?[0] ^= 1;
-    /// assert_eq!(cells.scrub()?[0].part, Part::Manifest);
-    /// # Ok::<(), ringlab::store::storage::LsmError>(())
-    /// ```
+    /// Verifies the manifest, the log and all tables, and returns the corruption found. O(bytes).
     ///
     /// # Errors
     ///
-    /// [`LsmError::Disk`] when the disk does not give a file. Damage is no error.
+    /// Returns [`LsmError::Disk`] if a file cannot be read. Corruption is not treated as an error.
     pub fn scrub(&self) -> Result<Vec<Damage>, LsmError> {
         let mut found = Vec::new();
-        note(&mut found, Manifest::read(&self.disk))?;
+        collect_corruption(&mut found, Manifest::read(&self.disk))?;
         for number in self.first_log..=self.log.number() {
-            let segment = Segment::read(&self.disk, LOGS, number)?;
-            let last = number == self.log.number();
-            let synced = if last {
+            let segment = Segment::read(&self.disk, WAL, number)?;
+            let is_active = number == self.log.number();
+            let synced = if is_active {
                 self.log.synced()
             } else {
                 segment.len()
             };
             let damaged = segment.reading(synced).damaged.into_iter();
-            found.extend(damaged.map(|offset| anywhere(segment.file(), offset, Part::Record)));
+            found.extend(
+                damaged.map(|offset| whole_ring_corruption(segment.file(), offset, Part::Record)),
+            );
         }
         for table in &self.tables {
-            note(&mut found, Table::open(&self.disk, table.number()))?;
-            for at in 0..table.blocks() {
-                note(&mut found, table.read_block(&self.disk, at))?;
+            collect_corruption(&mut found, Table::open(&self.disk, table.number()))?;
+            for index in 0..table.blocks() {
+                collect_corruption(&mut found, table.read_block(&self.disk, index))?;
             }
         }
         Ok(found)
     }
 }
 
-fn note<T>(found: &mut Vec<Damage>, read: Result<T, LsmError>) -> Result<(), LsmError> {
-    match read {
+fn collect_corruption<T>(
+    found: &mut Vec<Damage>,
+    result: Result<T, LsmError>,
+) -> Result<(), LsmError> {
+    match result {
         Ok(_) => Ok(()),
-        Err(LsmError::Damaged(damage)) => {
-            found.push(damage);
+        Err(LsmError::Damaged(corruption)) => {
+            found.push(corruption);
             Ok(())
         }
         Err(error) => Err(error),

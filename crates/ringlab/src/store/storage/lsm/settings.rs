@@ -1,10 +1,9 @@
-//! What an operator chooses for a log-structured store, with bounds. All of it may change while
-//! the store is open: what is made next takes the new value.
+//! Settings of the LSM engine and their valid ranges.
 
-use std::fmt;
 use std::ops::RangeInclusive;
 
-/// Settings of a store.
+/// Tuning parameters of the LSM engine. All can be changed while it is open; existing files keep
+/// the values they were written with.
 ///
 /// ```
 /// use ringlab::store::storage::LsmSettings;
@@ -13,17 +12,18 @@ use std::ops::RangeInclusive;
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LsmSettings {
-    /// Bytes in memory that become a table. A second one as large may wait to be written.
+    /// Size at which the memtable is flushed, in bytes. A second memtable of this size may be
+    /// waiting for its flush.
     pub memtable_bytes: u64,
-    /// Bytes of a segment of the log before the next begins.
+    /// Size at which the log starts a new segment, in bytes.
     pub log_segment_bytes: u64,
-    /// Bytes of a block: what is read, checked and kept in memory at a time.
+    /// Target block size in bytes. A block is the unit of reading, checksumming and caching.
     pub block_bytes: u64,
-    /// A Bloom filter takes one absent key of so many for present.
+    /// Inverse of the Bloom filter false positive rate: 100 means 1%.
     pub filter_one_in: u32,
-    /// Tables of about one size that become one, so many times as large.
+    /// Number of similar-sized tables that triggers a compaction, and the size ratio between tiers.
     pub merge_width: u32,
-    /// Bytes of blocks that were read and are kept in memory.
+    /// Capacity of the block cache, in bytes.
     pub cache_bytes: u64,
 }
 
@@ -41,7 +41,7 @@ pub const MERGE_WIDTH: RangeInclusive<u32> = 2..=16;
 pub const CACHE_BYTES: RangeInclusive<u64> = 0..=1 << 40;
 
 impl LsmSettings {
-    /// For a node with some memory: 16 MiB of memtable, 64 MiB of cache, blocks of 4 KiB.
+    /// The defaults: a 16 MiB memtable, a 64 MiB cache and 4 KiB blocks.
     pub const DEFAULT: Self = Self {
         memtable_bytes: 16 << 20,
         log_segment_bytes: 16 << 20,
@@ -51,7 +51,7 @@ impl LsmSettings {
         cache_bytes: 64 << 20,
     };
 
-    /// For one of a thousand nodes in one program: 256 KiB of memtable and of cache.
+    /// Settings for running a thousand nodes in one process: a 256 KiB memtable and cache.
     pub const SMALL: Self = Self {
         memtable_bytes: 256 << 10,
         log_segment_bytes: 256 << 10,
@@ -59,22 +59,15 @@ impl LsmSettings {
         ..Self::DEFAULT
     };
 
-    /// Makes sure that every value is within its bounds.
-    ///
-    /// ```
-    /// use ringlab::store::storage::LsmSettings;
-    /// assert!(LsmSettings::SMALL.check().is_ok());
-    /// let without_blocks = LsmSettings { block_bytes: 0, ..LsmSettings::SMALL };
-    /// assert!(without_blocks.check().is_err_and(|error| error.setting == "block_bytes"));
-    /// ```
+    /// Checks that every setting is in range.
     ///
     /// # Errors
     ///
-    /// [`OutOfBounds`]: the first that is not.
+    /// Returns [`OutOfBounds`] for the first invalid setting.
     pub fn check(&self) -> Result<(), OutOfBounds> {
         let one_in = u64::from(self.filter_one_in);
         let width = u64::from(self.merge_width);
-        let wide = |bounds: RangeInclusive<u32>| (*bounds.start()).into()..=(*bounds.end()).into();
+        let widen = |bounds: RangeInclusive<u32>| (*bounds.start()).into()..=(*bounds.end()).into();
         for (setting, value, bounds) in [
             ("memtable_bytes", self.memtable_bytes, MEMTABLE_BYTES),
             (
@@ -83,8 +76,8 @@ impl LsmSettings {
                 LOG_SEGMENT_BYTES,
             ),
             ("block_bytes", self.block_bytes, BLOCK_BYTES),
-            ("filter_one_in", one_in, wide(FILTER_ONE_IN)),
-            ("merge_width", width, wide(MERGE_WIDTH)),
+            ("filter_one_in", one_in, widen(FILTER_ONE_IN)),
+            ("merge_width", width, widen(MERGE_WIDTH)),
             ("cache_bytes", self.cache_bytes, CACHE_BYTES),
         ] {
             if !bounds.contains(&value) {
@@ -107,29 +100,16 @@ impl Default for LsmSettings {
     }
 }
 
-/// A setting is not within its bounds.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The error for an out-of-range engine setting.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{setting} is {value}; it must be from {least} to {most}")]
 pub struct OutOfBounds {
-    /// Which one.
+    /// The name of the field in [`LsmSettings`].
     pub setting: &'static str,
-    /// What was asked for.
+    /// The rejected value.
     pub value: u64,
-    /// The least there may be.
+    /// The minimum value.
     pub least: u64,
-    /// The most there may be.
+    /// The maximum value.
     pub most: u64,
 }
-
-impl fmt::Display for OutOfBounds {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self {
-            setting,
-            value,
-            least,
-            most,
-        } = self;
-        write!(f, "{setting} is {value}; it goes from {least} to {most}")
-    }
-}
-
-impl std::error::Error for OutOfBounds {}

@@ -1,6 +1,7 @@
-//! A sorted table: written once, never changed. Blocks of entries in order of the ring, then where
-//! they are, a Bloom filter, and a footer that tells where those are. It knows no memtable and no
-//! other table.
+//! Immutable sorted tables.
+//!
+//! A table file contains data blocks in ring order, a block index, a Bloom filter, and a footer
+//! that locates the index and filter. Each part ends with a checksum.
 
 pub(super) mod cursor;
 pub(super) mod writer;
@@ -16,53 +17,53 @@ use crate::store::storage::disk::{Disk, DiskError};
 
 use super::bloom::Bloom;
 use super::checksum::{Address, CHECKSUM_BYTES, unseal};
-use super::damage::{Damage, LsmError, Part};
+use super::error::{Damage, LsmError, Part};
 
-/// Lengths of index and filter, entries, the erased among them, their bytes, the mark; all sealed.
+/// Length of the footer: the five fields of [`Footer`], the magic number and a checksum.
 const FOOTER_BYTES: usize = 6 * 8 + CHECKSUM_BYTES;
-/// The mark of this format, the first.
-const MARK: u64 = u64::from_le_bytes(*b"ringlab1");
+/// Identifies version 1 of the table format.
+const MAGIC: u64 = u64::from_le_bytes(*b"ringlab1");
 
-/// A table, with all of it in memory that finds an entry.
+/// An open table, with its index and Bloom filter in memory.
 #[derive(Debug)]
 pub(super) struct Table {
     number: u64,
     name: String,
-    /// Of its file.
+    /// Length of the file.
     bytes: u64,
     entries: u64,
-    /// Entries that say that a key is gone.
-    erased: u64,
+    /// Number of deletion markers.
+    deletions: u64,
     stored_bytes: u64,
     blocks: Vec<Block>,
     filter: Bloom,
 }
 
-/// Where a block is, and from which token to which its keys go.
+/// An index entry: a block's inclusive token range and its location in the file.
 #[derive(Clone, Copy, Debug)]
 struct Block {
     first: Token,
     last: Token,
     offset: u64,
-    /// With its checksum.
+    /// Length of the block, including its checksum.
     bytes: u32,
 }
 
-/// A value in a block.
+/// A value that points into a shared block.
 #[derive(Debug)]
-pub(super) struct Found {
+pub(super) struct BlockValue {
     block: Arc<[u8]>,
     value: Range<usize>,
 }
 
-impl Found {
+impl BlockValue {
     pub(super) fn bytes(&self) -> &[u8] {
         &self.block[self.value.clone()]
     }
 }
 
 impl Table {
-    /// Reads what finds its entries.
+    /// Opens a table by reading its footer, index and Bloom filter.
     pub(super) fn open(disk: &impl Disk, number: u64) -> Result<Self, LsmError> {
         let name = file_name(number);
         let length = disk.length(&name)?;
@@ -72,22 +73,22 @@ impl Table {
             part,
             range: TokenRange::whole(Token(0)),
         };
-        let at = length.checked_sub(FOOTER_BYTES as u64);
-        let at = at.ok_or_else(|| part(Part::Footer, 0))?;
-        let footer = read_part(disk, &name, number, at..length)?;
+        let footer_at = length.checked_sub(FOOTER_BYTES as u64);
+        let footer_at = footer_at.ok_or_else(|| part(Part::Footer, 0))?;
+        let footer = read_part(disk, &name, number, footer_at..length)?;
         let footer = footer
             .as_deref()
             .and_then(|bytes| Footer::decode(bytes).ok());
-        let footer = footer.ok_or_else(|| part(Part::Footer, at))?;
-        let filter_at = at.checked_sub(footer.filter_bytes);
-        let index_at = filter_at.and_then(|at| at.checked_sub(footer.index_bytes));
+        let footer = footer.ok_or_else(|| part(Part::Footer, footer_at))?;
+        let filter_at = footer_at.checked_sub(footer.filter_bytes);
+        let index_at = filter_at.and_then(|end| end.checked_sub(footer.index_bytes));
         let (Some(filter_at), Some(index_at)) = (filter_at, index_at) else {
-            return Err(part(Part::Footer, at).into());
+            return Err(part(Part::Footer, footer_at).into());
         };
         let index = read_part(disk, &name, number, index_at..filter_at)?;
         let blocks = index.and_then(|bytes| decode_index(&bytes, index_at).ok());
         let blocks = blocks.ok_or_else(|| part(Part::Index, index_at))?;
-        let filter = read_part(disk, &name, number, filter_at..at)?;
+        let filter = read_part(disk, &name, number, filter_at..footer_at)?;
         let filter = filter.and_then(|bytes| Bloom::decode(&bytes).ok());
         let filter = filter.ok_or_else(|| part(Part::Filter, filter_at))?;
         Ok(Self {
@@ -95,53 +96,54 @@ impl Table {
             name,
             bytes: length,
             entries: footer.entries,
-            erased: footer.erased,
+            deletions: footer.deletions,
             stored_bytes: footer.stored_bytes,
             blocks,
             filter,
         })
     }
 
-    /// The bytes of a key's entry; `block` gives a block by its place in the table.
+    /// Looks up the encoded record of `key`, using `block` to fetch blocks by index.
     pub(super) fn find(
         &self,
         key: &Key,
         mut block: impl FnMut(usize) -> Result<Arc<[u8]>, LsmError>,
-    ) -> Result<Option<Found>, LsmError> {
+    ) -> Result<Option<BlockValue>, LsmError> {
         let token = key.token();
-        let mut at = self.block_of(token);
-        // Keys of one token may lie in more than one block.
+        let mut index = self.block_of(token);
+        // Keys that share a token may span several blocks.
         while self
             .blocks
-            .get(at)
+            .get(index)
             .is_some_and(|block| block.first <= token)
         {
             if !self.filter.may_contain(token) {
                 return Ok(None);
             }
-            let block = block(at)?;
-            let value = find_in(&block, key.bytes()).map_err(|_| self.damage(at))?;
+            let block = block(index)?;
+            let value = find_in(&block, key.bytes()).map_err(|_| self.corruption(index))?;
             if let Some(value) = value {
-                return Ok(Some(Found { block, value }));
+                return Ok(Some(BlockValue { block, value }));
             }
-            at += 1;
+            index += 1;
         }
         Ok(None)
     }
 
-    /// A block from the disk, checked.
-    pub(super) fn read_block(&self, disk: &impl Disk, at: usize) -> Result<Arc<[u8]>, LsmError> {
-        let block = &self.blocks[at];
+    /// Reads a block and verifies its checksum.
+    pub(super) fn read_block(&self, disk: &impl Disk, index: usize) -> Result<Arc<[u8]>, LsmError> {
+        let block = &self.blocks[index];
         let range = block.offset..block.offset + u64::from(block.bytes);
         let read = read_part(disk, &self.name, self.number, range)?;
-        read.map(Arc::from).ok_or_else(|| self.damage(at).into())
+        read.map(Arc::from)
+            .ok_or_else(|| self.corruption(index).into())
     }
 
     pub(super) const fn number(&self) -> u64 {
         self.number
     }
 
-    /// The bytes of its file.
+    /// Returns the length of the file.
     pub(super) const fn bytes(&self) -> u64 {
         self.bytes
     }
@@ -150,34 +152,34 @@ impl Table {
         self.entries
     }
 
-    /// Entries that say that a key is gone.
-    pub(super) const fn erased(&self) -> u64 {
-        self.erased
+    /// Returns the number of deletion markers.
+    pub(super) const fn deletions(&self) -> u64 {
+        self.deletions
     }
 
-    /// The bytes of keys and values alone.
+    /// Returns the size of the keys and encoded records, without overhead.
     pub(super) const fn stored_bytes(&self) -> u64 {
         self.stored_bytes
     }
 
-    /// How many blocks it has.
+    /// Returns the number of data blocks.
     pub(super) const fn blocks(&self) -> usize {
         self.blocks.len()
     }
 
-    /// Bits of its filter for one of its entries.
+    /// Returns the Bloom filter's bits per entry.
     #[cfg(test)]
     pub(super) fn filter_bits(&self) -> u64 {
         self.filter.bits() / self.entries
     }
 
-    /// The first block that has `token` or a later one.
+    /// Returns the index of the first block that ends at or after `token`.
     fn block_of(&self, token: Token) -> usize {
         self.blocks.partition_point(|block| block.last < token)
     }
 
-    pub(super) fn damage(&self, at: usize) -> Damage {
-        let block = &self.blocks[at];
+    pub(super) fn corruption(&self, index: usize) -> Damage {
+        let block = &self.blocks[index];
         let range = TokenRange {
             after: Token(block.first.0.wrapping_sub(1)),
             to: block.last,
@@ -191,13 +193,13 @@ impl Table {
     }
 }
 
-/// An entry of a block: where its key is and where its value.
+/// The byte ranges of an entry's key and value within a block.
 type Entry = (Range<usize>, Range<usize>);
 
-/// The entry at `at`, which ends where its value does.
+/// Parses the entry at `offset`. The next entry starts where this one's value ends.
 #[inline]
-fn entry_at(block: &[u8], at: usize) -> Result<Entry, Malformed> {
-    let mut reader = Reader::new(&block[at..]);
+fn entry_at(block: &[u8], offset: usize) -> Result<Entry, Malformed> {
+    let mut reader = Reader::new(&block[offset..]);
     let key = reader.bytes()?.len();
     let key_end = block.len() - reader.rest().len();
     let value = reader.bytes()?.len();
@@ -205,24 +207,26 @@ fn entry_at(block: &[u8], at: usize) -> Result<Entry, Malformed> {
     Ok((key_end - key..key_end, end - value..end))
 }
 
-fn find_in(block: &[u8], wanted: &[u8]) -> Result<Option<Range<usize>>, Malformed> {
-    let mut at = 0;
-    while at < block.len() {
-        let (key, value) = entry_at(block, at)?;
-        if block[key] == *wanted {
+fn find_in(block: &[u8], target: &[u8]) -> Result<Option<Range<usize>>, Malformed> {
+    let mut offset = 0;
+    while offset < block.len() {
+        let (key, value) = entry_at(block, offset)?;
+        if block[key] == *target {
             return Ok(Some(value));
         }
-        at = value.end;
+        offset = value.end;
     }
     Ok(None)
 }
 
-/// How often a table is read where that fails, before it is taken for damaged there. What may be read after
-/// all must not go: there may be no other copy.
-const READS_MAX: usize = 32;
+/// Number of failed reads after which data is treated as corrupt. A transient error must not
+/// discard data, because there may be no other copy.
+const READ_ATTEMPTS_MAX: usize = 32;
 
-/// Some sealed bytes of a table; nothing when they are not what was sealed there, or cannot be read: most
-/// disks notice damage themselves and say just that.
+/// Reads `range` of a table and strips its checksum.
+///
+/// Returns `None` on a checksum mismatch or a persistent read error, since most disks detect
+/// corruption themselves and report it as a failed read.
 fn read_part(
     disk: &impl Disk,
     name: &str,
@@ -233,9 +237,9 @@ fn read_part(
         return Ok(None);
     };
     let mut bytes = vec![0; length];
-    let mut reads = (0..READS_MAX).map(|_| disk.read(name, range.start, &mut bytes));
-    let is_read = |read: &Result<(), DiskError>| !matches!(read, Err(DiskError::Failed { .. }));
-    match reads.find(is_read) {
+    let mut reads = (0..READ_ATTEMPTS_MAX).map(|_| disk.read(name, range.start, &mut bytes));
+    let is_final = |read: &Result<(), DiskError>| !matches!(read, Err(DiskError::Failed { .. }));
+    match reads.find(is_final) {
         Some(read) => read?,
         None => return Ok(None),
     }
@@ -243,8 +247,8 @@ fn read_part(
         file: file_number(number),
         offset: range.start,
     };
-    let whole = unseal(address, &bytes).map(<[u8]>::len);
-    Ok(whole.map(|length| {
+    let payload_len = unseal(address, &bytes).map(<[u8]>::len);
+    Ok(payload_len.map(|length| {
         bytes.truncate(length);
         bytes
     }))
@@ -254,7 +258,7 @@ struct Footer {
     index_bytes: u64,
     filter_bytes: u64,
     entries: u64,
-    erased: u64,
+    deletions: u64,
     stored_bytes: u64,
 }
 
@@ -264,9 +268,9 @@ impl Footer {
             self.index_bytes,
             self.filter_bytes,
             self.entries,
-            self.erased,
+            self.deletions,
             self.stored_bytes,
-            MARK,
+            MAGIC,
         ];
         out.extend(words.into_iter().flat_map(u64::to_le_bytes));
     }
@@ -277,11 +281,11 @@ impl Footer {
             index_bytes: reader.word()?,
             filter_bytes: reader.word()?,
             entries: reader.word()?,
-            erased: reader.word()?,
+            deletions: reader.word()?,
             stored_bytes: reader.word()?,
         };
-        let mark = reader.word()?;
-        (mark == MARK).then_some(footer).ok_or(Malformed)
+        let magic = reader.word()?;
+        (magic == MAGIC).then_some(footer).ok_or(Malformed)
     }
 }
 
@@ -294,7 +298,7 @@ fn encode_index(blocks: &[Block], out: &mut Vec<u8>) {
     }
 }
 
-/// Blocks follow each other from the beginning of the file up to `end`.
+/// Decodes the block index. The blocks must exactly cover the file up to offset `end`.
 fn decode_index(bytes: &[u8], end: u64) -> Result<Vec<Block>, Malformed> {
     let mut reader = Reader::new(bytes);
     let count = reader.number()?;
@@ -314,17 +318,18 @@ fn decode_index(bytes: &[u8], end: u64) -> Result<Vec<Block>, Malformed> {
     (offset == end).then_some(blocks).ok_or(Malformed)
 }
 
-/// The name of a table's file.
+/// Returns the file name of table `number`.
 pub(super) fn file_name(number: u64) -> String {
     format!("{number:012}.table")
 }
 
-/// The table that a file is, if it is one.
+/// Parses the table number from a file name, if the file is a table.
 pub(super) fn number_of(name: &str) -> Option<u64> {
     name.strip_suffix(".table")?.parse().ok()
 }
 
-/// Logs and tables count separately; their checksums must not agree.
+/// Returns a table's file number for checksums. It is odd, so that it differs from that of the log
+/// segment with the same number.
 const fn file_number(table: u64) -> u64 {
     table << 1 | 1
 }

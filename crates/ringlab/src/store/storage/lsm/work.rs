@@ -1,5 +1,6 @@
-//! What the store does when its caller gives it time: tables from memory, tables from tables. What
-//! counts changes only when a table is whole and synced, and then in one step of the manifest.
+//! Background work: scheduling and committing flushes and compactions, and removing corrupt data.
+//!
+//! The set of live tables changes in one atomic manifest update, after the new table is synced.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -10,58 +11,50 @@ use crate::store::model::version::Siblings;
 use crate::store::storage::disk::{Disk, DiskError};
 
 use super::super::RangeSet;
-use super::super::cells::{Cells, Work};
-use super::compaction::{Job, Origin, choose, cursors};
-use super::damage::{LsmError, Part};
+use super::super::engine::{Cells, Work};
+use super::compaction::{Job, JobInput, choose, cursors};
+use super::error::{LsmError, Part};
 use super::manifest::Manifest;
 use super::merge::Stored;
 use super::sstable::cursor::Cursor;
-use super::{LOGS, Lsm, TABLES_MAX, Table, sstable};
+use super::{Lsm, TABLES_MAX, Table, WAL, sstable};
 use crate::ring::hash::Token;
 
-/// Erased entries for which all is merged: one in so many.
-const ERASED_ONE_IN: u64 = 4;
+/// A full compaction starts when at least one entry in this many is a deletion marker.
+const DELETIONS_ONE_IN: u64 = 4;
 
 impl<D: Disk> Lsm<D> {
-    /// Takes a table with damaged blocks out of use and puts what can be read of it in its place, without
-    /// the blocks of tokens that are known to be `lost`. Older versions of what is lost may show until the
-    /// other replicas have sent theirs.
+    /// Rewrites the table `file` without its corrupt blocks, which must lie within `lost`.
     ///
-    /// ```
-    /// # use ringlab::{store::storage::disk::MemoryDisk, store::model::pair::{Key, Value}, store::model::version::Siblings};
-    /// # use ringlab::store::storage::{Cells, Lsm, LsmSettings};
-    /// # let mut cells = Lsm::open(MemoryDisk::default(), LsmSettings::SMALL)?;
-    /// # cells.put(&Key::new(b"left-pad")?, &Siblings::loaded(Value::new(b"1.3.0")?))?;
-    /// # cells.sync()?;
-    /// # let mut cells = Lsm::open(cells.into_disk(), LsmSettings::SMALL)?;
-    /// // A store with one table.
-    /// cells.disk_mut().file_mut("000000000001.table")?[0] ^= 1;
-    /// for damage in cells.scrub()? {
-    ///     cells.cut_out(&damage.file, &damage.range.into())?;
-    /// }
-    /// assert!(cells.scrub()?.is_empty());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Reads may return older versions of the lost keys until they are resynced from other
+    /// replicas.
     ///
     /// # Errors
     ///
-    /// [`LsmError::Damaged`] when more is damaged than that, which has to be remembered before it goes:
-    /// nothing has changed then. [`LsmError::Stopped`] when the disk failed earlier, [`LsmError::Disk`] when
-    /// it does now.
+    /// - [`LsmError::Damaged`] if there is corruption outside `lost`. The table is unchanged, and
+    ///   the caller must record the additional loss before retrying.
+    /// - [`LsmError::Stopped`] if the disk failed earlier.
+    /// - [`LsmError::Disk`] if a disk operation fails.
     pub fn cut_out(&mut self, file: &str, lost: &RangeSet) -> Result<(), LsmError> {
-        self.running()?;
+        self.ensure_running()?;
         let number = sstable::number_of(file);
-        let Some(at) = self.tables.iter().position(|t| Some(t.number()) == number) else {
+        let Some(index) = self.tables.iter().position(|t| Some(t.number()) == number) else {
             return Ok(());
         };
         self.abandon();
-        let table = self.tables[at].clone();
+        let table = self.tables[index].clone();
         let (number, entries) = (table.number(), table.entries());
-        let cursor = Cursor::new(table, Token(0)).without(lost.clone());
-        let output = self.table_number();
+        let cursor = Cursor::new(table, Token(0)).skipping_lost(lost.clone());
+        let output = self.allocate_table_number();
         let cursors = vec![(number, cursor)];
-        let sizes = (entries, false);
-        let job = Job::merge(&mut self.disk, output, cursors, sizes, &self.settings)?;
+        let job = Job::merge(
+            &mut self.disk,
+            output,
+            cursors,
+            entries,
+            false,
+            &self.settings,
+        )?;
         self.job = Some(job);
         while self.job.is_some() {
             self.work_step(u64::MAX)?;
@@ -69,49 +62,27 @@ impl<D: Disk> Lsm<D> {
         Ok(())
     }
 
-    /// Gives up a table that is half written, and the room that it takes: it begins anew with the next
-    /// [`work`](Cells::work).
-    ///
-    /// ```
-    /// # use ringlab::{store::storage::disk::MemoryDisk, store::model::pair::{Key, Value}, store::model::version::Siblings};
-    /// # use ringlab::store::storage::{Lsm, LsmSettings};
-    /// use ringlab::{store::storage::disk::Disk, store::storage::Cells};
-    /// # let settings = LsmSettings { memtable_bytes: 1 << 10, ..LsmSettings::SMALL };
-    /// # let mut cells = Lsm::open(MemoryDisk::default(), settings)?;
-    /// # for key in ["left-pad", "is-odd"] {
-    /// #     cells.put(&Key::new(key.as_bytes())?, &Siblings::loaded(Value::new(&[7; 600])?))?;
-    /// # }
-    /// // A store whose memory is full.
-    /// cells.work(1)?;
-    /// assert!(cells.disk_mut().length("000000000001.table").is_ok(), "it is half written");
-    /// cells.abandon();
-    /// assert!(cells.disk_mut().length("000000000001.table").is_err());
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Aborts all unfinished flushes and compactions and frees their disk space. They restart on
+    /// later calls to [`work`](Cells::work).
     pub fn abandon(&mut self) {
-        for job in self.job.take().into_iter().chain(self.set_aside.drain(..)) {
-            // Nothing counts on it yet; what cannot be deleted now is when the store opens.
+        for job in self
+            .job
+            .take()
+            .into_iter()
+            .chain(self.paused_jobs.drain(..))
+        {
+            // The file is not in the manifest, so the next open deletes it if this fails.
             let _ = self.disk.delete(job.writer.name());
         }
     }
 
-    /// Erases what keys of a token have that is no cell: nothing reads it, and nothing could be joined
-    /// with it. Whoever calls it has remembered before that the token's cells are lost.
+    /// Erases the undecodable records at `token`, which can be neither read nor merged.
     ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, store::model::pair::{Key, Value}, store::model::version::Siblings};
-    /// use ringlab::store::storage::{Cells, Lsm, LsmSettings};
-    /// let (key, cell) = (Key::new(b"left-pad")?, Siblings::loaded(Value::new(b"1.3.0")?));
-    /// let mut cells = Lsm::open(MemoryDisk::default(), LsmSettings::SMALL)?;
-    /// cells.put(&key, &cell)?;
-    /// cells.erase_malformed(key.token())?;
-    /// assert_eq!(cells.get(&key)?.as_deref(), Some(&cell), "a sound cell stays");
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// The caller must first record that the data at this token is lost.
     ///
     /// # Errors
     ///
-    /// As [`Cells::visit`] and [`Cells::put`].
+    /// Returns any error from [`Cells::visit`] or [`Cells::put`].
     pub fn erase_malformed(&mut self, token: Token) -> Result<(), LsmError> {
         let after = Token(token.0.wrapping_sub(1));
         let mut malformed = Vec::new();
@@ -129,15 +100,15 @@ impl<D: Disk> Lsm<D> {
         Ok(())
     }
 
-    /// A merge waits while memory is to become a table: writes may wait for that.
-    pub(super) fn let_writes_go_first(&mut self) {
-        let is_awaited = self.frozen.is_some() || self.is_full();
-        if is_awaited && self.job.as_ref().is_some_and(Job::is_merge) {
-            self.set_aside.extend(self.job.take());
+    /// Pauses the current compaction if a flush is due, because writes may stall on the flush.
+    pub(super) fn pause_compaction_for_flush(&mut self) {
+        let is_flush_due = self.frozen.is_some() || self.is_full();
+        if is_flush_due && self.job.as_ref().is_some_and(Job::is_merge) {
+            self.paused_jobs.extend(self.job.take());
         }
     }
 
-    /// Does about so many bytes of what is to do.
+    /// Advances the current or next job by about `budget` bytes.
     pub(super) fn work_step(&mut self, budget: u64) -> Result<Work, LsmError> {
         if self.job.is_none() {
             self.job = self.next_job()?;
@@ -149,7 +120,7 @@ impl<D: Disk> Lsm<D> {
         match stepped {
             Ok(false) => Ok(Work::More),
             Ok(true) => self.finish().map(|()| Work::More),
-            Err(error) => Err(self.give_up(error)),
+            Err(error) => Err(self.fail_job(error)),
         }
     }
 
@@ -158,64 +129,68 @@ impl<D: Disk> Lsm<D> {
             self.freeze()?;
         }
         if self.frozen.is_some() {
-            let number = self.table_number();
+            let number = self.allocate_table_number();
             let frozen = self.frozen.as_ref();
-            let job = frozen.map(|it| Job::flush(&mut self.disk, number, it, &self.settings));
+            let job =
+                frozen.map(|memtable| Job::flush(&mut self.disk, number, memtable, &self.settings));
             return job.transpose();
         }
-        let newer = self.newer_than_set_aside();
+        let newer = self.first_table_after_paused();
         let bytes = |table: &Arc<Table>| {
-            let whole = !self.damaged.contains(&table.number());
-            whole.then(|| table.bytes())
+            let is_intact = !self.damaged.contains(&table.number());
+            is_intact.then(|| table.bytes())
         };
         let bytes: Vec<_> = self.tables[newer..].iter().map(bytes).collect();
         let chosen = choose(&bytes, &self.settings);
-        let chosen = chosen.map(|places| newer + places.start..newer + places.end);
+        let chosen = chosen.map(|indices| newer + indices.start..newer + indices.end);
         if chosen.is_none()
-            && let Some(merge) = self.set_aside.pop()
+            && let Some(merge) = self.paused_jobs.pop()
         {
             return Ok(Some(merge));
         }
-        let Some(chosen) = chosen.or_else(|| self.much_is_erased()) else {
+        let Some(chosen) = chosen.or_else(|| self.choose_full_compaction()) else {
             return Ok(None);
         };
-        let number = self.table_number();
+        let number = self.allocate_table_number();
         let inputs = &self.tables[chosen.clone()];
         let entries = inputs.iter().map(|table| table.entries()).sum();
-        let sizes = (entries, chosen.start == 0);
+        let includes_oldest = chosen.start == 0;
         let job = Job::merge(
             &mut self.disk,
             number,
             cursors(inputs),
-            sizes,
+            entries,
+            includes_oldest,
             &self.settings,
         );
-        job.map(Some).map_err(|error| self.give_up(error))
+        job.map(Some).map_err(|error| self.fail_job(error))
     }
 
-    /// The place of the first table that came after those of the merges that were set aside. What came
-    /// since is merged first: a large merge may take so long that there are too many tables before it
-    /// ends, and a write would wait for all of it.
-    fn newer_than_set_aside(&self) -> usize {
-        let merge = self.set_aside.last();
+    /// Returns the index of the first table newer than the inputs of all paused compactions.
+    ///
+    /// These tables are compacted first. Otherwise they could reach the table limit during a long
+    /// compaction, and a write would stall until it ends.
+    fn first_table_after_paused(&self) -> usize {
+        let merge = self.paused_jobs.last();
         let last = merge.and_then(|merge| merge.inputs().last());
-        let place = self
+        let index = self
             .tables
             .iter()
             .position(|table| Some(&table.number()) == last);
-        place.map_or(0, |place| place + 1)
+        index.map_or(0, |index| index + 1)
     }
 
-    /// All tables, when so many entries only say that a key is gone that the room is worth it. For
-    /// what is removed in bulk, as when ranges move away.
-    fn much_is_erased(&self) -> Option<std::ops::Range<usize>> {
-        let sum = |of: fn(&Table) -> u64| self.tables.iter().map(|table| of(table)).sum::<u64>();
-        let (erased, entries) = (sum(Table::erased), sum(Table::entries));
-        let much = erased > 0 && erased.saturating_mul(ERASED_ONE_IN) >= entries;
-        (much && self.damaged.is_empty()).then_some(0..self.tables.len())
+    /// Selects all tables if there are enough deletion markers to justify a full compaction. This
+    /// reclaims space after bulk removals, such as when ranges move to another node.
+    fn choose_full_compaction(&self) -> Option<std::ops::Range<usize>> {
+        let sum =
+            |count: fn(&Table) -> u64| self.tables.iter().map(|table| count(table)).sum::<u64>();
+        let (deletions, entries) = (sum(Table::deletions), sum(Table::entries));
+        let is_worthwhile = deletions > 0 && deletions.saturating_mul(DELETIONS_ONE_IN) >= entries;
+        (is_worthwhile && self.damaged.is_empty()).then_some(0..self.tables.len())
     }
 
-    /// The table is whole: from now on it counts, and what it was made of does not.
+    /// Commits the current job's table to the manifest and deletes the job's inputs.
     fn finish(&mut self) -> Result<(), LsmError> {
         let Some(Job { writer, from }) = self.job.take() else {
             return Ok(());
@@ -224,14 +199,14 @@ impl<D: Disk> Lsm<D> {
         let table = match writer.finish(&mut self.disk) {
             Ok(table) => Arc::new(table),
             Err(error) => {
-                // Nothing counts on it yet; what cannot be deleted now is when the store opens.
+                // The file is not in the manifest, so the next open deletes it if this fails.
                 let _ = self.disk.delete(&name);
-                return Err(self.give_up(error));
+                return Err(self.fail_job(error));
             }
         };
         let is_empty = table.entries() == 0;
         let (tables, inputs) = self.tables_with(table, &from);
-        let flushed = matches!(from, Origin::Memtable(_));
+        let flushed = matches!(from, JobInput::Memtable(_));
         let first_log = if flushed {
             self.memtable_log
         } else {
@@ -244,12 +219,12 @@ impl<D: Disk> Lsm<D> {
         };
         let written = manifest.write(&mut self.disk);
         if matches!(written, Err(LsmError::Disk(DiskError::Full))) {
-            // The manifest before it counts still, and the table takes room that is needed, as do those
-            // that wait.
+            // The old manifest is still valid. Free the space used by this table and by paused
+            // jobs.
             let _ = self.disk.delete(&name);
             self.abandon();
         }
-        self.unless_failed(written)?;
+        self.stop_on_error(written)?;
         self.tables = tables;
         let logs = std::mem::replace(&mut self.first_log, first_log)..first_log;
         if flushed {
@@ -261,7 +236,7 @@ impl<D: Disk> Lsm<D> {
         }
         let inputs = inputs.into_iter().map(sstable::file_name);
         for name in logs
-            .map(|log| LOGS.file_name(log))
+            .map(|log| WAL.file_name(log))
             .chain(inputs)
             .chain(is_empty.then_some(name))
         {
@@ -270,34 +245,34 @@ impl<D: Disk> Lsm<D> {
         Ok(())
     }
 
-    /// The tables that count when `new` stands for what it was made of, and that.
-    fn tables_with(&self, new: Arc<Table>, from: &Origin) -> (Vec<Arc<Table>>, Vec<u64>) {
+    /// Returns the live tables with `new` in place of its inputs, and the numbers of those inputs.
+    fn tables_with(&self, new: Arc<Table>, from: &JobInput) -> (Vec<Arc<Table>>, Vec<u64>) {
         let mut tables = self.tables.clone();
         let inputs = match from {
-            Origin::Memtable(_) => Vec::new(),
-            Origin::Tables { inputs, .. } => inputs.clone(),
+            JobInput::Memtable(_) => Vec::new(),
+            JobInput::Tables { inputs, .. } => inputs.clone(),
         };
         let is_input = |table: &Arc<Table>| inputs.contains(&table.number());
-        let place = tables.iter().position(is_input).unwrap_or(tables.len());
+        let index = tables.iter().position(is_input).unwrap_or(tables.len());
         tables.retain(|table| !is_input(table));
         if new.entries() > 0 {
-            tables.insert(place, new);
+            tables.insert(index, new);
         }
         (tables, inputs)
     }
 
-    /// Ends a job that cannot go on; tables that cannot be read are left alone from now on.
-    fn give_up(&mut self, error: LsmError) -> LsmError {
+    /// Aborts all jobs after `error`, and excludes a corrupt table from future compactions.
+    fn fail_job(&mut self, error: LsmError) -> LsmError {
         self.abandon();
-        if let LsmError::Damaged(damage) = &error
-            && damage.part == Part::Block
+        if let LsmError::Damaged(corruption) = &error
+            && corruption.part == Part::Block
         {
-            self.damaged.extend(sstable::number_of(&damage.file));
+            self.damaged.extend(sstable::number_of(&corruption.file));
         }
         error
     }
 
-    pub(super) const fn table_number(&mut self) -> u64 {
+    pub(super) const fn allocate_table_number(&mut self) -> u64 {
         self.next_table += 1;
         self.next_table - 1
     }

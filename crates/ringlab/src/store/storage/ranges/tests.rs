@@ -1,4 +1,4 @@
-//! Sets of ranges on a small ring of tokens, against sets of tokens.
+//! Property tests that compare range sets with per-token membership.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -9,26 +9,27 @@ use proptest::prelude::*;
 use super::*;
 use crate::property::holds;
 
-/// Tokens that ranges begin and end at: around token 0, and some in between.
-const CUTS: [u64; 9] = [0, 1, 2, 3, 9, 10, u64::MAX - 2, u64::MAX - 1, u64::MAX];
+/// Range boundaries, concentrated around the point where the ring wraps.
+const BOUNDARIES: [u64; 9] = [0, 1, 2, 3, 9, 10, u64::MAX - 2, u64::MAX - 1, u64::MAX];
 
 fn ranges() -> impl Strategy<Value = Vec<TokenRange>> {
-    let cut = || proptest::sample::select(CUTS.to_vec()).prop_map(Token);
+    let boundary = || proptest::sample::select(BOUNDARIES.to_vec()).prop_map(Token);
     vec(
-        (cut(), cut()).prop_map(|(after, to)| TokenRange { after, to }),
+        (boundary(), boundary()).prop_map(|(after, to)| TokenRange { after, to }),
         0..5,
     )
 }
 
-/// One token of each kind: each cut, and one right after it.
+/// Returns the tokens to test: each boundary and its successor.
 fn tokens() -> impl Iterator<Item = Token> {
-    CUTS.into_iter()
-        .flat_map(|cut| [Token(cut), Token(cut.wrapping_add(1))])
+    BOUNDARIES
+        .into_iter()
+        .flat_map(|boundary| [Token(boundary), Token(boundary.wrapping_add(1))])
 }
 
 #[test]
-fn sets_of_ranges_are_sets_of_tokens() {
-    let test = "storage::ranges::tests::sets_of_ranges_are_sets_of_tokens";
+fn set_operations_match_membership() {
+    let test = "storage::ranges::tests::set_operations_match_membership";
     holds(test, 2_000, (ranges(), ranges()), |(a, b)| {
         let within = |ranges: &[TokenRange], token| ranges.iter().any(|r| r.contains(token));
         let (one, other) = (
@@ -52,8 +53,8 @@ fn sets_of_ranges_are_sets_of_tokens() {
 }
 
 #[test]
-fn equal_sets_are_equal_however_they_were_made() {
-    let test = "storage::ranges::tests::equal_sets_are_equal_however_they_were_made";
+fn representation_is_canonical() {
+    let test = "storage::ranges::tests::representation_is_canonical";
     holds(test, 2_000, (ranges(), ranges()), |(a, b)| {
         let (one, other) = (RangeSet::from_iter(a), RangeSet::from_iter(b));
         let union = one.union(&other);
@@ -67,7 +68,7 @@ fn equal_sets_are_equal_however_they_were_made() {
 }
 
 #[test]
-fn the_whole_ring_is_one_range() {
+fn whole_ring_is_one_range() {
     let whole = RangeSet::from(TokenRange::whole(Token(77)));
     assert_eq!(whole.width(), TokenRange::RING_WIDTH);
     assert_eq!(whole.ranges().count(), 1);

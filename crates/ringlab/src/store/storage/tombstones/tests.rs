@@ -1,4 +1,4 @@
-//! Looking for tombstones part by part finds each once, and nothing else.
+//! Tests of tombstone scanning and purging.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -19,18 +19,18 @@ fn key(number: u16) -> Key {
     Key::new(&number.to_be_bytes()).unwrap()
 }
 
-fn cell(counter: u64, value: Option<Value>) -> Siblings {
-    let mut cell = Siblings::default();
+fn record(counter: u64, value: Option<Value>) -> Siblings {
+    let mut record = Siblings::default();
     let actor = Actor::default();
-    cell.write(Dot { actor, counter }, VersionVector::default(), value);
-    cell
+    record.write(Dot { actor, counter }, VersionVector::default(), value);
+    record
 }
 
-/// All tombstones, looked for in parts of so many cells.
-fn in_parts(storage: &Storage, cells: usize) -> Vec<(Key, Siblings)> {
+/// Collects all tombstones in steps of `budget` records.
+fn scan_in_steps(storage: &Storage, budget: usize) -> Vec<(Key, Siblings)> {
     let (mut all, mut from) = (Vec::new(), Token(0));
     loop {
-        let found = storage.tombstones(from, cells);
+        let found = storage.tombstones(from, budget);
         all.extend(found.cells);
         match found.until {
             Some(Token(u64::MAX)) | None => return all,
@@ -40,29 +40,31 @@ fn in_parts(storage: &Storage, cells: usize) -> Vec<(Key, Siblings)> {
 }
 
 #[test]
-fn parts_find_each_tombstone_once() {
+fn scan_finds_each_tombstone_once() {
     let writes = vec((0_u16..200, any::<bool>()), 0..80);
     holds(
-        "parts_find_each",
+        "scan_finds_each_tombstone_once",
         300,
         (writes, 1_usize..20),
-        |(writes, cells)| {
+        |(writes, budget)| {
             let mut storage = Storage::default();
             for (counter, &(number, is_deletion)) in writes.iter().enumerate() {
                 let value = (!is_deletion).then(|| Value::new(b"1").unwrap());
-                storage.join(&key(number), &cell(counter as u64 + 1, value));
+                storage.join(&key(number), &record(counter as u64 + 1, value));
             }
-            let is_tombstone = |cell: &Siblings| cell.values().next().is_none();
-            let all = storage.cells().filter(|(_, cell)| is_tombstone(cell));
-            let all: Vec<_> = all.map(|(key, cell)| (key.clone(), cell.clone())).collect();
-            prop_assert_eq!(in_parts(&storage, cells), all);
+            let is_tombstone = |record: &Siblings| record.values().next().is_none();
+            let all = storage.cells().filter(|(_, record)| is_tombstone(record));
+            let all: Vec<_> = all
+                .map(|(key, record)| (key.clone(), record.clone()))
+                .collect();
+            prop_assert_eq!(scan_in_steps(&storage, budget), all);
             Ok(())
         },
     );
 }
 
 #[test]
-fn a_tombstone_over_a_row_is_not_among_them() {
+fn scan_skips_tombstone_over_preloaded_row() {
     let mut builder = KeyspaceBuilder::new(1);
     builder.push(key(1).bytes(), 1, None).unwrap();
     let everything = RangeSet::from(TokenRange::whole(Token(0)));
@@ -79,9 +81,9 @@ fn a_tombstone_over_a_row_is_not_among_them() {
 }
 
 #[test]
-fn only_what_is_as_it_was_is_forgotten() {
+fn purges_only_unchanged_record() {
     let mut storage = Storage::default();
-    let (first, second) = (cell(1, None), cell(2, None));
+    let (first, second) = (record(1, None), record(2, None));
     storage.join(&key(1), &first);
     storage.join(&key(1), &second);
     assert!(!storage.forget(&key(1), &first));

@@ -1,4 +1,4 @@
-//! Writes a table, entry by entry in order. It knows not where they come from.
+//! Builds a table file from sorted entries.
 
 use crate::codec::write_bytes;
 use crate::ring::hash::Token;
@@ -6,14 +6,14 @@ use crate::store::storage::disk::Disk;
 
 use super::super::bloom::Bloom;
 use super::super::checksum::{Address, seal};
-use super::super::damage::LsmError;
+use super::super::error::LsmError;
 use super::super::settings::LsmSettings;
 use super::{Block, Footer, Table, encode_index, file_name, file_number};
 
-/// Bytes that the disk is given at a time.
+/// Buffer size at which finished blocks are appended to the file.
 const APPEND_BYTES: usize = 1 << 18;
 
-/// A table that is not whole yet.
+/// A table under construction.
 #[derive(Clone, Debug)]
 pub(crate) struct TableWriter {
     number: u64,
@@ -22,19 +22,20 @@ pub(crate) struct TableWriter {
     filter: Bloom,
     blocks: Vec<Block>,
     entries: u64,
-    erased: u64,
+    deletions: u64,
     stored_bytes: u64,
-    /// What the disk was not given: sealed blocks, then the one that grows.
+    /// Buffered output: finished blocks, followed by the current block.
     out: Vec<u8>,
-    /// Bytes that the disk was given.
+    /// Number of bytes appended to the file.
     written: u64,
-    /// Where in `out` the block begins that grows, and its tokens.
-    block: usize,
+    /// Offset of the current block in `out`.
+    block_start: usize,
+    /// The first and last token of the current block.
     tokens: Option<(Token, Token)>,
 }
 
 impl TableWriter {
-    /// A new table, for at most so many entries.
+    /// Creates a table file, sizing its Bloom filter for `entries_max` entries.
     pub(crate) fn create(
         disk: &mut impl Disk,
         number: u64,
@@ -50,16 +51,16 @@ impl TableWriter {
             filter: Bloom::new(entries_max, settings.filter_one_in),
             blocks: Vec::new(),
             entries: 0,
-            erased: 0,
+            deletions: 0,
             stored_bytes: 0,
             out: Vec::new(),
             written: 0,
-            block: 0,
+            block_start: 0,
             tokens: None,
         })
     }
 
-    /// Adds an entry after all others.
+    /// Appends an entry. The caller must add entries in ring order.
     pub(crate) fn add(
         &mut self,
         disk: &mut impl Disk,
@@ -71,20 +72,20 @@ impl TableWriter {
         write_bytes(&mut self.out, value);
         self.filter.insert(token);
         self.entries += 1;
-        self.erased += u64::from(value.is_empty());
+        self.deletions += u64::from(value.is_empty());
         self.stored_bytes += (key.len() + value.len()) as u64;
         let first = self.tokens.map_or(token, |tokens| tokens.0);
         self.tokens = Some((first, token));
-        if self.out.len() - self.block >= self.block_bytes {
+        if self.out.len() - self.block_start >= self.block_bytes {
             self.end_block();
         }
-        if self.block >= APPEND_BYTES {
+        if self.block_start >= APPEND_BYTES {
             self.write_out(disk)?;
         }
         Ok(())
     }
 
-    /// Writes what finds the entries, and syncs all of it.
+    /// Writes the index, filter and footer, and syncs the file.
     pub(crate) fn finish(mut self, disk: &mut impl Disk) -> Result<Table, LsmError> {
         self.end_block();
         let index_bytes = self.add_part(|writer, out| encode_index(&writer.blocks, out));
@@ -94,7 +95,7 @@ impl TableWriter {
                 index_bytes,
                 filter_bytes,
                 entries: writer.entries,
-                erased: writer.erased,
+                deletions: writer.deletions,
                 stored_bytes: writer.stored_bytes,
             };
             footer.encode(out);
@@ -106,14 +107,14 @@ impl TableWriter {
             name: self.name,
             bytes: self.written,
             entries: self.entries,
-            erased: self.erased,
+            deletions: self.deletions,
             stored_bytes: self.stored_bytes,
             blocks: self.blocks,
             filter: self.filter,
         })
     }
 
-    /// The name of its file.
+    /// Returns the file name.
     pub(crate) fn name(&self) -> &str {
         &self.name
     }
@@ -122,25 +123,25 @@ impl TableWriter {
         let Some((first, last)) = self.tokens.take() else {
             return;
         };
-        let bytes = self.seal_from(self.block);
+        let bytes = self.seal_from(self.block_start);
         self.blocks.push(Block {
             first,
             last,
-            offset: self.written + self.block as u64,
-            // A block ends once it is long enough: one record over that at most.
+            offset: self.written + self.block_start as u64,
+            // The cast is safe: a block exceeds its target size by at most one record.
             bytes: bytes as u32,
         });
-        self.block = self.out.len();
+        self.block_start = self.out.len();
     }
 
-    /// Adds a sealed part; how long it is.
+    /// Appends a part with its checksum, and returns their combined length.
     fn add_part(&mut self, encode: impl FnOnce(&Self, &mut Vec<u8>)) -> u64 {
         let mut out = std::mem::take(&mut self.out);
         let from = out.len();
         encode(self, &mut out);
         self.out = out;
         let bytes = self.seal_from(from);
-        self.block = self.out.len();
+        self.block_start = self.out.len();
         bytes
     }
 
@@ -153,12 +154,12 @@ impl TableWriter {
         (self.out.len() - from) as u64
     }
 
-    /// Gives the disk the sealed blocks.
+    /// Appends the finished blocks to the file.
     fn write_out(&mut self, disk: &mut impl Disk) -> Result<(), LsmError> {
-        disk.append(&self.name, &self.out[..self.block])?;
-        self.written += self.block as u64;
-        self.out.drain(..self.block);
-        self.block = 0;
+        disk.append(&self.name, &self.out[..self.block_start])?;
+        self.written += self.block_start as u64;
+        self.out.drain(..self.block_start);
+        self.block_start = 0;
         Ok(())
     }
 }
