@@ -15,6 +15,7 @@ mod infallible;
 mod load;
 mod lsm;
 mod memory;
+mod preloaded;
 mod ranges;
 mod tombstones;
 
@@ -25,10 +26,11 @@ use std::sync::Arc;
 use crate::keyspace::{Keyspace, Load};
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
-use crate::store::model::pair::{Key, Value};
-use crate::store::model::version::{Dot, Siblings};
+use crate::store::model::pair::Key;
+use crate::store::model::version::Siblings;
 
 use load::load_of;
+use preloaded::{PreloadedRow, PreloadedRows};
 
 pub use batch::Batch;
 pub use engine::{Cells, Stats, Ticket, Work};
@@ -60,18 +62,12 @@ pub use tombstones::Tombstones;
 /// ```
 #[derive(Clone, Debug, Default)]
 pub struct Storage<C = MemoryCells> {
-    /// Rows that may be held.
-    keyspace: Option<Arc<Keyspace>>,
-    /// The ranges whose rows are held.
-    held: RangeSet,
+    preloaded: PreloadedRows,
     /// Stores the written records.
     engine: C,
     /// Total load, updated on every change.
     load: Load,
 }
-
-/// A row of a population.
-type Row<'a> = (&'a Keyspace, u32);
 
 impl<C: Cells> Storage<C> {
     /// Wraps `engine` and counts its records. No preloaded rows are held. O(records).
@@ -89,8 +85,7 @@ impl<C: Cells> Storage<C> {
     /// [`recount`](Self::recount) to initialize the load.
     pub fn uncounted(engine: C) -> Self {
         Self {
-            keyspace: None,
-            held: RangeSet::default(),
+            preloaded: PreloadedRows::default(),
             engine,
             load: Load::default(),
         }
@@ -106,8 +101,8 @@ impl<C: Cells> Storage<C> {
         Ok(match self.engine.get(key)? {
             Some(record) => self.with_row(key, &record).into_owned(),
             None => {
-                let row = self.row(key);
-                row.map_or_else(Siblings::default, |(keyspace, row)| row_cell(keyspace, row))
+                let row = self.preloaded.row(key);
+                row.map_or_else(Siblings::default, PreloadedRow::to_record)
             }
         })
     }
@@ -121,7 +116,7 @@ impl<C: Cells> Storage<C> {
     /// Returns any error from [`Cells::get`] or [`Cells::put`].
     pub fn try_join(&mut self, key: &Key, siblings: &Siblings) -> Result<Ticket, C::Error> {
         let before = self.engine.get(key)?;
-        let row = self.row(key);
+        let row = self.preloaded.row(key);
         let load_before = load_of(key, row, before.as_deref());
         let joined = match before {
             Some(record) => {
@@ -149,19 +144,14 @@ impl<C: Cells> Storage<C> {
         keyspace: &Arc<Keyspace>,
         ranges: &RangeSet,
     ) -> Result<(), C::Error> {
-        let shared = self.keyspace.get_or_insert_with(|| keyspace.clone());
-        debug_assert!(
-            Arc::ptr_eq(shared, keyspace),
-            "a cluster has only one dataset"
-        );
-        let new = ranges.difference(&self.held);
+        self.preloaded.attach(keyspace);
+        let new = ranges.difference(self.preloaded.held());
         let before = self.load_within(&new)?;
-        let holding = self.held.union(&new);
-        let held = std::mem::replace(&mut self.held, holding);
+        self.preloaded.hold(&new);
         match self.load_within(&new) {
             Ok(after) => self.load = self.load + after - before,
             Err(error) => {
-                self.held = held;
+                self.preloaded.release(&new);
                 return Err(error);
             }
         }
@@ -185,20 +175,20 @@ impl<C: Cells> Storage<C> {
             return Err(error);
         }
         self.load -= released;
-        self.held = self.held.difference(ranges);
+        self.preloaded.release(ranges);
         Ok(released)
     }
 
     /// Returns the ranges in which this replica holds preloaded rows.
     #[must_use]
     pub const fn held(&self) -> &RangeSet {
-        &self.held
+        self.preloaded.held()
     }
 
     /// Returns the preloaded dataset, if there is one.
     #[must_use]
     pub const fn keyspace(&self) -> Option<&Arc<Keyspace>> {
-        self.keyspace.as_ref()
+        self.preloaded.keyspace()
     }
 
     /// Calls `visitor` on each written record in `range`, in ascending token order, until it
@@ -242,42 +232,8 @@ impl<C: Cells> Storage<C> {
 
     /// Merges `record` with the preloaded row of `key`, if there is one.
     pub(crate) fn with_row<'a>(&self, key: &Key, record: &'a Siblings) -> Cow<'a, Siblings> {
-        if self.rows().is_some() && !record.knows(Dot::LOADED) {
-            whole(self.row(key), record)
-        } else {
-            Cow::Borrowed(record)
-        }
+        self.preloaded.merge(key, record)
     }
-
-    /// The population, where it has any rows.
-    fn rows(&self) -> Option<&Keyspace> {
-        let keyspace = self.keyspace.as_deref();
-        keyspace.filter(|keyspace| !keyspace.is_empty())
-    }
-
-    fn row(&self, key: &Key) -> Option<Row<'_>> {
-        let keyspace = self.rows()?;
-        if !self.held.contains(key.token()) {
-            return None;
-        }
-        Some((keyspace, keyspace.row_at(key.token(), key.bytes())?))
-    }
-}
-
-/// What a key holds that has this row and this cell: the join of both.
-fn whole<'a>(row: Option<Row<'_>>, record: &'a Siblings) -> Cow<'a, Siblings> {
-    let Some((keyspace, row)) = row.filter(|_| !record.knows(Dot::LOADED)) else {
-        return Cow::Borrowed(record);
-    };
-    let mut whole = record.clone();
-    whole.join(&row_cell(keyspace, row));
-    Cow::Owned(whole)
-}
-
-fn row_cell(keyspace: &Keyspace, row: u32) -> Siblings {
-    let value = Value::new(&keyspace.value(row))
-        .unwrap_or_else(|_| unreachable!("a row's value is a number in decimal"));
-    Siblings::loaded(value)
 }
 
 #[cfg(test)]

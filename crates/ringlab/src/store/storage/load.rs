@@ -2,13 +2,14 @@
 
 use std::ops::ControlFlow;
 
-use crate::keyspace::{Keyspace, Load};
+use crate::keyspace::Load;
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
-use crate::store::model::version::{Dot, Siblings};
+use crate::store::model::version::Siblings;
 
-use super::{Cells, RangeSet, Row, Storage, whole};
+use super::preloaded::PreloadedRow;
+use super::{Cells, RangeSet, Storage};
 
 impl<C: Cells> Storage<C> {
     /// Returns the total load: the keys that have a value, the request counts of the preloaded
@@ -34,14 +35,10 @@ impl<C: Cells> Storage<C> {
     ///
     /// Returns any error from [`Cells::visit`].
     pub fn try_load_in(&self, range: TokenRange) -> Result<Load, C::Error> {
-        let mut load = Load::default();
-        if let Some(keyspace) = &self.keyspace {
-            let held = self.held.within(range);
-            load = held.ranges().map(|range| keyspace.load(range)).sum();
-        }
+        let mut load = self.preloaded.load_in(range);
         self.engine.visit(range, &mut |key, record| {
             // Replace the row's load, counted above, with that of the merged record.
-            let row = self.row(key);
+            let row = self.preloaded.row(key);
             load += load_of(key, row, Some(record));
             load -= load_of(key, row, None);
             ControlFlow::Continue(())
@@ -83,57 +80,37 @@ impl<C: Cells> Storage<C> {
     /// Returns the load of `key`, which is zero if it has no value.
     pub(super) fn load_of(&self, key: &Key) -> Result<Load, C::Error> {
         let record = self.engine.get(key)?;
-        Ok(load_of(key, self.row(key), record.as_deref()))
+        Ok(load_of(key, self.preloaded.row(key), record.as_deref()))
     }
 
     /// Returns the token at which `range` reaches `keys` rows or `keys` records, whichever comes
     /// first. Returns `None` if it has fewer of both.
     fn token_after(&self, range: TokenRange, keys: u64) -> Result<Option<Token>, C::Error> {
-        let (mut record, mut remaining) = (None, keys);
+        let (mut record_limit, mut remaining) = (None, keys);
         self.engine.visit(range, &mut |key, _| {
             remaining -= 1;
             if remaining > 0 {
                 return ControlFlow::Continue(());
             }
-            record = Some(key.token());
+            record_limit = Some(key.token());
             ControlFlow::Break(())
         })?;
         let index = usize::try_from(keys - 1).unwrap_or(usize::MAX);
-        let row = self.keyspace.as_ref().and_then(|keyspace| {
-            let held = self.held.within(range);
-            let runs = held.ranges().flat_map(|range| keyspace.rows(range).runs());
-            // Passes over whole runs: not one step a row.
-            let row = runs.flatten().nth(index);
-            row.map(|row| keyspace.token(row))
-        });
-        Ok(record.into_iter().chain(row).min())
+        let row_limit = self.preloaded.nth_token(range, index);
+        Ok(record_limit.into_iter().chain(row_limit).min())
     }
 }
 
 /// Computes the load of a key from its preloaded row and its written record.
-pub(super) fn load_of(key: &Key, row: Option<Row<'_>>, record: Option<&Siblings>) -> Load {
-    let row_load = row.map_or(Load::default(), |(keyspace, row)| keyspace.load_of(row));
-    let Some(record) = record else {
-        return row_load;
-    };
-    let whole = whole(row, record);
-    if whole.values().next().is_none() {
-        return Load::default();
+pub(super) fn load_of(key: &Key, row: Option<PreloadedRow<'_>>, record: Option<&Siblings>) -> Load {
+    match (row, record) {
+        (Some(row), Some(record)) => row.merged_load(key, record),
+        (Some(row), None) => row.load(),
+        (None, Some(record)) if record.values().next().is_some() => Load {
+            keys: 1,
+            requests: 0,
+            bytes: key.bytes().len() as u64 + record.bytes(),
+        },
+        (None, _) => Load::default(),
     }
-    let mut versions = whole.versions().iter();
-    let has_row = versions.any(|version| version.dot == Dot::LOADED);
-    let mut bytes = key.bytes().len() as u64 + whole.bytes();
-    if has_row && let Some((keyspace, at)) = row {
-        // The key file may declare a size that differs from the size of the row's value.
-        bytes = bytes + row_load.bytes - row_value_bytes(keyspace, at) - key.bytes().len() as u64;
-    }
-    Load {
-        keys: 1,
-        requests: row_load.requests,
-        bytes,
-    }
-}
-
-fn row_value_bytes(keyspace: &Keyspace, row: u32) -> u64 {
-    keyspace.value(row).len() as u64
 }

@@ -13,7 +13,8 @@ use super::*;
 use crate::keyspace::KeyspaceBuilder;
 use crate::property::{holds, is_broken};
 use crate::ring::NodeId;
-use crate::store::model::version::{Actor, VersionVector};
+use crate::store::model::pair::Value;
+use crate::store::model::version::{Actor, Dot, VersionVector};
 use crate::store::storage::disk::MemoryDisk;
 
 /// Number of preloaded keys. The tests use as many keys again that have no preloaded row.
@@ -236,7 +237,7 @@ fn detects_double_counted_rows() {
             // Inject the bug: count a row in addition to the record that shadows it.
             let rows = model.written.keys().map(|key| {
                 let storage = &model.storage;
-                load_of(key, storage.row(key), None)
+                load_of(key, storage.preloaded.row(key), None)
             });
             model.storage.load += rows.sum();
             check_model(&model)?;

@@ -41,7 +41,7 @@ impl<C: Cells> Storage<C> {
             if found.until.is_some_and(|until| key.token() > until) {
                 return ControlFlow::Break(());
             }
-            if record.values().next().is_none() && self.row(key).is_none() {
+            if record.values().next().is_none() && self.preloaded.row(key).is_none() {
                 found.cells.push((key.clone(), record.clone()));
             }
             remaining = remaining.saturating_sub(1 + (record.bytes() >> 10) as usize);

@@ -51,14 +51,14 @@ impl Log {
     /// none.
     pub(crate) fn create(
         disk: &mut impl Disk,
-        family: Family,
+        format: Family,
         number: u64,
         previous: u64,
     ) -> Result<Self, DiskError> {
-        let name = family.file_name(number);
+        let name = format.file_name(number);
         disk.create(&name)?;
         let mut log = Self {
-            family,
+            family: format,
             number,
             name,
             written: 0,

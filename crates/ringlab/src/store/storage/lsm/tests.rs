@@ -111,7 +111,7 @@ fn work_respects_budget_and_compacts() {
 }
 
 #[test]
-fn abandon_deletes_partial_table() {
+fn abort_deletes_partial_table() {
     let mut lsm = Lsm::open(MemoryDisk::default(), LOG_ONLY).unwrap();
     write(&mut lsm, 0..20);
     lsm.freeze().unwrap();

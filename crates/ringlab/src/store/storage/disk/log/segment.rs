@@ -39,14 +39,14 @@ pub(crate) struct Reading {
 
 impl Segment {
     /// Reads and parses a segment file.
-    pub(crate) fn read(disk: &impl Disk, family: Family, number: u64) -> Result<Self, DiskError> {
-        let bytes = disk.read_all(&family.file_name(number))?;
+    pub(crate) fn read(disk: &impl Disk, format: Family, number: u64) -> Result<Self, DiskError> {
+        let bytes = disk.read_all(&format.file_name(number))?;
         let (mut records, mut gaps) = (Vec::new(), Vec::new());
         let mut at = 0;
         while at < bytes.len() {
             // After an unreadable record, search byte by byte for its copy or the next record. This
             // is safe because a checksum is valid only for its own address.
-            let record = |offset, position| parse_record(&bytes, family, number, offset, position);
+            let record = |offset, position| parse_record(&bytes, format, number, offset, position);
             let mut positions = at..bytes.len();
             let next = positions
                 .find_map(|position| record(position, position).or_else(|| record(at, position)));
@@ -57,11 +57,11 @@ impl Segment {
                 let length = HEADER_BYTES + record.payload.len();
                 let end = record.offset as usize + length;
                 records.push(record);
-                end + if family.twice { length } else { 0 }
+                end + if format.twice { length } else { 0 }
             });
         }
         Ok(Self {
-            family,
+            family: format,
             number,
             bytes,
             records,
@@ -93,19 +93,19 @@ impl Segment {
     /// Classifies unreadable regions as corrupt or torn, given that `synced` bytes were durable.
     pub(crate) fn reading(&self, synced: u64) -> Reading {
         let torn = self.gaps.iter().copied().find(|&gap| gap >= synced);
-        let mut damaged: Vec<u64> = self
+        let mut corrupt: Vec<u64> = self
             .gaps
             .iter()
             .copied()
             .filter(|&gap| gap < synced)
             .collect();
         if self.len() < synced {
-            damaged.push(self.len());
+            corrupt.push(self.len());
         }
         let before = |record: &Record| torn.is_none_or(|torn| record.offset < torn);
         Reading {
             records: self.records.iter().filter(|record| before(record)).count(),
-            damaged,
+            damaged: corrupt,
             torn,
         }
     }
@@ -137,7 +137,7 @@ impl Segment {
 /// either the record itself or the copy directly after it.
 fn parse_record(
     bytes: &[u8],
-    family: Family,
+    format: Family,
     number: u64,
     offset: usize,
     position: usize,
@@ -154,7 +154,7 @@ fn parse_record(
     }
     let payload = position + HEADER_BYTES..position + HEADER_BYTES + length;
     let offset = offset as u64;
-    let address = family.address(number, offset);
+    let address = format.address(number, offset);
     let sum = checksum(address, &bytes[position + CHECKSUM_BYTES..payload.end]);
     (header[..CHECKSUM_BYTES] == sum.to_le_bytes()).then_some(Record {
         offset,
