@@ -1,6 +1,4 @@
-//! What was asked for: the command line as a task, and the help text.
-//!
-//! Knows the names of the steps, not what they do.
+//! Command-line parsing and the help text.
 
 use std::ffi::OsString;
 use std::fmt::Write as _;
@@ -10,31 +8,28 @@ use lexopt::{Arg, Parser};
 use crate::checks::{STEPS, Step};
 use crate::process::Failure;
 
-/// What one call of `cargo xtask` does.
+/// The task selected on the command line.
 #[derive(Debug)]
 pub(crate) enum Task {
-    /// Tell every task.
+    /// Print the help text.
     Help,
-    /// Serve the page while it is worked on; the words are handed on to `trunk serve`.
+    /// Serve the dashboard, passing the arguments to `trunk serve`.
     Serve { trunk: Vec<OsString> },
-    /// Run these steps and add up what they count.
+    /// Run test steps and total their results.
     Check { steps: Vec<&'static Step> },
-    /// Measure; `page` is that of the page alone, other words go to that of the core alone.
+    /// Run benchmarks.
     Bench { rest: Vec<OsString> },
-    /// Run seeds of the simulator; the words say which.
+    /// Run the simulator.
     Sim { rest: Vec<OsString> },
-    /// Look for inputs that break something; the words say where and for how long.
+    /// Run fuzz targets.
     Fuzz { rest: Vec<OsString> },
-    /// Hold the crate's interface against an earlier one; the word says which.
+    /// Compare the public API with an earlier revision.
     Semver { rest: Vec<OsString> },
-    /// Install what the steps need, without running them.
+    /// Install the tools that the test steps need.
     Setup,
 }
 
-/// Reads a command line.
-///
-/// # Errors
-/// An unknown task, step or option: the sentence names it.
+/// Parses the command line, rejecting unknown tasks, steps and options.
 pub(crate) fn parse(mut parser: Parser) -> Result<Task, Failure> {
     let Some(first) = parser.next().map_err(usage)? else {
         return Ok(Task::Help);
@@ -72,33 +67,38 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Task, Failure> {
     }
 }
 
-/// The text of `cargo xtask --help`.
+/// Returns the text of `cargo xtask --help`.
 pub(crate) fn help() -> String {
     let mut text = String::from(
-        "Every development task of Ringlab.
+        "Ringlab development tasks.
 
-cargo xtask serve [trunk's options]   install what is missing, serve the page, print its address
-cargo xtask test                      every step below, then one line: N passed, N failed
-cargo xtask test --quick              the steps marked *: no browser, no Node
-cargo xtask test STEP...              these steps only
-cargo xtask STEP                      one step
-cargo xtask bench [npm | page | crowd | words]   measure, print tables, write JSON under target/bench/
-cargo xtask sim --seeds A..B          try to break the store: faults and users made from each seed
-cargo xtask sim --seed S              tell all that happens in one; --keep 3,7-9 leaves steps out
-cargo xtask sim --check FILE          judge the history that --seed S --export FILE wrote, alone
-cargo xtask sim --minutes M           as many as fit; --until-failure stops at the first, --trained
-                                      builds for three minutes and then runs a sixth faster
-cargo xtask fuzz [TARGET...]          look for texts and files that break a reader; --minutes M each
-cargo xtask semver REVISION           what those who use the crate since then must change, if anything
-cargo xtask setup                     install what the steps need, run none of them
+Usage: cargo xtask TASK
+
+  serve [TRUNK OPTIONS]   Install missing tools and serve the dashboard
+  test                    Run every step below and print `N passed, N failed`
+  test --quick            Run the steps marked *, which need neither Node nor a browser
+  [test] STEP...          Run only the named steps
+  bench [NAME] [OPTIONS]  Run benchmarks and write JSON to target/bench/. NAME is one of
+                          ring, placement, keyspace, storage, comparison, npm, page, crowd
+  sim --seeds A..B        Simulate random faults for each seed and check the invariants
+      --minutes M           Stop after M minutes
+      --until-failure       Stop at the first violation
+      --trained             Use a profile-guided build, for long campaigns
+  sim --seed S            Replay one seed and print its trace
+      --keep 3,7-9          Run only these steps of its script
+      --export FILE         Write its operation history
+  sim --check FILE        Check an exported history
+  fuzz [TARGET...]        Fuzz the parsers; --minutes M sets the time per target
+  semver [REVISION]       Check the public Rust API against the last release, or REVISION
+  setup                   Install the tools that the steps need
 
 Steps:
 ",
     );
     for step in STEPS {
         let mark = if step.quick { '*' } else { ' ' };
-        writeln!(text, "  {:<10} {mark} {}", step.name, step.about)
-            .expect("a String takes every write");
+        writeln!(text, "  {:<12} {mark} {}", step.name, step.about)
+            .expect("writing to a String cannot fail");
     }
     text
 }
@@ -117,7 +117,7 @@ fn parse_test(mut parser: Parser, mut steps: Vec<&'static Step>) -> Result<Task,
         steps = STEPS.iter().filter(|step| step.quick || !quick).collect();
     } else if quick {
         return Err(Failure::Usage(
-            "--quick chooses the steps itself: name none".into(),
+            "--quick cannot be combined with step names".into(),
         ));
     }
     Ok(Task::Check { steps })
@@ -126,7 +126,7 @@ fn parse_test(mut parser: Parser, mut steps: Vec<&'static Step>) -> Result<Task,
 fn step(name: &str) -> Result<&'static Step, Failure> {
     STEPS.iter().find(|step| step.name == name).ok_or_else(|| {
         Failure::Usage(format!(
-            "no task or step `{name}`; `cargo xtask --help` tells them all"
+            "unknown task or step `{name}`; see `cargo xtask --help`"
         ))
     })
 }
@@ -136,7 +136,7 @@ fn rest(parser: &mut Parser) -> Result<Vec<OsString>, Failure> {
 }
 
 fn usage(error: lexopt::Error) -> Failure {
-    Failure::Usage(format!("{error}; `cargo xtask --help` tells the tasks"))
+    Failure::Usage(format!("{error}; see `cargo xtask --help`"))
 }
 
 #[cfg(test)]

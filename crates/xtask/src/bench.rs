@@ -1,7 +1,5 @@
-//! The benchmarks: of the core on this machine, of the npm package in Node, of the page in headless
-//! Chromium and of the simulator.
-//!
-//! Does not know what they measure: each prints its own table and writes its own JSON.
+//! Launches the core, npm, dashboard and simulator benchmarks. Each prints its own tables and
+//! writes its own JSON.
 
 mod crowd;
 
@@ -14,39 +12,39 @@ use crate::{browser, checks, node, tools};
 
 const CORE: &str = "crates/ringlab-bench/Cargo.toml";
 
-/// What runs a benchmark that is not the core's, by the word that asks for it alone.
+/// The name and launcher of a benchmark outside `ringlab-bench`.
 type Bench = (&'static str, fn(&Checkout) -> Result<(), Failure>);
 const OTHERS: [Bench; 3] = [("npm", npm), ("page", page), ("crowd", crowd::run)];
 
-/// Runs all without `words`, one of [`OTHERS`] with its word, and else that of the core, which the
-/// words go to.
-pub(crate) fn run(checkout: &Checkout, words: &[OsString]) -> Result<(), Failure> {
+/// Runs the benchmark named in `args`, or all of them if `args` is empty. Arguments that name none
+/// of [`OTHERS`] are passed to `ringlab-bench`.
+pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure> {
     let results = checkout.path("target/bench");
     fs::create_dir_all(&results).map_err(|error| Failure::File {
         path: results.clone(),
         error,
     })?;
-    let is_asked = |word: &str| words == [word];
-    if !OTHERS.iter().any(|(word, _)| is_asked(word)) {
-        core(checkout, words)?;
+    let is_selected = |name: &str| args == [name];
+    if !OTHERS.iter().any(|(name, _)| is_selected(name)) {
+        core(checkout, args)?;
     }
-    for (word, run) in OTHERS {
-        if words.is_empty() || is_asked(word) {
+    for (name, run) in OTHERS {
+        if args.is_empty() || is_selected(name) {
             run(checkout)?;
         }
     }
-    println!("JSON of this run: {}", results.display());
+    println!("Results are in {}", results.display());
     Ok(())
 }
 
-fn core(checkout: &Checkout, words: &[OsString]) -> Result<(), Failure> {
+fn core(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure> {
     process::run(
         checkout
             .cargo()
             .args(["run", "--release", "--manifest-path", CORE, "--target-dir"])
             .arg(checkout.path("target"))
             .arg("--")
-            .args(words),
+            .args(args),
     )
 }
 

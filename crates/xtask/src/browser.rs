@@ -1,6 +1,4 @@
-//! A Chromium and its driver: found, or installed where Debian's packages are at hand.
-//!
-//! Does not know which tests want them.
+//! Finds Chromium and its driver, installing them on Debian and Ubuntu if necessary.
 
 use std::env;
 use std::fs;
@@ -10,14 +8,14 @@ use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::tools::installing;
 
-/// A browser, its driver, and the settings that wasm-bindgen's test runner hands to the driver.
+/// Paths to the browser, its driver and the WebDriver settings for wasm-bindgen's test runner.
 pub(crate) struct Browser {
     pub(crate) chromium: PathBuf,
     pub(crate) driver: PathBuf,
     pub(crate) settings: PathBuf,
 }
 
-/// Names on PATH, then the places where installers put it.
+/// Executable names to look up on `PATH`, followed by common install locations.
 const CHROMIUM: [&str; 8] = [
     "chromium",
     "google-chrome",
@@ -34,8 +32,8 @@ const DRIVER: [&str; 3] = [
     "/usr/lib/chromium-browser/chromedriver",
 ];
 
-/// Without these a browser of a test asks the network for updates and fails where there is none.
-const QUIET: [&str; 6] = [
+/// Flags that disable background network requests, which fail on an offline machine.
+const OFFLINE_FLAGS: [&str; 6] = [
     "disable-gpu",
     "disable-quic",
     "no-first-run",
@@ -44,11 +42,9 @@ const QUIET: [&str; 6] = [
     "disable-sync",
 ];
 
-/// The browser to test with: CHROME and CHROMEDRIVER from the environment, else the usual places,
-/// else Debian's packages.
+/// Returns the test browser.
 ///
-/// # Errors
-/// One line that says what to install.
+/// Tries `CHROME` and `CHROMEDRIVER`, then the usual locations, then the system's packages.
 pub(crate) fn browser(checkout: &Checkout) -> Result<Browser, Failure> {
     let (chromium, driver) = match find_both(checkout) {
         Some(both) => both,
@@ -72,32 +68,34 @@ fn find_both(checkout: &Checkout) -> Option<(PathBuf, PathBuf)> {
     Some((chromium, driver))
 }
 
-fn find(checkout: &Checkout, variable: &str, places: &[&str]) -> Option<PathBuf> {
-    let told = env::var_os(variable)
+fn find(checkout: &Checkout, variable: &str, candidates: &[&str]) -> Option<PathBuf> {
+    let configured = env::var_os(variable)
         .map(PathBuf::from)
         .filter(|path| path.is_file());
-    told.or_else(|| {
-        places.iter().find_map(|place| match Path::new(place) {
-            path if place.contains('/') => path.is_file().then(|| path.to_path_buf()),
-            _ => checkout.find(place),
-        })
+    configured.or_else(|| {
+        candidates
+            .iter()
+            .find_map(|candidate| match Path::new(candidate) {
+                path if candidate.contains('/') => path.is_file().then(|| path.to_path_buf()),
+                _ => checkout.find(candidate),
+            })
     })
 }
 
 fn install(checkout: &Checkout) -> Result<(), Failure> {
     let release = fs::read_to_string("/etc/os-release").unwrap_or_default();
-    let packages = packages_of(&release).ok_or_else(missing)?;
-    let prefix: &[&str] = match process::answer(checkout.command("id").arg("-u")).as_deref() {
+    let packages = packages_for(&release).ok_or_else(missing)?;
+    let prefix: &[&str] = match process::stdout(checkout.command("id").arg("-u")).as_deref() {
         Some("0") => &["apt-get"],
         _ if checkout.find("sudo").is_some() => &["sudo", "apt-get"],
         _ => return Err(missing()),
     };
-    let apt = |words: &[&str]| {
+    let apt = |args: &[&str]| {
         process::run(
             checkout
                 .command(prefix[0])
                 .args(&prefix[1..])
-                .args(words)
+                .args(args)
                 .env("DEBIAN_FRONTEND", "noninteractive"),
         )
     };
@@ -114,8 +112,8 @@ fn install(checkout: &Checkout) -> Result<(), Failure> {
     })
 }
 
-/// The packages of browser and driver on the system that /etc/os-release tells of.
-fn packages_of(release: &str) -> Option<[&'static str; 2]> {
+/// Returns the browser and driver packages for the given contents of `/etc/os-release`.
+fn packages_for(release: &str) -> Option<[&'static str; 2]> {
     let field = |name: &str| {
         release
             .lines()
@@ -135,21 +133,24 @@ fn packages_of(release: &str) -> Option<[&'static str; 2]> {
 
 fn missing() -> Failure {
     Failure::Missing(
-        "Chromium or Chrome and its chromedriver are needed: install both, or name them in the \
-         variables CHROME and CHROMEDRIVER"
+        "Chromium (or Chrome) and chromedriver were not found: install both, or set CHROME and \
+         CHROMEDRIVER to their paths"
             .into(),
     )
 }
 
-/// The runner adds headless mode by itself.
+/// Writes the WebDriver settings. The test runner adds the headless flag itself.
 fn write_settings(path: &Path, chromium: &Path) -> Result<(), Failure> {
-    let flags: Vec<String> = QUIET.iter().map(|flag| format!("{flag:?}")).collect();
+    let flags: Vec<String> = OFFLINE_FLAGS
+        .iter()
+        .map(|flag| format!("{flag:?}"))
+        .collect();
     let text = format!(
         "{{ \"goog:chromeOptions\": {{ \"binary\": {:?}, \"args\": [{}] }} }}\n",
         chromium.display().to_string(),
         flags.join(", ")
     );
-    let folder = path.parent().expect("the settings lie in target/");
+    let folder = path.parent().expect("the settings file is in target/");
     fs::create_dir_all(folder)
         .and_then(|()| fs::write(path, text))
         .map_err(|error| Failure::File {
@@ -160,24 +161,24 @@ fn write_settings(path: &Path, chromium: &Path) -> Result<(), Failure> {
 
 #[cfg(test)]
 mod tests {
-    use super::packages_of;
+    use super::packages_for;
 
     #[test]
-    fn debian_and_ubuntu_name_their_packages_differently() {
+    fn selects_packages_by_distribution() {
         let debian = "PRETTY_NAME=\"Debian GNU/Linux 12\"\nID=debian\n";
         let ubuntu = "ID=ubuntu\nID_LIKE=debian\n";
         let mint = "ID=linuxmint\nID_LIKE=\"ubuntu debian\"\n";
         let fedora = "ID=fedora\n";
-        assert_eq!(packages_of(debian), Some(["chromium", "chromium-driver"]));
+        assert_eq!(packages_for(debian), Some(["chromium", "chromium-driver"]));
         assert_eq!(
-            packages_of(ubuntu),
+            packages_for(ubuntu),
             Some(["chromium-browser", "chromium-chromedriver"])
         );
         assert_eq!(
-            packages_of(mint),
+            packages_for(mint),
             Some(["chromium-browser", "chromium-chromedriver"])
         );
-        assert_eq!(packages_of(fedora), None);
-        assert_eq!(packages_of(""), None);
+        assert_eq!(packages_for(fedora), None);
+        assert_eq!(packages_for(""), None);
     }
 }

@@ -1,27 +1,25 @@
-//! Where this repository lies, and commands that run in it with the pinned tools first on PATH.
-//!
-//! Does not know which tools those are.
+//! Locates the repository and creates commands that run in it with the pinned tools on `PATH`.
 
 use std::env;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// The repository that this xtask runs for.
+/// The repository that xtask operates on.
 pub(crate) struct Checkout {
     root: PathBuf,
 }
 
 impl Checkout {
-    pub(crate) fn here() -> Checkout {
-        // A checkout that was copied with its target/ has an xtask that was built elsewhere: what cargo
-        // says at run time wins.
-        let now = env::var_os("CARGO_MANIFEST_DIR");
-        let xtask = now.unwrap_or_else(|| env!("CARGO_MANIFEST_DIR").into());
+    pub(crate) fn locate() -> Checkout {
+        // Prefer the runtime value: a checkout copied with its target/ has an xtask built
+        // elsewhere.
+        let runtime_dir = env::var_os("CARGO_MANIFEST_DIR");
+        let xtask = runtime_dir.unwrap_or_else(|| env!("CARGO_MANIFEST_DIR").into());
         let root = Path::new(&xtask)
             .ancestors()
             .nth(2)
-            .expect("xtask lies two folders below the root");
+            .expect("xtask is two directories below the root");
         Checkout {
             root: root.to_path_buf(),
         }
@@ -35,12 +33,12 @@ impl Checkout {
         self.root.join(relative)
     }
 
-    /// Where pinned tools are installed, apart from the user's own.
+    /// Returns the directory that pinned tools are installed in.
     pub(crate) fn tools(&self) -> PathBuf {
         self.path("target/tools")
     }
 
-    /// A command in the root of the repository, with the pinned tools before the user's.
+    /// Creates a command that runs in the repository root, with the pinned tools first on `PATH`.
     pub(crate) fn command(&self, program: impl AsRef<OsStr>) -> Command {
         let mut command = Command::new(program);
         command
@@ -49,12 +47,12 @@ impl Checkout {
         command
     }
 
-    /// Cargo, the very one that runs this xtask.
+    /// Creates a command for the same cargo that launched xtask.
     pub(crate) fn cargo(&self) -> Command {
         self.command(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
     }
 
-    /// The file that `program` stands for on the search path of `command`.
+    /// Looks up `program` on the `PATH` used by [`Self::command`].
     pub(crate) fn find(&self, program: &str) -> Option<PathBuf> {
         let name = format!("{program}{}", env::consts::EXE_SUFFIX);
         env::split_paths(&self.search_path())
@@ -63,9 +61,9 @@ impl Checkout {
     }
 
     fn search_path(&self) -> OsString {
-        let ours = [self.tools().join("bin"), self.path("node_modules/.bin")];
-        let theirs = env::var_os("PATH").unwrap_or_default();
-        env::join_paths(ours.into_iter().chain(env::split_paths(&theirs)))
-            .expect("folders taken from PATH hold no separator, and neither does the root")
+        let pinned = [self.tools().join("bin"), self.path("node_modules/.bin")];
+        let inherited = env::var_os("PATH").unwrap_or_default();
+        env::join_paths(pinned.into_iter().chain(env::split_paths(&inherited)))
+            .expect("the repository path contains no PATH separator")
     }
 }

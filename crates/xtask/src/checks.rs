@@ -153,7 +153,7 @@ pub(crate) fn setup(checkout: &Checkout) -> Result<(), Failure> {
     browser::browser(checkout).map(|_| ())
 }
 
-/// The words after the numbers keep it from being taken for the closing line.
+/// The args after the numbers keep it from being taken for the closing line.
 fn summary(step: &Step, took: Duration, tally: Tally) -> String {
     format!(
         "-- {:<10} {:>6.1} s   {tally}",
@@ -166,8 +166,8 @@ fn fmt(checkout: &Checkout) -> Result<Tally, Failure> {
     let mut clean = true;
     for manifest in ["Cargo.toml", TOOLS_CRATE, BENCH_CRATE] {
         if checkout.path(manifest).is_file() {
-            let words = ["fmt", "--all", "--check", "--manifest-path", manifest];
-            clean &= check(checkout.cargo().args(words)).passed == 1;
+            let args = ["fmt", "--all", "--check", "--manifest-path", manifest];
+            clean &= check(checkout.cargo().args(args)).passed == 1;
         }
     }
     if !clean {
@@ -197,24 +197,24 @@ fn native(checkout: &Checkout) -> Result<Tally, Failure> {
 }
 
 fn package(checkout: &Checkout) -> Result<Tally, Failure> {
-    let words = ["doc", "--workspace", "--no-deps"];
+    let args = ["doc", "--workspace", "--no-deps"];
     let mut tally = check(
         checkout
             .cargo()
-            .args(words)
+            .args(args)
             .env("RUSTDOCFLAGS", "-D warnings"),
     );
     // Built from what was packed, with no feature and no other crate of ours beside it.
-    let words = ["package", "--package", "ringlab", "--allow-dirty"];
-    tally += check(checkout.cargo().args(words));
+    let args = ["package", "--package", "ringlab", "--allow-dirty"];
+    tally += check(checkout.cargo().args(args));
     Ok(tally)
 }
 
 fn lint_wasm(checkout: &Checkout) -> Result<Tally, Failure> {
     tools::wasm_target(checkout)?;
-    let mut words = vec!["--all-targets", "--target", tools::WASM_TARGET];
-    words.extend(WASM_CRATES);
-    Ok(clippy(checkout, &words))
+    let mut args = vec!["--all-targets", "--target", tools::WASM_TARGET];
+    args.extend(WASM_CRATES);
+    Ok(clippy(checkout, &args))
 }
 
 fn lint_bench(checkout: &Checkout) -> Result<Tally, Failure> {
@@ -254,7 +254,7 @@ fn wasm(checkout: &Checkout) -> Result<Tally, Failure> {
     let browser = browser::browser(checkout)?;
     process::run(wasm_tests(checkout, &browser).arg("--no-run"))?;
     // Each runs its tests one after the other. In Chromium in a worker, as the page's engine does: on a
-    // page of its own a long test would keep the driver from its answer for longer than it waits.
+    // page of its own a long test would keep the driver from its stdout for longer than it waits.
     println!("-- in Node, and then what was tested in Chromium meanwhile");
     let (mut tally, in_chromium) = process::count_both(
         wasm_tests(checkout, &browser).env("WASM_BINDGEN_TEST_ONLY_NODE", "1"),
@@ -359,12 +359,12 @@ fn wasm_tests(checkout: &Checkout, browser: &Browser) -> Command {
     command
 }
 
-fn clippy(checkout: &Checkout, words: &[&str]) -> Tally {
+fn clippy(checkout: &Checkout, args: &[&str]) -> Tally {
     check(
         checkout
             .cargo()
             .arg("clippy")
-            .args(words)
+            .args(args)
             .args(["--", "-D", "warnings"]),
     )
 }

@@ -1,7 +1,4 @@
-//! Fuzzing: libFuzzer on each target for a while, and a line of what it found.
-//!
-//! Does not know what a target holds: crates/ringlab-fuzz does. Everything that a run writes lies
-//! below target/fuzz/.
+//! Runs libFuzzer on the targets in `crates/ringlab-fuzz`. All output goes to `target/fuzz/`.
 
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -20,62 +17,65 @@ mod tests;
 
 const FUZZ_CRATE: &str = "crates/ringlab-fuzz";
 const RESULTS: &str = "target/fuzz";
-/// Of each target, unless it is said.
+/// Default time per target.
 const MINUTES: u64 = 10;
-/// A week.
+/// One week.
 const MINUTES_MAX: u64 = 7 * 24 * 60;
-/// An input that takes longer is a finding.
+/// An input that takes longer than this counts as a failure.
 const INPUT_SECONDS_MAX: u64 = 10;
-/// Sanitizers need a nightly compiler; what they would find needs unsafe code, which there is none
-/// of in what is fuzzed. Coverage, which guides the search, works on a stable one.
+/// Sanitizers are off: they need a nightly compiler, and the fuzzed code has no `unsafe`. Coverage
+/// guidance works on stable.
 const BUILD: [&str; 5] = ["--sanitizer", "none", "--dev", "--features", "fuzzing"];
 
-/// What is to be run.
+/// Options of `cargo xtask fuzz`.
 #[derive(Debug, PartialEq)]
-struct Order {
+struct Options {
     minutes: u64,
     targets: Vec<String>,
 }
 
-/// What a run of one target said.
+/// The result of fuzzing one target.
 #[derive(Debug, Default, PartialEq)]
-struct Said {
+struct Report {
     runs: u64,
-    /// The input that broke something.
+    /// Path of the failing input, if any.
     input: Option<String>,
 }
 
-/// Runs the targets that `words` name, or all; whether nothing was found.
-pub(crate) fn run(checkout: &Checkout, words: &[OsString]) -> Result<bool, Failure> {
-    let Order { minutes, targets } = parse(words, &all(checkout)?)?;
+/// Fuzzes the targets named in `args`, or all of them. Returns `true` if none failed.
+pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<bool, Failure> {
+    let Options { minutes, targets } = parse(args, &list_targets(checkout)?)?;
     tools::cargo_fuzz(checkout)?;
     for target in &targets {
         process::run(cargo_fuzz(checkout, "build").arg(target))?;
     }
     let mut is_clean = true;
     for target in &targets {
-        is_clean &= search(checkout, target, minutes)?;
+        is_clean &= fuzz_target(checkout, target, minutes)?;
     }
     Ok(is_clean)
 }
 
-fn parse(words: &[OsString], known: &[String]) -> Result<Order, Failure> {
-    let mut parser = Parser::from_args(words);
+fn parse(args: &[OsString], known: &[String]) -> Result<Options, Failure> {
+    let mut parser = Parser::from_args(args);
     let (mut minutes, mut targets) = (MINUTES, Vec::new());
     while let Some(argument) = parser.next().map_err(usage)? {
         match argument {
             Arg::Long("minutes") => {
                 minutes = parser.value().map_err(usage)?.parse().map_err(usage)?;
                 if !(1..=MINUTES_MAX).contains(&minutes) {
-                    let sentence = format!("{minutes} minutes: 1 to {MINUTES_MAX} are possible");
-                    return Err(Failure::Usage(sentence));
+                    let message =
+                        format!("--minutes must be between 1 and {MINUTES_MAX}, got {minutes}");
+                    return Err(Failure::Usage(message));
                 }
             }
             Arg::Value(name) => {
                 let name = name.to_string_lossy().into_owned();
                 if !known.contains(&name) {
                     let known = known.join(", ");
-                    return Err(Failure::Usage(format!("no target `{name}`, but {known}")));
+                    return Err(Failure::Usage(format!(
+                        "unknown target `{name}`; choose from {known}"
+                    )));
                 }
                 targets.push(name);
             }
@@ -85,13 +85,13 @@ fn parse(words: &[OsString], known: &[String]) -> Result<Order, Failure> {
     if targets.is_empty() {
         targets = known.to_vec();
     }
-    Ok(Order { minutes, targets })
+    Ok(Options { minutes, targets })
 }
 
-/// Every target: a file each.
-fn all(checkout: &Checkout) -> Result<Vec<String>, Failure> {
+/// Lists the targets, one per file in `fuzz_targets/`.
+fn list_targets(checkout: &Checkout) -> Result<Vec<String>, Failure> {
     let folder = checkout.path(FUZZ_CRATE).join("fuzz_targets");
-    let entries = fs::read_dir(&folder).map_err(|error| file(&folder, error))?;
+    let entries = fs::read_dir(&folder).map_err(|error| file_error(&folder, error))?;
     let files = entries.filter_map(|entry| Some(entry.ok()?.path()));
     let mut names: Vec<String> = files
         .filter_map(|path| Some(path.file_stem()?.to_string_lossy().into_owned()))
@@ -100,62 +100,64 @@ fn all(checkout: &Checkout) -> Result<Vec<String>, Failure> {
     Ok(names)
 }
 
-/// Looks for an input that breaks something, tells the outcome in a line, and whether there is none.
-fn search(checkout: &Checkout, target: &str, minutes: u64) -> Result<bool, Failure> {
-    let made = |folder: &str| -> Result<PathBuf, Failure> {
+/// Fuzzes one target and prints a summary. Returns `true` if no input failed.
+fn fuzz_target(checkout: &Checkout, target: &str, minutes: u64) -> Result<bool, Failure> {
+    let create_dir = |folder: &str| -> Result<PathBuf, Failure> {
         let folder = checkout.path(RESULTS).join(folder).join(target);
-        fs::create_dir_all(&folder).map_err(|error| file(&folder, error))?;
+        fs::create_dir_all(&folder).map_err(|error| file_error(&folder, error))?;
         Ok(folder)
     };
-    let (found, corpus) = (made("findings")?, made("corpus")?);
+    let (findings, corpus) = (create_dir("findings")?, create_dir("corpus")?);
     let log = checkout.path(&format!("{RESULTS}/{target}.log"));
-    let written = File::create(&log).map_err(|error| file(&log, error))?;
-    let also = written.try_clone().map_err(|error| file(&log, error))?;
+    let stdout = File::create(&log).map_err(|error| file_error(&log, error))?;
+    let stderr = stdout
+        .try_clone()
+        .map_err(|error| file_error(&log, error))?;
     let mut command = cargo_fuzz(checkout, "run");
     command
         .arg(target)
-        // What is new goes into the first.
+        // libFuzzer adds new inputs to the first corpus directory.
         .arg(corpus)
         .arg(checkout.path(FUZZ_CRATE).join("corpus").join(target))
         .arg("--")
         .arg(format!("-max_total_time={}", 60 * minutes))
         .arg(format!("-timeout={INPUT_SECONDS_MAX}"))
-        .arg(format!("-artifact_prefix={}/", found.display()))
+        .arg(format!("-artifact_prefix={}/", findings.display()))
         .arg("-print_final_stats=1")
-        .stdout(written)
-        .stderr(also);
+        .stdout(stdout)
+        .stderr(stderr);
     let start = Instant::now();
     let status = command.status().map_err(|error| Failure::NotStarted {
         command: format!("cargo fuzz run {target}"),
         error,
     })?;
-    let text = fs::read(&log).map_err(|error| file(&log, error))?;
-    let said = Said::of(&String::from_utf8_lossy(&text));
-    let outcome = match (status.success(), said.input) {
+    let text = fs::read(&log).map_err(|error| file_error(&log, error))?;
+    let report = Report::parse(&String::from_utf8_lossy(&text));
+    let outcome = match (status.success(), report.input) {
         (true, _) => "nothing found".into(),
         (false, Some(input)) => format!("FOUND {input}; {}", log.display()),
         (false, None) => format!("ended with {status}; {}", log.display()),
     };
-    let (runs, seconds) = (said.runs, start.elapsed().as_secs());
+    let (runs, seconds) = (report.runs, start.elapsed().as_secs());
     println!("{target:<10} {runs:>10} runs, {seconds:>5} s: {outcome}");
     Ok(status.success())
 }
 
-/// A build for each target alone would compile everything each time: all share one folder.
-fn cargo_fuzz(checkout: &Checkout, verb: &str) -> std::process::Command {
+/// Builds a `cargo fuzz` command. Targets share a build directory so dependencies compile once.
+fn cargo_fuzz(checkout: &Checkout, subcommand: &str) -> std::process::Command {
     let mut command = checkout.cargo();
     command
-        .args(["fuzz", verb, "--fuzz-dir", FUZZ_CRATE, "--target-dir"])
+        .args(["fuzz", subcommand, "--fuzz-dir", FUZZ_CRATE, "--target-dir"])
         .arg(checkout.path(RESULTS).join("build"))
         .args(BUILD)
-        // Ours are optimised in this profile; here what they depend on runs as often.
+        // The dev profile optimizes only selected crates, but fuzzing exercises all of them.
         .env("CARGO_PROFILE_DEV_OPT_LEVEL", "2");
     command
 }
 
-impl Said {
-    /// Reads the end of what libFuzzer prints.
-    fn of(text: &str) -> Self {
+impl Report {
+    /// Parses libFuzzer's final statistics.
+    fn parse(text: &str) -> Self {
         let after = |mark: &str| {
             let line = text.lines().rev().find_map(|line| line.split_once(mark));
             line.map(|(_, rest)| rest.trim().to_owned())
@@ -168,7 +170,7 @@ impl Said {
     }
 }
 
-fn file(path: &Path, error: io::Error) -> Failure {
+fn file_error(path: &Path, error: io::Error) -> Failure {
     Failure::File {
         path: path.to_path_buf(),
         error,
@@ -176,5 +178,5 @@ fn file(path: &Path, error: io::Error) -> Failure {
 }
 
 fn usage(error: lexopt::Error) -> Failure {
-    Failure::Usage(format!("{error}; `cargo xtask --help` tells the words"))
+    Failure::Usage(format!("{error}; see `cargo xtask --help`"))
 }

@@ -1,6 +1,4 @@
-//! Every development task: `cargo xtask --help` tells them.
-//!
-//! In reading order:
+//! Development tasks. `cargo xtask --help` lists them.
 
 mod arguments;
 mod bench;
@@ -24,7 +22,7 @@ use arguments::Task;
 use checkout::Checkout;
 
 fn main() -> ExitCode {
-    let checkout = Checkout::here();
+    let checkout = Checkout::locate();
     let outcome = match arguments::parse(lexopt::Parser::from_env()) {
         Ok(Task::Help) => {
             print!("{}", arguments::help());

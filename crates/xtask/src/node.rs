@@ -1,6 +1,4 @@
-//! Node and the packages that lock files name: the repository's, and the npm package's own.
-//!
-//! Does not know what they are used for.
+//! Checks the Node version and installs npm dependencies from their lock files.
 
 use std::fs;
 use std::process::Command;
@@ -9,22 +7,19 @@ use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::tools::installing;
 
-const OLDEST_NODE: u32 = 20;
-/// The lock file as it was when the packages were last installed from it.
+const MIN_NODE_VERSION: u32 = 20;
+/// A copy of the lock file from the last install, used to skip redundant installs.
 const INSTALLED: &str = "node_modules/.installed-package-lock.json";
 /// The npm package that this repository publishes.
 pub(crate) const PACKAGE: &str = "crates/ringlab-wasm/npm";
 
-/// Node at a version that can run the tests.
-///
-/// # Errors
-/// One line that says what to install.
+/// Checks that a supported version of Node is installed.
 pub(crate) fn node(checkout: &Checkout) -> Result<(), Failure> {
-    let found = process::answer(checkout.command("node").arg("--version"));
+    let found = process::stdout(checkout.command("node").arg("--version"));
     match found.as_deref().map(major) {
-        Some(Some(version)) if version >= OLDEST_NODE => Ok(()),
+        Some(Some(version)) if version >= MIN_NODE_VERSION => Ok(()),
         _ => Err(Failure::Missing(format!(
-            "Node {OLDEST_NODE} or newer is needed, {}: install it from nodejs.org or your \
+            "Node {MIN_NODE_VERSION} or newer is needed, {}: install it from nodejs.org or your \
              system's packages",
             found.map_or("none was found".into(), |version| format!(
                 "{version} was found"
@@ -33,37 +28,37 @@ pub(crate) fn node(checkout: &Checkout) -> Result<(), Failure> {
     }
 }
 
-/// The development packages: wasm-opt, Playwright, axe.
+/// Installs the root development dependencies: wasm-opt, Playwright, axe, ESLint and TypeScript.
 pub(crate) fn packages(checkout: &Checkout) -> Result<(), Failure> {
-    packages_of(checkout, ".", "npm's development packages", "10 seconds")
+    install(checkout, ".", "npm's development packages", "10 seconds")
 }
 
-/// What the npm package is built and tested with: bundlers, compilers, other runtimes, its rivals.
+/// Installs the bundlers, runtimes and competitors used to test and benchmark the npm package.
 pub(crate) fn consumers(checkout: &Checkout) -> Result<(), Failure> {
-    let what = "bundlers and runtimes that use the npm package (520 MB)";
-    packages_of(checkout, PACKAGE, what, "40 seconds")
+    let description = "bundlers and runtimes that use the npm package (520 MB)";
+    install(checkout, PACKAGE, description, "40 seconds")
 }
 
-fn packages_of(
+fn install(
     checkout: &Checkout,
     folder: &str,
-    what: &str,
-    usually: &str,
+    description: &str,
+    estimate: &str,
 ) -> Result<(), Failure> {
     node(checkout)?;
     let folder = checkout.path(folder);
     let (lock, installed) = (folder.join("package-lock.json"), folder.join(INSTALLED));
-    let wanted = fs::read(&lock).map_err(|error| Failure::File {
+    let current = fs::read(&lock).map_err(|error| Failure::File {
         path: lock.clone(),
         error,
     })?;
-    if fs::read(&installed).is_ok_and(|there| there == wanted) {
+    if fs::read(&installed).is_ok_and(|previous| previous == current) {
         return Ok(());
     }
-    installing(what, usually, || {
+    installing(description, estimate, || {
         process::run(npm(checkout).current_dir(&folder).args([
             "ci",
-            // Whatever NODE_ENV says: all of them are for development.
+            // Override NODE_ENV: every dependency here is a development dependency.
             "--include=dev",
             "--include=optional",
             "--ignore-scripts",
@@ -72,7 +67,7 @@ fn packages_of(
             "--loglevel=error",
         ]))
     })?;
-    fs::write(&installed, wanted).map_err(|error| Failure::File {
+    fs::write(&installed, current).map_err(|error| Failure::File {
         path: installed,
         error,
     })
@@ -91,7 +86,7 @@ mod tests {
     use super::major;
 
     #[test]
-    fn the_major_version_is_read() {
+    fn parses_major_version() {
         assert_eq!(major("v20.20.2"), Some(20));
         assert_eq!(major("v8"), Some(8));
         assert_eq!(major("20.1.0"), None);

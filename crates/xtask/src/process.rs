@@ -1,6 +1,4 @@
-//! Running other programs: shown before they start, counted while they print, named when they fail.
-//!
-//! Does not know what any of them is for.
+//! Runs child processes and counts the test results they print.
 
 use std::fmt;
 use std::io::{self, BufRead, BufReader};
@@ -10,17 +8,17 @@ use std::process::{Command, ExitStatus, Stdio};
 
 use crate::tally::Tally;
 
-/// Why a task did not come to its end.
+/// An error that stops a task.
 #[derive(Debug)]
 pub(crate) enum Failure {
-    /// Something that the reader has to install; the sentence says what and how.
+    /// A prerequisite is missing. The message says how to install it.
     Missing(String),
-    /// The command line makes no sense.
+    /// The command line is invalid.
     Usage(String),
     /// A program could not be started.
     NotStarted { command: String, error: io::Error },
-    /// A program ended with an error, which it has told itself.
-    Ended { command: String, status: ExitStatus },
+    /// A program exited unsuccessfully and has printed its own error.
+    Exited { command: String, status: ExitStatus },
     /// A file could not be read or written.
     File { path: PathBuf, error: io::Error },
 }
@@ -28,30 +26,31 @@ pub(crate) enum Failure {
 impl fmt::Display for Failure {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Failure::Missing(sentence) | Failure::Usage(sentence) => formatter.write_str(sentence),
+            Failure::Missing(message) | Failure::Usage(message) => formatter.write_str(message),
             Failure::NotStarted { command, error } => {
                 write!(formatter, "`{command}` did not start: {error}")
             }
-            Failure::Ended { command, status } => write!(formatter, "`{command}`: {status}"),
+            Failure::Exited { command, status } => write!(formatter, "`{command}`: {status}"),
             Failure::File { path, error } => write!(formatter, "{}: {error}", path.display()),
         }
     }
 }
 
-/// Runs a command, which prints for itself.
+/// Prints a command and runs it with inherited output.
 pub(crate) fn run(command: &mut Command) -> Result<(), Failure> {
-    println!("{}", shown(command));
+    println!("{}", prompt_line(command));
     let status = command
         .status()
         .map_err(|error| not_started(command, error))?;
-    succeed(command, status)
+    check_status(command, status)
 }
 
-/// Runs a command in the place of this program, where a system can: who ends the one ends the other.
-pub(crate) fn give_way_to(command: &mut Command) -> Result<(), Failure> {
+/// Replaces this process with `command` on Unix, so that signals reach it directly. Elsewhere, runs
+/// it as a child.
+pub(crate) fn exec(command: &mut Command) -> Result<(), Failure> {
     #[cfg(unix)]
     {
-        println!("{}", shown(command));
+        println!("{}", prompt_line(command));
         let error = std::os::unix::process::CommandExt::exec(command);
         Err(not_started(command, error))
     }
@@ -59,51 +58,48 @@ pub(crate) fn give_way_to(command: &mut Command) -> Result<(), Failure> {
     run(command)
 }
 
-/// Runs a command that tests, shows what it prints, and adds up the results it tells.
+/// Runs a test command, forwards its output and totals its results.
 ///
-/// A command that ends with an error without telling of a failed test counts as one failure; so
-/// does one that ends well without having run any test.
+/// Exiting unsuccessfully without reporting a failed test counts as one failure. So does running no
+/// tests.
 pub(crate) fn count(command: &mut Command) -> Result<Tally, Failure> {
-    counted(command, |line| println!("{line}"))
+    count_with(command, |line| println!("{line}"))
 }
 
-/// Runs two such commands at once, each on a core of its own where there are two. What the second
-/// prints on its standard output comes after all that the first one does; errors come as they happen.
+/// Runs two test commands concurrently. The second command's stdout is buffered until the first
+/// finishes; stderr is not buffered.
 pub(crate) fn count_both(
     first: &mut Command,
     second: &mut Command,
 ) -> Result<(Tally, Tally), Failure> {
     std::thread::scope(|scope| {
         let running = scope.spawn(|| {
-            let mut printed = Vec::new();
-            let tally = counted(second, |line| printed.push(line.to_owned()));
-            (printed, tally)
+            let mut output = Vec::new();
+            let tally = count_with(second, |line| output.push(line.to_owned()));
+            (output, tally)
         });
         let first = count(first);
-        let (printed, second) = running.join().unwrap_or_else(|panic| resume_unwind(panic));
-        for line in printed {
+        let (output, second) = running.join().unwrap_or_else(|panic| resume_unwind(panic));
+        for line in output {
             println!("{line}");
         }
         Ok((first?, second?))
     })
 }
 
-fn counted(command: &mut Command, mut print: impl FnMut(&str)) -> Result<Tally, Failure> {
-    print(&shown(command));
+fn count_with(command: &mut Command, mut print: impl FnMut(&str)) -> Result<Tally, Failure> {
+    print(&prompt_line(command));
     let mut child = command
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .spawn()
         .map_err(|error| not_started(command, error))?;
-    let printed = child
-        .stdout
-        .take()
-        .expect("stdout was piped two lines above");
+    let output = child.stdout.take().expect("stdout is piped");
     let mut tally = Tally::default();
-    for line in BufReader::new(printed).split(b'\n').map_while(Result::ok) {
+    for line in BufReader::new(output).split(b'\n').map_while(Result::ok) {
         let line = String::from_utf8_lossy(&line);
         print(&line);
-        tally += Tally::of_line(&line);
+        tally += Tally::parse(&line);
     }
     let status = child.wait().map_err(|error| not_started(command, error))?;
     if tally.failed == 0 && (tally.passed == 0 || !status.success()) {
@@ -118,8 +114,8 @@ fn counted(command: &mut Command, mut print: impl FnMut(&str)) -> Result<Tally, 
     Ok(tally)
 }
 
-/// What a command prints on its standard output, when it can be run and ends well.
-pub(crate) fn answer(command: &mut Command) -> Option<String> {
+/// Returns a command's trimmed stdout, or `None` if it fails.
+pub(crate) fn stdout(command: &mut Command) -> Option<String> {
     let output = command
         .stdin(Stdio::null())
         .stderr(Stdio::null())
@@ -131,7 +127,7 @@ pub(crate) fn answer(command: &mut Command) -> Option<String> {
         .then(|| String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }
 
-fn shown(command: &Command) -> String {
+fn prompt_line(command: &Command) -> String {
     format!("$ {}", describe(command))
 }
 
@@ -157,11 +153,11 @@ fn not_started(command: &Command, error: io::Error) -> Failure {
     }
 }
 
-fn succeed(command: &Command, status: ExitStatus) -> Result<(), Failure> {
+fn check_status(command: &Command, status: ExitStatus) -> Result<(), Failure> {
     if status.success() {
         Ok(())
     } else {
-        Err(Failure::Ended {
+        Err(Failure::Exited {
             command: describe(command),
             status,
         })

@@ -1,7 +1,4 @@
-//! Programs of the simulator, built as everybody does, or trained for the longest runs: compiled for the
-//! processor that they run on, and by a record of which of their code runs often.
-//!
-//! Does not know what they are run for.
+//! Builds the simulator's executables, optionally with profile-guided optimization (PGO).
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -12,66 +9,72 @@ use crate::tools;
 
 const TRAINED: &str = "target/trained";
 
-/// A program of the simulator.
+/// An executable of `ringlab-sim`.
 pub(crate) struct Program {
-    /// Cargo's word for what it is, and where it puts that.
+    /// Cargo's target selector: `--bin` or `--example`.
     pub(crate) kind: &'static str,
+    /// The output directory, relative to the target directory.
     pub(crate) folder: &'static str,
     pub(crate) name: &'static str,
-    /// With these words it runs for a few seconds, to be recorded.
+    /// Arguments for the short run that collects the PGO profile.
     pub(crate) training: &'static [&'static str],
 }
 
 impl Program {
-    /// Builds it as everybody does. Where it is.
-    pub(crate) fn usual(&self, checkout: &Checkout) -> Result<PathBuf, Failure> {
+    /// Builds with the release profile and returns the executable's path.
+    pub(crate) fn release(&self, checkout: &Checkout) -> Result<PathBuf, Failure> {
         let target = checkout.path("target");
         process::run(&mut self.build(checkout, &target))?;
-        Ok(self.built_in(&target))
+        Ok(self.executable_path(&target))
     }
 
-    /// Builds it, records a run, and builds it again by that: three minutes on two cores, and a second when
-    /// nothing has changed. Where it is.
+    /// Builds with PGO for the host CPU and returns the executable's path. The profile is reused
+    /// while the code is unchanged.
     pub(crate) fn trained(&self, checkout: &Checkout) -> Result<PathBuf, Failure> {
         let merge = tools::profdata(checkout)?;
-        let recorder = self.tuned(checkout, "recorder", "profile-generate")?;
-        let record = checkout.path(&format!("{TRAINED}/{}.profdata", self.name));
-        if !is_newer(&record, &recorder) {
+        let instrumented = self.build_native(checkout, "recorder", "profile-generate")?;
+        let profile = checkout.path(&format!("{TRAINED}/{}.profdata", self.name));
+        if !is_newer(&profile, &instrumented) {
             let runs = format!("{TRAINED}/{}.runs", self.name);
-            // What other builds have recorded does not fit.
+            // Profiles from earlier builds do not match this one.
             fs::remove_dir_all(checkout.path(&runs)).ok();
-            let mut run = checkout.command(&recorder);
+            let mut run = checkout.command(&instrumented);
             run.args(self.training)
                 .env("LLVM_PROFILE_FILE", format!("{runs}/%m.profraw"));
             match process::run(&mut run) {
-                // One that finds something broken has been recorded all the same.
-                Ok(()) | Err(Failure::Ended { .. }) => {}
+                // A run that reports a violation still writes a usable profile.
+                Ok(()) | Err(Failure::Exited { .. }) => {}
                 Err(failure) => return Err(failure),
             }
             let mut merge = checkout.command(merge);
-            process::run(merge.args(["merge", "--output"]).arg(&record).arg(runs))?;
+            process::run(merge.args(["merge", "--output"]).arg(&profile).arg(runs))?;
         }
-        self.tuned(
+        self.build_native(
             checkout,
             "program",
-            &format!("profile-use={}", record.display()),
+            &format!("profile-use={}", profile.display()),
         )
     }
 
-    /// Builds it for this processor, with one more option, in a folder of that build.
-    fn tuned(&self, checkout: &Checkout, folder: &str, option: &str) -> Result<PathBuf, Failure> {
+    /// Builds for the host CPU with an extra codegen option, in a separate target directory.
+    fn build_native(
+        &self,
+        checkout: &Checkout,
+        folder: &str,
+        option: &str,
+    ) -> Result<PathBuf, Failure> {
         let host = tools::host(checkout)?;
         let target = checkout.path(TRAINED).join(folder);
         process::run(
             self.build(checkout, &target)
-                // With a target, what runs while it is built goes without the flags.
+                // An explicit target keeps the flags away from build scripts and proc macros.
                 .args(["--target", &host])
                 .env(
                     "CARGO_ENCODED_RUSTFLAGS",
                     format!("-Ctarget-cpu=native\x1f-C{option}"),
                 ),
         )?;
-        Ok(self.built_in(&target.join(host)))
+        Ok(self.executable_path(&target.join(host)))
     }
 
     fn build(&self, checkout: &Checkout, target: &Path) -> std::process::Command {
@@ -83,14 +86,18 @@ impl Program {
         cargo
     }
 
-    fn built_in(&self, target: &Path) -> PathBuf {
+    fn executable_path(&self, target: &Path) -> PathBuf {
         let name = format!("{}{}", self.name, std::env::consts::EXE_SUFFIX);
         target.join(self.folder).join(name)
     }
 }
 
-/// Whether both files are there, and the first was written after the second.
+/// Returns `true` if both files exist and `file` was modified after `other`.
 fn is_newer(file: &Path, other: &Path) -> bool {
-    let written = |path: &Path| fs::metadata(path).and_then(|about| about.modified()).ok();
-    written(file).is_some_and(|at| written(other).is_some_and(|other| at > other))
+    let modified = |path: &Path| {
+        fs::metadata(path)
+            .and_then(|metadata| metadata.modified())
+            .ok()
+    };
+    modified(file).is_some_and(|at| modified(other).is_some_and(|other| at > other))
 }

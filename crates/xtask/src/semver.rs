@@ -1,24 +1,34 @@
-//! Whether whoever uses the crate can take the next version as it is: its public interface now, beside
-//! that of an earlier revision.
+//! Checks the public Rust API for breaking changes with cargo-semver-checks.
 
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::tools;
 
-/// Holds `ringlab` against the revision that `words` name: a tag, a branch or a commit.
-pub(crate) fn run(checkout: &Checkout, words: &[OsString]) -> Result<(), Failure> {
-    let [revision] = words else {
-        return Err(Failure::Usage(
-            "semver: which revision is the crate held against? A tag, a branch or a commit".into(),
-        ));
+const LAST_RELEASE: &str = "1719b52";
+const CRATES: [&str; 3] = ["ringlab", "ringlab-sim", "ringlab-disk"];
+
+/// Compares the library crates with the revision in `args`, or with the last release.
+pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure> {
+    let revision = match args {
+        [] => OsStr::new(LAST_RELEASE),
+        [revision] => revision,
+        _ => {
+            return Err(Failure::Usage(
+                "semver: expected at most one tag, branch or commit".into(),
+            ));
+        }
     };
     tools::cargo_semver_checks(checkout)?;
     process::run(
         checkout
             .cargo()
-            .args(["semver-checks", "--package", "ringlab", "--baseline-rev"])
-            .arg(revision),
+            // A minor release may add and deprecate items, whatever the version numbers say.
+            .args(["semver-checks", "--release-type", "minor", "--baseline-rev"])
+            .arg(revision)
+            .args(CRATES.iter().flat_map(|name| ["--package", name]))
+            // The tool treats hidden items as removed, so this makes the aliases visible to it.
+            .env("RUSTDOCFLAGS", "--cfg semver_checks"),
     )
 }

@@ -1,4 +1,4 @@
-//! The page, served while it is worked on.
+//! Serves the dashboard with Trunk, rebuilding it on changes.
 
 use std::ffi::OsString;
 
@@ -6,28 +6,28 @@ use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::{node, tools};
 
-/// What is served, apart from the release build in dist/.
+/// Output directory, kept separate from the release build in `dist/`.
 const DIST: &str = "target/serve";
-/// Where Trunk.toml has it.
+/// The default address and port, as in `Trunk.toml`.
 const ADDRESS: &str = "127.0.0.1";
 const PORT: &str = "8080";
 
-/// Installs what is missing, then serves until it is interrupted. Only a release build needs
-/// Node, for wasm-opt.
+/// Installs missing tools and serves until interrupted. Only a release build needs Node, for
+/// wasm-opt.
 pub(crate) fn run(checkout: &Checkout, trunk: &[OsString]) -> Result<(), Failure> {
     tools::wasm_target(checkout)?;
     tools::trunk(checkout)?;
     tools::wasm_bindgen(checkout)?;
-    if trunk.iter().any(|word| word == "--release") {
+    if trunk.iter().any(|arg| arg == "--release") {
         node::packages(checkout)?;
     }
     println!(
-        "The page will be at {} when trunk has built it.",
+        "The dashboard will be at {} once Trunk has built it.",
         address(trunk)
     );
-    println!("The first build takes about a minute; interrupt with Ctrl-C.");
-    // Trunk takes NO_COLOR for an option with a value, and stops at the usual `1`.
-    process::give_way_to(
+    println!("The first build takes a few minutes. Press Ctrl-C to stop.");
+    // Trunk parses NO_COLOR as a boolean and rejects the conventional `1`.
+    process::exec(
         checkout
             .command("trunk")
             .arg("serve")
@@ -38,20 +38,18 @@ pub(crate) fn run(checkout: &Checkout, trunk: &[OsString]) -> Result<(), Failure
 }
 
 fn address(trunk: &[OsString]) -> String {
-    let words: Vec<_> = trunk.iter().map(|word| word.to_string_lossy()).collect();
-    let told = |long: &str, short: &str| {
-        words.iter().enumerate().find_map(|(index, word)| {
-            let rest = word
-                .strip_prefix(long)
-                .or_else(|| word.strip_prefix(short))?;
+    let args: Vec<_> = trunk.iter().map(|arg| arg.to_string_lossy()).collect();
+    let option = |long: &str, short: &str| {
+        args.iter().enumerate().find_map(|(index, arg)| {
+            let rest = arg.strip_prefix(long).or_else(|| arg.strip_prefix(short))?;
             match rest.trim_start_matches('=') {
-                "" => words.get(index + 1).map(|value| value.as_ref()),
+                "" => args.get(index + 1).map(|value| value.as_ref()),
                 value => Some(value),
             }
         })
     };
-    let host = told("--address", "-a").unwrap_or(ADDRESS);
-    let port = told("--port", "-p").unwrap_or(PORT);
+    let host = option("--address", "-a").unwrap_or(ADDRESS);
+    let port = option("--port", "-p").unwrap_or(PORT);
     format!("http://{host}:{port}/")
 }
 
@@ -60,8 +58,8 @@ mod tests {
     use super::address;
 
     #[test]
-    fn the_address_follows_trunks_options() {
-        for (words, expected) in [
+    fn address_follows_trunk_options() {
+        for (args, expected) in [
             (vec![], "http://127.0.0.1:8080/"),
             (
                 vec!["--release", "--port", "9000"],
@@ -73,8 +71,8 @@ mod tests {
             (vec!["-a", "0.0.0.0", "-p", "80"], "http://0.0.0.0:80/"),
             (vec!["--port"], "http://127.0.0.1:8080/"),
         ] {
-            let trunk: Vec<_> = words.iter().map(Into::into).collect();
-            assert_eq!(address(&trunk), expected, "{words:?}");
+            let trunk: Vec<_> = args.iter().map(Into::into).collect();
+            assert_eq!(address(&trunk), expected, "{args:?}");
         }
     }
 }

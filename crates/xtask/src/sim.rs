@@ -1,9 +1,9 @@
-//! Seeds on every core: each process takes the next few, until all are done, time is over or one
-//! has failed.
+//! Distributes simulator seeds over all cores.
 //!
-//! Does not know what a seed does: a release build of the simulator runs it and says what broke.
+//! Each worker runs a release build of the simulator on one batch at a time, until the seeds or the
+//! time run out or, optionally, a seed fails.
 
-mod order;
+mod options;
 
 use std::ffi::OsString;
 use std::io::{self, Write as _};
@@ -18,12 +18,12 @@ use crate::checkout::Checkout;
 use crate::process::Failure;
 use crate::program::Program;
 
-use order::{Build, Order, Until};
+use options::{Build, Mode, Until};
 
-/// Seeds that a process takes at once.
+/// Seeds per batch.
 const SEEDS_PER_PROCESS: u64 = 200;
-/// The last line of a process begins with this.
-const COUNTED: &str = "ran ";
+/// Prefix of the simulator's summary line.
+const SUMMARY_PREFIX: &str = "ran ";
 
 const PROGRAM: Program = Program {
     kind: "--bin",
@@ -32,19 +32,19 @@ const PROGRAM: Program = Program {
     training: &["--seeds", "0..200"],
 };
 
-/// Runs what `words` ask for; whether nothing was broken.
-pub(crate) fn run(checkout: &Checkout, words: &[OsString]) -> Result<bool, Failure> {
-    match order::parse(words)? {
-        Order::One(words) => {
-            let program = PROGRAM.usual(checkout)?;
-            // Where it was called: it may be told to read or write a file.
-            let status = Command::new(&program).args(words).status();
+/// Runs the simulator. Returns `true` if no invariant was violated.
+pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<bool, Failure> {
+    match options::parse(args)? {
+        Mode::Single(args) => {
+            let program = PROGRAM.release(checkout)?;
+            // Keep the caller's working directory, because the arguments may hold relative paths.
+            let status = Command::new(&program).args(args).status();
             let status = status.map_err(|error| not_started(&program, error))?;
             Ok(status.success())
         }
-        Order::Seeds(seeds, until, build) => {
+        Mode::Seeds(seeds, until, build) => {
             let program = match build {
-                Build::Usual => PROGRAM.usual(checkout),
+                Build::Release => PROGRAM.release(checkout),
                 Build::Trained => PROGRAM.trained(checkout),
             };
             sweep(&program?, seeds, until)
@@ -53,51 +53,52 @@ pub(crate) fn run(checkout: &Checkout, words: &[OsString]) -> Result<bool, Failu
 }
 
 fn sweep(program: &Path, seeds: Range<u64>, until: Until) -> Result<bool, Failure> {
-    let began = Instant::now();
-    let next = Mutex::new(Next {
+    let start = Instant::now();
+    let queue = Mutex::new(SeedQueue {
         seeds,
-        ends: until
+        deadline: until
             .minutes
-            .map(|minutes| began + Duration::from_secs(60 * minutes)),
-        stops: until.failure,
-        counted: Counted::default(),
+            .map(|minutes| start + Duration::from_secs(60 * minutes)),
+        stop_on_failure: until.failure,
+        totals: Totals::default(),
     });
     let processes = thread::available_parallelism().map_or(1, usize::from);
     let failures: Vec<Failure> = thread::scope(|scope| {
         let workers: Vec<_> = (0..processes)
-            .map(|_| scope.spawn(|| work(program, &next)))
+            .map(|_| scope.spawn(|| work(program, &queue)))
             .collect();
-        let ended = workers
+        let results = workers
             .into_iter()
-            .map(|worker| worker.join().expect("a worker hands errors on"));
-        ended.filter_map(Result::err).collect()
+            .map(|worker| worker.join().expect("no worker panicked"));
+        results.filter_map(Result::err).collect()
     });
     if let Some(failure) = failures.into_iter().next() {
         return Err(failure);
     }
-    let counted = next.into_inner().expect("no worker panicked").counted;
-    let seconds = began.elapsed().as_secs_f64();
+    let totals = queue.into_inner().expect("no worker panicked").totals;
+    let seconds = start.elapsed().as_secs_f64();
     println!(
-        "{} seeds in {seconds:.1} s, {:.1} a second; {} events, {} simulated seconds, {} writes dropped by later ones; {} broke something",
-        counted.ran,
-        counted.ran as f64 / seconds,
-        counted.events,
-        counted.simulated_ms / 1_000,
-        counted.dropped,
-        counted.broken,
+        "{} seeds in {seconds:.1} s, {:.1} a second; {} events, {} simulated seconds, {} writes dropped by later ones; {} failed",
+        totals.ran,
+        totals.ran as f64 / seconds,
+        totals.events,
+        totals.simulated_ms / 1_000,
+        totals.dropped,
+        totals.broken,
     );
-    Ok(counted.broken == 0)
+    Ok(totals.broken == 0)
 }
 
-/// Takes seeds and runs them, until there are no more.
-fn work(program: &Path, next: &Mutex<Next>) -> Result<(), Failure> {
+/// Runs batches until the queue is exhausted.
+fn work(program: &Path, queue: &Mutex<SeedQueue>) -> Result<(), Failure> {
     loop {
-        let Some((seeds, stops)) = next.lock().expect("no worker panicked").take() else {
+        let Some((seeds, stop_on_failure)) = queue.lock().expect("no worker panicked").take()
+        else {
             return Ok(());
         };
         let mut command = Command::new(program);
         command.args(["--seeds", &format!("{}..{}", seeds.start, seeds.end)]);
-        if stops {
+        if stop_on_failure {
             command.arg("--until-failure");
         }
         let output = command
@@ -106,81 +107,84 @@ fn work(program: &Path, next: &Mutex<Next>) -> Result<(), Failure> {
             .output();
         let output = output.map_err(|error| not_started(program, error))?;
         let text = String::from_utf8_lossy(&output.stdout);
-        let (told, last) = text
+        let (report, last) = text
             .trim_end()
             .rsplit_once('\n')
             .unwrap_or(("", text.trim_end()));
-        let Some(counted) = Counted::of_line(last) else {
-            // It ended before it could count: that is a failure of the store, too.
+        let Some(totals) = Totals::parse(last) else {
+            // The process died before printing its summary, which also counts as a failure.
             println!("{text}\nseeds {seeds:?} ended with {}", output.status);
-            next.lock().expect("no worker panicked").count(Counted {
+            queue.lock().expect("no worker panicked").count(Totals {
                 broken: 1,
-                ..Counted::default()
+                ..Totals::default()
             });
             continue;
         };
-        if !told.is_empty() {
-            println!("{told}");
+        if !report.is_empty() {
+            println!("{report}");
             io::stdout().flush().ok();
         }
-        next.lock().expect("no worker panicked").count(counted);
+        queue.lock().expect("no worker panicked").count(totals);
     }
 }
 
-/// What is still to be run, and what was counted.
-struct Next {
+/// The remaining seeds and the totals so far, shared by the workers.
+struct SeedQueue {
     seeds: Range<u64>,
-    ends: Option<Instant>,
-    stops: bool,
-    counted: Counted,
+    deadline: Option<Instant>,
+    stop_on_failure: bool,
+    totals: Totals,
 }
 
-impl Next {
+impl SeedQueue {
     fn take(&mut self) -> Option<(Range<u64>, bool)> {
-        let is_over = self.ends.is_some_and(|ends| Instant::now() >= ends);
-        if is_over || self.seeds.is_empty() || (self.stops && self.counted.broken > 0) {
+        let expired = self
+            .deadline
+            .is_some_and(|deadline| Instant::now() >= deadline);
+        if expired || self.seeds.is_empty() || (self.stop_on_failure && self.totals.broken > 0) {
             return None;
         }
         let end = self.seeds.start.saturating_add(SEEDS_PER_PROCESS);
         let end = end.min(self.seeds.end);
-        let taken = self.seeds.start..end;
+        let batch = self.seeds.start..end;
         self.seeds.start = end;
-        Some((taken, self.stops))
+        Some((batch, self.stop_on_failure))
     }
 
-    fn count(&mut self, counted: Counted) {
-        self.counted += counted;
+    fn count(&mut self, totals: Totals) {
+        self.totals += totals;
     }
 }
 
-/// What a process counted.
+/// Totals reported by the simulator.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Counted {
+struct Totals {
     ran: u64,
     broken: u64,
-    /// Acknowledged writes, where the last writer wins.
+    /// Acknowledged writes discarded by last-writer-wins.
     dropped: u64,
     events: u64,
     simulated_ms: u64,
 }
 
-impl Counted {
-    /// Reads `ran 200 broken 0 dropped 3 events 900 simulated-ms 12`.
-    fn of_line(line: &str) -> Option<Self> {
-        let mut words = line.strip_prefix(COUNTED)?.split(' ');
-        let ran = words.next()?.parse().ok()?;
-        let mut named = |name: &str| (words.next()? == name).then(|| words.next()?.parse().ok())?;
+impl Totals {
+    /// Parses `ran 200 broken 0 dropped 3 events 900 simulated-ms 12`.
+    fn parse(line: &str) -> Option<Self> {
+        let mut tokens = line.strip_prefix(SUMMARY_PREFIX)?.split(' ');
+        let ran = tokens.next()?.parse().ok()?;
+        let mut field =
+            |name: &str| (tokens.next()? == name).then(|| tokens.next()?.parse().ok())?;
         Some(Self {
             ran,
-            broken: named("broken")?,
-            dropped: named("dropped")?,
-            events: named("events")?,
-            simulated_ms: named("simulated-ms")?,
+            broken: field("broken")?,
+            dropped: field("dropped")?,
+            events: field("events")?,
+            simulated_ms: field("simulated-ms")?,
         })
     }
 }
 
-impl AddAssign for Counted {
+impl AddAssign for Totals {
     fn add_assign(&mut self, other: Self) {
         self.ran += other.ran;
         self.broken += other.broken;

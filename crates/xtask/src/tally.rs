@@ -1,9 +1,9 @@
-//! How many tests passed and failed, read from what the runners print.
+//! Counts of passed and failed tests, parsed from test runner output.
 
 use std::fmt;
 use std::ops::AddAssign;
 
-/// Passed and failed tests, added up over runners.
+/// Counts of passed and failed tests.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Tally {
     pub(crate) passed: u64,
@@ -11,7 +11,7 @@ pub(crate) struct Tally {
 }
 
 impl Tally {
-    /// A check that is one yes or no.
+    /// Returns the tally of a single pass-or-fail check.
     pub(crate) fn one(passed: bool) -> Tally {
         Tally {
             passed: u64::from(passed),
@@ -19,9 +19,9 @@ impl Tally {
         }
     }
 
-    /// What a line of a runner's output adds: libtest's closing line, which the runner of wasm
-    /// tests and our Playwright reporter print too. Every other line adds nothing.
-    pub(crate) fn of_line(line: &str) -> Tally {
+    /// Parses libtest's summary line, which the wasm runner and our JavaScript reporters also
+    /// print. Any other line gives an empty tally.
+    pub(crate) fn parse(line: &str) -> Tally {
         let Some((_, counts)) = line.split_once("test result: ") else {
             return Tally::default();
         };

@@ -1,9 +1,7 @@
-//! The tools that cargo and rustup bring: the wasm32 target, LLVM's, trunk, wasm-bindgen, cargo-fuzz,
-//! cargo-semver-checks.
+//! Installs development tools through cargo and rustup.
 //!
-//! Each is installed once, at the version pinned here, into target/tools; what the user already
-//! has at that version is taken. Nothing is asked of the network when all is there. Does not know
-//! npm's packages or the browser.
+//! Tools go into `target/tools` at the versions pinned here. An existing installation of the same
+//! version is reused, so later runs need no network.
 
 use std::fs;
 use std::path::PathBuf;
@@ -13,78 +11,79 @@ use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 
 pub(crate) const TRUNK: &str = "0.21.14";
-/// Equal to the crate's version in Cargo.toml, or the generated JavaScript does not fit the wasm.
+/// Must match the crate version in `Cargo.toml`, or the generated glue will not fit the module.
 pub(crate) const WASM_BINDGEN: &str = "0.2.130";
 const CARGO_FUZZ: &str = "0.13.2";
 const CARGO_SEMVER_CHECKS: &str = "0.51.0";
 pub(crate) const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
-/// The standard library for wasm32.
+/// Installs the wasm32 standard library.
 pub(crate) fn wasm_target(checkout: &Checkout) -> Result<(), Failure> {
     let library = format!("lib/rustlib/{WASM_TARGET}/lib");
-    let words = ["target", "add", WASM_TARGET];
-    of_rustup(checkout, &library, &words).map(drop)
+    let args = ["target", "add", WASM_TARGET];
+    toolchain_part(checkout, &library, &args).map(drop)
 }
 
-/// What makes one record of many that instrumented programs wrote.
+/// Installs `llvm-profdata`, which merges PGO profiles, and returns its path.
 pub(crate) fn profdata(checkout: &Checkout) -> Result<PathBuf, Failure> {
     let program = format!(
         "lib/rustlib/{}/bin/llvm-profdata{}",
         host(checkout)?,
         std::env::consts::EXE_SUFFIX
     );
-    let words = ["component", "add", "llvm-tools"];
-    of_rustup(checkout, &program, &words)
+    let args = ["component", "add", "llvm-tools"];
+    toolchain_part(checkout, &program, &args)
 }
 
-/// The target that programs of this machine are built for.
+/// Returns the host's target triple.
 pub(crate) fn host(checkout: &Checkout) -> Result<String, Failure> {
-    of_rustc(checkout, "host-tuple")
+    rustc_print(checkout, "host-tuple")
 }
 
-/// A part of the toolchain, by its path in it: rustup brings it when it is not there.
-fn of_rustup(checkout: &Checkout, part: &str, words: &[&str; 3]) -> Result<PathBuf, Failure> {
-    let path = PathBuf::from(of_rustc(checkout, "sysroot")?).join(part);
+/// Returns the path of `part` in the sysroot, running `rustup` with `args` if it is missing.
+fn toolchain_part(checkout: &Checkout, part: &str, args: &[&str; 3]) -> Result<PathBuf, Failure> {
+    let path = PathBuf::from(rustc_print(checkout, "sysroot")?).join(part);
     if fs::exists(&path).unwrap_or(false) {
         return Ok(path);
     }
-    let [kind, _, name] = words;
+    let [kind, _, name] = args;
     if checkout.find("rustup").is_none() {
         return Err(Failure::Missing(format!(
-            "the {kind} {name} is missing and so is rustup: install Rust by rustup.rs"
+            "the {kind} {name} is missing and so is rustup: install Rust from rustup.rs"
         )));
     }
     installing(&format!("the {kind} {name}"), "10 seconds", || {
-        process::run(checkout.command("rustup").args(words))
+        process::run(checkout.command("rustup").args(args))
     })?;
     Ok(path)
 }
 
-fn of_rustc(checkout: &Checkout, what: &str) -> Result<String, Failure> {
-    process::answer(checkout.command("rustc").args(["--print", what]))
-        .ok_or_else(|| Failure::Missing("rustc is missing: install Rust by rustup.rs".into()))
+fn rustc_print(checkout: &Checkout, name: &str) -> Result<String, Failure> {
+    process::stdout(checkout.command("rustc").args(["--print", name]))
+        .ok_or_else(|| Failure::Missing("rustc is missing: install Rust from rustup.rs".into()))
 }
 
-/// Trunk, which builds and serves the page.
+/// Installs Trunk, which builds and serves the dashboard.
 pub(crate) fn trunk(checkout: &Checkout) -> Result<(), Failure> {
-    if is_at(checkout, "trunk", TRUNK) {
+    if has_version(checkout, "trunk", TRUNK) {
         return Ok(());
     }
     let package = format!("trunk@{TRUNK}");
-    // Without its default features it neither updates itself nor speaks TLS: it has nothing to
-    // download here, and a debug build takes a third of the time.
+    // The default features add self-update and TLS, which are unused: Trunk downloads nothing here.
     installing(&format!("trunk {TRUNK}"), "3 minutes", || {
         install(checkout, &["--locked", "--no-default-features", &package])
     })
 }
 
-/// wasm-bindgen and its test runner, which .cargo/config.toml names.
+/// Installs wasm-bindgen and the test runner named in `.cargo/config.toml`.
 pub(crate) fn wasm_bindgen(checkout: &Checkout) -> Result<(), Failure> {
     let runner = format!(
         "bin/wasm-bindgen-test-runner{}",
         std::env::consts::EXE_SUFFIX
     );
-    if is_at(checkout, "wasm-bindgen", WASM_BINDGEN) && checkout.tools().join(runner).is_file() {
+    if has_version(checkout, "wasm-bindgen", WASM_BINDGEN)
+        && checkout.tools().join(runner).is_file()
+    {
         return Ok(());
     }
     installing(&format!("wasm-bindgen {WASM_BINDGEN}"), "1 minute", || {
@@ -92,9 +91,9 @@ pub(crate) fn wasm_bindgen(checkout: &Checkout) -> Result<(), Failure> {
     })
 }
 
-/// cargo-fuzz, which builds fuzz targets with libFuzzer.
+/// Installs cargo-fuzz.
 pub(crate) fn cargo_fuzz(checkout: &Checkout) -> Result<(), Failure> {
-    if is_at(checkout, "cargo-fuzz", CARGO_FUZZ) {
+    if has_version(checkout, "cargo-fuzz", CARGO_FUZZ) {
         return Ok(());
     }
     let package = format!("cargo-fuzz@{CARGO_FUZZ}");
@@ -103,9 +102,9 @@ pub(crate) fn cargo_fuzz(checkout: &Checkout) -> Result<(), Failure> {
     })
 }
 
-/// cargo-semver-checks, which tells what breaks those who use a crate.
+/// Installs cargo-semver-checks.
 pub(crate) fn cargo_semver_checks(checkout: &Checkout) -> Result<(), Failure> {
-    if is_at(checkout, "cargo-semver-checks", CARGO_SEMVER_CHECKS) {
+    if has_version(checkout, "cargo-semver-checks", CARGO_SEMVER_CHECKS) {
         return Ok(());
     }
     let package = format!("cargo-semver-checks@{CARGO_SEMVER_CHECKS}");
@@ -115,37 +114,39 @@ pub(crate) fn cargo_semver_checks(checkout: &Checkout) -> Result<(), Failure> {
     })
 }
 
-/// Says what is being installed and how long that usually takes, then how long it took.
+/// Runs `install`, printing the expected and the actual duration.
 pub(crate) fn installing(
-    what: &str,
-    usually: &str,
+    name: &str,
+    estimate: &str,
     install: impl FnOnce() -> Result<(), Failure>,
 ) -> Result<(), Failure> {
-    println!("Installing {what}: about {usually} on two cores, once.");
+    println!("Installing {name}: about {estimate} on two cores, once.");
     let start = Instant::now();
     install()?;
     println!(
-        "Installed {what} in {:.0} s.",
+        "Installed {name} in {:.0} s.",
         start.elapsed().as_secs_f64()
     );
     Ok(())
 }
 
-fn is_at(checkout: &Checkout, program: &str, version: &str) -> bool {
-    process::answer(checkout.command(program).arg("--version"))
-        .is_some_and(|answer| answer.split(' ').nth(1) == Some(version))
+fn has_version(checkout: &Checkout, program: &str, version: &str) -> bool {
+    process::stdout(checkout.command(program).arg("--version"))
+        .is_some_and(|stdout| stdout.split(' ').nth(1) == Some(version))
 }
 
-/// Builds in a folder that stays until the installation ends, so that an interrupted one goes on
-/// where it was. One that is there and does not run is replaced.
-fn install(checkout: &Checkout, words: &[&str]) -> Result<(), Failure> {
+/// Runs `cargo install`, replacing any broken installation.
+///
+/// Debug builds take a third of the time. The build directory is kept until the install succeeds,
+/// so an interrupted one can resume.
+fn install(checkout: &Checkout, args: &[&str]) -> Result<(), Failure> {
     let build = checkout.tools().join("build");
     process::run(
         checkout
             .cargo()
             .args(["install", "--debug", "--force", "--root"])
             .arg(checkout.tools())
-            .args(words)
+            .args(args)
             .env("CARGO_PROFILE_DEV_DEBUG", "0")
             .env("CARGO_TARGET_DIR", &build),
     )?;

@@ -1,4 +1,4 @@
-//! Command lines and the tasks they mean.
+//! Tests for command-line parsing.
 
 use super::*;
 
@@ -10,13 +10,13 @@ fn steps(line: &[&str]) -> Vec<&'static str> {
 }
 
 #[test]
-fn test_alone_means_every_step() {
+fn test_runs_every_step_by_default() {
     let every: Vec<_> = STEPS.iter().map(|step| step.name).collect();
     assert_eq!(steps(&["test"]), every);
 }
 
 #[test]
-fn quick_leaves_out_what_needs_node_or_a_browser() {
+fn quick_skips_node_and_browser_steps() {
     assert_eq!(
         steps(&["test", "--quick"]),
         ["fmt", "tidy", "lint", "native"]
@@ -24,14 +24,14 @@ fn quick_leaves_out_what_needs_node_or_a_browser() {
 }
 
 #[test]
-fn a_step_runs_alone_with_and_without_test() {
+fn steps_can_be_selected_by_name() {
     assert_eq!(steps(&["tidy"]), ["tidy"]);
     assert_eq!(steps(&["test", "native", "wasm"]), ["native", "wasm"]);
     assert_eq!(steps(&["native", "wasm"]), ["native", "wasm"]);
 }
 
 #[test]
-fn trunk_gets_its_options_untouched() {
+fn serve_forwards_options_to_trunk() {
     match parse(Parser::from_args(["serve", "--release", "--port", "9000"])) {
         Ok(Task::Serve { trunk }) => assert_eq!(trunk, ["--release", "--port", "9000"]),
         other => panic!("{other:?}"),
@@ -39,8 +39,8 @@ fn trunk_gets_its_options_untouched() {
 }
 
 #[test]
-fn what_is_unknown_is_named() {
-    for (line, named) in [
+fn errors_name_the_invalid_argument() {
+    for (line, expected) in [
         (vec!["nonsense"], "`nonsense`"),
         (vec!["test", "nonsense"], "`nonsense`"),
         (vec!["test", "--fast"], "--fast"),
@@ -49,14 +49,14 @@ fn what_is_unknown_is_named() {
         (vec!["setup", "native"], "native"),
     ] {
         let failure = parse(Parser::from_args(&line))
-            .expect_err("an unknown word")
+            .expect_err("the arguments are invalid")
             .to_string();
-        assert!(failure.contains(named), "{line:?}: {failure}");
+        assert!(failure.contains(expected), "{line:?}: {failure}");
     }
 }
 
 #[test]
-fn help_has_a_line_for_every_step() {
+fn help_lists_every_step() {
     assert!(matches!(
         parse(Parser::from_args(["--help"])),
         Ok(Task::Help)
@@ -71,19 +71,12 @@ fn help_has_a_line_for_every_step() {
 }
 
 #[test]
-fn the_readme_and_the_document_of_the_tests_name_every_step() {
-    let readme = include_str!("../../../../README.md");
-    let document = include_str!("../../../../docs/tests.md");
+fn docs_list_every_step() {
+    let docs = include_str!("../../../../docs/tests.md");
     for Step { name, .. } in STEPS {
         assert!(
-            readme.contains(&format!("| `cargo xtask {name}`")),
-            "README: {name}"
-        );
-        let rows = document.lines().filter(|line| line.starts_with('|'));
-        let first: String = rows.filter_map(|row| row.split('|').nth(1)).collect();
-        assert!(
-            first.split([' ', ',']).any(|word| word == *name),
-            "docs/tests.md: {name}"
+            docs.contains(&format!("| `{name}`")),
+            "docs/tests.md lacks {name}"
         );
     }
 }

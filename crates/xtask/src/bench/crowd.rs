@@ -1,5 +1,5 @@
-//! How much faster than real time a crowd of nodes runs: as everybody builds it and trained, in turns; and
-//! its build for a worker of the browser, where the page's benchmark runs it.
+//! Measures simulator speed relative to real time, alternating between the standard and the
+//! profile-guided build.
 
 use std::fs;
 use std::path::Path;
@@ -15,63 +15,63 @@ const PROGRAM: Program = Program {
     name: "crowd",
     training: &[],
 };
-/// How often each of both runs; each time it measures a few times.
+/// Runs per build. Each run reports several samples.
 const RUNS: usize = 12;
 
-/// What a build did, each time that it measured: times as fast as real time.
+/// The samples of one build, as multiples of real time.
 struct Speed {
     build: &'static str,
-    times: Vec<u32>,
+    samples: Vec<u32>,
 }
 
-/// Measures both builds and tells how fast they are.
+/// Measures both builds and prints their quartiles.
 pub(super) fn run(checkout: &Checkout) -> Result<(), Failure> {
-    let programs = [PROGRAM.usual(checkout)?, PROGRAM.trained(checkout)?];
+    let programs = [PROGRAM.release(checkout)?, PROGRAM.trained(checkout)?];
     let mut speeds = ["usual", "trained"].map(|build| Speed {
         build,
-        times: Vec::new(),
+        samples: Vec::new(),
     });
     for _ in 0..RUNS {
         for (program, speed) in programs.iter().zip(&mut speeds) {
-            speed.times.extend(times(checkout, program)?);
+            speed.samples.extend(samples(checkout, program)?);
         }
     }
     for speed in &mut speeds {
-        speed.times.sort_unstable();
-        println!("{}", speed.told());
+        speed.samples.sort_unstable();
+        println!("{}", speed.summary());
     }
     let json = checkout.path("target/bench/crowd.json");
-    let text = speeds.map(|speed| format!("\"{}\": {:?}", speed.build, speed.times));
+    let text = speeds.map(|speed| format!("\"{}\": {:?}", speed.build, speed.samples));
     fs::write(&json, format!("{{{}}}\n", text.join(", ")))
         .map_err(|error| Failure::File { path: json, error })
 }
 
-fn times(checkout: &Checkout, program: &Path) -> Result<Vec<u32>, Failure> {
+fn samples(checkout: &Checkout, program: &Path) -> Result<Vec<u32>, Failure> {
     let mut command = checkout.command(program);
-    let told = process::answer(&mut command).unwrap_or_default();
-    let times: Vec<u32> = told.lines().filter_map(times_of_line).collect();
-    if times.is_empty() {
-        let sentence = format!("{} did not tell how fast it is", program.display());
-        return Err(Failure::Missing(sentence));
+    let output = process::stdout(&mut command).unwrap_or_default();
+    let samples: Vec<u32> = output.lines().filter_map(parse_speedup).collect();
+    if samples.is_empty() {
+        let message = format!("{} printed no measurement", program.display());
+        return Err(Failure::Missing(message));
     }
-    Ok(times)
+    Ok(samples)
 }
 
-/// Reads `50 nodes, ...: 100 s simulated in 0.33 s, 301 times as fast; ...`.
-fn times_of_line(line: &str) -> Option<u32> {
+/// Parses `50 nodes, ...: 100 s simulated in 0.33 s, 301 times as fast; ...`.
+fn parse_speedup(line: &str) -> Option<u32> {
     let (before, _) = line.split_once(" times as fast")?;
     before.rsplit(' ').next()?.parse().ok()
 }
 
 impl Speed {
-    /// Of times in order.
-    fn told(&self) -> String {
-        let at = |quarter: usize| self.times[(self.times.len() - 1) * quarter / 4];
+    /// Formats the quartiles. The samples must be sorted.
+    fn summary(&self) -> String {
+        let at = |quarter: usize| self.samples[(self.samples.len() - 1) * quarter / 4];
         format!(
-            "{:<8} {:>4} times as fast as real time (median of {}; a quarter below {}, a quarter above {}, {} at best)",
+            "{:<8} {:>4}x real time (median of {}; quartiles {} and {}; best {})",
             self.build,
             at(2),
-            self.times.len(),
+            self.samples.len(),
             at(1),
             at(3),
             at(4),
@@ -79,7 +79,7 @@ impl Speed {
     }
 }
 
-/// Compiled as the page's own worker is.
+/// Builds the benchmark for a web worker, with the dashboard's profile.
 pub(super) fn for_worker(checkout: &Checkout) -> Result<(), Failure> {
     const PROFILE: &str = "web";
     process::run(
@@ -105,8 +105,8 @@ pub(super) fn for_worker(checkout: &Checkout) -> Result<(), Failure> {
 }
 
 #[test]
-fn the_line_of_a_run_tells_how_fast_it_was() {
+fn parses_speedup() {
     let line = "50 nodes, 9 events: 100 s simulated in 0.33 s, 301 times as fast; 301204 operations a second";
-    assert_eq!(times_of_line(line), Some(301));
-    assert_eq!(times_of_line("thread 'main' panicked"), None);
+    assert_eq!(parse_speedup(line), Some(301));
+    assert_eq!(parse_speedup("thread 'main' panicked"), None);
 }

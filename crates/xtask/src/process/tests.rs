@@ -1,14 +1,14 @@
-//! Small shell scripts in the place of test runners.
+//! Tests for result counting, with shell scripts standing in for test runners.
 
 use super::*;
 
-fn counted(script: &str) -> Tally {
+fn count_script(script: &str) -> Tally {
     count(Command::new("sh").args(["-c", script])).expect("every machine has sh")
 }
 
 #[test]
-fn results_of_several_binaries_are_added_up() {
-    let tally = counted(
+fn sums_results_of_several_binaries() {
+    let tally = count_script(
         "echo 'test result: ok. 3 passed; 0 failed; 0 ignored'
          echo 'test result: FAILED. 1 passed; 2 failed; 0 ignored'; exit 101",
     );
@@ -22,8 +22,8 @@ fn results_of_several_binaries_are_added_up() {
 }
 
 #[test]
-fn an_error_without_a_failed_test_counts_as_one_failure() {
-    let tally = counted("echo 'test result: ok. 3 passed; 0 failed; 0 ignored'; exit 1");
+fn nonzero_exit_counts_as_one_failure() {
+    let tally = count_script("echo 'test result: ok. 3 passed; 0 failed; 0 ignored'; exit 1");
     assert_eq!(
         tally,
         Tally {
@@ -36,7 +36,7 @@ fn an_error_without_a_failed_test_counts_as_one_failure() {
 #[test]
 fn running_no_test_is_a_failure() {
     assert_eq!(
-        counted("echo 'no tests to run!'"),
+        count_script("echo 'no tests to run!'"),
         Tally {
             passed: 0,
             failed: 1
@@ -45,8 +45,9 @@ fn running_no_test_is_a_failure() {
 }
 
 #[test]
-fn bytes_that_are_no_text_do_not_stop_the_count() {
-    let tally = counted(r"printf '\377\n'; echo 'test result: ok. 1 passed; 0 failed; 0 ignored'");
+fn tolerates_invalid_utf8() {
+    let tally =
+        count_script(r"printf '\377\n'; echo 'test result: ok. 1 passed; 0 failed; 0 ignored'");
     assert_eq!(
         tally,
         Tally {
@@ -57,13 +58,13 @@ fn bytes_that_are_no_text_do_not_stop_the_count() {
 }
 
 #[test]
-fn a_program_that_is_not_there_is_named() {
+fn error_names_missing_program() {
     let failure = run(&mut Command::new("/nowhere/ringlab-nothing")).expect_err("no such file");
     assert!(failure.to_string().contains("ringlab-nothing"), "{failure}");
 }
 
 #[test]
-fn two_at_once_are_counted_apart() {
+fn counts_concurrent_commands_separately() {
     let results = |script| {
         let mut command = Command::new("sh");
         command.args(["-c", script]);

@@ -1,14 +1,14 @@
-//! Orders are read, absurd ones refused, and seeds handed out once.
+//! Tests for simulator options and seed distribution.
 
 use super::*;
 
-fn parse(line: &[&str]) -> Result<Order, Failure> {
-    let words: Vec<OsString> = line.iter().map(OsString::from).collect();
-    order::parse(&words)
+fn parse(line: &[&str]) -> Result<Mode, Failure> {
+    let args: Vec<OsString> = line.iter().map(OsString::from).collect();
+    options::parse(&args)
 }
 
 #[test]
-fn seeds_may_end_early() {
+fn parses_ranges_and_stop_conditions() {
     let (failure, minutes) = (true, Some(3));
     for (line, seeds, until) in [
         (&["--seeds", "5..9"][..], 5..9, Until::default()),
@@ -27,77 +27,77 @@ fn seeds_may_end_early() {
             },
         ),
     ] {
-        let order = Order::Seeds(seeds, until, Build::Usual);
-        assert_eq!(parse(line).expect("an order"), order);
+        let mode = Mode::Seeds(seeds, until, Build::Release);
+        assert_eq!(parse(line).expect("valid options"), mode);
     }
 }
 
 #[test]
-fn many_seeds_are_worth_a_trained_program() {
-    let order = Order::Seeds(0..9, Until::default(), Build::Trained);
+fn trained_selects_pgo_build() {
+    let mode = Mode::Seeds(0..9, Until::default(), Build::Trained);
     assert_eq!(
-        parse(&["--seeds", "9", "--trained"]).expect("an order"),
-        order
+        parse(&["--seeds", "9", "--trained"]).expect("valid options"),
+        mode
     );
 }
 
 #[test]
-fn one_seed_is_replayed_and_one_history_judged_by_the_simulator() {
+fn forwards_replay_and_check_arguments() {
     let line = ["--seed", "7", "--keep", "1-3", "--export", "history.jsonl"];
-    let words = line.map(OsString::from).to_vec();
-    assert_eq!(parse(&line).expect("an order"), Order::One(words));
+    let args = line.map(OsString::from).to_vec();
+    assert_eq!(parse(&line).expect("valid options"), Mode::Single(args));
     let line = ["--check", "history.jsonl"];
-    let words = line.map(OsString::from).to_vec();
-    assert_eq!(parse(&line).expect("an order"), Order::One(words));
+    let args = line.map(OsString::from).to_vec();
+    assert_eq!(parse(&line).expect("valid options"), Mode::Single(args));
 }
 
 #[test]
-fn what_is_empty_or_absurd_is_refused_by_name() {
-    for (line, named) in [
-        (&["--seeds", "9..9"][..], "9..9 has no seed"),
-        (&["--seeds", "9..3"], "9..3 has no seed"),
-        (&["--seeds", "0"], "0 has no seed"),
+fn rejects_invalid_options() {
+    for (line, expected) in [
+        (&["--seeds", "9..9"][..], "9..9 is empty"),
+        (&["--seeds", "9..3"], "9..3 is empty"),
+        (&["--seeds", "0"], "0 is empty"),
         (&["--seeds", "0..9000000000"], "more than 1000000000"),
-        (&["--seeds", "x..9"], "`x` is no seed"),
-        (&["--minutes", "0"], "0 minutes"),
+        (&["--seeds", "x..9"], "invalid seed `x`"),
+        (&["--minutes", "0"], "got 0"),
+        (&["--seed", "1", "--seeds", "1..2"], "--seed accepts only"),
+        (&["--seed", "1", "--trained"], "--seed accepts only"),
         (
-            &["--seed", "1", "--seeds", "1..2"],
-            "--seed replays one run",
+            &["--check", "x", "--seeds", "1..2"],
+            "--check accepts no other",
         ),
-        (&["--seed", "1", "--trained"], "--seed replays one run"),
-        (&["--check", "x", "--seeds", "1..2"], "--check with nothing"),
         (&["--check"], "--check"),
         (&["--fast"], "--fast"),
         (&[], "--seeds A..B"),
     ] {
         let failure = parse(line).expect_err("nothing to run").to_string();
-        assert!(failure.contains(named), "{line:?}: {failure}");
+        assert!(failure.contains(expected), "{line:?}: {failure}");
     }
 }
 
 #[test]
-fn every_seed_is_handed_out_once() {
-    let mut next = Next {
+fn queue_yields_each_seed_once() {
+    let mut queue = SeedQueue {
         seeds: 10..500,
-        ends: None,
-        stops: true,
-        counted: Counted::default(),
+        deadline: None,
+        stop_on_failure: true,
+        totals: Totals::default(),
     };
-    let taken: Vec<_> = std::iter::from_fn(|| next.take())
+    let taken: Vec<_> = std::iter::from_fn(|| queue.take())
         .map(|(seeds, _)| seeds)
         .collect();
     assert_eq!(taken, [10..210, 210..410, 410..500]);
-    next.seeds = 0..9;
-    next.count(Counted {
+    queue.seeds = 0..9;
+    queue.count(Totals {
         broken: 1,
-        ..Counted::default()
+        ..Totals::default()
     });
-    assert_eq!(next.take(), None, "it stops at the first failure");
+    assert_eq!(queue.take(), None, "it stops at the first failure");
 }
 
 #[test]
-fn the_last_line_of_a_process_is_what_it_counted() {
-    let counted = Counted {
+fn parses_summary_line() {
+    let totals = Totals {
         ran: 200,
         broken: 1,
         dropped: 3,
@@ -105,8 +105,8 @@ fn the_last_line_of_a_process_is_what_it_counted() {
         simulated_ms: 7,
     };
     assert_eq!(
-        Counted::of_line("ran 200 broken 1 dropped 3 events 90 simulated-ms 7"),
-        Some(counted)
+        Totals::parse("ran 200 broken 1 dropped 3 events 90 simulated-ms 7"),
+        Some(totals)
     );
-    assert_eq!(Counted::of_line("thread 'main' panicked"), None);
+    assert_eq!(Totals::parse("thread 'main' panicked"), None);
 }

@@ -1,9 +1,9 @@
-//! Closing lines as the runners print them, and lines that only look like one.
+//! Tests for parsing and printing test summaries.
 
 use super::*;
 
 #[test]
-fn closing_lines_are_read() {
+fn parses_summary_lines() {
     for (line, passed, failed) in [
         (
             "test result: ok. 12 passed; 0 failed; 0 ignored; 0 measured; 3 filtered out",
@@ -17,24 +17,24 @@ fn closing_lines_are_read() {
         ),
         ("    test result: ok. 7 passed; 0 failed; 0 ignored", 7, 0),
     ] {
-        assert_eq!(Tally::of_line(line), Tally { passed, failed }, "{line}");
+        assert_eq!(Tally::parse(line), Tally { passed, failed }, "{line}");
     }
 }
 
 #[test]
-fn other_lines_add_nothing() {
+fn ignores_other_lines() {
     for line in [
         "running 3 tests",
         "3 passed, 1 failed",
         "test ring::tests::passed ... ok",
         "",
     ] {
-        assert_eq!(Tally::of_line(line), Tally::default(), "{line}");
+        assert_eq!(Tally::parse(line), Tally::default(), "{line}");
     }
 }
 
 #[test]
-fn the_last_line_of_a_run_is_plain() {
+fn displays_totals() {
     let mut tally = Tally::one(true);
     tally += Tally::one(false);
     tally += Tally {

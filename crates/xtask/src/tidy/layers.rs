@@ -1,177 +1,140 @@
-//! Who may know whom inside the core: upwards only.
-
-use std::collections::BTreeMap;
+//! Checks that the modules of the core and the simulator depend on each other in one direction.
 
 use super::Violation;
-use super::paths::{module_path, own_modules};
-use super::repository::Repository;
+use super::paths::{is_within, references};
+use super::repository::{File, Repository};
 
-const CORE: &str = "crates/ringlab/src/";
-
-/// The core's modules from the ground up. A module knows those of the rows before its own, and
-/// those of its own row as long as they do not know it.
-const ROWS: &[&[&str]] = &[
-    &[
-        "quoted", "time", "hash", "codec", "sorted", "disk", "property",
-    ],
-    &["ring"],
-    &[
-        "quorum",
-        "settings",
-        "movement",
-        "hash_ring",
-        "placement",
-        "keyspace",
-        "pair",
-        "version",
-        "health",
-    ],
-    &["storage", "layout", "merkle"],
-    &["event", "message"],
-    &["outbox"],
-    &["handoff", "journal"],
-    &[
-        "collection",
-        "coordinator",
-        "replica",
-        "transfer",
-        "leader",
-        "spreader",
-        "gossip",
-        "repair",
-        "client",
-    ],
-    &["node"],
+/// The layers of each crate, lowest first. A layer may use only those listed before it.
+///
+/// A module belongs to the layer with the longest matching path.
+const CRATES: &[(&str, &[&str])] = &[
+    (
+        "crates/ringlab/src/",
+        &[
+            "time",
+            "codec",
+            "sorted",
+            "property",
+            "ring",
+            "keyspace",
+            "placement",
+            "store::model",
+            "store::storage",
+            "store::protocol",
+            "store::client",
+            "store::coordinator",
+            "store::gossip",
+            "store::replica",
+            "store::anti_entropy",
+            "store::tombstone_gc",
+            "store::membership",
+            "store::node",
+            "store",
+            "compat",
+        ],
+    ),
+    (
+        "crates/ringlab-sim/src/",
+        &[
+            "world",
+            "dataset",
+            "engine",
+            "campaign",
+            "campaign::run",
+            "campaign::shrink",
+            "scenario",
+            "compat",
+        ],
+    ),
 ];
 
 pub(super) fn check(repository: &Repository) -> Vec<Violation> {
-    let mut found = Vec::new();
-    let mut arrows = BTreeMap::new();
-    let test_only = test_only(repository);
-    for source in &repository.rust {
-        let Some(&module) = module_path(&source.path).first() else {
-            continue;
-        };
-        if !source.path.starts_with(CORE) || source.is_test() || test_only.contains(&module) {
-            continue;
-        }
-        let Some(row) = place(module) else {
-            let rule = format!("module `{module}` has no row: give it one in tidy/layers.rs");
-            found.push(Violation::new(&source.path, 1, rule));
-            continue;
-        };
-        for (line, known) in own_modules(source) {
-            if place(known).is_some_and(|above| above > row) {
-                let rule = format!("`{module}` may not know `{known}`, which stands above it");
-                found.push(Violation::new(&source.path, line, rule));
+    let mut violations = Vec::new();
+    for (root, layers) in CRATES {
+        for file in &repository.files {
+            if let Some(path) = file.path.strip_prefix(root)
+                && let Some(module) = path.strip_suffix(".rs")
+                && module != "lib"
+                && !module
+                    .split('/')
+                    .any(|segment| matches!(segment, "tests" | "bin"))
+            {
+                violations.extend(check_file(file, &module.replace('/', "::"), layers));
             }
-            arrows
-                .entry((module, known))
-                .or_insert((source.path.as_str(), line));
         }
     }
-    found.extend(circles(&arrows));
-    found
+    violations
 }
 
-/// Modules that the core's root declares for its tests alone. They may know everything.
-fn test_only(repository: &Repository) -> Vec<&str> {
-    let root = repository
-        .rust
-        .iter()
-        .find(|source| source.path == format!("{CORE}lib.rs"));
-    let code = root.map_or("", |source| source.code.as_str());
-    code.split("#[cfg(test)]")
-        .skip(1)
-        .filter_map(|after| after.trim_start().strip_prefix("mod ")?.split(';').next())
-        .collect()
+fn check_file(file: &File, module: &str, layers: &[&str]) -> Vec<Violation> {
+    let Some(layer) = layer_of(module, layers) else {
+        let message = format!("add module `{module}` to tidy/layers.rs");
+        return vec![Violation::new(&file.path, 1, message)];
+    };
+    let mut violations = Vec::new();
+    for reference in references(&file.text) {
+        if let Some(target) = resolve(module, &reference.path)
+            && layer_of(&target, layers).is_none_or(|used| used > layer)
+        {
+            let message = format!("`{target}` is not in a layer below `{}`", layers[layer]);
+            violations.push(Violation::new(&file.path, reference.line, message));
+        }
+    }
+    violations
 }
 
-fn place(module: &str) -> Option<usize> {
-    ROWS.iter().position(|row| row.contains(&module))
+fn layer_of(path: &str, layers: &[&str]) -> Option<usize> {
+    (0..layers.len())
+        .filter(|&index| is_within(path, layers[index]))
+        .max_by_key(|&index| layers[index].len())
 }
 
-/// Two modules of one row that know each other.
-fn circles(arrows: &BTreeMap<(&str, &str), (&str, usize)>) -> Vec<Violation> {
-    arrows
-        .iter()
-        .filter(|((from, to), _)| from < to && place(from) == place(to))
-        .filter(|((from, to), _)| arrows.contains_key(&(*to, *from)))
-        .map(|((from, to), (path, line))| {
-            Violation::new(path, *line, format!("`{from}` and `{to}` know each other"))
-        })
-        .collect()
+/// Makes a `crate::` or `super::` path in `module` relative to the crate root.
+fn resolve(module: &str, path: &str) -> Option<String> {
+    if !path.starts_with("super::") {
+        return path.strip_prefix("crate::").map(str::to_owned);
+    }
+    let mut segments: Vec<_> = module.split("::").collect();
+    for segment in path.split("::") {
+        if segment == "super" {
+            segments.pop();
+        } else {
+            segments.push(segment);
+        }
+    }
+    Some(segments.join("::"))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn caught(texts: &[(&str, &str)]) -> Vec<String> {
-        let texts = texts
-            .iter()
-            .map(|(file, text)| (format!("{CORE}{file}"), *text));
-        check(&Repository::of(texts))
-            .into_iter()
-            .map(|found| found.rule)
-            .collect()
+    fn violations(file: &str, text: &str) -> usize {
+        check(&Repository::from_files([(format!("crates/{file}"), text)])).len()
     }
 
     #[test]
-    fn a_module_that_knows_one_above_it_is_caught() {
+    fn rejects_upward_and_unlisted_dependencies() {
         for (file, text) in [
-            ("hash.rs", "use crate::ring::Ring;"),
-            ("hash.rs", "use super::ring::Ring;"),
-            ("ring/spec.rs", "use crate::{hash::Token, keyspace::Load};"),
-            (
-                "ring/spec.rs",
-                "fn a() { super::super::node::Node::new(); }",
-            ),
-            ("message.rs", "use crate::coordinator::Put;"),
+            ("ringlab/src/ring.rs", "use crate::{time, keyspace::Load};"),
+            ("ringlab/src/store/membership.rs", "use super::node::Node;"),
+            ("ringlab/src/ring.rs", "use crate::old_alias::Node;"),
+            ("ringlab/src/unlisted.rs", ""),
+            ("ringlab-sim/src/world/cluster.rs", "use crate::campaign;"),
+            ("ringlab-sim/src/campaign/checker.rs", "use super::run;"),
         ] {
-            assert_eq!(caught(&[(file, text)]).len(), 1, "{file}: {text}");
+            assert_eq!(violations(file, text), 1, "{file}: {text}");
         }
     }
 
     #[test]
-    fn knowing_what_is_below_is_right() {
+    fn allows_downward_dependencies_and_tests() {
         for (file, text) in [
-            (
-                "ring.rs",
-                "use crate::hash::Token; use crate::ring::spec::NodeSpec;",
-            ),
-            ("ring/spec.rs", "use super::Ring;"),
-            ("node.rs", "use crate::{client, coordinator, ring, hash};"),
-            (
-                "ring.rs",
-                "// crate::node is far above\nlet text = \"crate::node\";",
-            ),
-            ("ring/tests.rs", "use crate::keyspace::Keyspace;"),
-            ("lib.rs", "pub use crate::node::Node;"),
+            ("ringlab/src/store/node.rs", "use crate::ring::Ring;"),
+            ("ringlab/src/ring/spec.rs", "use super::Ring;"),
+            ("ringlab/src/ring/tests.rs", "use crate::keyspace::Load;"),
         ] {
-            assert_eq!(caught(&[(file, text)]), [""; 0], "{file}: {text}");
+            assert_eq!(violations(file, text), 0, "{file}: {text}");
         }
-    }
-
-    #[test]
-    fn two_modules_of_a_row_may_not_know_each_other() {
-        let one = ("keyspace.rs", "use crate::movement::Move;");
-        let other = ("movement/copies.rs", "use crate::keyspace::Load;");
-        assert_eq!(caught(&[one]), [""; 0]);
-        assert_eq!(caught(&[one, other]).len(), 1);
-    }
-
-    #[test]
-    fn a_module_without_a_row_is_caught_unless_it_is_for_tests() {
-        assert_eq!(caught(&[("golden.rs", "")]).len(), 1);
-        let root = (
-            "lib.rs",
-            "pub mod a;\n#[cfg(test)]\nmod golden;\nmod silver;",
-        );
-        assert_eq!(
-            caught(&[root, ("golden.rs", "use crate::node::Node;")]),
-            [""; 0]
-        );
-        assert_eq!(caught(&[root, ("silver.rs", "")]).len(), 1);
     }
 }

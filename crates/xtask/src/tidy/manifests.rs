@@ -1,10 +1,10 @@
-//! Which crate may depend on which: our own arrows, and who may touch a browser or a socket.
+//! Checks the dependencies between crates.
 
 use super::Violation;
-use super::repository::{Document, Repository};
+use super::repository::{File, Repository};
 
-/// Each of our crates with those of ours that it may depend on.
-const ARROWS: &[(&str, &[&str])] = &[
+/// Each workspace crate, with the workspace crates it may depend on.
+const INTERNAL: &[(&str, &[&str])] = &[
     ("ringlab", &[]),
     ("ringlab-sim", &["ringlab"]),
     ("ringlab-disk", &["ringlab"]),
@@ -16,8 +16,8 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("xtask", &["ringlab-sim"]),
 ];
 
-/// Crates that bind a program to a place, with the crates of ours that live there.
-const PLACES: &[(&[&str], &[&str])] = &[
+/// Platform-specific dependencies, with the crates that may use them.
+const PLATFORM: &[(&[&str], &[&str])] = &[
     (
         &[
             "wasm-bindgen",
@@ -35,33 +35,33 @@ const PLACES: &[(&[&str], &[&str])] = &[
 
 pub(super) fn check(repository: &Repository) -> Vec<Violation> {
     repository
-        .others
+        .files
         .iter()
         .filter(|document| document.path.ends_with("/Cargo.toml"))
-        .flat_map(in_manifest)
+        .flat_map(check_manifest)
         .collect()
 }
 
-fn in_manifest(manifest: &Document) -> Vec<Violation> {
-    let mut found = Vec::new();
+fn check_manifest(manifest: &File) -> Vec<Violation> {
+    let mut results = Vec::new();
     let name = package(&manifest.text);
-    let Some((_, allowed)) = ARROWS.iter().find(|(ours, _)| *ours == name) else {
-        let rule = format!("crate `{name}` has no row: give it one in tidy/manifests.rs");
-        return vec![Violation::new(&manifest.path, 1, rule)];
+    let Some((_, allowed)) = INTERNAL.iter().find(|(internal, _)| *internal == name) else {
+        let message = format!("add crate `{name}` to tidy/manifests.rs");
+        return vec![Violation::new(&manifest.path, 1, message)];
     };
     for (line, dependency) in dependencies(&manifest.text) {
-        let ours = ARROWS
+        let internal = INTERNAL
             .iter()
             .any(|(crate_name, _)| *crate_name == dependency);
-        let out_of_place = PLACES
+        let wrong_platform = PLATFORM
             .iter()
-            .any(|(bound, homes)| bound.contains(&dependency) && !homes.contains(&name));
-        if (ours && !allowed.contains(&dependency)) || out_of_place {
-            let rule = format!("`{name}` may not depend on `{dependency}`");
-            found.push(Violation::new(&manifest.path, line, rule));
+            .any(|(restricted, users)| restricted.contains(&dependency) && !users.contains(&name));
+        if (internal && !allowed.contains(&dependency)) || wrong_platform {
+            let message = format!("`{name}` may not depend on `{dependency}`");
+            results.push(Violation::new(&manifest.path, line, message));
         }
     }
-    found
+    results
 }
 
 fn package(text: &str) -> &str {
@@ -70,10 +70,10 @@ fn package(text: &str) -> &str {
         .unwrap_or_default()
 }
 
-/// What a manifest depends on outside its tests, for every target, with the line. Reads the one
-/// layout that our manifests have: a section's header, then one dependency a line.
+/// Lists a manifest's non-dev dependencies with their line numbers. Assumes one dependency per line
+/// under a section header.
 fn dependencies(text: &str) -> Vec<(usize, &str)> {
-    let (mut found, mut inside) = (Vec::new(), false);
+    let (mut results, mut inside) = (Vec::new(), false);
     for (index, line) in text.lines().enumerate() {
         if let Some(header) = line.strip_prefix('[') {
             let header = header.trim_end_matches(']');
@@ -81,11 +81,11 @@ fn dependencies(text: &str) -> Vec<(usize, &str)> {
         } else if inside && !line.starts_with([' ', '#']) {
             let name = line.split(['=', '.', ' ']).next().unwrap_or_default();
             if !name.is_empty() {
-                found.push((index + 1, name));
+                results.push((index + 1, name));
             }
         }
     }
-    found
+    results
 }
 
 #[cfg(test)]
@@ -94,12 +94,15 @@ mod tests {
 
     fn lines(name: &str, rest: &str) -> Vec<usize> {
         let text = format!("[package]\nname = \"{name}\"\n{rest}");
-        let found = check(&Repository::of([("crates/a/Cargo.toml", text)]));
-        found.into_iter().map(|violation| violation.line).collect()
+        let results = check(&Repository::from_files([("crates/a/Cargo.toml", text)]));
+        results
+            .into_iter()
+            .map(|violation| violation.line)
+            .collect()
     }
 
     #[test]
-    fn an_arrow_that_is_not_drawn_is_caught() {
+    fn rejects_unlisted_internal_dependency() {
         assert_eq!(
             lines("ringlab", "[dependencies]\nringlab-sim.workspace = true"),
             [4]
@@ -115,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_browser_or_a_socket_out_of_its_place_is_caught() {
+    fn restricts_platform_dependencies() {
         let web = "[target.'cfg(unix)'.dependencies]\nserde = \"1\"\nweb-sys = { version = \"1\" }";
         assert_eq!(lines("ringlab", web), [5]);
         assert_eq!(lines("ringlab-web", web), []);
@@ -123,13 +126,13 @@ mod tests {
     }
 
     #[test]
-    fn tests_may_run_in_a_browser() {
+    fn ignores_dev_dependencies() {
         let test = "[dev-dependencies]\njs-sys = \"1\"\n[lints]\nweb-sys = true";
         assert_eq!(lines("ringlab", test), []);
     }
 
     #[test]
-    fn a_crate_without_a_row_is_caught() {
+    fn rejects_unlisted_crate() {
         assert_eq!(lines("ringlab-more", ""), [1]);
     }
 }

@@ -1,14 +1,14 @@
-//! Versions that stand in several files are the same in all of them.
+//! Checks that versions pinned in several files agree.
 
 use super::Violation;
 use super::repository::Repository;
 use crate::tools::WASM_BINDGEN;
 
-/// Where wasm-opt's version leads: trunk and npm spell it differently.
+/// The major version of wasm-opt, which Trunk and npm spell differently.
 const WASM_OPT: &str = "132";
 
 pub(super) fn check(repository: &Repository) -> Vec<Violation> {
-    let wanted = [
+    let pins = [
         ("Cargo.toml", format!("wasm-bindgen = \"={WASM_BINDGEN}\"")),
         (
             "Cargo.lock",
@@ -26,15 +26,14 @@ pub(super) fn check(repository: &Repository) -> Vec<Violation> {
         ),
         ("package.json", format!("\"binaryen\": \"{WASM_OPT}.0.0\"")),
     ];
-    wanted
-        .into_iter()
+    pins.into_iter()
         .filter(|(path, text)| {
             !repository
-                .others
+                .files
                 .iter()
-                .any(|document| document.path == *path && document.text.contains(text))
+                .any(|file| file.path == *path && file.text.contains(text))
         })
-        .map(|(path, text)| Violation::new(path, 1, format!("does not say `{text}`")))
+        .map(|(path, text)| Violation::new(path, 1, format!("expected to contain `{text}`")))
         .collect()
 }
 
@@ -45,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn another_version_in_any_file_is_caught() {
+    fn detects_mismatch_in_each_file() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
         let read = || Repository::read(&root).expect("the repository can be read");
         assert_eq!(check(&read()), []);
@@ -66,12 +65,12 @@ mod tests {
             ("package.json", "\"binaryen\": \"", "\"binaryen\": \"^"),
         ] {
             let mut repository = read();
-            let document = repository
-                .others
+            let file = repository
+                .files
                 .iter_mut()
-                .find(|document| document.path == path)
+                .find(|file| file.path == path)
                 .expect("the file is there");
-            document.text = document.text.replace(from, to);
+            file.text = file.text.replace(from, to);
             assert_eq!(check(&repository).len(), 1, "{path}: {from} -> {to}");
         }
     }

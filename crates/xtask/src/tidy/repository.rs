@@ -1,87 +1,79 @@
-//! The texts of the repository that the rules look at.
+//! Loads the files that the checks inspect.
 
 use std::fs;
 use std::io;
 use std::path::Path;
 
-use super::source::Source;
 use crate::process::Failure;
 
-/// Rust files with their code told from their comments, and other texts as they are.
+/// The repository's Rust sources, manifests and lock files.
 pub(super) struct Repository {
-    pub(super) rust: Vec<Source>,
-    pub(super) others: Vec<Document>,
+    pub(super) files: Vec<File>,
 }
 
-/// A text that is not Rust.
-pub(super) struct Document {
+/// A text file, with its path relative to the repository root.
+pub(super) struct File {
     pub(super) path: String,
     pub(super) text: String,
 }
 
-/// Neither ours nor committed.
+/// Directories of generated or downloaded files.
 const SKIPPED: [&str; 3] = ["target", "node_modules", "dist"];
-const OTHERS: [&str; 4] = ["toml", "mjs", "json", "lock"];
+const EXTENSIONS: [&str; 4] = ["rs", "toml", "json", "lock"];
 
 impl Repository {
-    /// Reads what lies below `root`, in order of the paths.
+    /// Reads the files under `root`, in path order.
     pub(super) fn read(root: &Path) -> Result<Repository, Failure> {
         let mut texts = Vec::new();
         collect(root, "", &mut texts).map_err(|error| Failure::File {
             path: root.to_path_buf(),
             error,
         })?;
-        Ok(Repository::of(texts))
+        Ok(Repository::from_files(texts))
     }
 
-    /// A repository of these paths and texts.
-    pub(super) fn of(
+    /// Creates a repository from `(path, text)` pairs.
+    pub(super) fn from_files(
         texts: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>,
     ) -> Repository {
-        let mut repository = Repository {
-            rust: Vec::new(),
-            others: Vec::new(),
-        };
-        for (path, text) in texts {
-            let (path, text) = (path.into(), text.into());
-            if path.ends_with(".rs") {
-                repository.rust.push(Source::new(path, text));
-            } else {
-                repository.others.push(Document { path, text });
-            }
+        let files = texts.into_iter().map(|(path, text)| File {
+            path: path.into(),
+            text: text.into(),
+        });
+        Repository {
+            files: files.collect(),
         }
-        repository
     }
 }
 
-fn collect(root: &Path, below: &str, texts: &mut Vec<(String, String)>) -> io::Result<()> {
-    let mut entries: Vec<_> = fs::read_dir(root.join(below))?.collect::<Result<_, _>>()?;
+fn collect(root: &Path, directory: &str, texts: &mut Vec<(String, String)>) -> io::Result<()> {
+    let mut entries: Vec<_> = fs::read_dir(root.join(directory))?.collect::<Result<_, _>>()?;
     entries.sort_by_key(fs::DirEntry::file_name);
     for entry in entries {
         let name = entry.file_name().to_string_lossy().into_owned();
-        // An editor may keep its own beside ours.
+        // Skip `.git` and editors' hidden files.
         if name.starts_with('.') {
             continue;
         }
-        let path = if below.is_empty() {
+        let path = if directory.is_empty() {
             name.clone()
         } else {
-            format!("{below}/{name}")
+            format!("{directory}/{name}")
         };
         if entry.file_type()?.is_dir() {
             if !SKIPPED.contains(&name.as_str()) {
                 collect(root, &path, texts)?;
             }
-        } else if is_looked_at(&name) {
+        } else if is_checked(&name) {
             texts.push((path, fs::read_to_string(entry.path())?));
         }
     }
     Ok(())
 }
 
-fn is_looked_at(name: &str) -> bool {
+fn is_checked(name: &str) -> bool {
     Path::new(name)
         .extension()
         .and_then(|extension| extension.to_str())
-        .is_some_and(|extension| extension == "rs" || OTHERS.contains(&extension))
+        .is_some_and(|extension| EXTENSIONS.contains(&extension))
 }

@@ -1,4 +1,4 @@
-//! The words after `cargo xtask sim`: many seeds, or one to replay.
+//! Options of `cargo xtask sim`.
 
 use std::ffi::OsString;
 use std::ops::Range;
@@ -7,18 +7,18 @@ use lexopt::{Arg, Parser, ValueExt as _};
 
 use crate::process::Failure;
 
-/// Most seeds of one call: years of running.
+/// The largest seed range accepted.
 const SEEDS_MAX: u64 = 1_000_000_000;
-/// Longest call: a week.
+/// One week.
 const MINUTES_MAX: u64 = 7 * 24 * 60;
 
-/// What is to be run.
+/// The simulator's mode of operation.
 #[derive(Debug, PartialEq)]
-pub(crate) enum Order {
-    /// These seeds, by a [trained](crate::program) program or the usual one.
+pub(crate) enum Mode {
+    /// Run a range of seeds.
     Seeds(Range<u64>, Until, Build),
-    /// One seed told whole, or the history in a file judged: the simulator reads these words itself.
-    One(Vec<OsString>),
+    /// Replay one seed or check one history file. The simulator parses these arguments itself.
+    Single(Vec<OsString>),
 }
 
 /// When to stop before the last seed.
@@ -32,18 +32,15 @@ pub(crate) struct Until {
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) enum Build {
     #[default]
-    Usual,
-    /// It takes minutes and runs a sixth faster.
+    Release,
+    /// Profile-guided: slower to build, faster to run.
     Trained,
 }
 
-/// Reads them.
-///
-/// # Errors
-/// An unknown option, or a range that is empty or absurd: the sentence says which and why.
-pub(crate) fn parse(words: &[OsString]) -> Result<Order, Failure> {
-    let mut parser = Parser::from_args(words);
-    let (mut seeds, mut until, mut is_one) = (None, Until::default(), false);
+/// Parses the arguments, rejecting unknown options and empty or oversized ranges.
+pub(crate) fn parse(args: &[OsString]) -> Result<Mode, Failure> {
+    let mut parser = Parser::from_args(args);
+    let (mut seeds, mut until, mut is_single) = (None, Until::default(), false);
     let mut build = Build::default();
     while let Some(argument) = parser.next().map_err(usage)? {
         match argument {
@@ -55,8 +52,8 @@ pub(crate) fn parse(words: &[OsString]) -> Result<Order, Failure> {
             Arg::Long("minutes") => {
                 let minutes: u64 = parser.value().map_err(usage)?.parse().map_err(usage)?;
                 if !(1..=MINUTES_MAX).contains(&minutes) {
-                    return Err(refused(format!(
-                        "{minutes} minutes: 1 to {MINUTES_MAX} are possible"
+                    return Err(invalid(format!(
+                        "--minutes must be between 1 and {MINUTES_MAX}, got {minutes}"
                     )));
                 }
                 until.minutes = Some(minutes);
@@ -64,26 +61,24 @@ pub(crate) fn parse(words: &[OsString]) -> Result<Order, Failure> {
             Arg::Long("until-failure") => until.failure = true,
             Arg::Long("trained") => build = Build::Trained,
             Arg::Long("seed" | "keep" | "export" | "check") => {
-                is_one = true;
+                is_single = true;
                 parser.value().map_err(usage)?;
             }
             other => return Err(usage(other.unexpected())),
         }
     }
-    if is_one {
+    if is_single {
         return match seeds {
-            None if (until, build) == Default::default() => Ok(Order::One(words.to_vec())),
-            _ => Err(refused(
-                "--seed replays one run: it goes with --keep and --export alone, and --check with \
-                 nothing"
-                    .into(),
+            None if (until, build) == Default::default() => Ok(Mode::Single(args.to_vec())),
+            _ => Err(invalid(
+                "--seed accepts only --keep and --export; --check accepts no other option".into(),
             )),
         };
     }
     match seeds {
-        Some(seeds) => Ok(Order::Seeds(seeds, until, build)),
-        None if until != Until::default() => Ok(Order::Seeds(0..SEEDS_MAX, until, build)),
-        None => Err(refused(
+        Some(seeds) => Ok(Mode::Seeds(seeds, until, build)),
+        None if until != Until::default() => Ok(Mode::Seeds(0..SEEDS_MAX, until, build)),
+        None => Err(invalid(
             "cargo xtask sim --seeds A..B | --until-failure | --minutes M [--trained] | \
              --seed S [--keep 3,7-9] [--export FILE] | --check FILE"
                 .into(),
@@ -94,18 +89,18 @@ pub(crate) fn parse(words: &[OsString]) -> Result<Order, Failure> {
 fn range(text: &str) -> Result<Range<u64>, Failure> {
     let number = |text: &str| {
         let number = text.replace('_', "").parse::<u64>();
-        number.map_err(|_| refused(format!("`{text}` is no seed: a number from 0 to 2^64 - 1")))
+        number.map_err(|_| invalid(format!("invalid seed `{text}`: expected 0 to 2^64 - 1")))
     };
-    // A single number means so many seeds, from 0 on.
+    // A single number N means 0..N.
     let (first, end) = match text.split_once("..") {
         Some((first, end)) => (number(first)?, number(end)?),
         None => (0, number(text)?),
     };
     if first >= end {
-        return Err(refused(format!("the range {text} has no seed")));
+        return Err(invalid(format!("the range {text} is empty")));
     }
     if end - first > SEEDS_MAX {
-        return Err(refused(format!(
+        return Err(invalid(format!(
             "the range {text} has more than {SEEDS_MAX} seeds"
         )));
     }
@@ -113,9 +108,9 @@ fn range(text: &str) -> Result<Range<u64>, Failure> {
 }
 
 fn usage(error: impl std::fmt::Display) -> Failure {
-    refused(error.to_string())
+    invalid(error.to_string())
 }
 
-fn refused(sentence: String) -> Failure {
-    Failure::Usage(format!("sim: {sentence}"))
+fn invalid(message: String) -> Failure {
+    Failure::Usage(format!("sim: {message}"))
 }

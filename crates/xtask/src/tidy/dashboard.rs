@@ -1,0 +1,62 @@
+//! Checks that only the dashboard's worker uses the engine. The UI sees commands and snapshots.
+
+use super::Violation;
+use super::paths::{is_within, references};
+use super::repository::Repository;
+
+/// Modules whose types cross the worker boundary.
+const SHARED: &[&str] = &[
+    "ringlab::keyspace",
+    "ringlab::ring",
+    "ringlab::store::model",
+    "ringlab::time",
+    "ringlab_sim::dataset::loading",
+    "ringlab_sim::engine::protocol",
+    "ringlab_sim::engine::spec",
+];
+
+pub(super) fn check(repository: &Repository) -> Vec<Violation> {
+    let mut violations = Vec::new();
+    for file in &repository.files {
+        if !file.path.starts_with("web/src/") || file.path.starts_with("web/src/worker") {
+            continue;
+        }
+        for reference in references(&file.text) {
+            let within = |module: &&str| is_within(&reference.path, module);
+            if ["ringlab", "ringlab_sim"].iter().any(within) && !SHARED.iter().any(within) {
+                let message = format!("only the worker may use `{}`", reference.path);
+                violations.push(Violation::new(&file.path, reference.line, message));
+            }
+        }
+    }
+    violations
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn allows(path: &str, text: &str) -> bool {
+        check(&Repository::from_files([(path, text)])).is_empty()
+    }
+
+    #[test]
+    fn only_worker_may_use_engine() {
+        for text in [
+            "use ringlab_sim::engine::{Engine, protocol::Command};",
+            "use ringlab::store::node::Node;",
+            "use ringlab_sim::*;",
+        ] {
+            assert!(!allows("web/src/app.rs", text), "{text}");
+            assert!(allows("web/src/worker/state.rs", text), "{text}");
+        }
+    }
+
+    #[test]
+    fn ui_may_use_protocol_types() {
+        assert!(allows(
+            "web/src/app.rs",
+            "use ringlab_sim::engine::protocol::Command;"
+        ));
+    }
+}
