@@ -12,6 +12,7 @@ const INTERNAL: &[(&str, &[&str])] = &[
     ("ringlab-web", &["ringlab", "ringlab-sim"]),
     ("ringlab-bench", &["ringlab", "ringlab-disk", "ringlab-sim"]),
     ("ringlab-fuzz", &["ringlab", "ringlab-sim"]),
+    ("ringlab-compat", &["ringlab", "ringlab-disk"]),
     ("ringlab-tools", &[]),
     ("xtask", &["ringlab-sim"]),
 ];

@@ -1,0 +1,318 @@
+//! Imports every public path of 1719b52, so that removing one fails to compile.
+//!
+//! `cargo xtask semver` checks methods, fields, variants and trait implementations.
+
+#![expect(unused_imports, reason = "the imports are the test")]
+
+mod root {
+    use ringlab::{HashRing, HashRingBuilder, NamedMove, NamedMovement, Node};
+}
+
+mod ringlab_client {
+    use ringlab::client::{
+        ATTEMPTS_MAX, CONTEXTS_MAX, Client, ClientEffect, PATIENCE, REQUESTS_MAX,
+        RETRIES_SAVED_MAX, Retries, WISHES_PER_RETRY, Wish,
+    };
+}
+
+mod ringlab_codec {
+    use ringlab::codec::{Malformed, Reader, write_bytes, write_number};
+}
+
+mod ringlab_collection {
+    use ringlab::collection::{
+        BYTES_PER_QUESTION_MAX, CELLS_PER_ROUND, COLLECTION_INTERVAL, MESSAGE_AGE_MAX,
+        TOMBSTONES_PER_QUESTION_MAX, TOMBSTONES_WATCHED_MAX,
+    };
+}
+
+mod ringlab_coordinator {
+    use ringlab::coordinator::{FALLBACKS_MAX, LIVES_MAX, REQUESTS_IN_FLIGHT_MAX};
+}
+
+mod ringlab_disk {
+    use ringlab::disk::{Disk, DiskError, MemoryDisk, NAME_BYTES_MAX, Operation, read_within};
+}
+
+mod ringlab_event {
+    use ringlab::event::{
+        Answered, Event, ExchangeEnd, ExchangeTally, LOST_RANGES_TOLD_MAX, NodeState, Phase,
+        Refusal, RequestId, RequestKind, Unequal,
+    };
+}
+
+mod ringlab_gossip {
+    use ringlab::gossip::{DOUBT_AFTER, RUMOURS_MAX, TELLINGS_MULTIPLIER};
+}
+
+mod ringlab_handoff {
+    use ringlab::handoff::HINT_BYTES_PER_ROUND_MAX;
+}
+
+mod ringlab_hash {
+    use ringlab::hash::{SEEDS, Token, token, virtual_token};
+}
+
+mod ringlab_health {
+    use ringlab::health::{Health, Rumour, Status};
+}
+
+mod ringlab_journal {
+    use ringlab::journal::{JOURNAL_BYTES_MAX, JournalError};
+}
+
+mod ringlab_keyspace {
+    use ringlab::keyspace::{
+        Census, KEY_BYTES_MAX, KeyError, Keyspace, KeyspaceBuilder, LOAD_MAX, Load, Rows, Sorting,
+        Unevenness, moved_by_modulo,
+    };
+}
+
+mod ringlab_layout {
+    use ringlab::layout::{
+        Bereft, Change, ChangeError, Layout, Lead, MembershipChange, Placement, Stage, Step,
+    };
+}
+
+mod ringlab_merkle {
+    use ringlab::merkle::{FAN_OUT, Incomparable, Scope, Tree};
+}
+
+mod ringlab_message {
+    use ringlab::message::{
+        Answer, Answered, AppendId, Certainty, Collection, Command, Comparison, Difference, Effect,
+        Event, ExchangeEnd, ExchangeTally, HintId, Input, Membership, Message, NewVersion,
+        NodeState, Options, Outcome, Phase, Probe, Question, Random, Record, Refusal, RequestId,
+        RequestKind, SettingsNews, TimerId, Unequal,
+    };
+}
+
+mod ringlab_movement {
+    use ringlab::movement::{Dropped, Gained, Move, Movement, Transfer, exchanges, primary_moves};
+}
+
+mod ringlab_node {
+    use ringlab::node::{Machine, Node, OpenError, format, held_ranges};
+}
+
+mod ringlab_pair {
+    use ringlab::pair::{Key, VALUE_BYTES_MAX, Value, ValueTooLong};
+}
+
+mod ringlab_placement {
+    use ringlab::placement::{
+        Algorithm, Anchor, BoundedLoads, Cassandra, CassandraNode, CassandraStrategy, Compatible,
+        Continuum, Count, Jump, MAGLEV_TABLE, MULTI_PROBES, Maglev, Modulo, MultiProbe, Partitions,
+        Placed, Placement, PlacementError, ProbeCount, Probes, REDIS_SLOTS, Rebuilt, RedisCluster,
+        RedisGroup, Rendezvous, Scores, System, Table, TableSize, Turns, VirtualNodes,
+        WeightedNode, cassandra_token, jump_bucket, redis_slot,
+    };
+}
+
+mod ringlab_placement_import {
+    use ringlab::placement::import::{
+        Format, IMPORT_BYTES_MAX, ImportError, Pool, Pools, cassandra_ranges, cassandra_ring,
+        haproxy_backends, nginx_upstreams, redis_groups, redis_nodes, twemproxy_pools,
+    };
+}
+
+mod ringlab_property {
+    use ringlab::property::{holds, is_broken};
+}
+
+mod ringlab_quorum {
+    use ringlab::quorum::{Fallback, Quorum, Sizes, SizesError, State};
+}
+
+mod ringlab_replica {
+    use ringlab::replica::{
+        APPENDS_WAITING_MAX, FULL_PATIENCE, NAMED_MAX, REFETCH_PATIENCE, WORK_BYTES, WORK_INTERVAL,
+    };
+}
+
+mod ringlab_ring {
+    use ringlab::ring::{
+        NODE_NAME_BYTES_MAX, NODE_POINTS_MAX, NODES_MAX, NodeId, NodeName, NodeSpec, POINTS_MAX,
+        PreferenceList, REPLICAS_MAX, Replication, Ring, RingError, Spread, TokenRange,
+        VIRTUAL_NODES_MAX, WEIGHT_MAX, Weight, ZONE_BYTES_MAX, Zone,
+    };
+}
+
+mod ringlab_settings {
+    use ringlab::settings::{
+        Adopted, AntiEntropy, BUCKETS, BUCKETS_MAX, BucketCount, DecodeError, EXCHANGE_INTERVAL,
+        EXCHANGE_INTERVAL_MAX, EXCHANGE_INTERVAL_MIN, Epoch, FALLBACK_PATIENCE, GossipSettings,
+        HintSettings, Merge, REQUEST_DEADLINE, ReadRepair, Row, Setting, SettingError, Settings,
+        SettingsChange, SettingsError, Strictness, TABLE, TOMBSTONE_GRACE, Unit,
+    };
+}
+
+mod ringlab_sorted {
+    use ringlab::sorted::{
+        Entry, Iter, LongMap, LongSet, SortedMap, SortedSet, sort, sort_by, sort_by_key,
+    };
+}
+
+mod ringlab_storage {
+    use ringlab::storage::{
+        BLOCK_BYTES, Batch, CACHE_BYTES, Cells, Damage, FILTER_ONE_IN, LOG_SEGMENT_BYTES, Lsm,
+        LsmError, LsmSettings, MEMTABLE_BYTES, MERGE_WIDTH, MemoryCells, OutOfBounds, Part,
+        RangeSet, Recovery, Stats, Storage, TABLES_MAX, Ticket, Tombstones, Torn, Work,
+    };
+}
+
+mod ringlab_storage_conformance {
+    use ringlab::storage::conformance::{
+        Act, Ground, LsmGround, TINY, act, conforms, is_caught, key,
+    };
+}
+
+mod ringlab_time {
+    use ringlab::time::{Instant, doubled, micros};
+}
+
+mod ringlab_transfer {
+    use ringlab::transfer::{
+        BATCH_BYTES_MAX, BATCH_KEYS_MAX, BATCH_PATIENCE, BATCH_RANGES_MAX, BATCH_RETRIES_MAX,
+        STREAMS_MAX,
+    };
+}
+
+mod ringlab_version {
+    use ringlab::version::{Actor, ClusterId, ContextError, Dot, Siblings, Version, VersionVector};
+}
+
+mod ringlab_sim_checker {
+    use ringlab_sim::checker::{Check, Checker, Found, Scene, Violation, all};
+}
+
+mod ringlab_sim_chosen {
+    use ringlab_sim::chosen::Chosen;
+}
+
+mod ringlab_sim_chronicle {
+    use ringlab_sim::chronicle::{Chronicle, DEEDS_MAX, LINE_BYTES_MAX, NoChronicle, Promises};
+}
+
+mod ringlab_sim_clock {
+    use ringlab_sim::clock::{Clock, DRIFT_MAX, Strobe};
+}
+
+mod ringlab_sim_cluster {
+    use ringlab_sim::cluster::{
+        Cluster, Node, NodeDisk, Origin, Seen, Sight, USERS, WishAnswered, WorldOptions,
+    };
+}
+
+mod ringlab_sim_diagram {
+    use ringlab_sim::diagram::Diagram;
+}
+
+mod ringlab_sim_disk {
+    use ringlab_sim::disk::{DiskFaults, DiskFaultsSeen, DiskOptions, MILLION, SimulatedDisk};
+}
+
+mod ringlab_sim_engine {
+    use ringlab_sim::engine::{COORDINATOR, COORDINATOR_NAME, Engine};
+}
+
+mod ringlab_sim_fault {
+    use ringlab_sim::fault::{Fault, Kind, OneIn, Ongoing, Place, Shape, Swarm};
+}
+
+mod ringlab_sim_history {
+    use ringlab_sim::history::History;
+}
+
+mod ringlab_sim_judge {
+    use ringlab_sim::judge::{Breach, judge};
+}
+
+mod ringlab_sim_keyfile {
+    use ringlab_sim::keyfile::{FILE_BYTES_MAX, GZIP_SLICE_BYTES, HEAD_BYTES, KeyFile};
+}
+
+mod ringlab_sim_loading {
+    use ringlab_sim::loading::{
+        BAD_ROWS_KEPT_MAX, BadRow, BadRowReason, Format, ImportError, ImportReport, Loaded, Loader,
+        Loading, SAMPLE, Stage,
+    };
+}
+
+mod ringlab_sim_network {
+    use ringlab_sim::network::{
+        Arrivals, End, Network, NetworkFaultsSeen, NetworkOptions, Trouble, Ways,
+    };
+}
+
+mod ringlab_sim_oracle {
+    use ringlab_sim::oracle::{Flaw, Oracle, Past, Request, Write, Writes};
+}
+
+mod ringlab_sim_population {
+    use ringlab_sim::population::{REQUESTS_EACH, REQUESTS_ZIPF_FIRST};
+}
+
+mod ringlab_sim_protocol {
+    use ringlab_sim::protocol::{
+        ARCS_MAX, Answer, Ask, Bereft, ChangeReport, Command, Condition, Deed, Fallback, Fault,
+        Flight, Health, Hottest, Inspect, Inspection, KEYS_SHOWN_MAX, KeyLoad, KeySource,
+        LINKS_MAX, NODES_MAX, NewNode, NodeRow, NodeState, NodeTable, NotTried, Owners, Phase,
+        Population, Refusal, Refused, Request, Revisions, RingPicture, Setting, SettingError,
+        SettingInForce, Settings, SettingsInForce, Shape, Situation, SituationError, Snapshot,
+        Step, StepKind, Subject, TABLE, TOKENS_SHOWN_MAX, Trace, TransferProgress, UNDO_MAX, Unit,
+        User, WAITING_MAX, WRITES_MAX,
+    };
+}
+
+mod ringlab_sim_random {
+    use ringlab_sim::random::Chance;
+}
+
+mod ringlab_sim_run {
+    use ringlab_sim::run::{BEGINNING, Verdict, run, told};
+}
+
+mod ringlab_sim_sabotage {
+    use ringlab_sim::sabotage::{CAUGHT_BY, Sabotage, Tampered};
+}
+
+mod ringlab_sim_scenario {
+    use ringlab_sim::scenario::{Scenario, ScenarioError, Shown};
+}
+
+mod ringlab_sim_schedule {
+    use ringlab_sim::schedule::{Moment, Schedule};
+}
+
+mod ringlab_sim_script {
+    use ringlab_sim::script::{
+        Act, Choice, Choices, Half, Keep, KeepError, Move, Script, Setup, Step,
+    };
+}
+
+mod ringlab_sim_shrink {
+    use ringlab_sim::shrink::{RUNS_MAX, shrink};
+}
+
+mod ringlab_sim_situation {
+    use ringlab_sim::situation::{
+        EXPONENT_MAX, FRAGMENT_BYTES_MAX, FragmentError, KEYS_MAX, KeySource, NODE_POINTS,
+        NODES_MAX, POINTS_MAX, Population, Settings, Shape, Situation, SituationError,
+        VIRTUAL_NODES, VIRTUAL_NODES_MAX, WRITES_MAX, Write, numbered_name,
+    };
+}
+
+mod ringlab_sim_workload {
+    use ringlab_sim::workload::{
+        Deed, End, HUGE_BYTES, Keys, Mix, Operation, Size, Users, What, Zipf, key_name, set_name,
+    };
+}
+
+mod ringlab_disk_directory {
+    use ringlab_disk::directory::Directory;
+}
+
+mod ringlab_disk_redb_cells {
+    use ringlab_disk::redb_cells::{RedbCells, RedbError};
+}
