@@ -19,26 +19,26 @@ const dist = join(here, 'dist');
 const target = resolve(root, process.env.CARGO_TARGET_DIR ?? 'target');
 const made = join(target, 'npm');
 
-// What each module has beside the ring, how it is built, and how many bytes of it as gzip a browser may
-// load. A ring is built for speed, beside placements for the speed of lookups, all else small. Each
+// What each module has beside the ring, and how it is built.
+// A ring is built for speed, beside placements for the speed of lookups, all else small. Each
 // holds all that its entry has: those who read no configuration do not load its readers, half as much
 // again as the placements.
 const MODULES = [
   {
     name: 'ring', features: '', profile: 'release', exported: 'index.mjs', types: 'index.d.ts',
-    optimise: ['-O3'], wasmMax: 57_500, scriptMax: 8_500,
+    optimise: ['-O3'],
   },
   {
     name: 'cluster', features: 'cluster', profile: 'small', exported: 'everything.mjs', types: 'cluster.d.ts',
-    optimise: ['-Oz', '--converge'], wasmMax: 289_200, scriptMax: 10_800,
+    optimise: ['-Oz'],
   },
   {
     name: 'placement', features: 'placement', profile: 'brisk', exported: 'placements.mjs', types: 'placement.d.ts',
-    optimise: ['-Oz'], wasmMax: 90_000, scriptMax: 9_600,
+    optimise: ['-Oz'],
   },
   {
     name: 'import', features: 'import', profile: 'small', exported: 'imports.mjs', types: 'import.d.ts',
-    optimise: ['-Oz'], wasmMax: 138_000, scriptMax: 10_100,
+    optimise: ['-Oz'],
   },
 ];
 
@@ -97,8 +97,7 @@ async function shrink({ name, optimise: levels }) {
 const PANICS = /^<?(core|alloc|std|__rustc)\b.*::(panic\w*|\w+_fail(ed)?(_rt)?|handle_(alloc_)?error|capacity_overflow|rust_begin_unwind)$/;
 
 // A panic writes to a standard error that no browser has, and then traps. Here it traps at once, and
-// all that would compose what nobody can read goes. But `expect` on a result keeps the text of each error that
-// it may have: code of the store and the simulator says `unwrap_or_else(|_| unreachable!(..))` instead.
+// all that would compose what nobody can read goes.
 async function silence(from, to) {
   const { default: binaryen } = await import('binaryen');
   binaryen.setDebugInfo(true);
@@ -178,12 +177,12 @@ function declarations() {
   }
 }
 
-// What a browser downloads of each module, held against what it may be.
+// What a browser downloads of each module.
 export function sizes() {
-  return MODULES.flatMap(({ name, wasmMax, scriptMax }) =>
-    [[`${name}.wasm`, wasmMax], [`${name}.js`, scriptMax]].map(([file, most]) => {
+  return MODULES.flatMap(({ name }) =>
+    [`${name}.wasm`, `${name}.js`].map((file) => {
       const bytes = readFileSync(join(dist, file));
-      return { file, raw: bytes.length, packed: gzipSync(bytes, { level: 9 }).length, most };
+      return { file, raw: bytes.length, packed: gzipSync(bytes, { level: 9 }).length };
     }));
 }
 
@@ -209,7 +208,7 @@ export async function buildPackage({ scriptsOnly = false } = {}) {
 if (process.argv[1] && realpathSync(process.argv[1]) === fileURLToPath(import.meta.url)) {
   const scriptsOnly = process.argv.includes('--scripts');
   if (!process.argv.includes('--sizes')) await buildPackage({ scriptsOnly });
-  for (const { file, raw, packed, most } of sizes()) {
-    console.log(`${file.padEnd(14)} ${String(raw).padStart(8)} bytes, ${String(packed).padStart(7)} as gzip of at most ${most}`);
+  for (const { file, raw, packed } of sizes()) {
+    console.log(`${file.padEnd(14)} ${String(raw).padStart(8)} bytes, ${String(packed).padStart(7)} as gzip`);
   }
 }

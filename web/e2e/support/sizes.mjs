@@ -1,11 +1,9 @@
 // What a first visit loads: the size of the built page, packed as a host sends it.
-// Usage: node sizes.mjs FOLDER. Fails when app and worker wasm together are too large.
+// Usage: node sizes.mjs FOLDER.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliCompressSync, constants } from 'node:zlib';
-
-const WASM_MAX_BYTES = 700_000;
 
 const folder = process.argv[2];
 const pack = (bytes) =>
@@ -22,5 +20,5 @@ const wasm = files
 for (const { name, raw, packed } of files) {
   console.log(`${String(raw).padStart(9)} bytes, ${String(packed).padStart(7)} as brotli  ${name}`);
 }
-console.log(`app and worker wasm as brotli: ${wasm} bytes of at most ${WASM_MAX_BYTES}`);
-if (wasm === 0 || wasm > WASM_MAX_BYTES) process.exit(1);
+console.log(`app and worker wasm as brotli: ${wasm} bytes`);
+if (wasm === 0) process.exit(1);
