@@ -1,5 +1,4 @@
-//! A simulated store, command by command. Nodes go by their names; what a command is refused for
-//! is thrown at once.
+//! Bindings for the simulated cluster. Nodes are addressed by name, and a rejected command throws.
 
 mod options;
 mod refused;
@@ -7,7 +6,7 @@ mod snapshot;
 
 use std::time::Duration;
 
-use ringlab::ring::{NodeId, NodeName};
+use ringlab::ring::NodeId;
 use ringlab::store::model::pair::{Key, VALUE_BYTES_MAX};
 use ringlab::store::protocol::message;
 use ringlab::time::Instant;
@@ -20,26 +19,28 @@ use serde::Serialize;
 use wasm_bindgen::prelude::*;
 
 pub use self::options::NewNodes;
-use self::options::{Options, Shown};
-use crate::errors::{error, of_key};
+use self::options::{Options, ScenarioResult};
+use crate::errors::{error, key_error};
 use crate::keyspace::Keyspace;
 
-/// A simulated cluster. The same options, keys and commands give the same history as natively.
+/// A simulated cluster. The same options, keys and commands produce the same history as a native
+/// build.
 #[wasm_bindgen]
 #[derive(Debug)]
 pub struct Cluster {
     engine: Engine,
-    /// Of changes that had waited, since the last snapshot.
+    /// Rejections of queued changes since the last snapshot.
     refusals: Vec<Refusal>,
 }
 
 #[wasm_bindgen]
 impl Cluster {
-    /// A cluster that holds these keys, with these settings by name.
+    /// Creates a cluster preloaded with `keys`. `names` and `values` are parallel lists of
+    /// settings.
     ///
     /// # Errors
     ///
-    /// Says what is wrong with the options.
+    /// Fails if a node, setting or option is invalid.
     #[wasm_bindgen(constructor)]
     pub fn new(
         seed: u32,
@@ -55,89 +56,89 @@ impl Cluster {
             nodes,
             settings: options::settings(&names, &values)?,
         };
-        let situation = options.situation(keys.keys.len().into())?;
-        let engine = Engine::new(situation, keys.keys.clone());
+        let spec = options.into_spec(keys.keys.len().into())?;
+        let engine = Engine::new(spec, keys.keys.clone());
         Ok(Self {
-            engine: engine.map_err(|reason| refused::thrown(&reason))?,
+            engine: engine.map_err(|reason| refused::to_error(&reason))?,
             refusals: Vec::new(),
         })
     }
 
-    /// Nodes join, in one change.
+    /// Adds nodes in a single membership change.
     ///
     /// # Errors
     ///
-    /// When they are refused.
+    /// Fails if a node is invalid or the change is rejected.
     pub fn add(&mut self, nodes: NewNodes) -> Result<(), JsValue> {
-        self.handle(Command::Add(nodes.wanted()?))
+        self.handle(Command::Add(nodes.parse()?))
     }
 
-    /// Nodes hand over what they hold, then leave.
+    /// Removes nodes after they have transferred their data.
     ///
     /// # Errors
     ///
-    /// When one is not there, or holds all data.
+    /// Fails if a node is unknown or no storage node would remain.
     pub fn remove(&mut self, names: Vec<String>) -> Result<(), JsValue> {
         let nodes = self.ids(&names)?;
         self.handle(Command::Remove(nodes))
     }
 
-    /// Nodes are lost for good, and new ones take their parts.
+    /// Declares nodes lost and replaces them with new ones.
     ///
     /// # Errors
     ///
-    /// When one is not there, or runs.
+    /// Fails if a node is unknown or still running.
     pub fn replace(&mut self, names: Vec<String>) -> Result<(), JsValue> {
         let nodes = self.ids(&names)?;
         self.handle(Command::Replace(nodes))
     }
 
-    /// A node takes a larger or smaller part.
+    /// Changes a node's weight.
     ///
     /// # Errors
     ///
-    /// When it is not there, or this is no weight.
+    /// Fails if the node is unknown or the weight is invalid.
     pub fn reweight(&mut self, name: &str, weight: &str) -> Result<(), JsValue> {
         let weight = options::ring(weight.parse())?;
         let node = self.id(name)?;
         self.handle(Command::Reweight(node, weight))
     }
 
-    /// A node stands elsewhere.
+    /// Moves a node to another zone.
     ///
     /// # Errors
     ///
-    /// When it is not there, or this is no zone.
+    /// Fails if the node is unknown or the zone is invalid.
     pub fn rezone(&mut self, name: &str, zone: &str) -> Result<(), JsValue> {
         let zone = options::ring(zone.parse())?;
         let node = self.id(name)?;
         self.handle(Command::Rezone(node, zone))
     }
 
-    /// Settings of the store, all at once; each by its name, with its value as text.
+    /// Changes several settings at once, given as parallel lists of names and values.
     ///
     /// # Errors
     ///
-    /// When one is none, or cannot be so.
+    /// Fails if a setting is unknown or its value is invalid.
     pub fn set(&mut self, names: Vec<String>, values: Vec<String>) -> Result<(), JsValue> {
         self.handle(Command::Set(options::settings(&names, &values)?))
     }
 
-    /// A ring with so many virtual nodes for a node of weight 1.
+    /// Rebuilds the ring with `virtual_nodes` per unit of weight.
     ///
     /// # Errors
     ///
-    /// When there cannot be so many.
+    /// Fails if the count is out of range.
     #[wasm_bindgen(js_name = setVirtualNodes)]
     pub fn set_virtual_nodes(&mut self, virtual_nodes: u32) -> Result<(), JsValue> {
         self.handle(Command::VirtualNodes(virtual_nodes))
     }
 
-    /// Something goes wrong with nodes, or is right again.
+    /// Injects or clears a fault on the named nodes.
     ///
     /// # Errors
     ///
-    /// When a node is not there, or it is not possible.
+    /// Fails if a node or `kind` is unknown, or a node's state does not allow the fault.
     pub fn fault(&mut self, kind: &str, names: Vec<String>) -> Result<(), JsValue> {
         let nodes = self.ids(&names)?;
         if kind == "partition" {
@@ -156,59 +157,60 @@ impl Cluster {
                 "crash" => Fault::Crash(node),
                 "restart" => Fault::Restart(node),
                 "wipe" => Fault::Wipe(node),
-                _ => return Err(error("BAD_OPTION", &format!("there is no fault {kind:?}"))),
+                _ => return Err(error("BAD_OPTION", &format!("unknown fault {kind:?}"))),
             };
             self.handle(Command::Fault(fault))?;
         }
         Ok(())
     }
 
-    /// A client reads; what it is told, once simulated time has gone so far.
+    /// Reads a key, running the simulation until the client has a result.
     ///
     /// # Errors
     ///
-    /// When it is refused.
+    /// Fails if the simulator rejects or drops the request.
     pub fn get(&mut self, client: u32, key: &[u8]) -> Result<JsValue, JsValue> {
         let key = key.to_vec();
         self.request(client, Request::Get { key })
     }
 
-    /// A client writes, with the context of what it has read; what it is told.
+    /// Writes a value with the client's causal context and returns the result.
     ///
     /// # Errors
     ///
-    /// When it is refused.
+    /// Fails if the simulator rejects or drops the request.
     pub fn put(&mut self, client: u32, key: &[u8], value: &[u8]) -> Result<JsValue, JsValue> {
         let (key, value) = (key.to_vec(), value.to_vec());
         self.request(client, Request::Put { key, value })
     }
 
-    /// A client deletes, with the context of what it has read; what it is told.
+    /// Deletes a key with the client's causal context and returns the result.
     ///
     /// # Errors
     ///
-    /// When it is refused.
+    /// Fails if the simulator rejects or drops the request.
     pub fn delete(&mut self, client: u32, key: &[u8]) -> Result<JsValue, JsValue> {
         let key = key.to_vec();
         self.request(client, Request::Delete { key })
     }
 
-    /// What a client has read of a key, to be carried to another one of this cluster.
+    /// Exports a client's causal context for `key`, for use by another client of this cluster.
     ///
     /// # Errors
     ///
-    /// When this is no key.
+    /// Fails if the key is invalid.
     pub fn context(&mut self, client: u32, key: &[u8]) -> Result<Vec<u8>, JsValue> {
-        let key = Key::new(key).map_err(of_key)?;
+        let key = Key::new(key).map_err(key_error)?;
         let (client, cluster) = self.engine.client(user(client));
         Ok(client.context(&key, cluster))
     }
 
-    /// A client takes what another one has read of a key for read, to write a value of so many bytes.
+    /// Imports a causal context ahead of a write of `value_bytes` bytes.
     ///
     /// # Errors
     ///
-    /// When it is damaged, or of another cluster, or the value is too long.
+    /// Fails if the key is invalid, the value is too long, or the context is corrupt or from
+    /// another cluster.
     #[wasm_bindgen(js_name = takeContext)]
     pub fn take_context(
         &mut self,
@@ -217,21 +219,21 @@ impl Cluster {
         context: &[u8],
         value_bytes: u32,
     ) -> Result<(), JsValue> {
-        let key = Key::new(key).map_err(of_key)?;
+        let key = Key::new(key).map_err(key_error)?;
         let (bytes, limit) = (value_bytes.into(), VALUE_BYTES_MAX as u64);
         if bytes > limit {
-            return Err(refused::thrown(&Refused::ValueTooLong { bytes, limit }));
+            return Err(refused::to_error(&Refused::ValueTooLong { bytes, limit }));
         }
         let (client, cluster) = self.engine.client(user(client));
-        let taken = client.take_context(key, context, cluster);
-        taken.map_err(|wrong| error("BAD_CONTEXT", &wrong.to_string()))
+        let result = client.take_context(key, context, cluster);
+        result.map_err(|cause| error("BAD_CONTEXT", &cause.to_string()))
     }
 
-    /// What a client asks from now on wants these settings otherwise than the cluster.
+    /// Sets the overrides for a client's future requests.
     ///
     /// # Errors
     ///
-    /// When one is none, cannot be so, or is the cluster's alone.
+    /// Fails if a setting is unknown, invalid, or cannot be overridden per request.
     pub fn prefer(
         &mut self,
         client: u32,
@@ -244,108 +246,108 @@ impl Cluster {
         Ok(())
     }
 
-    /// Lets the next event happen; whether there was one within an hour.
+    /// Runs the next event. Returns `false` if there is none within a simulated hour.
     pub fn step(&mut self) -> bool {
         let until = self.engine.now() + Duration::from_secs(3_600);
         self.engine.step(until)
     }
 
-    /// Lets simulated time pass.
+    /// Advances simulated time.
     pub fn advance(&mut self, microseconds: u32) {
         let until = self.engine.now() + Duration::from_micros(microseconds.into());
-        // The engine lets so many events happen at a time.
+        // The engine runs a bounded number of events per call.
         while self.engine.now() < until {
             self.engine.advance(until.since(self.engine.now()));
         }
     }
 
-    /// Lets the changes under way run to their end; one that stalls is left so.
+    /// Runs until all membership changes have finished or stalled.
     pub fn settle(&mut self) {
         self.engine.handle(Command::Settle);
     }
 
-    /// Returns to before the last change.
+    /// Undoes the last change.
     ///
     /// # Errors
     ///
-    /// When there was none.
+    /// Fails if there is nothing to undo.
     pub fn undo(&mut self) -> Result<(), JsValue> {
         self.handle(Command::Undo)
     }
 
-    /// Takes the last undo back.
+    /// Reapplies the last undone change.
     ///
     /// # Errors
     ///
-    /// When there was none.
+    /// Fails if there is nothing to redo.
     pub fn redo(&mut self) -> Result<(), JsValue> {
         self.handle(Command::Redo)
     }
 
-    /// Whether nothing is under way.
+    /// Returns whether no change is in progress.
     #[must_use]
     #[wasm_bindgen(js_name = isSettled)]
     pub fn is_settled(&self) -> bool {
         self.engine.is_settled()
     }
 
-    /// Microseconds of simulated time.
+    /// Returns the simulated time in microseconds.
     #[must_use]
     pub fn now(&self) -> f64 {
         self.engine.now().since(Instant::ZERO).as_micros() as f64
     }
 
-    /// Events so far.
+    /// Returns the number of events so far.
     #[must_use]
     pub fn events(&self) -> f64 {
         self.engine.history().events() as f64
     }
 
-    /// A digest of all events so far.
+    /// Returns a digest of all events so far.
     #[must_use]
     pub fn digest(&self) -> u64 {
         self.engine.history().digest()
     }
 
-    /// All that there is to see.
+    /// Returns the cluster's observable state.
     ///
     /// # Errors
     ///
-    /// When it can't be turned into an object.
+    /// Fails if the state cannot be converted to a JavaScript object.
     pub fn snapshot(&mut self) -> Result<JsValue, JsValue> {
-        let seen = self.look();
+        let current = self.engine_snapshot();
         let refusals = std::mem::take(&mut self.refusals);
-        to_js(&snapshot::of(seen, &refusals, &self.engine))
+        to_js(&snapshot::convert(current, &refusals, &self.engine))
     }
 }
 
-/// Plays a scenario: a text of steps with what is expected to be seen after each.
+/// Runs a scenario script and reports the steps whose output differs from the expected text.
 ///
 /// # Errors
 ///
-/// When the text is none: says where.
+/// Fails with the position of the error if the script cannot be parsed.
 #[wasm_bindgen(js_name = playScenario)]
 pub fn play_scenario(text: &str) -> Result<JsValue, JsValue> {
     let scenario = Scenario::parse(text);
-    let scenario = scenario.map_err(|wrong| error("BAD_SCENARIO", &wrong.to_string()))?;
-    to_js(&Shown::from(scenario.run(text)))
+    let scenario = scenario.map_err(|cause| error("BAD_SCENARIO", &cause.to_string()))?;
+    to_js(&ScenarioResult::from(scenario.run(text)))
 }
 
 impl Cluster {
     fn handle(&mut self, command: Command) -> Result<(), JsValue> {
-        // What was refused before is no answer to this command.
+        // Set earlier rejections aside so that they are not attributed to this command.
         self.refusals.append(&mut self.engine.take_refusals());
-        let makes_anew = matches!(command, Command::VirtualNodes(_));
+        let rebuilds_ring = matches!(command, Command::VirtualNodes(_));
         self.engine.handle(command);
         let mut refusals = self.engine.take_refusals();
-        if makes_anew {
-            // Changes that had waited may have had their turn.
-            let is_answer = |refusal: &Refusal| refusal.subject == Subject::VirtualNodes;
-            let others = refusals.extract_if(.., |refusal| !is_answer(refusal));
+        if rebuilds_ring {
+            // Rebuilding the ring may also have run, and rejected, queued changes.
+            let is_for_command = |refusal: &Refusal| refusal.subject == Subject::VirtualNodes;
+            let others = refusals.extract_if(.., |refusal| !is_for_command(refusal));
             self.refusals.extend(others);
         }
         match refusals.first() {
-            Some(refusal) => Err(refused::thrown(&refusal.reason)),
+            Some(refusal) => Err(refused::to_error(&refusal.reason)),
             None => Ok(()),
         }
     }
@@ -354,34 +356,33 @@ impl Cluster {
         self.handle(Command::Request(user(client), request))?;
         self.engine.run_until_answered();
         match self.engine.trace() {
-            Some(trace) => to_js(&snapshot::Request::of(trace, &self.engine)),
+            Some(trace) => to_js(&snapshot::Request::new(trace, &self.engine)),
             None => Err(error("UNANSWERED", "the request was dropped")),
         }
     }
 
-    fn look(&mut self) -> protocol::Snapshot {
-        let mut seen = self.engine.snapshot(Revisions::default());
-        self.refusals.append(&mut seen.refusals);
-        seen
+    fn engine_snapshot(&mut self) -> protocol::Snapshot {
+        let mut snapshot = self.engine.snapshot(Revisions::default());
+        self.refusals.append(&mut snapshot.refusals);
+        snapshot
     }
 
-    /// Refuses crashed nodes before anything is done to others.
+    /// Fails if any of `nodes` has crashed, so that a command is not applied to only some of them.
     fn check_up(&mut self, nodes: &[NodeId]) -> Result<(), JsValue> {
-        let rows = self.look().nodes.map(|table| table.rows);
+        let rows = self.engine_snapshot().nodes.map(|table| table.rows);
         let is_down = |row: &&NodeRow| {
             nodes.contains(&row.id)
                 && matches!(row.condition, Condition::Crashed | Condition::Wiped)
         };
         match rows.unwrap_or_default().iter().find(is_down) {
-            Some(row) => Err(refused::thrown(&Refused::Crashed(row.id))),
+            Some(row) => Err(refused::to_error(&Refused::Crashed(row.id))),
             None => Ok(()),
         }
     }
 
     fn id(&self, name: &str) -> Result<NodeId, JsValue> {
         let mut nodes = self.engine.nodes();
-        let named = |name: &NodeName, wanted| name.as_str() == wanted;
-        let node = nodes.find(|node| named(&node.name, name));
+        let node = nodes.find(|node| node.name.as_str() == name);
         node.map(|node| node.id)
             .ok_or_else(|| error("UNKNOWN_NODE", &format!("no node is named {name:?}")))
     }

@@ -1,5 +1,7 @@
-//! Errors as JavaScript gets them: the name is a code that a program can ask for, the message a
-//! sentence for whoever reads it. The package makes its `RingError` of both.
+//! Converts Rust errors to JavaScript errors.
+//!
+//! An error's `name` is a stable code and its `message` is for humans. The npm package builds its
+//! `RingError` from the two.
 
 use js_sys::Error;
 use ringlab::keyspace::KeyError;
@@ -10,15 +12,15 @@ use ringlab::placement::import::ImportError;
 use ringlab::ring::RingError;
 use wasm_bindgen::JsValue;
 
-/// An error with a code.
+/// Creates a JavaScript error named `code`.
 pub(crate) fn error(code: &str, message: &str) -> JsValue {
     let error = Error::new(message);
     error.set_name(code);
     error.into()
 }
 
-pub(crate) fn of_ring(refused: &RingError) -> JsValue {
-    let code = match refused {
+pub(crate) fn ring_error(cause: &RingError) -> JsValue {
+    let code = match cause {
         RingError::NameEmpty
         | RingError::NameTooLong { .. }
         | RingError::NameControlCharacter { .. } => "BAD_NAME",
@@ -28,21 +30,21 @@ pub(crate) fn of_ring(refused: &RingError) -> JsValue {
         RingError::VirtualNodes { .. } => "BAD_VIRTUAL_NODES",
         RingError::Full { .. } | RingError::IdTaken(_) => "FULL",
     };
-    error(code, &refused.to_string())
+    error(code, &cause.to_string())
 }
 
-pub(crate) fn of_key(refused: KeyError) -> JsValue {
-    let code = match refused {
+pub(crate) fn key_error(cause: KeyError) -> JsValue {
+    let code = match cause {
         KeyError::Empty | KeyError::TooLong { .. } => "BAD_KEY",
         _ => "FULL",
     };
-    error(code, &refused.to_string())
+    error(code, &cause.to_string())
 }
 
 #[cfg(feature = "placement")]
-pub(crate) fn of_placement(refused: &PlacementError) -> JsValue {
-    let code = match refused {
-        PlacementError::Name(error) => return of_ring(error),
+pub(crate) fn placement_error(cause: &PlacementError) -> JsValue {
+    let code = match cause {
+        PlacementError::Name(error) => return ring_error(error),
         PlacementError::NameTaken(_) => "NODE_EXISTS",
         PlacementError::UnknownNode(_) => "UNKNOWN_NODE",
         PlacementError::UnknownAlgorithm(_) => "UNKNOWN_ALGORITHM",
@@ -51,15 +53,15 @@ pub(crate) fn of_placement(refused: &PlacementError) -> JsValue {
         PlacementError::Topology(_) => "BAD_TOPOLOGY",
         PlacementError::Full { .. } => "FULL",
     };
-    error(code, &refused.to_string())
+    error(code, &cause.to_string())
 }
 
-/// With the place as the properties `line` and `column`.
+/// Converts an import error, exposing its position as the properties `line` and `column`.
 #[cfg(feature = "import")]
-pub(crate) fn of_import(refused: &ImportError) -> JsValue {
-    let error = error("BAD_TOPOLOGY", &refused.to_string());
-    for (name, number) in [("line", refused.line), ("column", refused.column)] {
-        // An error is an object: it takes any property.
+pub(crate) fn import_error(cause: &ImportError) -> JsValue {
+    let error = error("BAD_TOPOLOGY", &cause.to_string());
+    for (name, number) in [("line", cause.line), ("column", cause.column)] {
+        // Setting a property on a new `Error` cannot fail.
         let _ = js_sys::Reflect::set(&error, &name.into(), &number.into());
     }
     error

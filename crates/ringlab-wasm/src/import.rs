@@ -1,22 +1,23 @@
-//! Placements from the texts of systems that people run. It knows no algorithm.
+//! Bindings that build placements from other systems' configuration files and command output.
 
 use ringlab::placement::import::{self, Format, ImportError, Pool, Pools};
 use ringlab::placement::{
-    Cassandra, CassandraStrategy, Placement as Places, PlacementError, RedisCluster,
+    Cassandra, CassandraStrategy, Placement as CorePlacement, PlacementError, RedisCluster,
 };
 use wasm_bindgen::prelude::*;
 
-use crate::errors::{error, of_import, of_placement};
+use crate::errors::{error, import_error, placement_error};
 use crate::placement::Placement;
 
 #[wasm_bindgen]
 impl Placement {
-    /// The pool of this name in a text of nginx, HAProxy or twemproxy; the only one if none is named.
+    /// Imports a pool from an nginx, HAProxy or twemproxy configuration. `name` may be omitted if
+    /// there is only one pool.
     ///
     /// # Errors
     ///
-    /// When the text is not of that system, or asks for what is not placed here for this pool, and where it
-    /// has no such pool or several.
+    /// Fails if the text cannot be parsed, or the pool is missing, ambiguous or uses an unsupported
+    /// feature.
     #[wasm_bindgen(js_name = ofPool)]
     pub fn of_pool(system: &str, text: &str, name: Option<String>) -> Result<Self, JsValue> {
         let pools = match system {
@@ -24,92 +25,94 @@ impl Placement {
             "haproxy" => import::haproxy_backends(text),
             _ => import::twemproxy_pools(text),
         };
-        let pool = chosen(read(pools)?, name.as_deref())?;
+        let pool = select_pool(or_throw(pools)?, name.as_deref())?;
         let algorithm = pool.system.name();
-        of(algorithm, pool.place())
+        wrap(algorithm, pool.place())
     }
 
-    /// A Redis Cluster by its `CLUSTER NODES` or `CLUSTER SHARDS`.
+    /// Imports a Redis Cluster from the output of `CLUSTER NODES` or `CLUSTER SHARDS`.
     ///
     /// # Errors
     ///
-    /// When the text is none, or contradicts itself.
+    /// Fails if the text is malformed or inconsistent.
     #[wasm_bindgen(js_name = ofRedis)]
     pub fn of_redis(text: &str) -> Result<Self, JsValue> {
         let groups = match Format::of(text) {
             Some(Format::RedisGroups) => import::redis_groups(text),
             _ => import::redis_nodes(text),
         };
-        let groups = read(groups)?;
-        of("redis", RedisCluster::new(&groups))
+        let groups = or_throw(groups)?;
+        wrap("redis", RedisCluster::new(&groups))
     }
 
-    /// A Cassandra by its `nodetool ring`: so many copies of each datacenter, or where none is
-    /// named so many in all.
+    /// Imports a Cassandra cluster from the output of `nodetool ring`. `copies` holds a replication
+    /// factor per datacenter, or a single one if `datacenters` is empty.
     ///
     /// # Errors
     ///
-    /// When the text is none, or has no such datacenter.
+    /// Fails if the text is malformed or a datacenter is unknown.
     #[wasm_bindgen(js_name = ofCassandra)]
     pub fn of_cassandra(
         text: &str,
         datacenters: Vec<String>,
         copies: &[u32],
     ) -> Result<Self, JsValue> {
-        let nodes = read(import::cassandra_ring(text))?;
+        let nodes = or_throw(import::cassandra_ring(text))?;
         let mut counts = copies.iter().map(|&count| count as usize);
         let strategy = if datacenters.is_empty() {
             CassandraStrategy::Simple(counts.next().unwrap_or_default())
         } else {
-            let wanted = datacenters.into_iter().zip(counts);
-            CassandraStrategy::NetworkTopology(wanted.collect())
+            let factors = datacenters.into_iter().zip(counts);
+            CassandraStrategy::NetworkTopology(factors.collect())
         };
-        of("cassandra", Cassandra::new(&nodes, &strategy))
+        wrap("cassandra", Cassandra::new(&nodes, &strategy))
     }
 
-    /// A Cassandra by its `nodetool describering`, which lists the copies.
+    /// Imports a Cassandra cluster from the output of `nodetool describering`, which lists
+    /// replicas.
     ///
     /// # Errors
     ///
-    /// When the text is none; of one by `nodetool ring`, that copies are wanted.
+    /// Fails if the text is malformed or comes from `nodetool ring`, which needs a replication
+    /// factor.
     #[wasm_bindgen(js_name = ofCassandraRanges)]
     pub fn of_cassandra_ranges(text: &str) -> Result<Self, JsValue> {
         if Format::of(text) == Some(Format::Cassandra) {
-            let wanted =
-                "`nodetool ring` lists no copies: { replicas: 3 } or { datacenter: 3 } is wanted";
-            return Err(error("BAD_OPTION", wanted));
+            let message =
+                "`nodetool ring` does not list replicas: pass { replicas: 3 } or { datacenter: 3 }";
+            return Err(error("BAD_OPTION", message));
         }
-        let (nodes, listed) = read(import::cassandra_ranges(text))?;
-        of("cassandra", Cassandra::new(&nodes, &listed))
+        let (nodes, listed) = or_throw(import::cassandra_ranges(text))?;
+        wrap("cassandra", Cassandra::new(&nodes, &listed))
     }
 }
 
-fn of<P: Places + 'static>(
+fn wrap<P: CorePlacement + 'static>(
     algorithm: &'static str,
-    placed: Result<P, PlacementError>,
+    inner: Result<P, PlacementError>,
 ) -> Result<Placement, JsValue> {
-    let placed = Box::new(placed.map_err(|error| of_placement(&error))?);
-    Ok(Placement { algorithm, placed })
+    let inner = Box::new(inner.map_err(|error| placement_error(&error))?);
+    Ok(Placement { algorithm, inner })
 }
 
-fn read<T>(topology: Result<T, ImportError>) -> Result<T, JsValue> {
-    topology.map_err(|error| of_import(&error))
+fn or_throw<T>(topology: Result<T, ImportError>) -> Result<T, JsValue> {
+    topology.map_err(|error| import_error(&error))
 }
 
-/// The pool of this name; the only one if none is named.
-fn chosen(mut pools: Pools, name: Option<&str>) -> Result<Pool, JsValue> {
-    let at = match name {
+/// Returns the pool called `name`, or the only pool if no name is given.
+fn select_pool(mut pools: Pools, name: Option<&str>) -> Result<Pool, JsValue> {
+    let index = match name {
         Some(name) => pools.iter().position(|(known, _)| known == name),
         None => (pools.len() == 1).then_some(0),
     };
-    let Some(at) = at else {
+    let Some(index) = index else {
         let known: Vec<&str> = pools.iter().map(|(name, _)| name.as_str()).collect();
         let known = known.join(", ");
         let message = match name {
-            Some(name) => format!("no pool is named {name:?}: there are {known}"),
-            None => format!("the name of a pool is wanted: there are {known}"),
+            Some(name) => format!("no pool is named {name:?}; choose one of: {known}"),
+            None => format!("a pool name is required; choose one of: {known}"),
         };
         return Err(error("BAD_OPTION", &message));
     };
-    read(pools.swap_remove(at).1)
+    or_throw(pools.swap_remove(index).1)
 }

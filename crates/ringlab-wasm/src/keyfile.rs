@@ -1,4 +1,4 @@
-//! Files of keys: plain lines, CSV, TSV or JSON lines; plain or gzip.
+//! Bindings for reading key files: plain lines, CSV, TSV or JSON lines, optionally gzipped.
 
 use ringlab_sim::dataset::keyfile;
 use wasm_bindgen::prelude::*;
@@ -6,37 +6,37 @@ use wasm_bindgen::prelude::*;
 use crate::errors::error;
 use crate::keyspace::Keyspace;
 
-/// A file of keys that is being read.
+/// A streaming parser for a key file.
 #[wasm_bindgen]
 pub struct KeyFile(keyfile::KeyFile);
 
 #[wasm_bindgen]
 impl KeyFile {
-    /// A file of which nothing is read.
+    /// Creates a parser.
     #[must_use]
     #[wasm_bindgen(constructor)]
     #[expect(
         clippy::new_without_default,
-        reason = "JavaScript has constructors alone"
+        reason = "JavaScript cannot call `Default`"
     )]
     pub fn new() -> Self {
         Self(keyfile::KeyFile::new("keys", None))
     }
 
-    /// Reads the next bytes.
+    /// Parses the next chunk of the file.
     ///
     /// # Errors
     ///
-    /// As [`keyfile::KeyFile::push`].
+    /// Fails like [`keyfile::KeyFile::push`].
     pub fn push(&mut self, bytes: &[u8]) -> Result<(), JsValue> {
         self.0.push(bytes).map_err(|error| bad_file(&error))
     }
 
-    /// The file is over.
+    /// Ends the input and builds the keyspace.
     ///
     /// # Errors
     ///
-    /// As [`keyfile::KeyFile::finish`].
+    /// Fails like [`keyfile::KeyFile::finish`].
     pub fn finish(self) -> Result<Keyspace, JsValue> {
         let loader = self.0.finish().map_err(|error| bad_file(&error))?;
         let loaded = loader.finish();
@@ -48,6 +48,6 @@ impl KeyFile {
     }
 }
 
-fn bad_file(refused: &ringlab_sim::dataset::loading::ImportError) -> JsValue {
-    error("BAD_FILE", &refused.to_string())
+fn bad_file(cause: &ringlab_sim::dataset::loading::ImportError) -> JsValue {
+    error("BAD_FILE", &cause.to_string())
 }

@@ -1,4 +1,7 @@
-//! Keys with their load, as they come in batches. Loads are numbers of JavaScript, exact up to 2^53.
+//! Bindings for key sets and their load.
+//!
+//! A load crosses to JavaScript as three consecutive numbers: keys, requests and bytes. They are
+//! exact up to 2^53.
 
 use std::sync::Arc;
 
@@ -7,44 +10,46 @@ use ringlab::ring::hash::Token;
 use ringlab::ring::{NodeId, TokenRange};
 use wasm_bindgen::prelude::*;
 
-use crate::errors::of_key;
+use crate::errors::key_error;
 use crate::movement::Movement;
 use crate::packed;
 use crate::ring::HashRing;
 
-/// Keys by token, made once and never changed.
+/// An immutable set of keys, sorted by token.
 #[wasm_bindgen]
 #[derive(Clone, Debug)]
 pub struct Keyspace {
     pub(crate) keys: Arc<keyspace::Keyspace>,
-    /// Rows that came in, keys more than once and bad ones among them.
+    /// The number of input rows, including duplicate and invalid ones.
     pub(crate) rows: f64,
     pub(crate) bad_rows: f64,
 }
 
-/// Keys that come in batches.
+/// Builds a [`Keyspace`] from batches of keys.
 #[wasm_bindgen(js_name = KeyspaceBuilder)]
 pub struct Builder(keyspace::KeyspaceBuilder);
 
 #[wasm_bindgen(js_class = KeyspaceBuilder)]
 impl Builder {
-    /// Without keys.
+    /// Creates an empty builder.
     #[must_use]
     #[wasm_bindgen(constructor)]
     #[expect(
         clippy::new_without_default,
-        reason = "JavaScript has constructors alone"
+        reason = "JavaScript cannot call `Default`"
     )]
     pub fn new() -> Self {
         Self(keyspace::KeyspaceBuilder::new(u64::MAX))
     }
 
-    /// Takes keys in one piece, see `packed`. Each has so many requests and bytes, whole numbers; without
-    /// them one request, and the bytes of the key and its value.
+    /// Adds a batch of concatenated keys, where `ends` holds each key's end offset.
+    ///
+    /// `requests` and `bytes` hold one integer per key. Missing entries default to one request and
+    /// to the size of the key and its value.
     ///
     /// # Errors
     ///
-    /// As [`keyspace::KeyspaceBuilder::push`]; the keys before stay.
+    /// Fails like [`keyspace::KeyspaceBuilder::push`]. Keys before the failing one remain added.
     pub fn push(
         &mut self,
         keys: &[u8],
@@ -55,12 +60,12 @@ impl Builder {
         for (row, key) in packed::keys(keys, ends).enumerate() {
             let requests = requests.get(row).map_or(1, |&amount| amount as u64);
             let bytes = bytes.get(row).map(|&amount| amount as u64);
-            self.0.push(key, requests, bytes).map_err(of_key)?;
+            self.0.push(key, requests, bytes).map_err(key_error)?;
         }
         Ok(())
     }
 
-    /// All keys are in.
+    /// Builds the keyspace.
     #[must_use]
     pub fn finish(self) -> Keyspace {
         let rows = self.0.pushed() as f64;
@@ -74,25 +79,25 @@ impl Builder {
 
 #[wasm_bindgen]
 impl Keyspace {
-    /// Rows that came in, keys more than once and bad ones among them; bad ones.
+    /// Returns `[input rows, invalid rows]`. Input rows include duplicate and invalid ones.
     #[must_use]
     pub fn rows(&self) -> Vec<f64> {
         vec![self.rows, self.bad_rows]
     }
 
-    /// Keys, requests and bytes of all.
+    /// Returns the total load.
     #[must_use]
     pub fn total(&self) -> Vec<f64> {
-        numbers(self.keys.total())
+        flatten(self.keys.total())
     }
 
-    /// Keys, requests and bytes of a range.
+    /// Returns the load in the token range `(after, to]`.
     #[must_use]
     pub fn load(&self, after: u64, to: u64) -> Vec<f64> {
-        numbers(self.keys.load(range(after, to)))
+        flatten(self.keys.load(range(after, to)))
     }
 
-    /// Of each node that has keys as primary: its number, keys, requests and bytes.
+    /// Returns the ID and load of each node that is the primary of any key.
     #[must_use]
     pub fn counts(&self, ring: &HashRing) -> Vec<f64> {
         let mut rows = Vec::new();
@@ -103,20 +108,21 @@ impl Keyspace {
         rows
     }
 
-    /// How unevenly nodes share keys, or requests: the largest over the mean, the standard
-    /// deviation over the mean, the 99th percentile over the mean.
+    /// Returns the imbalance of keys, or of requests, across nodes: the maximum, the standard
+    /// deviation and the 99th percentile, each divided by the mean.
     #[must_use]
     pub fn unevenness(&self, ring: &HashRing, requests: bool) -> Vec<f64> {
         let amount = |load: Load| if requests { load.requests } else { load.keys };
-        let told = Census::count(&ring.ring, &self.keys).unevenness(ring.ring.nodes(), amount);
+        let imbalance = Census::count(&ring.ring, &self.keys).unevenness(ring.ring.nodes(), amount);
         vec![
-            told.max_over_mean,
-            told.coefficient_of_variation,
-            told.p99_over_mean,
+            imbalance.max_over_mean,
+            imbalance.coefficient_of_variation,
+            imbalance.p99_over_mean,
         ]
     }
 
-    /// The load of what moves: with another primary, of that rerouted and to copy, and lost.
+    /// Returns four loads: keys that change primary, the rerouted and the copied part of those, and
+    /// lost keys.
     #[must_use]
     pub fn moved(&self, movement: &Movement) -> Vec<f64> {
         let movement = &movement.0;
@@ -132,7 +138,7 @@ impl Keyspace {
         rows
     }
 
-    /// The load of each of a movement's copies, in their order: from node, to node, load.
+    /// Returns the source, target and load of each of the movement's copies, in order.
     #[must_use]
     pub fn transfers(&self, movement: &Movement) -> Vec<f64> {
         let mut rows = Vec::new();
@@ -143,43 +149,42 @@ impl Keyspace {
         rows
     }
 
-    /// What `hash mod n` would move when the number of nodes changes.
+    /// Returns the load that `hash mod n` would move when the node count changes.
     #[must_use]
     #[wasm_bindgen(js_name = movedByModulo)]
     pub fn moved_by_modulo(&self, before: u32, after: u32) -> Vec<f64> {
         let rows = 0..self.keys.len();
-        numbers(keyspace::moved_by_modulo(&self.keys, rows, before, after))
+        flatten(keyspace::moved_by_modulo(&self.keys, rows, before, after))
     }
 
-    /// The rows with most requests, most first.
+    /// Returns up to `limit` rows with the most requests, hottest first.
     #[must_use]
-    pub fn hottest(&self, most: usize) -> Vec<u32> {
+    pub fn hottest(&self, limit: usize) -> Vec<u32> {
         let everywhere = TokenRange::whole(Token(u64::MAX));
-        self.keys.hottest([everywhere], most)
+        self.keys.hottest([everywhere], limit)
     }
 
-    /// The key of a row.
+    /// Returns the key in `row`.
     #[must_use]
     pub fn key(&self, row: u32) -> Vec<u8> {
         self.keys.key(row).to_vec()
     }
 
-    /// The row of a key; -1 when it is not there.
+    /// Returns the row of `key`, or -1 if it is absent.
     #[must_use]
     pub fn find(&self, key: &[u8]) -> f64 {
         self.keys.find(key).map_or(-1.0, f64::from)
     }
 
-    /// Keys, requests and bytes of a row.
+    /// Returns the load of `row`.
     #[must_use]
     #[wasm_bindgen(js_name = loadOf)]
     pub fn load_of(&self, row: u32) -> Vec<f64> {
-        numbers(self.keys.load_of(row))
+        flatten(self.keys.load_of(row))
     }
 }
 
 impl Keyspace {
-    #[inline(never)]
     fn sum(&self, ranges: &[TokenRange]) -> Load {
         let mut sum = Load::default();
         for &range in ranges {
@@ -196,13 +201,12 @@ fn range(after: u64, to: u64) -> TokenRange {
     }
 }
 
-fn numbers(load: Load) -> Vec<f64> {
-    let mut numbers = Vec::new();
-    push(&mut numbers, load);
-    numbers
+fn flatten(load: Load) -> Vec<f64> {
+    let mut row = Vec::new();
+    push(&mut row, load);
+    row
 }
 
-#[inline(never)]
 fn push(rows: &mut Vec<f64>, load: Load) {
     rows.extend_from_slice(&[load.keys as f64, load.requests as f64, load.bytes as f64]);
 }

@@ -1,17 +1,19 @@
-//! What changes hands between two rings, as rows of numbers: tokens first, then nodes.
+//! Bindings for the data movement between two rings.
+//!
+//! Results are flattened rows. Each starts with a token range `(after, to]`, followed by node IDs.
 
 use ringlab::ring::movement;
 use ringlab::ring::{NodeId, Replication, Ring, TokenRange};
 use wasm_bindgen::prelude::*;
 
-/// The whole difference between two rings; nodes have the numbers of the ring before.
+/// The ownership changes between two rings, using the first ring's node IDs.
 #[wasm_bindgen]
 #[derive(Debug)]
 pub struct Movement(pub(crate) movement::Movement);
 
 #[wasm_bindgen]
 impl Movement {
-    /// Ranges with another primary: after, to, from node, to node.
+    /// Returns the ranges that change primary, as `[after, to, old primary, new primary]`.
     #[must_use]
     pub fn primaries(&self) -> Vec<u64> {
         let mut rows = Vec::new();
@@ -21,7 +23,7 @@ impl Movement {
         rows
     }
 
-    /// Who sends what to whom: after, to, from node, to node.
+    /// Returns the required transfers, as `[after, to, source, target]`.
     #[must_use]
     pub fn copies(&self) -> Vec<u64> {
         let mut rows = Vec::new();
@@ -31,7 +33,7 @@ impl Movement {
         rows
     }
 
-    /// Who holds what from now on: after, to, node.
+    /// Returns the ranges that nodes gain, as `[after, to, node]`.
     #[must_use]
     pub fn gains(&self) -> Vec<u64> {
         let mut rows = Vec::new();
@@ -41,7 +43,7 @@ impl Movement {
         rows
     }
 
-    /// Who holds what no longer: after, to, node.
+    /// Returns the ranges that nodes give up, as `[after, to, node]`.
     #[must_use]
     pub fn drops(&self) -> Vec<u64> {
         let mut rows = Vec::new();
@@ -51,26 +53,27 @@ impl Movement {
         rows
     }
 
-    /// Ranges with another primary that held them already: after, to.
+    /// Returns the ranges whose new primary already has the data, as `[after, to]`.
     #[must_use]
     pub fn rerouted(&self) -> Vec<u64> {
         ranges(self.0.rerouted())
     }
 
-    /// Ranges with another primary that has to get them first: after, to.
+    /// Returns the ranges whose new primary needs a copy first, as `[after, to]`.
     #[must_use]
     #[wasm_bindgen(js_name = toCopy)]
     pub fn to_copy(&self) -> Vec<u64> {
         ranges(self.0.to_copy())
     }
 
-    /// Ranges of which no living node has a copy: after, to.
+    /// Returns the ranges without a surviving replica, as `[after, to]`.
     #[must_use]
     pub fn lost(&self) -> Vec<u64> {
         ranges(self.0.lost())
     }
 
-    /// Parts of the ring, 0 to 1: with another primary; of that rerouted, to copy; lost.
+    /// Returns four fractions of the ring: ranges that change primary, the rerouted and the copied
+    /// part of those, and lost ranges.
     #[must_use]
     pub fn shares(&self) -> Vec<f64> {
         vec![
@@ -95,8 +98,6 @@ impl Movement {
     }
 }
 
-// Plain loops in one place: each iterator of its own type would be code of its own in a browser.
-
 fn ranges(ranges: &[TokenRange]) -> Vec<u64> {
     let mut rows = Vec::new();
     for &range in ranges {
@@ -105,7 +106,6 @@ fn ranges(ranges: &[TokenRange]) -> Vec<u64> {
     rows
 }
 
-#[inline(never)]
 fn push(rows: &mut Vec<u64>, range: TokenRange, nodes: &[NodeId]) {
     rows.extend_from_slice(&[range.after.0, range.to.0]);
     for &NodeId(node) in nodes {

@@ -1,12 +1,12 @@
-//! Many keys in one piece: one after the other, told by where each ends. It knows no ring.
+//! Decodes key batches, which JavaScript passes as concatenated bytes plus each key's end offset.
 
-/// Each key in turn. One that would end before it begins, or after all the bytes, ends where it may.
+/// Iterates over the keys of a batch. Out-of-range offsets are clamped.
 pub(crate) fn keys<'a>(bytes: &'a [u8], ends: &'a [u32]) -> impl Iterator<Item = &'a [u8]> {
-    let mut begin = 0;
+    let mut start = 0;
     ends.iter().map(move |&end| {
-        let end = (end as usize).clamp(begin, bytes.len());
-        let key = &bytes[begin..end];
-        begin = end;
+        let end = (end as usize).clamp(start, bytes.len());
+        let key = &bytes[start..end];
+        start = end;
         key
     })
 }

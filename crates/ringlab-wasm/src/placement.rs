@@ -1,17 +1,17 @@
-//! Ways to place keys. Nodes are numbers here: the package knows which name each has.
+//! Bindings for placement algorithms. Nodes are indices, which the npm package maps to names.
 
 use std::fmt;
 
-use ringlab::placement::{Algorithm, Placement as Places, PlacementError, WeightedNode};
+use ringlab::placement::{Algorithm, Placement as CorePlacement, PlacementError, WeightedNode};
 use wasm_bindgen::prelude::*;
 
-use crate::errors::of_placement;
+use crate::errors::placement_error;
 use crate::{packed, scratch};
 
-/// No node: nobody owns the key.
-const NONE: i32 = -1;
+/// The result of a lookup for a key without an owner.
+const NO_NODE: i32 = -1;
 
-/// The names of all algorithms.
+/// Returns the names of all algorithms.
 #[must_use]
 #[wasm_bindgen(js_name = placementNames)]
 pub fn names() -> Vec<String> {
@@ -19,31 +19,32 @@ pub fn names() -> Vec<String> {
     names.collect()
 }
 
-/// Nodes, and how keys are placed on them.
+/// A set of nodes and the algorithm that assigns keys to them.
 #[wasm_bindgen]
 #[derive(Clone)]
 pub struct Placement {
     pub(crate) algorithm: &'static str,
-    pub(crate) placed: Box<dyn Places>,
+    pub(crate) inner: Box<dyn CorePlacement>,
 }
 
 impl fmt::Debug for Placement {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut told = f.debug_struct("Placement");
-        told.field("algorithm", &self.algorithm);
-        told.field("nodes", &self.placed.nodes());
-        told.finish()
+        let mut debug = f.debug_struct("Placement");
+        debug.field("algorithm", &self.algorithm);
+        debug.field("nodes", &self.inner.nodes());
+        debug.finish()
     }
 }
 
 #[wasm_bindgen]
 impl Placement {
-    /// Places keys on nodes, of which the lists tell one thing each; an id of 0 is none. `factor` is the
-    /// bound of loads in thousandths of the mean, 0 for the usual.
+    /// Creates a placement from parallel lists of names, weights and IDs, where ID 0 means unset.
+    ///
+    /// `factor` is the load bound in thousandths of the mean, or 0 for the default.
     ///
     /// # Errors
     ///
-    /// As [`Algorithm::place`], and when there is no such algorithm or a name is none.
+    /// Fails if the algorithm is unknown, a name is invalid, or [`Algorithm::place`] fails.
     #[wasm_bindgen(constructor)]
     pub fn new(
         algorithm: &str,
@@ -52,11 +53,11 @@ impl Placement {
         ids: &[u32],
         factor: u32,
     ) -> Result<Self, JsValue> {
-        let made = || {
+        let build = || {
             let mut algorithm: Algorithm = algorithm.parse()?;
             match &mut algorithm {
                 _ if factor == 0 => {}
-                Algorithm::BoundedLoads { factor: usual } => *usual = factor,
+                Algorithm::BoundedLoads { factor: bound } => *bound = factor,
                 _ => {
                     return Err(PlacementError::Unable {
                         algorithm: algorithm.name(),
@@ -64,72 +65,72 @@ impl Placement {
                     });
                 }
             }
-            let told = names.iter().zip(weights).zip(ids);
-            let nodes = told.map(|((name, &weight), &id)| node(name, weight, id));
-            let placed = algorithm.place(nodes.collect::<Result<_, _>>()?)?;
-            Ok((algorithm.name(), placed))
+            let columns = names.iter().zip(weights).zip(ids);
+            let nodes = columns.map(|((name, &weight), &id)| node(name, weight, id));
+            let inner = algorithm.place(nodes.collect::<Result<_, _>>()?)?;
+            Ok((algorithm.name(), inner))
         };
-        let (algorithm, placed) = made().map_err(|error| of_placement(&error))?;
-        Ok(Self { algorithm, placed })
+        let (algorithm, inner) = build().map_err(|error| placement_error(&error))?;
+        Ok(Self { algorithm, inner })
     }
 
-    /// Adds a node, the last in order; an id of 0 is none.
+    /// Appends a node. An `id` of 0 means unset.
     ///
     /// # Errors
     ///
-    /// As [`Places::add`], and when the name is none.
+    /// Fails if the name is invalid or [`CorePlacement::add`] fails.
     pub fn add(&mut self, name: &str, weight: u32, id: u32) -> Result<(), JsValue> {
-        let added = node(name, weight, id).and_then(|node| self.placed.add(node));
-        added.map_err(|error| of_placement(&error))
+        let added = node(name, weight, id).and_then(|node| self.inner.add(node));
+        added.map_err(|error| placement_error(&error))
     }
 
-    /// Removes the node of this name.
+    /// Removes a node.
     ///
     /// # Errors
     ///
-    /// As [`Places::remove`].
+    /// Fails like [`CorePlacement::remove`].
     pub fn remove(&mut self, name: &str) -> Result<(), JsValue> {
-        let removed = self.placed.remove(name);
-        removed.map_err(|error| of_placement(&error))
+        let removed = self.inner.remove(name);
+        removed.map_err(|error| placement_error(&error))
     }
 
-    /// Gives a node another weight.
+    /// Changes a node's weight.
     ///
     /// # Errors
     ///
-    /// As [`Places::reweight`].
+    /// Fails like [`CorePlacement::reweight`].
     pub fn reweight(&mut self, name: &str, weight: u32) -> Result<(), JsValue> {
-        let changed = self.placed.reweight(name, weight);
-        changed.map_err(|error| of_placement(&error))
+        let changed = self.inner.reweight(name, weight);
+        changed.map_err(|error| placement_error(&error))
     }
 
-    /// Assigns a key to its node; -1 when none can own it.
+    /// Assigns a key and returns its node, or -1 if no node can take it.
     pub fn assign(&mut self, key: &[u8]) -> i32 {
-        self.placed.assign(key).map_or(NONE, |number| number as i32)
+        self.inner.assign(key).map_or(NO_NODE, |index| index as i32)
     }
 
-    /// The node of this name has one less of those that were assigned to it.
+    /// Releases one assignment from the named node.
     pub fn release(&mut self, name: &str) {
-        self.placed.release(name);
+        self.inner.release(name);
     }
 
-    /// The owner of the key in the scratch memory; -1 when nobody owns it.
+    /// Returns the owner of the `len`-byte key in the scratch buffer, or -1 if there is none.
     #[must_use]
     #[wasm_bindgen(js_name = primaryAt)]
     pub fn primary_at(&self, len: usize) -> i32 {
         scratch::with_key(len, |key| self.primary_of(key))
     }
 
-    /// The owner of a key; -1 when nobody owns it.
+    /// Returns the owner of `key`, or -1 if there is none.
     #[must_use]
     #[wasm_bindgen(js_name = primaryOf)]
     pub fn primary_of(&self, key: &[u8]) -> i32 {
-        // Two bytes count the nodes.
-        let primary = self.placed.primary(key);
-        primary.map_or(NONE, |number| number as i32)
+        // Node indices fit in 16 bits, so the cast is lossless.
+        let primary = self.inner.primary(key);
+        primary.map_or(NO_NODE, |index| index as i32)
     }
 
-    /// The owners of many keys in one piece, see `packed`.
+    /// Returns the owners of concatenated keys, where `ends` holds each key's end offset.
     #[must_use]
     #[wasm_bindgen(js_name = primaryMany)]
     pub fn primary_many(&self, keys: &[u8], ends: &[u32]) -> Vec<i32> {
@@ -137,55 +138,52 @@ impl Placement {
         keys.map(|key| self.primary_of(key)).collect()
     }
 
-    /// The same placement, to be changed apart from this one.
+    /// Returns an independent copy of the placement.
     #[must_use]
     pub fn copy(&self) -> Self {
         self.clone()
     }
 
-    /// The first `n` nodes of the key in the scratch memory.
+    /// Returns the first `n` nodes for the `len`-byte key in the scratch buffer.
     #[must_use]
     #[wasm_bindgen(js_name = firstAt)]
     pub fn first_at(&self, len: usize, n: usize) -> Vec<u32> {
         scratch::with_key(len, |key| self.first_of(key, n))
     }
 
-    /// The first `n` nodes of a key.
+    /// Returns the first `n` nodes for `key`.
     #[must_use]
     #[wasm_bindgen(js_name = firstOf)]
     pub fn first_of(&self, key: &[u8], n: usize) -> Vec<u32> {
-        let mut owners = vec![0; n.min(self.placed.nodes().len())];
-        let found = self.placed.first(key, &mut owners);
-        owners[..found]
-            .iter()
-            .map(|&number| number as u32)
-            .collect()
+        let mut owners = vec![0; n.min(self.inner.nodes().len())];
+        let found = self.inner.first(key, &mut owners);
+        owners[..found].iter().map(|&index| index as u32).collect()
     }
 
-    /// What the placement is called.
+    /// Returns the algorithm's name.
     #[must_use]
     pub fn algorithm(&self) -> String {
         self.algorithm.to_owned()
     }
 
-    /// The names of the nodes, in order.
+    /// Returns the node names, in order.
     #[must_use]
     pub fn names(&self) -> Vec<String> {
-        let nodes = self.placed.nodes().iter();
+        let nodes = self.inner.nodes().iter();
         nodes.map(|node| node.name.as_str().to_owned()).collect()
     }
 
-    /// Their weights.
+    /// Returns the node weights, in order.
     #[must_use]
     pub fn weights(&self) -> Vec<u32> {
-        let nodes = self.placed.nodes().iter();
+        let nodes = self.inner.nodes().iter();
         nodes.map(|node| node.weight).collect()
     }
 
-    /// Their ids; 0 is none.
+    /// Returns the node IDs in order, with 0 for an unset ID.
     #[must_use]
     pub fn ids(&self) -> Vec<u32> {
-        let nodes = self.placed.nodes().iter();
+        let nodes = self.inner.nodes().iter();
         nodes.map(|node| node.id.unwrap_or_default()).collect()
     }
 }

@@ -1,5 +1,5 @@
-//! Memory that both sides know: JavaScript writes a key to it and is told where a list of nodes
-//! stands. Saves each lookup an allocation and a copy. It knows no ring.
+//! A buffer shared with JavaScript, which writes keys into it and reads preference lists from it.
+//! This saves an allocation and a copy per lookup.
 
 use std::cell::RefCell;
 
@@ -7,10 +7,10 @@ use ringlab::ring::hash::{self, Token};
 use ringlab::ring::{NodeId, PreferenceList};
 use wasm_bindgen::prelude::*;
 
-/// Longest key that it takes; longer ones come as an array of their own.
+/// The buffer size. Longer keys are passed as separate arrays.
 const BYTES: usize = 4_096;
 
-/// Aligned, so that JavaScript may write four bytes at once.
+/// Aligned so that JavaScript can write four bytes at a time.
 #[repr(align(64))]
 struct Scratch([u8; BYTES]);
 
@@ -18,28 +18,28 @@ thread_local! {
     static SCRATCH: RefCell<Scratch> = const { RefCell::new(Scratch([0; BYTES])) };
 }
 
-/// Where in the memory it stands.
+/// Returns the buffer's address in linear memory.
 #[must_use]
 #[wasm_bindgen(js_name = scratchAddress)]
 pub fn address() -> usize {
     SCRATCH.with_borrow(|scratch| scratch.0.as_ptr() as usize)
 }
 
-/// How many bytes it has.
+/// Returns the buffer's size in bytes.
 #[must_use]
 #[wasm_bindgen(js_name = scratchBytes)]
 pub fn bytes() -> usize {
     BYTES
 }
 
-/// The token of the key of so many bytes that stands in it.
+/// Returns the token of the `len`-byte key in the buffer.
 #[must_use]
 #[wasm_bindgen(js_name = tokenAt)]
 pub fn token_at(len: usize) -> u64 {
     token(len).0
 }
 
-/// The token of a key.
+/// Returns the token of `key`.
 #[must_use]
 #[wasm_bindgen(js_name = tokenOf)]
 pub fn token_of(key: &[u8]) -> u64 {
@@ -51,19 +51,19 @@ pub(crate) fn token(len: usize) -> Token {
     SCRATCH.with_borrow(|scratch| hash::token(&scratch.0[..len]))
 }
 
-/// What is made of the key of so many bytes that stands in it.
+/// Calls `f` with the `len`-byte key in the buffer.
 #[cfg(feature = "placement")]
 #[inline]
-pub(crate) fn with_key<R>(len: usize, make: impl FnOnce(&[u8]) -> R) -> R {
-    SCRATCH.with_borrow(|scratch| make(&scratch.0[..len]))
+pub(crate) fn with_key<R>(len: usize, f: impl FnOnce(&[u8]) -> R) -> R {
+    SCRATCH.with_borrow(|scratch| f(&scratch.0[..len]))
 }
 
-/// Puts nodes in, four bytes each; how many there are.
+/// Writes the node IDs to the buffer as little-endian `u32`s and returns their count.
 pub(crate) fn put(list: &PreferenceList) -> usize {
     SCRATCH.with_borrow_mut(|scratch| {
-        let (rooms, _) = scratch.0.as_chunks_mut();
-        for (room, NodeId(id)) in rooms.iter_mut().zip(list.iter()) {
-            *room = id.to_le_bytes();
+        let (slots, _) = scratch.0.as_chunks_mut();
+        for (slot, NodeId(id)) in slots.iter_mut().zip(list.iter()) {
+            *slot = id.to_le_bytes();
         }
     });
     list.len()

@@ -1,6 +1,9 @@
-//! The bindings as the package uses them: objects in, objects out, errors with codes.
+//! Tests of the bindings as the npm package calls them, including error codes.
 #![cfg(target_arch = "wasm32")]
-#![allow(clippy::unwrap_used, reason = "what does not convert fails the test")]
+#![allow(
+    clippy::unwrap_used,
+    reason = "a failed conversion should fail the test"
+)]
 
 use js_sys::Reflect;
 use ringlab_wasm::cluster::{Cluster, NewNodes};
@@ -40,7 +43,7 @@ fn cluster() -> Cluster {
 }
 
 #[wasm_bindgen_test]
-fn a_node_joins_and_the_snapshot_counts_its_keys() {
+fn snapshot_includes_joined_node() {
     let mut cluster = cluster();
     cluster.add(nodes(&[(None, "1")])).unwrap();
     cluster.settle();
@@ -53,10 +56,10 @@ fn a_node_joins_and_the_snapshot_counts_its_keys() {
 }
 
 #[wasm_bindgen_test]
-fn what_is_refused_in_its_turn_is_told_by_the_next_snapshot() {
+fn next_snapshot_reports_rejected_queued_change() {
     let mut cluster = cluster();
     cluster.add(nodes(&[(Some("cedar"), "1")])).unwrap();
-    // Each is possible for itself.
+    // Each removal is valid on its own, but together they would empty the cluster.
     for names in [&["amber", "birch"][..], &["cedar"]] {
         let names = names.iter().map(|&name| name.to_owned()).collect();
         cluster.remove(names).unwrap();
@@ -71,7 +74,7 @@ fn what_is_refused_in_its_turn_is_told_by_the_next_snapshot() {
 }
 
 #[wasm_bindgen_test]
-fn what_is_refused_for_one_node_is_done_to_none() {
+fn rejected_pause_affects_no_node() {
     let mut cluster = cluster();
     cluster.fault("crash", vec!["birch".to_owned()]).unwrap();
     let both = vec!["amber".to_owned(), "birch".to_owned()];
@@ -85,7 +88,7 @@ fn what_is_refused_for_one_node_is_done_to_none() {
 }
 
 #[wasm_bindgen_test]
-fn what_is_wrong_is_thrown_with_a_code() {
+fn errors_carry_codes() {
     let mut cluster = cluster();
     let unknown = cluster.remove(vec!["walnut".to_owned()]).unwrap_err();
     assert_eq!(code(&unknown), "UNKNOWN_NODE");

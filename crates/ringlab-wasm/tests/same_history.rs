@@ -1,6 +1,5 @@
-//! What the package's consumers do, done by the core itself: every one of them must come to the
-//! same owners and to the same history, here and in each of them.
-#![allow(clippy::unwrap_used, reason = "what cannot be made fails the test")]
+//! Repeats the npm consumer tests in Rust, to check that both get the same owners and history.
+#![allow(clippy::unwrap_used, reason = "a setup error should fail the test")]
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,11 +12,11 @@ use ringlab_sim::engine::protocol::{Command, Fault, KeySource, NewNode, Request,
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-/// What `npm/consumers/exercise.mjs` is held against, too.
+/// The expected results, shared with `npm/consumers/exercise.mjs`.
 const EXPECTED: &str = include_str!("../npm/consumers/expected.json");
 
 #[test]
-fn keys_have_the_owners_that_they_have_in_javascript() {
+fn owners_match_javascript() {
     let names = ["amber", "birch", "cedar"];
     let node = |(id, name): (u32, &str)| NodeSpec {
         id: NodeId(id),
@@ -36,23 +35,23 @@ fn keys_have_the_owners_that_they_have_in_javascript() {
 }
 
 #[test]
-fn a_cluster_has_the_history_that_it_has_in_javascript() {
-    let mut situation = Situation::fresh(7);
-    situation.settings.virtual_nodes = 64;
-    situation.keys = KeySource::Own {
+fn history_matches_javascript() {
+    let mut spec = Situation::fresh(7);
+    spec.settings.virtual_nodes = 64;
+    spec.keys = KeySource::Own {
         label: "keys".to_owned(),
         keys: 0,
     };
-    situation.nodes.truncate(5);
-    for node in &mut situation.nodes {
+    spec.nodes.truncate(5);
+    for node in &mut spec.nodes {
         node.zone = Zone::default();
     }
-    situation.next_id = 6;
-    let mut engine = Engine::new(situation, Arc::new(Keyspace::default())).unwrap();
+    spec.next_id = 6;
+    let mut engine = Engine::new(spec, Arc::new(Keyspace::default())).unwrap();
     put(&mut engine, User::Ada, "tea");
     put(&mut engine, User::Ben, "milk");
     engine.handle(Command::Fault(Fault::Crash(NodeId(2))));
-    ask(&mut engine, Request::Get { key: cart() });
+    submit(&mut engine, Request::Get { key: cart() });
     let name = Some("walnut".parse().unwrap());
     let node = NewNode {
         name,
@@ -75,7 +74,7 @@ fn put(engine: &mut Engine, user: User, value: &str) {
     engine.run_until_answered();
 }
 
-fn ask(engine: &mut Engine, request: Request) {
+fn submit(engine: &mut Engine, request: Request) {
     engine.handle(Command::Request(User::Ada, request));
     engine.run_until_answered();
 }

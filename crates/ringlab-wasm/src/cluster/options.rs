@@ -1,4 +1,4 @@
-//! What a cluster is made from, as JavaScript tells it.
+//! Converts cluster options from JavaScript, and scenario results to JavaScript.
 
 use ringlab::ring::{NodeId, NodeSpec, RingError, Weight, Zone};
 use ringlab::store::model::settings::{Setting, SettingError};
@@ -8,9 +8,9 @@ use serde::Serialize;
 use wasm_bindgen::prelude::*;
 
 use super::refused;
-use crate::errors::of_ring;
+use crate::errors::ring_error;
 
-/// Everything that a run starts from but its keys.
+/// The initial configuration of a cluster, apart from its keys.
 pub(super) struct Options {
     pub(super) seed: u32,
     pub(super) virtual_nodes: u32,
@@ -23,7 +23,7 @@ pub(super) struct Options {
 #[derive(Debug, Default)]
 pub struct NewNodes(Vec<NewNode>);
 
-/// A node to be added; what is left out is chosen.
+/// A node to add. A missing name or zone gets a default.
 #[derive(Debug)]
 struct NewNode {
     name: Option<String>,
@@ -31,14 +31,14 @@ struct NewNode {
     zone: Option<String>,
 }
 
-/// What a scenario showed.
+/// The result of running a scenario.
 #[derive(Serialize)]
-pub(super) struct Shown {
+pub(super) struct ScenarioResult {
     differences: Vec<Difference>,
     rewritten: String,
 }
 
-/// A step that showed something else than expected.
+/// A step whose output differed from the expected text.
 #[derive(Serialize)]
 struct Difference {
     line: usize,
@@ -47,48 +47,48 @@ struct Difference {
 }
 
 impl Options {
-    pub(super) fn situation(self, keys: u64) -> Result<Situation, JsValue> {
-        let mut situation = Situation::fresh(self.seed.into());
-        situation.settings.virtual_nodes = self.virtual_nodes;
-        let settings = situation.settings.with(&self.settings);
-        situation.settings = settings.map_err(|error| refused::setting(&error))?;
+    pub(super) fn into_spec(self, keys: u64) -> Result<Situation, JsValue> {
+        let mut cluster = Situation::fresh(self.seed.into());
+        cluster.settings.virtual_nodes = self.virtual_nodes;
+        let settings = cluster.settings.with(&self.settings);
+        cluster.settings = settings.map_err(|error| refused::setting(&error))?;
         let specs: Result<_, _> = (1..)
             .zip(self.nodes.0)
             .map(|(id, node)| node.spec(id))
             .collect();
-        situation.nodes = specs?;
-        situation.next_id = situation.nodes.len() as u32 + 1;
-        situation.keys = KeySource::Own {
+        cluster.nodes = specs?;
+        cluster.next_id = cluster.nodes.len() as u32 + 1;
+        cluster.keys = KeySource::Own {
             label: "keys".to_owned(),
             keys,
         };
-        Ok(situation)
+        Ok(cluster)
     }
 }
 
 #[wasm_bindgen]
 impl NewNodes {
-    /// None yet.
+    /// Creates an empty list.
     #[must_use]
     #[wasm_bindgen(constructor)]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// One more.
+    /// Appends a node.
     pub fn push(&mut self, name: Option<String>, weight: String, zone: Option<String>) {
         self.0.push(NewNode { name, weight, zone });
     }
 }
 
 impl NewNodes {
-    pub(super) fn wanted(self) -> Result<Vec<protocol::NewNode>, JsValue> {
-        self.0.into_iter().map(NewNode::wanted).collect()
+    pub(super) fn parse(self) -> Result<Vec<protocol::NewNode>, JsValue> {
+        self.0.into_iter().map(NewNode::parse).collect()
     }
 }
 
 impl NewNode {
-    fn wanted(self) -> Result<protocol::NewNode, JsValue> {
+    fn parse(self) -> Result<protocol::NewNode, JsValue> {
         Ok(protocol::NewNode {
             name: ring(self.name.map(|name| name.parse()).transpose())?,
             weight: ring(self.weight.parse())?,
@@ -96,7 +96,7 @@ impl NewNode {
         })
     }
 
-    /// Numbered where it has no name.
+    /// Parses the node, calling it `node-{id}` if it has no name.
     fn spec(self, id: u32) -> Result<NodeSpec, JsValue> {
         let name = self.name.unwrap_or_else(|| format!("node-{id}"));
         let zone: Result<Zone, _> = self.zone.unwrap_or_default().parse();
@@ -110,7 +110,7 @@ impl NewNode {
     }
 }
 
-impl From<scenario::Shown> for Shown {
+impl From<scenario::Shown> for ScenarioResult {
     fn from(shown: scenario::Shown) -> Self {
         let difference = |(line, expected, shown)| Difference {
             line,
@@ -124,12 +124,12 @@ impl From<scenario::Shown> for Shown {
     }
 }
 
-/// What the ring refuses, thrown.
+/// Converts the error of a ring operation to a JavaScript error.
 pub(super) fn ring<T>(result: Result<T, RingError>) -> Result<T, JsValue> {
-    result.map_err(|error| of_ring(&error))
+    result.map_err(|error| ring_error(&error))
 }
 
-/// Settings by their names, with their values as texts.
+/// Parses parallel lists of setting names and values.
 pub(super) fn settings(
     names: &[String],
     values: &[String],

@@ -1,20 +1,20 @@
-//! Why a command was not carried out, with a code.
+//! Maps the simulator's rejections to JavaScript error codes.
 
 use ringlab::store::model::settings::SettingError;
 use ringlab_sim::engine::protocol::{Refused, SituationError};
 use ringlab_sim::engine::spec::{NODE_POINTS, VIRTUAL_NODES};
 use wasm_bindgen::JsValue;
 
-use crate::errors::{error, of_key, of_ring};
+use crate::errors::{error, key_error, ring_error};
 
-pub(super) fn setting(refused: &SettingError) -> JsValue {
-    error("BAD_SETTING", &refused.to_string())
+pub(super) fn setting(cause: &SettingError) -> JsValue {
+    error("BAD_SETTING", &cause.to_string())
 }
 
-pub(super) fn thrown(refused: &Refused) -> JsValue {
-    let code = match refused {
-        Refused::Ring(error) => return of_ring(error),
-        Refused::Key(error) => return of_key(*error),
+pub(super) fn to_error(cause: &Refused) -> JsValue {
+    let code = match cause {
+        Refused::Ring(error) => return ring_error(error),
+        Refused::Key(error) => return key_error(*error),
         Refused::Situation(SituationError::NameTwice(_)) => "NODE_EXISTS",
         Refused::Setting(_) | Refused::Situation(SituationError::Setting(_)) => "BAD_SETTING",
         Refused::Situation(SituationError::NoStorage) => "EMPTY_RING",
@@ -34,5 +34,5 @@ pub(super) fn thrown(refused: &Refused) -> JsValue {
         | Refused::Runs(_)
         | Refused::IsWaitedFor(_) => "REFUSED",
     };
-    error(code, &refused.to_string())
+    error(code, &cause.to_string())
 }

@@ -1,5 +1,7 @@
-//! What a cluster shows of itself: plain objects with the names of nodes, and numbers that
-//! JavaScript tells exactly up to 2^53.
+//! Cluster snapshots and request traces as plain JavaScript objects.
+//!
+//! Nodes appear by name, times are in milliseconds, and counts are exact up to 2^53. The field
+//! names are part of the npm API.
 
 use std::time::Duration;
 
@@ -13,7 +15,7 @@ use ringlab_sim::engine::protocol::{
 use ringlab_sim::engine::{COORDINATOR, COORDINATOR_NAME, Engine};
 use serde::Serialize;
 
-/// All that there is to see.
+/// The cluster's observable state.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Snapshot {
@@ -53,11 +55,11 @@ struct Load {
     bytes: f64,
 }
 
-/// A setting's value: a word of a choice, or a number in its unit.
+/// A setting's value: the name of a choice, or a number in the setting's unit.
 #[derive(Serialize)]
 #[serde(untagged)]
 enum Value {
-    Word(&'static str),
+    Choice(&'static str),
     Number(f64),
 }
 
@@ -85,7 +87,7 @@ struct Transfer {
     waits_for: Vec<String>,
 }
 
-/// What a client was told, and the way there.
+/// A request's result and the steps that led to it.
 #[derive(Serialize)]
 pub(super) struct Request {
     outcome: &'static str,
@@ -98,7 +100,7 @@ pub(super) struct Request {
     steps: Vec<Step>,
 }
 
-/// A `Uint8Array`.
+/// Serializes as a `Uint8Array`.
 struct Bytes(Vec<u8>);
 
 #[derive(Serialize)]
@@ -108,32 +110,39 @@ struct Step {
     nodes: Vec<String>,
 }
 
-pub(super) fn of(seen: protocol::Snapshot, refusals: &[Refusal], engine: &Engine) -> Snapshot {
-    let rows = seen.nodes.map(|table| table.rows).unwrap_or_default();
-    let settings = seen.settings.map(|all| all.all).unwrap_or_default();
+pub(super) fn convert(
+    snapshot: protocol::Snapshot,
+    refusals: &[Refusal],
+    engine: &Engine,
+) -> Snapshot {
+    let rows = snapshot.nodes.map(|table| table.rows).unwrap_or_default();
+    let settings = snapshot.settings.map(|all| all.all).unwrap_or_default();
     Snapshot {
-        now: millis_at(seen.now),
-        events: seen.events as f64,
-        nodes: rows.iter().map(Node::of).collect(),
+        now: millis_at(snapshot.now),
+        events: snapshot.events as f64,
+        nodes: rows.iter().map(Node::new).collect(),
         settings: settings.iter().map(setting).collect(),
-        change: seen.change.as_ref().map(Change::of),
-        transfer: seen
+        change: snapshot.change.as_ref().map(Change::new),
+        transfer: snapshot
             .transfer
             .as_ref()
-            .map(|transfer| Transfer::of(transfer, engine)),
-        waiting: seen.waiting,
-        refused: refusals.iter().map(|one| one.reason.to_string()).collect(),
-        uneasy: seen.is_uneasy,
+            .map(|transfer| Transfer::new(transfer, engine)),
+        waiting: snapshot.waiting,
+        refused: refusals
+            .iter()
+            .map(|refusal| refusal.reason.to_string())
+            .collect(),
+        uneasy: snapshot.is_uneasy,
     }
 }
 
 impl Node {
-    fn of(row: &NodeRow) -> Self {
+    fn new(row: &NodeRow) -> Self {
         Self {
             name: row.name.as_str().to_owned(),
-            state: word(&row.state),
-            condition: word(&row.condition),
-            health: word(&row.health),
+            state: variant_name(&row.state),
+            condition: variant_name(&row.condition),
+            health: variant_name(&row.health),
             weight: f64::from(row.weight.thousandths()) / 1_000.0,
             zone: row.zone.as_str().to_owned(),
             virtual_nodes: row.virtual_nodes,
@@ -148,7 +157,7 @@ impl Node {
 }
 
 impl Change {
-    fn of(report: &ChangeReport) -> Self {
+    fn new(report: &ChangeReport) -> Self {
         Self {
             began: millis_at(report.began),
             ended: report.ended.map(millis_at),
@@ -163,10 +172,10 @@ impl Change {
 }
 
 impl Transfer {
-    fn of(progress: &TransferProgress, engine: &Engine) -> Self {
+    fn new(progress: &TransferProgress, engine: &Engine) -> Self {
         let waits_for = progress.waits_for.iter();
         Self {
-            phase: word(&progress.phase),
+            phase: variant_name(&progress.phase),
             copied: progress.copied.into(),
             planned: progress.planned.into(),
             remaining: millis(progress.remaining),
@@ -189,47 +198,52 @@ impl From<keyspace::Load> for Load {
 }
 
 impl Request {
-    pub(super) fn of(trace: &Trace, engine: &Engine) -> Self {
+    pub(super) fn new(trace: &Trace, engine: &Engine) -> Self {
         let fallbacks = trace.fallbacks.iter();
-        let step = |step: &protocol::Step| Step::of(step, engine);
-        let mut told = Self {
+        let step = |step: &protocol::Step| Step::new(step, engine);
+        let mut request = Self {
             outcome: "unanswered",
             values: Vec::new(),
             beside: 0,
             needed: 0,
             answered: 0,
             reason: None,
-            fallbacks: fallbacks.map(|one| name_of(one.node, engine)).collect(),
+            fallbacks: fallbacks
+                .map(|fallback| name_of(fallback.node, engine))
+                .collect(),
             steps: trace.steps.iter().map(step).collect(),
         };
         match &trace.answer {
             None | Some(Answer::NoAnswer) => {}
             Some(Answer::Stored { beside }) => {
-                (told.outcome, told.beside) = ("stored", *beside);
+                (request.outcome, request.beside) = ("stored", *beside);
             }
             Some(Answer::Values(values)) => {
-                told.outcome = "values";
-                told.values = values.iter().cloned().map(Bytes).collect();
+                request.outcome = "values";
+                request.values = values.iter().cloned().map(Bytes).collect();
             }
             Some(Answer::QuorumUnreachable { needed, answered }) => {
-                told.outcome = "unreachable";
-                (told.needed, told.answered) = (*needed, *answered);
+                request.outcome = "unreachable";
+                (request.needed, request.answered) = (*needed, *answered);
             }
             Some(Answer::Refused(reason)) => {
-                (told.outcome, told.reason) = ("refused", Some(reason.to_string()));
+                (request.outcome, request.reason) = ("refused", Some(reason.to_string()));
             }
         }
-        told
+        request
     }
 }
 
 impl Step {
-    fn of(step: &protocol::Step, engine: &Engine) -> Self {
+    fn new(step: &protocol::Step, engine: &Engine) -> Self {
         let (what, nodes) = match &step.what {
             StepKind::Coordinate { .. } => ("coordinate", vec![]),
             StepKind::Ask { replicas, .. } => ("ask", replicas.clone()),
             StepKind::Reply { from, .. } => ("reply", vec![*from]),
-            StepKind::Fallbacks(all) => ("fallbacks", all.iter().map(|one| one.node).collect()),
+            StepKind::Fallbacks(all) => (
+                "fallbacks",
+                all.iter().map(|fallback| fallback.node).collect(),
+            ),
             StepKind::Hedge => ("hedge", vec![]),
             StepKind::Quorum => ("quorum", vec![]),
             StepKind::Late { from } => ("late", vec![*from]),
@@ -251,13 +265,19 @@ impl Serialize for Bytes {
     }
 }
 
-fn setting(told: &SettingInForce) -> (&'static str, Value) {
-    let row = &TABLE[told.setting as usize];
+fn setting(current: &SettingInForce) -> (&'static str, Value) {
+    let row = &TABLE[current.setting as usize];
     let value = match row.unit {
-        Unit::Choice(words) => words.get(told.value as usize).copied().map(Value::Word),
+        Unit::Choice(choices) => choices
+            .get(current.value as usize)
+            .copied()
+            .map(Value::Choice),
         _ => None,
     };
-    (row.name, value.unwrap_or(Value::Number(told.value as f64)))
+    (
+        row.name,
+        value.unwrap_or(Value::Number(current.value as f64)),
+    )
 }
 
 fn name_of(id: NodeId, engine: &Engine) -> String {
@@ -269,8 +289,8 @@ fn name_of(id: NodeId, engine: &Engine) -> String {
     }
 }
 
-/// A plain variant's name in small letters.
-fn word(variant: &impl std::fmt::Debug) -> String {
+/// Returns the lowercase name of a unit variant.
+fn variant_name(variant: &impl std::fmt::Debug) -> String {
     format!("{variant:?}").to_ascii_lowercase()
 }
 
@@ -278,6 +298,6 @@ fn millis_at(at: Instant) -> f64 {
     millis(at.since(Instant::ZERO))
 }
 
-fn millis(span: Duration) -> f64 {
-    span.as_micros() as f64 / 1_000.0
+fn millis(duration: Duration) -> f64 {
+    duration.as_micros() as f64 / 1_000.0
 }
