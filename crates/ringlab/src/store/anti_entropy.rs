@@ -1,14 +1,15 @@
-//! The role of a node that compares itself with other replicas, now and then, and gives and takes
-//! what only one of them has (anti-entropy; Dynamo, section 4.7). It knows how neither is stored.
+//! Anti-entropy: periodic reconciliation of replicas using Merkle trees (Dynamo, section 4.7).
 //!
-//! An exchange is between two nodes, over all ranges that both hold. The asker goes down the tree
-//! of digests as far as it differs, then through the keys of the buckets that differ; only cells
-//! that differ travel. Each question waits for its answer: one message of an exchange is on its
-//! way at a time, and when one is lost, a timer ends the exchange and the next one finds what is
-//! left. A node begins one exchange at a time, and none while a membership change moves data.
+//! An *exchange* covers all ranges that two nodes both replicate. The initiator descends the tree
+//! where digests differ, compares the keys in the differing buckets, and transfers the differing
+//! records in both directions.
+//!
+//! Only one message per exchange is in flight. If it is lost, the exchange times out and a later
+//! one finds the remaining differences. A node initiates one exchange at a time, and none during a
+//! membership change.
 
-mod answering;
-mod asking;
+mod responder;
+mod initiator;
 mod keys;
 mod shared;
 
@@ -30,38 +31,39 @@ use crate::store::replica::Replica;
 use crate::store::storage::disk::Disk;
 use crate::store::storage::{Cells, RangeSet, Storage};
 
-use self::asking::Asking;
+use self::initiator::Asking;
 
-/// Most digests of a message: the children of 32 nodes.
+/// Maximum digests per message: the children of 32 tree nodes.
 pub(crate) const DIGESTS_MAX: usize = 1_024;
-/// Most keys of a message, and most cells, unless one token has more: as in a transfer.
+/// Maximum keys or records per message, unless more share one token. This and the following limits
+/// match those of membership transfers.
 pub(crate) const KEYS_MAX: usize = 256;
-/// Most bytes of keys and values of a message, but for its last key's: as in a transfer.
+/// Maximum key and value bytes per message. The last record may exceed the limit.
 pub(crate) const BYTES_MAX: u64 = 4 << 20;
-/// Most ranges of a message: as in a transfer.
+/// Maximum ranges per message.
 pub(crate) const RANGES_MAX: usize = 4_096;
-/// How long an asker waits for an answer: as a source for a batch to be stored.
+/// How long the initiator waits for each response.
 pub(crate) const EXCHANGE_PATIENCE: Duration = Duration::from_secs(10);
 
-/// A node's part in anti-entropy.
+/// A node's anti-entropy state.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Repair {
     settings: Option<AntiEntropy>,
-    /// The exchange that it began.
-    asking: Option<Asking>,
-    /// Questions put so far.
-    questions: u64,
+    /// The exchange that this node initiated, while it is in progress.
+    exchange: Option<Asking>,
+    /// The sequence number of the next request.
+    next_request: u64,
 }
 
-/// What the rest of the node lends it.
+/// The node state that anti-entropy borrows for one call.
 pub(crate) struct Ground<'a, D> {
-    /// Only when the node is live and no membership change is under way.
+    /// The layout, or `None` if the node is not live or a membership change is in progress.
     pub(crate) layout: Option<&'a Layout>,
     pub(crate) replica: &'a mut Replica<D>,
 }
 
 impl Repair {
-    /// An operator wants it otherwise.
+    /// Applies new settings. `None` disables anti-entropy.
     pub(crate) fn configure<D: Disk>(
         &mut self,
         settings: Option<AntiEntropy>,
@@ -70,8 +72,8 @@ impl Repair {
     ) {
         self.settings = settings;
         replica.fell_trees();
-        // Its trees are gone, so an exchange under way ends with the next answer at the latest. When
-        // that was lost, the new settings would wait for the old exchange's patience to end.
+        // End the current exchange now. If its response was lost, the new settings would otherwise
+        // have to wait for its timeout.
         let reason = settings.map_or(Unequal::Off, |_| Unequal::Reconfigured);
         self.end(ExchangeEnd::Refused(reason), out);
         match settings {
@@ -80,28 +82,28 @@ impl Repair {
         }
     }
 
-    /// The next exchange is due; it is left out while one is under way.
-    pub(crate) fn due<D: Disk>(&mut self, mut ground: Ground<'_, D>, out: &mut Outbox<'_>) {
+    /// Schedules the next exchange, and starts one now unless one is already in progress.
+    pub(crate) fn due<D: Disk>(&mut self, mut context: Ground<'_, D>, out: &mut Outbox<'_>) {
         let Some(settings) = self.settings else {
             return;
         };
         out.set_timer_patiently(TimerId::AntiEntropy, settings.interval());
-        if self.asking.is_some() {
+        if self.exchange.is_some() {
             return;
         }
-        let Some(with) = ground.partner(out) else {
+        let Some(peer) = context.partner(out) else {
             return;
         };
-        let Ok(tree) = ground.tree(out.id, with, self.settings) else {
+        let Ok(tree) = context.tree(out.id, peer, self.settings) else {
             return;
         };
-        let number = self.questions;
-        self.asking = Some(Asking::begin(number, with, tree));
-        out.observe(Event::ExchangeBegan { number, with });
-        self.proceed(ground, out);
+        let number = self.next_request;
+        self.exchange = Some(Asking::begin(number, peer, tree));
+        out.observe(Event::ExchangeBegan { number, with: peer });
+        self.proceed(context, out);
     }
 
-    /// An answer did not come in time.
+    /// Ends the current exchange after a response timed out.
     pub(crate) fn late(&mut self, out: &mut Outbox<'_>) {
         self.end(ExchangeEnd::Late, out);
     }
@@ -110,42 +112,42 @@ impl Repair {
         &mut self,
         from: NodeId,
         message: Comparison,
-        mut ground: Ground<'_, D>,
+        mut context: Ground<'_, D>,
         out: &mut Outbox<'_>,
     ) {
-        let (number, answer) = match message {
+        let (number, response) = match message {
             Comparison::Differing { number, nodes } => (number, Answer::Differing(nodes)),
             Comparison::Cells { number, difference } => (number, Answer::Cells(difference)),
             Comparison::Pushed { number } => (number, Answer::Pushed),
             Comparison::Refused { number, reason } => (number, Answer::Refused(reason)),
-            question => {
-                return answering::answer(from, question, self.settings, &mut ground, out);
+            request => {
+                return responder::respond(from, request, self.settings, &mut context, out);
             }
         };
-        let awaited = |asking: &&mut Asking| asking.awaits(from, number);
-        let Some(asking) = self.asking.as_mut().filter(awaited) else {
+        let awaited = |exchange: &&mut Asking| exchange.awaits(from, number);
+        let Some(exchange) = self.exchange.as_mut().filter(awaited) else {
             return;
         };
-        match ground.compared(out.id, from, self.settings, asking.scope()) {
-            Ok(_) => match asking.take(answer, ground.replica, out) {
-                Ok(()) => self.proceed(ground, out),
+        match context.compared(out.id, from, self.settings, exchange.scope()) {
+            Ok(_) => match exchange.take(response, context.replica, out) {
+                Ok(()) => self.proceed(context, out),
                 Err(reason) => self.end(ExchangeEnd::Refused(reason), out),
             },
             Err(reason) => self.end(ExchangeEnd::Refused(reason), out),
         }
     }
 
-    /// Puts the next question, or ends the exchange when there is none.
-    fn proceed<D: Disk>(&mut self, mut ground: Ground<'_, D>, out: &mut Outbox<'_>) {
-        let Some(asking) = &mut self.asking else {
+    /// Sends the next request, or ends the exchange if it is complete.
+    fn proceed<D: Disk>(&mut self, mut context: Ground<'_, D>, out: &mut Outbox<'_>) {
+        let Some(exchange) = &mut self.exchange else {
             return;
         };
-        let number = self.questions;
-        self.questions += 1;
-        match asking.next(number, self.settings, &mut ground, out.id) {
-            Ok(Some(question)) => {
+        let number = self.next_request;
+        self.next_request += 1;
+        match exchange.next(number, self.settings, &mut context, out.id) {
+            Ok(Some(request)) => {
                 out.set_timer(TimerId::Exchange, out.now + EXCHANGE_PATIENCE);
-                out.send(asking.with(), Message::AntiEntropy(question));
+                out.send(exchange.with(), Message::AntiEntropy(request));
             }
             Ok(None) => self.end(ExchangeEnd::Done, out),
             Err(reason) => self.end(ExchangeEnd::Refused(reason), out),
@@ -153,31 +155,32 @@ impl Repair {
     }
 
     fn end(&mut self, end: ExchangeEnd, out: &mut Outbox<'_>) {
-        if let Some(asking) = self.asking.take() {
+        if let Some(exchange) = self.exchange.take() {
             out.cancel_timer(TimerId::Exchange);
-            out.observe(asking.ended(end));
+            out.observe(exchange.ended(end));
         }
     }
 }
 
-/// The tokens up to one, from token 0.
 pub(crate) use self::keys::up_to;
 
-/// Keys with what they hold, and up to which token that is all, when it is not all.
-type Told = (Arc<[(Key, Siblings)]>, Option<Token>);
+/// Records and the last token they cover, or `None` on the final page.
+type RecordPage = (Arc<[(Key, Siblings)]>, Option<Token>);
 
-/// What keys of these tokens hold, as much as fits into a message; up to which token, when that is
-/// not all.
-pub(crate) fn all_of<C: Cells>(storage: &Storage<C>, tokens: &RangeSet) -> Result<Told, C::Error> {
+/// Returns as many records from the start of `tokens` as fit into one message.
+pub(crate) fn all_of<C: Cells>(
+    storage: &Storage<C>,
+    tokens: &RangeSet,
+) -> Result<RecordPage, C::Error> {
     let mut cells = Vec::new();
-    let until = keys::fill(storage, tokens.ranges(), |room, key, cell| {
-        room.take(key.bytes().len() as u64 + cell.bytes());
-        cells.push((key.clone(), cell.clone()));
+    let until = keys::fill(storage, tokens.ranges(), |budget, key, siblings| {
+        budget.take(key.bytes().len() as u64 + siblings.bytes());
+        cells.push((key.clone(), siblings.clone()));
     })?;
     Ok((cells.into(), until))
 }
 
-/// An answer that was waited for.
+/// The body of a response to the initiator.
 enum Answer {
     Differing(Vec<u32>),
     Cells(Difference),
@@ -186,35 +189,35 @@ enum Answer {
 }
 
 impl<D: Disk> Ground<'_, D> {
-    /// The tree of what this node shares with another one.
+    /// Returns the Merkle tree over the ranges shared with `peer`.
     fn tree(
         &mut self,
-        own: NodeId,
-        with: NodeId,
+        local: NodeId,
+        peer: NodeId,
         settings: Option<AntiEntropy>,
     ) -> Result<&Tree, Unequal> {
         let buckets = settings.ok_or(Unequal::Off)?.buckets();
         let layout = self.layout.ok_or(Unequal::Moving)?;
         let version = layout.stage().version;
-        let shared = || shared::ranges(layout.placement(), own, with);
-        let tree = self.replica.tree(with, (version, buckets), shared);
+        let shared = || shared::ranges(layout.placement(), local, peer);
+        let tree = self.replica.tree(peer, version, buckets, shared);
         tree.ok_or(Unequal::Unreadable)
     }
 
-    /// The same, if it may be compared with one of this scope.
+    /// Returns the tree for `peer` after checking that it matches `scope`.
     fn compared(
         &mut self,
-        own: NodeId,
-        with: NodeId,
+        local: NodeId,
+        peer: NodeId,
         settings: Option<AntiEntropy>,
         scope: Scope,
     ) -> Result<&Tree, Unequal> {
-        let tree = self.tree(own, with, settings)?;
+        let tree = self.tree(local, peer, settings)?;
         tree.scope().comparable(scope).map_err(Unequal::Trees)?;
         Ok(tree)
     }
 
-    /// Another replica of a range that this node owns, by chance.
+    /// Picks a random peer that shares a range with this node.
     fn partner(&self, out: &mut Outbox<'_>) -> Option<NodeId> {
         shared::partner(self.layout?.placement(), out)
     }

@@ -1,29 +1,36 @@
-//! The entry point of an end user: picks a coordinator, carries contexts, answers once. It knows
-//! no ring, no replicas and no network; its driver carries out its effects like a node's.
+//! The client: the entry point for reading and writing keys.
 //!
-//! A put or delete of a key that the client holds no context of reads first: it means to replace
-//! what is there. Writers who do not know of each other still leave siblings.
+//! [`Client`] is a state machine that performs no I/O. A driver calls its methods and executes the
+//! [`ClientEffect`]s that they produce.
 //!
-//! What is asked again, if [`Retries`] say so: reads, and writes that were refused, of which nothing
-//! is stored. A write whose outcome is unknown is never asked again: the cluster could not tell that
-//! it is the same, and it would stand beside itself, or replace what another writer wrote since. The
-//! end user is told (see [`Outcome::certainty`]), reads, and decides. So asking again makes no
-//! siblings and loses no update.
+//! # Request flow
 //!
-//! A request that nobody answers ends, too: its driver says when the patience is over that goes with
-//! it. A read is then asked again like one that failed; of a write nobody knows.
+//! 1. The application passes a get, put or delete to [`Client::ask`].
+//! 2. The client sends it to a random [coordinator](crate::store::coordinator), which contacts the
+//!    replicas. The client itself does not need the ring.
+//! 3. The driver passes the response, or a timeout, to [`Client::reply`].
+//! 4. The client caches the key's causal context and emits exactly one [`ClientEffect::Answer`].
 //!
-//! A client reads what it wrote: an answer that lacks what it has written or read of the key is not
-//! taken while it may ask again. Contexts that were cut, and deletions that are forgotten, look the
-//! same; then the last answer is taken as it is. And it knows nothing of a key any more once its write
-//! stands beside another one, or had no room there.
+//! A write carries the cached context, which identifies the versions it supersedes. If none is
+//! cached, the client reads the key first. Each round trip to a coordinator is called a *leg*.
+//! Concurrent writers still create siblings.
 //!
-//! [`Retries`]: crate::store::client::Retries
-//! [`Outcome::certainty`]: crate::store::protocol::message::Outcome::certainty
+//! # Retries
+//!
+//! If [`Retries`] allows it, the client retries reads that failed or timed out, and writes that
+//! were rejected before anything was stored. It never retries a write whose outcome is unknown,
+//! such as one that timed out. The cluster would treat the retry as a new write, which could become
+//! a sibling of the original or overwrite a later update. The application should check
+//! [`Outcome::certainty`], read the key and decide.
+//!
+//! # Reading your own writes
+//!
+//! The client also retries a read that misses a version it has already written or read. This is
+//! best effort: truncated contexts and purged tombstones look just like stale data, so the last
+//! answer is accepted when retries run out. The client also stops tracking a key when its write
+//! ends up with siblings or hits the sibling limit.
 
-/// What a client has read of each key.
 mod contexts;
-/// Whether and when it asks again.
 mod retries;
 
 use std::time::Duration;
@@ -39,70 +46,76 @@ use self::contexts::Contexts;
 use self::retries::Budget;
 pub use self::retries::{RETRIES_SAVED_MAX, Retries, WISHES_PER_RETRY};
 
-/// Requests of a client that may be in flight; it refuses more.
+/// Maximum number of in-flight requests per client. Further requests are rejected.
 pub const REQUESTS_MAX: usize = 4_096;
-/// A wish that has had so many legs is asked no more.
+/// The leg number at which retries stop, which keeps it within a `u8`.
 const LEGS_MAX: u8 = 200;
-/// How long a client waits for an answer at first: longer than a coordinator waits for replicas.
+/// The default response timeout. It exceeds the coordinator's default request deadline.
 pub const PATIENCE: Duration = Duration::from_secs(3);
-/// Coordinators that a client tries when one is not in the cluster any more.
+/// Maximum number of attempts when coordinators respond with [`Refusal::NotInCluster`].
 pub const ATTEMPTS_MAX: u32 = 3;
 
-/// What an end user asks.
+/// An operation requested by the application.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Wish {
-    /// Read.
+    /// Read a key.
     Get(Key),
-    /// Store.
+    /// Store a value.
     Put(Key, Value),
-    /// Store a tombstone.
+    /// Delete a key by storing a tombstone.
     Delete(Key),
 }
 
-/// What should happen next.
+/// An action for the client's driver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClientEffect {
-    /// Hand a request to a coordinator. When its patience is over and no reply came,
-    /// [`Client::reply`] is [`Outcome::NoAnswer`].
+    /// Send a request to a coordinator and pass the response to [`Client::reply`]. On timeout, pass
+    /// [`Outcome::NoAnswer`] instead.
     Request {
-        /// Who coordinates.
+        /// The coordinator.
         to: NodeId,
-        /// The name of this leg.
+        /// The ID of this leg.
         id: RequestId,
-        /// What is asked.
+        /// The operation to perform.
         command: Command,
-        /// What it wants otherwise than the cluster.
+        /// Per-request overrides of cluster settings.
         options: Options,
-        /// How long to wait for a reply.
+        /// The response timeout.
         patience: Duration,
     },
-    /// [`Client::waited`] is wanted after a while.
+    /// Call [`Client::waited`] after a backoff delay.
     Wait {
-        /// Which wish is asked again then.
+        /// The request to retry.
         number: u64,
-        /// How long.
+        /// The backoff delay.
         span: Duration,
     },
-    /// The end user's answer.
+    /// Deliver a request's final result to the application.
     Answer {
-        /// Which wish.
+        /// The number that the request was submitted with.
         number: u64,
-        /// How it ended.
+        /// The result.
         outcome: Outcome,
     },
 }
 
-/// A client.
+/// A client of the store. See the [module documentation](self) for the request flow.
 ///
 /// ```
+/// use ringlab::ring::NodeId;
 /// use ringlab::store::client::{Client, ClientEffect, Wish};
-/// use ringlab::store::protocol::message::{Outcome, Refusal};
 /// use ringlab::store::model::pair::Key;
-/// let (mut client, mut effects) = (Client::default(), Vec::new());
-/// client.ask(&mut || 7, 1, Wish::Get(Key::new(b"left-pad")?), &mut effects);
-/// // It knows nobody whom it could ask.
-/// let outcome = Outcome::Refused(Refusal::NotInCluster);
-/// assert_eq!(effects, [ClientEffect::Answer { number: 1, outcome }]);
+/// use ringlab::store::protocol::message::Outcome;
+///
+/// let (mut client, mut effects, mut rng) = (Client::default(), Vec::new(), || 7);
+/// client.set_coordinators([NodeId(4)]);
+/// client.ask(&mut rng, 1, Wish::Get(Key::new(b"cart")?), &mut effects);
+/// let Some(ClientEffect::Request { to, id, .. }) = effects.pop() else { panic!() };
+/// assert_eq!(to, NodeId(4));
+///
+/// // The driver sends the request and reports the result, here a timeout.
+/// client.reply(&mut rng, id, Outcome::NoAnswer, &mut effects);
+/// assert_eq!(effects, [ClientEffect::Answer { number: 1, outcome: Outcome::NoAnswer }]);
 /// # Ok::<(), ringlab::keyspace::KeyError>(())
 /// ```
 #[derive(Clone, Debug)]
@@ -112,19 +125,19 @@ pub struct Client {
     in_flight: SortedMap<u64, InFlight>,
     retries: Retries,
     budget: Budget,
-    patience: Duration,
+    timeout: Duration,
     options: Options,
 }
 
 #[derive(Clone, Debug)]
 struct InFlight {
-    wish: Wish,
+    request: Wish,
     options: Options,
-    /// Even ones read, odd ones write; each time that it is asked has its own.
+    /// The current leg: even for a read, odd for a write. Every attempt uses a new one.
     leg: u8,
     attempts: u32,
     retries: u32,
-    waits: bool,
+    in_backoff: bool,
 }
 
 impl Default for Client {
@@ -135,157 +148,77 @@ impl Default for Client {
             in_flight: SortedMap::new(),
             retries: Retries::NONE,
             budget: Budget::default(),
-            patience: PATIENCE,
+            timeout: PATIENCE,
             options: Options::default(),
         }
     }
 }
 
 impl Client {
-    /// Which nodes it may ask.
-    ///
-    /// ```
-    /// use ringlab::store::client::{Client, ClientEffect, Wish};
-    /// use ringlab::store::model::pair::Key;
-    /// use ringlab::ring::NodeId;
-    /// let (mut client, mut effects) = (Client::default(), Vec::new());
-    /// client.set_coordinators([NodeId(4)]);
-    /// client.ask(&mut || 7, 1, Wish::Get(Key::new(b"cart")?), &mut effects);
-    /// assert!(matches!(effects[..], [ClientEffect::Request { to: NodeId(4), .. }]));
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Sets the nodes that requests may be sent to. Without any, every request is rejected.
     pub fn set_coordinators(&mut self, coordinators: impl IntoIterator<Item = NodeId>) {
         self.coordinators = coordinators.into_iter().collect();
     }
 
-    /// From now on it asks again like this; at first not at all.
-    ///
-    /// ```
-    /// use ringlab::store::client::{Client, ClientEffect, Retries, Wish};
-    /// use ringlab::store::protocol::message::{Outcome, RequestId};
-    /// use ringlab::store::model::pair::Key;
-    /// use ringlab::ring::NodeId;
-    /// let (mut client, mut effects) = (Client::default(), Vec::new());
-    /// client.set_coordinators([NodeId(4)]);
-    /// client.set_retries(Retries::USUAL);
-    /// client.ask(&mut || 7, 1, Wish::Get(Key::new(b"cart")?), &mut effects);
-    /// client.reply(&mut || 7, RequestId { number: 1, leg: 0 }, Outcome::NoAnswer, &mut effects);
-    /// assert!(matches!(effects[1], ClientEffect::Wait { number: 1, .. }));
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Sets the retry policy. The default is [`Retries::NONE`].
     pub const fn set_retries(&mut self, retries: Retries) {
         self.retries = retries;
     }
 
-    /// From now on it waits so long for an answer; longer than coordinators wait for replicas, or
-    /// what they would have told is not known.
-    ///
-    /// ```
-    /// # use ringlab::store::client::{Client, ClientEffect, Wish};
-    /// # use ringlab::store::protocol::message::{Outcome, RequestId};
-    /// # use ringlab::store::model::pair::Key;
-    /// # use ringlab::ring::NodeId;
-    /// # let (mut client, mut effects) = (Client::default(), Vec::new());
-    /// # client.set_coordinators([NodeId(4)]);
-    /// # let cart = Key::new(b"cart")?;
-    /// use std::time::Duration;
-    /// client.set_patience(Duration::from_secs(9));
-    /// client.ask(&mut || 7, 1, Wish::Get(cart), &mut effects);
-    /// let [ClientEffect::Request { patience, .. }] = effects[..] else { panic!() };
-    /// assert_eq!(patience, Duration::from_secs(9));
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
-    pub const fn set_patience(&mut self, patience: Duration) {
-        self.patience = patience;
+    /// Sets the response timeout. It should exceed the coordinators' request deadline, or the
+    /// client gives up before it learns the outcome.
+    pub const fn set_patience(&mut self, timeout: Duration) {
+        self.timeout = timeout;
     }
 
-    /// What it asks from now on wants this otherwise than the cluster; at first nothing. A write that reads
-    /// first goes by the R of reads, too.
-    ///
-    /// ```
-    /// # use ringlab::store::client::{Client, ClientEffect, Wish};
-    /// # use ringlab::store::protocol::message::{Outcome, RequestId};
-    /// # use ringlab::store::model::pair::Key;
-    /// # use ringlab::ring::NodeId;
-    /// # let (mut client, mut effects) = (Client::default(), Vec::new());
-    /// # client.set_coordinators([NodeId(4)]);
-    /// # let cart = Key::new(b"cart")?;
-    /// use ringlab::store::protocol::message::Options;
-    /// let one = Options { r: Some(1), ..Options::default() };
-    /// client.set_options(one);
-    /// client.ask(&mut || 7, 1, Wish::Get(cart), &mut effects);
-    /// assert!(matches!(effects[..], [ClientEffect::Request { options, .. }] if options == one));
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Sets the overrides for requests submitted from now on. They also apply to the read that
+    /// precedes a write. By default there are none.
     pub const fn set_options(&mut self, options: Options) {
         self.options = options;
     }
 
-    /// An end user's wish. Nodes know it by `number`: new for each, of all clients and their restarts.
+    /// Starts a request and appends the resulting effects to `out`.
     ///
-    /// ```
-    /// # use ringlab::store::client::{Client, ClientEffect, Wish};
-    /// # use ringlab::store::protocol::message::{Outcome, RequestId};
-    /// # use ringlab::store::model::pair::Key;
-    /// # use ringlab::ring::NodeId;
-    /// # let (mut client, mut effects) = (Client::default(), Vec::new());
-    /// # client.set_coordinators([NodeId(4)]);
-    /// # let cart = Key::new(b"cart")?;
-    /// client.ask(&mut || 7, 1, Wish::Delete(cart), &mut effects);
-    /// // It has not read what it is to delete: it asks for that first.
-    /// let [ClientEffect::Request { ref command, .. }] = effects[..] else { panic!() };
-    /// assert_eq!(command.kind(), ringlab::store::protocol::message::RequestKind::Get);
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// The caller must execute the effects, and must choose a `number` that is unique across all
+    /// clients and their restarts, because nodes use it to detect duplicates.
     pub fn ask(
         &mut self,
         rng: &mut dyn Random,
         number: u64,
-        wish: Wish,
+        request: Wish,
         out: &mut Vec<ClientEffect>,
     ) {
-        let refused = if self.in_flight.contains_key(&number) {
+        let rejection = if self.in_flight.contains_key(&number) {
             Some(Refusal::RepeatedId)
         } else if self.in_flight.len() >= REQUESTS_MAX {
             Some(Refusal::Overloaded)
         } else {
             None
         };
-        if let Some(refusal) = refused {
+        if let Some(refusal) = rejection {
             let outcome = Outcome::Refused(refusal);
             return out.push(ClientEffect::Answer { number, outcome });
         }
-        // A get is one leg; so is a write with a context, which then is the second.
-        let reads = matches!(wish, Wish::Get(_)) || self.contexts.of(wish.key()).is_none();
+        // A write with a cached context skips the read (leg 0) and starts at leg 1.
+        let starts_with_read =
+            matches!(request, Wish::Get(_)) || self.contexts.of(request.key()).is_none();
         let in_flight = InFlight {
-            wish,
+            request,
             options: self.options,
-            leg: u8::from(!reads),
+            leg: u8::from(!starts_with_read),
             attempts: 0,
             retries: 0,
-            waits: false,
+            in_backoff: false,
         };
         self.budget.earn();
         self.in_flight.insert(number, in_flight);
         self.send(rng, number, out);
     }
 
-    /// A coordinator's reply, or that there is none.
+    /// Handles the response to a [`ClientEffect::Request`].
     ///
-    /// ```
-    /// # use ringlab::store::client::{Client, ClientEffect, Wish};
-    /// # use ringlab::store::protocol::message::{Outcome, RequestId};
-    /// # use ringlab::store::model::pair::Key;
-    /// # use ringlab::ring::NodeId;
-    /// # let (mut client, mut effects) = (Client::default(), Vec::new());
-    /// # client.set_coordinators([NodeId(4)]);
-    /// # let cart = Key::new(b"cart")?;
-    /// client.ask(&mut || 7, 1, Wish::Get(cart), &mut effects);
-    /// let id = RequestId { number: 1, leg: 0 };
-    /// client.reply(&mut || 7, id, Outcome::NoAnswer, &mut effects);
-    /// assert_eq!(effects[1], ClientEffect::Answer { number: 1, outcome: Outcome::NoAnswer });
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// The driver must call this for every leg, with [`Outcome::NoAnswer`] if it timed out.
+    /// Responses to earlier legs and finished requests are ignored.
     pub fn reply(
         &mut self,
         rng: &mut dyn Random,
@@ -300,29 +233,30 @@ impl Client {
         if in_flight.leg != id.leg {
             return;
         }
-        let again = outcome == Outcome::Refused(Refusal::NotInCluster);
-        if again && in_flight.attempts < ATTEMPTS_MAX {
+        let coordinator_left = outcome == Outcome::Refused(Refusal::NotInCluster);
+        if coordinator_left && in_flight.attempts < ATTEMPTS_MAX {
             in_flight.leg += 2;
             return self.send(rng, number, out);
         }
-        if self.asks_again(rng, id, &outcome, out) {
+        if self.schedule_retry(rng, id, &outcome, out) {
             return;
         }
         let Some(in_flight) = self.in_flight.get(&number) else {
             return;
         };
-        let key = in_flight.wish.key().clone();
-        let goes_on = !matches!(in_flight.wish, Wish::Get(_)) && is_read(id.leg);
+        let key = in_flight.request.key().clone();
+        let write_follows = !matches!(in_flight.request, Wish::Get(_)) && is_read(id.leg);
         match &outcome {
             Outcome::Values(answer) => {
                 self.contexts.was_shown(key, &answer.siblings);
-                if goes_on && let Some(in_flight) = self.in_flight.get_mut(&number) {
+                if write_follows && let Some(in_flight) = self.in_flight.get_mut(&number) {
                     (in_flight.leg, in_flight.attempts) = (id.leg + 1, 0);
                     return self.send(rng, number, out);
                 }
             }
             Outcome::Stored(answer) => self.contexts.wrote(key, &answer.siblings),
-            // What it has read is not what is there: the next write reads it first, and replaces it.
+            // The context is stale. Drop it so that the next write reads and supersedes the
+            // siblings.
             Outcome::Refused(Refusal::TooManySiblings { .. }) => self.contexts.forget(&key),
             Outcome::QuorumUnreachable { .. } | Outcome::Refused(_) | Outcome::NoAnswer => {}
         }
@@ -330,71 +264,30 @@ impl Client {
         out.push(ClientEffect::Answer { number, outcome });
     }
 
-    /// Whether a wish of this number has no answer yet.
-    ///
-    /// ```
-    /// # use ringlab::store::client::{Client, ClientEffect, Wish};
-    /// # use ringlab::store::protocol::message::{Outcome, RequestId};
-    /// # use ringlab::store::model::pair::Key;
-    /// # use ringlab::ring::NodeId;
-    /// # let (mut client, mut effects) = (Client::default(), Vec::new());
-    /// # client.set_coordinators([NodeId(4)]);
-    /// # let cart = Key::new(b"cart")?;
-    /// client.ask(&mut || 7, 1, Wish::Get(cart), &mut effects);
-    /// assert!(client.awaits(1) && !client.awaits(2));
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Returns whether request `number` is still in flight.
     #[must_use]
     pub fn awaits(&self, number: u64) -> bool {
         self.in_flight.contains_key(&number)
     }
 
-    /// The wait for a retry is over.
-    ///
-    /// ```
-    /// # use ringlab::store::client::{Client, ClientEffect, Wish};
-    /// # use ringlab::store::protocol::message::{Outcome, RequestId};
-    /// # use ringlab::store::model::pair::Key;
-    /// # use ringlab::ring::NodeId;
-    /// # let (mut client, mut effects) = (Client::default(), Vec::new());
-    /// # client.set_coordinators([NodeId(4)]);
-    /// # let cart = Key::new(b"cart")?;
-    /// client.set_retries(ringlab::store::client::Retries::USUAL);
-    /// client.ask(&mut || 7, 1, Wish::Get(cart), &mut effects);
-    /// client.reply(&mut || 7, RequestId { number: 1, leg: 0 }, Outcome::NoAnswer, &mut effects);
-    /// client.waited(&mut || 7, 1, &mut effects);
-    /// assert!(matches!(effects[2], ClientEffect::Request { id, .. } if id.number == 1));
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Retries request `number` after the delay of a [`ClientEffect::Wait`] has elapsed.
     pub fn waited(&mut self, rng: &mut dyn Random, number: u64, out: &mut Vec<ClientEffect>) {
         if let Some(in_flight) = self.in_flight.get_mut(&number)
-            && std::mem::take(&mut in_flight.waits)
+            && std::mem::take(&mut in_flight.in_backoff)
         {
             self.send(rng, number, out);
         }
     }
 
-    /// Requests in flight.
-    ///
-    /// ```
-    /// # use ringlab::store::client::{Client, ClientEffect, Wish};
-    /// # use ringlab::store::protocol::message::{Outcome, RequestId};
-    /// # use ringlab::store::model::pair::Key;
-    /// # use ringlab::ring::NodeId;
-    /// # let (mut client, mut effects) = (Client::default(), Vec::new());
-    /// # client.set_coordinators([NodeId(4)]);
-    /// # let cart = Key::new(b"cart")?;
-    /// client.ask(&mut || 7, 1, Wish::Get(cart), &mut effects);
-    /// assert_eq!(client.in_flight(), 1);
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Returns the number of requests in flight.
     #[must_use]
     pub fn in_flight(&self) -> usize {
         self.in_flight.len()
     }
 
-    /// Whether a wish is asked again: it may be, and there is a retry left for it.
-    fn asks_again(
+    /// Schedules a retry if the outcome, the policy and the budget allow one. Returns whether it
+    /// did.
+    fn schedule_retry(
         &mut self,
         rng: &mut dyn Random,
         id: RequestId,
@@ -406,48 +299,53 @@ impl Client {
         let Some(in_flight) = self.in_flight.get(&number) else {
             return false;
         };
-        let is_worth_it = match outcome {
-            Outcome::Values(answer) => self.is_ahead_of(in_flight.wish.key(), answer),
+        let is_retryable = match outcome {
+            Outcome::Values(answer) => self.is_ahead_of(in_flight.request.key(), answer),
             Outcome::QuorumUnreachable { .. } | Outcome::NoAnswer => is_read(id.leg),
             Outcome::Refused(refusal) => refusal.may_pass(),
             Outcome::Stored(_) => false,
         };
-        let is_left = in_flight.retries < retries.per_wish_max && id.leg < LEGS_MAX;
-        if !is_worth_it || !is_left || !self.budget.spend() {
+        let has_retries_left = in_flight.retries < retries.per_wish_max && id.leg < LEGS_MAX;
+        if !is_retryable || !has_retries_left || !self.budget.spend() {
             return false;
         }
         let Some(in_flight) = self.in_flight.get_mut(&number) else {
             return false;
         };
-        let span = retries.wait(in_flight.retries, rng);
+        let delay = retries.wait(in_flight.retries, rng);
         in_flight.retries += 1;
         in_flight.leg += 2;
-        in_flight.waits = true;
-        out.push(ClientEffect::Wait { number, span });
+        in_flight.in_backoff = true;
+        out.push(ClientEffect::Wait {
+            number,
+            span: delay,
+        });
         true
     }
 
+    /// Sends the request's current leg to a random coordinator.
     fn send(&mut self, rng: &mut dyn Random, number: u64, out: &mut Vec<ClientEffect>) {
         let Some(in_flight) = self.in_flight.get_mut(&number) else {
             return;
         };
         in_flight.attempts += 1;
-        // A context that was forgotten meanwhile is read again.
-        let is_blind = !is_read(in_flight.leg) && self.contexts.of(in_flight.wish.key()).is_none();
-        in_flight.leg += u8::from(is_blind);
-        let many = self.coordinators.len() as u64;
-        if many == 0 {
+        // Read the key again if its context was evicted in the meantime.
+        let needs_context =
+            !is_read(in_flight.leg) && self.contexts.of(in_flight.request.key()).is_none();
+        in_flight.leg += u8::from(needs_context);
+        let count = self.coordinators.len() as u64;
+        if count == 0 {
             self.in_flight.remove(&number);
             let outcome = Outcome::Refused(Refusal::NotInCluster);
             return out.push(ClientEffect::Answer { number, outcome });
         }
-        let to = self.coordinators[(rng.next_u64() % many) as usize];
+        let to = self.coordinators[(rng.next_u64() % count) as usize];
         let leg = in_flight.leg;
-        let command = match (&in_flight.wish, leg) {
-            (wish, leg) if is_read(leg) => Command::Get {
-                key: wish.key().clone(),
+        let command = match (&in_flight.request, leg) {
+            (request, leg) if is_read(leg) => Command::Get {
+                key: request.key().clone(),
             },
-            (wish, _) => wish.as_write(self.contexts.of(wish.key())),
+            (request, _) => request.as_write(self.contexts.of(request.key())),
         };
         let id = RequestId { number, leg };
         out.push(ClientEffect::Request {
@@ -455,7 +353,7 @@ impl Client {
             id,
             command,
             options: in_flight.options,
-            patience: self.patience,
+            patience: self.timeout,
         });
     }
 }
@@ -465,14 +363,7 @@ const fn is_read(leg: u8) -> bool {
 }
 
 impl Wish {
-    /// The key it is about.
-    ///
-    /// ```
-    /// use ringlab::store::client::Wish;
-    /// use ringlab::store::model::pair::Key;
-    /// assert_eq!(Wish::Delete(Key::new(b"cart")?).key().bytes(), b"cart");
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Returns the key that the request operates on.
     #[must_use]
     pub const fn key(&self) -> &Key {
         match self {

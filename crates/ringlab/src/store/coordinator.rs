@@ -1,18 +1,37 @@
-//! The role of a node for the requests it was asked: whom to ask, how many replies are enough,
-//! what the answer is. It stores nothing; of the layout it reads lists.
+//! The coordinator: executes a client request against the key's replicas.
 //!
-//! A request in flight is a small struct that answers four questions: add a reply; is it enough;
-//! what is the answer; what is left to repair (after riak_kv's `riak_kv_get_core`).
+//! Any member can coordinate any request. The role keeps no durable state.
+//!
+//! # Request flow
+//!
+//! 1. `Coordinator::begin` validates the request, captures its settings (`config.rs`) and looks up
+//!    the key's N replicas. During a membership change, a write needs a quorum of both the old and
+//!    the new owners.
+//! 2. A read queries the replicas and merges their versions (`get.rs`). A write goes to one
+//!    replica, which assigns its dot, and is then copied to the others (`put.rs`).
+//! 3. `Coordinator::reply` counts the replies, and responds to the client once R or W have arrived
+//!    or the quorum has become impossible (`in_flight.rs`).
+//! 4. The request stays in flight until all replicas have replied or its deadline passes. A read
+//!    then repairs the stale replicas it found.
+//!
+//! Two timers deal with slow replicas. A hedged read starts with the R fastest replicas and
+//! contacts the rest after a delay (`latencies.rs`). With a sloppy quorum, the fallback timeout
+//! brings in the next nodes on the ring (`candidates.rs`), which store writes as
+//! [hints](crate::store::replica::handoff).
+//!
+//! The per-request state follows the design of Riak's `riak_kv_get_core`.
 
 mod candidates;
+mod config;
 mod get;
 mod in_flight;
 mod latencies;
 mod put;
-mod terms;
+
+use std::collections::BTreeMap;
 
 use crate::ring::NodeId;
-use crate::sorted::{LongMap, SortedMap, SortedSet, sort};
+use crate::sorted::{SortedMap, SortedSet};
 use crate::store::model::health::Health;
 use crate::store::model::pair::Key;
 use crate::store::model::quorum::Quorum;
@@ -28,57 +47,59 @@ pub use self::candidates::FALLBACKS_MAX;
 pub(crate) use self::candidates::fallbacks;
 
 use self::candidates::{is_hopeless, namers};
+use self::config::Terms;
 use self::get::Get;
 use self::in_flight::{InFlight, Request};
 use self::latencies::Latencies;
 use self::put::{Namer, Put};
-use self::terms::Terms;
 
-/// Requests that a coordinator may have in flight; it refuses more.
+/// Maximum number of in-flight requests per coordinator. Further requests are rejected.
 pub const REQUESTS_IN_FLIGHT_MAX: usize = 16_384;
-/// Nodes whose life a coordinator remembers, and of as many that they are silent; what it forgets it finds
-/// out again.
+/// Maximum number of peers in each of the generation cache and the unresponsive set. Evicted
+/// entries are rediscovered on demand.
 pub const LIVES_MAX: usize = 4_096;
 
-/// What a request goes by from its beginning to its end.
+/// The node's current view of the cluster, borrowed for one call.
 #[derive(Clone, Copy)]
 pub(crate) struct View<'a> {
     pub(crate) layout: &'a Layout,
     pub(crate) settings: &'a Settings,
-    /// How nodes are believed to be.
+    /// Returns a node's health according to the failure detector.
     pub(crate) health: &'a dyn Fn(NodeId) -> Health,
 }
 
 /// The requests that a node coordinates.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Coordinator {
-    /// Boxed, for each of them is moved when others come and go.
-    in_flight: LongMap<RequestId, Box<InFlight>>,
-    /// How many of each stage: the oldest one says what the node may acknowledge.
+    /// Boxed because the map moves its values on insertion and removal.
+    in_flight: BTreeMap<RequestId, Box<InFlight>>,
+    /// The number of in-flight requests per membership stage. The oldest stage limits which steps
+    /// the node may acknowledge.
     stages: SortedMap<Stage, u64>,
-    /// How long replicas took of late.
+    /// Recent read latencies, for hedging.
     latencies: Latencies,
-    /// Which life replicas are in, as far as they had to say so; of others it is the first.
+    /// The process generations that replicas have reported. Others are assumed to be 0.
     lives: SortedMap<NodeId, u64>,
-    /// Who was to name a version and did not answer in time, until it stores something again: of a node that
-    /// stopped, or whose disk hangs, nobody else may know yet.
-    silent: SortedSet<NodeId>,
+    /// Dot issuers that timed out and have not acknowledged a write since. This catches crashes and
+    /// hung disks that gossip has not detected.
+    unresponsive: SortedSet<NodeId>,
 }
 
-/// What a replica says.
+/// A replica's reply to the coordinator.
 #[derive(Clone, Debug)]
 pub(crate) enum Reply {
-    /// Its cell.
+    /// The replica's versions of the key.
     Cell(Siblings),
-    /// It has stored what it was sent.
+    /// The replica stored the versions it was sent.
     Stored,
-    /// No.
+    /// The replica cannot serve the request, but another node might.
     Declined,
-    /// No, and nobody else may: what is asked cannot be.
+    /// The request is invalid and must not be tried on another node.
     Refused(Refusal),
 }
 
 impl Coordinator {
+    /// Starts a client request, or rejects it immediately.
     pub(crate) fn begin(
         &mut self,
         id: RequestId,
@@ -92,17 +113,17 @@ impl Coordinator {
             token: command.key().token(),
         });
         let refusal = self.refusal(id, &command, view);
-        let terms = refusal.map_or_else(|| Terms::of(options, view), Err);
-        let (terms, quorum) = match terms.and_then(|terms| with_quorum(terms, &command, view)) {
-            Ok(both) => both,
+        let config = refusal.map_or_else(|| Terms::of(options, view), Err);
+        let (config, quorum) = match config.and_then(|config| with_quorum(config, &command, view)) {
+            Ok(resolved) => resolved,
             Err(refusal) => return refuse(id, refusal, out),
         };
         let stage = view.layout.stage();
-        let is_sloppy = terms.is_sloppy();
-        let request = self.request(id, command, (terms, quorum), view, out);
+        let is_sloppy = config.is_sloppy();
+        let request = self.dispatch(id, command, config, quorum, view, out);
         let in_flight = InFlight {
             stage,
-            terms,
+            terms: config,
             began: out.now,
             answered: false,
             is_sloppy,
@@ -111,24 +132,26 @@ impl Coordinator {
         in_flight.be_patient(id, out);
         self.in_flight.insert(id, Box::new(in_flight));
         *self.stages.entry(stage).or_default() += 1;
-        out.set_timer(TimerId::Request(id), out.now + terms.deadline);
+        out.set_timer(TimerId::Request(id), out.now + config.deadline);
         self.progress(id, out);
     }
 
-    fn request(
+    /// Sends the first messages of a request and returns its state.
+    fn dispatch(
         &self,
         id: RequestId,
         command: Command,
-        (terms, quorum): (Terms, Quorum),
+        config: Terms,
+        quorum: Quorum,
         view: View<'_>,
         out: &mut Outbox<'_>,
     ) -> Request {
         let stage = view.layout.stage();
         let (key, context, value) = match command {
             Command::Get { key } => {
-                let held_back = self.held_back(id, terms, &quorum, out);
-                let how = (quorum, terms.read_repair, held_back);
-                return Request::Get(Get::begin(id, stage, key, how, out));
+                let held_back = self.held_back(id, config, &quorum, out);
+                let get = Get::begin(id, stage, key, quorum, config.read_repair, held_back, out);
+                return Request::Get(get);
             }
             Command::Put {
                 key,
@@ -137,43 +160,44 @@ impl Coordinator {
             } => (key, context, Some(value)),
             Command::Delete { key, context } => (key, context, None),
         };
-        let rank = |node| (self.silent.contains(&node), node != out.id);
-        let namers = namers(&quorum, view, (&key, terms.is_sloppy()), rank);
-        let in_lives = |(node, place)| Namer {
+        let rank = |node| (self.unresponsive.contains(&node), node != out.id);
+        let candidates = namers(&quorum, view, &key, config.is_sloppy(), rank);
+        let to_issuer = |(node, intended)| Namer {
             node,
-            place,
+            place: intended,
             life: self.lives.get(&node).copied().unwrap_or_default(),
         };
-        let namers = namers.into_iter().map(in_lives).collect();
+        let issuers = candidates.into_iter().map(to_issuer).collect();
         let write = NewVersion {
             context,
             value,
-            merge: terms.merge,
+            merge: config.merge,
             clock_pairs: view.settings.clock_pairs,
             siblings_max: view.settings.siblings_max,
         };
-        Request::Put(Put::begin(id, stage, key, write, (quorum, namers), out))
+        Request::Put(Put::begin(id, stage, key, write, quorum, issuers, out))
     }
 
-    /// Of a read's replicas those that are asked only if the fastest take long.
+    /// Sets the hedge timer and returns the slower replicas to hold back until it fires. Returns
+    /// none if the read is not hedged.
     fn held_back(
         &self,
         id: RequestId,
-        terms: Terms,
+        config: Terms,
         quorum: &Quorum,
         out: &mut Outbox<'_>,
     ) -> Vec<NodeId> {
-        let late = self.latencies.percentile(terms.hedge_percentile);
-        let (true, Some(late)) = (terms.holds_back(quorum), late) else {
+        let delay = self.latencies.percentile(config.hedge_percentile);
+        let (true, Some(delay)) = (config.holds_back(quorum), delay) else {
             return Vec::new();
         };
-        out.set_timer(TimerId::Hedge(id), out.now + late);
+        out.set_timer(TimerId::Hedge(id), out.now + delay);
         let mut nodes: Vec<NodeId> = quorum.voters().collect();
         self.latencies.fastest_first(&mut nodes);
         nodes.split_off(quorum.needed() as usize)
     }
 
-    /// The replicas that a read asked first take long: the others are asked, too.
+    /// Extends a slow read to its remaining replicas.
     pub(crate) fn hedge(&mut self, id: RequestId, out: &mut Outbox<'_>) {
         if let Some(in_flight) = self.in_flight.get_mut(&id)
             && in_flight.ask_held_back(id, out)
@@ -182,7 +206,7 @@ impl Coordinator {
         }
     }
 
-    /// A replica's reply. One to a request that is over is of no use any more.
+    /// Handles a replica's reply. Replies to finished requests are not counted.
     pub(crate) fn reply(
         &mut self,
         from: NodeId,
@@ -191,15 +215,15 @@ impl Coordinator {
         out: &mut Outbox<'_>,
     ) {
         if matches!(reply, Reply::Stored) {
-            self.silent.remove(&from);
+            self.unresponsive.remove(&from);
         }
         if let Reply::Refused(refusal) = reply {
-            return self.refused(from, id, refusal, out);
+            return self.handle_refusal(from, id, refusal, out);
         }
         let Some(in_flight) = self.in_flight.get_mut(&id) else {
             return;
         };
-        let yes = !matches!(reply, Reply::Declined);
+        let accepted = !matches!(reply, Reply::Declined);
         let is_read = matches!(
             (&reply, &in_flight.request),
             (Reply::Cell(_), Request::Get(_))
@@ -209,13 +233,13 @@ impl Coordinator {
         }
         let stage = in_flight.stage;
         let held_back = in_flight.request.holds_back();
-        let is_counted = in_flight.request.add(id, stage, (from, reply), out);
+        let is_counted = in_flight.request.add(id, stage, from, reply, out);
         if held_back && !in_flight.request.holds_back() {
             in_flight.be_patient(id, out);
         }
         if is_counted && in_flight.answered {
             out.observe(Event::RepliedLate { request: id, from });
-        } else if is_counted && yes {
+        } else if is_counted && accepted {
             let quorum = in_flight.request.quorum();
             out.observe(Event::Replied {
                 request: id,
@@ -229,14 +253,13 @@ impl Coordinator {
         }
     }
 
-    /// Replicas have been waited for long enough: fallbacks are asked in the places of those that
-    /// do not answer, one more for each at a time.
+    /// Contacts one more fallback for each replica that has not replied in time.
     pub(crate) fn patience(&mut self, id: RequestId, view: View<'_>, out: &mut Outbox<'_>) {
-        self.doubt_namer_of(id);
+        self.mark_issuer_unresponsive(id);
         let Some(in_flight) = self.in_flight.get_mut(&id) else {
             return;
         };
-        // A write that is answered still wants all its copies; a read does not.
+        // An acknowledged write still needs all N copies, but an answered read is done.
         if in_flight.answered && matches!(in_flight.request, Request::Get(_)) {
             return;
         }
@@ -248,29 +271,29 @@ impl Coordinator {
         }
     }
 
-    /// The deadline of a request passed.
+    /// Ends a request at its deadline, failing it if the client has no response yet.
     pub(crate) fn deadline(&mut self, id: RequestId, out: &mut Outbox<'_>) {
-        self.doubt_namer_of(id);
+        self.mark_issuer_unresponsive(id);
         if let Some(in_flight) = self.in_flight.get_mut(&id) {
             in_flight.answer_unreachable(id, out);
             self.finish(id, out);
         }
     }
 
-    /// Others are asked to name versions before a node that has not named this one in time. Nobody else is
-    /// asked to name this one: it would have two names.
-    fn doubt_namer_of(&mut self, id: RequestId) {
+    /// Deprioritizes the request's pending dot issuer for later writes. This write is not sent to
+    /// another issuer, because it could end up with two dots.
+    fn mark_issuer_unresponsive(&mut self, id: RequestId) {
         let in_flight = self.in_flight.get(&id);
-        let Some(namer) = in_flight.and_then(|in_flight| in_flight.request.awaited_namer()) else {
+        let Some(issuer) = in_flight.and_then(|in_flight| in_flight.request.awaited_namer()) else {
             return;
         };
-        if self.silent.len() >= LIVES_MAX {
-            self.silent.pop_first();
+        if self.unresponsive.len() >= LIVES_MAX {
+            self.unresponsive.pop_first();
         }
-        self.silent.insert(namer);
+        self.unresponsive.insert(issuer);
     }
 
-    /// Whether no request that began before `stage` is in flight.
+    /// Returns whether all requests started before `stage` have finished.
     pub(crate) fn is_past(&self, stage: Stage) -> bool {
         self.stages
             .keys()
@@ -278,11 +301,12 @@ impl Coordinator {
             .is_none_or(|&oldest| oldest >= stage)
     }
 
-    /// What began in a change that its node gives up began before the one that it takes up.
+    /// Moves the requests of an abandoned `stage` back to `before`, so that the change that
+    /// replaces it waits for them.
     pub(crate) fn give_up(&mut self, stage: Stage, before: Stage) {
-        let given_up = self.stages.remove(&stage).unwrap_or_default();
-        if given_up > 0 {
-            *self.stages.entry(before).or_default() += given_up;
+        let count = self.stages.remove(&stage).unwrap_or_default();
+        if count > 0 {
+            *self.stages.entry(before).or_default() += count;
         }
         for in_flight in self.in_flight.values_mut() {
             if in_flight.stage == stage {
@@ -291,46 +315,52 @@ impl Coordinator {
         }
     }
 
-    /// The keys that requests in flight are for, in order. O(n log n) for n requests.
+    /// Returns the sorted keys of all in-flight requests. O(n log n) for n requests.
     pub(crate) fn keys(&self) -> Vec<Key> {
         let requests = self.in_flight.values();
-        let mut keys: Vec<Key> = requests.map(|it| it.request.key().clone()).collect();
-        sort(&mut keys);
+        let mut keys: Vec<Key> = requests.map(|entry| entry.request.key().clone()).collect();
+        keys.sort_unstable();
         keys
     }
 
-    /// Requests in flight.
+    /// Returns the number of requests in flight.
     pub(crate) fn len(&self) -> usize {
         self.in_flight.len()
     }
 
-    /// A replica began another life since it was last heard of: it is asked again, once for each.
-    /// What it says last is believed: the life after a wiped disk is a number by chance, and may be
-    /// lower.
+    /// Records a replica's generation and resends the write, once per new generation.
+    ///
+    /// The latest report wins even if it is lower, because a wiped node picks a random generation.
     pub(crate) fn in_life(
         &mut self,
         node: NodeId,
-        (id, life): (RequestId, u64),
+        (id, generation): (RequestId, u64),
         out: &mut Outbox<'_>,
     ) {
         if self.lives.len() >= LIVES_MAX && !self.lives.contains_key(&node) {
-            // Ids are never given twice: the lowest is the likeliest to have left long ago.
+            // Node IDs are never reused, so the lowest is the most likely to have left.
             self.lives.pop_first();
         }
-        self.lives.insert(node, life);
+        self.lives.insert(node, generation);
         if let Some(in_flight) = self.in_flight.get_mut(&id)
             && let Request::Put(put) = &mut in_flight.request
         {
-            put.ask_in_life(id, in_flight.stage, (node, life), out);
+            put.ask_in_life(id, in_flight.stage, node, generation, out);
         }
     }
 
-    /// The replica that was to name a version says why there can be none: nothing is stored.
-    fn refused(&mut self, from: NodeId, id: RequestId, refusal: Refusal, out: &mut Outbox<'_>) {
+    /// Fails a write that its dot issuer rejected. Nothing was stored.
+    fn handle_refusal(
+        &mut self,
+        from: NodeId,
+        id: RequestId,
+        refusal: Refusal,
+        out: &mut Outbox<'_>,
+    ) {
         let in_flight = self.in_flight.get_mut(&id);
-        let is_meant =
+        let from_issuer =
             |in_flight: &&mut Box<InFlight>| in_flight.request.awaited_namer() == Some(from);
-        let Some(in_flight) = in_flight.filter(is_meant) else {
+        let Some(in_flight) = in_flight.filter(from_issuer) else {
             return;
         };
         in_flight.answer(id, Outcome::Refused(refusal), out);
@@ -347,7 +377,8 @@ impl Coordinator {
         }
     }
 
-    /// Answers when the count is decided, ends when nobody is left to reply.
+    /// Responds once the quorum is decided, and finishes the request once no replies are
+    /// outstanding.
     fn progress(&mut self, id: RequestId, out: &mut Outbox<'_>) {
         let in_flight = self.in_flight.get_mut(&id);
         if in_flight.is_some_and(|in_flight| in_flight.progress(id, out)) {
@@ -372,31 +403,31 @@ impl Coordinator {
         if in_flight.terms.hedge_percentile > 0 {
             out.cancel_timer(TimerId::Hedge(id));
         }
-        let behind = in_flight.request.behind();
+        let stale = in_flight.request.behind();
         out.observe(Event::Finished {
             request: id,
-            behind: behind.clone(),
+            behind: stale.clone(),
         });
         if let Request::Get(get) = &in_flight.request {
-            get.repair(id, in_flight.stage, behind, out);
+            get.repair(id, in_flight.stage, stale, out);
         }
     }
 }
 
-/// The quorum of a request; a refusal when nodes that are down leave it no hope.
+/// Builds the request's quorum. Fails if it is strict and too many replicas are down.
 fn with_quorum(
-    terms: Terms,
+    config: Terms,
     command: &Command,
     view: View<'_>,
 ) -> Result<(Terms, Quorum), Refusal> {
     let quorum = match command {
-        Command::Get { key } => terms.read_quorum(view, key),
-        Command::Put { key, .. } | Command::Delete { key, .. } => terms.write_quorum(view, key),
+        Command::Get { key } => config.read_quorum(view, key),
+        Command::Put { key, .. } | Command::Delete { key, .. } => config.write_quorum(view, key),
     };
-    if !terms.is_sloppy() && is_hopeless(&quorum, view) {
+    if !config.is_sloppy() && is_hopeless(&quorum, view) {
         return Err(Refusal::TooFewReplicasUp);
     }
-    Ok((terms, quorum))
+    Ok((config, quorum))
 }
 
 fn too_large(command: &Command, settings: &Settings) -> Option<Refusal> {
@@ -407,6 +438,7 @@ fn too_large(command: &Command, settings: &Settings) -> Option<Refusal> {
     (bytes > limit).then_some(Refusal::ValueTooLarge { bytes, limit })
 }
 
+/// Rejects a request without contacting any replica.
 pub(crate) fn refuse(id: RequestId, refusal: Refusal, out: &mut Outbox<'_>) {
     let answer = Answered::Refused(refusal);
     out.observe(Event::Answered {

@@ -1,25 +1,26 @@
-//! The role of a node that watches the others: it probes one after the other and passes on what it
-//! hears of them. It knows who is up, suspect or down, and never who owns what: ownership changes
-//! with the layout alone.
+//! Failure detection by gossip, following SWIM (Das, Gupta and Motivala, 2002).
 //!
-//! This is SWIM (Das, Gupta, Motivala 2002). In each period a node asks one other node whether it
-//! answers; if it does not, some others are asked to ask it; if nobody brings an answer by the end
-//! of the period, it is suspect. A suspect that does not say in time that it is up is down. All
-//! that is said of nodes travels with these messages, so a node sends a few messages in a period,
-//! however large the cluster, and news reaches everyone in O(log nodes) periods.
+//! Each node classifies its peers as up, suspect or down. This never affects ownership, which
+//! changes only with the layout.
 //!
-//! A rumour is told so often that nearly everyone hears it. What makes sure of the rest: the room
-//! that news leaves in a message repeats who is not up, and whoever says something outdated is
-//! corrected by the answer. So who joins late or missed a rumour ends with the same view.
+//! In every period a node probes one peer. If the probe times out, it asks other peers to probe
+//! indirectly. Without an acknowledgement by the end of the period, the peer becomes suspect, and
+//! it is marked down unless it refutes the suspicion in time. Status updates are piggybacked on
+//! probes, so each node sends a few messages per period at any cluster size, and an update reaches
+//! all nodes in O(log nodes) periods.
 //!
-//! A node judges others only while it can trust itself (the simplest part of Lifeguard; Dadgar,
-//! Phillips, Currey 2018). A timer that comes late tells it that it was away: that period counts
-//! for nothing. When nobody answered its last probes it may be cut off itself: suspicions stay
-//! what they are. So of two nodes neither ever convicts the other: it cannot know.
+//! Retransmission alone reaches nearly every node. Two more mechanisms make late joiners and the
+//! rest converge: spare room in a message repeats the suspect and down nodes, and a reply corrects
+//! outdated updates in the probe.
+//!
+//! A node also accounts for its own health, a simple form of Lifeguard (Dadgar, Phillips and
+//! Currey, 2018). A late timer means that the process was paused, so that period is ignored. After
+//! several unanswered probes the node may itself be isolated, so it stops marking suspects down.
+//! Consequently, neither node of a two-node cluster ever marks the other down.
 
-mod beliefs;
-mod news;
-mod round;
+mod peer_states;
+mod broadcasts;
+mod probe_order;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,56 +32,56 @@ use crate::store::protocol::message::{Event, Message, Probe, TimerId};
 use crate::store::protocol::outbox::Outbox;
 use crate::time::Instant;
 
-use self::beliefs::Beliefs;
-use self::news::News;
-use self::round::Round;
+use self::broadcasts::News;
+use self::peer_states::Beliefs;
+use self::probe_order::Round;
 
-/// Rumours that a message carries at most.
+/// Maximum number of status updates piggybacked on a message.
 pub const RUMOURS_MAX: usize = 8;
-/// News is told about this times log4(nodes) times by everyone who has heard it.
+/// Each node retransmits an update about this many times log4(nodes).
 pub const TELLINGS_MULTIPLIER: u32 = 4;
-/// After so many of its probes in a row without an answer a node convicts nobody.
+/// Consecutive unanswered probes after which a node stops marking peers down.
 pub const DOUBT_AFTER: u32 = 3;
-/// A timer that is late by this part of the time that an answer may take was held up by a pause.
-const PAUSE_PART: u32 = 4;
+/// A timer that fires more than `probe_timeout / PAUSE_DIVISOR` late indicates a local pause.
+const PAUSE_DIVISOR: u32 = 4;
 
-/// What a node does to know who is up.
+/// A node's failure detector.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Gossip {
-    /// The layout version that its view belongs to.
+    /// The layout version of the member list.
     version: u64,
-    /// Whether the node waits for another one to end a change to it.
+    /// Whether the node is waiting for another node to finish the change to `version`.
     waits: bool,
-    /// The latest layout version it has heard of.
-    heard: u64,
-    /// When the settings that the node goes by were decided.
+    /// The newest layout version that a peer has advertised.
+    newest_version: u64,
+    /// The epoch of the node's settings.
     epoch: Epoch,
     round: Round,
     beliefs: Beliefs,
-    news: News,
-    /// Probes so far.
+    broadcasts: News,
+    /// The sequence number of the last probe.
     probes: u64,
-    asked: Option<Asked>,
-    /// Probes in a row that nobody answered.
+    asked: Option<PendingProbe>,
+    /// The number of consecutive unanswered probes.
     unanswered: u32,
-    /// Whether a timer of this period came late.
-    was_away: bool,
-    /// When the next period begins; `None` when none will.
+    /// Whether a timer fired late in this period.
+    was_paused: bool,
+    /// The start of the next period, or `None` if gossip is stopped.
     due: Option<Instant>,
 }
 
-/// The probe of a period, until it is answered.
+/// A probe that has not been acknowledged yet.
 #[derive(Clone, Copy, Debug)]
-struct Asked {
+struct PendingProbe {
     node: NodeId,
     number: u64,
-    /// When others are asked to ask.
+    /// When to start indirect probes.
     due: Instant,
 }
 
 impl Gossip {
-    /// The view: the nodes of a layout version, by id. A node that is alone, or not among them, stops.
-    /// O(log nodes) where it is the very list of before, else O(nodes).
+    /// Sets the members, which must be sorted by ID. Gossip stops if the local node is alone or not
+    /// a member. O(log nodes) if `nodes` is the same `Arc` as before, otherwise O(nodes).
     pub(crate) fn follow(
         &mut self,
         version: u64,
@@ -93,57 +94,57 @@ impl Gossip {
             return self.stop(out);
         }
         if self.round.follow(nodes, out) {
-            self.asked = self.asked.filter(|asked| self.round.has(asked.node));
+            self.asked = self.asked.filter(|pending| self.round.has(pending.node));
             self.beliefs.retain(|node| self.round.has(node));
-            self.news.retain(|node| self.round.has(node));
+            self.broadcasts.retain(|node| self.round.has(node));
         }
         if self.due.is_none() {
-            // Anywhere in a period, so that not everyone speaks at once.
+            // Start at a random offset so that nodes do not probe in lockstep.
             let interval = settings.interval.as_micros() as u64;
-            let late = out.below(interval.max(1));
-            self.next_period(Duration::from_micros(late), out);
+            let offset = out.below(interval.max(1));
+            self.schedule_period(Duration::from_micros(offset), out);
         }
     }
 
-    /// From now on it tells that it goes by settings of this epoch.
+    /// Sets the settings epoch advertised in gossip messages.
     pub(crate) const fn tell_epoch(&mut self, epoch: Epoch) {
         self.epoch = epoch;
     }
 
-    /// From now on it tells whether it waits for another node to end a change.
-    pub(crate) const fn tell_waits(&mut self, waits: bool) {
-        self.waits = waits;
+    /// Sets whether messages advertise that this node is waiting for a change to finish.
+    pub(crate) const fn tell_waits(&mut self, awaiting_change: bool) {
+        self.waits = awaiting_change;
     }
 
-    /// Probes nobody from now on and takes everyone for up.
+    /// Stops probing and resets all peers to up.
     pub(crate) fn stop(&mut self, out: &mut Outbox<'_>) {
         if self.due.is_some() {
             out.cancel_timer(TimerId::Gossip);
             out.cancel_timer(TimerId::Probe);
         }
         (self.due, self.asked, self.round) = (None, None, Round::default());
-        self.news = News::default();
+        self.broadcasts = News::default();
         self.beliefs.retain(|node| node == out.id);
     }
 
-    /// A period begins: judges what the last one brought, then probes the next node.
+    /// Evaluates the previous period and probes the next peer.
     pub(crate) fn period(&mut self, settings: &GossipSettings, out: &mut Outbox<'_>) {
         let Some(due) = self.due else {
             return;
         };
-        self.notice(due, settings, out.now);
-        self.judge(settings, out);
-        self.ask_next(settings, out);
-        self.next_period(settings.interval, out);
+        self.detect_pause(due, settings, out.now);
+        self.finish_period(settings, out);
+        self.probe_next(settings, out);
+        self.schedule_period(settings.interval, out);
     }
 
-    /// The probed node has not answered: others are asked to ask it.
+    /// Requests indirect probes after the direct probe timed out.
     pub(crate) fn probe_late(&mut self, settings: &GossipSettings, out: &mut Outbox<'_>) {
-        let Some(Asked { node, number, due }) = self.asked else {
+        let Some(PendingProbe { node, number, due }) = self.asked else {
             return;
         };
-        self.notice(due, settings, out.now);
-        if self.was_away || self.health(node) == Health::Down {
+        self.detect_pause(due, settings, out.now);
+        if self.was_paused || self.health(node) == Health::Down {
             return;
         }
         let others = self.round.in_some_order(out);
@@ -154,161 +155,183 @@ impl Gossip {
         }
     }
 
-    /// Hears a message's rumours, then does what it asks.
+    /// Applies a message's status updates, then answers, relays or completes its probe.
     pub(crate) fn receive(
         &mut self,
         from: NodeId,
         probe: Probe,
-        (version, rumours): (u64, Vec<Rumour>),
+        (version, updates): (u64, Vec<Rumour>),
         out: &mut Outbox<'_>,
     ) {
-        if version > self.version.max(self.heard) {
-            self.heard = version;
+        if version > self.version.max(self.newest_version) {
+            self.newest_version = version;
             out.observe(Event::Behind { version });
         }
         let mut outdated = Vec::new();
-        for rumour in rumours {
-            if self.hear(from, rumour, out) {
-                outdated.push(rumour.node);
+        for update in updates {
+            if self.hear(from, update, out) {
+                outdated.push(update.node);
             }
         }
         let node = out.id;
         match probe {
-            Probe::Ask { asker, number } => {
+            Probe::Ask {
+                asker: origin,
+                number,
+            } => {
                 let answer = Probe::Answer {
                     node,
-                    asker,
+                    asker: origin,
                     number,
                 };
                 self.say(from, answer, &outdated, out);
             }
             Probe::AskFor { node, number } => {
-                let asker = from;
-                self.say(node, Probe::Ask { asker, number }, &outdated, out);
+                let origin = from;
+                self.say(
+                    node,
+                    Probe::Ask {
+                        asker: origin,
+                        number,
+                    },
+                    &outdated,
+                    out,
+                );
             }
-            Probe::Answer { asker, .. } if asker != out.id => self.say(asker, probe, &[], out),
-            Probe::Answer { number, .. } => self.answered(number, out),
+            Probe::Answer { asker: origin, .. } if origin != out.id => {
+                self.say(origin, probe, &[], out)
+            }
+            Probe::Answer { number, .. } => self.handle_ack(number, out),
         }
     }
 
-    /// How a node seems to be. One of whom nothing was heard is up.
+    /// Returns the health of `node`. Unknown nodes count as up.
     pub(crate) fn health(&self, node: NodeId) -> Health {
         self.beliefs.status(node).health
     }
 
-    /// Whether nothing is said against a node.
+    /// Returns whether `node` is neither suspect nor down.
     pub(crate) fn is_up(&self, node: NodeId) -> bool {
         self.health(node) == Health::Up
     }
 
-    fn next_period(&mut self, after: Duration, out: &mut Outbox<'_>) {
+    fn schedule_period(&mut self, after: Duration, out: &mut Outbox<'_>) {
         let due = out.now + after;
         self.due = Some(due);
         out.set_timer(TimerId::Gossip, due);
     }
 
-    /// Notices when a timer comes late.
-    fn notice(&mut self, due: Instant, settings: &GossipSettings, now: Instant) {
-        self.was_away |= now.since(due) > settings.probe_timeout / PAUSE_PART;
+    /// Flags the period as paused if a timer fired well after `due`.
+    fn detect_pause(&mut self, due: Instant, settings: &GossipSettings, now: Instant) {
+        self.was_paused |= now.since(due) > settings.probe_timeout / PAUSE_DIVISOR;
     }
 
-    fn judge(&mut self, settings: &GossipSettings, out: &mut Outbox<'_>) {
-        let silent = self.asked.take().map(|asked| asked.node);
-        if std::mem::take(&mut self.was_away) {
+    fn finish_period(&mut self, settings: &GossipSettings, out: &mut Outbox<'_>) {
+        let unresponsive = self.asked.take().map(|pending| pending.node);
+        if std::mem::take(&mut self.was_paused) {
             return;
         }
-        // That one who is down does not answer tells nothing of this node.
-        let silent = silent.filter(|&node| self.health(node) != Health::Down);
-        if silent.is_some() {
+        // Silence from a peer that is already down is no evidence of local isolation.
+        let unresponsive = unresponsive.filter(|&node| self.health(node) != Health::Down);
+        if unresponsive.is_some() {
             self.unanswered += 1;
         }
         if self.unanswered < DOUBT_AFTER {
-            let patience = self.times(settings.suspicion_multiplier);
-            for node in self.beliefs.age(patience) {
+            let timeout = self.scale_by_cluster_size(settings.suspicion_multiplier);
+            for node in self.beliefs.age(timeout) {
                 self.accuse(node, Health::Down, out);
             }
         }
-        if let Some(node) = silent {
+        if let Some(node) = unresponsive {
             self.accuse(node, Health::Suspect, out);
         }
     }
 
     fn accuse(&mut self, node: NodeId, health: Health, out: &mut Outbox<'_>) {
-        let said = self.beliefs.status(node).but(health);
-        self.believe(out.id, Rumour { node, status: said }, out);
+        let status = self.beliefs.status(node).but(health);
+        self.apply_update(out.id, Rumour { node, status }, out);
     }
 
-    fn ask_next(&mut self, settings: &GossipSettings, out: &mut Outbox<'_>) {
+    fn probe_next(&mut self, settings: &GossipSettings, out: &mut Outbox<'_>) {
         let Some(node) = self.round.next(out) else {
             return;
         };
         self.probes += 1;
-        let (asker, number) = (out.id, self.probes);
+        let (origin, number) = (out.id, self.probes);
         let due = out.now + settings.probe_timeout;
-        self.asked = Some(Asked { node, number, due });
+        self.asked = Some(PendingProbe { node, number, due });
         out.set_timer(TimerId::Probe, due);
-        self.say(node, Probe::Ask { asker, number }, &[], out);
+        self.say(
+            node,
+            Probe::Ask {
+                asker: origin,
+                number,
+            },
+            &[],
+            out,
+        );
     }
 
-    fn answered(&mut self, number: u64, out: &mut Outbox<'_>) {
-        if self.asked.is_some_and(|asked| asked.number == number) {
+    fn handle_ack(&mut self, number: u64, out: &mut Outbox<'_>) {
+        if self.asked.is_some_and(|pending| pending.number == number) {
             self.asked = None;
             self.unanswered = 0;
             out.cancel_timer(TimerId::Probe);
         }
     }
 
-    /// Takes in a rumour; whether its teller lacks a later word that this node knows.
-    fn hear(&mut self, by: NodeId, rumour: Rumour, out: &mut Outbox<'_>) -> bool {
-        let known = self.beliefs.status(rumour.node);
-        if rumour.status <= known {
-            return rumour.status < known && rumour.status.health != Health::Up;
+    /// Applies an update, refuting it if it accuses the local node. Returns whether the sender
+    /// needs a correction.
+    fn hear(&mut self, source: NodeId, update: Rumour, out: &mut Outbox<'_>) -> bool {
+        let known = self.beliefs.status(update.node);
+        if update.status <= known {
+            return update.status < known && update.status.health != Health::Up;
         }
-        if rumour.node == out.id {
-            let status = rumour.status.refuted();
-            self.beliefs.learn(rumour.node, status);
-            self.news.add(rumour.node);
-            return status != rumour.status;
+        if update.node == out.id {
+            let status = update.status.refuted();
+            self.beliefs.learn(update.node, status);
+            self.broadcasts.add(update.node);
+            return status != update.status;
         }
-        if self.round.has(rumour.node) {
-            self.believe(by, rumour, out);
+        if self.round.has(update.node) {
+            self.apply_update(source, update, out);
         }
         false
     }
 
-    fn believe(&mut self, by: NodeId, rumour: Rumour, out: &mut Outbox<'_>) {
-        let Rumour { node, status } = rumour;
+    fn apply_update(&mut self, source: NodeId, update: Rumour, out: &mut Outbox<'_>) {
+        let Rumour { node, status } = update;
         let before = self.beliefs.status(node);
         let status = before.join(status);
         if status == before {
             return;
         }
         self.beliefs.learn(node, status);
-        self.news.add(node);
+        self.broadcasts.add(node);
         if status.health != before.health {
             out.observe(match status.health {
-                Health::Up => Event::Cleared { node, by },
-                Health::Suspect => Event::Suspected { node, by },
-                Health::Down => Event::Down { node, by },
+                Health::Up => Event::Cleared { node, by: source },
+                Health::Suspect => Event::Suspected { node, by: source },
+                Health::Down => Event::Down { node, by: source },
             });
         }
     }
 
-    /// Sends a probe, and with it what is most worth telling: to one who is not up that it is
-    /// not; what the answer has to correct; news; and again who is not up.
+    /// Sends a probe with piggybacked updates. In priority order, these are the recipient's own
+    /// status if it is not up, corrections, recent changes, and other suspect or down nodes.
     fn say(&mut self, to: NodeId, probe: Probe, outdated: &[NodeId], out: &mut Outbox<'_>) {
-        let accused = (!self.is_up(to)).then_some(to);
-        let tellings = self.times(TELLINGS_MULTIPLIER);
-        let candidates = accused
+        let unhealthy_recipient = (!self.is_up(to)).then_some(to);
+        let transmit_limit = self.scale_by_cluster_size(TELLINGS_MULTIPLIER);
+        let candidates = unhealthy_recipient
             .into_iter()
             .chain(outdated.iter().copied())
-            .chain(self.news.tell(RUMOURS_MAX, tellings))
+            .chain(self.broadcasts.tell(RUMOURS_MAX, transmit_limit))
             .chain(self.beliefs.repeat(RUMOURS_MAX));
-        let mut rumours = Vec::<Rumour>::new();
+        let mut updates = Vec::<Rumour>::new();
         for node in candidates {
-            if rumours.len() < RUMOURS_MAX && rumours.iter().all(|told| told.node != node) {
+            if updates.len() < RUMOURS_MAX && updates.iter().all(|update| update.node != node) {
                 let status = self.beliefs.status(node);
-                rumours.push(Rumour { node, status });
+                updates.push(Rumour { node, status });
             }
         }
         let message = Message::Gossip {
@@ -316,13 +339,13 @@ impl Gossip {
             version: self.version,
             waits: self.waits,
             epoch: self.epoch,
-            rumours,
+            rumours: updates,
         };
         out.send(to, message);
     }
 
-    /// About `multiplier` times log4 of the nodes: of a number that doubles the nodes add half.
-    fn times(&self, multiplier: u32) -> u32 {
+    /// Returns about `multiplier * log4(nodes)`.
+    fn scale_by_cluster_size(&self, multiplier: u32) -> u32 {
         let nodes = self.round.len().max(1);
         let bits = usize::BITS - nodes.leading_zeros();
         (multiplier * bits).div_ceil(2)

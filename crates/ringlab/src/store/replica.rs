@@ -1,20 +1,24 @@
-//! The role of a node for the keys it owns: it reads, names and stores, and acknowledges only what
-//! is stored. It knows no ring and no quorum.
+//! The replica: serves reads and writes for the keys that a node owns.
+//!
+//! It assigns dots to new versions, merges versions from other nodes, and acknowledges a write only
+//! after it is synced. Methods with an `intended` parameter also serve the fallback role: when it
+//! is set, they operate on the hint held for that replica. Callers are responsible for checking
+//! ownership.
 
 pub mod handoff;
 pub mod journal;
 
-mod hinted;
-mod named;
-mod stored;
+mod dedup;
+mod durability;
+mod hint_storage;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::ring::NodeId;
 use crate::ring::hash::Token;
-use crate::sorted::{LongSet, SortedSet};
+use crate::sorted::SortedSet;
 use crate::store::model::pair::Key;
 use crate::store::model::settings::{BucketCount, Merge};
 use crate::store::model::version::{Actor, Dot, Siblings};
@@ -28,13 +32,13 @@ use crate::store::storage::disk::Disk;
 use crate::store::storage::{Batch, Lsm, LsmError, RangeSet, Storage, Tombstones};
 use crate::time::Instant;
 
-pub use self::named::NAMED_MAX;
-use self::named::Named;
-use self::stored::State;
-pub use self::stored::{FULL_PATIENCE, REFETCH_PATIENCE, WORK_BYTES, WORK_INTERVAL};
-pub(crate) use self::stored::{millionths, only, store_settings};
+pub use self::dedup::NAMED_MAX;
+use self::dedup::Named;
+use self::durability::State;
+pub use self::durability::{FULL_PATIENCE, REFETCH_PATIENCE, WORK_BYTES, WORK_INTERVAL};
+pub(crate) use self::durability::{millionths, only, store_settings};
 
-/// Appends that may wait for the disk; a replica that has more declines writes.
+/// Maximum number of replies waiting for a sync. At the limit, the replica declines writes.
 pub const APPENDS_WAITING_MAX: usize = 65_536;
 
 /// A replica and its data.
@@ -42,40 +46,40 @@ pub const APPENDS_WAITING_MAX: usize = 65_536;
 pub(crate) struct Replica<D> {
     storage: Storage<Lsm<D>>,
     journal: Journal,
-    /// What it keeps in the place of other replicas.
+    /// Writes held for unreachable replicas.
     hints: Hints,
-    /// When the journal last told how old each of them is.
+    /// When the ages of all hints were last written to the journal.
     ages_told: Instant,
-    /// Digests of what it shares with others, while it compares itself with any.
+    /// Cached Merkle trees for anti-entropy.
     trees: Forest,
-    /// Which life of the node this is.
+    /// The process generation. It advances on restart and after data loss.
     life: u64,
     actor: Actor,
-    /// The last one given, by whichever actor: it never goes back, for what a hint names stays of the
-    /// hint's actor when the node's own becomes another one.
+    /// The last dot counter assigned. It is shared by all actors and never reset, because hints
+    /// keep their actors when the node's own actor changes.
     counter: u64,
-    named: Named,
-    /// What to say to whom once all that is written is stored.
+    dedup: Named,
+    /// Messages to send after the next successful sync.
     waiting: VecDeque<(NodeId, Message)>,
-    /// Tokens of cells that have changed since the last sync: a crash may take what they have.
-    unsynced: LongSet<Token>,
+    /// Tokens of the records modified since the last sync.
+    unsynced: BTreeSet<Token>,
     appends: u64,
-    /// So many of them survive a crash.
+    /// The number of appends that have been synced.
     stored: u64,
-    /// Whether the disk was asked to sync, and its turn has not come.
+    /// Whether a requested sync is outstanding.
     asked: bool,
     state: State,
-    /// What the disk did not do since the last input.
+    /// Storage errors to handle after the current input.
     troubles: Vec<LsmError>,
-    /// Tokens whose cells may be lost.
+    /// Ranges in which records may have been lost.
     damaged: RangeSet,
-    /// Files with damaged parts that are to be cut out once this is remembered.
+    /// Corrupt files to rewrite once the corruption is journaled.
     to_cut_out: SortedSet<String>,
-    /// How often there was no room for what is left of one, and when that is tried again: a while after the
-    /// input in which it was not.
+    /// The number of salvage attempts that failed on a full disk.
     without_room: u32,
+    /// When to retry. Set on the sync after a failure, so the attempt's own duration is excluded.
     cuts_out_from: Option<Instant>,
-    /// Tokens of cells that are none and are to be erased then.
+    /// Tokens of malformed records to erase once the corruption is journaled.
     to_erase: SortedSet<Token>,
     work_is_due: bool,
 }
@@ -83,29 +87,29 @@ pub(crate) struct Replica<D> {
 impl<D: Disk> Replica<D> {
     pub(crate) fn new(
         actor: Actor,
-        life: u64,
+        generation: u64,
         storage: Storage<Lsm<D>>,
         journal: Journal,
-        damaged: RangeSet,
+        corrupt_ranges: RangeSet,
     ) -> Self {
         Self {
             storage,
             journal,
-            hints: Hints::new(actor.node, life),
+            hints: Hints::new(actor.node, generation),
             ages_told: Instant::ZERO,
             trees: Forest::default(),
-            life,
+            life: generation,
             actor,
             counter: 0,
-            named: Named::default(),
+            dedup: Named::default(),
             waiting: VecDeque::new(),
-            unsynced: LongSet::new(),
+            unsynced: BTreeSet::new(),
             appends: 0,
             stored: 0,
             asked: false,
             state: State::Well,
             troubles: Vec::new(),
-            damaged,
+            damaged: corrupt_ranges,
             to_cut_out: SortedSet::new(),
             without_room: 0,
             cuts_out_from: None,
@@ -118,8 +122,8 @@ impl<D: Disk> Replica<D> {
         &self.storage
     }
 
-    /// From now on dots are a new actor's: the node receives ranges, and what it is handed may
-    /// lack dots that it gave when it had them before.
+    /// Switches to a new actor before receiving ranges. The transferred data may lack dots that
+    /// this node assigned when it last owned them.
     pub(crate) const fn renew(&mut self, version: u64) {
         self.actor.since = since(self.life, version);
     }
@@ -140,22 +144,24 @@ impl<D: Disk> Replica<D> {
         self.life
     }
 
-    /// A key's cell; nothing when the disk does not give it back.
+    /// Returns the versions of `key`, or `None` after a storage error.
     pub(crate) fn cell(&mut self, key: &Key) -> Option<Siblings> {
-        let cell = self.storage.try_get(key);
-        self.noted(cell)
+        let siblings = self.storage.try_get(key);
+        self.noted(siblings)
     }
 
-    /// Tells what it knows of a key: as its replica, or what it keeps of it in another's place. What a
-    /// crash may take nobody is told before it is stored: who was told it once must find it again.
+    /// Replies with the versions of `key`.
+    ///
+    /// If the key has unsynced changes, the reply waits for the next sync, so that a crash cannot
+    /// undo a value that a client has read.
     pub(crate) fn read(
         &mut self,
         from: NodeId,
         request: RequestId,
-        (key, place): (&Key, Option<NodeId>),
+        (key, intended): (&Key, Option<NodeId>),
         out: &mut Outbox<'_>,
     ) {
-        let siblings = match place {
+        let siblings = match intended {
             None => self.cell(key),
             Some(_) => Some(self.hints.known(key)),
         };
@@ -173,32 +179,34 @@ impl<D: Disk> Replica<D> {
         }
     }
 
-    /// Whether a write comes for the first time in this life: a message that comes twice is no second
-    /// write, also when the first was declined, for another node may have named it since.
+    /// Records a write and returns whether it is new in this generation.
+    ///
+    /// The caller must drop duplicates even if the original was declined, because another node may
+    /// have assigned it a dot since.
     pub(crate) fn is_first(&mut self, from: NodeId, request: RequestId) -> bool {
-        self.named.is_new(from, request)
+        self.dedup.is_new(from, request)
     }
 
-    /// Writes of coordinators that take part no more come no more.
-    pub(crate) fn forget_coordinators(&mut self, takes_part: impl Fn(NodeId) -> bool) {
-        self.named.retain(takes_part);
+    /// Drops the deduplication state of coordinators that have left the cluster.
+    pub(crate) fn forget_coordinators(&mut self, is_member: impl Fn(NodeId) -> bool) {
+        self.dedup.retain(is_member);
     }
 
-    /// Makes a version of a write in this replica's cell, or in what it keeps of it in another's
-    /// place.
+    /// Assigns a dot to `write`, stores it, and replies with the resulting record after the next
+    /// sync.
     pub(crate) fn write(
         &mut self,
         from: NodeId,
         request: RequestId,
-        (key, place): (&Key, Option<NodeId>),
+        (key, intended): (&Key, Option<NodeId>),
         write: &NewVersion,
         out: &mut Outbox<'_>,
     ) {
-        let known = match place {
+        let existing = match intended {
             None => self.cell(key).map(|cell| (cell, self.actor)),
-            Some(place) => Some(self.hints.cell(key, place)),
+            Some(intended) => Some(self.hints.cell(key, intended)),
         };
-        let Some((mut siblings, actor)) = known else {
+        let Some((mut siblings, actor)) = existing else {
             return out.send(from, Message::Declined { request });
         };
         let unread: Vec<Dot> = siblings.unread(&write.context).collect();
@@ -214,11 +222,11 @@ impl<D: Disk> Replica<D> {
             };
             return out.send(from, refused);
         }
-        // A context may name more than was given: of a cluster that was wiped, or forged. What gets its name
-        // now must not seem read.
-        let named = siblings.counter_of(actor);
-        let named = named.max(write.context.counter_of(actor));
-        self.counter = self.counter.max(named) + 1;
+        // A forged context, or one from before a wipe, can contain counters that were never
+        // assigned. Skip past them so that the new dot does not appear to be superseded.
+        let highest_seen = siblings.counter_of(actor);
+        let highest_seen = highest_seen.max(write.context.counter_of(actor));
+        self.counter = self.counter.max(highest_seen) + 1;
         let dot = Dot {
             actor,
             counter: self.counter,
@@ -230,7 +238,7 @@ impl<D: Disk> Replica<D> {
             write.clock_pairs as usize,
         );
         out.observe(Event::Named { request, dot });
-        let Some(record) = self.keep(key, place, &siblings, out) else {
+        let Some(record) = self.keep(key, intended, &siblings, out) else {
             return out.send(from, Message::Declined { request });
         };
         if write.merge == Merge::LastWriterWins && !unread.is_empty() {
@@ -241,16 +249,16 @@ impl<D: Disk> Replica<D> {
         self.append(record, Some((from, written)), out);
     }
 
-    /// Takes a write that another replica named.
+    /// Stores versions whose dots another node assigned, and acknowledges after the next sync.
     pub(crate) fn replicate(
         &mut self,
         from: NodeId,
         request: RequestId,
-        (key, place): (&Key, Option<NodeId>),
+        (key, intended): (&Key, Option<NodeId>),
         siblings: &Siblings,
         out: &mut Outbox<'_>,
     ) {
-        match self.keep(key, place, siblings, out) {
+        match self.keep(key, intended, siblings, out) {
             Some(record) => {
                 let replicated = Message::Replicated { request };
                 self.append(record, Some((from, replicated)), out);
@@ -259,7 +267,7 @@ impl<D: Disk> Replica<D> {
         }
     }
 
-    /// Takes what an old owner sends. Taking it twice changes nothing.
+    /// Stores a transfer batch from an old owner. Idempotent.
     pub(crate) fn receive(&mut self, from: NodeId, batch: Arc<Batch>, out: &mut Outbox<'_>) {
         if let Some((keyspace, held)) = &batch.loaded {
             let hold = self.storage.try_hold(keyspace, held);
@@ -280,90 +288,95 @@ impl<D: Disk> Replica<D> {
         self.append(Record::Batch(batch), Some((from, stored)), out);
     }
 
-    /// Takes cells that another replica has; says `done` to it, if anything, when they are stored.
-    /// Whether all could be written.
+    /// Merges records from another replica and sends `ack` after the next sync. Returns `false`
+    /// after a storage error.
     pub(crate) fn repair(
         &mut self,
-        cells: Arc<[(Key, Siblings)]>,
-        done: Option<(NodeId, Message)>,
+        records: Arc<[(Key, Siblings)]>,
+        ack: Option<(NodeId, Message)>,
         out: &mut Outbox<'_>,
     ) -> bool {
-        for (key, siblings) in &*cells {
+        for (key, siblings) in &*records {
             if self.join(key, siblings).is_none() {
                 return false;
             }
         }
-        self.append(Record::Cells(cells), done, out);
+        self.append(Record::Cells(records), ack, out);
         true
     }
 
-    /// The tree of what it shares with a node, made when it is not there; `shared` tells what that
-    /// is in this layout version.
+    /// Returns the Merkle tree for `peer`, or `None` after a storage error. On a cache miss,
+    /// `shared` supplies the ranges that both nodes hold in layout `version`.
     pub(crate) fn tree(
         &mut self,
-        with: NodeId,
-        (version, buckets): (u64, BucketCount),
+        peer: NodeId,
+        version: u64,
+        buckets: BucketCount,
         shared: impl FnOnce() -> RangeSet,
     ) -> Option<&Tree> {
-        let tree = (version, buckets);
-        match self.trees.tree(with, tree, shared, &self.storage) {
+        match self
+            .trees
+            .tree(peer, version, buckets, shared, &self.storage)
+        {
             Ok(tree) => Some(tree),
             Err(error) => {
-                stored::note(&mut self.troubles, error);
+                durability::note(&mut self.troubles, error);
                 None
             }
         }
     }
 
-    /// It compares itself with nobody any more.
+    /// Drops all cached Merkle trees.
     pub(crate) fn fell_trees(&mut self) {
         self.trees.clear();
     }
 
-    /// Some cells from a token on: the tombstones among them.
-    pub(crate) fn tombstones(&mut self, from: Token, cells: usize) -> Option<Tombstones> {
-        let found = self.storage.try_tombstones(from, cells);
+    /// Scans up to `limit` records starting at `from` and returns the tombstones among them.
+    pub(crate) fn tombstones(&mut self, from: Token, limit: usize) -> Option<Tombstones> {
+        let found = self.storage.try_tombstones(from, limit);
         self.noted(found)
     }
 
-    /// Whether a key's cell is exactly this one, and no row stands beside it.
-    pub(crate) fn has_exactly(&mut self, key: &Key, cell: &Siblings) -> bool {
-        !self.damaged.contains(key.token()) && self.cell(key).as_ref() == Some(cell)
+    /// Returns whether `key` is intact and has exactly these versions, counting any preloaded row.
+    pub(crate) fn has_exactly(&mut self, key: &Key, siblings: &Siblings) -> bool {
+        !self.damaged.contains(key.token()) && self.cell(key).as_ref() == Some(siblings)
     }
 
-    /// Says something once all that was written before is stored.
+    /// Sends `message` once all earlier writes are durable.
     pub(crate) fn say_when_stored(&mut self, to: NodeId, message: Message, out: &mut Outbox<'_>) {
         self.append(Record::Cells([].into()), Some((to, message)), out);
     }
 
-    /// Forgets tombstones, where they still are what they were.
-    pub(crate) fn forget(&mut self, cells: &Arc<[(Key, Siblings)]>, out: &mut Outbox<'_>) {
+    /// Purges the given tombstones, skipping any whose record has changed.
+    pub(crate) fn forget(&mut self, records: &Arc<[(Key, Siblings)]>, out: &mut Outbox<'_>) {
         let mut keys = 0;
-        for (key, cell) in &**cells {
+        for (key, siblings) in &**records {
             let Some(before) = self.cell(key) else {
                 continue;
             };
-            let forgotten = self.storage.try_forget(key, cell);
-            if self.noted(forgotten) == Some(true) {
+            let purged = self.storage.try_forget(key, siblings);
+            if self.noted(purged) == Some(true) {
                 let before = merkle::of_cell(key, &before);
-                let after = self.cell(key).map(|cell| merkle::of_cell(key, &cell));
-                self.changed(key, Some(before), after);
+                let after = self
+                    .cell(key)
+                    .map(|siblings| merkle::of_cell(key, &siblings));
+                self.update_trees(key, Some(before), after);
                 keys += 1;
             }
         }
         if keys > 0 {
             out.observe(Event::TombstonesForgotten { keys });
-            self.append(Record::Forgotten(cells.clone()), None, out);
+            self.append(Record::Forgotten(records.clone()), None, out);
         }
     }
 
-    /// Deletes what it does not own in a layout version, then says `done` to the leader, if there
-    /// is one; whether it could. When not, some of it may be gone.
+    /// Deletes ranges that the node does not own in layout `version`, and sends `ack` after the
+    /// next sync. Returns `false` after a storage error, which may leave them partly deleted.
     pub(crate) fn release(
         &mut self,
         ranges: &RangeSet,
         version: u64,
-        done: Option<(NodeId, Message)>,
+        ack: Option<(NodeId, Message)>,
         out: &mut Outbox<'_>,
     ) -> bool {
         self.trees.clear();
@@ -373,36 +386,37 @@ impl<D: Disk> Replica<D> {
         };
         self.journal.write(&Entry::Step(Step::Released));
         out.observe(Event::Released { version, load });
-        self.append(Record::Released(version), done, out);
+        self.append(Record::Released(version), ack, out);
         true
     }
 
-    /// Joins a cell with its own, or with what it keeps in another's place; what was written, if it
-    /// could be.
+    /// Merges `siblings` into the local record or hint. Returns the log record, or `None` after a
+    /// storage error.
     fn keep(
         &mut self,
         key: &Key,
-        place: Option<NodeId>,
+        intended: Option<NodeId>,
         siblings: &Siblings,
         out: &mut Outbox<'_>,
     ) -> Option<Record> {
-        self.keep_aged(key, place, (siblings, Duration::ZERO), out)
+        self.keep_aged(key, intended, siblings, Duration::ZERO, out)
     }
 
-    /// The same of what another holder has kept for so long.
+    /// Stores like [`Self::keep`], carrying over the `age` of a hint from another holder.
     fn keep_aged(
         &mut self,
         key: &Key,
-        place: Option<NodeId>,
-        (siblings, age): (&Siblings, Duration),
+        intended: Option<NodeId>,
+        siblings: &Siblings,
+        age: Duration,
         out: &mut Outbox<'_>,
     ) -> Option<Record> {
-        match place {
+        match intended {
             None => {
                 self.join(key, siblings)?;
                 Some(Record::Cell(key.clone(), siblings.clone()))
             }
-            Some(place) => Some(self.keep_hint((key.clone(), place), (siblings, age), out)),
+            Some(intended) => Some(self.keep_hint((key.clone(), intended), siblings, age, out)),
         }
     }
 
@@ -416,12 +430,12 @@ impl<D: Disk> Replica<D> {
         let joined = self.storage.try_join(key, siblings);
         self.noted(joined)?;
         let after = self.cell(key).map(|cell| merkle::of_cell(key, &cell));
-        self.changed(key, Some(before), after);
+        self.update_trees(key, Some(before), after);
         Some(())
     }
 
-    /// A cell had one digest and has another; one that is not known ends all comparing.
-    fn changed(&mut self, key: &Key, before: Option<u64>, after: Option<u64>) {
+    /// Replaces a record's digest in the Merkle trees, or drops the trees if a digest is unknown.
+    fn update_trees(&mut self, key: &Key, before: Option<u64>, after: Option<u64>) {
         match (before, after) {
             (Some(before), Some(after)) => self.trees.change(key.token(), before, after),
             _ => self.trees.clear(),
@@ -429,8 +443,7 @@ impl<D: Disk> Replica<D> {
     }
 }
 
-/// What stands for a node's life and a layout version in the name of an actor: higher than that
-/// of any earlier life.
-pub(crate) const fn since(life: u64, version: u64) -> u64 {
-    life << 32 | version
+/// Packs a generation and a layout version into [`Actor::since`], ordered by generation first.
+pub(crate) const fn since(generation: u64, version: u64) -> u64 {
+    generation << 32 | version
 }

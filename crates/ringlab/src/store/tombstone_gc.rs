@@ -1,30 +1,29 @@
-//! The role of a node that forgets tombstones, once nobody has anything else of their keys. It
-//! knows no disk and no network.
+//! Tombstone garbage collection.
 //!
-//! A tombstone stands for versions that some replica, a hint or a message may still have: who
-//! forgets it too early brings them back. So time alone is no reason to forget it (Cassandra's
-//! `gc_grace_seconds` is, and CASSANDRA-11427 and many others tell what came of it). Here a
-//! tombstone goes by proof, as Riak's reaper asks for all primaries:
+//! A tombstone supersedes versions that may still exist on a replica, in a hint or in a message.
+//! Purging it too early resurrects them, so age alone is not a safe criterion (see Cassandra's
+//! `gc_grace_seconds` and CASSANDRA-11427). Like Riak's reaper, the key's primary asks for
+//! confirmation first:
 //!
-//! - it has not changed for a grace, which is longer than any message travels and than a hint lives that
-//!   nothing is added to;
-//! - every node of the layout says that it has nothing else of the key: each replica has this very
-//!   cell on its disk, nobody keeps a hint of it and nobody coordinates a request for it;
-//! - the same is so another grace later, or an hour if that is less: what a replica or a hint that was
-//!   behind had sent before the first proof has arrived by then;
-//! - then the replicas forget it, each only if its cell still is that cell.
+//! 1. The tombstone must be unchanged for a grace period, which exceeds both the maximum message
+//!    delay and the lifetime of a hint that receives no new writes.
+//! 2. Every member confirms that it has no other version: each replica has exactly this record on
+//!    disk, and no node holds a hint or coordinates a request for the key.
+//! 3. Every member confirms again after another grace period, or an hour if that is shorter. Any
+//!    stale version sent before the first confirmation has arrived by then.
+//! 4. Each replica purges the tombstone if its record is still unchanged.
 //!
-//! A replica that does not hear of it keeps the tombstone, and anti-entropy may bring it back to
-//! the others: it is collected again later, and shows nobody a value. A tombstone over a row of the
-//! loaded population stays for ever, since the row does. How long one has stood only memory tells: a
-//! node that restarts counts anew.
+//! A replica that misses the purge keeps the tombstone, and anti-entropy may spread it again. That
+//! exposes no value, and it is collected later. A tombstone over a preloaded row is permanent, like
+//! the row. Ages are tracked in memory, so a restart resets the grace period.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::ring::NodeId;
 use crate::ring::hash::Token;
-use crate::sorted::{LongMap, SortedMap, SortedSet};
+use crate::sorted::{SortedMap, SortedSet};
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Stage};
@@ -34,175 +33,176 @@ use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::Tombstones;
 use crate::time::Instant;
 
-/// Tombstones that a node watches at most, in 32 bytes each; it finds the others when it has forgotten
-/// some.
+/// Maximum number of tombstones tracked per node, at 32 bytes each. Others are picked up after some
+/// have been purged.
 pub const TOMBSTONES_WATCHED_MAX: usize = 1 << 20;
-/// Cells that a node looks at in one round, if they are small.
+/// Maximum number of records scanned per round. Fewer are scanned if they are large.
 pub const CELLS_PER_ROUND: usize = 16_384;
-/// Most tombstones in one question.
+/// Maximum number of tombstones per check.
 pub const TOMBSTONES_PER_QUESTION_MAX: usize = 1_024;
-/// Most bytes of keys in one question, but for its last key's.
+/// Maximum key bytes per check. The last key may exceed the limit.
 pub const BYTES_PER_QUESTION_MAX: u64 = 4 << 20;
-/// From one round to the next, where the grace is long: a million cells take an hour.
+/// The longest interval between rounds. At this pace a million records take an hour to scan.
 pub const COLLECTION_INTERVAL: Duration = Duration::from_secs(60);
-/// How long a message is on its way at most.
+/// The assumed upper bound on message delay.
 pub const MESSAGE_AGE_MAX: Duration = Duration::from_secs(60 * 60);
-/// Rounds in a grace that is short.
+/// The number of rounds per grace period, when the period is short.
 const ROUNDS_PER_GRACE: u32 = 16;
-/// Answers need some time.
-const INTERVAL_LEAST: Duration = Duration::from_millis(10);
+/// The shortest interval between rounds, which leaves time for replies.
+const INTERVAL_MIN: Duration = Duration::from_millis(10);
 
-/// A key and its cell, which has no value.
+/// A key whose versions are all deletions.
 type Tombstone = (Key, Siblings);
-/// What tells a tombstone from all others: its token, and a digest of it.
+/// Identifies a tombstone by its token and record digest.
 type Digest = (Token, u64);
 
-/// A node's part in the collection of tombstones.
+/// A node's tombstone GC state.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Collector {
-    /// Where the next round goes on.
-    next: Token,
-    /// Tombstones of keys whose primary this node is, by token and digest.
-    watched: LongMap<Digest, Watched>,
+    /// The token at which the next scan starts.
+    cursor: Token,
+    /// The tracked tombstones of keys for which this node is the primary.
+    candidates: BTreeMap<Digest, Candidate>,
     rounds: u32,
-    questions: u64,
-    /// The last question, until all have answered or the next round begins.
-    asked: Option<Asked>,
+    checks: u64,
+    /// The current round's check, if it sent one.
+    pending: Option<PendingCheck>,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Watched {
-    /// Since when it is what it is, or nobody has anything else.
+struct Candidate {
+    /// When the tombstone was first seen or, if `confirmed`, when it passed its first check.
     since: Instant,
-    /// Whether nobody had anything else then.
-    proved: bool,
-    /// The last round that came across it.
-    found_in: u32,
+    /// Whether the tombstone has passed its first check.
+    confirmed: bool,
+    /// The last round whose scan found the tombstone.
+    last_seen_round: u32,
 }
 
-impl Watched {
-    /// Whether it has stood long enough to be asked about.
+impl Candidate {
+    /// Returns whether the tombstone is due for its next check.
     fn is_due(self, grace: Duration, now: Instant) -> bool {
-        let waits = if self.proved {
+        let delay = if self.confirmed {
             grace.min(MESSAGE_AGE_MAX)
         } else {
             grace
         };
-        self.since + waits <= now
+        self.since + delay <= now
     }
 }
 
 #[derive(Clone, Debug)]
-struct Asked {
+struct PendingCheck {
     number: u64,
     stage: Stage,
     cells: Arc<[(Key, Siblings)]>,
-    /// By place: who has not answered.
+    /// For each entry of `cells`, the nodes that have not confirmed it.
     waiting: Vec<SortedSet<NodeId>>,
-    /// Whether others have stood long enough, too, and did not fit in.
+    /// Whether more tombstones were due than fit into this check.
     has_more: bool,
 }
 
-/// What the rest of the node lends it.
+/// The node state that the collector borrows for one call.
 pub(crate) struct Field<'a> {
-    /// Only when the node is live and no membership change is under way.
+    /// The layout, or `None` if the node is not live or a membership change is in progress.
     pub(crate) layout: Option<&'a Layout>,
     pub(crate) grace: Duration,
 }
 
 impl Collector {
-    /// When the next round is.
+    /// Schedules the next round.
     pub(crate) fn set_timer(grace: Duration, out: &mut Outbox<'_>) {
-        let interval = (grace / ROUNDS_PER_GRACE).clamp(INTERVAL_LEAST, COLLECTION_INTERVAL);
+        let interval = (grace / ROUNDS_PER_GRACE).clamp(INTERVAL_MIN, COLLECTION_INTERVAL);
         out.set_timer_patiently(TimerId::Collection, interval);
     }
 
-    /// A round: `look` shows some cells from a token on; what has stood for long is asked about.
+    /// Scans the next slice of storage with `scan` and starts a check for the tombstones that are
+    /// due.
     pub(crate) fn round(
         &mut self,
-        field: &Field<'_>,
-        look: impl FnOnce(Token) -> Option<Tombstones>,
+        context: &Field<'_>,
+        scan: impl FnOnce(Token) -> Option<Tombstones>,
         out: &mut Outbox<'_>,
     ) {
-        Self::set_timer(field.grace, out);
-        self.asked = None;
-        let Some(layout) = field.layout else {
+        Self::set_timer(context.grace, out);
+        self.pending = None;
+        let Some(layout) = context.layout else {
             return;
         };
-        let from = self.next;
-        let Some(Tombstones { cells, until }) = look(from) else {
+        let from = self.cursor;
+        let Some(Tombstones { cells, until }) = scan(from) else {
             return;
         };
-        self.next = until.map_or(Token(0), |last| Token(last.0.wrapping_add(1)));
-        let own = out.id;
-        let is_primary = |key: &Key| layout.reads().primary(key.token()) == Some(own);
+        self.cursor = until.map_or(Token(0), |last| Token(last.0.wrapping_add(1)));
+        let local = out.id;
+        let is_primary = |key: &Key| layout.reads().primary(key.token()) == Some(local);
         let found = cells.into_iter().filter(|(key, _)| is_primary(key));
         let found: Vec<_> = found.map(|cell| (digest_of(&cell), cell)).collect();
-        self.watch((from, until.unwrap_or(Token(u64::MAX))), &found, out.now);
+        self.track(from, until.unwrap_or(Token(u64::MAX)), &found, out.now);
         let is_due = |digest: &Digest| {
-            let watched = self.watched.get(digest);
-            watched.is_some_and(|watched| watched.is_due(field.grace, out.now))
+            let candidate = self.candidates.get(digest);
+            candidate.is_some_and(|candidate| candidate.is_due(context.grace, out.now))
         };
         let due = found.into_iter().filter(|(digest, _)| is_due(digest));
         let due: Vec<Tombstone> = due.map(|(_, cell)| cell).collect();
-        let cells = some_of(&due);
+        let cells = first_batch(&due);
         let has_more = cells.len() < due.len();
         if has_more && let Some((key, _)) = cells.last() {
-            // The others have their turn in the next round, whatever comes of these.
-            self.next = Token(key.token().0.wrapping_add(1));
+            // Resume after this batch even if its check fails, so that the rest are not starved.
+            self.cursor = Token(key.token().0.wrapping_add(1));
         }
         if !cells.is_empty() {
-            self.ask(layout, (cells, has_more), out);
+            self.start_check(layout, cells, has_more, out);
         }
     }
 
-    /// A node has nothing else of some keys that it was asked about.
+    /// Records a node's confirmation of the tombstones at `indices`, and purges those that have now
+    /// passed both checks.
     pub(crate) fn nothing_else(
         &mut self,
         from: NodeId,
-        (number, places): (u64, Vec<u32>),
-        field: &Field<'_>,
+        (number, indices): (u64, Vec<u32>),
+        context: &Field<'_>,
         out: &mut Outbox<'_>,
     ) {
-        let (Some(layout), Some(asked)) = (field.layout, &mut self.asked) else {
+        let (Some(layout), Some(pending)) = (context.layout, &mut self.pending) else {
             return;
         };
-        if asked.number != number || asked.stage != layout.stage() {
+        if pending.number != number || pending.stage != layout.stage() {
             return;
         }
-        let mut proved = Vec::new();
-        for place in places {
-            let place = place as usize;
-            let Some(waiting) = asked.waiting.get_mut(place) else {
+        let mut confirmed = Vec::new();
+        for index in indices {
+            let index = index as usize;
+            let Some(waiting) = pending.waiting.get_mut(index) else {
                 continue;
             };
             if waiting.remove(&from) && waiting.is_empty() {
-                proved.push(asked.cells[place].clone());
+                confirmed.push(pending.cells[index].clone());
             }
         }
-        if asked.has_more && !proved.is_empty() {
-            // Everyone has answered, with all that it can say. Where more is deleted than a question takes,
-            // the next one follows at once.
-            asked.has_more = false;
-            out.set_timer(TimerId::Collection, out.now + INTERVAL_LEAST);
+        if pending.has_more && !confirmed.is_empty() {
+            // All nodes have replied and there is a backlog, so start the next round early.
+            pending.has_more = false;
+            out.set_timer(TimerId::Collection, out.now + INTERVAL_MIN);
         }
-        let mut to_forget = SortedMap::<NodeId, Vec<_>>::new();
-        for tombstone in proved {
+        let mut to_purge = SortedMap::<NodeId, Vec<_>>::new();
+        for tombstone in confirmed {
             let digest = digest_of(&tombstone);
-            let Some(watched) = self.watched.get_mut(&digest) else {
+            let Some(candidate) = self.candidates.get_mut(&digest) else {
                 continue;
             };
-            if !watched.proved {
-                (watched.proved, watched.since) = (true, out.now);
+            if !candidate.confirmed {
+                (candidate.confirmed, candidate.since) = (true, out.now);
                 continue;
             }
-            self.watched.remove(&digest);
+            self.candidates.remove(&digest);
             for &node in &*layout.placement().replicas(tombstone.0.token()) {
-                to_forget.entry(node).or_default().push(tombstone.clone());
+                to_purge.entry(node).or_default().push(tombstone.clone());
             }
         }
         let stage = layout.stage();
-        for (node, cells) in to_forget {
+        for (node, cells) in to_purge {
             let cells = cells.into();
             out.send(
                 node,
@@ -211,47 +211,49 @@ impl Collector {
         }
     }
 
-    /// Takes note of the tombstones that were found from one token to another.
-    fn watch(&mut self, (from, to): (Token, Token), found: &[(Digest, Tombstone)], now: Instant) {
+    /// Tracks the tombstones found in `from..=to` and drops candidates that have vanished from it.
+    fn track(&mut self, from: Token, to: Token, found: &[(Digest, Tombstone)], now: Instant) {
         self.rounds = self.rounds.wrapping_add(1);
         let round = self.rounds;
         for (digest, _) in found {
-            if let Some(watched) = self.watched.get_mut(digest) {
-                watched.found_in = round;
-            } else if self.watched.len() < TOMBSTONES_WATCHED_MAX {
-                let watched = Watched {
+            if let Some(candidate) = self.candidates.get_mut(digest) {
+                candidate.last_seen_round = round;
+            } else if self.candidates.len() < TOMBSTONES_WATCHED_MAX {
+                let candidate = Candidate {
                     since: now,
-                    proved: false,
-                    found_in: round,
+                    confirmed: false,
+                    last_seen_round: round,
                 };
-                self.watched.insert(*digest, watched);
+                self.candidates.insert(*digest, candidate);
             }
         }
-        self.watched
-            .retain(|&(token, _), watched| token < from || token > to || watched.found_in == round);
+        self.candidates.retain(|&(token, _), candidate| {
+            token < from || token > to || candidate.last_seen_round == round
+        });
     }
 
-    fn ask(
+    fn start_check(
         &mut self,
         layout: &Layout,
-        (cells, has_more): (Arc<[(Key, Siblings)]>, bool),
+        cells: Arc<[(Key, Siblings)]>,
+        has_more: bool,
         out: &mut Outbox<'_>,
     ) {
-        self.questions += 1;
-        let (number, stage) = (self.questions, layout.stage());
+        self.checks += 1;
+        let (number, stage) = (self.checks, layout.stage());
         let nodes: SortedSet<NodeId> = layout.reads().nodes().map(|node| node.id).collect();
         for &node in &nodes {
-            let ask = Collection::Ask {
+            let check = Collection::Ask {
                 number,
                 stage,
                 cells: cells.clone(),
             };
-            out.send(node, Message::Collection(ask));
+            out.send(node, Message::Collection(check));
         }
         out.observe(Event::CollectionBegan {
             keys: cells.len() as u64,
         });
-        self.asked = Some(Asked {
+        self.pending = Some(PendingCheck {
             number,
             stage,
             waiting: vec![nodes; cells.len()],
@@ -265,8 +267,8 @@ fn digest_of((key, cell): &Tombstone) -> Digest {
     (key.token(), merkle::of_cell(key, cell))
 }
 
-/// As many as one message takes.
-fn some_of(cells: &[Tombstone]) -> Arc<[Tombstone]> {
+/// Returns the longest prefix of `cells` that fits into one check.
+fn first_batch(cells: &[Tombstone]) -> Arc<[Tombstone]> {
     let mut bytes = 0;
     let fits = |(key, _): &&Tombstone| {
         let fits = bytes < BYTES_PER_QUESTION_MAX;

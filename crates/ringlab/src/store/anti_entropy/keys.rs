@@ -1,4 +1,4 @@
-//! Keys and cells of some tokens, a message full at a time. It knows no trees.
+//! Reads keys and records in pages that fit into one anti-entropy message.
 
 use std::collections::VecDeque;
 use std::ops::ControlFlow;
@@ -15,24 +15,23 @@ use crate::store::storage::{Cells, RangeSet, Storage};
 
 use super::{BYTES_MAX, KEYS_MAX, RANGES_MAX};
 
-/// The tokens up to one, from token 0.
+/// Returns the tokens from 0 through `token`.
 pub(crate) fn up_to(token: Token) -> RangeSet {
     let after = Token(u64::MAX);
     TokenRange { after, to: token }.into()
 }
 
-/// Tokens, and the written keys in them with their digests.
+/// A set of tokens, and the written keys in it with their digests.
 type Page = (RangeSet, Vec<(Key, u64)>);
 
-/// The first of these tokens, with all written keys in them: as many as fit into a message. Keys
-/// of one token stay together.
+/// Returns the first page of key digests in `tokens`. Keys that share a token stay on one page.
 pub(super) fn page<C: Cells>(storage: &Storage<C>, tokens: &RangeSet) -> Result<Page, C::Error> {
     let ranges: Vec<TokenRange> = tokens.ranges().take(RANGES_MAX).collect();
     let mut keys = Vec::<(Key, u64)>::new();
-    let until = fill(storage, ranges.iter().copied(), |room, key, cell| {
-        let digest = of_cell(key, cell);
+    let until = fill(storage, ranges.iter().copied(), |budget, key, siblings| {
+        let digest = of_cell(key, siblings);
         if digest != 0 {
-            room.take(key.bytes().len() as u64);
+            budget.take(key.bytes().len() as u64);
             keys.push((key.clone(), digest));
         }
     })?;
@@ -43,46 +42,47 @@ pub(super) fn page<C: Cells>(storage: &Storage<C>, tokens: &RangeSet) -> Result<
     Ok((tokens, keys))
 }
 
-/// How the cells in `tokens` differ from what another node told of them, as far as it fits into a
+/// Compares the local records in `tokens` with a peer's key digests, until the result fills a
 /// message.
 pub(super) fn compare<C: Cells>(
     storage: &Storage<C>,
     tokens: &RangeSet,
-    told: &[(Key, u64)],
+    remote: &[(Key, u64)],
 ) -> Result<Difference, C::Error> {
-    let mut lacking: SortedMap<&Key, u64> =
-        told.iter().map(|(key, digest)| (key, *digest)).collect();
+    let mut missing: SortedMap<&Key, u64> =
+        remote.iter().map(|(key, digest)| (key, *digest)).collect();
     let mut cells = Vec::new();
-    let until = fill(storage, tokens.ranges(), |room, key, cell| {
-        let digest = of_cell(key, cell);
-        if digest != 0 && lacking.remove(key) != Some(digest) {
-            room.take(key.bytes().len() as u64 + cell.bytes());
-            cells.push((key.clone(), cell.clone()));
+    let until = fill(storage, tokens.ranges(), |budget, key, siblings| {
+        let digest = of_cell(key, siblings);
+        if digest != 0 && missing.remove(key) != Some(digest) {
+            budget.take(key.bytes().len() as u64 + siblings.bytes());
+            cells.push((key.clone(), siblings.clone()));
         }
     })?;
     let compared = |key: &&Key| until.is_none_or(|until| key.token() <= until);
     Ok(Difference {
         until,
-        lacking: lacking.into_keys().filter(compared).cloned().collect(),
+        lacking: missing.into_keys().filter(compared).cloned().collect(),
         cells,
     })
 }
 
-/// Shows what keys hold, while a message has room; up to which token, when not all.
+/// Visits records until `visitor` has used up the budget. Returns the last token covered, or `None`
+/// if all ranges were visited.
 pub(super) fn fill<C: Cells>(
     storage: &Storage<C>,
     ranges: impl Iterator<Item = TokenRange>,
-    mut each: impl FnMut(&mut Room, &Key, &Siblings),
+    mut visitor: impl FnMut(&mut Room, &Key, &Siblings),
 ) -> Result<Option<Token>, C::Error> {
-    let mut room = Room::default();
+    let mut budget = Room::default();
     let mut until = None;
     for range in ranges {
-        storage.visit(range, &mut |key, cell| {
-            until = room.ends_before(key);
+        storage.visit(range, &mut |key, siblings| {
+            until = budget.ends_before(key);
             if until.is_some() {
                 return ControlFlow::Break(());
             }
-            each(&mut room, key, &storage.with_row(key, cell));
+            visitor(&mut budget, key, &storage.with_row(key, siblings));
             ControlFlow::Continue(())
         })?;
         if until.is_some() {
@@ -92,29 +92,29 @@ pub(super) fn fill<C: Cells>(
     Ok(until)
 }
 
-/// The cells of the first of these keys, which are then gone: as many as fit into a message.
+/// Pops keys from the front of `keys` and returns their records, until they fill a message.
 pub(super) fn cells<C: Cells>(
     storage: &Storage<C>,
     keys: &mut VecDeque<Key>,
 ) -> Result<Arc<[(Key, Siblings)]>, C::Error> {
-    let mut room = Room::default();
+    let mut budget = Room::default();
     let mut cells = Vec::new();
-    while !room.is_full()
+    while !budget.is_full()
         && let Some(key) = keys.pop_front()
     {
-        let cell = storage.try_get(&key)?;
-        room.take(key.bytes().len() as u64 + cell.bytes());
-        cells.push((key, cell));
+        let siblings = storage.try_get(&key)?;
+        budget.take(key.bytes().len() as u64 + siblings.bytes());
+        cells.push((key, siblings));
     }
     Ok(cells.into())
 }
 
-/// What a message still takes.
+/// Tracks how much of a message's capacity is used.
 #[derive(Default)]
 pub(super) struct Room {
     keys: usize,
     bytes: u64,
-    /// The token of the last key that was seen.
+    /// The token of the last key visited.
     last: Option<Token>,
 }
 
@@ -128,7 +128,7 @@ impl Room {
         self.keys >= KEYS_MAX || self.bytes >= BYTES_MAX
     }
 
-    /// The last token that belongs to the message, when this key, the next one, does not.
+    /// Returns the page's last token if `key` must start a new page.
     fn ends_before(&mut self, key: &Key) -> Option<Token> {
         let last = self.last.replace(key.token());
         last.filter(|&last| self.is_full() && last != key.token())

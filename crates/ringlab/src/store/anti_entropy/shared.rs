@@ -1,10 +1,10 @@
-//! What two nodes both hold, and with whom a node shares anything. It knows no data.
+//! Chooses anti-entropy peers and finds the ranges that two nodes both replicate.
 //!
-//! The ranges that a node holds lie right behind its virtual nodes, counter-clockwise: the further
-//! back, the more other nodes come before it, until it is in the preference list no more, and then
-//! never again up to its next virtual node. So a walk back from each of them meets the few ranges
-//! that are its own: in a ring of 1,000 nodes with 256 virtual nodes each 1,000 of 256,000.
-//! A pair shares 1.1 ranges there on average; in a ring of 5 nodes 107. A tree is then made from the cells in these alone.
+//! A node's ranges lie directly counter-clockwise of its virtual nodes. Walking backwards from one,
+//! the node moves down the preference list until it drops out, and it does not return before its
+//! previous virtual node. The walks therefore visit few ranges: about 1,000 of 256,000 in a ring of
+//! 1,000 nodes with 256 virtual nodes each. Two nodes share 1.1 ranges on average in that ring, and
+//! 107 in a ring of 5 nodes. A Merkle tree covers only those.
 
 use crate::ring::hash::{Token, virtual_token};
 use crate::ring::{NodeId, TokenRange};
@@ -12,18 +12,19 @@ use crate::store::protocol::layout::Placement;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::RangeSet;
 
-/// A node that holds a range which this one owns, by chance: more often one that shares more.
+/// Picks another replica of a random range that this node owns. Peers that share more ranges are
+/// picked more often.
 pub(super) fn partner(placement: &Placement, out: &mut Outbox<'_>) -> Option<NodeId> {
     let ring = &placement.ring;
-    let own = ring.node(out.id)?;
-    let count = ring.virtual_nodes_of(own.id);
+    let local = ring.node(out.id)?;
+    let count = ring.virtual_nodes_of(local.id);
     if count == 0 {
         return None;
     }
     let index = out.below(count.into()) as u32;
-    let token = virtual_token(own.name.as_str().as_bytes(), index);
+    let token = virtual_token(local.name.as_str().as_bytes(), index);
     let list = placement.replicas(token);
-    let others: Vec<NodeId> = list.iter().copied().filter(|&id| id != own.id).collect();
+    let others: Vec<NodeId> = list.iter().copied().filter(|&id| id != local.id).collect();
     if others.is_empty() {
         return None;
     }
@@ -31,7 +32,7 @@ pub(super) fn partner(placement: &Placement, out: &mut Outbox<'_>) -> Option<Nod
     others.get(chosen).copied()
 }
 
-/// The tokens that both nodes hold. O(ranges that one of them holds, times n).
+/// Returns the tokens that both nodes replicate. O(N x ranges held by `one`).
 pub(crate) fn ranges(placement: &Placement, one: NodeId, other: NodeId) -> RangeSet {
     let ring = &placement.ring;
     let Some(node) = ring.node(one) else {
@@ -42,7 +43,8 @@ pub(crate) fn ranges(placement: &Placement, one: NodeId, other: NodeId) -> Range
         let from = virtual_token(node.name.as_str().as_bytes(), index);
         let mut token = from;
         while let Some((after, owner)) = ring.token_before_and_owner(token) {
-            // The same of each token in it; a lookup takes longest where a virtual node stands.
+            // All tokens in a range have the same replicas. Use the midpoint, because lookups are
+            // slowest exactly at a virtual node.
             let list =
                 placement.replicas(Token(token.0.wrapping_sub(after.distance_to(token) / 2)));
             if !list.contains(&one) || owner == one && token != from {

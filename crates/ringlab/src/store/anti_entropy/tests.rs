@@ -1,4 +1,4 @@
-//! Two nodes and the messages between them: what an exchange leaves behind, and what it costs.
+//! Tests of the result and cost of anti-entropy exchanges between two nodes.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -46,33 +46,33 @@ fn ring(nodes: u32, zones: u32) -> Ring {
     Ring::with_nodes(16, (1..=nodes).map(spec)).unwrap()
 }
 
-/// One key's cell on the two nodes: which of three writes each has.
+/// Three writes to one key, and which of them each node has received.
 #[derive(Clone, Debug)]
-struct Cell {
+struct KeyHistory {
     key: u16,
-    /// By node, then by write.
+    /// Indexed by node, then by write.
     has: [[bool; 3]; 2],
-    /// Which writes read the one before.
+    /// Whether each write supersedes the earlier ones.
     read: [bool; 3],
 }
 
-fn cells(most: usize) -> impl Strategy<Value = Vec<Cell>> {
+fn cells(max_keys: usize) -> impl Strategy<Value = Vec<KeyHistory>> {
     let writes = || any::<[bool; 3]>();
     let same = (any::<u16>(), writes(), writes()).prop_map(|(key, has, read)| {
         let has = [has, has];
-        Cell { key, has, read }
+        KeyHistory { key, has, read }
     });
     let any = (any::<u16>(), writes(), writes(), writes());
     let any = any.prop_map(|(key, one, other, read)| {
         let has = [one, other];
-        Cell { key, has, read }
+        KeyHistory { key, has, read }
     });
-    vec(prop_oneof![3 => same, 1 => any], 0..most)
+    vec(prop_oneof![3 => same, 1 => any], 0..max_keys)
 }
 
-fn storages(cells: &[Cell]) -> [Storage; 2] {
+fn storages(cells: &[KeyHistory]) -> [Storage; 2] {
     let mut storages = [Storage::default(), Storage::default()];
-    for Cell { key, has, read } in cells {
+    for KeyHistory { key, has, read } in cells {
         let key = Key::new(&key.to_le_bytes()).unwrap();
         let mut written = Siblings::default();
         let actor = Actor::default();
@@ -99,18 +99,18 @@ fn storages(cells: &[Cell]) -> [Storage; 2] {
     storages
 }
 
-/// Two nodes that hold everything, and all that they say.
-struct Two {
+/// Two nodes that both replicate the whole ring.
+struct NodePair {
     nodes: [Node; 2],
-    /// What becomes of a message to one of them.
+    /// Modifies or drops each message in transit.
     tamper: fn(Comparison) -> Option<Comparison>,
     events: Vec<Event>,
     messages: u64,
 }
 
-const ASKER: Input = Input::Timer(TimerId::AntiEntropy);
+const START_EXCHANGE: Input = Input::Timer(TimerId::AntiEntropy);
 
-impl Two {
+impl NodePair {
     fn new(storages: [Storage; 2], buckets: [u32; 2]) -> Self {
         let ring = Arc::new(ring(2, 1));
         let mut id = 0;
@@ -120,27 +120,27 @@ impl Two {
             let layout = Layout::settled(1, ring.clone(), settings.sizes());
             Node::restored(NodeId(id), settings, layout, storage)
         });
-        let mut two = Self {
+        let mut pair = Self {
             nodes,
             tamper: Some,
             events: Vec::new(),
             messages: 0,
         };
         for (node, buckets) in [0, 1].into_iter().zip(buckets) {
-            two.compares(node, AntiEntropy::new(EXCHANGE_INTERVAL, buckets).ok());
+            pair.configure(node, AntiEntropy::new(EXCHANGE_INTERVAL, buckets).ok());
         }
-        two
+        pair
     }
 
-    /// A node compares itself like this from now on; the other one does not hear of it.
-    fn compares(&mut self, node: usize, settings: Option<AntiEntropy>) {
+    /// Changes one node's anti-entropy settings without notifying the other.
+    fn configure(&mut self, node: usize, settings: Option<AntiEntropy>) {
         let (from, values) = (self.nodes[node].id(), AntiEntropy::chosen(settings));
         let adopted = self.nodes[node].adopted().next((from, 0), &values).unwrap();
         let message = Message::Settings(SettingsNews::Adopt(adopted.into()));
         self.handle(node, Input::Message { from, message });
     }
 
-    /// An input, and all that follows from it but timers.
+    /// Delivers an input and all resulting messages and syncs. Timers do not fire.
     fn handle(&mut self, node: usize, input: Input) {
         let mut inputs = std::collections::VecDeque::from([(node, input)]);
         while let Some((node, input)) = inputs.pop_front() {
@@ -169,7 +169,7 @@ impl Two {
 
     fn exchange(&mut self) -> (ExchangeEnd, ExchangeTally) {
         self.messages = 0;
-        self.handle(0, ASKER);
+        self.handle(0, START_EXCHANGE);
         match self.events.last() {
             Some(&Event::ExchangeEnded { end, tally, .. }) => (end, tally),
             other => panic!("{other:?}"),
@@ -190,7 +190,7 @@ fn keys_of(storages: &[Storage; 2]) -> BTreeSet<Key> {
     cells.map(|(key, _)| key.clone()).collect()
 }
 
-/// Buckets that differ, and how many keys are in them.
+/// Returns the number of differing buckets and the number of keys in them.
 fn difference(storages: &[Storage; 2], buckets: u32) -> (u64, u64) {
     let whole = RangeSet::from(crate::ring::TokenRange::whole(Default::default()));
     let trees = [0, 1].map(|node: usize| {
@@ -207,70 +207,77 @@ fn difference(storages: &[Storage; 2], buckets: u32) -> (u64, u64) {
     (differing.len() as u64, within as u64)
 }
 
-fn leaves_both_with_all(
-    (cells, exponent): (Vec<Cell>, u32),
+fn check_convergence(
+    (cells, exponent): (Vec<KeyHistory>, u32),
     tamper: fn(Comparison) -> Option<Comparison>,
 ) -> Result<(), TestCaseError> {
     let buckets = 1 << exponent;
     let before = storages(&cells);
-    let (differing, keys_in_them) = difference(&before, buckets);
-    let mut two = Two::new(before.clone(), [buckets; 2]);
-    two.tamper = tamper;
-    let (end, tally) = two.exchange();
+    let (differing, keys_in_differing) = difference(&before, buckets);
+    let mut pair = NodePair::new(before.clone(), [buckets; 2]);
+    pair.tamper = tamper;
+    let (end, tally) = pair.exchange();
     prop_assert_eq!(end, ExchangeEnd::Done);
-    let mut apart = 0;
+    let mut stale_copies = 0;
     for key in keys_of(&before) {
         let [one, other] = [0, 1].map(|node: usize| before[node].get(&key));
-        let mut both = one.clone();
-        both.join(&other);
-        apart += u64::from(one != both) + u64::from(other != both);
+        let mut merged = one.clone();
+        merged.join(&other);
+        stale_copies += u64::from(one != merged) + u64::from(other != merged);
         for node in [0, 1] {
-            prop_assert_eq!(&two.nodes[node].cell(&key).unwrap(), &both, "A3");
+            prop_assert_eq!(
+                &pair.nodes[node].cell(&key).unwrap(),
+                &merged,
+                "replicas did not converge"
+            );
         }
     }
-    prop_assert_eq!(tally.differing, differing, "A2");
-    prop_assert!(tally.keys <= keys_in_them, "A4: {tally:?}");
+    prop_assert_eq!(
+        tally.differing,
+        differing,
+        "wrong number of differing buckets"
+    );
+    prop_assert!(tally.keys <= keys_in_differing, "too many keys: {tally:?}");
     let levels = u64::from(exponent.div_ceil(5) + 1);
-    // A question and its answer a level; of buckets that fit into a message, the keys, and what
-    // the answerer lacks.
+    // Expect one round trip per level, plus one for keys and one for the push if anything differs.
     prop_assert!(
-        two.messages <= 2 * (levels + 2 * differing.min(1)),
-        "A4: {tally:?}"
+        pair.messages <= 2 * (levels + 2 * differing.min(1)),
+        "too many messages: {tally:?}"
     );
     prop_assert!(
         tally.digests <= 1 + u64::from(FAN_OUT) * levels * differing,
-        "A4: {tally:?}"
+        "too many digests: {tally:?}"
     );
     prop_assert!(
-        tally.received + tally.sent <= 2 * apart,
-        "only what differs travels"
+        tally.received + tally.sent <= 2 * stale_copies,
+        "only differing records should be sent"
     );
-    finds_nothing(&mut two)
+    check_in_sync(&mut pair)
 }
 
-fn finds_nothing(two: &mut Two) -> Result<(), TestCaseError> {
-    let (end, tally) = two.exchange();
+fn check_in_sync(pair: &mut NodePair) -> Result<(), TestCaseError> {
+    let (end, tally) = pair.exchange();
     prop_assert_eq!(end, ExchangeEnd::Done);
     prop_assert_eq!(
         (tally.asked, tally.digests, tally.differing),
         (1, 1, 0),
-        "A7"
+        "replicas in sync should compare only their roots"
     );
-    prop_assert_eq!(two.messages, 2);
+    prop_assert_eq!(pair.messages, 2);
     Ok(())
 }
 
 #[test]
-fn an_exchange_leaves_both_with_all_and_the_next_finds_nothing() {
-    let test = "an_exchange_leaves_both_with_all_and_the_next_finds_nothing";
+fn one_exchange_converges_both_replicas() {
+    let test = "one_exchange_converges_both_replicas";
     holds(test, 256, (cells(60), 0_u32..12), |input| {
-        leaves_both_with_all(input, Some)
+        check_convergence(input, Some)
     });
 }
 
 #[test]
-fn an_exchange_that_leaves_something_out_or_says_too_much_is_caught() {
-    let only_takes: fn(Comparison) -> Option<Comparison> = |message| match message {
+fn catches_incomplete_and_wasteful_exchanges() {
+    let only_pulls: fn(Comparison) -> Option<Comparison> = |message| match message {
         Comparison::Cells { number, difference } => {
             let lacking = Vec::new();
             let difference = Difference {
@@ -281,7 +288,7 @@ fn an_exchange_that_leaves_something_out_or_says_too_much_is_caught() {
         }
         other => Some(other),
     };
-    let only_gives: fn(Comparison) -> Option<Comparison> = |message| match message {
+    let only_pushes: fn(Comparison) -> Option<Comparison> = |message| match message {
         Comparison::Cells { number, difference } => {
             let cells = Vec::new();
             let difference = Difference {
@@ -299,7 +306,7 @@ fn an_exchange_that_leaves_something_out_or_says_too_much_is_caught() {
         }
         other => Some(other),
     };
-    let says_all_thrice: fn(Comparison) -> Option<Comparison> = |message| match message {
+    let sends_duplicates: fn(Comparison) -> Option<Comparison> = |message| match message {
         Comparison::Cells {
             number,
             mut difference,
@@ -309,17 +316,17 @@ fn an_exchange_that_leaves_something_out_or_says_too_much_is_caught() {
         }
         other => Some(other),
     };
-    for planted in [only_takes, only_gives, first_bucket_only, says_all_thrice] {
+    for bug in [only_pulls, only_pushes, first_bucket_only, sends_duplicates] {
         assert!(is_broken(256, (cells(60), 0_u32..12), |input| {
-            leaves_both_with_all(input, planted)
+            check_convergence(input, bug)
         }));
     }
 }
 
-/// Keys that only one of the nodes has.
-fn apart(number: u16, on: usize) -> Vec<Cell> {
-    let has = |node| [node == on, false, false];
-    let cell = |key| Cell {
+/// Returns `number` keys that exist only on node `side`.
+fn one_sided_keys(number: u16, side: usize) -> Vec<KeyHistory> {
+    let has = |node| [node == side, false, false];
+    let cell = |key| KeyHistory {
         key,
         has: [has(0), has(1)],
         read: [false; 3],
@@ -328,24 +335,25 @@ fn apart(number: u16, on: usize) -> Vec<Cell> {
 }
 
 #[test]
-fn what_does_not_fit_into_a_message_takes_several() {
-    for on in [0, 1] {
+fn pages_large_differences() {
+    for side in [0, 1] {
         for buckets in [1, 16, 4_096] {
             let keys = 5 * KEYS_MAX as u64 + 7;
-            let mut two = Two::new(storages(&apart(keys as u16, on)), [buckets; 2]);
-            let (end, tally) = two.exchange();
+            let mut pair =
+                NodePair::new(storages(&one_sided_keys(keys as u16, side)), [buckets; 2]);
+            let (end, tally) = pair.exchange();
             assert_eq!(end, ExchangeEnd::Done);
-            let gone = [tally.sent, tally.received];
-            assert_eq!(gone, [keys * (1 - on as u64), keys * on as u64]);
-            assert!(two.cells(0) == two.cells(1));
-            let asked = 6 * (2 - on as u64) + u64::from(buckets / 16) / 64 + 4;
-            assert!(tally.asked <= asked, "{tally:?}");
+            let transferred = [tally.sent, tally.received];
+            assert_eq!(transferred, [keys * (1 - side as u64), keys * side as u64]);
+            assert!(pair.cells(0) == pair.cells(1));
+            let max_requests = 6 * (2 - side as u64) + u64::from(buckets / 16) / 64 + 4;
+            assert!(tally.asked <= max_requests, "{tally:?}");
         }
     }
 }
 
 #[test]
-fn a_message_has_a_limit_of_bytes() {
+fn respects_message_byte_limit() {
     let mut storage = Storage::default();
     for number in 0..20_u8 {
         let mut cell = Siblings::default();
@@ -361,19 +369,19 @@ fn a_message_has_a_limit_of_bytes() {
         [storage.clone(), Storage::default()],
         [Storage::default(), storage],
     ] {
-        let mut two = Two::new(storages, [64; 2]);
-        two.tamper = |message| {
+        let mut pair = NodePair::new(storages, [64; 2]);
+        pair.tamper = |message| {
             let bytes = Message::AntiEntropy(message.clone()).bytes();
             assert!(bytes < BYTES_MAX + (1 << 20) + 1_000);
             Some(message)
         };
-        assert_eq!(two.exchange().0, ExchangeEnd::Done);
-        assert_eq!(two.storage(0).load(), two.storage(1).load());
+        assert_eq!(pair.exchange().0, ExchangeEnd::Done);
+        assert_eq!(pair.storage(0).load(), pair.storage(1).load());
     }
 }
 
 #[test]
-fn a_lost_message_ends_the_exchange_and_the_next_finds_the_rest() {
+fn next_exchange_recovers_from_lost_message() {
     let losses: [fn(Comparison) -> Option<Comparison>; 4] = [
         |message| (!matches!(message, Comparison::Digests { height: 1, .. })).then_some(message),
         |message| (!matches!(message, Comparison::Cells { .. })).then_some(message),
@@ -381,30 +389,30 @@ fn a_lost_message_ends_the_exchange_and_the_next_finds_the_rest() {
         |message| (!matches!(message, Comparison::Pushed { .. })).then_some(message),
     ];
     for loss in losses {
-        let mut two = Two::new(storages(&apart(3, 0)), [64; 2]);
-        two.tamper = loss;
-        two.handle(0, ASKER);
+        let mut pair = NodePair::new(storages(&one_sided_keys(3, 0)), [64; 2]);
+        pair.tamper = loss;
+        pair.handle(0, START_EXCHANGE);
         assert!(matches!(
-            two.events.last(),
+            pair.events.last(),
             Some(Event::ExchangeBegan { .. })
         ));
-        // One at a time.
-        let before = two.messages;
-        two.handle(0, ASKER);
-        assert_eq!(two.messages, before);
-        two.handle(0, Input::Timer(TimerId::Exchange));
+        // A second exchange must not start while the first is pending.
+        let before = pair.messages;
+        pair.handle(0, START_EXCHANGE);
+        assert_eq!(pair.messages, before);
+        pair.handle(0, Input::Timer(TimerId::Exchange));
         let late = ExchangeEnd::Late;
         assert!(
-            matches!(two.events.last(), Some(Event::ExchangeEnded { end, .. }) if *end == late)
+            matches!(pair.events.last(), Some(Event::ExchangeEnded { end, .. }) if *end == late)
         );
-        two.tamper = Some;
-        assert_eq!(two.exchange().0, ExchangeEnd::Done);
-        assert!(two.cells(0) == two.cells(1));
+        pair.tamper = Some;
+        assert_eq!(pair.exchange().0, ExchangeEnd::Done);
+        assert!(pair.cells(0) == pair.cells(1));
     }
 }
 
 #[test]
-fn what_two_nodes_share_is_what_both_hold() {
+fn shared_ranges_equal_intersection_of_held_ranges() {
     for (nodes, zones, n) in [
         (1, 1, 3),
         (2, 1, 3),
@@ -420,8 +428,8 @@ fn what_two_nodes_share_is_what_both_hold() {
             let placement = Placement { ring, sizes };
             for one in (1..=nodes).map(NodeId) {
                 for other in (1..=nodes).map(NodeId) {
-                    let of = |node| held.get(&node).cloned().unwrap_or_default();
-                    let both = of(one).intersection(&of(other));
+                    let held_by = |node| held.get(&node).cloned().unwrap_or_default();
+                    let both = held_by(one).intersection(&held_by(other));
                     assert_eq!(shared::ranges(&placement, one, other), both);
                 }
             }
@@ -429,12 +437,12 @@ fn what_two_nodes_share_is_what_both_hold() {
     }
 }
 
-/// Trees are kept from one exchange to the next: what is stored in between must reach them.
+/// Trees are cached between exchanges, so writes must update them.
 #[test]
-fn what_is_written_between_two_exchanges_is_found() {
-    let mut two = Two::new(storages(&apart(3, 0)), [64; 2]);
-    assert_eq!(two.exchange().0, ExchangeEnd::Done);
-    let stage = two.nodes[0].layout().unwrap().stage();
+fn finds_writes_made_between_exchanges() {
+    let mut pair = NodePair::new(storages(&one_sided_keys(3, 0)), [64; 2]);
+    assert_eq!(pair.exchange().0, ExchangeEnd::Done);
+    let stage = pair.nodes[0].layout().unwrap().stage();
     let request = RequestId::default();
     let key = |number: u8| Key::new(&[number; 3]).unwrap();
     let (context, value) = (VersionVector::default(), Value::new(b"new").unwrap());
@@ -465,23 +473,23 @@ fn what_is_written_between_two_exchanges_is_found() {
         siblings,
         place: None,
     };
-    // A copy that the other node has already is no difference.
+    // The last case delivers a version that both nodes already have.
     for (node, message, differing) in [
         (0, write.clone(), 1),
         (1, write, 1),
         (0, replicate.clone(), 1),
         (1, replicate, 0),
     ] {
-        let from = two.nodes[node].id();
+        let from = pair.nodes[node].id();
         let input = Input::Message { from, message };
         let effects = &mut Vec::new();
         for input in [input, Input::Sync] {
-            two.nodes[node].handle(Instant::ZERO, &mut || 0, input, effects);
+            pair.nodes[node].handle(Instant::ZERO, &mut || 0, input, effects);
         }
-        let (end, tally) = two.exchange();
+        let (end, tally) = pair.exchange();
         assert_eq!((end, tally.differing), (ExchangeEnd::Done, differing));
-        assert!(two.cells(0) == two.cells(1));
-        finds_nothing(&mut two).unwrap();
+        assert!(pair.cells(0) == pair.cells(1));
+        check_in_sync(&mut pair).unwrap();
     }
-    assert_eq!(two.cells(0).len(), 5);
+    assert_eq!(pair.cells(0).len(), 5);
 }

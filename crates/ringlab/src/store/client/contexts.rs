@@ -1,76 +1,67 @@
-//! What a client has read of each key: its writes carry it, and its next answers are held against it.
+//! The client's cache of causal contexts, used for writes and for detecting stale reads.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use super::Client;
-use crate::sorted::LongMap;
 use crate::store::model::pair::Key;
 use crate::store::model::version::{ClusterId, ContextError, Dot, Siblings, VersionVector};
 use crate::store::protocol::message::Answer;
 
-/// Keys whose context a client keeps; the oldest is forgotten, and read again when needed.
+/// Maximum number of cached contexts. The least recently used is evicted and re-read on demand.
 pub const CONTEXTS_MAX: usize = 4_096;
-/// Uses that it remembers, to know which key that is.
+/// Maximum length of the queue that tracks recency.
 const USES_MAX: usize = 4 * CONTEXTS_MAX;
 
-/// What it knows of the keys that it used last.
+/// An LRU cache of causal contexts by key.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Contexts {
-    by_key: LongMap<Key, Known>,
-    /// Each use of a key, the last one last: of one that was used again the earlier ones say nothing.
+    by_key: BTreeMap<Key, CachedContext>,
+    /// Uses of keys, oldest first. An entry is obsolete if its key has a later tick.
     uses: VecDeque<(u64, Key)>,
-    used: u64,
+    tick: u64,
 }
 
 #[derive(Clone, Debug)]
-struct Known {
-    /// What it read last, and not what it read before: an answer that lacks a write, which is in no value
-    /// made of it, must not have it replaced.
-    read: VersionVector,
-    /// The last versions that it wrote or was shown: an answer without them is behind.
+struct CachedContext {
+    /// The context of the latest answer only. If that answer missed a version, a value derived from
+    /// it must not supersede that version.
+    context: VersionVector,
+    /// The newest versions that the client wrote or read. An answer without them is stale.
     versions: Vec<Dot>,
-    /// Whether these are deletions, which are forgotten one day.
-    is_gone: bool,
-    used: u64,
+    /// Whether `versions` are all tombstones, which the cluster eventually purges.
+    is_deleted: bool,
+    tick: u64,
 }
 
 impl Client {
-    /// What it has read of a key, for an end user to carry to another client of the cluster. O(actors).
-    ///
-    /// ```
-    /// use ringlab::store::client::Client;
-    /// use ringlab::store::model::pair::Key;
-    /// use ringlab::store::model::version::{ClusterId, ContextError};
-    /// let (key, ours, theirs) = (Key::new(b"cart")?, ClusterId(7), ClusterId(8));
-    /// let (one, mut other) = (Client::default(), Client::default());
-    /// let context = one.context(&key, ours);
-    /// assert_eq!(other.take_context(key.clone(), &context, ours), Ok(()));
-    /// let error = ContextError::OtherCluster { theirs: ours, ours: theirs };
-    /// assert_eq!(other.take_context(key, &context, theirs), Err(error));
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
-    #[must_use]
-    pub fn context(&self, key: &Key, cluster: ClusterId) -> Vec<u8> {
-        let nothing = VersionVector::default();
-        self.contexts.of(key).unwrap_or(&nothing).encode(cluster)
-    }
-
-    /// Takes what another client of the cluster has read of a key for read: its next write replaces that, and
-    /// nothing where the other one had read nothing. O(actors).
-    ///
-    /// # Errors
-    ///
-    /// [`ContextError`] for what no client of this cluster gave out. Nothing has changed then.
+    /// Exports the causal context of `key` for another client of the same cluster. O(actors).
     ///
     /// ```
     /// use ringlab::store::client::Client;
     /// use ringlab::store::model::pair::Key;
     /// use ringlab::store::model::version::{ClusterId, ContextError};
     /// let (key, cluster) = (Key::new(b"cart")?, ClusterId(7));
-    /// let refused = Client::default().take_context(key, b"tea", cluster);
-    /// assert_eq!(refused, Err(ContextError::Corrupt));
+    /// let (reader, mut writer) = (Client::default(), Client::default());
+    /// let context = reader.context(&key, cluster);
+    /// assert_eq!(writer.take_context(key.clone(), &context, cluster), Ok(()));
+    ///
+    /// let foreign = writer.take_context(key, &context, ClusterId(8));
+    /// assert!(matches!(foreign, Err(ContextError::OtherCluster { .. })));
     /// # Ok::<(), ringlab::keyspace::KeyError>(())
     /// ```
+    #[must_use]
+    pub fn context(&self, key: &Key, cluster: ClusterId) -> Vec<u8> {
+        let empty = VersionVector::default();
+        self.contexts.of(key).unwrap_or(&empty).encode(cluster)
+    }
+
+    /// Imports a context exported by [`Client::context`]. The next write to `key` supersedes
+    /// exactly the versions that the exporter had read, which may be none. O(actors).
+    ///
+    /// # Errors
+    ///
+    /// Returns [`ContextError`] if the context is corrupt or belongs to another cluster. The client
+    /// is then unchanged.
     pub fn take_context(
         &mut self,
         key: Key,
@@ -79,32 +70,17 @@ impl Client {
     ) -> Result<(), ContextError> {
         let context = VersionVector::decode(context, cluster)?;
         let versions = context.dots().collect();
-        self.contexts.keep(key, context, (versions, false));
+        self.contexts.insert(key, context, versions, false);
         Ok(())
     }
 
-    /// Whether an answer lacks something that this client has written or read of the key.
-    ///
-    /// ```
-    /// use ringlab::store::client::Client;
-    /// use ringlab::store::protocol::message::Answer;
-    /// use ringlab::store::model::pair::Key;
-    /// use ringlab::store::model::version::Siblings;
-    /// let siblings = Siblings::default();
-    /// let nothing = Answer { siblings, replicas: Vec::new(), fallbacks: Vec::new() };
-    /// assert!(!Client::default().is_ahead_of(&Key::new(b"cart")?, &nothing));
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Returns whether `answer` is stale: it misses a version that this client has written or read.
     #[must_use]
     pub fn is_ahead_of(&self, key: &Key, answer: &Answer) -> bool {
-        self.contexts.are_ahead_of(key, &answer.siblings)
+        self.contexts.is_stale(key, &answer.siblings)
     }
 
-    /// Keys whose context it keeps.
-    ///
-    /// ```
-    /// assert_eq!(ringlab::store::client::Client::default().contexts(), 0);
-    /// ```
+    /// Returns the number of cached contexts.
     #[must_use]
     pub fn contexts(&self) -> usize {
         self.contexts.by_key.len()
@@ -113,33 +89,34 @@ impl Client {
 
 impl Contexts {
     pub(super) fn of(&self, key: &Key) -> Option<&VersionVector> {
-        self.by_key.get(key).map(|known| &known.read)
+        self.by_key.get(key).map(|cached| &cached.context)
     }
 
-    fn are_ahead_of(&self, key: &Key, siblings: &Siblings) -> bool {
-        self.by_key.get(key).is_some_and(|known| {
-            let is_forgotten = known.is_gone && siblings.is_empty();
-            let lacks = |&dot: &Dot| !siblings.knows(dot);
-            !is_forgotten && known.versions.iter().any(lacks)
+    fn is_stale(&self, key: &Key, siblings: &Siblings) -> bool {
+        self.by_key.get(key).is_some_and(|cached| {
+            let is_purged = cached.is_deleted && siblings.is_empty();
+            let is_missing = |&dot: &Dot| !siblings.knows(dot);
+            !is_purged && cached.versions.iter().any(is_missing)
         })
     }
 
-    /// An answer that is taken, though it may lack what is known.
+    /// Caches the context of an accepted read, even a stale one.
     pub(super) fn was_shown(&mut self, key: Key, siblings: &Siblings) {
-        let known = match self.by_key.get(&key) {
-            Some(known) if self.are_ahead_of(&key, siblings) => {
-                (known.versions.clone(), known.is_gone)
+        let (versions, is_deleted) = match self.by_key.get(&key) {
+            Some(cached) if self.is_stale(&key, siblings) => {
+                (cached.versions.clone(), cached.is_deleted)
             }
             _ => versions_of(siblings),
         };
-        self.keep(key, siblings.context(), known);
+        self.insert(key, siblings.context(), versions, is_deleted);
     }
 
-    /// What a write leaves to carry on: nothing when another writer's version stands beside it,
-    /// which this client has not read and must not replace unseen.
+    /// Caches the context of a successful write. If the result has siblings, drops the context
+    /// instead, so that the next write does not supersede versions it has not read.
     pub(super) fn wrote(&mut self, key: Key, siblings: &Siblings) {
         if siblings.versions().len() == 1 {
-            self.keep(key, siblings.context(), versions_of(siblings));
+            let (versions, is_deleted) = versions_of(siblings);
+            self.insert(key, siblings.context(), versions, is_deleted);
         } else {
             self.forget(&key);
         }
@@ -149,31 +126,31 @@ impl Contexts {
         self.by_key.remove(key);
     }
 
-    fn keep(&mut self, key: Key, read: VersionVector, (versions, is_gone): (Vec<Dot>, bool)) {
-        self.used += 1;
-        let known = Known {
-            read,
+    fn insert(&mut self, key: Key, context: VersionVector, versions: Vec<Dot>, is_deleted: bool) {
+        self.tick += 1;
+        let cached = CachedContext {
+            context,
             versions,
-            is_gone,
-            used: self.used,
+            is_deleted,
+            tick: self.tick,
         };
-        self.uses.push_back((self.used, key.clone()));
-        self.by_key.insert(key, known);
+        self.uses.push_back((self.tick, key.clone()));
+        self.by_key.insert(key, cached);
         while (self.by_key.len() > CONTEXTS_MAX || self.uses.len() > USES_MAX)
-            && let Some((used, key)) = self.uses.pop_front()
+            && let Some((tick, key)) = self.uses.pop_front()
         {
-            let known = self.by_key.get(&key);
-            let is_last = known.is_some_and(|known| known.used == used);
-            if is_last && self.by_key.len() > CONTEXTS_MAX {
+            let cached = self.by_key.get(&key);
+            let is_latest_use = cached.is_some_and(|cached| cached.tick == tick);
+            if is_latest_use && self.by_key.len() > CONTEXTS_MAX {
                 self.by_key.remove(&key);
-            } else if is_last {
-                self.uses.push_back((used, key));
+            } else if is_latest_use {
+                self.uses.push_back((tick, key));
             }
         }
     }
 }
 
-/// The versions of a cell, and whether they are deletions.
+/// Returns the dots of `siblings` and whether they are all tombstones.
 fn versions_of(siblings: &Siblings) -> (Vec<Dot>, bool) {
     let versions = siblings.versions().iter().map(|version| version.dot);
     (versions.collect(), siblings.values().next().is_none())

@@ -1,66 +1,65 @@
-//! How often and when a client asks again: after a wait that grows and is never quite the same, and
-//! no more often than a small part of what it asks at all, so that a cluster in trouble is not
-//! asked the more for it.
+//! The client's retry policy: exponential backoff with jitter, and a budget that limits retries to
+//! a fraction of all requests so that they cannot overwhelm a struggling cluster.
 
 use std::time::Duration;
 
 use crate::store::protocol::message::Random;
 use crate::time::doubled;
 
-/// Retries that a client may have saved up.
+/// Maximum number of retries that the budget can accumulate.
 pub const RETRIES_SAVED_MAX: u32 = 10;
-/// Wishes that earn one retry.
+/// Number of requests that add one retry to the budget.
 pub const WISHES_PER_RETRY: u32 = 10;
-/// Doublings of the wait.
+/// Maximum number of times the backoff doubles.
 const DOUBLINGS_MAX: u32 = 6;
 
-/// Whether and when a client asks again.
+/// A retry policy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Retries {
-    /// How often one wish is asked again at most; 0: never.
+    /// Maximum number of retries per request. Zero disables retries.
     pub per_wish_max: u32,
-    /// The wait before the first time, doubled for each further one; half of it to all of it, by
-    /// chance, so that many clients do not come back at once.
+    /// The initial backoff, doubled for each further retry. The actual delay is a random 50% to
+    /// 100% of it, so that clients do not retry in lockstep.
     pub after: Duration,
 }
 
 impl Retries {
-    /// Every outcome goes to the end user.
+    /// Never retries.
     pub const NONE: Self = Self {
         per_wish_max: 0,
         after: Duration::ZERO,
     };
-    /// A few round trips, then longer.
+    /// Retries up to four times, with an initial backoff of a few round trips.
     pub const USUAL: Self = Self {
         per_wish_max: 4,
         after: Duration::from_millis(50),
     };
 
-    /// How long to wait before the retry of this number, from 0.
+    /// Returns the delay before retry number `retry`, counted from 0.
     pub(super) fn wait(&self, retry: u32, rng: &mut dyn Random) -> Duration {
-        let whole = doubled(self.after, retry.min(DOUBLINGS_MAX)).as_micros() as u64;
-        let late = rng.next_u64() % (whole / 2 + 1);
-        Duration::from_micros(whole - whole / 2 + late)
+        let max_delay = doubled(self.after, retry.min(DOUBLINGS_MAX)).as_micros() as u64;
+        let jitter = rng.next_u64() % (max_delay / 2 + 1);
+        Duration::from_micros(max_delay - max_delay / 2 + jitter)
     }
 }
 
-/// The retries that a client has saved up, counted in wishes.
+/// A token bucket for retries. Each request adds a credit, and a retry costs [`WISHES_PER_RETRY`].
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Budget {
-    wishes: u32,
+    credits: u32,
 }
 
 impl Budget {
-    /// A wish earns a part of a retry.
+    /// Adds the credit for one request.
     pub(super) fn earn(&mut self) {
-        self.wishes = (self.wishes + 1).min(RETRIES_SAVED_MAX * WISHES_PER_RETRY);
+        self.credits = (self.credits + 1).min(RETRIES_SAVED_MAX * WISHES_PER_RETRY);
     }
 
-    /// Takes a retry, if there is one.
+    /// Pays for one retry. Returns `false` if the budget is exhausted.
     pub(super) const fn spend(&mut self) -> bool {
-        match self.wishes.checked_sub(WISHES_PER_RETRY) {
-            Some(left) => {
-                self.wishes = left;
+        match self.credits.checked_sub(WISHES_PER_RETRY) {
+            Some(remaining) => {
+                self.credits = remaining;
                 true
             }
             None => false,
@@ -71,7 +70,7 @@ impl Budget {
 impl Default for Budget {
     fn default() -> Self {
         Self {
-            wishes: RETRIES_SAVED_MAX * WISHES_PER_RETRY,
+            credits: RETRIES_SAVED_MAX * WISHES_PER_RETRY,
         }
     }
 }

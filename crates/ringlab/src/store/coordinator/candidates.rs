@@ -1,9 +1,7 @@
-//! Whom a request may turn to when not all is well: who names a version, and who stands in for
-//! replicas that do not answer. It knows no request.
+//! Selects the dot issuers and fallbacks for a request, taking peer health into account.
 
 use crate::ring::hash::Token;
 use crate::ring::{NodeId, REPLICAS_MAX};
-use crate::sorted::sort_by_key;
 use crate::store::model::health::Health;
 use crate::store::model::pair::Key;
 use crate::store::model::quorum::{Quorum, State};
@@ -11,13 +9,13 @@ use crate::store::protocol::layout::Layout;
 
 use super::View;
 
-/// Nodes clockwise of a key that a request may turn to, beside as many as there can be replicas.
+/// Number of fallback candidates considered beyond the maximum replica count.
 pub const FALLBACKS_MAX: usize = 8;
-/// Ranges that are looked at for them: next to a node of a hundred times the weight of another
-/// there are many of its own.
+/// Maximum number of ranges scanned for fallbacks. It is generous because a node with a hundred
+/// times its neighbours' weight owns long runs of ranges.
 const FALLBACK_STEPS_MAX: usize = 1_024;
 
-/// Whether there cannot be enough replies when nodes that are down give none.
+/// Returns whether the quorum cannot be reached without nodes that are marked down.
 pub(super) fn is_hopeless(quorum: &Quorum, view: View<'_>) -> bool {
     let is_down = |&node: &NodeId| (view.health)(node) == Health::Down;
     let down: Vec<NodeId> = quorum.voters().filter(is_down).collect();
@@ -31,30 +29,37 @@ pub(super) fn is_hopeless(quorum: &Quorum, view: View<'_>) -> bool {
     quorum.state() == State::Impossible
 }
 
-/// Who may name a version, and in whose place, in order: owners by the ring that is read, by their `rank`,
-/// and of equal ones those that are up before those of whom it is not sure; where quorums are sloppy
-/// and all owners are down, fallbacks. New owners in a change lack what was not copied yet, and
-/// must not name.
+/// Returns the nodes that may assign a write's dot, best first, each with the replica it stands in
+/// for if it is a fallback.
+///
+/// Candidates are the owners in the ring used for reads, ordered by `rank` and then by health. New
+/// owners are excluded during a change because their data is incomplete. Fallbacks are used only if
+/// the quorum is sloppy and all owners are down.
 pub(super) fn namers<K: Ord>(
     quorum: &Quorum,
     view: View<'_>,
-    (key, is_sloppy): (&Key, bool),
+    key: &Key,
+    is_sloppy: bool,
     rank: impl Fn(NodeId) -> K,
 ) -> Vec<(NodeId, Option<NodeId>)> {
     let owners: Vec<NodeId> = quorum.first_list().collect();
-    let mut able = owners.clone();
-    able.retain(|&node| (view.health)(node) != Health::Down);
-    sort_by_key(&mut able, |&node| (rank(node), (view.health)(node)));
-    let (true, true, Some(&place)) = (able.is_empty(), is_sloppy, owners.first()) else {
-        // A belief may be wrong: where all are said to be down, they are asked.
-        let all = if able.is_empty() { &owners } else { &able };
+    let mut available = owners.clone();
+    available.retain(|&node| (view.health)(node) != Health::Down);
+    available.sort_by_key(|&node| (rank(node), (view.health)(node)));
+    let (true, true, Some(&intended)) = (available.is_empty(), is_sloppy, owners.first()) else {
+        // The failure detector can be wrong, so try the owners even if all are marked down.
+        let all = if available.is_empty() {
+            &owners
+        } else {
+            &available
+        };
         return all.iter().map(|&node| (node, None)).collect();
     };
     let fallbacks = fallbacks_up(view, key).filter(|&node| !quorum.has_voter(node));
-    fallbacks.map(|node| (node, Some(place))).collect()
+    fallbacks.map(|node| (node, Some(intended))).collect()
 }
 
-/// The nodes of [`fallbacks`] that are not known to be down.
+/// Returns the [`fallbacks`] that are not marked down.
 pub(super) fn fallbacks_up<'a>(
     view: View<'a>,
     key: &Key,
@@ -64,15 +69,15 @@ pub(super) fn fallbacks_up<'a>(
     nodes.into_iter().filter(move |node| !is_down(node))
 }
 
-/// The nodes clockwise of a key, its replicas among them: as many as a list can have and
-/// [`FALLBACKS_MAX`] more. What a lost node kept, nobody might hand over.
+/// Returns up to [`REPLICAS_MAX`] + [`FALLBACKS_MAX`] distinct nodes clockwise from `key`,
+/// including its replicas. Skips nodes declared lost, whose hints might never be delivered.
 pub(crate) fn fallbacks(layout: &Layout, key: &Key) -> Vec<NodeId> {
     let ring = layout.reads();
-    let wanted = (REPLICAS_MAX + FALLBACKS_MAX).min(ring.storage_nodes());
-    let mut nodes = Vec::with_capacity(wanted);
+    let limit = (REPLICAS_MAX + FALLBACKS_MAX).min(ring.storage_nodes());
+    let mut nodes = Vec::with_capacity(limit);
     let mut token = key.token();
     for _ in 0..FALLBACK_STEPS_MAX {
-        let Some((range, owner)) = ring.range_at(token).filter(|_| nodes.len() < wanted) else {
+        let Some((range, owner)) = ring.range_at(token).filter(|_| nodes.len() < limit) else {
             break;
         };
         if !nodes.contains(&owner) && !layout.has_lost(owner) {

@@ -1,5 +1,8 @@
-//! A read in flight: it asks all N replicas and answers what R of them know together. Replicas that
-//! it finds behind are told what they lack: after the answer, or before it.
+//! The state of an in-flight read.
+//!
+//! The coordinator queries the N replicas and responds with the merged versions from R of them. A
+//! hedged read starts with only the R fastest. Stale replicas are repaired after the response or,
+//! with [`ReadRepair::Blocking`], before it.
 
 use crate::ring::NodeId;
 use crate::store::model::pair::Key;
@@ -17,14 +20,14 @@ pub(super) struct Get {
     key: Key,
     quorum: Quorum,
     repair: ReadRepair,
-    /// Replicas that are not asked, as long as the others answer in time.
+    /// Replicas that a hedged read contacts only if the others are slow or decline.
     held_back: Vec<NodeId>,
-    /// What each node said.
-    cells: Vec<(NodeId, Siblings)>,
-    /// All of it together.
-    joined: Siblings,
-    /// Where repair comes first: what will be answered, and how many know it.
-    repairing: Option<(Answer, Quorum)>,
+    /// The versions returned by each node.
+    replies: Vec<(NodeId, Siblings)>,
+    /// The merge of all replies.
+    merged: Siblings,
+    /// During blocking read repair, the pending answer and the quorum of nodes that have stored it.
+    blocking_repair: Option<(Answer, Quorum)>,
 }
 
 impl Get {
@@ -32,7 +35,9 @@ impl Get {
         request: RequestId,
         stage: Stage,
         key: Key,
-        (quorum, repair, held_back): (Quorum, ReadRepair, Vec<NodeId>),
+        quorum: Quorum,
+        repair: ReadRepair,
+        held_back: Vec<NodeId>,
         out: &mut Outbox<'_>,
     ) -> Self {
         let get = Self {
@@ -40,16 +45,16 @@ impl Get {
             quorum,
             repair,
             held_back,
-            cells: Vec::new(),
-            joined: Siblings::default(),
-            repairing: None,
+            replies: Vec::new(),
+            merged: Siblings::default(),
+            blocking_repair: None,
         };
         let is_asked = |node: &NodeId| !get.held_back.contains(node);
-        get.ask(request, stage, get.quorum.voters().filter(is_asked), out);
+        get.send_reads(request, stage, get.quorum.voters().filter(is_asked), out);
         get
     }
 
-    /// Asks those that were held back.
+    /// Contacts the held-back replicas. Returns whether there were any.
     pub(super) fn ask_held_back(
         &mut self,
         request: RequestId,
@@ -60,23 +65,23 @@ impl Get {
         let any = !replicas.is_empty();
         if any {
             out.observe(Event::Hedged { request });
-            self.ask(request, stage, replicas.into_iter(), out);
+            self.send_reads(request, stage, replicas.into_iter(), out);
         }
         any
     }
 
-    /// Whether it has not asked all replicas.
+    /// Returns whether any replicas are still held back.
     pub(super) const fn holds_back(&self) -> bool {
         !self.held_back.is_empty()
     }
 
-    /// Whether everyone who was asked has replied.
+    /// Returns whether every contacted node has replied.
     pub(super) fn is_complete(&self) -> bool {
-        let mut silent = self.quorum.silent();
-        silent.all(|node| self.held_back.contains(&node))
+        let mut pending = self.quorum.silent();
+        pending.all(|node| self.held_back.contains(&node))
     }
 
-    fn ask(
+    fn send_reads(
         &self,
         request: RequestId,
         stage: Stage,
@@ -89,34 +94,39 @@ impl Get {
             needed: self.quorum.needed(),
         });
         for node in replicas {
-            out.send(node, self.question(request, stage, None));
+            out.send(node, self.read_message(request, stage, None));
         }
     }
 
-    /// Asks a fallback in the place of a replica that does not answer.
+    /// Queries a fallback on behalf of an unresponsive replica.
     pub(super) fn ask_fallback(
         &mut self,
         request: RequestId,
         stage: Stage,
-        Fallback { node, place }: Fallback,
+        Fallback {
+            node,
+            place: intended,
+        }: Fallback,
         out: &mut Outbox<'_>,
     ) {
-        if self.quorum.stand_in(place, node) {
-            out.send(node, self.question(request, stage, Some(place)));
+        if self.quorum.stand_in(intended, node) {
+            out.send(node, self.read_message(request, stage, Some(intended)));
         }
     }
 
+    /// Handles a reply and returns whether it counted as a vote in the read quorum.
     pub(super) fn add(
         &mut self,
         request: RequestId,
         stage: Stage,
-        (from, reply): (NodeId, Reply),
+        from: NodeId,
+        reply: Reply,
         out: &mut Outbox<'_>,
     ) -> bool {
-        let cell = match reply {
-            Reply::Cell(cell) => Some(cell),
+        let siblings = match reply {
+            Reply::Cell(siblings) => Some(siblings),
             Reply::Stored => {
-                self.repaired(from);
+                self.handle_repair_ack(from);
                 return false;
             }
             Reply::Declined | Reply::Refused(_) => {
@@ -124,29 +134,31 @@ impl Get {
                 None
             }
         };
-        if let (None, Some((_, knowing))) = (&cell, &mut self.repairing) {
-            knowing.vote(from, false);
+        if let (None, Some((_, repair_quorum))) = (&siblings, &mut self.blocking_repair) {
+            repair_quorum.vote(from, false);
         }
-        if !self.quorum.vote(from, cell.is_some()) {
+        if !self.quorum.vote(from, siblings.is_some()) {
             return false;
         }
-        if let Some(cell) = cell {
-            self.joined.join(&cell);
-            self.cells.push((from, cell));
-            if self.repairing.is_some() {
+        if let Some(siblings) = siblings {
+            self.merged.join(&siblings);
+            self.replies.push((from, siblings));
+            if self.blocking_repair.is_some() {
                 self.repair_one(request, stage, from, out);
             }
         }
-        let repairs_first = self.repair == ReadRepair::Blocking && self.repairing.is_none();
-        if repairs_first && self.quorum.state() == State::Reached {
-            self.repair_first(request, stage, out);
+        let needs_blocking_repair =
+            self.repair == ReadRepair::Blocking && self.blocking_repair.is_none();
+        if needs_blocking_repair && self.quorum.state() == State::Reached {
+            self.start_blocking_repair(request, stage, out);
         }
         true
     }
 
-    /// Decides when to answer: the replies; or, where repair comes first, who knows the answer.
+    /// Returns the quorum that gates the response: the repair quorum during blocking read repair,
+    /// otherwise the read quorum.
     pub(super) fn deciding(&self) -> &Quorum {
-        match &self.repairing {
+        match &self.blocking_repair {
             Some((_, quorum)) => quorum,
             None => &self.quorum,
         }
@@ -161,31 +173,31 @@ impl Get {
     }
 
     pub(super) fn answer(&self) -> Answer {
-        match &self.repairing {
+        match &self.blocking_repair {
             Some((answer, _)) => answer.clone(),
-            None => self.found(),
+            None => self.merged_answer(),
         }
     }
 
-    /// Replicas that do not know all that the others know, or did not say.
+    /// Returns the contacted replicas that replied with stale data or not at all.
     pub(super) fn behind(&self) -> Vec<NodeId> {
-        let own_place = self.quorum.own_places();
-        own_place
+        let replicas = self.quorum.own_places();
+        replicas
             .filter(|node| !self.held_back.contains(node))
-            .filter(|&node| self.cell_of(node) != Some(&self.joined))
+            .filter(|&node| self.reply_from(node) != Some(&self.merged))
             .collect()
     }
 
-    /// After the answer: tells replicas that are behind what they lack, if they said anything.
+    /// Sends a background read repair to each stale replica that replied.
     pub(super) fn repair(
         &self,
         request: RequestId,
         stage: Stage,
-        behind: Vec<NodeId>,
+        stale: Vec<NodeId>,
         out: &mut Outbox<'_>,
     ) {
-        let mut replicas = behind;
-        replicas.retain(|&node| self.cell_of(node).is_some());
+        let mut replicas = stale;
+        replicas.retain(|&node| self.reply_from(node).is_some());
         if replicas.is_empty() {
             return;
         }
@@ -193,25 +205,26 @@ impl Get {
             let repair = Message::Repair {
                 stage,
                 key: self.key.clone(),
-                siblings: self.joined.clone(),
+                siblings: self.merged.clone(),
             };
             out.send(node, repair);
         }
         out.observe(Event::Repaired { request, replicas });
     }
 
-    /// A node has stored the answer.
-    fn repaired(&mut self, from: NodeId) {
-        let Some((answer, knowing)) = &mut self.repairing else {
+    /// Records that a node has stored a blocking repair.
+    fn handle_repair_ack(&mut self, from: NodeId) {
+        let Some((answer, repair_quorum)) = &mut self.blocking_repair else {
             return;
         };
-        knowing.vote(from, true);
-        if let Some((_, cell)) = self.cells.iter_mut().find(|known| known.0 == from) {
-            cell.join(&answer.siblings);
+        repair_quorum.vote(from, true);
+        if let Some((_, siblings)) = self.replies.iter_mut().find(|entry| entry.0 == from) {
+            siblings.join(&answer.siblings);
         }
     }
 
-    /// Counts a node that knows the answer, and sends it to one that does not; whether it did.
+    /// Counts `node` towards the repair quorum if it is up to date, and otherwise sends it the
+    /// answer. Returns whether a repair was sent.
     fn repair_one(
         &mut self,
         request: RequestId,
@@ -220,15 +233,17 @@ impl Get {
         out: &mut Outbox<'_>,
     ) -> bool {
         let fallbacks = self.quorum.fallbacks_for_it();
-        let place = fallbacks.filter(|fallback| fallback.node == node).last();
-        let cell = self.cells.iter().find(|known| known.0 == node);
-        let (Some((answer, knowing)), Some((_, cell))) = (&mut self.repairing, cell) else {
+        let stand_in = fallbacks.filter(|fallback| fallback.node == node).last();
+        let siblings = self.replies.iter().find(|entry| entry.0 == node);
+        let (Some((answer, repair_quorum)), Some((_, siblings))) =
+            (&mut self.blocking_repair, siblings)
+        else {
             return false;
         };
-        let mut joined = cell.clone();
-        joined.join(&answer.siblings);
-        if joined == *cell {
-            knowing.vote(node, true);
+        let mut merged = siblings.clone();
+        merged.join(&answer.siblings);
+        if merged == *siblings {
+            repair_quorum.vote(node, true);
             return false;
         }
         let replicate = Message::Replicate {
@@ -236,16 +251,16 @@ impl Get {
             stage,
             key: self.key.clone(),
             siblings: answer.siblings.clone(),
-            place: place.map(|fallback| fallback.place),
+            place: stand_in.map(|fallback| fallback.place),
         };
         out.send(node, replicate);
         true
     }
 
-    /// Before the answer: sends it to those who replied and do not know it, and counts who does.
-    fn repair_first(&mut self, request: RequestId, stage: Stage, out: &mut Outbox<'_>) {
-        self.repairing = Some((self.found(), self.quorum.unanswered()));
-        let replied: Vec<NodeId> = self.cells.iter().map(|(node, _)| *node).collect();
+    /// Fixes the answer and repairs the nodes that have replied so far.
+    fn start_blocking_repair(&mut self, request: RequestId, stage: Stage, out: &mut Outbox<'_>) {
+        self.blocking_repair = Some((self.merged_answer(), self.quorum.unanswered()));
+        let replied: Vec<NodeId> = self.replies.iter().map(|(node, _)| *node).collect();
         let replicas: Vec<NodeId> = replied
             .into_iter()
             .filter(|&node| self.repair_one(request, stage, node, out))
@@ -255,25 +270,27 @@ impl Get {
         }
     }
 
-    fn found(&self) -> Answer {
+    fn merged_answer(&self) -> Answer {
         Answer {
-            siblings: self.joined.clone(),
+            siblings: self.merged.clone(),
             replicas: self.quorum.for_it().collect(),
             fallbacks: self.quorum.fallbacks_for_it().collect(),
         }
     }
 
-    fn question(&self, request: RequestId, stage: Stage, place: Option<NodeId>) -> Message {
+    fn read_message(&self, request: RequestId, stage: Stage, intended: Option<NodeId>) -> Message {
         Message::Read {
             request,
             stage,
             key: self.key.clone(),
-            place,
+            place: intended,
         }
     }
 
-    fn cell_of(&self, node: NodeId) -> Option<&Siblings> {
-        let mut cells = self.cells.iter();
-        cells.find(|known| known.0 == node).map(|(_, cell)| cell)
+    fn reply_from(&self, node: NodeId) -> Option<&Siblings> {
+        let mut replies = self.replies.iter();
+        replies
+            .find(|entry| entry.0 == node)
+            .map(|(_, siblings)| siblings)
     }
 }

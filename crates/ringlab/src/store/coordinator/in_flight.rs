@@ -1,4 +1,4 @@
-//! A request in flight, whatever it is: what both kinds are asked alike, and how they are answered.
+//! The state and logic shared by in-flight reads and writes.
 
 use crate::ring::NodeId;
 use crate::store::model::pair::Key;
@@ -11,9 +11,9 @@ use crate::store::protocol::outbox::Outbox;
 use crate::time::Instant;
 
 use super::candidates::fallbacks_up;
+use super::config::Terms;
 use super::get::Get;
 use super::put::Put;
-use super::terms::Terms;
 use super::{Reply, View};
 
 #[derive(Clone, Debug)]
@@ -22,7 +22,7 @@ pub(super) struct InFlight {
     pub(super) terms: Terms,
     pub(super) began: Instant,
     pub(super) answered: bool,
-    /// Fallbacks may be asked.
+    /// Whether fallbacks may still be contacted.
     pub(super) is_sloppy: bool,
     pub(super) request: Request,
 }
@@ -35,12 +35,12 @@ pub(super) enum Request {
 }
 
 impl InFlight {
-    /// Answers when the count is decided; whether nobody is left to reply then.
+    /// Responds to the client if the quorum is decided. Returns whether the request is finished.
     pub(super) fn progress(&mut self, id: RequestId, out: &mut Outbox<'_>) -> bool {
         match self.request.state() {
             State::Pending => {}
             State::Reached => self.answer_reached(id, out),
-            // Fallbacks may still be asked.
+            // Fallbacks may still complete the quorum.
             State::Impossible if self.is_sloppy => {}
             State::Impossible => self.answer_unreachable(id, out),
         }
@@ -53,39 +53,44 @@ impl InFlight {
         }
         out.observe(Event::QuorumReached { request: id });
         let outcome = match &self.request {
-            Request::Get(get) => Outcome::Values(self.merged(id, get.answer(), out)),
+            Request::Get(get) => Outcome::Values(self.apply_merge_policy(id, get.answer(), out)),
             Request::Put(put) => Outcome::Stored(put.answer()),
         };
         self.answer(id, outcome, out);
     }
 
-    /// What of an answer's versions the client is shown. Its context has the others all the same: what
-    /// it writes next will replace them.
-    fn merged(&self, id: RequestId, mut answer: Answer, out: &mut Outbox<'_>) -> Answer {
+    /// Keeps only the winning version under last-writer-wins. The context still covers the hidden
+    /// versions, so the client's next write supersedes them.
+    fn apply_merge_policy(
+        &self,
+        id: RequestId,
+        mut answer: Answer,
+        out: &mut Outbox<'_>,
+    ) -> Answer {
         if self.terms.merge == Merge::LastWriterWins {
-            let shown = answer.siblings.last_alone();
+            let winner = answer.siblings.last_alone();
             let all = answer.siblings.versions().iter().map(|version| version.dot);
-            let is_shown = |dot: Dot| shown.versions().iter().any(|version| version.dot == dot);
-            let versions: Vec<Dot> = all.filter(|&dot| !is_shown(dot)).collect();
+            let is_winner = |dot: Dot| winner.versions().iter().any(|version| version.dot == dot);
+            let versions: Vec<Dot> = all.filter(|&dot| !is_winner(dot)).collect();
             if !versions.is_empty() {
                 out.observe(Event::Dropped {
                     request: id,
                     versions,
                 });
             }
-            answer.siblings = shown;
+            answer.siblings = winner;
         }
         answer
     }
 
-    /// Replicas have just been asked: they have so long to answer before fallbacks are.
+    /// Restarts the fallback timeout of a sloppy request. Call after contacting replicas.
     pub(super) fn be_patient(&self, id: RequestId, out: &mut Outbox<'_>) {
         if self.is_sloppy {
             out.set_timer(TimerId::Patience(id), out.now + self.terms.patience);
         }
     }
 
-    /// Asks the replicas that a read has not asked yet; whether there were any.
+    /// Sends a hedged read to its remaining replicas. Returns whether there were any.
     pub(super) fn ask_held_back(&mut self, id: RequestId, out: &mut Outbox<'_>) -> bool {
         let stage = self.stage;
         match &mut self.request {
@@ -117,56 +122,60 @@ impl InFlight {
         out.reply(id, outcome);
     }
 
-    /// Asks another fallback for each place without an answer. Whether there was anyone, or there
-    /// may still be answers.
+    /// Contacts one more fallback for each replica that has not replied. Returns whether it is
+    /// worth waiting: a fallback was contacted or the quorum is still pending.
     pub(super) fn ask_more(&mut self, id: RequestId, view: View<'_>, out: &mut Outbox<'_>) -> bool {
         let stage = self.stage;
-        let mut places: Vec<NodeId> = self.request.quorum().open_places().collect();
+        let mut missing: Vec<NodeId> = self.request.quorum().open_places().collect();
         if matches!(&self.request, Request::Put(put) if !put.is_named()) {
-            // There is nothing to store yet.
+            // There is nothing to replicate until the dot is assigned.
             return self.request.state() == State::Pending;
         }
         if self.answered {
-            // Of each copy one in a replica's place is enough.
-            places.retain(|&place| !self.request.quorum().has_fallback(place));
+            // Once the client has its response, one fallback per replica is enough.
+            missing.retain(|&intended| !self.request.quorum().has_fallback(intended));
         }
         let mut candidates = fallbacks_up(view, self.request.key());
-        let mut asked = Vec::new();
-        for place in places {
+        let mut contacted = Vec::new();
+        for intended in missing {
             let quorum = self.request.quorum();
             let Some(node) = candidates.find(|&node| !quorum.has_voter(node)) else {
                 break;
             };
-            let fallback = Fallback { node, place };
+            let fallback = Fallback {
+                node,
+                place: intended,
+            };
             match &mut self.request {
                 Request::Get(get) => get.ask_fallback(id, stage, fallback, out),
                 Request::Put(put) => put.ask_fallback(id, stage, fallback, out),
             }
-            asked.push(fallback);
+            contacted.push(fallback);
         }
-        let any = !asked.is_empty();
-        if any {
+        let contacted_any = !contacted.is_empty();
+        if contacted_any {
             out.observe(Event::FallbacksAsked {
                 request: id,
-                fallbacks: asked,
+                fallbacks: contacted,
             });
         }
-        any || self.request.state() == State::Pending
+        contacted_any || self.request.state() == State::Pending
     }
 }
 
 impl Request {
-    /// Takes a reply; whether it was awaited.
+    /// Handles a reply and returns whether it counted as a vote.
     pub(super) fn add(
         &mut self,
         id: RequestId,
         stage: Stage,
-        reply: (NodeId, Reply),
+        from: NodeId,
+        reply: Reply,
         out: &mut Outbox<'_>,
     ) -> bool {
         match self {
-            Self::Get(get) => get.add(id, stage, reply, out),
-            Self::Put(put) => put.add(id, stage, reply, out),
+            Self::Get(get) => get.add(id, stage, from, reply, out),
+            Self::Put(put) => put.add(id, stage, from, reply, out),
         }
     }
 
@@ -174,7 +183,7 @@ impl Request {
         self.deciding().state()
     }
 
-    /// What decides when to answer.
+    /// Returns the quorum that must be reached before responding.
     pub(super) fn deciding(&self) -> &Quorum {
         match self {
             Self::Get(get) => get.deciding(),
@@ -196,7 +205,7 @@ impl Request {
         }
     }
 
-    /// Who was asked to name the version, and has not.
+    /// Returns the dot issuer whose reply is outstanding, if any.
     pub(super) fn awaited_namer(&self) -> Option<NodeId> {
         match self {
             Self::Get(_) => None,
@@ -204,7 +213,7 @@ impl Request {
         }
     }
 
-    /// Whether replicas are yet to be asked.
+    /// Returns whether some replicas have not been contacted yet.
     pub(super) const fn holds_back(&self) -> bool {
         match self {
             Self::Get(get) => get.holds_back(),
@@ -212,7 +221,7 @@ impl Request {
         }
     }
 
-    /// Whether nobody is left to reply.
+    /// Returns whether no replies are outstanding.
     pub(super) fn is_complete(&self) -> bool {
         match self {
             Self::Get(get) => get.is_complete(),

@@ -1,11 +1,13 @@
-//! A write in flight: one replica names the version and stores it, then all others store the same
-//! cell; W acknowledgements are enough. A delete is a write of a tombstone.
+//! The state of an in-flight write. A delete is a write of a tombstone.
 //!
-//! The coordinator itself is that replica when it is one (Dynamo, section 4.5), so that naming
-//! costs no round trip; another coordinator asks the first replica that is up or, where quorums
-//! are sloppy and all are down, a fallback. Another one is asked only when that one declines: a
-//! write with two names would stay beside what replaces one of them. An owner that declines, for it has
-//! not fetched all that damage took, may still store what another one names.
+//! One replica, the *dot issuer*, assigns the version's dot and stores it. The coordinator then
+//! copies the resulting record to the other replicas and responds after W acknowledgements.
+//!
+//! A coordinator that is a replica acts as the issuer, which saves a round trip (Dynamo, section
+//! 4.5). Otherwise it picks the first replica that is up, or a fallback if the quorum is sloppy and
+//! all replicas are down. It tries another issuer only after an explicit decline, never after a
+//! timeout: if a write got two dots, superseding one would leave the other as a sibling. An owner
+//! that declines because it is resyncing may still store a copy.
 
 use std::sync::Arc;
 
@@ -24,100 +26,113 @@ pub(super) struct Put {
     key: Key,
     write: Arc<NewVersion>,
     quorum: Quorum,
-    /// Who may name the version; the last is asked first.
-    namers: Vec<Namer>,
-    /// Who was asked to.
-    asked: Option<Namer>,
-    /// The cell with the version in it, once it is named.
-    named: Option<Siblings>,
+    /// The remaining candidates, with the next one last.
+    issuers: Vec<Namer>,
+    /// The candidate that the write was last sent to.
+    current_issuer: Option<Namer>,
+    /// The issuer's record, including the new version. `None` until the dot is assigned.
+    written: Option<Siblings>,
 }
 
-/// A node that may name a version: a replica, or a fallback in the place of one.
+/// A replica or fallback that can assign a dot.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Namer {
     pub(super) node: NodeId,
+    /// The replica that `node` stands in for, if it is a fallback.
     pub(super) place: Option<NodeId>,
-    /// The life in which it is asked.
+    /// The node's last known process generation.
     pub(super) life: u64,
 }
 
 impl Put {
-    /// `namers` in order: the first that does not decline names the version.
+    /// Starts a write. `issuers` are tried in order until one accepts.
     pub(super) fn begin(
         request: RequestId,
         stage: Stage,
         key: Key,
         write: NewVersion,
-        (quorum, mut namers): (Quorum, Vec<Namer>),
+        quorum: Quorum,
+        mut issuers: Vec<Namer>,
         out: &mut Outbox<'_>,
     ) -> Self {
-        namers.reverse();
+        issuers.reverse();
         let mut put = Self {
             key,
             write: Arc::new(write),
-            namers,
-            asked: None,
-            named: None,
+            issuers,
+            current_issuer: None,
+            written: None,
             quorum,
         };
-        put.ask_next_namer(request, stage, out);
+        put.try_next_issuer(request, stage, out);
         put
     }
 
-    /// Asks a fallback to store the write in the place of a replica that does not. It was not asked
-    /// before.
+    /// Sends the write to a fallback that has not been contacted yet.
     pub(super) fn ask_fallback(
         &mut self,
         request: RequestId,
         stage: Stage,
-        Fallback { node, place }: Fallback,
+        Fallback {
+            node,
+            place: intended,
+        }: Fallback,
         out: &mut Outbox<'_>,
     ) {
-        if let Some(named) = &self.named
-            && self.quorum.stand_in(place, node)
+        if let Some(written) = &self.written
+            && self.quorum.stand_in(intended, node)
         {
-            out.send(node, self.copy(request, stage, named, Some(place)));
+            out.send(
+                node,
+                self.replicate_message(request, stage, written, Some(intended)),
+            );
         }
     }
 
+    /// Handles a reply and returns whether it counted as a vote.
     pub(super) fn add(
         &mut self,
         request: RequestId,
         stage: Stage,
-        (from, reply): (NodeId, Reply),
+        from: NodeId,
+        reply: Reply,
         out: &mut Outbox<'_>,
     ) -> bool {
-        let is_namer = self.awaited_namer() == Some(from);
-        let yes = !matches!(reply, Reply::Declined);
-        if is_namer && !yes {
-            self.declined(request, stage, out);
+        let from_issuer = self.awaited_namer() == Some(from);
+        let accepted = !matches!(reply, Reply::Declined);
+        if from_issuer && !accepted {
+            self.handle_issuer_declined(request, stage, out);
             return false;
         }
-        // A reply to an earlier request of the same id says nothing of a version without a name.
-        let is_early = !is_namer && !self.is_named();
-        if is_early || !self.quorum.vote(from, yes) {
+        // Before the dot exists, an acknowledgement must belong to an earlier request with this ID.
+        let is_early = !from_issuer && !self.is_named();
+        if is_early || !self.quorum.vote(from, accepted) {
             return false;
         }
         match reply {
-            Reply::Cell(cell) if is_namer => {
-                self.replicate(request, stage, (from, &cell), out);
-                self.named = Some(cell);
+            Reply::Cell(siblings) if from_issuer => {
+                self.replicate(request, stage, from, &siblings, out);
+                self.written = Some(siblings);
             }
             _ => {}
         }
         true
     }
 
-    /// Who was asked to name the version does not: the next one is asked.
-    fn declined(&mut self, request: RequestId, stage: Stage, out: &mut Outbox<'_>) {
-        if let Some(Namer { node, place, .. }) = self.asked
-            && place.is_some()
+    /// Moves on to the next issuer, or fails the quorum if none is left.
+    fn handle_issuer_declined(&mut self, request: RequestId, stage: Stage, out: &mut Outbox<'_>) {
+        if let Some(Namer {
+            node,
+            place: intended,
+            ..
+        }) = self.current_issuer
+            && intended.is_some()
         {
-            // An owner may still store it; of a fallback that is all.
+            // A declining owner may still store a copy, but a fallback is not contacted again.
             self.quorum.vote(node, false);
         }
-        if !self.ask_next_namer(request, stage, out) {
-            // Without a name there is nothing to send to the others.
+        if !self.try_next_issuer(request, stage, out) {
+            // Without a dot there is nothing to replicate.
             self.quorum.give_up();
         }
     }
@@ -130,77 +145,85 @@ impl Put {
         &self.quorum
     }
 
-    /// Who was asked to name the version, and has not.
+    /// Returns the issuer whose reply is outstanding, if any.
     pub(super) fn awaited_namer(&self) -> Option<NodeId> {
-        let asked = self.asked.filter(|_| self.named.is_none());
-        asked.map(|asked| asked.node)
+        let current_issuer = self.current_issuer.filter(|_| self.written.is_none());
+        current_issuer.map(|current_issuer| current_issuer.node)
     }
 
-    /// Whether the version has its name.
+    /// Returns whether the dot has been assigned.
     pub(super) const fn is_named(&self) -> bool {
-        self.named.is_some()
+        self.written.is_some()
     }
 
     pub(super) fn answer(&self) -> Answer {
-        let named = self.named.as_ref();
+        let written = self.written.as_ref();
         Answer {
-            siblings: named
-                .expect("only what is named is stored, and counted")
+            siblings: written
+                .expect("a write reaches its quorum only after its dot is assigned")
                 .clone(),
             replicas: self.quorum.for_it().collect(),
             fallbacks: self.quorum.fallbacks_for_it().collect(),
         }
     }
 
-    /// Replicas that did not acknowledge.
+    /// Returns the replicas that have not acknowledged the write.
     pub(super) fn behind(&self) -> Vec<NodeId> {
         let stored: Vec<NodeId> = self.quorum.for_it().collect();
-        let own_places = self.quorum.own_places();
-        own_places.filter(|node| !stored.contains(node)).collect()
+        let replicas = self.quorum.own_places();
+        replicas.filter(|node| !stored.contains(node)).collect()
     }
 
-    /// Asks the next one that may name the version; whether there was one.
-    fn ask_next_namer(&mut self, request: RequestId, stage: Stage, out: &mut Outbox<'_>) -> bool {
-        self.asked = self.namers.pop();
-        let Some(namer) = self.asked else {
+    /// Sends the write to the next candidate. Returns `false` if none is left.
+    fn try_next_issuer(&mut self, request: RequestId, stage: Stage, out: &mut Outbox<'_>) -> bool {
+        self.current_issuer = self.issuers.pop();
+        let Some(issuer) = self.current_issuer else {
             return false;
         };
-        if let Some(place) = namer.place {
-            self.quorum.stand_in(place, namer.node);
+        if let Some(intended) = issuer.place {
+            self.quorum.stand_in(intended, issuer.node);
         }
         out.observe(Event::Asked {
             request,
-            replicas: vec![namer.node],
+            replicas: vec![issuer.node],
             needed: self.quorum.needed(),
         });
-        self.ask(request, stage, namer, out);
+        self.send_write(request, stage, issuer, out);
         true
     }
 
-    /// Asks who may name the version again when it is in another life than was meant: in that one it
-    /// has not named it, and will not.
+    /// Resends the write after the issuer reported a different generation. This is safe because the
+    /// issuer assigns no dot to a write addressed to the wrong generation.
     pub(super) fn ask_in_life(
         &mut self,
         request: RequestId,
         stage: Stage,
-        (node, life): (NodeId, u64),
+        node: NodeId,
+        generation: u64,
         out: &mut Outbox<'_>,
     ) {
-        if let Some(asked) = self.asked
+        if let Some(current_issuer) = self.current_issuer
             && self.awaited_namer() == Some(node)
-            && asked.life != life
+            && current_issuer.life != generation
         {
-            let asked = Namer { life, ..asked };
-            self.asked = Some(asked);
-            self.ask(request, stage, asked, out);
+            let current_issuer = Namer {
+                life: generation,
+                ..current_issuer
+            };
+            self.current_issuer = Some(current_issuer);
+            self.send_write(request, stage, current_issuer, out);
         }
     }
 
-    fn ask(
+    fn send_write(
         &self,
         request: RequestId,
         stage: Stage,
-        Namer { node, place, life }: Namer,
+        Namer {
+            node,
+            place: intended,
+            life: generation,
+        }: Namer,
         out: &mut Outbox<'_>,
     ) {
         let write = Message::Write {
@@ -208,24 +231,25 @@ impl Put {
             stage,
             key: self.key.clone(),
             write: self.write.clone(),
-            place,
-            life,
+            place: intended,
+            life: generation,
         };
         out.send(node, write);
     }
 
-    /// Sends the named cell to all others that are asked.
+    /// Sends the issuer's record to all other replicas.
     fn replicate(
         &self,
         request: RequestId,
         stage: Stage,
-        (namer, named): (NodeId, &Siblings),
+        issuer: NodeId,
+        written: &Siblings,
         out: &mut Outbox<'_>,
     ) {
-        let others = self.quorum.own_places().filter(|&node| node != namer);
+        let others = self.quorum.own_places().filter(|&node| node != issuer);
         let replicas: Vec<NodeId> = others.collect();
         for &node in &replicas {
-            out.send(node, self.copy(request, stage, named, None));
+            out.send(node, self.replicate_message(request, stage, written, None));
         }
         if !replicas.is_empty() {
             let needed = self.quorum.needed();
@@ -237,19 +261,19 @@ impl Put {
         }
     }
 
-    fn copy(
+    fn replicate_message(
         &self,
         request: RequestId,
         stage: Stage,
         siblings: &Siblings,
-        place: Option<NodeId>,
+        intended: Option<NodeId>,
     ) -> Message {
         Message::Replicate {
             request,
             stage,
             key: self.key.clone(),
             siblings: siblings.clone(),
-            place,
+            place: intended,
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Writes in flight over one list and over two.
+//! Tests of write coordination, with and without a membership change in progress.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -18,8 +18,8 @@ use crate::time::Instant;
 
 const SETTINGS: Settings = Settings::DEFAULT;
 
-/// Who coordinates: no owner, so that every message is seen.
-const STRANGER: NodeId = NodeId(99);
+/// The coordinator owns no keys, so all its messages appear as effects.
+const COORDINATOR: NodeId = NodeId(99);
 const ID: RequestId = RequestId { number: 1, leg: 1 };
 
 fn spec(id: u32) -> NodeSpec {
@@ -31,28 +31,28 @@ fn spec(id: u32) -> NodeSpec {
     }
 }
 
-/// All three nodes of the ring are replaced by three others: both lists have nobody in common.
-fn replaced() -> Layout {
+/// Returns a layout that is replacing all three nodes, so old and new owners are disjoint.
+fn disjoint_change() -> Layout {
     let ring = Arc::new(Ring::with_nodes(4, (0..3).map(spec)).unwrap());
-    let wanted = MembershipChange {
+    let request = MembershipChange {
         add: (3..6).map(spec).collect(),
         remove: (0..3).map(NodeId).collect(),
         ..MembershipChange::default()
     };
     let mut layout = Layout::settled(1, ring, SETTINGS.sizes());
-    let change = Change::plan(2, NodeId(0), layout.placement().clone(), &wanted);
+    let change = Change::plan(2, NodeId(0), layout.placement().clone(), &request);
     layout.announce(Arc::new(change.unwrap()));
     layout
 }
 
-fn with(
+fn run(
     coordinator: &mut Coordinator,
-    act: impl FnOnce(&mut Coordinator, &mut Outbox<'_>),
+    action: impl FnOnce(&mut Coordinator, &mut Outbox<'_>),
 ) -> Vec<Effect> {
     let mut effects = Vec::new();
     let mut zeros = || 0;
-    let out = &mut Outbox::new(STRANGER, Instant::ZERO, &mut zeros, &mut effects);
-    act(coordinator, out);
+    let out = &mut Outbox::new(COORDINATOR, Instant::ZERO, &mut zeros, &mut effects);
+    action(coordinator, out);
     effects
 }
 
@@ -73,13 +73,13 @@ fn put() -> Command {
 }
 
 fn begin(coordinator: &mut Coordinator, layout: &Layout) -> Vec<(NodeId, Message)> {
-    sends(with(coordinator, |coordinator, out| {
+    sends(run(coordinator, |coordinator, out| {
         coordinator.begin(ID, (put(), Options::default()), view(layout), out);
     }))
 }
 
 fn reply(coordinator: &mut Coordinator, from: NodeId, reply: Reply) -> Vec<Effect> {
-    with(coordinator, |coordinator, out| {
+    run(coordinator, |coordinator, out| {
         coordinator.reply(from, ID, reply, out)
     })
 }
@@ -99,40 +99,33 @@ fn answer(effects: &[Effect]) -> Option<&Outcome> {
     })
 }
 
-fn cell() -> Siblings {
-    let mut cell = Siblings::default();
-    cell.write(Dot::LOADED, VersionVector::default(), None);
-    cell
+fn record() -> Siblings {
+    let mut record = Siblings::default();
+    record.write(Dot::LOADED, VersionVector::default(), None);
+    record
 }
 
 #[test]
-fn in_a_change_a_write_needs_w_old_owners_and_w_new_ones() {
-    let layout = replaced();
+fn write_needs_old_and_new_quorum_during_change() {
+    let layout = disjoint_change();
     let mut coordinator = Coordinator::default();
-    let asked = begin(&mut coordinator, &layout);
-    let [(namer, Message::Write { .. })] = &asked[..] else {
-        panic!("{asked:?}");
+    let sent = begin(&mut coordinator, &layout);
+    let [(issuer, Message::Write { .. })] = &sent[..] else {
+        panic!("{sent:?}");
     };
-    assert!(
-        namer.0 < 3,
-        "an old owner names: new ones lack what is not copied yet"
-    );
-    let others = sends(reply(&mut coordinator, *namer, Reply::Cell(cell())));
-    assert_eq!(others.len(), 5, "all others of both lists");
+    assert!(issuer.0 < 3, "an old owner must assign the dot");
+    let others = sends(reply(&mut coordinator, *issuer, Reply::Cell(record())));
+    assert_eq!(others.len(), 5, "expected all other old and new owners");
     let (old, new): (Vec<_>, Vec<_>) = others.iter().map(|(to, _)| *to).partition(|to| to.0 < 3);
     let one_new = reply(&mut coordinator, new[0], Reply::Stored);
     assert_eq!(answer(&one_new), None);
     let both_old = reply(&mut coordinator, old[0], Reply::Stored);
-    assert_eq!(
-        answer(&both_old),
-        None,
-        "two old ones are W of the old list alone"
-    );
+    assert_eq!(answer(&both_old), None, "the new owners have no quorum yet");
     let enough = reply(&mut coordinator, new[1], Reply::Stored);
     let Some(Outcome::Stored(stored)) = answer(&enough) else {
         panic!("{enough:?}");
     };
-    assert_eq!((&stored.siblings, stored.replicas.len()), (&cell(), 4));
+    assert_eq!((&stored.siblings, stored.replicas.len()), (&record(), 4));
     let late = reply(&mut coordinator, new[2], Reply::Stored);
     assert!(matches!(
         late[..],
@@ -140,26 +133,26 @@ fn in_a_change_a_write_needs_w_old_owners_and_w_new_ones() {
     ));
 }
 
-/// Another change leads to the same version: the one that was given up counts as before it.
+/// The replacement change has the same target version, so it must wait for these requests.
 #[test]
-fn a_request_of_a_change_that_is_given_up_holds_back_the_next_one() {
-    let layout = replaced();
+fn request_from_abandoned_change_blocks_next_change() {
+    let layout = disjoint_change();
     let mut coordinator = Coordinator::default();
     begin(&mut coordinator, &layout);
     let before = layout.before().stage();
     coordinator.give_up(layout.stage(), before);
     assert!(!coordinator.is_past(layout.stage()));
-    with(&mut coordinator, |coordinator, out| {
+    run(&mut coordinator, |coordinator, out| {
         coordinator.deadline(ID, out)
     });
     assert!(coordinator.is_past(layout.stage()));
 }
 
 #[test]
-fn a_request_holds_the_steps_back_until_every_replica_replied() {
-    let layout = replaced();
+fn request_blocks_next_stage_until_all_replicas_reply() {
+    let layout = disjoint_change();
     let mut coordinator = Coordinator::default();
-    let namer = begin(&mut coordinator, &layout)[0].0;
+    let issuer = begin(&mut coordinator, &layout)[0].0;
     let (now, later) = (
         layout.stage(),
         Stage {
@@ -168,15 +161,15 @@ fn a_request_holds_the_steps_back_until_every_replica_replied() {
         },
     );
     assert!(coordinator.is_past(now) && !coordinator.is_past(later));
-    let others = sends(reply(&mut coordinator, namer, Reply::Cell(cell())));
+    let others = sends(reply(&mut coordinator, issuer, Reply::Cell(record())));
     for (other, _) in &others {
-        assert!(!coordinator.is_past(later), "answered is not finished");
+        assert!(!coordinator.is_past(later), "replies are outstanding");
         reply(&mut coordinator, *other, Reply::Stored);
     }
     assert!(coordinator.is_past(later) && coordinator.len() == 0);
 }
 
-fn nobody_of(needed: u32) -> Outcome {
+fn no_replies(needed: u32) -> Outcome {
     Outcome::QuorumUnreachable {
         needed,
         answered: 0,
@@ -186,94 +179,103 @@ fn nobody_of(needed: u32) -> Outcome {
 }
 
 #[test]
-fn when_no_owner_names_a_write_it_ends_at_once() {
+fn write_fails_when_all_dot_issuers_decline() {
     let mut coordinator = Coordinator::default();
-    let mut asked = begin(&mut coordinator, &replaced());
+    let mut sent = begin(&mut coordinator, &disjoint_change());
     let mut effects = Vec::new();
-    for namers in 1..=3 {
-        let [(namer, Message::Write { .. })] = asked[..] else {
-            panic!("{asked:?} is asked as number {namers}");
+    for attempt in 1..=3 {
+        let [(issuer, Message::Write { .. })] = sent[..] else {
+            panic!("expected one write on attempt {attempt}, got {sent:?}");
         };
         assert_eq!(answer(&effects), None);
-        effects = reply(&mut coordinator, namer, Reply::Declined);
-        asked = sends(effects.clone());
+        effects = reply(&mut coordinator, issuer, Reply::Declined);
+        sent = sends(effects.clone());
     }
-    assert_eq!(answer(&effects), Some(&nobody_of(2)));
+    assert_eq!(answer(&effects), Some(&no_replies(2)));
     assert_eq!(coordinator.len(), 0);
 }
 
-/// An owner that cannot name a version, for it has not fetched what damage took, stores it all the same.
+/// An owner that is resyncing cannot assign dots but can store copies.
 #[test]
-fn who_declines_to_name_a_version_counts_when_it_stores_it() {
+fn declining_issuer_still_counts_towards_quorum() {
     let ring = Arc::new(Ring::with_nodes(4, (0..3).map(spec)).unwrap());
     let layout = Layout::settled(1, ring, SETTINGS.sizes());
     let mut coordinator = Coordinator::default();
-    let asked = begin(&mut coordinator, &layout);
-    let first = asked[0].0;
-    let asked = sends(reply(&mut coordinator, first, Reply::Declined));
-    let named = reply(&mut coordinator, asked[0].0, Reply::Cell(cell()));
-    assert_eq!(answer(&named), None, "one of three has it");
+    let sent = begin(&mut coordinator, &layout);
+    let first = sent[0].0;
+    let sent = sends(reply(&mut coordinator, first, Reply::Declined));
+    let written = reply(&mut coordinator, sent[0].0, Reply::Cell(record()));
+    assert_eq!(answer(&written), None, "only one replica has the write");
     let stored = reply(&mut coordinator, first, Reply::Stored);
     assert!(matches!(answer(&stored), Some(Outcome::Stored(_))));
 }
 
-/// Nobody may know yet that a node has stopped: one write finds it out, and those after it need not.
+/// Until gossip detects a crash, only the first write should pay for the timeout.
 #[test]
-fn who_did_not_name_a_version_in_time_is_asked_last_until_it_speaks() {
+fn unresponsive_issuer_is_tried_last_until_it_replies() {
     let ring = Arc::new(Ring::with_nodes(4, (0..3).map(spec)).unwrap());
     let layout = Layout::settled(1, ring, SETTINGS.sizes());
     let mut coordinator = Coordinator::default();
-    let silent = begin(&mut coordinator, &layout)[0].0;
-    with(&mut coordinator, |coordinator, out| {
+    let unresponsive = begin(&mut coordinator, &layout)[0].0;
+    run(&mut coordinator, |coordinator, out| {
         coordinator.deadline(ID, out)
     });
     let other = begin(&mut coordinator, &layout)[0].0;
-    assert_ne!(other, silent);
-    reply(&mut coordinator, other, Reply::Cell(cell()));
-    reply(&mut coordinator, silent, Reply::Stored);
-    with(&mut coordinator, |coordinator, out| {
+    assert_ne!(other, unresponsive);
+    reply(&mut coordinator, other, Reply::Cell(record()));
+    reply(&mut coordinator, unresponsive, Reply::Stored);
+    run(&mut coordinator, |coordinator, out| {
         coordinator.deadline(ID, out)
     });
-    assert_eq!(begin(&mut coordinator, &layout)[0].0, silent);
+    assert_eq!(begin(&mut coordinator, &layout)[0].0, unresponsive);
 }
 
-/// A replica that began another life is asked again, once for each, and from then on in that one.
 #[test]
-fn a_namer_in_another_life_is_asked_in_that_one() {
-    let layout = replaced();
+fn resends_write_once_per_new_generation() {
+    let layout = disjoint_change();
     let mut coordinator = Coordinator::default();
-    let life_of = |asked: &[(NodeId, Message)]| match asked {
-        [(namer, Message::Write { life, .. })] => (*namer, *life),
-        _ => panic!("{asked:?}"),
+    let write_target = |sent: &[(NodeId, Message)]| match sent {
+        [
+            (
+                issuer,
+                Message::Write {
+                    life: generation, ..
+                },
+            ),
+        ] => (*issuer, *generation),
+        _ => panic!("{sent:?}"),
     };
-    let (namer, life) = life_of(&begin(&mut coordinator, &layout));
-    assert_eq!(life, 0);
-    let mut in_life = |life| {
-        sends(with(&mut coordinator, |coordinator, out| {
-            coordinator.in_life(namer, (ID, life), out);
+    let (issuer, generation) = write_target(&begin(&mut coordinator, &layout));
+    assert_eq!(generation, 0);
+    let mut report_generation = |generation| {
+        sends(run(&mut coordinator, |coordinator, out| {
+            coordinator.in_life(issuer, (ID, generation), out);
         }))
     };
-    assert_eq!(life_of(&in_life(3)), (namer, 3));
-    assert!(in_life(3).is_empty(), "this it knows");
-    assert_eq!(
-        life_of(&in_life(2)),
-        (namer, 2),
-        "after a wipe the number may be lower"
+    assert_eq!(write_target(&report_generation(3)), (issuer, 3));
+    assert!(
+        report_generation(3).is_empty(),
+        "the generation is already known"
     );
-    assert_eq!(life_of(&in_life(3)), (namer, 3));
-    reply(&mut coordinator, namer, Reply::Declined);
+    assert_eq!(
+        write_target(&report_generation(2)),
+        (issuer, 2),
+        "the generation may decrease after a wipe"
+    );
+    assert_eq!(write_target(&report_generation(3)), (issuer, 3));
+    reply(&mut coordinator, issuer, Reply::Declined);
     let next = RequestId { number: 7, leg: 0 };
-    let asked = with(&mut coordinator, |coordinator, out| {
+    let sent = run(&mut coordinator, |coordinator, out| {
         coordinator.begin(next, (put(), Options::default()), view(&layout), out);
     });
-    assert_eq!(life_of(&sends(asked)), (namer, 3));
+    assert_eq!(write_target(&sends(sent)), (issuer, 3));
 }
 
 #[test]
-fn it_remembers_the_lives_of_so_many_nodes() {
+fn generation_cache_is_bounded() {
     let mut coordinator = Coordinator::default();
     for node in 0..LIVES_MAX as u32 + 10 {
-        with(&mut coordinator, |coordinator, out| {
+        run(&mut coordinator, |coordinator, out| {
             coordinator.in_life(NodeId(node), (ID, 7), out);
             coordinator.in_life(NodeId(node), (ID, 8), out);
         });
@@ -283,12 +285,12 @@ fn it_remembers_the_lives_of_so_many_nodes() {
 }
 
 #[test]
-fn a_full_coordinator_refuses() {
-    let layout = replaced();
+fn rejects_requests_when_overloaded() {
+    let layout = disjoint_change();
     let mut coordinator = Coordinator::default();
     let mut ask = |number| {
         let id = RequestId { number, leg: 0 };
-        with(&mut coordinator, |coordinator, out| {
+        run(&mut coordinator, |coordinator, out| {
             coordinator.begin(id, (put(), Options::default()), view(&layout), out);
         })
     };
@@ -300,21 +302,21 @@ fn a_full_coordinator_refuses() {
 }
 
 #[test]
-fn without_replicas_a_request_is_unreachable_at_once() {
+fn empty_ring_fails_immediately() {
     let layout = Layout::settled(1, Arc::new(Ring::new(4).unwrap()), SETTINGS.sizes());
     let mut coordinator = Coordinator::default();
-    let effects = with(&mut coordinator, |coordinator, out| {
+    let effects = run(&mut coordinator, |coordinator, out| {
         coordinator.begin(ID, (put(), Options::default()), view(&layout), out);
     });
-    assert_eq!(answer(&effects), Some(&nobody_of(1)));
+    assert_eq!(answer(&effects), Some(&no_replies(1)));
 }
 
 #[test]
-fn who_is_down_names_last_and_too_few_who_are_up_are_refused_at_once() {
+fn skips_down_issuers_and_rejects_impossible_quorum() {
     let ring = Arc::new(Ring::with_nodes(4, (0..3).map(spec)).unwrap());
     let layout = Layout::settled(1, ring, SETTINGS.sizes());
     let without = |down: &[NodeId]| {
-        with(&mut Coordinator::default(), |coordinator, out| {
+        run(&mut Coordinator::default(), |coordinator, out| {
             let health = &|node| match down.contains(&node) {
                 true => Health::Down,
                 false => Health::Up,
@@ -326,16 +328,16 @@ fn who_is_down_names_last_and_too_few_who_are_up_are_refused_at_once() {
             coordinator.begin(ID, (put(), Options::default()), view, out);
         })
     };
-    let namer = |effects| sends(effects)[0].0;
-    let first = namer(without(&[]));
-    let second = namer(without(&[first]));
+    let issuer = |effects| sends(effects)[0].0;
+    let first = issuer(without(&[]));
+    let second = issuer(without(&[first]));
     assert_ne!(second, first);
     let refused = Outcome::Refused(Refusal::TooFewReplicasUp);
     assert_eq!(answer(&without(&[first, second])), Some(&refused));
 }
 
 #[test]
-fn with_as_many_replicas_as_there_can_be_there_are_fallbacks() {
+fn finds_fallbacks_at_maximum_replication() {
     let ring = Arc::new(Ring::with_nodes(4, (0..20).map(spec)).unwrap());
     let mut sizes = SETTINGS.sizes();
     sizes.replication.n = REPLICAS_MAX as u32;
@@ -357,27 +359,26 @@ fn with_as_many_replicas_as_there_can_be_there_are_fallbacks() {
     assert_eq!(fallbacks(&few, &Key::new(b"key").unwrap()).len(), 3);
 }
 
-/// A request may come twice, and go by one id: what replicas say to the first is no copy of a version that
-/// the second has no name for yet.
+/// If a request is delivered twice, acknowledgements of the first must not count for the second.
 #[test]
-fn who_stores_before_the_version_has_a_name_is_not_counted() {
+fn ignores_acks_before_dot_is_assigned() {
     let ring = Arc::new(Ring::with_nodes(4, (0..3).map(spec)).unwrap());
     let layout = Layout::settled(1, ring, SETTINGS.sizes());
     let mut coordinator = Coordinator::default();
-    let asked = begin(&mut coordinator, &layout);
-    let [(namer, Message::Write { .. })] = asked[..] else {
-        panic!("{asked:?}");
+    let sent = begin(&mut coordinator, &layout);
+    let [(issuer, Message::Write { .. })] = sent[..] else {
+        panic!("{sent:?}");
     };
-    for other in (0..3).map(NodeId).filter(|&node| node != namer) {
+    for other in (0..3).map(NodeId).filter(|&node| node != issuer) {
         assert!(reply(&mut coordinator, other, Reply::Stored).is_empty());
     }
-    let named = reply(&mut coordinator, namer, Reply::Cell(cell()));
-    assert_eq!(answer(&named), None, "one of three has it");
+    let written = reply(&mut coordinator, issuer, Reply::Cell(record()));
+    assert_eq!(answer(&written), None, "only one replica has the write");
 }
 
-/// The replicas of a write are asked when it has its name: only then they begin to be late.
+/// The other replicas are contacted only after the dot is assigned.
 #[test]
-fn replicas_are_waited_for_from_when_they_are_asked() {
+fn fallback_timeout_restarts_on_replication() {
     let ring = Arc::new(Ring::with_nodes(4, (0..5).map(spec)).unwrap());
     let layout = Layout::settled(1, ring, SETTINGS.sizes());
     let options = Options {
@@ -385,10 +386,10 @@ fn replicas_are_waited_for_from_when_they_are_asked() {
         ..Options::default()
     };
     let mut coordinator = Coordinator::default();
-    let asked = sends(with(&mut coordinator, |coordinator, out| {
+    let sent = sends(run(&mut coordinator, |coordinator, out| {
         coordinator.begin(ID, (put(), options), view(&layout), out);
     }));
-    let effects = reply(&mut coordinator, asked[0].0, Reply::Cell(cell()));
+    let effects = reply(&mut coordinator, sent[0].0, Reply::Cell(record()));
     let waits = |effect: &Effect| {
         matches!(
             effect,

@@ -1,4 +1,4 @@
-//! One node's judgement, then crowds of them.
+//! Tests of one node's failure detector. The submodules test whole clusters.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -6,13 +6,13 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use self::crowd::Hashes;
+use self::cluster::HashRng;
 use super::*;
 use crate::store::model::health::Status;
 use crate::store::protocol::message::Effect;
 
 mod convergence;
-mod crowd;
+mod cluster;
 mod faults;
 
 const SETTINGS: fn() -> GossipSettings = GossipSettings::default;
@@ -21,15 +21,15 @@ fn nodes(nodes: u32) -> Arc<[NodeId]> {
     (0..nodes).map(NodeId).collect()
 }
 
-/// What happens to node 0 at a moment.
-fn at(
+/// Runs `action` as node 0 at time `now` and returns the effects.
+fn run_at(
     now: Instant,
     gossip: &mut Gossip,
-    act: impl FnOnce(&mut Gossip, &mut Outbox<'_>),
+    action: impl FnOnce(&mut Gossip, &mut Outbox<'_>),
 ) -> Vec<Effect> {
     let mut effects = Vec::new();
-    let mut random = Hashes(now.0);
-    act(
+    let mut random = HashRng(now.0);
+    action(
         gossip,
         &mut Outbox::new(NodeId(0), now, &mut random, &mut effects),
     );
@@ -41,14 +41,14 @@ fn suspects(effects: &[Effect]) -> bool {
     effects.iter().any(suspects)
 }
 
-/// A node that has probed another one, which does not answer.
-fn waiting() -> Gossip {
+/// Returns a node with an unacknowledged probe.
+fn with_pending_probe() -> Gossip {
     let mut gossip = Gossip::default();
-    at(Instant::ZERO, &mut gossip, |gossip, out| {
+    run_at(Instant::ZERO, &mut gossip, |gossip, out| {
         gossip.follow(1, nodes(5), &SETTINGS(), out);
     });
     let due = gossip.due.unwrap();
-    at(due, &mut gossip, |gossip, out| {
+    run_at(due, &mut gossip, |gossip, out| {
         gossip.period(&SETTINGS(), out)
     });
     assert!(gossip.asked.is_some());
@@ -56,48 +56,52 @@ fn waiting() -> Gossip {
 }
 
 #[test]
-fn silence_makes_suspect_unless_a_timer_tells_that_the_node_was_away() {
+fn suspects_silent_peer_unless_locally_paused() {
     let second = Duration::from_secs(1);
     for (late, suspected) in [(0, true), (10, false)] {
-        let mut gossip = waiting();
+        let mut gossip = with_pending_probe();
         let now = gossip.due.unwrap() + second * late;
-        let effects = at(now, &mut gossip, |gossip, out| {
+        let effects = run_at(now, &mut gossip, |gossip, out| {
             gossip.period(&SETTINGS(), out);
         });
         assert_eq!(suspects(&effects), suspected, "{late} s late");
     }
-    // The period began in time, but others could not be asked in time.
-    let mut gossip = waiting();
+    // The period timer is punctual, but the probe timer fires too late for indirect probes.
+    let mut gossip = with_pending_probe();
     let (probe, period) = (gossip.asked.unwrap().due, gossip.due.unwrap());
-    let late = at(probe + second / 5, &mut gossip, |gossip, out| {
+    let late = run_at(probe + second / 5, &mut gossip, |gossip, out| {
         gossip.probe_late(&SETTINGS(), out);
     });
     assert!(late.is_empty());
-    let effects = at(period, &mut gossip, |gossip, out| {
+    let effects = run_at(period, &mut gossip, |gossip, out| {
         gossip.period(&SETTINGS(), out);
     });
     assert!(!suspects(&effects));
 }
 
 #[test]
-fn as_many_others_as_set_are_asked_to_ask() {
-    for wanted in [0, 1, 3, 8] {
-        let mut gossip = waiting();
+fn sends_configured_number_of_indirect_probes() {
+    for count in [0, 1, 3, 8] {
+        let mut gossip = with_pending_probe();
         let settings = GossipSettings {
-            indirect_probes: wanted,
+            indirect_probes: count,
             ..SETTINGS()
         };
         let probed = gossip.asked.unwrap();
-        let effects = at(probed.due, &mut gossip, |gossip, out| {
+        let effects = run_at(probed.due, &mut gossip, |gossip, out| {
             gossip.probe_late(&settings, out);
         });
-        let helpers: BTreeSet<_> = effects.iter().map(asked_for(probed.node)).collect();
-        assert_eq!(helpers.len(), 3.min(wanted as usize), "of five nodes");
+        let helpers: BTreeSet<_> = effects.iter().map(indirect_prober(probed.node)).collect();
+        assert_eq!(
+            helpers.len(),
+            3.min(count as usize),
+            "only three other peers exist"
+        );
         assert!(!helpers.contains(&probed.node));
     }
 }
 
-fn asked_for(wanted: NodeId) -> impl Fn(&Effect) -> NodeId {
+fn indirect_prober(target: NodeId) -> impl Fn(&Effect) -> NodeId {
     move |effect| match effect {
         Effect::Send {
             to,
@@ -107,7 +111,7 @@ fn asked_for(wanted: NodeId) -> impl Fn(&Effect) -> NodeId {
                     ..
                 },
         } => {
-            assert_eq!(*node, wanted);
+            assert_eq!(*node, target);
             *to
         }
         other => panic!("{other:?}"),
@@ -115,32 +119,32 @@ fn asked_for(wanted: NodeId) -> impl Fn(&Effect) -> NodeId {
 }
 
 #[test]
-fn an_answer_to_an_older_probe_is_none() {
-    let mut gossip = waiting();
+fn ignores_ack_for_older_probe() {
+    let mut gossip = with_pending_probe();
     let number = gossip.asked.unwrap().number;
-    for (answered, left) in [(number - 1, true), (number, false)] {
+    for (answered, still_pending) in [(number - 1, true), (number, false)] {
         let probe = Probe::Answer {
             node: NodeId(1),
             asker: NodeId(0),
             number: answered,
         };
-        at(Instant::ZERO, &mut gossip, |gossip, out| {
+        run_at(Instant::ZERO, &mut gossip, |gossip, out| {
             gossip.receive(NodeId(1), probe, (1, Vec::new()), out);
         });
-        assert_eq!(gossip.asked.is_some(), left);
+        assert_eq!(gossip.asked.is_some(), still_pending);
     }
 }
 
 #[test]
-fn a_node_that_is_alone_or_gone_gossips_to_nobody() {
+fn stops_when_alone_or_removed() {
     for view in [nodes(1), [NodeId(1), NodeId(2)].into()] {
-        let mut gossip = waiting();
-        let effects = at(Instant::ZERO, &mut gossip, |gossip, out| {
+        let mut gossip = with_pending_probe();
+        let effects = run_at(Instant::ZERO, &mut gossip, |gossip, out| {
             gossip.follow(2, view, &SETTINGS(), out);
         });
         let cancels = |effect: &Effect| matches!(effect, Effect::CancelTimer(_));
         assert!(effects.len() == 2 && effects.iter().all(cancels));
-        let effects = at(Instant(u64::MAX), &mut gossip, |gossip, out| {
+        let effects = run_at(Instant(u64::MAX), &mut gossip, |gossip, out| {
             gossip.period(&SETTINGS(), out);
             gossip.probe_late(&SETTINGS(), out);
         });
@@ -149,15 +153,15 @@ fn a_node_that_is_alone_or_gone_gossips_to_nobody() {
 }
 
 #[test]
-fn a_later_layout_is_noticed_once() {
-    let mut gossip = waiting();
+fn reports_newer_layout_once() {
+    let mut gossip = with_pending_probe();
     let probe = Probe::AskFor {
         node: NodeId(2),
         number: 1,
     };
     let mut behind = Vec::new();
     for version in [1, 3, 2, 3, 4] {
-        let effects = at(Instant::ZERO, &mut gossip, |gossip, out| {
+        let effects = run_at(Instant::ZERO, &mut gossip, |gossip, out| {
             gossip.receive(NodeId(1), probe, (version, Vec::new()), out);
         });
         behind.extend(effects.into_iter().filter_map(|effect| match effect {
@@ -170,25 +174,25 @@ fn a_later_layout_is_noticed_once() {
 }
 
 #[test]
-fn of_strangers_nothing_is_believed_and_who_leaves_is_forgotten() {
-    let mut gossip = waiting();
+fn tracks_members_only() {
+    let mut gossip = with_pending_probe();
     let down = Status::default().but(Health::Down);
-    for (node, believed) in [(NodeId(77), Health::Up), (NodeId(3), Health::Down)] {
-        at(Instant::ZERO, &mut gossip, |gossip, out| {
+    for (node, expected) in [(NodeId(77), Health::Up), (NodeId(3), Health::Down)] {
+        run_at(Instant::ZERO, &mut gossip, |gossip, out| {
             gossip.hear(NodeId(1), Rumour { node, status: down }, out);
         });
-        assert_eq!(gossip.health(node), believed);
+        assert_eq!(gossip.health(node), expected);
     }
-    at(Instant::ZERO, &mut gossip, |gossip, out| {
+    run_at(Instant::ZERO, &mut gossip, |gossip, out| {
         gossip.follow(2, nodes(3), &SETTINGS(), out);
     });
     assert!(gossip.is_up(NodeId(3)) && !gossip.round.has(NodeId(3)));
 }
 
 #[test]
-fn the_accused_hears_it_first_however_much_there_is_to_tell() {
+fn suspect_receives_its_own_status_first() {
     let mut gossip = Gossip::default();
-    at(Instant::ZERO, &mut gossip, |gossip, out| {
+    run_at(Instant::ZERO, &mut gossip, |gossip, out| {
         gossip.follow(1, nodes(40), &SETTINGS(), out);
         for node in 1..40 {
             gossip.accuse(NodeId(node), Health::Suspect, out);
@@ -196,26 +200,29 @@ fn the_accused_hears_it_first_however_much_there_is_to_tell() {
     });
     for to in [1, 20, 39].map(NodeId) {
         let (asker, number) = (NodeId(0), 1);
-        let effects = at(Instant::ZERO, &mut gossip, |gossip, out| {
+        let effects = run_at(Instant::ZERO, &mut gossip, |gossip, out| {
             gossip.say(to, Probe::Ask { asker, number }, &[], out);
         });
         let [
             Effect::Send {
-                message: Message::Gossip { rumours, .. },
+                message:
+                    Message::Gossip {
+                        rumours: updates, ..
+                    },
                 ..
             },
         ] = &effects[..]
         else {
             panic!("{effects:?}")
         };
-        assert_eq!((rumours.len(), rumours[0].node), (RUMOURS_MAX, to));
+        assert_eq!((updates.len(), updates[0].node), (RUMOURS_MAX, to));
     }
 }
 
 #[test]
-fn a_round_probes_everyone_once_and_the_next_one_in_another_order() {
+fn each_round_probes_all_peers_in_new_order() {
     let mut effects = Vec::new();
-    let mut random = Hashes(1);
+    let mut random = HashRng(1);
     let out = &mut Outbox::new(NodeId(0), Instant::ZERO, &mut random, &mut effects);
     let mut round = Round::default();
     round.follow(nodes(20), out);
@@ -230,11 +237,10 @@ fn a_round_probes_everyone_once_and_the_next_one_in_another_order() {
     assert_eq!(Round::default().next(out), None);
 }
 
-/// Nodes come and go in the middle of a round: who is there for two rounds is probed in them.
 #[test]
-fn nobody_is_forgotten_while_nodes_come_and_go() {
+fn probes_every_peer_within_two_rounds_under_churn() {
     let mut effects = Vec::new();
-    let mut random = Hashes(2);
+    let mut random = HashRng(2);
     let out = &mut Outbox::new(NodeId(99), Instant::ZERO, &mut random, &mut effects);
     let mut round = Round::default();
     round.follow(nodes(8), out);
@@ -242,50 +248,50 @@ fn nobody_is_forgotten_while_nodes_come_and_go() {
         for _ in 0..turns % 7 {
             round.next(out);
         }
-        // One of the first eight is away, and so many others are there.
-        let away = NodeId(turns % 8);
-        let there = (0..8 + turns % 5).map(NodeId);
-        let there: Arc<[NodeId]> = there.filter(|&node| node != away).collect();
-        round.follow(Arc::clone(&there), out);
+        // Remove one of the first eight nodes and add up to four others.
+        let removed = NodeId(turns % 8);
+        let members = (0..8 + turns % 5).map(NodeId);
+        let members: Arc<[NodeId]> = members.filter(|&node| node != removed).collect();
+        round.follow(Arc::clone(&members), out);
         let mut ahead = round.clone();
-        let probed = (0..2 * there.len()).filter_map(|_| ahead.next(out));
+        let probed = (0..2 * members.len()).filter_map(|_| ahead.next(out));
         let probed: BTreeSet<NodeId> = probed.collect();
-        assert!(probed.iter().eq(&*there), "after {turns}");
+        assert!(probed.iter().eq(&*members), "after {turns}");
     }
 }
 
 #[test]
-fn news_is_told_so_often_and_the_newest_first() {
-    let mut news = News::default();
+fn broadcasts_newest_first_up_to_transmit_limit() {
+    let mut queue = News::default();
     for node in 0..4 {
-        news.add(NodeId(node));
+        queue.add(NodeId(node));
     }
-    let mut told = BTreeMap::<NodeId, u32>::new();
+    let mut sent = BTreeMap::<NodeId, u32>::new();
     for _ in 0..3 {
-        for node in news.tell(3, 3) {
-            *told.entry(node).or_default() += 1;
+        for node in queue.tell(3, 3) {
+            *sent.entry(node).or_default() += 1;
         }
     }
-    news.add(NodeId(9));
-    assert_eq!(news.tell(1, 3), [NodeId(9)]);
-    while let [node] = news.tell(1, 3)[..] {
-        *told.entry(node).or_default() += 1;
+    queue.add(NodeId(9));
+    assert_eq!(queue.tell(1, 3), [NodeId(9)]);
+    while let [node] = queue.tell(1, 3)[..] {
+        *sent.entry(node).or_default() += 1;
     }
-    told.entry(NodeId(9)).and_modify(|times| *times += 1);
+    sent.entry(NodeId(9)).and_modify(|times| *times += 1);
     assert!(
-        told.len() == 5 && told.values().all(|times| *times == 3),
-        "{told:?}"
+        sent.len() == 5 && sent.values().all(|times| *times == 3),
+        "{sent:?}"
     );
 }
 
 #[test]
-fn who_is_not_up_is_repeated_in_turn() {
-    let mut beliefs = Beliefs::default();
+fn repeats_unhealthy_peers_round_robin() {
+    let mut states = Beliefs::default();
     for node in 0..5 {
-        beliefs.learn(NodeId(node), Status::default().but(Health::Suspect));
+        states.learn(NodeId(node), Status::default().but(Health::Suspect));
     }
-    beliefs.learn(NodeId(2), Status::default());
-    let turns = [beliefs.repeat(3), beliefs.repeat(3), beliefs.repeat(9)];
+    states.learn(NodeId(2), Status::default());
+    let turns = [states.repeat(3), states.repeat(3), states.repeat(9)];
     let ids = |ids: &[u32]| ids.iter().copied().map(NodeId).collect::<Vec<_>>();
     assert_eq!(
         turns,

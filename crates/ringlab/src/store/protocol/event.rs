@@ -1,5 +1,7 @@
-//! What a node lets be seen: the only thing that a page draws, a checker reads and a trace holds.
-//! It knows none of them.
+//! Events emitted by a node.
+//!
+//! The dashboard, the invariant checkers and request traces are built from these events. History
+//! digests hash them, so the order of variants and fields must not change.
 
 use crate::keyspace::Load;
 use crate::ring::hash::Token;
@@ -9,370 +11,372 @@ use crate::store::model::version::Dot;
 use crate::store::protocol::layout::{ChangeError, Step};
 use crate::store::protocol::merkle::Incomparable;
 
-/// Ranges that an event lists at most; how much there is, it tells anyhow.
+/// Maximum number of ranges listed in [`Event::RangesLost`]. Its totals always cover all ranges.
 pub const LOST_RANGES_TOLD_MAX: usize = 256;
 
-/// A request's name. The client gives it; it is never used twice on one coordinator.
+/// Identifies a request. The client assigns it and must never reuse it on a coordinator.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct RequestId {
-    /// Which request of its client.
+    /// The number of the client request.
     pub number: u64,
-    /// Which leg of it: a put without a context reads first (leg 0), then writes (leg 1).
+    /// The round trip within the request. A put without a causal context first reads (leg 0), then
+    /// writes (leg 1).
     pub leg: u8,
 }
 
-/// Something that happened on a node.
+/// An observable step taken by a node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum Event {
-    /// Coordinator: a client's request came in.
+    /// The coordinator received a client request.
     RequestBegan {
-        /// Which.
+        /// The request ID.
         request: RequestId,
-        /// What is asked.
+        /// The requested operation.
         kind: RequestKind,
-        /// Where its key lies.
+        /// The token of the key.
         token: Token,
     },
-    /// Coordinator: it asked these replicas. A write asks one replica, which names the version,
-    /// then the others.
+    /// The coordinator contacted replicas. A write emits this first for the replica that assigns
+    /// the dot, then for the others.
     Asked {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
-        /// Who: the primary first; in a change, old and new owners.
+        /// The replicas, primary first. Includes old and new owners during a membership change.
         replicas: Vec<NodeId>,
-        /// Replies that are enough: R or W.
+        /// The quorum size, R or W.
         needed: u32,
     },
-    /// Coordinator: replicas did not reply in time, so these fallbacks were asked in their places.
+    /// The coordinator contacted fallbacks for replicas that did not reply in time.
     FallbacksAsked {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
-        /// Who, and in whose place.
+        /// Each fallback and the replica it stands in for.
         fallbacks: Vec<Fallback>,
     },
-    /// Coordinator: the replicas that a read asked first take long, so the others are asked.
+    /// The coordinator extended a slow read to the remaining replicas.
     Hedged {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
     },
-    /// Coordinator: a replica's reply was counted.
+    /// The coordinator counted a reply towards the quorum.
     Replied {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
-        /// Whose.
+        /// The node that replied.
         from: NodeId,
-        /// Replies so far; in a change, in the list that lacks most.
+        /// Replies counted so far. During a membership change, this refers to the preference list
+        /// that is furthest from its quorum.
         counted: u32,
-        /// Replies that are enough.
+        /// The quorum size.
         needed: u32,
     },
-    /// Coordinator: enough replied.
+    /// The coordinator received enough replies.
     QuorumReached {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
     },
-    /// Coordinator: a reply came after the answer.
+    /// The coordinator received a reply after it had responded to the client.
     RepliedLate {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
-        /// Whose.
+        /// The node that replied.
         from: NodeId,
     },
-    /// Coordinator: the client has its answer.
+    /// The coordinator responded to the client.
     Answered {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
-        /// In short.
+        /// A summary of the response.
         answer: Answered,
     },
-    /// Coordinator: every replica replied, or the deadline passed.
+    /// The coordinator finished a request because every replica replied or the deadline passed.
     Finished {
-        /// Which request.
+        /// The request ID.
         request: RequestId,
-        /// Replicas that did not reply, or not all that was answered: what is left to repair.
+        /// Replicas that did not reply or returned stale data.
         behind: Vec<NodeId>,
     },
-    /// Coordinator: replicas that a read found behind are told what they lack.
+    /// The coordinator sent read repairs.
     Repaired {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
-        /// Who.
+        /// The stale replicas.
         replicas: Vec<NodeId>,
     },
-    /// Fallback: it keeps a write for a replica.
+    /// A fallback stored a hint.
     HintKept {
-        /// For whom.
+        /// The replica that the hint is intended for.
         place: NodeId,
-        /// Hints that it keeps now, of all replicas.
+        /// The total number of hints on this node.
         hints: u64,
     },
-    /// Fallback: the replica that a hint was kept for has it, or another node keeps it now.
+    /// A fallback deleted a hint after delivering it or handing it to a successor.
     HintGone {
-        /// Who.
+        /// The replica that the hint was intended for.
         place: NodeId,
-        /// Hints that are left, of all replicas.
+        /// The total number of hints left on this node.
         hints: u64,
     },
-    /// Fallback: hints were kept for as long as they may be, and are dropped. Anti-entropy has to
-    /// bring what they had.
+    /// A fallback dropped expired hints. Anti-entropy must now deliver their writes.
     HintsExpired {
-        /// How many.
+        /// The number of hints dropped.
         expired: u64,
     },
-    /// Primary: it asks whether anyone has anything else of keys that were deleted long ago.
+    /// A primary asked all nodes to confirm that old tombstones are safe to purge.
     CollectionBegan {
-        /// How many.
+        /// The number of tombstones being checked.
         keys: u64,
     },
-    /// Replica: tombstones are forgotten, as nobody had anything else of their keys.
+    /// A replica purged tombstones.
     TombstonesForgotten {
-        /// How many.
+        /// The number of tombstones purged.
         keys: u64,
     },
-    /// Replica: a write got its name.
+    /// A replica assigned a dot to a write.
     Named {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
-        /// The name.
+        /// The assigned dot.
         dot: Dot,
     },
-    /// Where the last writer wins. Replica: a write dropped versions that its writer had not read.
-    /// Coordinator: a read did not show versions that what its reader writes next will replace.
-    /// Acknowledged writes among them are lost, as was wanted.
+    /// Last-writer-wins discarded concurrent versions, which may include acknowledged writes.
+    ///
+    /// A replica emits this when a write replaces versions that the writer had not read. A
+    /// coordinator emits it when a read hides versions that the reader's next write will replace.
     Dropped {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
-        /// Their names.
+        /// The dots of the discarded versions.
         versions: Vec<Dot>,
     },
-    /// Replica: a write is stored here, and only now acknowledged.
+    /// A replica synced a write and can now acknowledge it.
     Stored {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
     },
-    /// The disk is full: the node takes no writes until there is room.
+    /// The disk is full. The node declines writes until space is available.
     DiskFull,
-    /// There is room again.
+    /// The disk has free space again.
     DiskHasRoom,
-    /// The disk failed in a way that leaves open what it holds: the node answers as no replica
-    /// until it restarts.
+    /// A disk error left the stored state uncertain. The node stops serving as a replica until it
+    /// restarts.
     DiskFailed {
-        /// What it did not do.
+        /// A description of the error.
         reason: String,
     },
-    /// The disk did not give back what it was given: cells are fetched from other replicas, and
-    /// until then the node does not answer for these keys.
+    /// The node detected corrupt or missing data. It does not serve the affected keys until it has
+    /// resynced them from other replicas.
     Damaged {
-        /// What and where.
+        /// The cause and location.
         what: String,
-        /// How many tokens are concerned, as a part of all, in millionths.
+        /// The affected share of the ring, in parts per million.
         millionths: u64,
     },
-    /// All that damage took is there again.
+    /// The node finished resyncing all corrupt or missing data.
     Whole,
-    /// The node is in another part of its life.
+    /// The node's membership state changed.
     State(NodeState),
-    /// The node took a step of the change that leads to a version.
+    /// The node completed a step of a membership change.
     StepTaken {
-        /// The layout version.
+        /// The target layout version.
         version: u64,
-        /// Which step.
+        /// The completed step.
         step: Step,
     },
-    /// Leader: a change was planned and begins.
+    /// The leader planned and started a membership change.
     ChangeBegan {
-        /// The layout version that it leads to.
+        /// The target layout version.
         version: u64,
-        /// Loaded keys to copy, each counted once a copy.
+        /// The preloaded rows to transfer, counted once per copy.
         planned: Load,
     },
-    /// Leader: every node is asked to do this now.
+    /// The leader started the next phase of a membership change.
     PhaseBegan {
-        /// The layout version that it leads to.
+        /// The target layout version.
         version: u64,
-        /// What.
+        /// The new phase.
         phase: Phase,
     },
-    /// Leader: nodes were named lost, and with them may be gone what only they had.
+    /// The leader found that data may be gone because its owners were declared lost.
     RangesLost {
-        /// The layout version in which others own it.
+        /// The layout version that reassigns the ranges.
         version: u64,
-        /// Of which every owner is lost: the first [`LOST_RANGES_TOLD_MAX`].
+        /// The first [`LOST_RANGES_TOLD_MAX`] ranges that lost every owner.
         ranges: Vec<TokenRange>,
-        /// How many tokens that is, as a part of all, in millionths.
+        /// The share of the ring that lost every owner, in parts per million.
         millionths: u64,
-        /// Of how many not all owners are lost, but so many that only they may have had a write, in
-        /// millionths: then it is gone.
+        /// The share of the ring, in parts per million, that still has an owner but lost enough of
+        /// them that an acknowledged write may be gone.
         in_doubt: u64,
     },
-    /// Leader: the change does not take place; all goes back to what was.
+    /// The leader aborted a membership change, restoring the previous placement.
     ChangeWithdrawn {
-        /// The layout version that it would have led to. No other change leads there.
+        /// The target layout version, which no later change reuses.
         version: u64,
     },
-    /// It leads a change on whose leader is lost, or others that it waited for.
+    /// The node took over a change after its leader or other participants were declared lost.
     TookOver {
-        /// The layout version that the change leads to.
+        /// The target layout version.
         version: u64,
-        /// How often a change has got another leader, or the same one again without others.
+        /// The leadership term. Every takeover increments it, even one by the same leader.
         term: u64,
     },
-    /// Leader: every node lives in the new layout, or in the old one again when the change was
-    /// withdrawn, and what was let go is deleted.
+    /// The leader finished a change. Every node uses the new placement (the old one after an abort)
+    /// and has deleted the data it no longer owns.
     ChangeEnded {
         /// The layout version.
         version: u64,
     },
-    /// The node goes by other settings from now on.
+    /// The node applied new settings.
     SettingsAdopted {
-        /// The number of their epoch.
+        /// The epoch number of the settings.
         epoch: u64,
     },
-    /// A change was not begun, or not withdrawn.
+    /// A request to start or abort a membership change was rejected.
     ChangeRefused {
-        /// Why.
+        /// The reason for the rejection.
         reason: ChangeError,
     },
-    /// Leader or source: asked as often as it may, and these nodes still do not answer. The change
-    /// stays under way, and every key keeps answering.
+    /// The leader or a transfer source exhausted its retries. The change stays in progress and all
+    /// keys remain available.
     ChangeStuck {
-        /// The layout version that it leads to.
+        /// The target layout version.
         version: u64,
-        /// Who is waited for.
+        /// The nodes that have not responded.
         waiting: Vec<NodeId>,
     },
-    /// Source: a batch left.
+    /// A transfer source sent a batch.
     BatchSent {
-        /// To whom.
+        /// The new owner.
         to: NodeId,
-        /// How much.
+        /// The size of the batch.
         load: Load,
-        /// A point of the ring among it.
+        /// A token within the batch.
         at: Token,
     },
-    /// Source: a batch is stored by its new owner.
+    /// The new owner acknowledged a batch.
     BatchConfirmed {
-        /// By whom.
+        /// The new owner.
         to: NodeId,
-        /// How much.
+        /// The size of the batch.
         load: Load,
-        /// A point of the ring among it.
+        /// A token within the batch.
         at: Token,
     },
-    /// The node deleted what it does not own any more.
+    /// The node deleted data that it no longer owns.
     Released {
-        /// The layout version that it does not own it in.
+        /// The layout version that moved the data away.
         version: u64,
-        /// How much.
+        /// The amount of data deleted.
         load: Load,
     },
-    /// This node believes that another one may be down.
+    /// The node marked a peer as suspect.
     Suspected {
-        /// Which.
+        /// The peer.
         node: NodeId,
-        /// Who says so: this node, or the one it heard it from.
+        /// The source of the report: this node or the sender of the gossip.
         by: NodeId,
     },
-    /// This node believes that another one is up after all.
+    /// The node marked a suspect or down peer as up.
     Cleared {
-        /// Which.
+        /// The peer.
         node: NodeId,
-        /// Who says so.
+        /// The source of the report.
         by: NodeId,
     },
-    /// This node believes that another one is down. It owns what it owned.
+    /// The node marked a peer as down. Ownership does not change.
     Down {
-        /// Which.
+        /// The peer.
         node: NodeId,
-        /// Who says so.
+        /// The source of the report.
         by: NodeId,
     },
-    /// It refused what another node asked: that one is out of the cluster.
+    /// The node rejected a message from a non-member.
     Fenced {
-        /// Which.
+        /// The sender.
         node: NodeId,
     },
-    /// There is a later layout than this node's. Ever so short in most changes; else it missed a
-    /// step.
+    /// The node learned that a newer layout exists. This happens briefly during most changes;
+    /// otherwise the node has missed a step.
     Behind {
-        /// The later version.
+        /// The newer layout version.
         version: u64,
     },
-    /// Asker: it compares what it shares with another replica.
+    /// The node started an anti-entropy exchange.
     ExchangeBegan {
-        /// Its number; each one's are its own.
+        /// The exchange number, unique per initiator.
         number: u64,
-        /// The other.
+        /// The peer.
         with: NodeId,
     },
-    /// Asker: the comparison is over.
+    /// An anti-entropy exchange started by this node ended.
     ExchangeEnded {
-        /// Its number.
+        /// The exchange number.
         number: u64,
-        /// The other.
+        /// The peer.
         with: NodeId,
-        /// How.
+        /// The result of the exchange.
         end: ExchangeEnd,
-        /// What was found and sent.
+        /// Counters for the work done.
         tally: ExchangeTally,
     },
 }
 
-/// How a comparison of two replicas ends.
+/// The result of an anti-entropy exchange.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum ExchangeEnd {
-    /// Both have had what the other had.
+    /// The replicas reconciled every difference that the exchange found.
     Done,
-    /// They cannot be compared now.
+    /// The replicas cannot be compared at present.
     Refused(Unequal),
-    /// An answer did not come in time. The next exchange finds what is left.
+    /// A response timed out. A later exchange finds the remaining differences.
     Late,
 }
 
-/// Why two replicas cannot be compared now.
+/// The reason an anti-entropy exchange cannot proceed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum Unequal {
-    /// A membership change moves data, or one of them is not live.
+    /// A membership change is in progress, or one of the nodes is not live.
     Moving,
-    /// One of them does not take part.
+    /// Anti-entropy is disabled on one of the nodes.
     Off,
-    /// A disk does not give back what it was given.
+    /// A storage read failed.
     Unreadable,
-    /// Their trees are of different things.
+    /// The Merkle trees have different scopes.
     Trees(Incomparable),
-    /// The asker compares itself in another way since.
+    /// The initiator's anti-entropy settings changed during the exchange.
     Reconfigured,
 }
 
-/// What an exchange found and sent.
+/// The initiator's counters for one anti-entropy exchange.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct ExchangeTally {
-    /// Messages that the asker sent.
+    /// Requests sent.
     pub asked: u64,
-    /// Digests of the tree that it sent.
+    /// Merkle tree digests sent.
     pub digests: u64,
-    /// Buckets among them.
+    /// Buckets (leaves) compared.
     pub compared: u64,
     /// Buckets that differ.
     pub differing: u64,
-    /// Keys of those buckets that it told.
+    /// Key digests sent for the differing buckets.
     pub keys: u64,
-    /// Cells that came.
+    /// Records received.
     pub received: u64,
-    /// Cells that went.
+    /// Records sent.
     pub sent: u64,
 }
 
-/// What a client asks for.
+/// The operation that a client requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum RequestKind {
-    /// Read.
+    /// Read a key.
     Get,
     /// Store a value.
     Put,
@@ -380,82 +384,81 @@ pub enum RequestKind {
     Delete,
 }
 
-/// An answer in short.
+/// The outcome of a request, without its values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum Answered {
     /// Stored by W replicas.
     Stored,
-    /// So many values; none when the key is not there.
+    /// The number of values read, zero if the key is absent.
     Values(u32),
-    /// Too few replicas.
+    /// Too few replicas replied.
     QuorumUnreachable {
-        /// Replies that were needed.
+        /// The quorum size.
         needed: u32,
-        /// Replies that came.
+        /// The number of replies counted.
         answered: u32,
     },
-    /// Not tried.
+    /// The request was rejected.
     Refused(Refusal),
-    /// The client heard nothing.
+    /// The client timed out.
     NoAnswer,
 }
 
-/// Why a coordinator does not take a request.
+/// The reason a request was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum Refusal {
-    /// The node is not in the cluster yet, or no longer: ask another one.
+    /// The node has not joined the cluster or has left it. Try another coordinator.
     NotInCluster,
-    /// As many requests as it may have are in flight.
+    /// The limit on in-flight requests was reached.
     Overloaded,
-    /// Quorums are strict, and fewer of the key's replicas are believed to be up than have to
-    /// answer.
+    /// Too few of the key's replicas appear to be up for a strict quorum.
     TooFewReplicasUp,
-    /// A request of this name is in flight.
+    /// A request with the same ID is already in flight.
     RepeatedId,
-    /// The N, R or W that it wants is out of its bounds.
+    /// The requested N, R or W is out of range.
     Sizes(SizesError),
-    /// The value is larger than the cluster takes.
+    /// The value exceeds the cluster's size limit.
     ValueTooLarge {
-        /// Its bytes.
+        /// The size of the value in bytes.
         bytes: u64,
-        /// The most there may be.
+        /// The maximum size in bytes.
         limit: u64,
     },
-    /// The key has as many versions beside each other as it may have: read it, and write one that
-    /// replaces them.
+    /// The key has reached the sibling limit. Read it, then write a value that supersedes the
+    /// siblings.
     TooManySiblings {
-        /// How many there would be.
+        /// The number of siblings that the write would produce.
         siblings: u32,
-        /// The most there may be.
+        /// The maximum number of siblings.
         limit: u32,
     },
 }
 
-/// Where a node is in its life.
+/// A node's membership state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum NodeState {
-    /// It receives its part and does not answer for it yet.
+    /// The node is receiving its ranges and does not serve reads yet.
     Joining,
-    /// It answers for what it owns.
+    /// The node serves the ranges it owns.
     Live,
-    /// It still answers while it hands over what it holds.
+    /// The node still serves requests while it transfers its data away.
     Leaving,
-    /// It is out and holds nothing, but what it may keep for others until it has handed it on.
+    /// The node has left. It holds only data that it has yet to deliver to other nodes.
     Removed,
 }
 
-/// What a membership change is busy with.
+/// A phase of a membership change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum Phase {
     /// Nodes learn the next layout and begin to write to old and new owners.
     Announce,
-    /// Old owners send what new owners lack.
+    /// Old owners stream data to the new owners.
     Transfer,
-    /// Reads turn to the new owners.
+    /// Reads switch to the new owners.
     Commit,
     /// The old layout is retired, then old owners delete what they no longer own.
     Retire,

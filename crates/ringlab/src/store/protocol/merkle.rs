@@ -1,21 +1,20 @@
-//! Where two replicas differ: a tree of digests over the cells that were written in the ranges
-//! that both hold. It knows no nodes but their names, and no messages.
+//! Merkle trees that locate the differences between two replicas.
 //!
-//! The ranges are laid end to end and cut into buckets of equal width. A bucket's digest is the
-//! **sum** of its cells' digests, a node's that of the buckets below it, modulo 2^64: in whatever
-//! order cells come, and a cell that changes is one subtraction and one addition a level. A sum
-//! and not an exclusive or: there, whatever is counted twice vanishes, and among any 65 digests
-//! some cancel, found by elimination. Two different contents have one sum by chance once in 2^64;
-//! against somebody who chooses what is written, neither protects.
+//! A tree covers the ranges that both replicas hold, concatenated and split into buckets of equal
+//! width. A bucket's digest is the sum of its record digests modulo 2^64, and an inner node's
+//! digest is the sum of its children. The result is independent of write order, and an update costs
+//! one subtraction and one addition per level.
 //!
-//! Bulk-loaded rows are the same on every node. They count only where a cell was written over
-//! them, and a cell that says no more than its row counts nothing.
+//! XOR would be weaker than a sum: a digest included twice cancels out, and Gaussian elimination
+//! finds a cancelling subset among any 65 digests. Sums collide by accident with probability 2^-64.
+//! Neither resists an adversary who chooses the writes.
+//!
+//! Preloaded rows are identical on every node, so a row contributes only once its key is written.
 
 mod buckets;
 mod digest;
-mod forest;
+mod cache;
 
-use std::fmt;
 use std::ops::ControlFlow;
 
 use crate::ring::hash::Token;
@@ -23,37 +22,41 @@ use crate::store::model::settings::BucketCount;
 use crate::store::storage::{Cells, RangeSet, Storage};
 
 use self::buckets::Buckets;
+pub(crate) use self::cache::Forest;
 pub(crate) use self::digest::of_cell;
-pub(crate) use self::forest::Forest;
 
-/// Nodes below a node: four levels for the most buckets, and all below one node in one message.
+/// Children per tree node. The largest tree has four levels below the root, and a node's children
+/// fit in one message.
 pub const FAN_OUT: u32 = 1 << FAN_OUT_EXPONENT;
 const FAN_OUT_EXPONENT: u8 = 5;
 
-/// What a tree is of: only trees of one scope are compared.
+/// The data that a tree covers. Only trees with equal scopes can be compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Scope {
-    /// The layout version that says who holds which ranges.
+    /// The layout version that determines range ownership.
     pub version: u64,
     /// The digest of the ranges.
     pub ranges: u64,
-    /// How many buckets they are cut into.
+    /// The number of buckets.
     pub buckets: BucketCount,
 }
 
-/// Why two trees are not compared.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+/// The reason two trees cannot be compared.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum Incomparable {
-    /// They are of different layout versions.
+    /// The layout versions differ.
+    #[error("cannot compare Merkle trees with different layout versions")]
     Version,
-    /// They are of different ranges.
+    /// The token ranges differ.
+    #[error("cannot compare Merkle trees with different ranges")]
     Ranges,
-    /// They have different numbers of buckets.
+    /// The bucket counts differ.
+    #[error("cannot compare Merkle trees with different bucket counts")]
     Buckets,
 }
 
-/// Digests of the written cells of some ranges.
+/// A Merkle tree over the written records in a set of ranges.
 ///
 /// ```
 /// use ringlab::store::protocol::merkle::{Incomparable, Tree};
@@ -85,14 +88,7 @@ pub struct Tree {
 }
 
 impl Tree {
-    /// The tree of `ranges` with nothing written. O(ranges + buckets).
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::Token, store::protocol::merkle::Tree, ring::TokenRange, store::model::settings::BucketCount};
-    /// let tree = Tree::empty(1, TokenRange::whole(Token(0)).into(), BucketCount::new(64)?);
-    /// assert_eq!(tree.root(), 0);
-    /// # Ok::<(), ringlab::store::model::settings::SettingsError>(())
-    /// ```
+    /// Creates a tree over `ranges` with no records. O(ranges + buckets).
     #[must_use]
     pub fn empty(version: u64, ranges: RangeSet, buckets: BucketCount) -> Self {
         let scope = Scope {
@@ -112,41 +108,18 @@ impl Tree {
         }
     }
 
-    /// The tree of what `storage` has in `ranges`. O(buckets + ranges and cells in them, times
-    /// their logarithm).
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::Token, store::protocol::merkle::Tree, store::model::pair::Key, ring::TokenRange};
-    /// use ringlab::{store::model::settings::BucketCount, store::storage::Storage};
-    /// use ringlab::store::model::version::{Dot, Siblings, VersionVector};
-    /// let (mut storage, mut cell) = (Storage::default(), Siblings::default());
-    /// cell.write(Dot { counter: 2, ..Dot::LOADED }, VersionVector::default(), None);
-    /// storage.join(&Key::new(b"left-pad")?, &cell);
-    /// let everything = TokenRange::whole(Token(0)).into();
-    /// assert_ne!(Tree::of(&storage, 1, everything, BucketCount::new(64)?).root(), 0);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Builds a tree from the records in `ranges`. O(buckets + n log n) for n ranges and records.
     #[must_use]
     pub fn of(storage: &Storage, version: u64, ranges: RangeSet, buckets: BucketCount) -> Self {
         let Ok(tree) = Self::try_of(storage, version, ranges, buckets);
         tree
     }
 
-    /// The same, of what an engine has that may fail.
-    ///
-    /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, ring::hash::Token, store::protocol::merkle::Tree, ring::TokenRange};
-    /// use ringlab::{store::model::settings::BucketCount, store::storage::{Lsm, LsmSettings, Storage}};
-    /// let storage = Storage::of(Lsm::open(MemoryDisk::default(), LsmSettings::SMALL)?)?;
-    /// let (everything, buckets) = (TokenRange::whole(Token(0)), BucketCount::new(64)?);
-    /// let tree = Tree::try_of(&storage, 1, everything.into(), buckets)?;
-    /// assert_eq!(tree, Tree::empty(1, everything.into(), buckets));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Builds a tree like [`Tree::of`] from a fallible storage engine.
     ///
     /// # Errors
     ///
-    /// As [`Storage::visit`].
+    /// Returns any error from [`Storage::visit`].
     pub fn try_of<C: Cells>(
         storage: &Storage<C>,
         version: u64,
@@ -165,19 +138,8 @@ impl Tree {
         Ok(tree)
     }
 
-    /// A cell of this token had one digest and has another: 0 is none. Nothing for a token outside
-    /// its ranges. O(log ranges + height).
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::Token, store::protocol::merkle::Tree, ring::TokenRange, store::model::settings::BucketCount};
-    /// let mut tree = Tree::empty(1, TokenRange::whole(Token(0)).into(), BucketCount::new(64)?);
-    /// tree.change(Token(7), 0, 40);
-    /// tree.change(Token(8), 0, 2);
-    /// assert_eq!(tree.root(), 42);
-    /// tree.change(Token(7), 40, 0);
-    /// assert_eq!(tree.root(), 2);
-    /// # Ok::<(), ringlab::store::model::settings::SettingsError>(())
-    /// ```
+    /// Replaces the digest of a record at `token`, where 0 means "no record". Ignores tokens
+    /// outside the tree's ranges. O(log ranges + height).
     pub fn change(&mut self, token: Token, before: u64, after: u64) {
         let Some(bucket) = self.buckets.of(token) else {
             return;
@@ -189,134 +151,66 @@ impl Tree {
         }
     }
 
-    /// What it is of.
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::Token, store::protocol::merkle::Tree, ring::TokenRange, store::model::settings::BucketCount};
-    /// let buckets = BucketCount::new(64)?;
-    /// let scope = Tree::empty(7, TokenRange::whole(Token(0)).into(), buckets).scope();
-    /// assert_eq!((scope.version, scope.buckets), (7, buckets));
-    /// # Ok::<(), ringlab::store::model::settings::SettingsError>(())
-    /// ```
+    /// Returns the tree's scope.
     #[must_use]
     pub const fn scope(&self) -> Scope {
         self.scope
     }
 
-    /// How high the root stands above the buckets.
-    ///
-    /// ```
-    /// use ringlab::{store::protocol::merkle::Tree, store::model::settings::BucketCount, store::storage::RangeSet};
-    /// let height = |buckets| Tree::empty(1, RangeSet::default(), buckets).height();
-    /// assert_eq!(height(BucketCount::new(32)?), 1);
-    /// assert_eq!(height(BucketCount::new(64)?), 2);
-    /// # Ok::<(), ringlab::store::model::settings::SettingsError>(())
-    /// ```
+    /// Returns the height of the root. Buckets are at height 0.
     #[must_use]
     pub fn height(&self) -> u8 {
         (self.sums.len() - 1) as u8
     }
 
-    /// The digest of everything.
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::Token, store::protocol::merkle::Tree, ring::TokenRange, store::model::settings::BucketCount};
-    /// let mut tree = Tree::empty(1, TokenRange::whole(Token(0)).into(), BucketCount::new(64)?);
-    /// tree.change(Token(7), 0, 42);
-    /// assert_eq!(tree.root(), 42);
-    /// # Ok::<(), ringlab::store::model::settings::SettingsError>(())
-    /// ```
+    /// Returns the root digest.
     #[must_use]
     pub fn root(&self) -> u64 {
         self.digest(self.height(), 0).unwrap_or_default()
     }
 
-    /// The digest of a node; `None` when there is no such node.
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::Token, store::protocol::merkle::Tree, ring::TokenRange, store::model::settings::BucketCount};
-    /// let mut tree = Tree::empty(1, TokenRange::whole(Token(0)).into(), BucketCount::new(64)?);
-    /// tree.change(Token(7), 0, 42);
-    /// assert_eq!((tree.digest(0, 0), tree.digest(0, 63)), (Some(42), Some(0)));
-    /// assert_eq!(tree.digest(0, 64), None);
-    /// # Ok::<(), ringlab::store::model::settings::SettingsError>(())
-    /// ```
+    /// Returns the digest of a tree node, or `None` if the node does not exist.
     #[must_use]
     pub fn digest(&self, height: u8, node: u32) -> Option<u64> {
         let sums = self.sums.get(usize::from(height))?;
         sums.get(node as usize).copied()
     }
 
-    /// The nodes right below one that stands at `height`, which is above 0.
-    ///
-    /// ```
-    /// use ringlab::{store::protocol::merkle::Tree, store::model::settings::BucketCount, store::storage::RangeSet};
-    /// let tree = Tree::empty(1, RangeSet::default(), BucketCount::new(64)?);
-    /// assert!(tree.below(2, 0).eq(0..2));
-    /// assert!(tree.below(1, 1).eq(32..64));
-    /// # Ok::<(), ringlab::store::model::settings::SettingsError>(())
-    /// ```
+    /// Returns the indices of the children of `node` at `height`.
     ///
     /// # Panics
     ///
-    /// At height 0, and from two above the root on.
+    /// Panics if `height` is 0 or exceeds the root's height by more than one.
     pub fn below(&self, height: u8, node: u32) -> impl Iterator<Item = u32> + use<> {
         let nodes = self.sums[usize::from(height) - 1].len() as u32;
         node * FAN_OUT..(node * FAN_OUT + FAN_OUT).min(nodes)
     }
 
-    /// The tokens of some buckets.
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::Token, store::protocol::merkle::Tree, ring::TokenRange, store::model::settings::BucketCount};
-    /// let range = |after, to| TokenRange { after: Token(after), to: Token(to) };
-    /// let tree = Tree::empty(1, range(0, 400).into(), BucketCount::new(4)?);
-    /// assert_eq!(tree.tokens(&[1, 2]), range(100, 300).into());
-    /// # Ok::<(), ringlab::store::model::settings::SettingsError>(())
-    /// ```
+    /// Returns the tokens covered by `buckets`.
     #[must_use]
     pub fn tokens(&self, buckets: &[u32]) -> RangeSet {
         self.buckets.tokens(buckets)
     }
 
-    /// The ranges it is of.
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::Token, store::protocol::merkle::Tree, ring::TokenRange, store::model::settings::BucketCount};
-    /// let range = TokenRange { after: Token(0), to: Token(400) };
-    /// let tree = Tree::empty(1, range.into(), BucketCount::new(4)?);
-    /// assert_eq!(tree.ranges(), &range.into());
-    /// # Ok::<(), ringlab::store::model::settings::SettingsError>(())
-    /// ```
+    /// Returns the ranges that the tree covers.
     #[must_use]
     pub const fn ranges(&self) -> &RangeSet {
         self.buckets.ranges()
     }
 
-    /// The buckets in which one has a cell that the other has not, in order. It looks at the root
-    /// and at what is right below nodes that differ.
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::Token, store::protocol::merkle::Tree, ring::TokenRange, store::model::settings::BucketCount};
-    /// let range = TokenRange { after: Token(0), to: Token(400) };
-    /// let one = Tree::empty(1, range.into(), BucketCount::new(4)?);
-    /// let mut other = one.clone();
-    /// other.change(Token(150), 0, 42);
-    /// assert_eq!(one.differing(&other)?, [1]);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Returns the buckets whose digests differ, in order. Descends only into differing subtrees.
     ///
     /// # Errors
     ///
-    /// [`Incomparable`] when the trees are not of one scope.
+    /// Returns [`Incomparable`] if the trees have different scopes.
     pub fn differing(&self, other: &Self) -> Result<Vec<u32>, Incomparable> {
         self.scope.comparable(other.scope)?;
         let mut differing = vec![0];
         for height in (0..=self.height()).rev() {
             differing.retain(|&node| self.digest(height, node) != other.digest(height, node));
             if height > 0 {
-                let below = differing.iter().flat_map(|&node| self.below(height, node));
-                differing = below.collect();
+                let children = differing.iter().flat_map(|&node| self.below(height, node));
+                differing = children.collect();
             }
         }
         Ok(differing)
@@ -324,20 +218,11 @@ impl Tree {
 }
 
 impl Scope {
-    /// Whether trees of both may be compared.
-    ///
-    /// ```
-    /// use ringlab::store::protocol::merkle::{Incomparable, Tree};
-    /// use ringlab::{store::model::settings::BucketCount, store::storage::RangeSet};
-    /// let buckets = BucketCount::new(64)?;
-    /// let scope = |version| Tree::empty(version, RangeSet::default(), buckets).scope();
-    /// assert_eq!(scope(1).comparable(scope(2)), Err(Incomparable::Version));
-    /// # Ok::<(), ringlab::store::model::settings::SettingsError>(())
-    /// ```
+    /// Checks that trees with these two scopes can be compared.
     ///
     /// # Errors
     ///
-    /// [`Incomparable`]: the first thing in which they are not the same.
+    /// Returns the first mismatch among version, bucket count and ranges.
     pub fn comparable(self, other: Self) -> Result<(), Incomparable> {
         if self.version != other.version {
             Err(Incomparable::Version)
@@ -350,19 +235,6 @@ impl Scope {
         }
     }
 }
-
-impl fmt::Display for Incomparable {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let what = match self {
-            Self::Version => "layout versions",
-            Self::Ranges => "ranges",
-            Self::Buckets => "numbers of buckets",
-        };
-        write!(f, "trees of different {what} are not compared")
-    }
-}
-
-impl std::error::Error for Incomparable {}
 
 #[cfg(test)]
 mod tests;

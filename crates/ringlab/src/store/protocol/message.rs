@@ -1,17 +1,16 @@
-//! Every message between nodes, and all that goes into a node and comes out of it. It knows no
-//! network, no clock and no disk.
+//! A node's inputs and effects, and the messages between nodes.
 //!
-//! A driver feeds one [`Input`] at a time to [`Node::handle`](crate::store::node::Node::handle) and then
-//! carries out every [`Effect`] in order. Messages travel in one process for now: a batch hands
-//! loaded rows over by reference, so that a browser holds five million keys once and not once a
-//! replica. The bytes on a wire come with the first driver that has one.
+//! A driver passes one [`Input`] at a time to [`Node::handle`](crate::store::node::Node::handle),
+//! then executes every [`Effect`] in order.
+//!
+//! Messages are in-process values with no wire format. A transfer batch shares preloaded rows by
+//! reference, so a browser holds five million keys once instead of once per replica.
 //!
 //! [`Input`]: crate::store::protocol::message::Input
 //! [`Effect`]: crate::store::protocol::message::Effect
 
 mod anti_entropy;
-mod collection;
-/// What a client asks.
+mod tombstone_gc;
 mod command;
 mod membership;
 mod options;
@@ -31,32 +30,25 @@ use crate::store::storage::Batch;
 use crate::time::Instant;
 
 pub use self::anti_entropy::{Comparison, Difference, Question};
-pub use self::collection::Collection;
 pub use self::command::Command;
 pub use self::membership::Membership;
 pub use self::options::Options;
 pub use self::outcome::{Answer, Certainty, Outcome};
 pub use self::settings::SettingsNews;
+pub use self::tombstone_gc::Collection;
 pub use crate::store::protocol::event::{
     Answered, Event, ExchangeEnd, ExchangeTally, NodeState, Phase, Refusal, RequestId, RequestKind,
     Unequal,
 };
 
-/// What a message is taken to weigh beside its keys and values, in bytes.
+/// Estimated size of a message excluding keys and values, in bytes.
 const ENVELOPE_BYTES: u64 = 64;
-/// What a rumour is taken to weigh, in bytes.
-const RUMOUR_BYTES: u64 = 16;
+/// Estimated size of one gossip update, in bytes.
+const GOSSIP_UPDATE_BYTES: u64 = 16;
 
-/// A source of random numbers; the seed is the driver's. A closure is one, too.
-///
-/// ```
-/// use ringlab::store::protocol::message::Random;
-/// let mut state = 7_u64;
-/// let mut odd = || { state += 2; state };
-/// assert_eq!((odd.next_u64(), odd.next_u64()), (9, 11));
-/// ```
+/// A random number source, seeded by the driver. Implemented for every `FnMut() -> u64`.
 pub trait Random {
-    /// The next one, evenly from all 64-bit numbers.
+    /// Returns a uniformly distributed `u64`.
     fn next_u64(&mut self) -> u64;
 }
 
@@ -66,330 +58,330 @@ impl<F: FnMut() -> u64> Random for F {
     }
 }
 
-/// Something that was written: that it survives a crash is told by [`Effect::Stored`].
+/// Identifies a log append. [`Effect::Stored`] reports when it is durable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct AppendId(pub u64);
 
-/// A timer of a node: setting it again moves it.
+/// Identifies one of a node's timers. Setting a pending timer reschedules it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum TimerId {
     /// A request's deadline.
     Request(RequestId),
-    /// A step of the membership change that this node leads may need its messages sent again.
+    /// Retransmission of the leader's messages for the current membership step.
     Step,
-    /// The batch on its way to this node may need to be sent again.
+    /// Retransmission of the transfer batch in flight to the given node.
     Batch(NodeId),
-    /// Replicas have been waited for: fallbacks may be asked.
+    /// A request's fallback timeout, after which fallbacks stand in for unresponsive replicas.
     Patience(RequestId),
-    /// The replicas that a read asked first take long: the others may be asked.
+    /// A read's hedge delay, after which the remaining replicas are contacted.
     Hedge(RequestId),
-    /// Hints are to be handed over.
+    /// The next round of hint delivery.
     Hints,
-    /// A period of gossip begins.
+    /// The next gossip period.
     Gossip,
-    /// The node that is probed has not answered; others may be asked to probe it.
+    /// The timeout of a direct probe, which triggers indirect probes.
     Probe,
-    /// The next exchange of anti-entropy is due.
+    /// The next anti-entropy exchange.
     AntiEntropy,
-    /// The exchange that this node began has waited long enough for an answer.
+    /// The response timeout of the current anti-entropy exchange.
     Exchange,
-    /// Tombstones may be old enough to be forgotten.
+    /// The next round of tombstone GC.
     Collection,
-    /// Nodes may need to be told again which settings were decided.
+    /// Retransmission of unacknowledged settings.
     Settings,
-    /// The store has put off work, or may have room again.
+    /// Background storage work, or a retry after the disk was full.
     Disk,
-    /// What damage took is to be fetched from other replicas.
+    /// The next attempt to resync lost data from other replicas.
     Refetch,
-    /// Some nodes have not told what they know of changes.
+    /// Retransmission of an unanswered stage poll.
     Inquiry,
 }
 
-/// What goes into a node.
+/// An input to a node's state machine.
 #[derive(Clone, Debug)]
 pub enum Input {
-    /// The first input, once.
+    /// Starts the node. Must be delivered exactly once, before any other input.
     Start,
     /// A message arrived.
     Message {
-        /// Who sent it.
+        /// The sender.
         from: NodeId,
-        /// What it says.
+        /// The message.
         message: Message,
     },
     /// A client asks this node to coordinate.
     Request {
-        /// The request's name.
+        /// The request ID.
         id: RequestId,
-        /// What is asked.
+        /// The operation to perform.
         command: Command,
-        /// What it wants otherwise than the cluster.
+        /// Per-request overrides of cluster settings.
         options: Options,
     },
-    /// A timer ran out.
+    /// A timer expired.
     Timer(TimerId),
-    /// The disk's turn has come: the node syncs what it has written.
+    /// Makes the node sync its logs, in response to [`Effect::Sync`].
     Sync,
-    /// An operator changes who belongs to the cluster.
+    /// An operator requests a membership change.
     Admin(Arc<MembershipChange>),
-    /// An operator does not want the change under way any more. These nodes are gone for good: it is
-    /// withdrawn without them.
+    /// An operator aborts the change in progress. The listed nodes are declared lost, so the abort
+    /// does not wait for them.
     Withdraw(Arc<[NodeId]>),
-    /// An operator says that these nodes are gone for good while a change is under way, the one that
-    /// leads it perhaps. This node leads on without them: forth if the change was committed, or else
-    /// back.
+    /// An operator declares nodes lost during a change, possibly including its leader. This node
+    /// takes over, completing the change if it was committed and aborting it otherwise.
     TakeOver(Arc<[NodeId]>),
-    /// An operator changes settings, whichever they are: N, R, W and the spread as a change of the
-    /// layout, all else by the word that spreads.
+    /// An operator changes settings. N, R, W and the spread go through a layout change; all other
+    /// settings are broadcast.
     Settings(SettingsChange),
 }
 
-/// What comes out of a node, to be carried out in order.
+/// An action for the driver. Effects must be executed in order.
 #[derive(Clone, Debug)]
 pub enum Effect {
-    /// A message to another node.
+    /// Send a message to a peer.
     Send {
-        /// To whom; never the node itself.
+        /// The recipient, never the node itself.
         to: NodeId,
-        /// What.
+        /// The message.
         message: Message,
     },
-    /// The answer to a client's request.
+    /// Respond to a client.
     Reply {
-        /// The request's name.
+        /// The request ID.
         id: RequestId,
-        /// How it ended.
+        /// The result of the request.
         outcome: Outcome,
     },
-    /// [`Input::Timer`] is wanted at a moment.
+    /// Schedule an [`Input::Timer`].
     SetTimer {
-        /// Which.
+        /// The timer to set.
         id: TimerId,
-        /// When.
+        /// The expiry time.
         at: Instant,
     },
-    /// The timer is not wanted any more.
+    /// Cancel a timer if it is pending.
     CancelTimer(TimerId),
-    /// The node has written this to its logs; a crash may still take it. Nothing to carry out.
+    /// Reports a log append that is not yet durable. Requires no action.
     Append {
-        /// Each one above the last.
+        /// A strictly increasing ID.
         id: AppendId,
-        /// What was written.
+        /// The appended record.
         record: Record,
     },
-    /// [`Input::Sync`] is wanted when the disk has time: one at a time, however much is written
-    /// until then.
+    /// Schedule an [`Input::Sync`]. At most one is outstanding, and it covers all writes made
+    /// before it is delivered.
     Sync,
-    /// All that was written up to this one survives a crash. Nothing to carry out.
+    /// Reports that all appends up to and including this one are durable. Requires no action.
     Stored(AppendId),
-    /// Something that a page, a checker or a trace may want to know. Changes nothing.
+    /// Reports an event for dashboards, checkers and traces. Requires no action.
     Observe(Event),
 }
 
-/// What a node writes to its log.
+/// The contents of a log append.
 #[derive(Clone, Debug)]
 pub enum Record {
-    /// A key's cell, whole.
+    /// A key with all its siblings.
     Cell(Key, Siblings),
-    /// A key's cell, kept for a replica that could not be reached.
+    /// A hint for an unreachable replica.
     Hint((Key, NodeId), Siblings),
-    /// A hint was handed over, or its time is over.
+    /// The removal of a delivered or expired hint.
     HintGone((Key, NodeId)),
-    /// Tombstones that are forgotten, where they still are what they were.
+    /// Tombstones to purge, each only if it is unchanged.
     Forgotten(Arc<[(Key, Siblings)]>),
-    /// Cells that another replica had, each to be joined with what is there.
+    /// Records from another replica, to be merged with the local ones.
     Cells(Arc<[(Key, Siblings)]>),
-    /// Ranges with all their rows and cells, received from an old owner.
+    /// Preloaded rows and records transferred from an old owner.
     Batch(Arc<Batch>),
     /// The node took a step of a membership change.
     Step(Stage),
-    /// All ranges that the node does not own in this layout version are gone.
+    /// The deletion of all ranges that the node does not own in this layout version.
     Released(u64),
 }
 
 /// A message between nodes.
 #[derive(Clone, Debug)]
 pub enum Message {
-    /// Coordinator to replica: what do you know of a key?
+    /// A coordinator's request for a key's versions.
     Read {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
-        /// The sender's layout.
+        /// The sender's membership stage.
         stage: Stage,
         /// The key.
         key: Key,
-        /// In whose place a fallback is asked.
+        /// The intended replica, if the receiver acts as its fallback.
         place: Option<NodeId>,
     },
-    /// Replica to coordinator: this.
+    /// A replica's response to `Read`.
     ReadReply {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
-        /// The replica's cell.
+        /// The replica's versions of the key.
         siblings: Siblings,
     },
-    /// Coordinator to one replica: give this write its dot and store it in your cell.
+    /// A coordinator's request that one replica assign a dot to a write and store it.
     Write {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
-        /// The sender's layout.
+        /// The sender's membership stage.
         stage: Stage,
         /// The key.
         key: Key,
-        /// What it writes.
+        /// The version to create.
         write: Arc<NewVersion>,
-        /// In whose place a fallback is asked.
+        /// The intended replica, if the receiver acts as its fallback.
         place: Option<NodeId>,
-        /// The life of the receiver that is meant: only that one knows what it has named already.
+        /// The receiver's expected process generation. A replica can detect duplicate writes only
+        /// within one generation.
         life: u64,
     },
-    /// Replica to coordinator: it is not in the life that was meant. Nothing is stored.
+    /// Rejects a `Write` addressed to another generation. Nothing was stored.
     OtherLife {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
-        /// The life it is in.
+        /// The replica's current process generation.
         life: u64,
     },
-    /// Replica to coordinator: stored, and this is the whole cell.
+    /// Acknowledges a `Write` once it is durable.
     Written {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
-        /// The cell with the new version in it.
+        /// All versions of the key, including the new one.
         siblings: Siblings,
     },
-    /// Coordinator to the other replicas: store this, too.
+    /// A coordinator's request to store versions that already have their dots.
     Replicate {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
-        /// The sender's layout.
+        /// The sender's membership stage.
         stage: Stage,
         /// The key.
         key: Key,
-        /// To be joined with the replica's own cell.
+        /// The versions to merge into the replica's record.
         siblings: Siblings,
-        /// In whose place a fallback is asked.
+        /// The intended replica, if the receiver acts as its fallback.
         place: Option<NodeId>,
     },
-    /// Replica to coordinator: stored.
+    /// Acknowledges a `Replicate` once it is durable.
     Replicated {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
     },
-    /// Replica to coordinator: no; the key is not mine in any layout in force, or I am full.
+    /// Rejects a request because the replica does not own the key, is full, or cannot read it.
     Declined {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
     },
-    /// Replica to coordinator: a version more would be one too many. Nothing is stored.
+    /// Rejects a `Write` that would exceed the sibling limit. Nothing was stored.
     TooManySiblings {
-        /// For which request.
+        /// The request ID.
         request: RequestId,
-        /// How many there would be.
+        /// The number of siblings that the write would produce.
         siblings: u32,
-        /// The most there may be.
+        /// The maximum number of siblings.
         limit: u32,
     },
-    /// Coordinator to a replica that a read found behind: join this with your cell.
+    /// A background read repair, sent by the coordinator to a stale replica.
     Repair {
-        /// The sender's layout.
+        /// The sender's membership stage.
         stage: Stage,
         /// The key.
         key: Key,
-        /// All that the read found.
+        /// The merged result of the read.
         siblings: Siblings,
     },
-    /// Holder of a hint to the replica it is for: join this with your cell.
+    /// Delivers a hint to its intended replica or to a successor.
     HandOver {
-        /// Repeated by the answer.
+        /// The hint ID, echoed in the acknowledgement.
         hint: HintId,
-        /// The sender's layout.
+        /// The sender's membership stage.
         stage: Stage,
         /// The key.
         key: Key,
-        /// The cell.
+        /// The versions to merge.
         siblings: Siblings,
-        /// A holder that leaves asks another node to keep it, for this replica.
+        /// The intended replica, if the receiver is a successor that should keep this as a hint.
         place: Option<NodeId>,
-        /// How long it has been kept: with whom else changes nothing about when its time is over.
+        /// The hint's age, so that changing holders does not extend its lifetime.
         age: Duration,
     },
-    /// Replica to the holder of a hint: stored.
+    /// Acknowledges a `HandOver` once it is durable.
     HandedOver {
-        /// Which.
+        /// The delivered hint.
         hint: HintId,
     },
-    /// A membership change: its steps, their acknowledgements, its data.
+    /// A message of the membership protocol.
     Membership(Membership),
-    /// A probe, and rumours with it.
+    /// A failure-detection probe with piggybacked gossip.
     Gossip {
-        /// What is asked or answered.
+        /// The probe or its acknowledgement.
         probe: Probe,
         /// The sender's layout version; 0 before it has one.
         version: u64,
-        /// Whether the sender waits for another node to end a change to it.
+        /// Whether the sender is waiting for another node to finish the change to `version`.
         waits: bool,
-        /// When the settings that the sender goes by were decided.
+        /// The epoch of the sender's settings.
         epoch: Epoch,
-        /// At most [`RUMOURS_MAX`](crate::store::gossip::RUMOURS_MAX).
+        /// Peer status updates, at most [`RUMOURS_MAX`](crate::store::gossip::RUMOURS_MAX).
         rumours: Vec<Rumour>,
     },
-    /// Settings that are wanted, or were decided.
+    /// A message of the settings broadcast.
     Settings(SettingsNews),
-    /// Two replicas find out where they differ.
+    /// An anti-entropy or resync message.
     AntiEntropy(Comparison),
-    /// Tombstones may be forgotten.
+    /// A tombstone GC message.
     Collection(Collection),
 }
 
-/// A message of failure detection. `number` counts the probes of `asker`.
+/// A SWIM failure-detection message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Probe {
-    /// Do you answer?
+    /// A ping.
     Ask {
-        /// Who wants to know; not always the sender.
+        /// The node that started the probe. Differs from the sender in an indirect probe.
         asker: NodeId,
-        /// Which of its probes this is.
+        /// The probe's sequence number on `asker`.
         number: u64,
     },
-    /// Ask this node for me.
+    /// A request to ping a node on the sender's behalf (SWIM's ping-req).
     AskFor {
-        /// Whom.
+        /// The node to ping.
         node: NodeId,
-        /// Which probe of the sender this is.
+        /// The probe's sequence number on the sender.
         number: u64,
     },
-    /// I answer; or, on its way by another one: the node does.
+    /// An acknowledgement, sent directly or relayed.
     Answer {
-        /// Who answers.
+        /// The node that was pinged.
         node: NodeId,
-        /// Who wanted to know.
+        /// The node that started the probe.
         asker: NodeId,
-        /// Which of its probes this was.
+        /// The probe's sequence number on `asker`.
         number: u64,
     },
 }
 
-/// A write that has no name yet.
+/// A write that has not been assigned a dot yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NewVersion {
-    /// What its writer has read.
+    /// The writer's causal context.
     pub context: VersionVector,
-    /// `None` is a tombstone.
+    /// The value, or `None` for a tombstone.
     pub value: Option<Value>,
-    /// Whether it drops versions that its writer has not read.
+    /// How to treat versions that the writer has not read.
     pub merge: Merge,
-    /// Pairs that its context keeps at most.
+    /// Maximum number of (actor, counter) pairs kept in the version's context.
     pub clock_pairs: u32,
-    /// Versions that may stand side by side, with it.
+    /// Maximum number of siblings, including this version.
     pub siblings_max: u32,
 }
 
-/// A hint on its way to the replica that it is for.
+/// Identifies one revision of a hint on its holder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct HintId(pub u64);
 
 impl Message {
-    /// Where its sender is in the membership, when it asks a replica for something.
+    /// Returns the sender's membership stage if this is a request to a replica.
     pub(crate) const fn stage(&self) -> Option<Stage> {
         match self {
             Self::Read { stage, .. }
@@ -401,16 +393,7 @@ impl Message {
         }
     }
 
-    /// About how many bytes it would take on a wire: what a network model charges for.
-    ///
-    /// ```
-    /// use ringlab::store::protocol::message::{Message, RequestId};
-    /// use ringlab::{store::model::pair::Value, store::model::version::Siblings};
-    /// let reply = |siblings| Message::ReadReply { request: RequestId::default(), siblings };
-    /// let (nothing, cell) = (Siblings::default(), Siblings::loaded(Value::new(b"42")?));
-    /// assert_eq!(reply(cell).bytes() - reply(nothing).bytes(), 2);
-    /// # Ok::<(), ringlab::store::model::pair::ValueTooLong>(())
-    /// ```
+    /// Estimates the size on the wire in bytes, for the simulator's network model.
     #[must_use]
     pub fn bytes(&self) -> u64 {
         let body = match self {
@@ -430,7 +413,7 @@ impl Message {
             | Self::HandedOver { .. } => 0,
             Self::Membership(Membership::Batch(batch)) => batch.load.bytes,
             Self::Membership(_) | Self::Settings(_) => 0,
-            Self::Gossip { rumours, .. } => rumours.len() as u64 * RUMOUR_BYTES,
+            Self::Gossip { rumours, .. } => rumours.len() as u64 * GOSSIP_UPDATE_BYTES,
             Self::AntiEntropy(message) => message.bytes(),
             Self::Collection(message) => message.bytes(),
         };

@@ -1,5 +1,4 @@
-//! The effects of one input, as they are made; and messages of a node to itself, which need no
-//! network. It knows no protocol.
+//! Collects the effects that a node produces while handling one input.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -10,17 +9,17 @@ use crate::store::protocol::message::{
 };
 use crate::time::Instant;
 
-/// Where the parts of a node put what should happen.
+/// Gives a node's components the current time, the RNG and a sink for their effects.
 pub(crate) struct Outbox<'a> {
-    /// The node that this is.
+    /// The local node's ID.
     pub(crate) id: NodeId,
-    /// The moment of the input.
+    /// The time of the input being handled.
     pub(crate) now: Instant,
     rng: &'a mut dyn Random,
     effects: &'a mut Vec<Effect>,
-    /// Messages to itself, handled before the input's effects are given out. A request leaves a
-    /// few at most, a membership step one.
-    own: VecDeque<Message>,
+    /// Messages from the node to itself, handled before the effects are returned. A request queues
+    /// a few at most, and a membership step queues one.
+    loopback: VecDeque<Message>,
 }
 
 impl<'a> Outbox<'a> {
@@ -35,21 +34,21 @@ impl<'a> Outbox<'a> {
             now,
             rng,
             effects,
-            own: VecDeque::new(),
+            loopback: VecDeque::new(),
         }
     }
 
     pub(crate) fn send(&mut self, to: NodeId, message: Message) {
         if to == self.id {
-            self.own.push_back(message);
+            self.loopback.push_back(message);
         } else {
             self.effects.push(Effect::Send { to, message });
         }
     }
 
-    /// The next message of the node to itself.
+    /// Pops the next message that the node sent to itself.
     pub(crate) fn next_own(&mut self) -> Option<Message> {
-        self.own.pop_front()
+        self.loopback.pop_front()
     }
 
     pub(crate) fn reply(&mut self, id: RequestId, outcome: Outcome) {
@@ -60,11 +59,10 @@ impl<'a> Outbox<'a> {
         self.effects.push(Effect::SetTimer { id, at });
     }
 
-    /// Sets a timer for when patience ends: up to a quarter later, so that many nodes that ask
-    /// again do not ask at once.
-    pub(crate) fn set_timer_patiently(&mut self, id: TimerId, patience: Duration) {
-        let late = self.below((patience.as_micros() as u64 / 4).max(1));
-        let at = self.now + patience + Duration::from_micros(late);
+    /// Sets a timer for `delay` plus up to 25% jitter, so that nodes do not retry in lockstep.
+    pub(crate) fn set_timer_patiently(&mut self, id: TimerId, delay: Duration) {
+        let jitter = self.below((delay.as_micros() as u64 / 4).max(1));
+        let at = self.now + delay + Duration::from_micros(jitter);
         self.set_timer(id, at);
     }
 
@@ -72,7 +70,7 @@ impl<'a> Outbox<'a> {
         self.effects.push(Effect::CancelTimer(id));
     }
 
-    /// A random number below a limit that is not 0.
+    /// Returns a random number in `0..limit`. `limit` must not be zero.
     pub(crate) fn below(&mut self, limit: u64) -> u64 {
         self.rng.next_u64() % limit
     }

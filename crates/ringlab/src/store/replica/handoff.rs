@@ -1,16 +1,18 @@
-//! Hints: cells that a fallback keeps for replicas that could not be reached, and hands over when
-//! they can be (Dynamo, section 4.6). It knows no quorum and no ring.
+//! Hinted handoff (Dynamo, section 4.6).
 //!
-//! A hint is deleted when its replica has it stored, or when its time is over; handed over twice
-//! it changes nothing. A holder that restarts has them still, from its journal. One whose replica
-//! does not own its key any more is an orphan: it goes to all who do, and is one hint until each of
-//! them has it stored, so that a change of owners makes no more of them than there were.
+//! A fallback stores a write for an unreachable replica as a *hint* and delivers it later. The hint
+//! is deleted once it is acknowledged or expires. Delivery is idempotent, and the journal preserves
+//! hints across restarts. A holder that is leaving passes its hints to *successors*.
+//!
+//! A hint is an *orphan* if its intended replica no longer owns the key. An orphan is delivered to
+//! all current owners but remains a single hint, so membership changes do not multiply hints.
 
+use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::sorted::{LongMap, SortedMap, SortedSet};
+use crate::sorted::{SortedMap, SortedSet};
 use crate::store::model::pair::Key;
 use crate::store::model::settings::{HintSettings, TOMBSTONE_GRACE};
 use crate::store::model::version::{Actor, SINCE_OF_HINT, Siblings};
@@ -20,94 +22,98 @@ use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::journal::KeptHint;
 use crate::time::Instant;
 
-/// Bytes of values in the hints that one holder hands to one replica in one round, and that a replica
-/// takes from all holders in that time, but for one hint that is larger.
+/// Maximum value bytes that a holder sends to one replica per round, and that a replica accepts
+/// from all holders in the same time. The last hint may exceed the limit.
 pub const HINT_BYTES_PER_ROUND_MAX: u64 = 4 << 20;
 
-/// A journal that tells ages is written anew when they are wrong by one part in so many of a lifetime, but
-/// not at once again.
-const AGES_TOLD_PER_LIFETIME: u32 = 16;
-const AGES_HOLD: Duration = Duration::from_secs(1);
+/// How often per hint lifetime the journal is compacted to refresh the stored ages.
+const AGE_REFRESHES_PER_LIFETIME: u32 = 16;
+/// The minimum time between such compactions.
+const AGE_REFRESH_INTERVAL_MIN: Duration = Duration::from_secs(1);
 
-/// What is kept of a key in whose place.
+/// Identifies a hint by its key and intended replica.
 pub(crate) type Place = (Key, NodeId);
 
 /// The hints of one node.
 #[derive(Clone, Debug)]
 pub(crate) struct Hints {
     holder: NodeId,
-    /// How many it keeps, and for how long.
+    /// Limits on the number, size and lifetime of hints.
     limits: HintSettings,
-    /// How long the mark of a deletion stands at least.
+    /// The minimum time that tombstones are retained.
     tombstone_grace: Duration,
-    hints: LongMap<Place, Hint>,
-    ids: LongMap<HintId, Place>,
+    hints: BTreeMap<Place, Hint>,
+    ids: BTreeMap<HintId, Place>,
     bytes: u64,
-    /// Hints made so far, and how often one was added to.
-    numbers: u64,
-    /// Where the last round ended: the next one goes on behind it.
+    /// The source of hint IDs and actors, incremented whenever a hint is created or updated.
+    sequence: u64,
+    /// The last hint sent. The next round resumes after it.
     last_sent: Option<Place>,
     last_round: Instant,
     timer_is_set: bool,
-    received: Received,
+    received: ReceiveWindow,
 }
 
-/// What this node has received from holders in a span as long as a round.
+/// Counts incoming hints during one delivery interval, for rate limiting.
 #[derive(Clone, Copy, Debug, Default)]
-struct Received {
-    /// Which span, counted from the beginning of time.
-    span: u64,
+struct ReceiveWindow {
+    /// The index of the interval, counted from time zero.
+    window: u64,
     hints: u64,
     bytes: u64,
 }
 
 #[derive(Clone, Debug)]
 struct Hint {
-    /// Another one whenever more is kept.
+    /// Changes on every update, so that an old acknowledgement cannot delete newer data.
     id: HintId,
     siblings: Siblings,
-    /// How old its last write was at `since`.
+    /// The age of the hint's newest write at `since`.
     age: Duration,
-    /// From when on it ages by the clock of this life.
+    /// The reference point for `age` on this process's clock.
     since: Instant,
-    /// Who names writes in it. A fallback forgets what it handed over, so that no later dot of it
-    /// may stand for an earlier one: each hint is an actor of its own.
+    /// The actor for dots assigned in this hint. Each hint has its own, because a fallback deletes
+    /// delivered versions, and a later dot of the same actor would appear to cover them.
     actor: Actor,
-    /// Who were asked last to keep it from now on.
-    heirs: SortedSet<NodeId>,
-    /// Heirs that keep it, as far as is known.
-    kept_by: SortedSet<NodeId>,
-    /// Of an orphan: the owners that have it stored.
-    stored_by: SortedSet<NodeId>,
+    /// The nodes most recently asked to take over the hint.
+    successors: SortedSet<NodeId>,
+    /// The successors that have acknowledged it.
+    successor_acks: SortedSet<NodeId>,
+    /// The owners that have acknowledged it, if it is an orphan.
+    owner_acks: SortedSet<NodeId>,
 }
 
-/// Hints do not age from their restoring until the holder begins: it has no clock in between.
-const NOT_YET: Instant = Instant(u64::MAX);
+/// Stops restored hints from ageing until the node starts and has a clock.
+const NOT_STARTED: Instant = Instant(u64::MAX);
 
 impl Hint {
-    fn of(siblings: Siblings, (age, since): (Duration, Instant), actor: Actor) -> Self {
+    fn new(siblings: Siblings, age: Duration, since: Instant, actor: Actor) -> Self {
         Self {
             id: HintId(0),
             siblings,
             age,
             since,
             actor,
-            heirs: SortedSet::new(),
-            kept_by: SortedSet::new(),
-            stored_by: SortedSet::new(),
+            successors: SortedSet::new(),
+            successor_acks: SortedSet::new(),
+            owner_acks: SortedSet::new(),
         }
     }
 
-    /// Who has it was told of something else.
-    fn tell_again(&mut self) {
-        self.heirs.clear();
-        self.kept_by.clear();
-        self.stored_by.clear();
+    /// Clears the delivery progress so that the hint is sent to every recipient again.
+    fn reset_acks(&mut self) {
+        self.successors.clear();
+        self.successor_acks.clear();
+        self.owner_acks.clear();
     }
 
-    /// Whether all who are to keep it do.
-    fn is_inherited(&self) -> bool {
-        !self.heirs.is_empty() && self.heirs.iter().all(|heir| self.kept_by.contains(heir))
+    /// Returns whether the hint has successors and all of them have acknowledged it.
+    fn all_successors_acked(&self) -> bool {
+        !self.successors.is_empty()
+            && self
+                .successors
+                .iter()
+                .all(|successor| self.successor_acks.contains(successor))
     }
 
     fn age(&self, now: Instant) -> Duration {
@@ -123,55 +129,55 @@ impl Hint {
 }
 
 impl Hints {
-    /// None yet, in a life of the holder.
-    pub(crate) const fn new(holder: NodeId, life: u64) -> Self {
+    /// Creates an empty hint store for one generation of `holder`.
+    pub(crate) const fn new(holder: NodeId, generation: u64) -> Self {
         Self {
             holder,
             limits: HintSettings::DEFAULT,
             tombstone_grace: TOMBSTONE_GRACE,
-            hints: LongMap::new(),
-            ids: LongMap::new(),
+            hints: BTreeMap::new(),
+            ids: BTreeMap::new(),
             bytes: 0,
-            // No number of an earlier life comes again.
-            numbers: life << 32,
+            // Start above every ID of earlier generations.
+            sequence: generation << 32,
             last_sent: None,
             last_round: Instant::ZERO,
             timer_is_set: false,
-            received: Received {
-                span: 0,
+            received: ReceiveWindow {
+                window: 0,
                 hints: 0,
                 bytes: 0,
             },
         }
     }
 
-    /// The holder's disk was wiped: no number of an earlier life comes again.
-    pub(crate) fn begin_life(&mut self, life: u64) {
-        self.numbers = self.numbers.max(life << 32);
+    /// Skips past the IDs of earlier generations after a wipe.
+    pub(crate) fn begin_life(&mut self, generation: u64) {
+        self.sequence = self.sequence.max(generation << 32);
     }
 
-    /// From now on it keeps to these limits; what is above them already stays.
+    /// Sets new limits. Hints in excess of the count and size limits are not evicted.
     pub(crate) const fn limit(&mut self, limits: HintSettings, tombstone_grace: Duration) {
         self.limits = limits;
         self.tombstone_grace = tombstone_grace;
     }
 
-    /// Takes back what an earlier life of the holder kept.
-    pub(crate) fn restore(&mut self, kept: LongMap<Place, KeptHint>) {
-        for (place, KeptHint { age, siblings }) in kept {
-            // What the earlier life named and did not sync is lost: this one names anew.
+    /// Restores hints recovered from the journal.
+    pub(crate) fn restore(&mut self, stored: BTreeMap<Place, KeptHint>) {
+        for (hint_key, KeptHint { age, siblings }) in stored {
+            // Use a new actor, because dots assigned but not synced before the restart are lost.
             let actor = self.next_actor();
-            self.numbers += 1;
-            let id = HintId(self.numbers);
+            self.sequence += 1;
+            let id = HintId(self.sequence);
             self.bytes += siblings.bytes();
-            self.ids.insert(id, place.clone());
-            let hint = Hint::of(siblings, (age, NOT_YET), actor);
-            self.hints.insert(place, Hint { id, ..hint });
+            self.ids.insert(id, hint_key.clone());
+            let hint = Hint::new(siblings, age, NOT_STARTED, actor);
+            self.hints.insert(hint_key, Hint { id, ..hint });
         }
     }
 
-    /// The holder begins: what was restored ages by this clock from now on, and is handed over
-    /// before long. How long the holder was away it does not know: so long a hint lives on.
+    /// Starts ageing the restored hints and schedules their delivery. The node cannot measure its
+    /// downtime, so that time does not count towards their age.
     pub(crate) fn begin(&mut self, out: &mut Outbox<'_>) {
         for hint in self.hints.values_mut() {
             hint.since = hint.since.min(out.now);
@@ -180,255 +186,267 @@ impl Hints {
         self.set_timer(out);
     }
 
-    /// A hint as it has to be remembered.
-    pub(crate) fn kept(&self, place: &Place, now: Instant) -> Option<KeptHint> {
-        self.hints.get(place).map(|hint| hint.kept(now))
+    /// Returns a hint in its durable form.
+    pub(crate) fn kept(&self, hint_key: &Place, now: Instant) -> Option<KeptHint> {
+        self.hints.get(hint_key).map(|hint| hint.kept(now))
     }
 
-    /// All of them.
+    /// Returns all hints in their durable form.
     pub(crate) fn all(&self, now: Instant) -> impl Iterator<Item = (&Place, KeptHint)> {
         let hints = self.hints.iter();
-        hints.map(move |(place, hint)| (place, hint.kept(now)))
+        hints.map(move |(hint_key, hint)| (hint_key, hint.kept(now)))
     }
 
-    /// Whether it keeps any whose age at a moment says little now: a restart begins with what the disk
-    /// remembers of it.
-    pub(crate) fn have_aged_since(&self, then: Instant, now: Instant) -> bool {
-        let holds = (self.limits.lifetime / AGES_TOLD_PER_LIFETIME).max(AGES_HOLD);
-        !self.hints.is_empty() && now.since(then) > holds
+    /// Returns whether the ages stored at `journaled_at` need refreshing. After a restart, hints
+    /// resume from their stored ages.
+    pub(crate) fn have_aged_since(&self, journaled_at: Instant, now: Instant) -> bool {
+        let interval =
+            (self.limits.lifetime / AGE_REFRESHES_PER_LIFETIME).max(AGE_REFRESH_INTERVAL_MIN);
+        !self.hints.is_empty() && now.since(journaled_at) > interval
     }
 
-    /// How many it keeps.
+    /// Returns the number of hints.
     pub(crate) fn len(&self) -> usize {
         self.hints.len()
     }
 
-    /// Whether it keeps any such. O(hints).
-    pub(crate) fn keep_any(&self, such: impl Fn(&Place) -> bool) -> bool {
-        self.hints.iter().any(|(place, _)| such(place))
+    /// Returns whether any hint matches `predicate`. O(hints).
+    pub(crate) fn keep_any(&self, predicate: impl Fn(&Place) -> bool) -> bool {
+        self.hints.iter().any(|(hint_key, _)| predicate(hint_key))
     }
 
-    /// Whether it takes another one.
+    /// Returns whether the limits allow another hint.
     pub(crate) fn has_room(&self) -> bool {
         (self.hints.len() as u64) < self.limits.count_max && self.bytes < self.limits.bytes_max
     }
 
-    /// Whether this node takes one more that it is handed: in the time of a round no more from all
-    /// holders than one may send. What it does not take comes again.
+    /// Charges an incoming hint to the rate limit and returns whether it is admitted.
+    ///
+    /// Per interval, a node accepts as much from all holders together as one may send. Holders
+    /// resend whatever is dropped.
     pub(crate) fn takes(&mut self, siblings: &Siblings, now: Instant) -> bool {
-        let span = now.0 / self.limits.interval.as_micros() as u64;
-        if self.received.span != span {
-            self.received = Received {
-                span,
-                ..Received::default()
+        let window = now.0 / self.limits.interval.as_micros() as u64;
+        if self.received.window != window {
+            self.received = ReceiveWindow {
+                window,
+                ..ReceiveWindow::default()
             };
         }
-        let Received { hints, bytes, .. } = &mut self.received;
-        let takes = *hints < self.limits.per_round && *bytes < HINT_BYTES_PER_ROUND_MAX;
-        if takes {
+        let ReceiveWindow { hints, bytes, .. } = &mut self.received;
+        let admitted = *hints < self.limits.per_round && *bytes < HINT_BYTES_PER_ROUND_MAX;
+        if admitted {
             *hints += 1;
             *bytes += siblings.bytes();
         }
-        takes
+        admitted
     }
 
-    /// What it keeps of a key in the place of a replica, and who names writes there.
-    pub(crate) fn cell(&self, key: &Key, place: NodeId) -> (Siblings, Actor) {
-        match self.hints.get(&(key.clone(), place)) {
+    /// Returns the versions hinted for `intended` and the actor to use for new dots.
+    pub(crate) fn cell(&self, key: &Key, intended: NodeId) -> (Siblings, Actor) {
+        match self.hints.get(&(key.clone(), intended)) {
             Some(hint) => (hint.siblings.clone(), hint.actor),
             None => (Siblings::default(), self.next_actor()),
         }
     }
 
-    /// All that it keeps of a key, in whosever place.
+    /// Merges the hints for `key` across all intended replicas.
     pub(crate) fn known(&self, key: &Key) -> Siblings {
-        let mut known = Siblings::default();
-        for (_, hint) in self.of_key(key) {
-            known.join(&hint.siblings);
+        let mut merged = Siblings::default();
+        for (_, hint) in self.hints_for(key) {
+            merged.join(&hint.siblings);
         }
-        known
+        merged
     }
 
-    /// Whether it keeps one of these versions in the place of another replica, too: inherited, both copies
-    /// would be on one disk.
-    pub(crate) fn has_other_copy(&self, (key, place): &Place, siblings: &Siblings) -> bool {
-        let mut others = self.of_key(key).filter(|((_, other), _)| other != place);
+    /// Returns whether one of these versions is also hinted here for another replica. Taking over
+    /// the hint would then put two copies on one disk.
+    pub(crate) fn has_other_copy(&self, (key, intended): &Place, siblings: &Siblings) -> bool {
+        let mut others = self
+            .hints_for(key)
+            .filter(|((_, other), _)| other != intended);
         others.any(|(_, hint)| {
             let mut versions = siblings.versions().iter();
             versions.any(|version| hint.siblings.knows(version.dot))
         })
     }
 
-    fn of_key(&self, key: &Key) -> impl Iterator<Item = (&Place, &Hint)> {
+    fn hints_for(&self, key: &Key) -> impl Iterator<Item = (&Place, &Hint)> {
         let (first, last) = (NodeId(0), NodeId(u32::MAX));
         self.hints.range((key.clone(), first)..=(key.clone(), last))
     }
 
-    /// Keeps a cell in the place of a replica, joined with what is kept of it. `age` tells how
-    /// long it has been kept already.
+    /// Merges `siblings` into a hint, creating it if needed. `age` is the time they have already
+    /// spent with other holders.
     pub(crate) fn keep(
         &mut self,
-        place: &Place,
+        hint_key: &Place,
         siblings: &Siblings,
         age: Duration,
         out: &mut Outbox<'_>,
     ) {
         let actor = self.next_actor();
-        let new = || Hint::of(Siblings::default(), (age, out.now), actor);
-        let mut hint = self.forget(place).unwrap_or_else(new);
-        hint.tell_again();
-        // The last write has all its time: what it joins may be nearly over.
+        let new = || Hint::new(Siblings::default(), age, out.now, actor);
+        let mut hint = self.forget(hint_key).unwrap_or_else(new);
+        hint.reset_acks();
+        // The newest write gets its full lifetime, even if the existing hint is about to expire.
         (hint.age, hint.since) = (hint.age(out.now).min(age), out.now);
-        self.numbers += 1;
-        hint.id = HintId(self.numbers);
+        self.sequence += 1;
+        hint.id = HintId(self.sequence);
         hint.siblings.join(siblings);
         self.bytes += hint.siblings.bytes();
-        self.ids.insert(hint.id, place.clone());
-        self.hints.insert(place.clone(), hint);
+        self.ids.insert(hint.id, hint_key.clone());
+        self.hints.insert(hint_key.clone(), hint);
         out.observe(Event::HintKept {
-            place: place.1,
+            place: hint_key.1,
             hints: self.hints.len() as u64,
         });
         self.set_timer(out);
     }
 
-    /// A round: drops what is too old and hands some of the rest to those who are to have it and
-    /// can take it, its `receivers`. What is not confirmed is sent again when its turn comes. A node
-    /// that is to keep a hint no longer also names heirs of it, who keep it from then on. Returns what is gone.
+    /// Runs a delivery round and returns the keys of the hints it removed.
+    ///
+    /// Drops expired hints, then sends a limited number of the rest to their `receivers`, and to
+    /// their `successors` if this node must give them up. Later rounds resend unacknowledged hints.
     pub(crate) fn round(
         &mut self,
         stage: Stage,
         receivers: impl Fn(&Place) -> Vec<NodeId>,
-        heirs: impl Fn(&Place) -> Vec<NodeId>,
+        successors: impl Fn(&Place) -> Vec<NodeId>,
         out: &mut Outbox<'_>,
     ) -> Vec<Place> {
         self.timer_is_set = false;
-        self.age_slowly(stage, out.now);
+        self.slow_ageing_during_change(stage, out.now);
         let expired = self.expire(out);
         let mut sent = SortedMap::<NodeId, (u64, u64)>::new();
         let mut last_sent = None;
-        let mut asked = Vec::new();
-        for (place, hint) in self.behind_last_sent() {
-            let lacks = |to: &NodeId| !hint.stored_by.contains(to);
-            let receivers = receivers(place).into_iter().filter(lacks);
+        let mut reassigned = Vec::new();
+        for (hint_key, hint) in self.in_delivery_order() {
+            let is_unacked = |to: &NodeId| !hint.owner_acks.contains(to);
+            let receivers = receivers(hint_key).into_iter().filter(is_unacked);
             let receivers = receivers.map(|to| (to, None));
-            let heirs = SortedSet::from_iter(heirs(place));
-            let inherit = heirs.iter().filter(|heir| !hint.kept_by.contains(heir));
-            let inherit = inherit.map(|&heir| (heir, Some(place.1)));
-            for (to, place_of_heir) in receivers.chain(inherit) {
+            let successors = SortedSet::from_iter(successors(hint_key));
+            let pending = successors
+                .iter()
+                .filter(|successor| !hint.successor_acks.contains(successor));
+            let pending = pending.map(|&successor| (successor, Some(hint_key.1)));
+            for (to, intended) in receivers.chain(pending) {
                 let (hints, bytes) = sent.entry(to).or_default();
                 if *hints >= self.limits.per_round || *bytes >= HINT_BYTES_PER_ROUND_MAX {
                     continue;
                 }
                 *hints += 1;
                 *bytes += hint.siblings.bytes();
-                last_sent = Some(place.clone());
-                let hand_over = Message::HandOver {
+                last_sent = Some(hint_key.clone());
+                let message = Message::HandOver {
                     hint: hint.id,
                     stage,
-                    key: place.0.clone(),
+                    key: hint_key.0.clone(),
                     siblings: hint.siblings.clone(),
-                    place: place_of_heir,
+                    place: intended,
                     age: hint.age(out.now),
                 };
-                out.send(to, hand_over);
+                out.send(to, message);
             }
-            if heirs != hint.heirs {
-                asked.push((place.clone(), heirs));
+            if successors != hint.successors {
+                reassigned.push((hint_key.clone(), successors));
             }
         }
         self.last_sent = last_sent;
-        let mut gone = expired;
-        for (place, heirs) in asked {
-            if let Some(hint) = self.hints.get_mut(&place) {
-                hint.heirs = heirs;
-                // Who lacked it is none of them any more.
-                if hint.is_inherited() {
-                    gone.push(self.is_gone(place, out));
+        let mut removed = expired;
+        for (hint_key, successors) in reassigned {
+            if let Some(hint) = self.hints.get_mut(&hint_key) {
+                hint.successors = successors;
+                // The nodes that had not acknowledged may no longer be successors.
+                if hint.all_successors_acked() {
+                    removed.push(self.remove_delivered(hint_key, out));
                 }
             }
         }
         self.set_timer(out);
-        gone
+        removed
     }
 
-    /// A replica has a hint stored, or the last of its heirs or of the owners of an orphan: it is gone
-    /// here, unless more was kept since it was sent. Returns whose and which.
+    /// Handles an acknowledgement and returns the hint's key if it was removed.
+    ///
+    /// A hint is removed once its intended replica, all its successors or, for an orphan, all
+    /// owners have stored it. The acknowledgement is ignored if the hint has changed since it was
+    /// sent.
     pub(crate) fn confirmed(
         &mut self,
         (from, hint): (NodeId, HintId),
         owners: impl Fn(&Key) -> Vec<NodeId>,
         out: &mut Outbox<'_>,
     ) -> Option<Place> {
-        let place = self.ids.get(&hint)?.clone();
-        let hint = self.hints.get_mut(&place)?;
-        if hint.heirs.contains(&from) {
-            hint.kept_by.insert(from);
+        let hint_key = self.ids.get(&hint)?.clone();
+        let hint = self.hints.get_mut(&hint_key)?;
+        if hint.successors.contains(&from) {
+            hint.successor_acks.insert(from);
         }
-        if from != place.1 && !hint.is_inherited() {
-            let owners = owners(&place.0);
-            if !is_orphan(&place, &owners) || !owners.contains(&from) {
+        if from != hint_key.1 && !hint.all_successors_acked() {
+            let owners = owners(&hint_key.0);
+            if !is_orphan(&hint_key, &owners) || !owners.contains(&from) {
                 return None;
             }
-            hint.stored_by.insert(from);
-            if !owners.iter().all(|owner| hint.stored_by.contains(owner)) {
+            hint.owner_acks.insert(from);
+            if !owners.iter().all(|owner| hint.owner_acks.contains(owner)) {
                 return None;
             }
         }
-        Some(self.is_gone(place, out))
+        Some(self.remove_delivered(hint_key, out))
     }
 
-    /// Owners are others from now on, and an heir may be one of them: who has what, is to be told
-    /// again.
+    /// Clears all delivery progress after ownership changed, since a successor may now be an owner.
     pub(crate) fn forget_owners(&mut self) {
         for hint in self.hints.values_mut() {
-            hint.tell_again();
+            hint.reset_acks();
         }
     }
 
-    /// The orphans that their holder owns itself and has not stored.
+    /// Returns the orphans whose keys this node now owns and has yet to store locally.
     pub(crate) fn own_orphans(
         &self,
         owners: impl Fn(&Key) -> Vec<NodeId>,
     ) -> Vec<(HintId, Key, Siblings)> {
-        let is_own = |(place, hint): &(&Place, &Hint)| {
-            let owners = owners(&place.0);
-            let lacks = !hint.stored_by.contains(&self.holder);
-            lacks && is_orphan(place, &owners) && owners.contains(&self.holder)
+        let is_own = |(hint_key, hint): &(&Place, &Hint)| {
+            let owners = owners(&hint_key.0);
+            let is_unacked = !hint.owner_acks.contains(&self.holder);
+            is_unacked && is_orphan(hint_key, &owners) && owners.contains(&self.holder)
         };
         let own = self.hints.iter().filter(is_own);
-        own.map(|(place, hint)| (hint.id, place.0.clone(), hint.siblings.clone()))
+        own.map(|(hint_key, hint)| (hint.id, hint_key.0.clone(), hint.siblings.clone()))
             .collect()
     }
 
-    fn is_gone(&mut self, place: Place, out: &mut Outbox<'_>) -> Place {
-        self.forget(&place);
+    fn remove_delivered(&mut self, hint_key: Place, out: &mut Outbox<'_>) -> Place {
+        self.forget(&hint_key);
         out.observe(Event::HintGone {
-            place: place.1,
+            place: hint_key.1,
             hints: self.hints.len() as u64,
         });
-        place
+        hint_key
     }
 
-    /// All hints once, from behind the last that was sent.
-    fn behind_last_sent(&self) -> impl Iterator<Item = (&Place, &Hint)> {
+    /// Iterates over all hints once, starting after the last one sent.
+    fn in_delivery_order(&self) -> impl Iterator<Item = (&Place, &Hint)> {
         let after = match &self.last_sent {
-            Some(place) => Bound::Excluded(place),
+            Some(hint_key) => Bound::Excluded(hint_key),
             None => Bound::Unbounded,
         };
-        let behind = self.hints.range((after, Bound::Unbounded));
-        let before = match &self.last_sent {
-            Some(place) => self.hints.range(..=place),
+        let tail = self.hints.range((after, Bound::Unbounded));
+        let head = match &self.last_sent {
+            Some(hint_key) => self.hints.range(..=hint_key),
             None => self.hints.range(..),
         };
-        let none_before = usize::from(self.last_sent.is_some()) * self.hints.len();
-        behind.chain(before.take(none_before))
+        let head_limit = usize::from(self.last_sent.is_some()) * self.hints.len();
+        tail.chain(head.take(head_limit))
     }
 
-    /// While a membership change is under way, those who may lose a key to it get nothing, and hints age
-    /// more slowly. They still end before the mark of a later deletion may be forgotten, for a holder that
-    /// is cut off may think so for ever.
-    fn age_slowly(&mut self, stage: Stage, now: Instant) {
+    /// Slows the ageing of hints during a membership change, when delivery to outgoing owners
+    /// pauses.
+    ///
+    /// Ageing cannot stop entirely, because a partitioned holder may never see the change end. Its
+    /// hints must still expire before the tombstone of a later delete can be purged.
+    fn slow_ageing_during_change(&mut self, stage: Stage, now: Instant) {
         let since = std::mem::replace(&mut self.last_round, now);
         if stage.step != Step::Released {
             let pace = self.limits.lifetime.div_duration_f64(self.tombstone_grace);
@@ -443,9 +461,9 @@ impl Hints {
         let now = out.now;
         let is_old = |hint: &Hint| hint.age(now) >= self.limits.lifetime;
         let old = self.hints.iter().filter(|(_, hint)| is_old(hint));
-        let old: Vec<Place> = old.map(|(place, _)| place.clone()).collect();
-        for place in &old {
-            self.forget(place);
+        let old: Vec<Place> = old.map(|(hint_key, _)| hint_key.clone()).collect();
+        for hint_key in &old {
+            self.forget(hint_key);
         }
         if !old.is_empty() {
             out.observe(Event::HintsExpired {
@@ -455,8 +473,8 @@ impl Hints {
         old
     }
 
-    fn forget(&mut self, place: &Place) -> Option<Hint> {
-        let hint = self.hints.remove(place)?;
+    fn forget(&mut self, hint_key: &Place) -> Option<Hint> {
+        let hint = self.hints.remove(hint_key)?;
         self.bytes -= hint.siblings.bytes();
         self.ids.remove(&hint.id);
         Some(hint)
@@ -465,17 +483,17 @@ impl Hints {
     fn next_actor(&self) -> Actor {
         Actor {
             node: self.holder,
-            since: SINCE_OF_HINT | (self.numbers + 1),
+            since: SINCE_OF_HINT | (self.sequence + 1),
         }
     }
 
-    /// The interval is another one: the next round does not wait for the old one to end.
+    /// Reschedules the next round after the delivery interval changed.
     pub(crate) fn reset_timer(&mut self, out: &mut Outbox<'_>) {
         self.timer_is_set = false;
         self.set_timer(out);
     }
 
-    /// Hands them over before long, if there are any.
+    /// Schedules a delivery round if there are hints and none is scheduled.
     pub(crate) fn set_timer(&mut self, out: &mut Outbox<'_>) {
         if !self.timer_is_set && !self.hints.is_empty() {
             self.timer_is_set = true;
@@ -484,10 +502,10 @@ impl Hints {
     }
 }
 
-/// Whether the replica that something is kept for does not own its key any more. Without owners
-/// nobody knows.
-pub(crate) fn is_orphan(place: &Place, owners: &[NodeId]) -> bool {
-    !owners.is_empty() && !owners.contains(&place.1)
+/// Returns whether the hint's intended replica no longer owns its key. Empty `owners` means that
+/// ownership is unknown, and yields `false`.
+pub(crate) fn is_orphan(hint_key: &Place, owners: &[NodeId]) -> bool {
+    !owners.is_empty() && !owners.contains(&hint_key.1)
 }
 
 #[cfg(test)]

@@ -1,5 +1,4 @@
-//! What one request wants otherwise than the cluster, what it is refused for, and reads that ask
-//! few replicas first.
+//! Tests of per-request options, request validation and hedged reads.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -11,7 +10,7 @@ use super::*;
 use crate::store::model::quorum::SizesError;
 use crate::store::model::settings::{ReadRepair, Strictness};
 
-fn five() -> Layout {
+fn five_nodes() -> Layout {
     let ring = Arc::new(Ring::with_nodes(4, (0..5).map(spec)).unwrap());
     Layout::settled(1, ring, SETTINGS.sizes())
 }
@@ -21,65 +20,65 @@ fn get() -> Command {
     Command::Get { key }
 }
 
-/// One coordinator, its settings, and what comes of its inputs at a moment.
-struct Case {
+/// A coordinator with its layout, settings and clock.
+struct Fixture {
     layout: Layout,
     settings: Settings,
     coordinator: Coordinator,
     now: Instant,
 }
 
-impl Case {
-    fn of(settings: Settings) -> Self {
+impl Fixture {
+    fn new(settings: Settings) -> Self {
         Self {
-            layout: five(),
+            layout: five_nodes(),
             settings,
             coordinator: Coordinator::default(),
             now: Instant::ZERO,
         }
     }
 
-    fn with(
+    fn run(
         &mut self,
-        act: impl FnOnce(&mut Coordinator, View<'_>, &mut Outbox<'_>),
+        action: impl FnOnce(&mut Coordinator, View<'_>, &mut Outbox<'_>),
     ) -> Vec<Effect> {
         let mut effects = Vec::new();
         let mut zeros = || 0;
-        let out = &mut Outbox::new(STRANGER, self.now, &mut zeros, &mut effects);
+        let out = &mut Outbox::new(COORDINATOR, self.now, &mut zeros, &mut effects);
         let view = View {
             layout: &self.layout,
             settings: &self.settings,
             health: &|_| Health::Up,
         };
-        act(&mut self.coordinator, view, out);
+        action(&mut self.coordinator, view, out);
         effects
     }
 
     fn begin(&mut self, number: u64, command: Command, options: Options) -> Vec<Effect> {
         let id = RequestId { number, leg: 0 };
-        self.with(|coordinator, view, out| coordinator.begin(id, (command, options), view, out))
+        self.run(|coordinator, view, out| coordinator.begin(id, (command, options), view, out))
     }
 
     fn reply(&mut self, number: u64, from: NodeId, reply: Reply) -> Vec<Effect> {
         let id = RequestId { number, leg: 0 };
-        self.with(|coordinator, _, out| coordinator.reply(from, id, reply, out))
+        self.run(|coordinator, _, out| coordinator.reply(from, id, reply, out))
     }
 
-    /// Reads that all replicas answer, the fastest `fast` first.
-    fn learn(&mut self, fast: u64) {
+    /// Collects latency samples from reads whose replicas reply `step_micros` apart.
+    fn warm_up(&mut self, step_micros: u64) {
         for number in 0..20 {
             self.now = Instant(number * 1_000_000);
-            let asked = asked(&self.begin(number, get(), Options::default()));
-            for (place, node) in (1..).zip(asked) {
-                self.now = Instant(number * 1_000_000 + place * fast);
-                self.reply(number, node, Reply::Cell(cell()));
+            let recipients = recipients(&self.begin(number, get(), Options::default()));
+            for (rank, node) in (1..).zip(recipients) {
+                self.now = Instant(number * 1_000_000 + rank * step_micros);
+                self.reply(number, node, Reply::Cell(record()));
             }
         }
         assert_eq!(self.coordinator.len(), 0);
     }
 }
 
-fn asked(effects: &[Effect]) -> Vec<NodeId> {
+fn recipients(effects: &[Effect]) -> Vec<NodeId> {
     sends(effects.to_vec())
         .into_iter()
         .map(|(to, _)| to)
@@ -87,7 +86,7 @@ fn asked(effects: &[Effect]) -> Vec<NodeId> {
 }
 
 #[test]
-fn sizes_out_of_their_bounds_are_refused_with_the_bound() {
+fn rejects_out_of_range_quorum_overrides() {
     let options = Options::default;
     let rows = [
         (
@@ -136,91 +135,97 @@ fn sizes_out_of_their_bounds_are_refused_with_the_bound() {
     ];
     for (options, error) in rows {
         for command in [get(), put()] {
-            let effects = Case::of(SETTINGS).begin(1, command, options);
+            let effects = Fixture::new(SETTINGS).begin(1, command, options);
             let refused = Outcome::Refused(Refusal::Sizes(error));
             assert_eq!(answer(&effects), Some(&refused), "{options:?}");
-            assert_eq!(asked(&effects), []);
+            assert_eq!(recipients(&effects), []);
         }
     }
 }
 
 #[test]
-fn a_request_asks_and_awaits_as_many_as_it_wants() {
+fn honours_n_and_r_overrides() {
     for (n, r) in [(3, 1), (3, 3), (2, 2), (1, 1), (2, 1)] {
         let options = Options {
             n: Some(n),
             r: Some(r),
             ..Options::default()
         };
-        let mut case = Case::of(SETTINGS);
-        let replicas = asked(&case.begin(1, get(), options));
-        let list = case.layout.placement().replicas(get().key().token());
+        let mut fixture = Fixture::new(SETTINGS);
+        let replicas = recipients(&fixture.begin(1, get(), options));
+        let list = fixture.layout.placement().replicas(get().key().token());
         assert_eq!(replicas, list[..n as usize]);
         for (counted, &node) in (1..).zip(&replicas) {
-            let effects = case.reply(1, node, Reply::Cell(cell()));
+            let effects = fixture.reply(1, node, Reply::Cell(record()));
             assert_eq!(answer(&effects).is_some(), counted == r, "{n} {r}");
         }
     }
 }
 
-/// The cluster is strict; one request is not, and neither knows of a change in between.
 #[test]
-fn a_request_goes_by_what_was_in_force_when_it_began() {
-    let mut case = Case::of(SETTINGS);
+fn settings_change_does_not_affect_in_flight_request() {
+    let mut fixture = Fixture::new(SETTINGS);
     let sloppy = Options {
         strictness: Some(Strictness::Sloppy),
         read_repair: Some(ReadRepair::Blocking),
         ..Options::default()
     };
-    case.begin(1, get(), sloppy);
-    case.settings.strictness = Strictness::Strict;
-    case.settings.fallback_patience = Duration::from_secs(9);
+    fixture.begin(1, get(), sloppy);
+    fixture.settings.strictness = Strictness::Strict;
+    fixture.settings.fallback_patience = Duration::from_secs(9);
     let id = RequestId { number: 1, leg: 0 };
-    let effects = case.with(|coordinator, view, out| coordinator.patience(id, view, out));
-    let again = effects.iter().find_map(|effect| match effect {
+    let effects = fixture.run(|coordinator, view, out| coordinator.patience(id, view, out));
+    let next_timeout = effects.iter().find_map(|effect| match effect {
         Effect::SetTimer {
             id: TimerId::Patience(_),
             at,
         } => Some(*at),
         _ => None,
     });
-    assert_eq!(again, Some(Instant::ZERO + SETTINGS.fallback_patience));
-    assert_eq!(asked(&effects).len(), 2, "both other nodes stand in");
+    assert_eq!(
+        next_timeout,
+        Some(Instant::ZERO + SETTINGS.fallback_patience)
+    );
+    assert_eq!(
+        recipients(&effects).len(),
+        2,
+        "expected both non-replicas as fallbacks"
+    );
 }
 
 #[test]
-fn a_value_above_the_limit_is_refused_with_both_figures() {
+fn rejects_oversized_value() {
     let mut settings = SETTINGS;
     settings.value_bytes_max = 4;
-    let effects = Case::of(settings).begin(1, put(), Options::default());
+    let effects = Fixture::new(settings).begin(1, put(), Options::default());
     let refusal = Refusal::ValueTooLarge { bytes: 5, limit: 4 };
     assert_eq!(answer(&effects), Some(&Outcome::Refused(refusal)));
     settings.value_bytes_max = 5;
-    let effects = Case::of(settings).begin(1, put(), Options::default());
+    let effects = Fixture::new(settings).begin(1, put(), Options::default());
     assert_eq!(answer(&effects), None);
 }
 
 #[test]
-fn a_namer_that_takes_no_more_siblings_ends_the_write() {
-    let mut case = Case::of(SETTINGS);
-    let namer = asked(&case.begin(1, put(), Options::default()))[0];
+fn sibling_limit_on_issuer_fails_write() {
+    let mut fixture = Fixture::new(SETTINGS);
+    let issuer = recipients(&fixture.begin(1, put(), Options::default()))[0];
     let refusal = Refusal::TooManySiblings {
         siblings: 4,
         limit: 3,
     };
-    let stranger = case.reply(1, STRANGER, Reply::Refused(refusal));
-    assert_eq!(answer(&stranger), None);
-    let effects = case.reply(1, namer, Reply::Refused(refusal));
+    let from_non_issuer = fixture.reply(1, COORDINATOR, Reply::Refused(refusal));
+    assert_eq!(answer(&from_non_issuer), None);
+    let effects = fixture.reply(1, issuer, Reply::Refused(refusal));
     assert_eq!(answer(&effects), Some(&Outcome::Refused(refusal)));
-    assert_eq!(case.coordinator.len(), 0);
+    assert_eq!(fixture.coordinator.len(), 0);
 }
 
-fn hedging() -> Case {
+fn hedging() -> Fixture {
     let mut settings = SETTINGS;
     settings.hedge_percentile = 50;
-    let mut case = Case::of(settings);
-    case.learn(1_000);
-    case
+    let mut fixture = Fixture::new(settings);
+    fixture.warm_up(1_000);
+    fixture
 }
 
 fn hedged(effects: &[Effect]) -> bool {
@@ -229,15 +234,15 @@ fn hedged(effects: &[Effect]) -> bool {
 }
 
 #[test]
-fn a_hedged_read_asks_the_fastest_and_the_others_only_when_they_are_late() {
-    let mut case = hedging();
-    case.now = Instant(100_000_000);
-    let effects = case.begin(50, get(), Options::default());
-    let list = case.layout.placement().replicas(get().key().token());
+fn hedged_read_contacts_fastest_replicas_first() {
+    let mut fixture = hedging();
+    fixture.now = Instant(100_000_000);
+    let effects = fixture.begin(50, get(), Options::default());
+    let list = fixture.layout.placement().replicas(get().key().token());
     assert_eq!(
-        asked(&effects),
+        recipients(&effects),
         list[..2],
-        "these answered first every time"
+        "expected the two fastest replicas"
     );
     let timer = effects.iter().find_map(|effect| match effect {
         Effect::SetTimer {
@@ -248,65 +253,68 @@ fn a_hedged_read_asks_the_fastest_and_the_others_only_when_they_are_late() {
     });
     assert_eq!(
         timer,
-        Some(case.now + Duration::from_millis(2)),
-        "the median"
+        Some(fixture.now + Duration::from_millis(2)),
+        "expected the median latency"
     );
-    case.reply(50, list[0], Reply::Cell(cell()));
+    fixture.reply(50, list[0], Reply::Cell(record()));
     let id = RequestId { number: 50, leg: 0 };
-    let late = case.with(|coordinator, _, out| coordinator.hedge(id, out));
-    assert!(hedged(&late) && asked(&late) == list[2..]);
-    let effects = case.reply(50, list[2], Reply::Cell(cell()));
+    let late = fixture.run(|coordinator, _, out| coordinator.hedge(id, out));
+    assert!(hedged(&late) && recipients(&late) == list[2..]);
+    let effects = fixture.reply(50, list[2], Reply::Cell(record()));
     assert!(matches!(answer(&effects), Some(Outcome::Values(_))));
-    case.reply(50, list[1], Reply::Cell(cell()));
-    assert_eq!(case.coordinator.len(), 0);
+    fixture.reply(50, list[1], Reply::Cell(record()));
+    assert_eq!(fixture.coordinator.len(), 0);
 }
 
 #[test]
-fn a_hedged_read_that_is_answered_in_time_asks_nobody_else() {
+fn fast_read_does_not_hedge() {
     for repair in [ReadRepair::Background, ReadRepair::Blocking] {
-        let mut case = hedging();
-        case.settings.read_repair = repair;
-        let asked = asked(&case.begin(50, get(), Options::default()));
-        assert_eq!(asked.len(), 2);
-        case.reply(50, asked[0], Reply::Cell(cell()));
-        let mut effects = case.reply(50, asked[1], Reply::Cell(Siblings::default()));
+        let mut fixture = hedging();
+        fixture.settings.read_repair = repair;
+        let recipients = recipients(&fixture.begin(50, get(), Options::default()));
+        assert_eq!(recipients.len(), 2);
+        fixture.reply(50, recipients[0], Reply::Cell(record()));
+        let mut effects = fixture.reply(50, recipients[1], Reply::Cell(Siblings::default()));
         if repair == ReadRepair::Blocking {
-            assert_eq!(answer(&effects), None, "one does not know it yet");
-            effects = case.reply(50, asked[1], Reply::Stored);
+            assert_eq!(answer(&effects), None, "one replica is not repaired yet");
+            effects = fixture.reply(50, recipients[1], Reply::Stored);
         }
         assert!(matches!(answer(&effects), Some(Outcome::Values(_))));
         let repaired = Event::Finished {
             request: RequestId { number: 50, leg: 0 },
             behind: match repair {
-                ReadRepair::Background => vec![asked[1]],
+                ReadRepair::Background => vec![recipients[1]],
                 ReadRepair::Blocking => vec![],
             },
         };
         let finished = |effect: &Effect| matches!(effect, Effect::Observe(e) if *e == repaired);
         assert!(effects.iter().any(finished), "{effects:?}");
-        assert_eq!(case.coordinator.len(), 0);
+        assert_eq!(fixture.coordinator.len(), 0);
     }
 }
 
 #[test]
-fn a_replica_that_declines_a_hedged_read_is_made_up_for_at_once() {
-    let mut case = hedging();
-    let first = asked(&case.begin(50, get(), Options::default()));
-    let effects = case.reply(50, first[0], Reply::Declined);
+fn decline_triggers_immediate_hedge() {
+    let mut fixture = hedging();
+    let first = recipients(&fixture.begin(50, get(), Options::default()));
+    let effects = fixture.reply(50, first[0], Reply::Declined);
     assert!(hedged(&effects));
-    let all: BTreeSet<NodeId> = first.into_iter().chain(asked(&effects)).collect();
+    let all: BTreeSet<NodeId> = first.into_iter().chain(recipients(&effects)).collect();
     assert_eq!(all.len(), 3);
 }
 
 #[test]
-fn nobody_is_held_back_before_latencies_are_known_or_when_all_are_needed() {
+fn no_hedging_without_samples_or_spare_replicas() {
     let mut settings = SETTINGS;
     settings.hedge_percentile = 50;
-    let mut unknown = Case::of(settings);
-    assert_eq!(asked(&unknown.begin(1, get(), Options::default())).len(), 3);
+    let mut cold = Fixture::new(settings);
+    assert_eq!(
+        recipients(&cold.begin(1, get(), Options::default())).len(),
+        3
+    );
     let all = Options {
         r: Some(3),
         ..Options::default()
     };
-    assert_eq!(asked(&hedging().begin(50, get(), all)).len(), 3);
+    assert_eq!(recipients(&hedging().begin(50, get(), all)).len(), 3);
 }

@@ -1,7 +1,7 @@
-//! Ranges laid end to end and cut into buckets of equal width. It knows no cells.
+//! Maps tokens to Merkle buckets by concatenating ranges and splitting them into equal widths.
 //!
-//! By place and not by the last bits of a token, so that the cells of a bucket lie together in a
-//! store that is sorted like the ring.
+//! Bucketing by offset instead of by a token's low bits keeps each bucket's records contiguous in
+//! storage, which is sorted by token.
 
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
@@ -11,8 +11,8 @@ use crate::store::storage::RangeSet;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Buckets {
     ranges: RangeSet,
-    /// Each range with the place at which it begins.
-    placed: Vec<(u128, TokenRange)>,
+    /// Each range with its start offset in the concatenation.
+    offsets: Vec<(u128, TokenRange)>,
     width: u128,
     count: BucketCount,
 }
@@ -20,13 +20,13 @@ pub(super) struct Buckets {
 impl Buckets {
     pub(super) fn new(ranges: RangeSet, count: BucketCount) -> Self {
         let mut width = 0;
-        let placed = ranges.ranges().map(|range| {
-            let begins = width;
+        let offsets = ranges.ranges().map(|range| {
+            let start = width;
             width += range.width();
-            (begins, range)
+            (start, range)
         });
         Self {
-            placed: placed.collect(),
+            offsets: offsets.collect(),
             width,
             ranges,
             count,
@@ -37,42 +37,46 @@ impl Buckets {
         &self.ranges
     }
 
-    /// The bucket of a token; `None` outside the ranges. O(log ranges).
+    /// Returns the bucket of `token`, or `None` if it is outside the ranges. O(log ranges).
     pub(super) fn of(&self, token: Token) -> Option<u32> {
-        let at = self.placed.partition_point(|(_, range)| range.to < token);
-        let &(begins, range) = self.placed.get(at).filter(|(_, r)| r.contains(token))?;
+        let index = self.offsets.partition_point(|(_, range)| range.to < token);
+        let &(start, range) = self.offsets.get(index).filter(|(_, r)| r.contains(token))?;
         let first = Token(range.after.0.wrapping_add(1));
-        let place = begins + u128::from(first.distance_to(token));
-        Some(((place << self.count.exponent()) / self.width) as u32)
+        let offset = start + u128::from(first.distance_to(token));
+        Some(((offset << self.count.exponent()) / self.width) as u32)
     }
 
-    /// The tokens of some buckets. O(buckets x log ranges + ranges of the answer).
+    /// Returns the tokens covered by `buckets`. O(buckets x log ranges + ranges returned).
     pub(super) fn tokens(&self, buckets: &[u32]) -> RangeSet {
-        let each = buckets.iter().flat_map(|&bucket| self.tokens_of(bucket));
-        each.collect()
+        let ranges = buckets.iter().flat_map(|&bucket| self.tokens_of(bucket));
+        ranges.collect()
     }
 
     fn tokens_of(&self, bucket: u32) -> impl Iterator<Item = TokenRange> {
         let count = u128::from(self.count.get());
-        // The first place of which the division above gives the bucket.
-        let begin = |bucket: u128| (bucket * self.width).div_ceil(count);
-        let (from, to) = (begin(bucket.into()), begin(u128::from(bucket) + 1));
-        let at = self
-            .placed
-            .partition_point(|(begins, range)| begins + range.width() <= from);
-        let met = self.placed[at..]
+        // The smallest offset that maps to the bucket.
+        let bucket_start = |bucket: u128| (bucket * self.width).div_ceil(count);
+        let (from, to) = (
+            bucket_start(bucket.into()),
+            bucket_start(u128::from(bucket) + 1),
+        );
+        let index = self
+            .offsets
+            .partition_point(|(start, range)| start + range.width() <= from);
+        let overlapping = self.offsets[index..]
             .iter()
-            .take_while(move |(begins, _)| *begins < to);
-        met.filter(move |_| from < to)
-            .map(move |&(begins, range)| part(range, from.max(begins) - begins, to - begins))
+            .take_while(move |(start, _)| *start < to);
+        overlapping
+            .filter(move |_| from < to)
+            .map(move |&(start, range)| subrange(range, from.max(start) - start, to - start))
     }
 }
 
-/// From one place of a range to before another, or to its end.
-fn part(range: TokenRange, from: u128, to: u128) -> TokenRange {
-    let place = |places: u128| Token(range.after.0.wrapping_add(places as u64));
+/// Returns the part of `range` at offsets `from..to`, clamped to its end.
+fn subrange(range: TokenRange, from: u128, to: u128) -> TokenRange {
+    let token_at = |offset: u128| Token(range.after.0.wrapping_add(offset as u64));
     TokenRange {
-        after: place(from),
-        to: place(to.min(range.width())),
+        after: token_at(from),
+        to: token_at(to.min(range.width())),
     }
 }

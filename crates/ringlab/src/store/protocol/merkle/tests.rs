@@ -1,4 +1,4 @@
-//! Trees against plain maps: two stores that write, and take what the other wrote in part.
+//! Property tests that check Merkle trees against plain maps, using two partially synced stores.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -17,31 +17,31 @@ use crate::store::model::version::{Actor, Dot, Siblings, VersionVector};
 const KEYS: u8 = 24;
 
 #[derive(Clone, Debug)]
-enum Act {
+enum Op {
     Write {
-        on: bool,
+        side: bool,
         key: u8,
         blind: bool,
         value: Option<u8>,
     },
-    /// One store takes the other's cell of a key.
-    Take { on: bool, key: u8 },
-    /// Both take all that the other has.
-    Meet,
+    /// One store merges the other's record for a key.
+    Pull { side: bool, key: u8 },
+    /// Both stores merge all of each other's records.
+    SyncAll,
 }
 
-fn acts() -> impl Strategy<Value = Vec<Act>> {
+fn ops() -> impl Strategy<Value = Vec<Op>> {
     let value = proptest::option::of(0_u8..4);
-    let act = prop_oneof![
+    let op = prop_oneof![
         8 => (any::<bool>(), 0..KEYS, any::<bool>(), value)
-            .prop_map(|(on, key, blind, value)| Act::Write { on, key, blind, value }),
-        8 => (any::<bool>(), 0..KEYS).prop_map(|(on, key)| Act::Take { on, key }),
-        1 => Just(Act::Meet),
+            .prop_map(|(side, key, blind, value)| Op::Write { side, key, blind, value }),
+        8 => (any::<bool>(), 0..KEYS).prop_map(|(side, key)| Op::Pull { side, key }),
+        1 => Just(Op::SyncAll),
     ];
-    vec(act, 0..40)
+    vec(op, 0..40)
 }
 
-/// How the ranges lie and how many buckets there are.
+/// Generates the ranges and bucket count of a tree.
 fn shapes() -> impl Strategy<Value = (RangeSet, BucketCount)> {
     let range = (any::<u64>(), any::<u64>()).prop_map(|(after, to)| TokenRange {
         after: Token(after),
@@ -55,24 +55,24 @@ fn key(number: u8) -> Key {
     Key::new(format!("key {number}").as_bytes()).unwrap()
 }
 
-/// How a change of a cell reaches a tree.
-type Note = fn(&mut Tree, &Key, &Siblings, &Siblings);
+/// Applies a record change to a tree. Tests substitute buggy versions.
+type UpdateTree = fn(&mut Tree, &Key, &Siblings, &Siblings);
 
-fn note(tree: &mut Tree, key: &Key, before: &Siblings, after: &Siblings) {
+fn update_tree(tree: &mut Tree, key: &Key, before: &Siblings, after: &Siblings) {
     tree.change(key.token(), of_cell(key, before), of_cell(key, after));
 }
 
 struct Store {
     storage: Storage,
     tree: Tree,
-    note: Note,
+    update_tree: UpdateTree,
 }
 
 impl Store {
     fn join(&mut self, key: &Key, cell: &Siblings) {
         let before = self.storage.get(key);
         self.storage.join(key, cell);
-        (self.note)(&mut self.tree, key, &before, &self.storage.get(key));
+        (self.update_tree)(&mut self.tree, key, &before, &self.storage.get(key));
     }
 
     fn contents(&self) -> BTreeMap<Key, Siblings> {
@@ -84,44 +84,48 @@ impl Store {
     }
 }
 
-fn stores(acts: &[Act], (ranges, buckets): (RangeSet, BucketCount), note: Note) -> [Store; 2] {
+fn stores(
+    ops: &[Op],
+    (ranges, buckets): (RangeSet, BucketCount),
+    update_tree: UpdateTree,
+) -> [Store; 2] {
     let store = || Store {
         storage: Storage::default(),
         tree: Tree::empty(1, ranges.clone(), buckets),
-        note,
+        update_tree,
     };
     let mut stores = [store(), store()];
-    for (counter, act) in (1..).zip(acts) {
-        match *act {
-            Act::Write {
-                on,
+    for (counter, op) in (1..).zip(ops) {
+        match *op {
+            Op::Write {
+                side,
                 key: number,
                 blind,
                 value,
             } => {
-                let (key, on) = (key(number), usize::from(on));
-                let mut cell = stores[on].storage.get(&key);
+                let (key, side) = (key(number), usize::from(side));
+                let mut cell = stores[side].storage.get(&key);
                 let context = if blind {
                     VersionVector::default()
                 } else {
                     cell.context()
                 };
-                let node = NodeId(on as u32);
+                let node = NodeId(side as u32);
                 let actor = Actor { node, since: 1 };
                 let value = value.map(|byte| Value::new(&[byte]).unwrap());
                 cell.write(Dot { actor, counter }, context, value);
-                stores[on].join(&key, &cell);
+                stores[side].join(&key, &cell);
             }
-            Act::Take { on, key: number } => {
-                let (key, on) = (key(number), usize::from(on));
-                let cell = stores[1 - on].storage.get(&key);
-                stores[on].join(&key, &cell);
+            Op::Pull { side, key: number } => {
+                let (key, side) = (key(number), usize::from(side));
+                let cell = stores[1 - side].storage.get(&key);
+                stores[side].join(&key, &cell);
             }
-            Act::Meet => {
+            Op::SyncAll => {
                 for number in 0..KEYS {
-                    for on in [0, 1] {
-                        let cell = stores[1 - on].storage.get(&key(number));
-                        stores[on].join(&key(number), &cell);
+                    for side in [0, 1] {
+                        let cell = stores[1 - side].storage.get(&key(number));
+                        stores[side].join(&key(number), &cell);
                     }
                 }
             }
@@ -130,11 +134,11 @@ fn stores(acts: &[Act], (ranges, buckets): (RangeSet, BucketCount), note: Note) 
     stores
 }
 
-fn kept_is_rebuilt(
-    (acts, shape): (Vec<Act>, (RangeSet, BucketCount)),
-    note: Note,
+fn check_matches_rebuild(
+    (ops, shape): (Vec<Op>, (RangeSet, BucketCount)),
+    update_tree: UpdateTree,
 ) -> Result<(), TestCaseError> {
-    for store in stores(&acts, shape.clone(), note) {
+    for store in stores(&ops, shape.clone(), update_tree) {
         let rebuilt = Tree::of(&store.storage, 1, shape.0.clone(), shape.1);
         prop_assert_eq!(store.tree, rebuilt);
     }
@@ -142,74 +146,76 @@ fn kept_is_rebuilt(
 }
 
 #[test]
-fn a_tree_that_is_kept_equals_one_that_is_rebuilt() {
-    let test = "a_tree_that_is_kept_equals_one_that_is_rebuilt";
-    holds(test, 512, (acts(), shapes()), |input| {
-        kept_is_rebuilt(input, note)
+fn incremental_tree_matches_rebuild() {
+    let test = "incremental_tree_matches_rebuild";
+    holds(test, 512, (ops(), shapes()), |input| {
+        check_matches_rebuild(input, update_tree)
     });
 }
 
 #[test]
-fn a_change_that_does_not_take_the_old_digest_away_is_caught() {
-    let only_adds: Note = |tree, key, _, after| tree.change(key.token(), 0, of_cell(key, after));
-    assert!(is_broken(512, (acts(), shapes()), |input| {
-        kept_is_rebuilt(input, only_adds)
+fn catches_update_that_keeps_old_digest() {
+    let only_adds: UpdateTree =
+        |tree, key, _, after| tree.change(key.token(), 0, of_cell(key, after));
+    assert!(is_broken(512, (ops(), shapes()), |input| {
+        check_matches_rebuild(input, only_adds)
     }));
 }
 
-fn told_is_different(
-    (acts, shape): (Vec<Act>, (RangeSet, BucketCount)),
-    note: Note,
+fn check_differing_buckets(
+    (ops, shape): (Vec<Op>, (RangeSet, BucketCount)),
+    update_tree: UpdateTree,
 ) -> Result<(), TestCaseError> {
-    let [one, other] = stores(&acts, shape, note);
-    let (mine, theirs) = (one.contents(), other.contents());
-    let keys: BTreeSet<&Key> = mine.keys().chain(theirs.keys()).collect();
+    let [one, other] = stores(&ops, shape, update_tree);
+    let (left, right) = (one.contents(), other.contents());
+    let keys: BTreeSet<&Key> = left.keys().chain(right.keys()).collect();
     let empty = Siblings::default();
-    let cell = |of: &BTreeMap<Key, Siblings>, key| of.get(key).unwrap_or(&empty).clone();
+    let cell =
+        |contents: &BTreeMap<Key, Siblings>, key| contents.get(key).unwrap_or(&empty).clone();
     let different = keys
         .into_iter()
-        .filter(|key| cell(&mine, key) != cell(&theirs, key));
+        .filter(|key| cell(&left, key) != cell(&right, key));
     let buckets: BTreeSet<u32> = different
         .map(|key| one.tree.buckets.of(key.token()).unwrap())
         .collect();
     prop_assert_eq!(one.tree.root() == other.tree.root(), buckets.is_empty());
-    let told = one.tree.differing(&other.tree).unwrap();
-    prop_assert_eq!(told, Vec::from_iter(buckets));
+    let reported = one.tree.differing(&other.tree).unwrap();
+    prop_assert_eq!(reported, Vec::from_iter(buckets));
     Ok(())
 }
 
 #[test]
-fn buckets_that_differ_are_those_with_a_difference() {
-    let test = "buckets_that_differ_are_those_with_a_difference";
-    holds(test, 512, (acts(), shapes()), |input| {
-        told_is_different(input, note)
+fn reports_exactly_the_differing_buckets() {
+    let test = "reports_exactly_the_differing_buckets";
+    holds(test, 512, (ops(), shapes()), |input| {
+        check_differing_buckets(input, update_tree)
     });
 }
 
 #[test]
-fn digests_of_less_than_the_whole_cell_are_caught() {
-    let of_keys: Note = |tree, key, before, after| {
+fn catches_incomplete_record_digests() {
+    let keys_only: UpdateTree = |tree, key, before, after| {
         let digest = |cell: &Siblings| u64::from(!cell.is_empty()) * key.token().0;
         tree.change(key.token(), digest(before), digest(after));
     };
-    let of_values: Note = |tree, key, before, after| {
+    let values_only: UpdateTree = |tree, key, before, after| {
         let digest = |cell: &Siblings| cell.values().map(|value| u64::from(value.bytes()[0])).sum();
         tree.change(key.token(), digest(before), digest(after));
     };
-    let of_counts: Note = |tree, key, before, after| {
+    let counts_only: UpdateTree = |tree, key, before, after| {
         let digest = |cell: &Siblings| cell.versions().len() as u64;
         tree.change(key.token(), digest(before), digest(after));
     };
-    for planted in [of_keys, of_values, of_counts] {
-        assert!(is_broken(512, (acts(), shapes()), |input| {
-            told_is_different(input, planted)
+    for bug in [keys_only, values_only, counts_only] {
+        assert!(is_broken(512, (ops(), shapes()), |input| {
+            check_differing_buckets(input, bug)
         }));
     }
 }
 
 #[test]
-fn a_bucket_has_the_tokens_that_are_in_it() {
-    let test = "a_bucket_has_the_tokens_that_are_in_it";
+fn buckets_partition_the_ranges() {
+    let test = "buckets_partition_the_ranges";
     holds(
         test,
         256,
@@ -233,7 +239,7 @@ fn a_bucket_has_the_tokens_that_are_in_it() {
 }
 
 #[test]
-fn trees_of_different_scopes_are_not_compared() {
+fn rejects_mismatched_scopes() {
     let whole = || RangeSet::from(TokenRange::whole(Token(5)));
     let part = || {
         RangeSet::from(TokenRange {
@@ -254,7 +260,18 @@ fn trees_of_different_scopes_are_not_compared() {
 }
 
 #[test]
-fn what_counts_twice_does_not_vanish() {
+fn levels_follow_the_fan_out() {
+    let whole = RangeSet::from(TokenRange::whole(Token(0)));
+    let mut tree = Tree::empty(1, whole, BucketCount::new(64).unwrap());
+    tree.change(Token(7), 0, 42);
+    assert_eq!((tree.height(), tree.root()), (2, 42));
+    assert!(tree.below(2, 0).eq(0..2));
+    assert!(tree.below(1, 1).eq(32..64));
+    assert_eq!((tree.digest(0, 0), tree.digest(0, 64)), (Some(42), None));
+}
+
+#[test]
+fn equal_digests_do_not_cancel() {
     let whole = RangeSet::from(TokenRange::whole(Token(0)));
     let mut tree = Tree::empty(1, whole, BucketCount::default());
     for _ in 0..2 {
@@ -264,7 +281,7 @@ fn what_counts_twice_does_not_vanish() {
 }
 
 #[test]
-fn a_cell_that_says_no_more_than_its_row_counts_nothing() {
+fn unmodified_preloaded_row_has_zero_digest() {
     let row = Siblings::loaded(Value::new(b"7").unwrap());
     assert_eq!(of_cell(&key(1), &row), 0);
     assert_eq!(of_cell(&key(1), &Siblings::default()), 0);
@@ -278,29 +295,26 @@ fn a_cell_that_says_no_more_than_its_row_counts_nothing() {
 }
 
 #[test]
-fn the_forest_keeps_the_trees_that_were_used_last() {
-    let mut forest = Forest::default();
+fn cache_evicts_least_recently_used_tree() {
+    let mut cache = Forest::default();
     let storage: Storage = Storage::default();
     let buckets = BucketCount::default();
     let whole = || RangeSet::from(TokenRange::whole(Token(0)));
-    let made = |forest: &mut Forest, node| {
-        let mut made = false;
+    let built = |cache: &mut Forest, node| {
+        let mut built = false;
         let ranges = || {
-            made = true;
+            built = true;
             whole()
         };
-        let Ok(_) = forest.tree(NodeId(node), (1, buckets), ranges, &storage);
-        made
+        let Ok(_) = cache.tree(NodeId(node), 1, buckets, ranges, &storage);
+        built
     };
-    for node in 0..forest::TREES_MAX as u32 {
-        assert!(made(&mut forest, node));
+    for node in 0..cache::TREES_MAX as u32 {
+        assert!(built(&mut cache, node));
     }
-    assert!(!made(&mut forest, 0), "kept");
-    assert!(
-        made(&mut forest, 99),
-        "in place of the one that was not used for longest"
-    );
-    assert!(!made(&mut forest, 0) && made(&mut forest, 1));
-    let Ok(other) = forest.tree(NodeId(0), (2, buckets), whole, &storage);
+    assert!(!built(&mut cache, 0), "the tree should be cached");
+    assert!(built(&mut cache, 99), "a new peer needs a new tree");
+    assert!(!built(&mut cache, 0) && built(&mut cache, 1));
+    let Ok(other) = cache.tree(NodeId(0), 2, buckets, whole, &storage);
     assert_eq!(other.scope().version, 2);
 }

@@ -1,4 +1,4 @@
-//! What two replicas say to find out where they differ. It knows neither.
+//! Messages for anti-entropy exchanges and for resyncing after data loss.
 
 use std::sync::Arc;
 
@@ -9,101 +9,101 @@ use crate::store::protocol::event::Unequal;
 use crate::store::protocol::merkle::Scope;
 use crate::store::storage::RangeSet;
 
-/// A message of an exchange: the asker, who began it, puts one question after the other to one
-/// other node, the answerer, which remembers nothing of it in between.
+/// An anti-entropy message. The initiator sends one request at a time, and the responder keeps no
+/// exchange state between them.
 #[derive(Clone, Debug)]
 pub enum Comparison {
-    /// Asker: these are my digests at this height of the tree.
+    /// Asks the responder to compare Merkle digests at one level of the tree.
     Digests {
-        /// Which question.
+        /// The request header.
         question: Question,
-        /// How high above the buckets.
+        /// The tree level. Buckets are at height 0.
         height: u8,
-        /// Nodes of the tree and their digests.
+        /// Tree node indices and the initiator's digests for them.
         digests: Vec<(u32, u64)>,
     },
-    /// Answerer: of them, these are not mine.
+    /// The response to `Digests`.
     Differing {
-        /// Which question it answers.
+        /// The sequence number of the request.
         number: u64,
-        /// Nodes of the tree.
+        /// Indices of the tree nodes whose digests differ.
         nodes: Vec<u32>,
     },
-    /// Asker: this is all I have in these tokens.
+    /// Asks the responder to compare individual keys.
     Keys {
-        /// Which question.
+        /// The request header.
         question: Question,
-        /// Which tokens.
+        /// The ranges that `keys` covers completely.
         tokens: RangeSet,
-        /// The written keys and the digests of their cells, in order.
+        /// The initiator's written keys and their record digests, in key order.
         keys: Vec<(Key, u64)>,
     },
-    /// Answerer: this I have otherwise.
+    /// The response to `Keys`.
     Cells {
-        /// Which question it answers.
+        /// The sequence number of the request.
         number: u64,
-        /// What.
+        /// How the responder's records differ.
         difference: Difference,
     },
-    /// Asker: store this.
+    /// Asks the responder to merge records.
     Push {
-        /// Which question.
+        /// The request header.
         question: Question,
-        /// What the answerer lacks.
+        /// Records that are missing or stale on the responder.
         cells: Arc<[(Key, Siblings)]>,
     },
-    /// Answerer: stored.
+    /// Acknowledges a `Push` once it is durable.
     Pushed {
-        /// Which question it answers.
+        /// The sequence number of the request.
         number: u64,
     },
-    /// A node whose disk lost some of these tokens: what do you have of them?
+    /// Requests all records in ranges where the sender has lost data.
     Fetch {
-        /// Which question; each node counts its own.
+        /// The sender's sequence number for this request.
         number: u64,
-        /// Which tokens.
+        /// The ranges to resync.
         tokens: RangeSet,
     },
-    /// Another replica of them: all of this.
+    /// The response to `Fetch`.
     Fetched {
-        /// Which question it answers.
+        /// The sequence number of the request.
         number: u64,
-        /// What it has.
+        /// One page of records.
         cells: Arc<[(Key, Siblings)]>,
-        /// The last token that it told of; `None` when it told of all.
+        /// The last token covered, or `None` if this is the final page.
         until: Option<Token>,
     },
-    /// Answerer: we cannot compare.
+    /// Rejects a request, which ends the exchange.
     Refused {
-        /// Which question it answers.
+        /// The sequence number of the request.
         number: u64,
-        /// Why.
+        /// The reason for the rejection.
         reason: Unequal,
     },
 }
 
-/// What each question says of itself.
+/// The header of each request in an exchange.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Question {
-    /// Its number, given once by its asker.
+    /// The request's sequence number, unique per initiator.
     pub number: u64,
-    /// What the asker's tree is of.
+    /// The scope of the initiator's Merkle tree.
     pub scope: Scope,
 }
 
-/// How the cells of one node differ from what another one told.
+/// The result of comparing the responder's records with the initiator's key digests.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Difference {
-    /// The last token that was compared; `None` when it was everything.
+    /// The last token compared, or `None` if all requested ranges were compared.
     pub until: Option<Token>,
-    /// Cells that the other has not, or otherwise.
+    /// Records that are missing or different on the initiator.
     pub cells: Vec<(Key, Siblings)>,
-    /// Keys that only the other has.
+    /// Keys that only the initiator has.
     pub lacking: Vec<Key>,
 }
 
 impl Comparison {
-    /// About how many bytes it would take on a wire.
+    /// Estimates the payload size in bytes.
     pub(super) fn bytes(&self) -> u64 {
         match self {
             Self::Digests { digests, .. } => 12 * digests.len() as u64,
@@ -117,16 +117,16 @@ impl Comparison {
                     .lacking
                     .iter()
                     .map(|key| key.bytes().len() as u64);
-                of_cells(&difference.cells) + lacking.sum::<u64>()
+                records_size(&difference.cells) + lacking.sum::<u64>()
             }
-            Self::Push { cells, .. } | Self::Fetched { cells, .. } => of_cells(cells),
+            Self::Push { cells, .. } | Self::Fetched { cells, .. } => records_size(cells),
             Self::Fetch { tokens, .. } => 16 * tokens.ranges().count() as u64,
             Self::Pushed { .. } | Self::Refused { .. } => 0,
         }
     }
 }
 
-fn of_cells(cells: &[(Key, Siblings)]) -> u64 {
+fn records_size(cells: &[(Key, Siblings)]) -> u64 {
     let bytes = |(key, cell): &(Key, Siblings)| key.bytes().len() as u64 + cell.bytes();
     cells.iter().map(bytes).sum()
 }

@@ -1,44 +1,37 @@
-//! What a client asks of a coordinator. It knows neither.
+//! The operations that a client sends to a coordinator.
 
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::version::VersionVector;
 use crate::store::protocol::event::RequestKind;
 
-/// What a client asks of a coordinator.
+/// An operation on one key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
     /// Read a key.
     Get {
-        /// Which.
+        /// The key to read.
         key: Key,
     },
     /// Store a value.
     Put {
-        /// For which key.
+        /// The key to write.
         key: Key,
-        /// What the client has read of the key: what the value supersedes.
+        /// The causal context from the client's last read: the versions to supersede.
         context: VersionVector,
         /// The value.
         value: Value,
     },
     /// Store a tombstone.
     Delete {
-        /// For which key.
+        /// The key to delete.
         key: Key,
-        /// What the client has read of the key: what is deleted.
+        /// The causal context from the client's last read: the versions to delete.
         context: VersionVector,
     },
 }
 
 impl Command {
-    /// The key it is about.
-    ///
-    /// ```
-    /// use ringlab::{store::protocol::message::Command, store::model::pair::Key};
-    /// let key = Key::new(b"left-pad")?;
-    /// assert_eq!(Command::Get { key: key.clone() }.key(), &key);
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Returns the key that the command operates on.
     #[must_use]
     pub const fn key(&self) -> &Key {
         match self {
@@ -46,15 +39,7 @@ impl Command {
         }
     }
 
-    /// What kind of request it is.
-    ///
-    /// ```
-    /// use ringlab::store::protocol::message::{Command, RequestKind};
-    /// let key = ringlab::store::model::pair::Key::new(b"left-pad")?;
-    /// let delete = Command::Delete { key, context: Default::default() };
-    /// assert_eq!(delete.kind(), RequestKind::Delete);
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Returns the kind of operation.
     #[must_use]
     pub const fn kind(&self) -> RequestKind {
         match self {

@@ -1,4 +1,4 @@
-//! What nodes say of a membership change: its steps, their acknowledgements, its data.
+//! Messages that drive a membership change and transfer its data.
 
 use std::sync::Arc;
 
@@ -8,85 +8,89 @@ use crate::store::protocol::layout::{
 };
 use crate::store::storage::Batch;
 
-/// A message of a membership change.
+/// A message of the membership protocol.
 #[derive(Clone, Debug)]
 pub enum Membership {
-    /// Any node to the claimant: an operator wants this.
+    /// Forwards an operator's change request to the claimant.
     Wanted(Arc<MembershipChange>),
-    /// Claimant to any node: the operator's wish is refused.
+    /// The claimant's rejection of a change request.
     Refused(ChangeError),
-    /// Any node to the leader: an operator wants the change withdrawn, without these nodes.
+    /// Forwards an operator's abort request to the leader, with the nodes declared lost.
     WithdrawWanted(Arc<[NodeId]>),
-    /// Leader to every node: this change does not take place; write by the old owners alone.
+    /// The leader's instruction to abort the change and write only to the old owners.
     Withdraw(Arc<Change>, Lead),
-    /// A node that leads on to every node: it does, since the last leader is lost. A node that
-    /// follows to one that leads on: a later one does.
+    /// Announces a takeover to every node. A follower also sends this to a stale leader to report a
+    /// newer term.
     Lead(Arc<Change>, Lead),
-    /// Node to the one that leads on: I go by your word, and so far I am.
+    /// Accepts a takeover and reports the sender's progress to the new leader.
     Follows {
-        /// The change that the other leads.
+        /// The change being taken over.
         change: Arc<Change>,
-        /// Since when the other leads.
+        /// The new leader's term.
         term: u64,
-        /// The last step that it took; none if it knows nothing of the change.
+        /// The sender's last completed step, or `None` if it has not seen the change.
         step: Option<Step>,
     },
-    /// Any node to one that is out of the cluster, or behind: this layout is in force.
+    /// Sends the committed layout to a lagging node or a non-member.
     InForce {
-        /// Its version.
+        /// The layout version.
         version: u64,
-        /// What it is.
+        /// The ring and quorum configuration.
         placement: Placement,
-        /// Who led to it at last, if whoever tells it knows.
+        /// The last leader of the change that produced the layout, if known.
         led_by: Option<NodeId>,
     },
-    /// Leader to every node: the next layout is this; from now on write by both.
+    /// The leader's announcement of the next layout. Receivers start writing to both old and new
+    /// owners.
     Announce(Arc<Change>),
-    /// Node to leader: I write by both now, and no request of an earlier stage is in flight with me. Which
-    /// change that is counts: one that the leader announced in an earlier life, and its disk forgot, may
-    /// have come first.
+    /// Acknowledges `Announce` once the sender has no request from an earlier stage in flight.
+    ///
+    /// It carries the whole change because the sender may have accepted a different one first,
+    /// which the leader announced before a restart and then lost from its disk.
     TakenUp(Arc<Change>),
-    /// Leader to a node: take the next step of the change that leads to this version.
+    /// The leader's instruction to advance to a stage.
     Take(Stage),
-    /// Node to leader: I have, and no request of an earlier stage is in flight with me.
+    /// Acknowledges `Take` once the sender has no request from an earlier stage in flight.
     Taken(Stage),
-    /// Leader to a source: begin to send what new owners lack.
+    /// The leader's instruction to start streaming data to the new owners.
     Stream {
-        /// The layout version it is for.
+        /// The target layout version.
         version: u64,
     },
-    /// Source to leader: I have begun.
+    /// A source's acknowledgement of `Stream`.
     Streaming {
-        /// The layout version it is for.
+        /// The target layout version.
         version: u64,
     },
-    /// Source to leader: every copy of mine is confirmed.
+    /// Notifies the leader that all of a source's batches are acknowledged.
     Streamed {
-        /// The layout version it is for.
+        /// The target layout version.
         version: u64,
     },
-    /// Source to target: store this.
+    /// A batch of data from a source to a new owner.
     Batch(Arc<Batch>),
-    /// Target to source: stored.
+    /// Acknowledges a `Batch` once it is durable.
     BatchStored {
-        /// The layout version it is for.
+        /// The target layout version.
         version: u64,
-        /// Which batch of the source for this target.
+        /// The batch's sequence number for this source and target.
         number: u64,
     },
-    /// Claimant to every node of its ring that is not named lost, before it plans its first change in
-    /// a life, and one that is out to any node while it keeps something for others: how far are you?
+    /// Polls a node for its stage.
+    ///
+    /// Before planning its first change in a generation, the claimant polls every member that is
+    /// not declared lost. A removed node also polls while it holds data for other nodes.
     Inquire {
-        /// Which life of the asking node it is.
+        /// The sender's process generation.
         life: u64,
-        /// How far that is.
+        /// The sender's stage.
         stage: Stage,
     },
-    /// Node to whoever asked: so far.
+    /// The response to `Inquire`.
     Known {
-        /// Which life of the asking node it was.
+        /// The process generation, echoed from the poll.
         life: u64,
-        /// Nothing when it knows no layout.
+        /// The responder's stage, or `None` if it has no layout.
         stage: Option<Stage>,
     },
 }

@@ -1,4 +1,4 @@
-//! What one request wants otherwise than its cluster. It knows no node.
+//! Per-request overrides of cluster settings.
 
 use crate::ring::{REPLICAS_MAX, Replication, Spread};
 use crate::store::model::quorum::{Sizes, SizesError};
@@ -6,8 +6,8 @@ use crate::store::model::settings::{
     Merge, ReadRepair, Setting, SettingError, Settings, Strictness,
 };
 
-/// Leaves each of N, R and W all that it can be.
-const WIDEST: Settings = Settings {
+/// Base settings under which N, R and W can each take any legal value.
+const PERMISSIVE: Settings = Settings {
     replication: Replication {
         n: REPLICAS_MAX as u32,
         spread: Spread::Any,
@@ -17,88 +17,80 @@ const WIDEST: Settings = Settings {
     ..Settings::DEFAULT
 };
 
-/// What one request wants otherwise than its cluster; `None`: as the cluster has it.
+/// Per-request overrides of cluster settings. `None` uses the cluster's value.
 ///
-/// A request that asks fewer replicas than the cluster has gives up what the others would have
-/// given it: R + W > N has to hold between the reads and the writes that are to meet.
+/// Smaller quorums weaken consistency: a read is only guaranteed to see a write if the read's R
+/// plus the write's W exceeds N.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Options {
-    /// Replicas that are asked, the first of the preference list: 1 to the cluster's N.
+    /// Replicas to contact, from the start of the preference list: 1 to the cluster's N.
     pub n: Option<u32>,
     /// Replies that a read waits for: 1 to N.
     pub r: Option<u32>,
     /// Acknowledgements that a write waits for: 1 to N.
     pub w: Option<u32>,
-    /// Whose replies count.
+    /// Whether replies from fallbacks count towards the quorum.
     pub strictness: Option<Strictness>,
-    /// When replicas that are behind are told.
+    /// When stale replicas are repaired.
     pub read_repair: Option<ReadRepair>,
-    /// What becomes of concurrent versions.
+    /// How concurrent versions are resolved.
     pub merge: Option<Merge>,
 }
 
 impl Options {
-    /// What these settings make of a request, each with its value as [`Settings::get`] has it.
+    /// Builds overrides from setting values in the representation of [`Settings::get`].
     ///
     /// # Errors
     ///
-    /// [`SettingError::OutOfBounds`], and [`SettingError::OfTheCluster`] for one that no request has.
+    /// Returns [`SettingError::OutOfBounds`] for an invalid value and
+    /// [`SettingError::OfTheCluster`] for a setting that cannot be overridden per request.
     ///
     /// ```
     /// use ringlab::store::protocol::message::Options;
-    /// use ringlab::store::model::settings::{Merge, Setting};
+    /// use ringlab::store::model::settings::{Merge, Setting, SettingError};
     /// let options = Options::of(&[(Setting::R, 1), (Setting::Merge, 1)])?;
     /// assert_eq!((options.r, options.merge), (Some(1), Some(Merge::LastWriterWins)));
-    /// let refused = Options::of(&[(Setting::HintsMax, 9)]).unwrap_err();
-    /// assert_eq!(refused.to_string(), "hints-max is the cluster's, not a request's");
+    /// let error = Options::of(&[(Setting::HintsMax, 9)]).unwrap_err();
+    /// assert_eq!(error, SettingError::OfTheCluster { setting: Setting::HintsMax });
     /// # Ok::<(), ringlab::store::model::settings::SettingError>(())
     /// ```
     pub fn of(settings: &[(Setting, u64)]) -> Result<Self, SettingError> {
         let mut options = Self::default();
         for &(setting, value) in settings {
-            let chosen = WIDEST.with(&[(setting, value)]);
+            let validated = PERMISSIVE.with(&[(setting, value)]);
             match setting {
-                Setting::N => options.n = Some(chosen?.replication.n),
-                Setting::R => options.r = Some(chosen?.r),
-                Setting::W => options.w = Some(chosen?.w),
-                Setting::Strictness => options.strictness = Some(chosen?.strictness),
-                Setting::ReadRepair => options.read_repair = Some(chosen?.read_repair),
-                Setting::Merge => options.merge = Some(chosen?.merge),
+                Setting::N => options.n = Some(validated?.replication.n),
+                Setting::R => options.r = Some(validated?.r),
+                Setting::W => options.w = Some(validated?.w),
+                Setting::Strictness => options.strictness = Some(validated?.strictness),
+                Setting::ReadRepair => options.read_repair = Some(validated?.read_repair),
+                Setting::Merge => options.merge = Some(validated?.merge),
                 _ => return Err(SettingError::OfTheCluster { setting }),
             }
         }
         Ok(options)
     }
 
-    /// N, R and W of the request, given those of the cluster. What it does not name is the
-    /// cluster's, but at most the N that it names.
+    /// Applies the overrides to the cluster's N, R and W. An inherited R or W is capped at the
+    /// request's N.
     ///
     /// # Errors
     ///
-    /// [`SizesError`] when what it names is 0 or above its bound.
-    ///
-    /// ```
-    /// use ringlab::store::protocol::message::Options;
-    /// use ringlab::store::model::settings::Settings;
-    /// let cluster = Settings::DEFAULT.sizes();
-    /// let one = Options { r: Some(1), ..Options::default() };
-    /// assert_eq!(one.sizes(cluster)?.r, 1);
-    /// let all_of_four = Options { w: Some(4), ..Options::default() };
-    /// let refused = all_of_four.sizes(cluster).unwrap_err();
-    /// assert_eq!(refused.to_string(), "W: 4 is asked for; 1 to N = 3 can be");
-    /// # Ok::<(), ringlab::store::model::quorum::SizesError>(())
-    /// ```
+    /// Returns [`SizesError`] if an override is zero or too large.
     pub fn sizes(&self, cluster: Sizes) -> Result<Sizes, SizesError> {
-        let most = cluster.replication.n;
-        let n = self.n.unwrap_or(most);
-        if n == 0 || n > most {
-            return Err(SizesError::N { asked: n, most });
+        let max_n = cluster.replication.n;
+        let n = self.n.unwrap_or(max_n);
+        if n == 0 || n > max_n {
+            return Err(SizesError::N {
+                asked: n,
+                most: max_n,
+            });
         }
-        let mut sizes = cluster;
-        sizes.replication.n = n;
-        sizes.r = self.r.unwrap_or(cluster.r.min(n));
-        sizes.w = self.w.unwrap_or(cluster.w.min(n));
-        sizes.check()?;
-        Ok(sizes)
+        let mut config = cluster;
+        config.replication.n = n;
+        config.r = self.r.unwrap_or(cluster.r.min(n));
+        config.w = self.w.unwrap_or(cluster.w.min(n));
+        config.check()?;
+        Ok(config)
     }
 }

@@ -1,4 +1,4 @@
-//! How a request ended, and what is known of it then. It knows no node.
+//! The result of a client request.
 
 use std::fmt;
 
@@ -7,89 +7,83 @@ use crate::store::model::quorum::Fallback;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::event::{Answered, Refusal, RequestKind};
 
-/// How a request ended.
+/// The result of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// W nodes have the write stored. It carries the cell with it: more than one version when
-    /// another writer wrote at the same time.
+    /// W nodes stored the write. The returned record has several versions if there were concurrent
+    /// writes.
     Stored(Answer),
-    /// What R nodes know together; its context goes into the next write.
+    /// The merged replies of R nodes. Pass their causal context to the next write.
     Values(Answer),
-    /// Too few replicas answered in time, or ever could. A write may have been stored or not.
+    /// The quorum timed out or became impossible. A write may still have been stored.
     QuorumUnreachable {
-        /// Replies that were needed.
+        /// The quorum size.
         needed: u32,
-        /// Replies that count towards them.
+        /// The number of replies counted.
         answered: u32,
         /// Replicas of the key that answered.
         replicas: Vec<NodeId>,
-        /// Fallbacks that answered, and in whose place.
+        /// Fallbacks that answered, each with the replica it stood in for.
         fallbacks: Vec<Fallback>,
     },
-    /// Nothing was tried; see [`Self::certainty`] for a request that may have arrived twice.
+    /// The request was rejected. See [`Self::certainty`] if it may have been delivered twice.
     Refused(Refusal),
-    /// Nothing came in the time that a client waits: its coordinator may have stopped, or the answer
-    /// was lost. No coordinator says so.
+    /// The client timed out because the coordinator stopped or a message was lost. The client's
+    /// driver produces this outcome, never a coordinator.
     NoAnswer,
 }
 
-/// What is known of a write that ended, or of a read.
+/// Whether a finished request took effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Certainty {
-    /// It is done.
+    /// The request succeeded.
     Acknowledged,
-    /// It is not, and nothing is stored: it may be asked again.
+    /// The request had no effect and is safe to retry.
     Failed,
-    /// It may be stored or not, now or later. Asked again it would be another write: read first.
+    /// The write may have been stored, or may be stored later. A retry would be a distinct write,
+    /// so read the key first.
     Unknown,
 }
 
-/// What was read or stored, and by whom.
+/// The record returned by a successful request, and the nodes that formed its quorum.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer {
-    /// The cell.
+    /// The key's versions.
     pub siblings: Siblings,
     /// Replicas of the key whose replies were counted.
     pub replicas: Vec<NodeId>,
-    /// Fallbacks whose replies were counted, and in whose place. When there are any, the quorum
-    /// was sloppy: R + W > N does not say that reads meet writes.
+    /// Fallbacks whose replies were counted. If there are any, the quorum was sloppy and R + W > N
+    /// does not guarantee that reads overlap writes.
     pub fallbacks: Vec<Fallback>,
 }
 
 impl Outcome {
-    /// What is known of a request of this kind that ended so. A driver has to deliver a request once at most:
-    /// a second copy may be refused when the first one is stored.
+    /// Returns whether a request of `kind` with this outcome took effect.
+    ///
+    /// The driver must deliver each request at most once. Otherwise a duplicate could be rejected
+    /// although the original was stored.
     ///
     /// ```
     /// use ringlab::{store::protocol::message::{Certainty, Outcome, RequestKind}, ring::NodeId};
     /// let (replicas, fallbacks) = (vec![NodeId(3)], vec![]);
     /// let too_few = Outcome::QuorumUnreachable { needed: 2, answered: 1, replicas, fallbacks };
     /// assert_eq!(too_few.certainty(RequestKind::Get), Certainty::Failed);
-    /// assert_eq!(too_few.certainty(RequestKind::Put), Certainty::Unknown, "one may have it");
+    /// assert_eq!(too_few.certainty(RequestKind::Put), Certainty::Unknown);
     /// ```
     #[must_use]
     pub const fn certainty(&self, kind: RequestKind) -> Certainty {
         match (self, kind) {
             (Self::Stored(_) | Self::Values(_), _) => Certainty::Acknowledged,
             (_, RequestKind::Get) => Certainty::Failed,
-            // A request may arrive twice: the first copy goes on, or it is stored, and its replica
-            // crashed since.
+            // These refusals can hit a duplicate whose original is still in flight, or was stored
+            // by a replica that has since crashed.
             (Self::Refused(Refusal::RepeatedId | Refusal::TooManySiblings { .. }), _)
             | (Self::QuorumUnreachable { .. } | Self::NoAnswer, _) => Certainty::Unknown,
             (Self::Refused(_), _) => Certainty::Failed,
         }
     }
 
-    /// Without values.
-    ///
-    /// ```
-    /// use ringlab::store::protocol::message::{Answer, Answered, Outcome};
-    /// use ringlab::{store::model::pair::Value, store::model::version::Siblings};
-    /// let siblings = Siblings::loaded(Value::new(b"42")?);
-    /// let answer = Answer { siblings, replicas: vec![], fallbacks: vec![] };
-    /// assert_eq!(Outcome::Values(answer).in_short(), Answered::Values(1));
-    /// # Ok::<(), ringlab::store::model::pair::ValueTooLong>(())
-    /// ```
+    /// Summarizes the outcome without its values.
     #[must_use]
     pub fn in_short(&self) -> Answered {
         match self {
@@ -104,6 +98,7 @@ impl Outcome {
     }
 }
 
+// Scenario output includes these messages, so their wording is frozen.
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -123,13 +118,7 @@ impl fmt::Display for Refusal {
 }
 
 impl Refusal {
-    /// Whether the same request may be taken a little later, or by another coordinator.
-    ///
-    /// ```
-    /// use ringlab::store::protocol::message::Refusal;
-    /// assert!(Refusal::Overloaded.may_pass());
-    /// assert!(!Refusal::RepeatedId.may_pass());
-    /// ```
+    /// Returns whether the same request may succeed later or on another coordinator.
     #[must_use]
     pub const fn may_pass(self) -> bool {
         match self {

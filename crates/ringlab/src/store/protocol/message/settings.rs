@@ -1,14 +1,14 @@
-//! What nodes tell each other about settings. It knows no setting.
+//! Messages that distribute cluster settings.
 
 use crate::store::model::settings::{Adopted, Epoch, SettingsChange};
 
-/// A message about settings.
+/// A message of the settings broadcast.
 #[derive(Clone, Debug)]
 pub enum SettingsNews {
-    /// Any node to the one that decides: an operator wants this.
+    /// Forwards an operator's request to the node that decides on settings.
     Wanted(SettingsChange),
-    /// Any node to another: this was decided, go by it unless you know of something later.
+    /// Distributes settings. The receiver applies them unless it has a newer epoch.
     Adopt(Box<Adopted>),
-    /// The answer: I go by what was decided then, or later.
+    /// Acknowledges `Adopt`: the sender has applied this epoch or a newer one.
     Taken(Epoch),
 }

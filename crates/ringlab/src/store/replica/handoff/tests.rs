@@ -1,4 +1,4 @@
-//! The hints of one holder: what is sent when, and what a confirmation is for.
+//! Tests of hint delivery, acknowledgement and expiry on a single holder.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -21,7 +21,7 @@ fn hints() -> Hints {
     Hints::new(HOLDER, 0)
 }
 
-fn place(number: u16, node: u32) -> Place {
+fn hint_key(number: u16, node: u32) -> Place {
     let key = Key::new(&number.to_be_bytes()).unwrap();
     (key, NodeId(node))
 }
@@ -35,26 +35,26 @@ fn cell(counter: u64) -> Siblings {
     cell
 }
 
-fn with<T>(now: Instant, act: impl FnOnce(&mut Outbox<'_>) -> T) -> (T, Vec<Effect>) {
+fn run_at<T>(now: Instant, action: impl FnOnce(&mut Outbox<'_>) -> T) -> (T, Vec<Effect>) {
     let mut effects = Vec::new();
-    let done = act(&mut Outbox::new(HOLDER, now, &mut || 0, &mut effects));
-    (done, effects)
+    let result = action(&mut Outbox::new(HOLDER, now, &mut || 0, &mut effects));
+    (result, effects)
 }
 
-fn keep(hints: &mut Hints, place: &Place, counter: u64) {
-    with(Instant::ZERO, |out| {
-        hints.keep(place, &cell(counter), Duration::ZERO, out);
+fn keep(hints: &mut Hints, hint_key: &Place, counter: u64) {
+    run_at(Instant::ZERO, |out| {
+        hints.keep(hint_key, &cell(counter), Duration::ZERO, out);
     });
 }
 
-/// Which hints of which keys go to whom.
+/// Runs a delivery round and returns each sent hint's ID, key and recipient.
 fn round(
     hints: &mut Hints,
     now: Instant,
-    may_take: impl Fn(&Place) -> bool,
+    is_reachable: impl Fn(&Place) -> bool,
 ) -> Vec<(HintId, Place)> {
-    let receivers = |place: &Place| Vec::from_iter(may_take(place).then_some(place.1));
-    let (_, effects) = with(now, |out| hints.round(STAGE, receivers, |_| vec![], out));
+    let receivers = |hint_key: &Place| Vec::from_iter(is_reachable(hint_key).then_some(hint_key.1));
+    let (_, effects) = run_at(now, |out| hints.round(STAGE, receivers, |_| vec![], out));
     let sent = effects.into_iter().filter_map(|effect| match effect {
         Effect::Send {
             to,
@@ -66,122 +66,138 @@ fn round(
 }
 
 #[test]
-fn who_is_handed_hints_by_many_takes_no_more_than_one_may_send_and_the_rest_later() {
+fn rate_limits_incoming_hints() {
     let mut hints = hints();
-    let mut taken = |at: Instant| {
+    let mut admitted = |at: Instant| {
         let small = cell(1);
         (0..3 * PER_ROUND)
             .filter(|_| hints.takes(&small, at))
             .count()
     };
-    let begins = Instant(10_000_000);
-    assert_eq!(taken(begins), PER_ROUND);
-    assert_eq!(taken(begins + HintSettings::DEFAULT.interval / 2), 0);
-    assert_eq!(taken(begins + HintSettings::DEFAULT.interval), PER_ROUND);
-    assert_eq!(taken(Instant(1)), PER_ROUND, "a clock that went back");
+    let start = Instant(10_000_000);
+    assert_eq!(admitted(start), PER_ROUND);
+    assert_eq!(admitted(start + HintSettings::DEFAULT.interval / 2), 0);
+    assert_eq!(admitted(start + HintSettings::DEFAULT.interval), PER_ROUND);
+    assert_eq!(
+        admitted(Instant(1)),
+        PER_ROUND,
+        "a backward clock jump starts a new window"
+    );
 }
 
 #[test]
-fn large_hints_count_by_their_bytes() {
+fn rate_limit_counts_bytes() {
     let mut hints = hints();
     let large =
         Siblings::loaded(Value::new(&vec![0; HINT_BYTES_PER_ROUND_MAX as usize / 4]).unwrap());
-    let taken = (0..PER_ROUND).filter(|_| hints.takes(&large, Instant::ZERO));
-    assert_eq!(taken.count(), 4);
+    let admitted = (0..PER_ROUND).filter(|_| hints.takes(&large, Instant::ZERO));
+    assert_eq!(admitted.count(), 4);
 }
 
-/// Whoever may lose a key to a change gets nothing until that is over. A holder that does not learn that it
-/// is over has its hints for no longer than tombstones stand: or one would bring back what was deleted.
+/// Delivery pauses during a change, so hints must last longer. But a hint that outlived the
+/// tombstone grace period could resurrect a deleted value.
 #[test]
-fn a_hint_outlives_a_change_and_no_tombstone() {
+fn change_extends_lifetime_up_to_tombstone_grace() {
     let mut hints = hints();
-    keep(&mut hints, &place(1, 1), 1);
+    keep(&mut hints, &hint_key(1, 1), 1);
     let lifetime = HintSettings::DEFAULT.lifetime;
     let expired = |hints: &mut Hints, halves: u32, step| {
         let stage = Stage { step, ..STAGE };
         let now = Instant::ZERO + lifetime / 2 * halves;
-        with(now, |out| hints.round(stage, |_| vec![], |_| vec![], out)).0
+        run_at(now, |out| hints.round(stage, |_| vec![], |_| vec![], out)).0
     };
-    let mut cut_off = hints.clone();
+    let mut partitioned = hints.clone();
     assert_eq!(expired(&mut hints, 1, Step::Released), []);
     assert_eq!(expired(&mut hints, 4, Step::Announced), []);
     assert_eq!(expired(&mut hints, 4, Step::Released), []);
-    assert_eq!(expired(&mut hints, 5, Step::Released), [place(1, 1)]);
+    assert_eq!(expired(&mut hints, 5, Step::Released), [hint_key(1, 1)]);
     let grace = (TOMBSTONE_GRACE.as_micros() / (lifetime / 2).as_micros()) as u32;
-    assert_eq!(expired(&mut cut_off, grace - 1, Step::Announced), []);
-    assert_eq!(expired(&mut cut_off, grace, Step::Announced), [place(1, 1)]);
+    assert_eq!(expired(&mut partitioned, grace - 1, Step::Announced), []);
+    assert_eq!(
+        expired(&mut partitioned, grace, Step::Announced),
+        [hint_key(1, 1)]
+    );
 }
 
 #[test]
-fn a_confirmation_is_for_what_was_sent() {
+fn ignores_ack_for_outdated_hint() {
     let mut hints = hints();
-    keep(&mut hints, &place(1, 1), 1);
+    keep(&mut hints, &hint_key(1, 1), 1);
     let [(first, _)] = round(&mut hints, Instant::ZERO, |_| true)[..] else {
-        panic!("one hint, one message");
+        panic!("expected exactly one delivery");
     };
-    keep(&mut hints, &place(1, 1), 2);
+    keep(&mut hints, &hint_key(1, 1), 2);
     let owners = |_: &Key| vec![NodeId(1)];
-    let late = |hints: &mut Hints, id| {
-        with(Instant::ZERO, |out| {
+    let ack = |hints: &mut Hints, id| {
+        run_at(Instant::ZERO, |out| {
             hints.confirmed((NodeId(1), id), owners, out)
         })
         .0
     };
-    assert_eq!(late(&mut hints, first), None, "more was kept since");
+    assert_eq!(
+        ack(&mut hints, first),
+        None,
+        "the hint changed after it was sent"
+    );
     let [(second, _)] = round(&mut hints, Instant::ZERO, |_| true)[..] else {
-        panic!("it is sent again");
+        panic!("expected the hint to be resent");
     };
     round(&mut hints, Instant::ZERO, |_| true);
     assert_eq!(
-        late(&mut hints, second),
-        Some(place(1, 1)),
-        "an answer to an earlier round counts, too"
+        ack(&mut hints, second),
+        Some(hint_key(1, 1)),
+        "an acknowledgement from an earlier round should count"
     );
     assert_eq!((hints.len(), hints.bytes), (0, 0));
 }
 
 #[test]
-fn rounds_go_on_where_the_last_one_ended() {
+fn round_resumes_after_last_sent_hint() {
     let mut hints = hints();
     let all = 3 * PER_ROUND / 2;
     for number in 0..all {
-        keep(&mut hints, &place(number as u16, 1), 1);
+        keep(&mut hints, &hint_key(number as u16, 1), 1);
     }
     let mut seen = std::collections::BTreeSet::new();
     for _ in 0..2 {
         let sent = round(&mut hints, Instant::ZERO, |_| true);
         assert_eq!(sent.len(), PER_ROUND);
-        seen.extend(sent.into_iter().map(|(_, place)| place));
+        seen.extend(sent.into_iter().map(|(_, hint_key)| hint_key));
     }
-    assert_eq!(seen.len(), all, "those behind have their turn");
+    assert_eq!(seen.len(), all, "two rounds should cover every hint");
 }
 
 #[test]
-fn who_may_not_take_a_hint_is_sent_none() {
+fn skips_unreachable_replicas() {
     let mut hints = hints();
-    keep(&mut hints, &place(1, 1), 1);
-    keep(&mut hints, &place(1, 2), 1);
-    let sent = round(&mut hints, Instant::ZERO, |place| place.1 == NodeId(2));
+    keep(&mut hints, &hint_key(1, 1), 1);
+    keep(&mut hints, &hint_key(1, 2), 1);
+    let sent = round(&mut hints, Instant::ZERO, |hint_key| {
+        hint_key.1 == NodeId(2)
+    });
     assert!(matches!(&sent[..], [(_, (_, NodeId(2)))]));
 }
 
 #[test]
-fn an_orphan_goes_to_the_owners_and_ages_on() {
+fn delivers_orphan_to_all_owners() {
     let mut hints = hints();
-    keep(&mut hints, &place(1, 1), 1);
-    keep(&mut hints, &place(2, 2), 1);
+    keep(&mut hints, &hint_key(1, 1), 1);
+    keep(&mut hints, &hint_key(2, 2), 1);
     let owners = [NodeId(2), NodeId(3), HOLDER];
-    let of = |_: &Key| owners.to_vec();
-    let own = hints.own_orphans(of);
+    let owners_of = |_: &Key| owners.to_vec();
+    let own = hints.own_orphans(owners_of);
     let [(id, key, siblings)] = &own[..] else {
         panic!("{own:?}");
     };
-    assert_eq!((key, siblings), (&place(1, 1).0, &cell(1)));
+    assert_eq!((key, siblings), (&hint_key(1, 1).0, &cell(1)));
     let confirmed = |hints: &mut Hints, from| {
-        with(Instant::ZERO, |out| hints.confirmed((from, *id), of, out)).0
+        run_at(Instant::ZERO, |out| {
+            hints.confirmed((from, *id), owners_of, out)
+        })
+        .0
     };
     let sent = |hints: &mut Hints| {
-        let (_, effects) = with(Instant::ZERO, |out| {
+        let (_, effects) = run_at(Instant::ZERO, |out| {
             hints.round(
                 STAGE,
                 |(_, node)| {
@@ -198,34 +214,38 @@ fn an_orphan_goes_to_the_owners_and_ages_on() {
         receivers_of(effects)
     };
     assert_eq!(confirmed(&mut hints, HOLDER), None);
-    assert_eq!(hints.own_orphans(of), []);
+    assert_eq!(hints.own_orphans(owners_of), []);
     assert_eq!(sent(&mut hints), [NodeId(2), NodeId(3)]);
     assert_eq!(confirmed(&mut hints, NodeId(2)), None);
-    assert_eq!(confirmed(&mut hints, NodeId(7)), None, "no owner");
+    assert_eq!(
+        confirmed(&mut hints, NodeId(7)),
+        None,
+        "node 7 is not an owner"
+    );
     assert_eq!(sent(&mut hints), [NodeId(3)]);
-    // It is one hint all the time, however many own its key.
+    // An orphan stays a single hint regardless of the number of owners.
     assert_eq!(hints.len(), 2);
     hints.forget_owners();
     assert_eq!(sent(&mut hints), [NodeId(2), NodeId(3)]);
     for owner in [HOLDER, NodeId(2)] {
         assert_eq!(confirmed(&mut hints, owner), None);
     }
-    assert_eq!(confirmed(&mut hints, NodeId(3)), Some(place(1, 1)));
+    assert_eq!(confirmed(&mut hints, NodeId(3)), Some(hint_key(1, 1)));
     assert_eq!(hints.len(), 1);
     let old = Instant::ZERO + HintSettings::DEFAULT.lifetime;
-    let (expired, _) = with(old, |out| hints.round(STAGE, |_| vec![], |_| vec![], out));
-    assert_eq!(expired, [place(2, 2)]);
+    let (expired, _) = run_at(old, |out| hints.round(STAGE, |_| vec![], |_| vec![], out));
+    assert_eq!(expired, [hint_key(2, 2)]);
     assert_eq!(hints.len(), 0);
 }
 
-/// What an owner had as an orphan's is no confirmation once the replica owns the key again.
+/// Acknowledgements from other owners do not count while the intended replica owns the key.
 #[test]
-fn an_orphan_no_more_waits_for_its_replica() {
+fn non_orphan_needs_ack_from_replica_or_all_successors() {
     let mut hints = hints();
-    keep(&mut hints, &place(1, 1), 1);
+    keep(&mut hints, &hint_key(1, 1), 1);
     let id = *hints.ids.first_key_value().unwrap().0;
     let confirmed = |hints: &mut Hints, from, owners: &[NodeId]| {
-        with(Instant::ZERO, |out| {
+        run_at(Instant::ZERO, |out| {
             hints.confirmed((from, id), |_| owners.to_vec(), out)
         })
         .0
@@ -233,53 +253,52 @@ fn an_orphan_no_more_waits_for_its_replica() {
     for owners in [&[NodeId(1), NodeId(2)][..], &[]] {
         assert_eq!(confirmed(&mut hints, NodeId(2), owners), None);
     }
-    with(Instant::ZERO, |out| {
+    run_at(Instant::ZERO, |out| {
         hints.round(STAGE, |_| vec![], |_| vec![NodeId(5)], out)
     });
     assert_eq!(
         confirmed(&mut hints, NodeId(5), &[NodeId(1)]),
-        Some(place(1, 1)),
-        "the heir has it"
+        Some(hint_key(1, 1)),
+        "the only successor acknowledged"
     );
-    keep(&mut hints, &place(1, 1), 1);
+    keep(&mut hints, &hint_key(1, 1), 1);
     let id = *hints.ids.first_key_value().unwrap().0;
-    with(Instant::ZERO, |out| {
-        let heirs = |_: &Place| vec![NodeId(5), NodeId(6)];
-        hints.round(STAGE, |_| vec![], heirs, out)
+    run_at(Instant::ZERO, |out| {
+        let successors = |_: &Place| vec![NodeId(5), NodeId(6)];
+        hints.round(STAGE, |_| vec![], successors, out)
     });
     let mut confirmed = |from| {
         let owners = |_: &Key| vec![NodeId(1)];
-        with(Instant::ZERO, |out| {
+        run_at(Instant::ZERO, |out| {
             hints.confirmed((from, id), owners, out)
         })
         .0
     };
-    assert_eq!(confirmed(NodeId(5)), None, "the other heir may lack it");
-    assert_eq!(confirmed(NodeId(6)), Some(place(1, 1)));
+    assert_eq!(confirmed(NodeId(5)), None, "one successor is outstanding");
+    assert_eq!(confirmed(NodeId(6)), Some(hint_key(1, 1)));
 }
 
-/// Who keeps a hint is not asked again, and whoever is no heir any more is not waited for.
 #[test]
-fn heirs_that_keep_a_hint_are_left_alone() {
+fn skips_acked_and_former_successors() {
     let mut hints = hints();
-    keep(&mut hints, &place(1, 1), 1);
+    keep(&mut hints, &hint_key(1, 1), 1);
     let id = *hints.ids.first_key_value().unwrap().0;
-    let round = |hints: &mut Hints, heirs: &[u32]| {
-        let heirs: Vec<NodeId> = heirs.iter().copied().map(NodeId).collect();
-        let heirs = |_: &Place| heirs.clone();
-        let round = with(Instant::ZERO, |out| {
-            hints.round(STAGE, |_| vec![], heirs, out)
+    let round = |hints: &mut Hints, successors: &[u32]| {
+        let successors: Vec<NodeId> = successors.iter().copied().map(NodeId).collect();
+        let successors = |_: &Place| successors.clone();
+        let round = run_at(Instant::ZERO, |out| {
+            hints.round(STAGE, |_| vec![], successors, out)
         });
         (round.0, receivers_of(round.1))
     };
-    let (gone, asked) = round(&mut hints, &[5, 6]);
-    assert_eq!((gone, asked), (vec![], vec![NodeId(5), NodeId(6)]));
-    let confirmed = with(Instant::ZERO, |out| {
+    let (removed, recipients) = round(&mut hints, &[5, 6]);
+    assert_eq!((removed, recipients), (vec![], vec![NodeId(5), NodeId(6)]));
+    let confirmed = run_at(Instant::ZERO, |out| {
         hints.confirmed((NodeId(5), id), |_| vec![NodeId(1)], out)
     });
     assert_eq!(confirmed.0, None);
     assert_eq!(round(&mut hints, &[5, 6]), (vec![], vec![NodeId(6)]));
-    assert_eq!(round(&mut hints, &[5]), (vec![place(1, 1)], vec![]));
+    assert_eq!(round(&mut hints, &[5]), (vec![hint_key(1, 1)], vec![]));
     assert_eq!(hints.len(), 0);
 }
 
@@ -291,79 +310,85 @@ fn receivers_of(effects: Vec<Effect>) -> Vec<NodeId> {
     sent.collect()
 }
 
-/// Whose clock a holder or an heir goes by, and at what it stands, changes nothing.
+/// The age must not depend on the absolute value of any node's clock.
 #[test]
-fn a_hint_ages_over_restarts_and_heirs() {
+fn age_survives_restart_and_handoff() {
     let lifetime = HintSettings::DEFAULT.lifetime;
-    let expired =
-        |hints: &mut Hints, now| with(now, |out| hints.round(STAGE, |_| vec![], |_| vec![], out)).0;
+    let expired = |hints: &mut Hints, now| {
+        run_at(now, |out| hints.round(STAGE, |_| vec![], |_| vec![], out)).0
+    };
     let mut first = hints();
-    keep(&mut first, &place(1, 1), 1);
+    keep(&mut first, &hint_key(1, 1), 1);
     let half = Instant::ZERO + lifetime / 2;
     let kept = |hints: &Hints, now| {
-        let all = hints.all(now).map(|(place, kept)| (place.clone(), kept));
-        all.collect::<LongMap<_, _>>()
+        let all = hints
+            .all(now)
+            .map(|(hint_key, kept)| (hint_key.clone(), kept));
+        all.collect::<BTreeMap<_, _>>()
     };
-    for begins in [Instant::ZERO, Instant(7), Instant(u64::MAX / 2)] {
+    for start in [Instant::ZERO, Instant(7), Instant(u64::MAX / 2)] {
         let mut second = Hints::new(HOLDER, 1);
         second.restore(kept(&first, half));
-        with(begins, |out| second.begin(out));
+        run_at(start, |out| second.begin(out));
         assert_eq!(
             expired(
                 &mut second,
-                begins + (lifetime / 2 - Duration::from_micros(1))
+                start + (lifetime / 2 - Duration::from_micros(1))
             ),
             []
         );
-        assert_eq!(kept(&second, begins), kept(&first, half));
-        assert_eq!(expired(&mut second, begins + lifetime / 2), [place(1, 1)]);
+        assert_eq!(kept(&second, start), kept(&first, half));
+        assert_eq!(expired(&mut second, start + lifetime / 2), [hint_key(1, 1)]);
     }
-    let (_, effects) = with(half, |out| {
+    let (_, effects) = run_at(half, |out| {
         first.round(STAGE, |_| vec![], |_| vec![NodeId(3)], out)
     });
-    let told = effects.into_iter().find_map(|effect| match effect {
+    let handoff = effects.into_iter().find_map(|effect| match effect {
         Effect::Send {
             message: Message::HandOver { siblings, age, .. },
             ..
         } => Some((siblings, age)),
         _ => None,
     });
-    let (siblings, age) = told.expect("the heir is told");
-    let mut heir = Hints::new(NodeId(3), 0);
-    with(Instant(9), |out| {
-        heir.keep(&place(1, 1), &siblings, age, out)
+    let (siblings, age) = handoff.expect("the hint should be sent to the successor");
+    let mut successor = Hints::new(NodeId(3), 0);
+    run_at(Instant(9), |out| {
+        successor.keep(&hint_key(1, 1), &siblings, age, out)
     });
-    assert_eq!(expired(&mut heir, Instant(8) + lifetime / 2), []);
-    assert_eq!(expired(&mut heir, Instant(9) + lifetime / 2), [place(1, 1)]);
+    assert_eq!(expired(&mut successor, Instant(8) + lifetime / 2), []);
+    assert_eq!(
+        expired(&mut successor, Instant(9) + lifetime / 2),
+        [hint_key(1, 1)]
+    );
 }
 
 #[test]
-fn every_hint_names_by_an_actor_of_its_own() {
+fn each_hint_has_its_own_actor() {
     let mut hints = hints();
-    let (_, first) = hints.cell(&place(1, 1).0, NodeId(1));
-    keep(&mut hints, &place(1, 1), 1);
-    assert_eq!(hints.cell(&place(1, 1).0, NodeId(1)).1, first);
-    let (_, second) = hints.cell(&place(1, 2).0, NodeId(2));
+    let (_, first) = hints.cell(&hint_key(1, 1).0, NodeId(1));
+    keep(&mut hints, &hint_key(1, 1), 1);
+    assert_eq!(hints.cell(&hint_key(1, 1).0, NodeId(1)).1, first);
+    let (_, second) = hints.cell(&hint_key(1, 2).0, NodeId(2));
     assert_ne!(second, first);
-    hints.forget(&place(1, 1));
-    assert_ne!(hints.cell(&place(1, 1).0, NodeId(1)).1, first);
-    let next_life = Hints::new(HOLDER, 1);
-    let (_, third) = next_life.cell(&place(1, 1).0, NodeId(1));
+    hints.forget(&hint_key(1, 1));
+    assert_ne!(hints.cell(&hint_key(1, 1).0, NodeId(1)).1, first);
+    let restarted = Hints::new(HOLDER, 1);
+    let (_, third) = restarted.cell(&hint_key(1, 1).0, NodeId(1));
     assert!(third != first && third != second);
 }
 
-/// What it was joined with may be nearly over: a write that was acknowledged a moment ago is not.
+/// A newly acknowledged write must not expire with the old hint it was merged into.
 #[test]
-fn a_hint_lives_as_long_after_its_last_write_as_after_its_first() {
+fn new_write_resets_hint_age() {
     let mut hints = hints();
-    let place = place(1, 1);
-    keep(&mut hints, &place, 1);
+    let hint_key = hint_key(1, 1);
+    keep(&mut hints, &hint_key, 1);
     let lifetime = HintSettings::DEFAULT.lifetime;
     let again = Instant::ZERO + lifetime * 3 / 4;
-    with(again, |out| {
-        hints.keep(&place, &cell(2), Duration::ZERO, out)
+    run_at(again, |out| {
+        hints.keep(&hint_key, &cell(2), Duration::ZERO, out)
     });
-    let mut expired = |now| with(now, |out| hints.round(STAGE, |_| vec![], |_| vec![], out)).0;
+    let mut expired = |now| run_at(now, |out| hints.round(STAGE, |_| vec![], |_| vec![], out)).0;
     assert_eq!(expired(Instant::ZERO + lifetime), []);
-    assert_eq!(expired(again + lifetime), [place]);
+    assert_eq!(expired(again + lifetime), [hint_key]);
 }

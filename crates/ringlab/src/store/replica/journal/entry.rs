@@ -1,4 +1,4 @@
-//! One thing to remember, and its bytes.
+//! Journal entries and their on-disk encoding: a tag byte followed by the fields.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,79 +14,80 @@ use crate::store::protocol::layout::{Lead, MembershipChange, Placement, Step};
 use crate::store::storage::RangeSet;
 use crate::time::micros;
 
-const LIFE: u8 = 1;
+const GENERATION: u8 = 1;
 const LAYOUT: u8 = 2;
 const ANNOUNCED: u8 = 3;
 const STEP: u8 = 4;
 const RECEIVED: u8 = 5;
 const HINT: u8 = 6;
-const HINT_GONE: u8 = 7;
-const DAMAGED: u8 = 8;
-const WHOLE: u8 = 9;
+const HINT_REMOVED: u8 = 7;
+const CORRUPT: u8 = 8;
+const RESYNCED: u8 = 9;
 const SETTINGS: u8 = 10;
 const LEAD: u8 = 11;
 const ENDED_BY: u8 = 12;
-const STRAYS: u8 = 13;
+const UNOWNED_RECORDS: u8 = 13;
 
-/// Something that a node must remember.
+/// A durable update to a node's metadata.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Entry {
-    /// The number of its life: no earlier one gave a dot in this one's name.
+    /// The node's process generation, which keeps its dots distinct from earlier ones.
     Life(u64),
-    /// A settled layout.
+    /// A committed layout and its version.
     Layout(u64, Placement),
     /// The next layout was announced.
     Announced(Announced),
-    /// Another node leads it on.
+    /// A takeover of the change in progress.
     Lead(Lead),
-    /// Who led to the settled layout.
+    /// The leader of the change that produced the committed layout.
     EndedBy(NodeId),
-    /// It took a step of the change that was announced.
+    /// A completed step of the announced change.
     Step(Step),
-    /// Rows of the loaded population, received from an old owner.
+    /// Ranges of preloaded rows received from an old owner.
     Received(RangeSet),
-    /// What it keeps in the place of a replica.
+    /// A hint, identified by its key and intended replica.
     Hint((Key, NodeId), KeptHint),
-    /// That is over.
+    /// The removal of a hint.
     HintGone((Key, NodeId)),
-    /// Cells of these tokens may be lost.
+    /// Ranges in which records may have been lost.
     Damaged(RangeSet),
-    /// They are all there again.
+    /// All corrupt ranges have been resynced.
     Whole,
-    /// The settings that it goes by, and when they were decided.
+    /// The current settings and their epoch.
     Settings(Adopted),
-    /// It took cells that are to become its own by this version, of which it has not heard.
+    /// The node accepted records that it will own in this layout version, which it has not seen
+    /// yet.
     Strays(u64),
 }
 
-/// A hint.
+/// The durable form of a hint.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct KeptHint {
-    /// How old it was when this was written: a moment of one life's clock says nothing in another.
+    /// The hint's age when it was journaled. An instant would be meaningless after a restart.
     pub(crate) age: Duration,
-    /// The cell.
+    /// The hinted versions.
     pub(crate) siblings: Siblings,
 }
 
-/// A change: what it is made of, which is little; its plan follows from that.
+/// The inputs of a membership change, from which recovery recomputes the much larger plan.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Announced {
-    /// The layout version that it leads to.
+    /// The target layout version.
     pub(crate) version: u64,
-    /// Who leads it.
+    /// The node that planned the change.
     pub(crate) leader: NodeId,
-    /// What was wanted of the ring before.
+    /// The requested modifications to the ring.
     pub(crate) wanted: MembershipChange,
-    /// What was in force before, for a node that joins.
+    /// The previous placement, for a joining node that has no layout yet.
     pub(crate) before: Option<Placement>,
 }
 
 impl Entry {
     pub(super) fn encode(&self, out: &mut Vec<u8>) {
         match self {
-            Self::Life(life) => {
-                out.push(LIFE);
-                write_number(out, *life);
+            Self::Life(generation) => {
+                out.push(GENERATION);
+                write_number(out, *generation);
             }
             Self::Layout(version, placement) => {
                 out.push(LAYOUT);
@@ -97,7 +98,7 @@ impl Entry {
                 out.push(ANNOUNCED);
                 write_announced(out, announced);
             }
-            Self::Step(step) => out.extend_from_slice(&[STEP, byte_of(*step)]),
+            Self::Step(step) => out.extend_from_slice(&[STEP, encode_step(*step)]),
             Self::Lead(lead) => {
                 out.push(LEAD);
                 write_lead(out, lead);
@@ -110,27 +111,27 @@ impl Entry {
                 out.push(RECEIVED);
                 write_ranges(out, ranges);
             }
-            Self::Hint(place, hint) => {
+            Self::Hint(hint_key, hint) => {
                 out.push(HINT);
-                write_place(out, place);
+                write_hint_key(out, hint_key);
                 write_number(out, micros(hint.age));
                 hint.siblings.encode(out);
             }
-            Self::HintGone(place) => {
-                out.push(HINT_GONE);
-                write_place(out, place);
+            Self::HintGone(hint_key) => {
+                out.push(HINT_REMOVED);
+                write_hint_key(out, hint_key);
             }
             Self::Damaged(ranges) => {
-                out.push(DAMAGED);
+                out.push(CORRUPT);
                 write_ranges(out, ranges);
             }
-            Self::Whole => out.push(WHOLE),
-            Self::Settings(adopted) => {
+            Self::Whole => out.push(RESYNCED),
+            Self::Settings(settings) => {
                 out.push(SETTINGS);
-                adopted.encode(out);
+                settings.encode(out);
             }
             Self::Strays(version) => {
-                out.push(STRAYS);
+                out.push(UNOWNED_RECORDS);
                 write_number(out, *version);
             }
         }
@@ -140,25 +141,25 @@ impl Entry {
         let (&kind, rest) = bytes.split_first().ok_or(Malformed)?;
         let reader = &mut Reader::new(rest);
         let entry = match kind {
-            LIFE => Self::Life(reader.number()?),
+            GENERATION => Self::Life(reader.number()?),
             LAYOUT => Self::Layout(reader.number()?, read_placement(reader)?),
             ANNOUNCED => Self::Announced(read_announced(reader)?),
-            STEP => Self::Step(step_of(reader.take(1)?[0])?),
+            STEP => Self::Step(decode_step(reader.take(1)?[0])?),
             LEAD => Self::Lead(read_lead(reader)?),
             ENDED_BY => Self::EndedBy(read_node(reader)?),
             RECEIVED => Self::Received(read_ranges(reader)?),
             HINT => {
-                let place = read_place(reader)?;
+                let hint_key = read_hint_key(reader)?;
                 let age = Duration::from_micros(reader.number()?);
                 let siblings = Siblings::decode(reader.take(reader.rest().len())?)?;
                 let hint = KeptHint { age, siblings };
-                Self::Hint(place, hint)
+                Self::Hint(hint_key, hint)
             }
-            HINT_GONE => Self::HintGone(read_place(reader)?),
-            DAMAGED => Self::Damaged(read_ranges(reader)?),
-            WHOLE => Self::Whole,
+            HINT_REMOVED => Self::HintGone(read_hint_key(reader)?),
+            CORRUPT => Self::Damaged(read_ranges(reader)?),
+            RESYNCED => Self::Whole,
             SETTINGS => Self::Settings(Adopted::decode(reader.take(reader.rest().len())?)?),
-            STRAYS => Self::Strays(reader.number()?),
+            UNOWNED_RECORDS => Self::Strays(reader.number()?),
             _ => return Err(DecodeError::Malformed),
         };
         reader.end()?;
@@ -166,7 +167,7 @@ impl Entry {
     }
 }
 
-const fn byte_of(step: Step) -> u8 {
+const fn encode_step(step: Step) -> u8 {
     match step {
         Step::Announced => 0,
         Step::Committed => 1,
@@ -176,7 +177,7 @@ const fn byte_of(step: Step) -> u8 {
     }
 }
 
-fn step_of(byte: u8) -> Result<Step, Malformed> {
+fn decode_step(byte: u8) -> Result<Step, Malformed> {
     match byte {
         0 => Ok(Step::Announced),
         1 => Ok(Step::Committed),
@@ -187,12 +188,12 @@ fn step_of(byte: u8) -> Result<Step, Malformed> {
     }
 }
 
-fn write_place(out: &mut Vec<u8>, (key, node): &(Key, NodeId)) {
+fn write_hint_key(out: &mut Vec<u8>, (key, node): &(Key, NodeId)) {
     write_bytes(out, key.bytes());
     write_number(out, node.0.into());
 }
 
-fn read_place(reader: &mut Reader<'_>) -> Result<(Key, NodeId), Malformed> {
+fn read_hint_key(reader: &mut Reader<'_>) -> Result<(Key, NodeId), Malformed> {
     let key = Key::new(reader.bytes()?).map_err(|_| Malformed)?;
     Ok((key, read_node(reader)?))
 }
@@ -215,7 +216,7 @@ fn read_lead(reader: &mut Reader<'_>) -> Result<Lead, Malformed> {
     Ok(Lead {
         term: reader.number()?,
         leader: read_node(reader)?,
-        lost: read_each(reader, read_node)?.into_iter().collect(),
+        lost: read_list(reader, read_node)?.into_iter().collect(),
     })
 }
 
@@ -272,27 +273,27 @@ fn read_placement(reader: &mut Reader<'_>) -> Result<Placement, Malformed> {
 }
 
 fn write_announced(out: &mut Vec<u8>, announced: &Announced) {
-    let wanted = &announced.wanted;
+    let request = &announced.wanted;
     write_number(out, announced.version);
     write_number(out, announced.leader.0.into());
-    write_number(out, wanted.add.len() as u64);
-    wanted.add.iter().for_each(|spec| write_spec(out, spec));
-    for ids in [&wanted.remove, &wanted.lost] {
+    write_number(out, request.add.len() as u64);
+    request.add.iter().for_each(|spec| write_spec(out, spec));
+    for ids in [&request.remove, &request.lost] {
         write_number(out, ids.len() as u64);
         ids.iter().for_each(|id| write_number(out, id.0.into()));
     }
-    write_number(out, wanted.reweight.len() as u64);
-    for (id, weight) in &wanted.reweight {
+    write_number(out, request.reweight.len() as u64);
+    for (id, weight) in &request.reweight {
         write_number(out, id.0.into());
         write_number(out, weight.thousandths().into());
     }
-    write_number(out, wanted.rezone.len() as u64);
-    for (id, zone) in &wanted.rezone {
+    write_number(out, request.rezone.len() as u64);
+    for (id, zone) in &request.rezone {
         write_number(out, id.0.into());
         write_bytes(out, zone.as_str().as_bytes());
     }
-    out.push(u8::from(wanted.sizes.is_some()));
-    if let Some(sizes) = &wanted.sizes {
+    out.push(u8::from(request.sizes.is_some()));
+    if let Some(sizes) = &request.sizes {
         sizes.encode(out);
     }
     if let Some(before) = &announced.before {
@@ -302,13 +303,13 @@ fn write_announced(out: &mut Vec<u8>, announced: &Announced) {
 
 fn read_announced(reader: &mut Reader<'_>) -> Result<Announced, Malformed> {
     let (version, leader) = (reader.number()?, read_node(reader)?);
-    let add = read_each(reader, read_spec)?;
-    let remove = read_each(reader, read_node)?;
-    let lost = read_each(reader, read_node)?;
-    let reweight = read_each(reader, |reader| {
+    let add = read_list(reader, read_spec)?;
+    let remove = read_list(reader, read_node)?;
+    let lost = read_list(reader, read_node)?;
+    let reweight = read_list(reader, |reader| {
         Ok((read_node(reader)?, read_weight(reader)?))
     })?;
-    let rezone = read_each(reader, |reader| {
+    let rezone = read_list(reader, |reader| {
         let id = read_node(reader)?;
         Ok((id, read_text(reader)?.parse().map_err(|_| Malformed)?))
     })?;
@@ -331,7 +332,7 @@ fn read_announced(reader: &mut Reader<'_>) -> Result<Announced, Malformed> {
     })
 }
 
-fn read_each<T>(
+fn read_list<T>(
     reader: &mut Reader<'_>,
     read: impl Fn(&mut Reader<'_>) -> Result<T, Malformed>,
 ) -> Result<Vec<T>, Malformed> {

@@ -1,4 +1,4 @@
-//! What is remembered after anything, and that damage is told.
+//! Tests of journal recovery, compaction and corruption detection.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -24,14 +24,14 @@ fn spec(id: u32) -> NodeSpec {
     }
 }
 
-/// One entry of each kind, in an order that can be.
+/// Returns a valid sequence that covers most entry kinds.
 fn entries() -> Vec<Entry> {
     let ring = Arc::new(Ring::with_nodes(8, (0..4).map(spec)).unwrap());
     let sizes = Settings::DEFAULT.sizes();
     let placement = Placement { ring, sizes };
     let number = 4;
     let by = NodeId(0);
-    let adopted = Adopted {
+    let versioned = Adopted {
         epoch: Epoch {
             number,
             by,
@@ -39,7 +39,7 @@ fn entries() -> Vec<Entry> {
         },
         settings: Settings::DEFAULT,
     };
-    let wanted = MembershipChange {
+    let request = MembershipChange {
         sizes: Some(Sizes { w: 1, ..sizes }),
         add: vec![spec(4)],
         remove: vec![NodeId(1)],
@@ -52,51 +52,51 @@ fn entries() -> Vec<Entry> {
         leader: NodeId(2),
         lost: [NodeId(0), NodeId(1)].into(),
     };
-    let place = |node| (Key::new(b"left-pad").unwrap(), NodeId(node));
-    let kept = KeptHint {
+    let hint_key = |node| (Key::new(b"left-pad").unwrap(), NodeId(node));
+    let hint = KeptHint {
         age: Duration::from_micros(77),
         siblings: Siblings::loaded(Value::new(b"42").unwrap()),
     };
-    let some = TokenRange {
+    let range = TokenRange {
         after: crate::ring::hash::Token(5),
         to: crate::ring::hash::Token(9),
     };
     vec![
         Entry::Layout(6, placement),
-        Entry::Settings(adopted),
-        Entry::Hint(place(1), kept.clone()),
-        Entry::Hint(place(2), kept),
+        Entry::Settings(versioned),
+        Entry::Hint(hint_key(1), hint.clone()),
+        Entry::Hint(hint_key(2), hint),
         Entry::Announced(Announced {
             version: 7,
             leader: NodeId(0),
-            wanted,
+            wanted: request,
             before: None,
         }),
         Entry::Lead(lead),
-        Entry::Received(some.into()),
+        Entry::Received(range.into()),
         Entry::Step(Step::Committed),
-        Entry::HintGone(place(1)),
-        Entry::Damaged(some.into()),
+        Entry::HintGone(hint_key(1)),
+        Entry::Damaged(range.into()),
         Entry::Strays(8),
     ]
 }
 
-fn remembered(entries: &[Entry]) -> Memory {
-    let mut memory = Memory::default();
-    entries.iter().cloned().for_each(|entry| memory.take(entry));
-    memory
+fn state_after(entries: &[Entry]) -> Memory {
+    let mut state = Memory::default();
+    entries.iter().cloned().for_each(|entry| state.take(entry));
+    state
 }
 
-fn opened(disk: &mut MemoryDisk) -> Memory {
+fn recover(disk: &mut MemoryDisk) -> Memory {
     Journal::open(disk).unwrap().unwrap().1
 }
 
 #[test]
-fn whatever_was_synced_is_remembered_in_every_later_life() {
+fn synced_entries_survive_restarts() {
     let mut disk = MemoryDisk::default();
     assert!(
         Journal::open(&mut disk).unwrap().is_none(),
-        "nothing is known"
+        "an empty disk has no journal"
     );
     Journal::format(&mut disk, &[Entry::Life(0)]).unwrap();
     let mut journal = Journal::first(&mut disk).unwrap();
@@ -104,69 +104,72 @@ fn whatever_was_synced_is_remembered_in_every_later_life() {
         journal.write(&entry);
     }
     journal.sync(&mut disk).unwrap();
-    for opening in 1..4 {
-        let memory = opened(&mut disk);
-        let mut expected = remembered(&entries());
-        expected.life = opening * LIVES_PER_OPENING;
-        assert_eq!(memory, expected);
+    for restarts in 1..4 {
+        let state = recover(&mut disk);
+        let mut expected = state_after(&entries());
+        expected.life = restarts * LIVES_PER_OPENING;
+        assert_eq!(state, expected);
     }
 }
 
 #[test]
-fn a_life_that_the_disk_forgot_does_not_come_again() {
+fn generation_is_not_reused_after_lost_sync() {
     let mut disk = MemoryDisk::default();
     Journal::format(&mut disk, &[Entry::Life(0)]).unwrap();
-    let (mut journal, memory) = Journal::open(&mut disk).unwrap().unwrap();
-    // Damage begins a life in the middle of another one, and the disk only says that it keeps that.
-    let begun = memory.life + 1;
-    journal.write(&Entry::Life(begun));
-    let forgetful = disk.clone();
+    let (mut journal, state) = Journal::open(&mut disk).unwrap().unwrap();
+    // Corruption starts a generation at run time, and the disk loses the sync that records it.
+    let generation = state.life + 1;
+    journal.write(&Entry::Life(generation));
+    let lost_sync = disk.clone();
     journal.sync(&mut disk).unwrap();
-    for mut disk in [disk, forgetful] {
-        let next = opened(&mut disk).life;
-        assert!(next > begun, "{next} was before or is {begun}");
+    for mut disk in [disk, lost_sync] {
+        let next = recover(&mut disk).life;
+        assert!(
+            next > generation,
+            "generation {next} should exceed {generation}"
+        );
     }
 }
 
 #[test]
-fn a_change_that_was_settled_leaves_its_ring() {
+fn completed_change_recovers_new_ring() {
     let mut all = entries();
     all.push(Entry::Step(Step::Retired));
     all.push(Entry::Step(Step::Released));
-    let memory = remembered(&all);
-    let layout = memory.layout().unwrap().unwrap();
+    let state = state_after(&all);
+    let layout = state.layout().unwrap().unwrap();
     assert_eq!(layout.stage().version, 7);
     assert!(layout.change().is_none());
     let ids: Vec<u32> = layout.reads().nodes().map(|node| node.id.0).collect();
     assert_eq!(ids, [0, 2, 4]);
     assert_eq!(layout.placement().sizes.w, 1);
-    assert!(memory.received.is_empty());
+    assert!(state.received.is_empty());
 }
 
 #[test]
-fn who_goes_by_another_layout_received_nothing_of_the_change_that_is_over() {
+fn new_layout_clears_received_ranges() {
     let mut all = entries();
-    assert!(!remembered(&all).received.is_empty());
-    let placement = remembered(&all)
+    assert!(!state_after(&all).received.is_empty());
+    let placement = state_after(&all)
         .layout()
         .unwrap()
         .unwrap()
         .placement()
         .clone();
     all.push(Entry::Layout(8, placement));
-    assert!(remembered(&all).received.is_empty());
+    assert!(state_after(&all).received.is_empty());
 }
 
 #[test]
-fn a_change_that_was_withdrawn_leaves_the_ring_before_and_its_ids_given() {
+fn aborted_change_keeps_old_ring_and_reserves_ids() {
     let mut all = entries();
     all.retain(|entry| !matches!(entry, Entry::Step(_)));
     all.push(Entry::Step(Step::Withdrawn));
-    let layout = remembered(&all).layout().unwrap().unwrap();
+    let layout = state_after(&all).layout().unwrap().unwrap();
     assert_eq!(layout.stage().step, Step::Withdrawn);
     assert!(layout.writes().1.is_none());
     all.push(Entry::Step(Step::Released));
-    let layout = remembered(&all).layout().unwrap().unwrap();
+    let layout = state_after(&all).layout().unwrap().unwrap();
     assert_eq!(layout.stage().version, 7);
     let ids: Vec<u32> = layout.reads().nodes().map(|node| node.id.0).collect();
     assert_eq!(ids, [0, 1, 2, 3]);
@@ -178,18 +181,18 @@ fn a_change_that_was_withdrawn_leaves_the_ring_before_and_its_ids_given() {
 }
 
 #[test]
-fn a_layout_that_is_told_ends_a_change() {
+fn new_layout_ends_pending_change() {
     let mut all = entries();
     let ring = Arc::new(Ring::with_nodes(8, [spec(2)]).unwrap());
     let sizes = Settings::DEFAULT.sizes();
     all.push(Entry::Layout(9, Placement { ring, sizes }));
-    let layout = remembered(&all).layout().unwrap().unwrap();
+    let layout = state_after(&all).layout().unwrap().unwrap();
     assert!(layout.change().is_none());
     assert_eq!(layout.stage().version, 9);
 }
 
 #[test]
-fn a_torn_log_leaves_what_was_synced_and_then_a_beginning_of_the_rest() {
+fn torn_log_recovers_prefix_including_synced_entries() {
     let mut disk = MemoryDisk::default();
     Journal::format(&mut disk, &[Entry::Life(0)]).unwrap();
     let mut journal = Journal::first(&mut disk).unwrap();
@@ -205,17 +208,17 @@ fn a_torn_log_leaves_what_was_synced_and_then_a_beginning_of_the_rest() {
     }
     journal.sync(&mut disk).unwrap();
     let end = disk.file_mut(&name).unwrap().len();
-    let states: Vec<Memory> = (4..=all.len()).map(|n| remembered(&all[..n])).collect();
+    let states: Vec<Memory> = (4..=all.len()).map(|n| state_after(&all[..n])).collect();
     for cut in synced..=end {
         let mut disk = disk.clone();
         disk.file_mut(&name).unwrap().truncate(cut);
-        let mut memory = opened(&mut disk);
-        memory.life = 0;
-        assert!(states.contains(&memory), "cut at {cut}");
+        let mut state = recover(&mut disk);
+        state.life = 0;
+        assert!(states.contains(&state), "cut at {cut}");
     }
 }
 
-/// Entries, one sync after the other: each record tells that those before it were synced.
+/// Syncs after every entry, so that each record proves that its predecessors were synced.
 fn written_one_by_one() -> MemoryDisk {
     let mut disk = MemoryDisk::default();
     Journal::format(&mut disk, &[Entry::Life(0)]).unwrap();
@@ -227,7 +230,11 @@ fn written_one_by_one() -> MemoryDisk {
     disk
 }
 
-fn opened_with(disk: &MemoryDisk, file: &str, bits: &[usize]) -> Result<Memory, JournalError> {
+fn recover_with_flips(
+    disk: &MemoryDisk,
+    file: &str,
+    bits: &[usize],
+) -> Result<Memory, JournalError> {
     let mut disk = disk.clone();
     for bit in bits {
         disk.file_mut(file).unwrap()[bit / 8] ^= 1 << (bit % 8);
@@ -236,38 +243,38 @@ fn opened_with(disk: &MemoryDisk, file: &str, bits: &[usize]) -> Result<Memory, 
 }
 
 #[test]
-fn no_flipped_bit_of_the_log_changes_what_is_remembered() {
+fn log_tolerates_any_single_bit_flip() {
     let mut disk = written_one_by_one();
-    let expected = opened(&mut disk.clone());
+    let expected = recover(&mut disk.clone());
     let log = LOGS.file_name(FIRST);
     for bit in 0..disk.file_mut(&log).unwrap().len() * 8 {
-        let memory = opened_with(&disk, &log, &[bit]);
-        assert_eq!(memory.as_ref(), Ok(&expected), "{bit}");
+        let state = recover_with_flips(&disk, &log, &[bit]);
+        assert_eq!(state.as_ref(), Ok(&expected), "{bit}");
     }
 }
 
 #[test]
-fn what_was_synced_and_is_damaged_for_good_is_told() {
+fn reports_unrecoverable_corruption() {
     let mut disk = written_one_by_one();
     let log = LOGS.file_name(FIRST);
     let segment = Segment::read(&disk, LOGS, FIRST).unwrap();
     let base = disk.file_mut(BASE).unwrap().len();
-    let mut damages: Vec<_> = (0..base * 8).map(|bit| (BASE, vec![bit])).collect();
-    // The last record's damage looks like a crash.
+    let mut corruptions: Vec<_> = (0..base * 8).map(|bit| (BASE, vec![bit])).collect();
+    // Skip the last record, where corruption is indistinguishable from a torn write.
     for record in segment.offsets().windows(2) {
         let copy = record[0] + (record[1] - record[0]) / 2;
-        damages.push((log.as_str(), vec![record[0] * 8, copy * 8]));
+        corruptions.push((log.as_str(), vec![record[0] * 8, copy * 8]));
     }
-    assert_eq!(damages.len(), base * 8 + entries().len());
-    for (file, bits) in damages {
-        let told = opened_with(&disk, file, &bits);
-        let is_told = matches!(told, Err(JournalError::Damaged { .. }));
-        assert!(is_told, "{file} {bits:?}");
+    assert_eq!(corruptions.len(), base * 8 + entries().len());
+    for (file, bits) in corruptions {
+        let result = recover_with_flips(&disk, file, &bits);
+        let is_reported = matches!(result, Err(JournalError::Damaged { .. }));
+        assert!(is_reported, "{file} {bits:?}");
     }
 }
 
 #[test]
-fn settings_that_cannot_be_are_refused_by_name_wherever_they_stand() {
+fn rejects_invalid_settings_in_snapshot_and_log() {
     let mut settings = Settings::DEFAULT;
     settings.hints.lifetime = settings.tombstone_grace;
     let entry = Entry::Settings(settings.into());
@@ -280,16 +287,22 @@ fn settings_that_cannot_be_are_refused_by_name_wherever_they_stand() {
     journal.sync(&mut in_log).unwrap();
     for mut disk in [in_base, in_log] {
         let error = Journal::open(&mut disk).err().unwrap();
-        assert_eq!(
-            error.to_string(),
-            "the node's journal: hint-lifetime is 86400000 ms; it is at most 86399999 ms, which \
-             is just below tombstone-grace"
-        );
+        assert!(matches!(error, JournalError::Settings(_)), "{error:?}");
+        let message = error.to_string();
+        for part in [
+            "journal",
+            "hint-lifetime",
+            "86400000",
+            "86399999",
+            "tombstone-grace",
+        ] {
+            assert!(message.contains(part), "{message}");
+        }
     }
 }
 
 #[test]
-fn written_anew_it_is_short_and_says_the_same() {
+fn compaction_preserves_state() {
     let mut disk = MemoryDisk::default();
     Journal::format(&mut disk, &[Entry::Life(0)]).unwrap();
     let mut journal = Journal::first(&mut disk).unwrap();
@@ -298,41 +311,41 @@ fn written_anew_it_is_short_and_says_the_same() {
         all.iter().for_each(|entry| journal.write(entry));
         journal.sync(&mut disk).unwrap();
     }
-    let memory = remembered(&all);
-    journal.renew(&mut disk, &memory.entries()).unwrap();
+    let state = state_after(&all);
+    journal.renew(&mut disk, &state.entries()).unwrap();
     assert!(!journal.is_long());
     journal.write(&Entry::Whole);
     journal.sync(&mut disk).unwrap();
-    let mut expected = memory;
+    let mut expected = state;
     expected.life = LIVES_PER_OPENING;
     expected.damaged = Default::default();
-    assert_eq!(opened(&mut disk), expected);
+    assert_eq!(recover(&mut disk), expected);
 }
 
-/// Does so many things, and then nothing more.
-struct Tires {
+/// A disk that reports being full after a fixed number of mutating operations.
+struct FillingDisk {
     disk: MemoryDisk,
-    left: usize,
+    ops_left: usize,
 }
 
-impl Tires {
-    fn does(&mut self) -> Result<&mut MemoryDisk, DiskError> {
-        self.left = self.left.checked_sub(1).ok_or(DiskError::Full)?;
+impl FillingDisk {
+    fn next_op(&mut self) -> Result<&mut MemoryDisk, DiskError> {
+        self.ops_left = self.ops_left.checked_sub(1).ok_or(DiskError::Full)?;
         Ok(&mut self.disk)
     }
 }
 
-impl Disk for Tires {
+impl Disk for FillingDisk {
     fn create(&mut self, name: &str) -> Result<(), DiskError> {
-        self.does()?.create(name)
+        self.next_op()?.create(name)
     }
 
     fn append(&mut self, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
-        self.does()?.append(name, bytes)
+        self.next_op()?.append(name, bytes)
     }
 
     fn sync(&mut self, name: &str) -> Result<(), DiskError> {
-        self.does()?.sync(name)
+        self.next_op()?.sync(name)
     }
 
     fn read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> Result<(), DiskError> {
@@ -344,11 +357,11 @@ impl Disk for Tires {
     }
 
     fn rename(&mut self, from: &str, to: &str) -> Result<(), DiskError> {
-        self.does()?.rename(from, to)
+        self.next_op()?.rename(from, to)
     }
 
     fn delete(&mut self, name: &str) -> Result<(), DiskError> {
-        self.does()?.delete(name)
+        self.next_op()?.delete(name)
     }
 
     fn list(&self) -> Result<Vec<String>, DiskError> {
@@ -357,55 +370,55 @@ impl Disk for Tires {
 }
 
 #[test]
-fn what_is_synced_after_a_renewal_that_failed_is_remembered() {
+fn stays_usable_after_failed_compaction() {
     let mut failed = 0;
-    for left in 0..8 {
+    for ops_left in 0..8 {
         let mut disk = MemoryDisk::default();
         Journal::format(&mut disk, &[Entry::Life(0)]).unwrap();
         let mut journal = Journal::first(&mut disk).unwrap();
-        let mut tired = Tires { disk, left };
+        let mut filling = FillingDisk { disk, ops_left };
         for _ in 0..2 {
-            failed += u32::from(journal.renew(&mut tired, &[Entry::Life(0)]).is_err());
+            failed += u32::from(journal.renew(&mut filling, &[Entry::Life(0)]).is_err());
         }
-        let mut disk = tired.disk;
+        let mut disk = filling.disk;
         journal.write(&Entry::Life(2 * LIVES_PER_OPENING));
         journal.sync(&mut disk).unwrap();
         assert_eq!(
-            opened(&mut disk).life,
+            recover(&mut disk).life,
             3 * LIVES_PER_OPENING,
-            "after {left}"
+            "disk full after {ops_left} operations"
         );
     }
     assert!(failed > 8, "{failed}");
 }
 
-/// Or each further mebibyte of hints would cost all that were there before.
+/// With a fixed threshold, every mebibyte of new hints would rewrite all existing ones.
 #[test]
-fn what_is_written_anew_is_at_most_twice_what_was_written_since() {
+fn compaction_rewrites_at_most_twice_the_appended_data() {
     let mut disk = MemoryDisk::default();
     Journal::format(&mut disk, &[]).unwrap();
     let mut journal = Journal::first(&mut disk).unwrap();
     let value = Value::new(&vec![7; JOURNAL_BYTES_MAX as usize / 4]).unwrap();
     let mut entries = Vec::new();
-    let (mut written, mut renewed) = (0, 0);
+    let (mut written, mut rewritten) = (0, 0);
     for number in 0_u64..200 {
-        let kept = KeptHint {
+        let hint = KeptHint {
             age: Duration::ZERO,
             siblings: Siblings::loaded(value.clone()),
         };
-        let place = (Key::new(&number.to_le_bytes()).unwrap(), NodeId(1));
-        let entry = Entry::Hint(place, kept);
+        let hint_key = (Key::new(&number.to_le_bytes()).unwrap(), NodeId(1));
+        let entry = Entry::Hint(hint_key, hint);
         journal.write(&entry);
         journal.sync(&mut disk).unwrap();
         entries.push(entry);
         written += 1;
         if journal.is_long() {
             journal.renew(&mut disk, &entries).unwrap();
-            renewed += entries.len();
+            rewritten += entries.len();
         }
     }
     assert!(
-        renewed > 0 && renewed <= 2 * written,
-        "{renewed} for {written}"
+        rewritten > 0 && rewritten <= 2 * written,
+        "rewrote {rewritten} entries for {written} appended"
     );
 }

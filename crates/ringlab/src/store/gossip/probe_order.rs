@@ -1,48 +1,51 @@
-//! In which order a node probes the others: everyone once a round, each round in another order. So
-//! nobody is forgotten for longer than two rounds, and nobody is probed by all at once.
+//! The order in which a node probes its peers.
+//!
+//! Each round probes every peer once, in a new random order. No peer goes unprobed for more than
+//! two rounds, and nodes do not all probe the same peer at once.
 
 use std::sync::Arc;
 
 use crate::ring::NodeId;
 use crate::store::protocol::outbox::Outbox;
 
-/// The nodes, and in which order the others are probed.
+/// A shuffled round-robin over the cluster's members.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Round {
-    /// The other nodes.
+    /// The peers, in this round's order.
     order: Vec<NodeId>,
     next: usize,
-    /// They and this one, by id: a list that all nodes share.
+    /// All members including the local node, sorted by ID. The allocation is shared between nodes.
     nodes: Arc<[NodeId]>,
 }
 
 impl Round {
-    /// From now on these nodes, by id. Who stays keeps its turn; who is new gets one by chance, as in
-    /// memberlist, at the latest in the next round. A random number for each new one. Whether
-    /// anything has changed.
+    /// Replaces the members with the sorted list `nodes` and returns whether they changed.
+    ///
+    /// As in memberlist, each new peer takes a random position (one random draw), so it is probed
+    /// by the end of the next round.
     pub(super) fn follow(&mut self, nodes: Arc<[NodeId]>, out: &mut Outbox<'_>) -> bool {
         if Arc::ptr_eq(&self.nodes, &nodes) || self.nodes == nodes {
             return false;
         }
-        let before = std::mem::replace(&mut self.nodes, nodes);
-        if without(&before, &self.nodes).next().is_some() {
-            let passed = &self.order[..self.next];
-            self.next = passed.iter().filter(|&&node| self.has(node)).count();
+        let previous = std::mem::replace(&mut self.nodes, nodes);
+        if difference(&previous, &self.nodes).next().is_some() {
+            let probed = &self.order[..self.next];
+            self.next = probed.iter().filter(|&&node| self.has(node)).count();
             let mut order = std::mem::take(&mut self.order);
             order.retain(|&node| self.has(node));
             self.order = order;
         }
-        let own = out.id;
-        for node in without(&self.nodes, &before).filter(|&node| node != own) {
+        let local = out.id;
+        for node in difference(&self.nodes, &previous).filter(|&node| node != local) {
             let last = self.order.len();
-            let turn = out.below(last as u64 + 1) as usize;
+            let position = out.below(last as u64 + 1) as usize;
             self.order.push(node);
-            self.order.swap(turn, last);
+            self.order.swap(position, last);
         }
         true
     }
 
-    /// The next one to probe.
+    /// Returns the next peer to probe, reshuffling at the end of a round.
     pub(super) fn next(&mut self, out: &mut Outbox<'_>) -> Option<NodeId> {
         if self.next == self.order.len() {
             self.shuffle(out);
@@ -52,24 +55,24 @@ impl Round {
         node
     }
 
-    /// All of them in some order.
+    /// Iterates over all peers from a random starting position.
     pub(super) fn in_some_order(&self, out: &mut Outbox<'_>) -> impl Iterator<Item = NodeId> {
         let start = out.below(self.order.len().max(1) as u64) as usize;
-        let (before, from) = self.order.split_at(start);
-        from.iter().chain(before).copied()
+        let (previous, from) = self.order.split_at(start);
+        from.iter().chain(previous).copied()
     }
 
-    /// Whether it is this node or one of the others.
+    /// Returns whether `node` is a member.
     pub(super) fn has(&self, node: NodeId) -> bool {
         self.nodes.binary_search(&node).is_ok()
     }
 
-    /// How many nodes there are, this one among them.
+    /// Returns the number of members, including the local node.
     pub(super) fn len(&self) -> usize {
         self.nodes.len()
     }
 
-    /// Fisher and Yates.
+    /// Starts a new round with a Fisher-Yates shuffle.
     fn shuffle(&mut self, out: &mut Outbox<'_>) {
         for last in (1..self.order.len()).rev() {
             let other = out.below(last as u64 + 1) as usize;
@@ -79,8 +82,8 @@ impl Round {
     }
 }
 
-/// Those of one list that are not in the other. Both are in order.
-fn without<'a>(nodes: &'a [NodeId], others: &'a [NodeId]) -> impl Iterator<Item = NodeId> + 'a {
+/// Returns the elements of `nodes` that are not in `others`. Both must be sorted.
+fn difference<'a>(nodes: &'a [NodeId], others: &'a [NodeId]) -> impl Iterator<Item = NodeId> + 'a {
     let mut others = others.iter().peekable();
     nodes.iter().copied().filter(move |node| {
         while others.next_if(|&other| other < node).is_some() {}

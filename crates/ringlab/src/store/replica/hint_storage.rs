@@ -1,5 +1,4 @@
-//! What a replica keeps in the place of others, on its disk and in its journal, and what others kept
-//! for it. It decides neither what is handed over when nor to whom.
+//! Connects [hinted handoff](super::handoff) to the replica's storage and journal.
 
 use std::time::Duration;
 
@@ -16,51 +15,51 @@ use crate::store::storage::disk::Disk;
 use super::Replica;
 
 impl<D: Disk> Replica<D> {
-    /// Takes what another node kept for this replica, or is to keep it from now on.
+    /// Stores a delivered hint: as a local record, or as a hint again if `intended` is set.
     pub(crate) fn handed_over(
         &mut self,
         (from, hint): (NodeId, HintId),
-        (key, place): (&Key, Option<NodeId>),
+        (key, intended): (&Key, Option<NodeId>),
         (siblings, age): (&Siblings, Duration),
         out: &mut Outbox<'_>,
     ) {
         if self.hints.takes(siblings, out.now)
-            && let Some(record) = self.keep_aged(key, place, (siblings, age), out)
+            && let Some(record) = self.keep_aged(key, intended, siblings, age, out)
         {
             self.append(record, Some((from, Message::HandedOver { hint })), out);
         }
     }
 
-    /// Hands hints over; see [`Hints::round`](crate::store::replica::handoff::Hints::round).
+    /// Runs a [delivery round](super::handoff::Hints::round) and journals the removed hints.
     pub(crate) fn hand_over(
         &mut self,
         stage: Stage,
         receivers: impl Fn(&Place) -> Vec<NodeId>,
-        heirs: impl Fn(&Place) -> Vec<NodeId>,
+        successors: impl Fn(&Place) -> Vec<NodeId>,
         out: &mut Outbox<'_>,
     ) {
-        for place in self.hints.round(stage, receivers, heirs, out) {
-            self.hint_gone(place, out);
+        for hint_key in self.hints.round(stage, receivers, successors, out) {
+            self.journal_hint_removal(hint_key, out);
         }
         if self.journal_is_due(out.now) {
-            // With no write for long the disk would have no turn.
+            // The journal is compacted after a sync, which an idle node would never request.
             self.ask(out);
         }
     }
 
-    /// A hint is stored where it belongs, or where it is kept from now on.
+    /// Handles the acknowledgement of a hint by a replica or successor.
     pub(crate) fn hint_confirmed(
         &mut self,
-        confirmed: (NodeId, HintId),
+        ack: (NodeId, HintId),
         owners: impl Fn(&Key) -> Vec<NodeId>,
         out: &mut Outbox<'_>,
     ) {
-        if let Some(place) = self.hints.confirmed(confirmed, owners, out) {
-            self.hint_gone(place, out);
+        if let Some(hint_key) = self.hints.confirmed(ack, owners, out) {
+            self.journal_hint_removal(hint_key, out);
         }
     }
 
-    /// Owners have changed: hints go to those that own their keys now.
+    /// Redirects hints to the current owners after a membership change.
     pub(crate) fn retarget_hints(
         &mut self,
         owners: impl Fn(&Key) -> Vec<NodeId>,
@@ -70,8 +69,8 @@ impl<D: Disk> Replica<D> {
         self.take_own_orphans(owners, out);
     }
 
-    /// What it keeps for who owns it no more, and owns itself, it stores as its own. What its own
-    /// store refuses stays a hint, and may be all that is left of a write.
+    /// Stores orphaned hints whose keys this node now owns. If storing fails, the hint is kept,
+    /// because it may be the only copy of a write.
     pub(crate) fn take_own_orphans(
         &mut self,
         owners: impl Fn(&Key) -> Vec<NodeId>,
@@ -85,23 +84,24 @@ impl<D: Disk> Replica<D> {
         }
     }
 
-    /// Keeps a cell in the place of another replica.
+    /// Stores and journals a hint.
     pub(super) fn keep_hint(
         &mut self,
-        place: Place,
-        (siblings, age): (&Siblings, Duration),
+        hint_key: Place,
+        siblings: &Siblings,
+        age: Duration,
         out: &mut Outbox<'_>,
     ) -> Record {
-        self.unsynced.insert(place.0.token());
-        self.hints.keep(&place, siblings, age, out);
-        if let Some(kept) = self.hints.kept(&place, out.now) {
-            self.journal.write(&Entry::Hint(place.clone(), kept));
+        self.unsynced.insert(hint_key.0.token());
+        self.hints.keep(&hint_key, siblings, age, out);
+        if let Some(hint) = self.hints.kept(&hint_key, out.now) {
+            self.journal.write(&Entry::Hint(hint_key.clone(), hint));
         }
-        Record::Hint(place, siblings.clone())
+        Record::Hint(hint_key, siblings.clone())
     }
 
-    fn hint_gone(&mut self, place: Place, out: &mut Outbox<'_>) {
-        self.journal.write(&Entry::HintGone(place.clone()));
-        self.append(Record::HintGone(place), None, out);
+    fn journal_hint_removal(&mut self, hint_key: Place, out: &mut Outbox<'_>) {
+        self.journal.write(&Entry::HintGone(hint_key.clone()));
+        self.append(Record::HintGone(hint_key), None, out);
     }
 }

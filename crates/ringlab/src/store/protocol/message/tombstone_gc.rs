@@ -1,4 +1,4 @@
-//! What nodes tell each other before tombstones are forgotten. It knows no time.
+//! Messages for tombstone garbage collection.
 
 use std::sync::Arc;
 
@@ -6,29 +6,30 @@ use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::Stage;
 
-/// A message about tombstones that may be forgotten.
+/// A message of the [tombstone GC](crate::store::tombstone_gc) protocol.
 #[derive(Clone, Debug)]
 pub enum Collection {
-    /// A primary to every node: have you anything else of these keys?
+    /// The primary's request that every node confirm it holds no other version of these keys.
     Ask {
-        /// Which question of the primary this is.
+        /// The primary's sequence number for this check.
         number: u64,
-        /// The sender's layout.
+        /// The sender's membership stage.
         stage: Stage,
         /// Keys with their tombstones: at most
         /// [`TOMBSTONES_PER_QUESTION_MAX`](crate::store::tombstone_gc::TOMBSTONES_PER_QUESTION_MAX).
         cells: Arc<[(Key, Siblings)]>,
     },
-    /// Any node to the primary: of these I have nothing else, now and on my disk.
+    /// The response to `Ask`, listing the keys for which the sender has no other version in memory
+    /// or on disk.
     NothingElse {
-        /// Of which question.
+        /// The sequence number of the check.
         number: u64,
-        /// Which of its cells, by their places in it.
+        /// Indices into the request's `cells`.
         places: Vec<u32>,
     },
-    /// The primary to the other replicas: nobody has anything else, so forget these.
+    /// The primary's instruction to the replicas to purge confirmed tombstones.
     Forget {
-        /// The sender's layout.
+        /// The sender's membership stage.
         stage: Stage,
         /// Keys with their tombstones.
         cells: Arc<[(Key, Siblings)]>,
@@ -36,7 +37,7 @@ pub enum Collection {
 }
 
 impl Collection {
-    /// What its keys and places take, in bytes; tombstones have no values.
+    /// Estimates the payload size in bytes from keys and indices. Tombstones have no values.
     pub(super) fn bytes(&self) -> u64 {
         match self {
             Self::Ask { cells, .. } | Self::Forget { cells, .. } => {

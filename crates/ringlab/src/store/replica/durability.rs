@@ -1,10 +1,13 @@
-//! A replica and its disk: group commit, and what becomes of it when the disk does not do what it
-//! should. It knows no requests.
+//! A replica's group commit and its handling of storage errors.
 //!
-//! What an input writes goes into the logs' memory. One sync serves all that was written until the
-//! disk's turn comes, and only then are acknowledgements given out. A full disk takes no writes
-//! until there is room; after any other failure nobody knows what it holds, so the node is no
-//! replica any more until it restarts. Damage costs no more than the keys it may concern.
+//! Writes are buffered in the logs. One sync commits all of them and then releases their
+//! acknowledgements. Storage errors are queued and handled after each input:
+//!
+//! - A full disk suspends writes until space is available.
+//! - Corruption affects only the ranges involved, which are resynced from other replicas.
+//! - A failed read affects only the operation that issued it.
+//! - Any other failure leaves the disk's contents uncertain, so the node stops serving as a replica
+//!   until it restarts.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -23,77 +26,77 @@ use crate::time::{Instant, doubled};
 
 use super::{APPENDS_WAITING_MAX, Replica};
 
-/// Bytes of merging at a time: about a millisecond.
+/// Bytes processed per slice of background storage work, about a millisecond's worth.
 pub const WORK_BYTES: u64 = 64 << 10;
-/// From one piece of such work to the next.
+/// The delay between slices of background work.
 pub const WORK_INTERVAL: Duration = Duration::from_millis(10);
-/// How long a full disk is left alone.
+/// The delay before retrying a sync on a full disk.
 pub const FULL_PATIENCE: Duration = Duration::from_secs(1);
-/// Times that the wait for room for a damaged file doubles: to more than an hour.
-const ROOM_DOUBLINGS_MAX: u32 = 12;
-/// How long before what damage took is asked for again.
+/// Maximum doublings of the backoff for salvaging a file on a full disk, reaching over an hour.
+const SALVAGE_DOUBLINGS_MAX: u32 = 12;
+/// The delay before a resync request is retried.
 pub const REFETCH_PATIENCE: Duration = Duration::from_secs(5);
-/// Troubles of one input that are told; more of them tell nothing new.
-const TROUBLES_MAX: usize = 16;
-/// The whole of what a share of the ring is told in.
+/// Maximum number of storage errors queued per input. Further ones are redundant and dropped.
+const QUEUED_ERRORS_MAX: usize = 16;
+/// Shares of the ring are reported in parts per million.
 const MILLION: u128 = 1_000_000;
-/// Lives are counted from 0, up to far below this; of a node that was wiped, from a number by chance
-/// that is at least this and less than twice as much.
-const FIRST_LIFE_AFTER_WIPE: u64 = 1 << 30;
-/// Lives that the disk of such a node may have forgotten in turn; the next is one by chance again.
-const LIVES_FORGOTTEN_MAX: u64 = 1 << 20;
+/// A wiped node picks a random generation between this value and twice this value. Ordinary
+/// generations count up from 0 and stay far below it.
+const FIRST_GENERATION_AFTER_WIPE: u64 = 1 << 30;
+/// The bound on the random number of generations skipped when such a node loses data again.
+const GENERATION_SKIP_MAX: u64 = 1 << 20;
 
-/// What can be asked of the disk.
+/// The health of the replica's disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum State {
     Well,
-    /// Reads, but no writes for now.
+    /// Reads work, but writes are suspended.
     Full,
-    /// Nothing.
+    /// The disk is unusable until the node restarts.
     Failed,
 }
 
 impl<D: Disk> Replica<D> {
-    /// From now on it keeps to these limits, and so does its store: what is made next takes the new
-    /// values, and a memtable that is full by them becomes a table.
+    /// Applies new limits to the hints and the storage engine. They affect files created from now
+    /// on, and a memtable that exceeds the new limit is flushed.
     pub(crate) fn configure(&mut self, settings: &Settings) {
         self.hints.limit(settings.hints, settings.tombstone_grace);
         let engine = self.storage.engine_mut();
-        let set = engine.set_settings(store_settings(engine.settings(), settings));
-        set.unwrap_or_else(|_| {
-            unreachable!("the bounds of settings that were checked are the store's own")
+        let result = engine.set_settings(store_settings(engine.settings(), settings));
+        result.unwrap_or_else(|_| {
+            unreachable!("validated settings are within the storage engine's bounds")
         });
     }
 
-    /// Whether it takes another write: its own, or one to keep in another's place.
-    pub(crate) fn has_room(&self, place: Option<NodeId>) -> bool {
+    /// Returns whether the replica can accept a write, or a hint if `intended` is set.
+    pub(crate) fn has_room(&self, intended: Option<NodeId>) -> bool {
         self.state == State::Well
             && self.waiting.len() < APPENDS_WAITING_MAX
-            && (place.is_none() || self.hints.has_room())
+            && (intended.is_none() || self.hints.has_room())
     }
 
-    /// Whether it may say what it has of a token, and name writes there.
+    /// Returns whether the replica may serve reads and assign dots at `token`.
     pub(crate) fn speaks_for(&self, token: Token) -> bool {
         self.state != State::Failed && !self.damaged.contains(token)
     }
 
-    /// Whether it can tell what it has, though it may take no more.
+    /// Returns whether storage is readable, even if it is full.
     pub(crate) fn can_read(&self) -> bool {
         self.state != State::Failed
     }
 
-    /// Whether the disk does all it is asked.
+    /// Returns whether storage is readable and writable.
     pub(crate) fn is_well(&self) -> bool {
         self.state == State::Well
     }
 
-    /// Tokens whose cells may be lost.
+    /// Returns the ranges in which records may have been lost.
     pub(crate) const fn damaged(&self) -> &RangeSet {
         &self.damaged
     }
 
-    /// The disk's turn has come: what to say to whom, now that all that was written is stored; nothing
-    /// is, when it cannot be.
+    /// Commits all buffered writes. Returns the messages that were waiting for the commit, which
+    /// the caller must send, or `None` if it failed.
     pub(crate) fn sync(&mut self, out: &mut Outbox<'_>) -> Option<VecDeque<(NodeId, Message)>> {
         self.asked = false;
         if self.state == State::Failed {
@@ -119,39 +122,40 @@ impl<D: Disk> Replica<D> {
         Some(std::mem::take(&mut self.waiting))
     }
 
-    /// The store has work that was put off, or the disk was full.
+    /// Runs a slice of background storage work, or retries the sync if the disk was full.
     pub(crate) fn work(&mut self, out: &mut Outbox<'_>) {
         self.work_is_due = false;
         match self.state {
             State::Failed => {}
             State::Full => {
-                // What is half written takes room that the log needs.
+                // Discard partly written tables to free space for the log.
                 self.storage.engine_mut().abandon();
                 self.ask(out);
             }
             State::Well => {
                 let engine = self.storage.engine_mut();
-                let worked = engine.work(WORK_BYTES);
-                let is_full = matches!(worked, Err(LsmError::Disk(DiskError::Full)));
+                let result = engine.work(WORK_BYTES);
+                let is_full = matches!(result, Err(LsmError::Disk(DiskError::Full)));
                 if is_full && !engine.puts_off() {
-                    // That was a merge, which can wait: writes have as much room as before.
+                    // Only a compaction failed. It can wait, and writes have as much space as
+                    // before.
                     return;
                 }
-                // Merges are found only by looking for them.
-                if self.noted(worked) == Some(Work::More) {
+                // The engine discovers compactions only when polled, so keep polling.
+                if self.noted(result) == Some(Work::More) {
                     self.work_soon(out);
                 }
             }
         }
     }
 
-    /// Remembers something of the node itself, at the next sync.
+    /// Appends a journal entry and requests a sync.
     pub(crate) fn remember(&mut self, entry: &Entry, out: &mut Outbox<'_>) {
         self.journal.write(entry);
         self.ask(out);
     }
 
-    /// Remembers that the node took a step; the append that is stored when this is.
+    /// Journals a membership step. Returns an ID to check with [`Self::is_stored`].
     pub(crate) fn remember_step(
         &mut self,
         entry: &Entry,
@@ -163,17 +167,17 @@ impl<D: Disk> Replica<D> {
         AppendId(self.appends - 1)
     }
 
-    /// Whether something that was written survives a crash.
+    /// Returns whether `append` has been synced.
     pub(crate) const fn is_stored(&self, append: AppendId) -> bool {
         append.0 < self.stored
     }
 
-    /// Whether the journal is to be written anew: it is long, or hints are much older than it says.
+    /// Returns whether the journal is too long or its hint ages are out of date.
     pub(crate) fn journal_is_due(&self, now: Instant) -> bool {
         self.journal.is_long() || self.hints.have_aged_since(self.ages_told, now)
     }
 
-    /// Writes the journal anew.
+    /// Replaces the journal with a snapshot of `entries`.
     pub(crate) fn renew_journal(&mut self, entries: &[Entry], now: Instant) {
         self.ages_told = now;
         let disk = self.storage.engine_mut().disk_mut();
@@ -185,36 +189,40 @@ impl<D: Disk> Replica<D> {
         }
     }
 
-    /// What is remembered of hints and of damage.
+    /// Returns the replica's part of a journal snapshot: generation, hints and corrupt ranges.
     pub(crate) fn entries(&self, now: Instant) -> Vec<Entry> {
         let mut entries = vec![Entry::Life(self.life)];
         let hints = self.hints.all(now);
-        entries.extend(hints.map(|(place, kept)| Entry::Hint(place.clone(), kept)));
+        entries.extend(hints.map(|(hint_key, hint)| Entry::Hint(hint_key.clone(), hint)));
         if !self.damaged.is_empty() {
             entries.push(Entry::Damaged(self.damaged.clone()));
         }
         entries
     }
 
-    /// Its disk was wiped or has forgotten much, and it owned this: all of that is to be fetched. Dots
-    /// and hints of the life that begins, none before can have named: its number is one by chance.
-    pub(crate) fn begin_anew(&mut self, owned: &RangeSet, why: &str, out: &mut Outbox<'_>) {
+    /// Schedules a resync of all `owned` ranges after the disk was wiped or lost synced writes.
+    ///
+    /// The previous generation is unknown, so a random one is chosen to avoid reusing dots and hint
+    /// IDs.
+    pub(crate) fn begin_anew(&mut self, owned: &RangeSet, reason: &str, out: &mut Outbox<'_>) {
         self.life = match self.life {
-            ..FIRST_LIFE_AFTER_WIPE => FIRST_LIFE_AFTER_WIPE + out.below(FIRST_LIFE_AFTER_WIPE),
-            life => life + 1 + out.below(LIVES_FORGOTTEN_MAX),
+            ..FIRST_GENERATION_AFTER_WIPE => {
+                FIRST_GENERATION_AFTER_WIPE + out.below(FIRST_GENERATION_AFTER_WIPE)
+            }
+            generation => generation + 1 + out.below(GENERATION_SKIP_MAX),
         };
         self.hints.begin_life(self.life);
         self.damaged = owned.clone();
         self.journal.write(&Entry::Life(self.life));
         self.journal.write(&Entry::Damaged(owned.clone()));
         out.observe(Event::Damaged {
-            what: why.into(),
+            what: reason.into(),
             millionths: millionths(owned),
         });
         out.set_timer(TimerId::Refetch, out.now + WORK_INTERVAL);
     }
 
-    /// All that damage took was fetched.
+    /// Records that all corrupt ranges have been resynced.
     pub(crate) fn is_whole(&mut self, out: &mut Outbox<'_>) {
         self.damaged = RangeSet::default();
         self.journal.write(&Entry::Whole);
@@ -222,47 +230,47 @@ impl<D: Disk> Replica<D> {
         out.observe(Event::Whole);
     }
 
-    /// What was done, if it was; what was not is seen to after the input.
-    pub(crate) fn noted<T>(&mut self, done: Result<T, LsmError>) -> Option<T> {
-        done.map_err(|error| self.note(error)).ok()
+    /// Converts `result` to an `Option`, queueing any error to be handled after the current input.
+    pub(crate) fn noted<T>(&mut self, result: Result<T, LsmError>) -> Option<T> {
+        result.map_err(|error| self.note(error)).ok()
     }
 
     pub(super) fn note(&mut self, error: LsmError) {
         note(&mut self.troubles, error);
     }
 
-    /// Sees to what the disk did not do.
+    /// Handles queued storage errors.
     pub(crate) fn see_to_troubles(&mut self, out: &mut Outbox<'_>) {
         if self.troubles.is_empty() {
             return;
         }
-        for trouble in std::mem::take(&mut self.troubles) {
-            match trouble {
-                LsmError::Damaged(damage) => self.damaged_by(damage, out),
+        for queued in std::mem::take(&mut self.troubles) {
+            match queued {
+                LsmError::Damaged(corruption) => self.handle_corruption(corruption, out),
                 LsmError::Malformed(token) if self.to_erase.insert(token) => {
-                    let why = LsmError::Malformed(token).to_string();
-                    self.lose(&only(token), why, out);
+                    let reason = LsmError::Malformed(token).to_string();
+                    self.mark_corrupt(&only(token), reason, out);
                 }
                 LsmError::Malformed(_) => {}
                 LsmError::Disk(DiskError::Full) => self.is_full(out),
-                // A read that fails may succeed another time; nothing was said of what it is of.
+                // A failed read may be transient, and no reply was based on it.
                 LsmError::Disk(error @ DiskError::Failed { .. }) if !self.is_uncertain(&error) => {}
-                error => self.fails(&error, out),
+                error => self.mark_failed(&error, out),
             }
         }
     }
 
-    /// Adds to what was written, and to what is said once it is stored.
+    /// Reports an append, queues `ack` to be sent once it is durable, and requests a sync.
     pub(super) fn append(
         &mut self,
         record: Record,
-        done: Option<(NodeId, Message)>,
+        ack: Option<(NodeId, Message)>,
         out: &mut Outbox<'_>,
     ) {
         out.append(AppendId(self.appends), record);
         self.appends += 1;
         if self.state != State::Failed {
-            self.waiting.extend(done);
+            self.waiting.extend(ack);
         }
         self.ask(out);
     }
@@ -274,21 +282,21 @@ impl<D: Disk> Replica<D> {
         }
     }
 
-    /// Cells first: what the journal says of them is true once it is there.
+    /// Syncs the engine before the journal, so that the journal never refers to unsynced records.
     fn commit(&mut self) -> Result<(), LsmError> {
         let engine = self.storage.engine_mut();
         engine.sync()?;
         Ok(self.journal.sync(engine.disk_mut())?)
     }
 
-    /// Has the store work soon, if it puts anything off.
+    /// Schedules background work if the engine has deferred any.
     pub(crate) fn set_work_timer(&mut self, out: &mut Outbox<'_>) {
         if self.storage.engine().puts_off() {
             self.work_soon(out);
         }
     }
 
-    /// Has the store look for work soon.
+    /// Schedules background work unless it is already scheduled.
     pub(crate) fn work_soon(&mut self, out: &mut Outbox<'_>) {
         if !self.work_is_due {
             self.work_is_due = true;
@@ -304,7 +312,7 @@ impl<D: Disk> Replica<D> {
         out.set_timer(TimerId::Disk, out.now + FULL_PATIENCE);
     }
 
-    /// Whether nobody knows what the disk holds after this.
+    /// Returns whether `error` leaves the disk's contents uncertain.
     fn is_uncertain(&self, error: &DiskError) -> bool {
         use crate::store::storage::disk::Operation;
         let reads = |operation| matches!(operation, Operation::Read);
@@ -312,7 +320,7 @@ impl<D: Disk> Replica<D> {
         !read || self.storage.engine().is_stopped()
     }
 
-    fn fails(&mut self, error: &LsmError, out: &mut Outbox<'_>) {
+    fn mark_failed(&mut self, error: &LsmError, out: &mut Outbox<'_>) {
         if self.state != State::Failed {
             self.state = State::Failed;
             self.waiting.clear();
@@ -322,16 +330,20 @@ impl<D: Disk> Replica<D> {
         }
     }
 
-    fn damaged_by(&mut self, damage: Damage, out: &mut Outbox<'_>) {
-        if self.to_cut_out.insert(damage.file.clone()) {
-            let range = damage.range;
-            self.lose(&range.into(), LsmError::Damaged(damage).to_string(), out);
+    fn handle_corruption(&mut self, corruption: Damage, out: &mut Outbox<'_>) {
+        if self.to_cut_out.insert(corruption.file.clone()) {
+            let range = corruption.range;
+            self.mark_corrupt(
+                &range.into(),
+                LsmError::Damaged(corruption).to_string(),
+                out,
+            );
         }
     }
 
-    /// Cells of these tokens may be lost. Dots that the node gave there may be, too: from now on it
-    /// is another actor.
-    fn lose(&mut self, lost: &RangeSet, why: String, out: &mut Outbox<'_>) {
+    /// Marks ranges as corrupt and switches to a new actor, because the lost records may include
+    /// dots that this node assigned.
+    fn mark_corrupt(&mut self, lost: &RangeSet, reason: String, out: &mut Outbox<'_>) {
         self.damaged = self.damaged.union(lost);
         self.life += 1;
         self.renew(self.actor.since & u64::from(u32::MAX));
@@ -339,41 +351,44 @@ impl<D: Disk> Replica<D> {
         self.journal.write(&Entry::Damaged(lost.clone()));
         self.append(Record::Cells([].into()), None, out);
         out.observe(Event::Damaged {
-            what: why,
+            what: reason,
             millionths: millionths(lost),
         });
     }
 
-    /// Its disk has forgotten what it had received of these tokens: all of that is to be fetched.
+    /// Schedules a resync of transferred ranges that the disk has lost.
     pub(crate) fn has_forgotten_copies(&mut self, received: &RangeSet, out: &mut Outbox<'_>) {
-        let why = "the disk has forgotten what was copied to it";
-        self.lose(received, why.to_owned(), out);
+        // History digests hash this text, so its wording is frozen.
+        let reason = "the disk has forgotten what was copied to it";
+        self.mark_corrupt(received, reason.to_owned(), out);
         out.set_timer(TimerId::Refetch, out.now + WORK_INTERVAL);
     }
 
-    /// The damage is remembered: what can be read of its files goes on without it. Where more is found on the
-    /// way, that is remembered first. A file that there is no room for goes on as it is, and is tried again
-    /// less and less often: that takes as long as to copy it.
+    /// Rewrites corrupt files without their unreadable parts and erases malformed records.
+    ///
+    /// This runs after a sync, when the corruption is already journaled. Corruption found along the
+    /// way is also journaled before it is removed. If the disk is full, the file stays in use and
+    /// is retried with exponential backoff, because each attempt costs as much as copying it.
     fn cut_out(&mut self, out: &mut Outbox<'_>) {
-        let patience = match self.without_room {
+        let backoff = match self.without_room {
             0 => Duration::ZERO,
-            times => doubled(FULL_PATIENCE, times.min(ROOM_DOUBLINGS_MAX)),
+            failures => doubled(FULL_PATIENCE, failures.min(SALVAGE_DOUBLINGS_MAX)),
         };
-        let files = match *self.cuts_out_from.get_or_insert(out.now + patience) {
+        let files = match *self.cuts_out_from.get_or_insert(out.now + backoff) {
             from if out.now < from => SortedSet::new(),
             _ => std::mem::take(&mut self.to_cut_out),
         };
         let mut is_changed = false;
         for file in files {
-            let cut = self.storage.engine_mut().cut_out(&file, &self.damaged);
-            if matches!(cut, Err(LsmError::Disk(DiskError::Full))) {
+            let salvaged = self.storage.engine_mut().cut_out(&file, &self.damaged);
+            if matches!(salvaged, Err(LsmError::Disk(DiskError::Full))) {
                 self.to_cut_out.insert(file);
                 (self.without_room, self.cuts_out_from) = (self.without_room + 1, None);
                 out.set_timer(TimerId::Refetch, out.now + REFETCH_PATIENCE);
                 continue;
             }
             is_changed = true;
-            self.noted(cut);
+            self.noted(salvaged);
         }
         if self.to_cut_out.is_empty() {
             (self.without_room, self.cuts_out_from) = (0, None);
@@ -392,7 +407,7 @@ impl<D: Disk> Replica<D> {
         }
     }
 
-    /// Damaged files that wait for room are tried again when the disk has its turn.
+    /// Requests a sync, and with it another salvage attempt, if any corrupt files remain.
     pub(crate) fn look_for_room(&mut self, out: &mut Outbox<'_>) {
         if !self.to_cut_out.is_empty() {
             self.ask(out);
@@ -400,29 +415,29 @@ impl<D: Disk> Replica<D> {
     }
 }
 
-/// One token alone.
+/// Returns the set that contains only `token`.
 pub(crate) fn only(token: Token) -> RangeSet {
     let after = Token(token.0.wrapping_sub(1));
     TokenRange { after, to: token }.into()
 }
 
-/// How many tokens these are, as a part of all.
+/// Returns the share of the ring that `tokens` covers, in parts per million.
 pub(crate) fn millionths(tokens: &RangeSet) -> u64 {
     (tokens.width() * MILLION / (u128::from(u64::MAX) + 1)) as u64
 }
 
-/// How a store keeps cells: as the settings say, and for the rest as before.
-pub(crate) const fn store_settings(before: LsmSettings, settings: &Settings) -> LsmSettings {
+/// Overrides `base` with the engine options from the cluster settings.
+pub(crate) const fn store_settings(base: LsmSettings, settings: &Settings) -> LsmSettings {
     LsmSettings {
         memtable_bytes: settings.memtable_bytes,
         log_segment_bytes: settings.log_segment_bytes,
         filter_one_in: settings.filter_one_in,
-        ..before
+        ..base
     }
 }
 
-pub(super) fn note(troubles: &mut Vec<LsmError>, error: LsmError) {
-    if troubles.len() < TROUBLES_MAX {
-        troubles.push(error);
+pub(super) fn note(errors: &mut Vec<LsmError>, error: LsmError) {
+    if errors.len() < QUEUED_ERRORS_MAX {
+        errors.push(error);
     }
 }

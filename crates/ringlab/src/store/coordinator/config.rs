@@ -1,5 +1,6 @@
-//! What one request goes by from its beginning to its end: the settings of that moment, and what it
-//! wants otherwise. A change of settings in between does not concern it.
+//! The effective configuration of one request: the cluster settings with its overrides applied.
+//!
+//! It is captured when the request starts, so later settings changes do not affect the request.
 
 use std::time::Duration;
 
@@ -24,7 +25,7 @@ pub(super) struct Terms {
 }
 
 impl Terms {
-    /// The terms of a request that begins now; a refusal when it wants what cannot be.
+    /// Applies `options` to the current settings. Fails if N, R or W is out of range.
     pub(super) fn of(options: Options, view: View<'_>) -> Result<Self, Refusal> {
         let View {
             layout, settings, ..
@@ -48,22 +49,22 @@ impl Terms {
     }
 
     pub(super) fn read_quorum(&self, view: View<'_>, key: &Key) -> Quorum {
-        let (r, _, list) = self.side(view.layout.placement(), key);
+        let (r, _, list) = self.quorum_params(view.layout.placement(), key);
         Quorum::new(r, &list)
     }
 
     pub(super) fn write_quorum(&self, view: View<'_>, key: &Key) -> Quorum {
         let (placement, other) = view.layout.writes();
-        let (_, w, list) = self.side(placement, key);
-        match other.map(|other| self.side(other, key)) {
-            Some((_, w_too, other)) => Quorum::over_two((w, &list), (w_too, &other)),
+        let (_, w, list) = self.quorum_params(placement, key);
+        match other.map(|other| self.quorum_params(other, key)) {
+            Some((_, other_w, other)) => Quorum::over_two((w, &list), (other_w, &other)),
             None => Quorum::new(w, &list),
         }
     }
 
-    /// R, W and the replicas by one placement. What the request names was checked against the one
-    /// that is read; in a change the other one may have fewer.
-    fn side(&self, placement: &Placement, key: &Key) -> (u32, u32, PreferenceList) {
+    /// Returns R, W and the replicas under `placement`. Overrides are clamped because they were
+    /// validated against the read placement, and the other side of a change may have a smaller N.
+    fn quorum_params(&self, placement: &Placement, key: &Key) -> (u32, u32, PreferenceList) {
         let Options { n, r, w, .. } = self.options;
         let cluster = placement.sizes;
         let n = n.unwrap_or(u32::MAX).min(cluster.replication.n);
@@ -74,7 +75,7 @@ impl Terms {
         (r, w, list)
     }
 
-    /// Of a read's voters those that are asked first, when others are held back.
+    /// Returns whether hedging is enabled and the read has more replicas than it needs.
     pub(super) fn holds_back(&self, quorum: &Quorum) -> bool {
         self.hedge_percentile > 0 && quorum.voters().count() > quorum.needed() as usize
     }

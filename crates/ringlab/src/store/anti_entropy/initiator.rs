@@ -1,4 +1,4 @@
-//! The asker's side of an exchange: what it still has to ask. It sends nothing itself.
+//! The initiator's state machine for one exchange. It builds requests, and the caller sends them.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -22,44 +22,44 @@ pub(super) struct Asking {
     exchange: u64,
     with: NodeId,
     scope: Scope,
-    /// The question whose answer is waited for.
-    awaited: u64,
-    doing: Doing,
+    /// The sequence number of the outstanding request.
+    pending_request: u64,
+    phase: Phase,
     tally: ExchangeTally,
 }
 
 #[derive(Clone, Debug)]
-enum Doing {
-    /// Going down the tree.
+enum Phase {
+    /// Descending the Merkle tree one level at a time.
     Digests {
         height: u8,
         /// Nodes at this height that are yet to be compared.
-        left: VecDeque<u32>,
+        remaining: VecDeque<u32>,
         /// Nodes at this height that differ.
         differing: Vec<u32>,
     },
-    /// Going through the keys.
+    /// Comparing the keys in the differing buckets.
     Keys {
         /// Tokens yet to be compared.
-        left: RangeSet,
-        /// What is left when the page on its way is compared.
+        remaining: RangeSet,
+        /// The tokens that remain once the outstanding page has been compared in full.
         after_page: RangeSet,
-        /// Keys that the answerer lacks, or has otherwise.
-        push: VecDeque<Key>,
+        /// Keys that are missing or stale on the responder.
+        to_push: VecDeque<Key>,
     },
 }
 
 impl Asking {
-    /// Begins at the root; the first question's number is the exchange's, too.
-    pub(super) fn begin(exchange: u64, with: NodeId, tree: &Tree) -> Self {
+    /// Starts at the root. `exchange` is also the sequence number of the first request.
+    pub(super) fn begin(exchange: u64, peer: NodeId, tree: &Tree) -> Self {
         Self {
             exchange,
-            with,
+            with: peer,
             scope: tree.scope(),
-            awaited: exchange,
-            doing: Doing::Digests {
+            pending_request: exchange,
+            phase: Phase::Digests {
                 height: tree.height(),
-                left: VecDeque::from([0]),
+                remaining: VecDeque::from([0]),
                 differing: Vec::new(),
             },
             tally: ExchangeTally::default(),
@@ -67,7 +67,7 @@ impl Asking {
     }
 
     pub(super) fn awaits(&self, from: NodeId, number: u64) -> bool {
-        (from, number) == (self.with, self.awaited)
+        (from, number) == (self.with, self.pending_request)
     }
 
     pub(super) const fn scope(&self) -> Scope {
@@ -87,77 +87,78 @@ impl Asking {
         }
     }
 
-    /// Takes the answer that was waited for.
+    /// Handles the response to the outstanding request.
     pub(super) fn take<D: Disk>(
         &mut self,
-        answer: Answer,
+        response: Answer,
         replica: &mut Replica<D>,
         out: &mut Outbox<'_>,
     ) -> Result<(), Unequal> {
-        match (answer, &mut self.doing) {
+        match (response, &mut self.phase) {
             (Answer::Refused(reason), _) => return Err(reason),
-            (Answer::Differing(nodes), Doing::Digests { differing, .. }) => differing.extend(nodes),
-            (Answer::Cells(difference), Doing::Keys { .. }) => {
-                return self.join(difference, replica, out);
+            (Answer::Differing(nodes), Phase::Digests { differing, .. }) => differing.extend(nodes),
+            (Answer::Cells(difference), Phase::Keys { .. }) => {
+                return self.apply_difference(difference, replica, out);
             }
-            // The cells are stored: nothing to keep.
+            // The acknowledgement of a push carries no data.
             _ => {}
         }
         Ok(())
     }
 
-    /// The next question; `None` when nothing is left to ask.
+    /// Returns the next request, or `None` if the exchange is complete.
     pub(super) fn next<D: Disk>(
         &mut self,
         number: u64,
         settings: Option<AntiEntropy>,
-        ground: &mut Ground<'_, D>,
-        own: NodeId,
+        context: &mut Ground<'_, D>,
+        local: NodeId,
     ) -> Result<Option<Comparison>, Unequal> {
-        self.awaited = number;
-        let question = Question {
+        self.pending_request = number;
+        let header = Question {
             number,
             scope: self.scope,
         };
-        let tree = ground.compared(own, self.with, settings, self.scope)?;
-        let asked = match self.ask_digests(question, tree) {
-            Some(asked) => Some(asked),
-            None => self.ask_keys(question, ground.replica)?,
+        let tree = context.compared(local, self.with, settings, self.scope)?;
+        let request = match self.next_digest_request(header, tree) {
+            Some(request) => Some(request),
+            None => self.next_key_request(header, context.replica)?,
         };
-        self.tally.asked += u64::from(asked.is_some());
-        Ok(asked)
+        self.tally.asked += u64::from(request.is_some());
+        Ok(request)
     }
 
-    /// Goes down as far as there is something to compare; at the buckets it turns to their keys.
-    fn ask_digests(&mut self, question: Question, tree: &Tree) -> Option<Comparison> {
-        while let Doing::Digests {
+    /// Returns the next batch of digests. After the bucket level, switches to comparing keys and
+    /// returns `None`.
+    fn next_digest_request(&mut self, header: Question, tree: &Tree) -> Option<Comparison> {
+        while let Phase::Digests {
             height,
-            left,
+            remaining,
             differing,
-        } = &mut self.doing
+        } = &mut self.phase
         {
-            if !left.is_empty() {
-                let nodes = left.drain(..left.len().min(DIGESTS_MAX));
+            if !remaining.is_empty() {
+                let nodes = remaining.drain(..remaining.len().min(DIGESTS_MAX));
                 let digests = nodes.filter_map(|node| Some((node, tree.digest(*height, node)?)));
                 let (height, digests) = (*height, Vec::from_iter(digests));
                 self.tally.digests += digests.len() as u64;
                 self.tally.compared += u64::from(height == 0) * digests.len() as u64;
                 return Some(Comparison::Digests {
-                    question,
+                    question: header,
                     height,
                     digests,
                 });
             }
             if *height == 0 {
                 self.tally.differing = differing.len() as u64;
-                self.doing = Doing::Keys {
-                    left: tree.tokens(differing),
+                self.phase = Phase::Keys {
+                    remaining: tree.tokens(differing),
                     after_page: RangeSet::default(),
-                    push: VecDeque::new(),
+                    to_push: VecDeque::new(),
                 };
             } else {
-                let below = differing.iter().flat_map(|&node| tree.below(*height, node));
-                *left = below.collect();
+                let children = differing.iter().flat_map(|&node| tree.below(*height, node));
+                *remaining = children.collect();
                 differing.clear();
                 *height -= 1;
             }
@@ -165,69 +166,72 @@ impl Asking {
         None
     }
 
-    /// What the answerer lacks goes first, so that little is remembered.
-    fn ask_keys<D: Disk>(
+    /// Returns the next push or page of keys. Pushes go first to keep their queue short.
+    fn next_key_request<D: Disk>(
         &mut self,
-        question: Question,
+        header: Question,
         replica: &mut Replica<D>,
     ) -> Result<Option<Comparison>, Unequal> {
-        let Doing::Keys {
-            left,
+        let Phase::Keys {
+            remaining,
             after_page,
-            push,
-        } = &mut self.doing
+            to_push,
+        } = &mut self.phase
         else {
             return Ok(None);
         };
-        if !push.is_empty() {
-            let cells = keys::cells(replica.storage(), push);
+        if !to_push.is_empty() {
+            let cells = keys::cells(replica.storage(), to_push);
             let cells = replica.noted(cells).ok_or(Unequal::Unreadable)?;
             self.tally.sent += cells.len() as u64;
-            return Ok(Some(Comparison::Push { question, cells }));
+            return Ok(Some(Comparison::Push {
+                question: header,
+                cells,
+            }));
         }
-        if left.is_empty() {
+        if remaining.is_empty() {
             return Ok(None);
         }
-        let page = keys::page(replica.storage(), left);
+        let page = keys::page(replica.storage(), remaining);
         let (tokens, keys) = replica.noted(page).ok_or(Unequal::Unreadable)?;
-        *after_page = left.difference(&tokens);
+        *after_page = remaining.difference(&tokens);
         self.tally.keys += keys.len() as u64;
         Ok(Some(Comparison::Keys {
-            question,
+            question: header,
             tokens,
             keys,
         }))
     }
 
-    fn join<D: Disk>(
+    fn apply_difference<D: Disk>(
         &mut self,
         difference: Difference,
         replica: &mut Replica<D>,
         out: &mut Outbox<'_>,
     ) -> Result<(), Unequal> {
-        let Doing::Keys {
-            left,
+        let Phase::Keys {
+            remaining,
             after_page,
-            push,
-        } = &mut self.doing
+            to_push,
+        } = &mut self.phase
         else {
             return Ok(());
         };
-        *left = match difference.until {
-            Some(token) => left.difference(&keys::up_to(token)),
+        *remaining = match difference.until {
+            Some(token) => remaining.difference(&keys::up_to(token)),
             None => std::mem::take(after_page),
         };
-        push.extend(difference.lacking);
+        to_push.extend(difference.lacking);
         if difference.cells.is_empty() {
             return Ok(());
         }
         self.tally.received += difference.cells.len() as u64;
         let cells: Arc<[_]> = difference.cells.into();
         replica.repair(cells.clone(), None, out);
-        for (key, theirs) in &*cells {
-            let own = replica.cell(key).ok_or(Unequal::Unreadable)?;
-            if of_cell(key, &own) != of_cell(key, theirs) {
-                push.push_back(key.clone());
+        for (key, remote) in &*cells {
+            let local = replica.cell(key).ok_or(Unequal::Unreadable)?;
+            if of_cell(key, &local) != of_cell(key, remote) {
+                to_push.push_back(key.clone());
             }
         }
         Ok(())

@@ -1,9 +1,9 @@
-//! All that entries tell together, one after the other.
+//! The node metadata that results from replaying the journal.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::ring::{NodeId, Ring};
-use crate::sorted::LongMap;
 use crate::store::model::pair::Key;
 use crate::store::model::settings::Adopted;
 use crate::store::protocol::layout::{Change, ChangeError, Layout, Lead, Placement, Step};
@@ -11,40 +11,41 @@ use crate::store::storage::RangeSet;
 
 use super::{Announced, Entry, KeptHint};
 
-/// What a node remembers.
+/// The accumulated effect of a sequence of journal entries.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Memory {
-    /// Which life it was.
+    /// The node's process generation.
     pub(crate) life: u64,
-    /// The layout in force before the change under way.
+    /// The committed layout, excluding any change in progress.
     settled: Option<(u64, Placement)>,
-    /// The change under way, and the last step that was taken.
-    under_way: Option<(Announced, Step)>,
-    /// Who leads it on, when that is not who planned it.
+    /// The change in progress and its last completed step.
+    in_progress: Option<(Announced, Step)>,
+    /// The latest takeover of that change, if any.
     lead: Option<Lead>,
-    /// Who led to the layout in force, if any did.
+    /// The leader of the change that produced the committed layout.
     ended_by: Option<NodeId>,
-    /// Whether it leads to the layout in force; then its end may not have been told.
+    /// The leader of the last change completed during replay. If it is this node, the end of the
+    /// change may not have been announced.
     pub(crate) led: Option<NodeId>,
-    /// Rows that were received in the change under way.
+    /// Ranges of preloaded rows received during the change in progress.
     pub(crate) received: RangeSet,
-    /// What it keeps for others.
-    pub(crate) hints: LongMap<(Key, NodeId), KeptHint>,
-    /// The settings that it goes by, where any were decided.
+    /// Hints by key and intended replica.
+    pub(crate) hints: BTreeMap<(Key, NodeId), KeptHint>,
+    /// The latest journaled settings, if any.
     pub(crate) settings: Option<Adopted>,
-    /// Tokens whose cells may be lost.
+    /// Ranges in which records may have been lost.
     pub(crate) damaged: RangeSet,
-    /// By which version cells that it took are to become its own, at the latest.
+    /// The highest layout version for which the node accepted records it does not own yet.
     pub(crate) strays_of: Option<u64>,
 }
 
 impl Memory {
     pub(super) fn take(&mut self, entry: Entry) {
         match entry {
-            Entry::Life(life) => self.life = life,
+            Entry::Life(generation) => self.life = generation,
             Entry::Layout(version, placement) => {
                 self.settled = Some((version, placement));
-                (self.under_way, self.lead) = (None, None);
+                (self.in_progress, self.lead) = (None, None);
                 self.received = RangeSet::default();
             }
             Entry::Lead(lead) => self.lead = Some(lead),
@@ -54,37 +55,37 @@ impl Memory {
                     self.settled = Some((announced.version - 1, before.clone()));
                     self.received = RangeSet::default();
                 }
-                self.under_way = Some((announced, Step::Announced));
+                self.in_progress = Some((announced, Step::Announced));
                 self.lead = None;
             }
-            Entry::Step(Step::Released) => self.settle(),
+            Entry::Step(Step::Released) => self.complete_change(),
             Entry::Step(step) => {
-                if let Some((_, at)) = &mut self.under_way {
-                    *at = step;
+                if let Some((_, current_step)) = &mut self.in_progress {
+                    *current_step = step;
                 }
             }
             Entry::Received(ranges) => self.received = self.received.union(&ranges),
-            Entry::Hint(place, hint) => {
-                self.hints.insert(place, hint);
+            Entry::Hint(hint_key, hint) => {
+                self.hints.insert(hint_key, hint);
             }
-            Entry::HintGone(place) => {
-                self.hints.remove(&place);
+            Entry::HintGone(hint_key) => {
+                self.hints.remove(&hint_key);
             }
             Entry::Damaged(ranges) => self.damaged = self.damaged.union(&ranges),
             Entry::Whole => self.damaged = RangeSet::default(),
-            Entry::Settings(adopted) => self.settings = Some(adopted),
+            Entry::Settings(settings) => self.settings = Some(settings),
             Entry::Strays(version) => self.strays_of = self.strays_of.max(Some(version)),
         }
     }
 
-    /// The same, as few entries.
+    /// Returns a compact sequence of entries for a snapshot of this state.
     pub(crate) fn entries(&self) -> Vec<Entry> {
         let mut entries = vec![Entry::Life(self.life)];
         if let Some((version, placement)) = &self.settled {
             entries.push(Entry::Layout(*version, placement.clone()));
         }
         entries.extend(self.ended_by.map(Entry::EndedBy));
-        if let Some((announced, step)) = &self.under_way {
+        if let Some((announced, step)) = &self.in_progress {
             entries.push(Entry::Announced(announced.clone()));
             if *step != Step::Announced {
                 entries.push(Entry::Step(*step));
@@ -95,7 +96,7 @@ impl Memory {
             entries.push(Entry::Received(self.received.clone()));
         }
         let hints = self.hints.iter();
-        entries.extend(hints.map(|(place, hint)| Entry::Hint(place.clone(), hint.clone())));
+        entries.extend(hints.map(|(hint_key, hint)| Entry::Hint(hint_key.clone(), hint.clone())));
         if !self.damaged.is_empty() {
             entries.push(Entry::Damaged(self.damaged.clone()));
         }
@@ -104,22 +105,21 @@ impl Memory {
         entries
     }
 
-    /// Where it is in its cluster's membership; its plans are made again. O(points of the ring)
-    /// when a change is under way.
+    /// Rebuilds the layout. Replanning a change in progress takes O(virtual nodes).
     pub(crate) fn layout(&self) -> Result<Option<Layout>, ChangeError> {
         let Some((version, placement)) = &self.settled else {
             return Ok(None);
         };
         let mut layout = Layout::settled(*version, placement.ring.clone(), placement.sizes);
         layout.was_ended_by(self.ended_by);
-        if let Some((announced, step)) = &self.under_way {
+        if let Some((announced, step)) = &self.in_progress {
             let Announced {
                 version,
                 leader,
-                wanted,
+                wanted: request,
                 ..
             } = announced;
-            let change = Change::plan(*version, *leader, placement.clone(), wanted)?;
+            let change = Change::plan(*version, *leader, placement.clone(), request)?;
             layout.announce(Arc::new(change));
             if let Some(lead) = &self.lead {
                 layout.follow(lead);
@@ -131,20 +131,20 @@ impl Memory {
         Ok(Some(layout))
     }
 
-    fn settle(&mut self) {
-        let Some((announced, step)) = self.under_way.take() else {
+    fn complete_change(&mut self) {
+        let Some((announced, step)) = self.in_progress.take() else {
             return;
         };
-        let wanted = &announced.wanted;
+        let request = &announced.wanted;
         if let Some((version, placement)) = &mut self.settled
-            && let Ok(mut ring) = wanted.applied_to(&placement.ring)
+            && let Ok(mut ring) = request.applied_to(&placement.ring)
         {
             *version = announced.version;
             if step == Step::Withdrawn {
                 let after = std::mem::replace(&mut ring, Ring::clone(&placement.ring));
                 ring.keep_ids_of(&after);
             } else {
-                placement.sizes = wanted.sizes.unwrap_or(placement.sizes);
+                placement.sizes = request.sizes.unwrap_or(placement.sizes);
             }
             placement.ring = Arc::new(ring);
         }
@@ -156,7 +156,7 @@ impl Memory {
 }
 
 impl From<&Change> for Announced {
-    /// What the change is made of: `before` is told by whoever needs it.
+    /// Extracts the inputs of a change. A caller that needs `before` must set it.
     fn from(change: &Change) -> Self {
         Self {
             version: change.version,

@@ -1,0 +1,85 @@
+//! Detects duplicate write messages, so that a replica never assigns two dots to one write.
+//!
+//! A second dot would survive a later write that superseded the first, resurrecting the old value.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use crate::ring::NodeId;
+use crate::sorted::SortedMap;
+use crate::store::protocol::message::RequestId;
+
+/// Number of recent writes remembered per coordinator. It equals the coordinator's limit on
+/// in-flight requests.
+pub const NAMED_MAX: usize = 16_384;
+
+/// The IDs of recent writes, by coordinator.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Named {
+    windows: SortedMap<NodeId, Window>,
+}
+
+/// The most recent writes of one coordinator.
+#[derive(Clone, Debug, Default)]
+struct Window {
+    writes: BTreeSet<RequestId>,
+    /// Oldest first.
+    order: VecDeque<RequestId>,
+}
+
+impl Named {
+    /// Drops the windows of coordinators that have left the cluster.
+    pub(super) fn retain(&mut self, is_member: impl Fn(NodeId) -> bool) {
+        self.windows
+            .retain(|&coordinator, _| is_member(coordinator));
+    }
+
+    /// Records a write and returns whether it is new. O(log writes).
+    pub(super) fn is_new(&mut self, coordinator: NodeId, request: RequestId) -> bool {
+        let windows = &mut self.windows;
+        let window = windows
+            .entry_near(coordinator, coordinator.index())
+            .or_default();
+        if !window.writes.insert(request) {
+            return false;
+        }
+        window.order.push_back(request);
+        if window.order.len() > NAMED_MAX
+            && let Some(oldest) = window.order.pop_front()
+        {
+            window.writes.remove(&oldest);
+        }
+        true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+
+    #[test]
+    fn keeps_separate_window_per_coordinator() {
+        let mut dedup = Named::default();
+        let id = |number| RequestId { number, leg: 0 };
+        assert!(dedup.is_new(NodeId(1), id(0)));
+        for number in 0..2 * NAMED_MAX as u64 {
+            assert!(dedup.is_new(NodeId(2), id(number)));
+        }
+        assert!(
+            !dedup.is_new(NodeId(1), id(0)),
+            "another coordinator's writes must not evict it"
+        );
+        for number in 1..=NAMED_MAX as u64 {
+            assert!(dedup.is_new(NodeId(1), id(number)));
+        }
+        assert!(dedup.is_new(NodeId(1), id(0)));
+        dedup.retain(|node| node == NodeId(2));
+        assert_eq!(
+            dedup.windows.len(),
+            1,
+            "a departed coordinator's window is dropped"
+        );
+    }
+}
