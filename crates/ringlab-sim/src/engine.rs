@@ -1,9 +1,11 @@
-//! An engine: a cluster with a situation to start from, commands that change it, and snapshots of
-//! what it is. It knows no page: [`protocol`](crate::engine::protocol) is all that others see.
+//! The interactive simulator behind the dashboard and the npm package.
 //!
-//! Membership changes and settings of the store are carried out by the cluster itself, message by
-//! message. Other virtual nodes, other keys, undo and redo describe another situation: the cluster
-//! is made anew from it, and nothing of that counts as a move.
+//! An [`Engine`] builds a cluster from a [`Situation`], applies commands to it and reports
+//! snapshots. The types it exchanges with its caller are in [`protocol`].
+//!
+//! Membership and store settings change through the cluster's own protocols, message by message.
+//! Changing the virtual node count or the dataset rebuilds the cluster from a new spec instead, as
+//! do most undo and redo steps. A rebuild is not reported as data movement.
 
 pub mod protocol;
 pub mod spec;
@@ -44,7 +46,7 @@ use self::modulo::Modulo;
 use self::picture::Bins;
 use self::primaries::Primaries;
 use self::progress::Progress;
-use self::report::{Moved, Side, report};
+use self::report::{Moved, ReplicatedRing, Side, report};
 use self::settings::InForce;
 use self::undo::Undo;
 use crate::engine::protocol::{
@@ -57,46 +59,46 @@ use crate::world::cluster::{Cluster, Seen};
 #[cfg(test)]
 mod tests;
 
-/// The node that clients talk to and that leads membership changes: weight 0, so it owns nothing.
+/// The node that serves clients and leads membership changes. It has weight 0 and owns no keys.
 pub const COORDINATOR: NodeId = NodeId(0);
-/// Its name; no other node may have it.
+/// The reserved name of the [`COORDINATOR`] node.
 pub const COORDINATOR_NAME: &str = "coordinator";
-/// Events that one call carries out at most, so that its caller stays responsive; time goes less
-/// far then.
+/// Maximum number of events per call, to keep the caller responsive. A call that reaches the limit
+/// advances simulated time less than requested.
 const EVENTS_PER_CALL_MAX: u32 = 200_000;
-/// Events between two looks whether there is time for more: a change of a thousand nodes takes
-/// some of them a good part of a millisecond each.
-const EVENTS_PER_LOOK: u32 = 32;
-/// Events that settling carries out at most: more than the largest change needs.
+/// Number of events between checks of the caller's time budget. In a change involving a thousand
+/// nodes, one event can take most of a millisecond.
+const EVENTS_PER_TIME_CHECK: u32 = 32;
+/// Event limit for [`Command::Settle`], above what the largest change needs.
 const EVENTS_TO_SETTLE_MAX: u32 = 50_000_000;
-/// Populations that undo keeps in memory, with the one in force.
+/// Maximum number of datasets kept in memory for undo, including the current one.
 const POPULATIONS_MAX: usize = 2;
 
-/// A situation with its keys: what undo returns to.
+/// An undo checkpoint: a cluster spec and its dataset.
 #[derive(Clone, Debug)]
 struct State {
     situation: Arc<Situation>,
     keyspace: Arc<Keyspace>,
 }
 
-/// A cluster, what it started from, and what has been asked of it.
+/// A simulated cluster driven by [`Command`]s and observed through [`Snapshot`]s.
 #[derive(Debug)]
 pub struct Engine {
-    /// What it comes to when the change under way has ended.
+    /// The spec the cluster will match once the change in progress completes.
     situation: Arc<Situation>,
-    /// How often the cluster was made anew.
+    /// Number of times the cluster has been rebuilt.
     worlds: u32,
     contents: Contents,
-    /// The ring of the situation, with the coordinator.
+    /// The ring described by the spec, plus the coordinator.
     ring: Ring,
     bins: Bins,
     primaries: Primaries,
-    /// Before the last membership change.
+    /// The ring and its primary loads before the last membership change.
     before: Option<(Ring, Primaries)>,
     /// Nodes that the last membership change removed.
     departed: Vec<NodeSpec>,
     cluster: Cluster,
-    /// Room for what it lets be seen.
+    /// Reusable buffer for the cluster's events.
     seen: Vec<Seen>,
     faults: Faults,
     in_force: InForce,
@@ -105,7 +107,7 @@ pub struct Engine {
     modulo: Option<Modulo>,
     waiting: VecDeque<Command>,
     requests: u64,
-    /// Requests without an answer yet, and what they write.
+    /// Unanswered requests by number, each with the write it makes, if any.
     asked: SortedMap<u64, Option<Write>>,
     trace: Option<Trace>,
     inspect: Inspect,
@@ -116,23 +118,25 @@ pub struct Engine {
 }
 
 impl Engine {
-    /// An engine in a situation. `keyspace` is what `situation.keys` stands for. The situation
-    /// must pass [`Situation::check`]. O(points x replicas + keys of the bins).
+    /// Builds the cluster described by `spec`.
+    ///
+    /// The caller must load or generate `keyspace` from `spec.keys`. Takes O(points x replicas +
+    /// keys of the bins).
     ///
     /// # Errors
     ///
-    /// [`Refused::Situation`] when it does not, [`Refused::Ring`] when the ring cannot take its
-    /// nodes.
-    pub fn new(situation: Situation, keyspace: Arc<Keyspace>) -> Result<Self, Refused> {
-        situation.check().map_err(Refused::Situation)?;
-        let situation = Arc::new(situation);
-        let contents = Contents::new(keyspace, &situation.writes);
-        let ring = rebuild::ring_of(&situation).map_err(Refused::Ring)?;
-        let cluster = rebuild::cluster_of(&situation, &ring, &contents, Instant::ZERO);
+    /// Returns [`Refused::Situation`] if the spec fails [`Situation::check`], or [`Refused::Ring`]
+    /// if its nodes do not form a valid ring.
+    pub fn new(spec: Situation, keyspace: Arc<Keyspace>) -> Result<Self, Refused> {
+        spec.check().map_err(Refused::Situation)?;
+        let spec = Arc::new(spec);
+        let contents = Contents::new(keyspace, &spec.writes);
+        let ring = rebuild::ring_of(&spec).map_err(Refused::Ring)?;
+        let cluster = rebuild::cluster_of(&spec, &ring, &contents, Instant::ZERO);
         Ok(Self {
             primaries: Primaries::count(&ring, &contents),
             bins: Bins::of(&ring),
-            situation,
+            situation: spec,
             worlds: 0,
             contents,
             ring,
@@ -165,20 +169,23 @@ impl Engine {
         })
     }
 
-    /// Carries a question's commands out, lets its time pass, and answers with what is new. The
-    /// caller is asked now and then whether it has time for more; time goes less far where not.
-    pub fn answer(&mut self, ask: Ask, has_time: impl FnMut() -> bool) -> Snapshot {
-        for command in ask.commands {
+    /// Applies the commands in `poll`, advances simulated time and returns the changed sections.
+    ///
+    /// `has_time` is called periodically. If it returns `false`, the simulation stops early and
+    /// [`Snapshot::now`] shows how far it got.
+    pub fn answer(&mut self, poll: Ask, has_time: impl FnMut() -> bool) -> Snapshot {
+        for command in poll.commands {
             self.handle(command);
         }
-        self.advance_while(ask.advance, has_time);
+        self.advance_while(poll.advance, has_time);
         Snapshot {
-            number: ask.number,
-            ..self.snapshot(ask.seen)
+            number: poll.number,
+            ..self.snapshot(poll.seen)
         }
     }
 
-    /// Carries a command out, or notes why not.
+    /// Applies a command. If it is rejected, the reason appears in the next snapshot or call to
+    /// [`take_refusals`](Self::take_refusals).
     pub fn handle(&mut self, command: Command) {
         let subject = subject::of(&command);
         if let Err(reason) = self.try_handle(command) {
@@ -187,17 +194,18 @@ impl Engine {
         }
     }
 
-    /// Replaces the keys. Not counted as a move; what was written over the old ones is dropped
-    /// with them, and undo brings both back.
+    /// Replaces the dataset and rebuilds the cluster, without reporting data movement.
+    ///
+    /// Client writes are discarded with the old dataset. Undo restores both.
     pub fn load(&mut self, keys: KeySource, keyspace: Arc<Keyspace>) {
         let before = self.state();
-        let situation = Situation {
+        let spec = Situation {
             keys,
             writes: Vec::new(),
             ..Situation::clone(&self.situation)
         };
         let state = State {
-            situation: Arc::new(situation),
+            situation: Arc::new(spec),
             keyspace,
         };
         if let Err(reason) = self.open(state) {
@@ -207,26 +215,26 @@ impl Engine {
             });
         }
         self.undo.remember(Deed::Load, before);
-        self.forget_populations();
+        self.evict_old_datasets();
         self.begin_next();
     }
 
-    /// Lets simulated time pass.
-    pub fn advance(&mut self, span: Duration) {
-        self.advance_while(span, || true);
+    /// Advances simulated time by `duration`, or less if the per-call event limit is reached.
+    pub fn advance(&mut self, duration: Duration) {
+        self.advance_while(duration, || true);
     }
 
-    fn advance_while(&mut self, span: Duration, mut has_time: impl FnMut() -> bool) {
-        let until = self.cluster.now() + span;
-        for _ in 0..EVENTS_PER_CALL_MAX / EVENTS_PER_LOOK {
-            if self.run(until, EVENTS_PER_LOOK, |_| false) || !has_time() {
+    fn advance_while(&mut self, duration: Duration, mut has_time: impl FnMut() -> bool) {
+        let until = self.cluster.now() + duration;
+        for _ in 0..EVENTS_PER_CALL_MAX / EVENTS_PER_TIME_CHECK {
+            if self.run(until, EVENTS_PER_TIME_CHECK, |_| false) || !has_time() {
                 break;
             }
         }
         self.count_modulo(modulo::ROWS_PER_CALL);
     }
 
-    /// Whether nothing is under way and nothing waits: time would change nothing.
+    /// Returns whether all layout changes and client requests have completed.
     #[must_use]
     pub fn is_settled(&self) -> bool {
         self.progress.is_none() && self.waiting.is_empty() && self.asked.is_empty()
@@ -234,22 +242,22 @@ impl Engine {
 
     fn try_handle(&mut self, command: Command) -> Result<(), Refused> {
         match command {
-            Command::Open(situation) => {
-                if situation.keys != self.situation.keys {
+            Command::Open(spec) => {
+                if spec.keys != self.situation.keys {
                     return Err(Refused::OtherKeys);
                 }
-                let deed = if situation.nodes == self.situation.nodes {
+                let action = if spec.nodes == self.situation.nodes {
                     Deed::Configure
                 } else {
                     Deed::Open
                 };
-                self.rebuild(deed, situation)
+                self.rebuild(action, spec)
             }
             Command::VirtualNodes(virtual_nodes) => self.set_virtual_nodes(virtual_nodes),
             Command::Set(values) if !self.changes_layout(&values) => self.set(&values),
             Command::Request(user, request) => self.request(user, request),
-            Command::Inspect(at) => {
-                self.inspect = at;
+            Command::Inspect(target) => {
+                self.inspect = target;
                 self.revisions.inspection += 1;
                 Ok(())
             }
@@ -258,8 +266,8 @@ impl Engine {
                 self.settle();
                 Ok(())
             }
-            Command::Undo => self.step_back(Undo::undo),
-            Command::Redo => self.step_back(Undo::redo),
+            Command::Undo => self.undo_or_redo(Undo::undo),
+            Command::Redo => self.undo_or_redo(Undo::redo),
             change => self.change_membership(change),
         }
     }
@@ -284,51 +292,57 @@ impl Engine {
         Ok(())
     }
 
-    /// Whether a change that is wanted now comes after others that wait: what is as wanted already may
-    /// not be any more by then.
+    /// Returns whether a new change would queue behind other waiting changes. If so, a command that
+    /// is a no-op now may have an effect by the time it runs.
     pub(super) fn has_queue(&self) -> bool {
         self.progress.is_some() && !self.waiting.is_empty()
     }
 
-    /// Begins the next change that waits, unless one is under way.
+    /// Starts the next queued change unless one is in progress.
     fn begin_next(&mut self) {
         while self.progress.is_none() {
             let Some(command) = self.waiting.pop_front() else {
                 return;
             };
-            // What was possible when it was asked may not be any more.
+            // Validate the command again: the cluster may have changed since it was queued.
             self.handle(command);
         }
     }
 
-    /// Hands a planned change to the cluster and measures what it will cost.
+    /// Submits a planned change to the cluster and computes its cost.
     fn begin(&mut self, plan: Plan) {
         let Ok(ring) = plan.change.applied_to(&self.ring) else {
-            debug_assert!(false, "a plan was checked against the same nodes");
+            debug_assert!(false, "the plan was validated against this ring");
             return;
         };
-        let before = (&self.ring, self.situation.settings.sizes());
-        let after = (&ring, plan.next.settings.sizes());
+        let before = ReplicatedRing {
+            ring: &self.ring,
+            quorum: self.situation.settings.sizes(),
+        };
+        let after = ReplicatedRing {
+            ring: &ring,
+            quorum: plan.next.settings.sizes(),
+        };
         let lost = plan.change.lost.clone();
         let moved = Moved::between(before, after, |node| !lost.contains(&node));
         let primaries = self
             .primaries
             .after(moved.movement.primaries(), &ring, &self.contents);
-        let sides = (
-            Side {
-                ring: &self.ring,
-                primaries: &self.primaries,
-            },
-            Side {
-                ring: &ring,
-                primaries: &primaries,
-            },
-        );
+        let before = Side {
+            ring: &self.ring,
+            primaries: &self.primaries,
+        };
+        let after = Side {
+            ring: &ring,
+            primaries: &primaries,
+        };
         let modulo = Modulo::between(&self.ring, &ring);
         let began = self.cluster.now();
         self.change = Some(report(
-            (plan.deed.clone(), began),
-            sides,
+            plan.deed.clone(),
+            began,
+            before,
+            after,
             &moved,
             &self.contents,
         ));
@@ -353,23 +367,23 @@ impl Engine {
         }
         self.cut();
         self.in_force.follow(&self.cluster);
-        self.all_changed();
+        self.bump_all_revisions();
     }
 
     fn set_virtual_nodes(&mut self, virtual_nodes: u32) -> Result<(), Refused> {
         if virtual_nodes == self.situation.settings.virtual_nodes {
             return Ok(());
         }
-        let mut situation = Situation::clone(&self.situation);
-        situation.settings.virtual_nodes = virtual_nodes;
-        self.rebuild(Deed::Configure, Arc::new(situation))
+        let mut spec = Situation::clone(&self.situation);
+        spec.settings.virtual_nodes = virtual_nodes;
+        self.rebuild(Deed::Configure, Arc::new(spec))
     }
 
     fn settle(&mut self) {
         let end = Instant(u64::MAX);
         let began = self.cluster.now();
-        let ended = |engine: &Self| engine.is_settled() || engine.has_stalled_since(began);
-        self.run(end, EVENTS_TO_SETTLE_MAX, ended);
+        let is_done = |engine: &Self| engine.is_settled() || engine.has_stalled_since(began);
+        self.run(end, EVENTS_TO_SETTLE_MAX, is_done);
         self.count_modulo(u32::MAX);
     }
 
@@ -391,16 +405,16 @@ impl Engine {
         }
     }
 
-    fn step_back(
+    fn undo_or_redo(
         &mut self,
         step: impl FnOnce(&mut Undo<State>, State) -> Result<State, State>,
     ) -> Result<(), Refused> {
-        let now = self.state();
-        match step(&mut self.undo, now) {
+        let current = self.state();
+        match step(&mut self.undo, current) {
             Ok(state) if self.spread_back(&state) => Ok(()),
             Ok(state) => {
                 self.open(state)?;
-                // Each that begins would be a deed of its own, after which nothing can be redone.
+                // Starting a queued change would record a new action and clear the redo stack.
                 self.waiting.clear();
                 Ok(())
             }
@@ -408,45 +422,46 @@ impl Engine {
         }
     }
 
-    fn rebuild(&mut self, deed: Deed, situation: Arc<Situation>) -> Result<(), Refused> {
+    fn rebuild(&mut self, action: Deed, spec: Arc<Situation>) -> Result<(), Refused> {
         let before = self.state();
         self.open(State {
-            situation,
+            situation: spec,
             keyspace: before.keyspace.clone(),
         })?;
-        self.undo.remember(deed, before);
+        self.undo.remember(action, before);
         self.begin_next();
         Ok(())
     }
 
-    /// Makes the cluster anew in another situation; time and history go on. Changes that wait go on
-    /// waiting, unless they were meant for other nodes. On an error nothing has changed.
+    /// Rebuilds the cluster from a checkpoint, preserving simulated time and the history digest.
+    ///
+    /// Queued changes are kept unless the nodes differ. On error the engine is unchanged.
     fn open(&mut self, state: State) -> Result<(), Refused> {
         let State {
-            situation,
+            situation: spec,
             keyspace,
         } = state;
-        situation.check().map_err(Refused::Situation)?;
-        let ring = rebuild::ring_of(&situation).map_err(Refused::Ring)?;
-        self.contents = Contents::new(keyspace, &situation.writes);
+        spec.check().map_err(Refused::Situation)?;
+        let ring = rebuild::ring_of(&spec).map_err(Refused::Ring)?;
+        self.contents = Contents::new(keyspace, &spec.writes);
         let history = self.cluster.history();
-        self.cluster = rebuild::cluster_of(&situation, &ring, &self.contents, self.cluster.now());
+        self.cluster = rebuild::cluster_of(&spec, &ring, &self.contents, self.cluster.now());
         self.cluster.continue_history(history);
         self.worlds += 1;
         self.faults = Faults::default();
         self.in_force = InForce::at_first(&self.cluster);
         self.primaries = Primaries::count(&ring, &self.contents);
         self.bins = Bins::of(&ring);
-        if situation.nodes != self.situation.nodes {
+        if spec.nodes != self.situation.nodes {
             self.waiting.clear();
         }
-        (self.ring, self.situation) = (ring, situation);
+        (self.ring, self.situation) = (ring, spec);
         (self.before, self.change, self.progress, self.trace) = (None, None, None, None);
         self.modulo = None;
         self.departed.clear();
         self.asked.clear();
         self.flights.clear();
-        self.all_changed();
+        self.bump_all_revisions();
         Ok(())
     }
 
@@ -457,10 +472,10 @@ impl Engine {
         }
     }
 
-    /// Lets undo forget states of populations beyond [`POPULATIONS_MAX`].
-    fn forget_populations(&mut self) {
-        let now = self.contents.keyspace().clone();
-        let mut kept = vec![now];
+    /// Drops the checkpoints that would keep more than [`POPULATIONS_MAX`] datasets in memory.
+    fn evict_old_datasets(&mut self) {
+        let current = self.contents.keyspace().clone();
+        let mut kept = vec![current];
         self.undo.forget_unless(|state| {
             if !kept
                 .iter()
@@ -472,10 +487,11 @@ impl Engine {
         });
     }
 
-    /// Lets so many events happen at most; whether it ended, or nothing is left until then.
-    fn run(&mut self, until: Instant, events: u32, ended: impl Fn(&Self) -> bool) -> bool {
-        for _ in 0..events {
-            if ended(self) || !self.cluster.step(until) {
+    /// Processes up to `max_events` events. Returns `true` if it stopped because `is_done` held or
+    /// no event was due by `until`.
+    fn run(&mut self, until: Instant, max_events: u32, is_done: impl Fn(&Self) -> bool) -> bool {
+        for _ in 0..max_events {
+            if is_done(self) || !self.cluster.step(until) {
                 return true;
             }
             self.absorb();
@@ -483,9 +499,9 @@ impl Engine {
         false
     }
 
-    fn all_changed(&mut self) {
+    fn bump_all_revisions(&mut self) {
         let Revisions {
-            situation,
+            situation: spec,
             nodes,
             settings,
             ring,
@@ -493,7 +509,7 @@ impl Engine {
             trace,
             inspection,
         } = &mut self.revisions;
-        for revision in [situation, nodes, settings, ring, change, trace, inspection] {
+        for revision in [spec, nodes, settings, ring, change, trace, inspection] {
             *revision += 1;
         }
     }

@@ -1,5 +1,4 @@
-//! What an engine makes of what its cluster lets be seen: the trace of a request, the progress of
-//! a change, what was written.
+//! Updates the request trace, change progress and write overlay from cluster events and replies.
 
 use std::sync::Arc;
 
@@ -11,29 +10,30 @@ use crate::engine::protocol::{Bereft, Deed, Flight, Situation};
 use crate::world::cluster::{Seen, WishAnswered};
 
 impl Engine {
-    /// Takes in what was observed and answered, and begins the next change when one ended.
+    /// Drains the cluster's events and client replies, then starts the next queued change if the
+    /// previous one has ended.
     pub(super) fn absorb(&mut self) {
-        let mut seen = std::mem::take(&mut self.seen);
-        self.cluster.take_seen(&mut seen);
-        for seen in seen.drain(..) {
-            self.absorb_event(&seen);
+        let mut events = std::mem::take(&mut self.seen);
+        self.cluster.take_seen(&mut events);
+        for observed in events.drain(..) {
+            self.handle_event(&observed);
         }
-        self.seen = seen;
-        for answered in self.cluster.take_replies() {
-            self.absorb_reply(answered);
+        self.seen = events;
+        for reply in self.cluster.take_replies() {
+            self.handle_reply(reply);
         }
-        // What waits must not wait for it for ever; undo leads back to the situation before.
+        // A rejected change must not block the queue. Undo restores the previous spec.
         self.progress.take_if(|progress| progress.is_refused());
         self.begin_next();
     }
 
-    fn absorb_event(&mut self, seen: &Seen) {
+    fn handle_event(&mut self, observed: &Seen) {
         if let Some(trace) = &mut self.trace
-            && trace::follow(trace, seen)
+            && trace::follow(trace, observed)
         {
             self.revisions.trace += 1;
         }
-        match &seen.event {
+        match &observed.event {
             Event::ChangeRefused { .. } => self.cluster.forget_strangers(),
             Event::HintKept { .. }
             | Event::HintGone { .. }
@@ -42,18 +42,18 @@ impl Engine {
             | Event::Cleared { .. }
             | Event::Down { .. } => self.revisions.nodes += 1,
             Event::ExchangeEnded { tally, end, .. } => {
-                self.faults.compared(seen.node, *end, tally.differing);
+                self.faults.compared(observed.node, *end, tally.differing);
                 self.revisions.nodes += 1;
             }
             &Event::RangesLost {
                 millionths,
                 in_doubt,
                 ..
-            } => self.bereft(millionths, in_doubt),
+            } => self.record_possible_loss(millionths, in_doubt),
             Event::SettingsAdopted { .. } | Event::StepTaken { .. } | Event::State(_) => {
                 self.in_force.follow(&self.cluster);
                 self.revisions.settings += 1;
-                // N, R and W in force stand in the node table, too.
+                // The node table also shows the current N, R and W.
                 self.revisions.nodes += 1;
             }
             _ => {}
@@ -61,11 +61,11 @@ impl Engine {
         let Some(progress) = &mut self.progress else {
             return;
         };
-        progress.follow(seen);
-        match &seen.event {
+        progress.follow(observed);
+        match &observed.event {
             Event::BatchConfirmed { to, load, at } => {
-                let flight = self.flights.entry((seen.node, *to)).or_insert(Flight {
-                    from: seen.node,
+                let flight = self.flights.entry((observed.node, *to)).or_insert(Flight {
+                    from: observed.node,
                     to: *to,
                     load: Load::default(),
                     at: *at,
@@ -77,7 +77,7 @@ impl Engine {
             Event::ChangeEnded { version } if progress.is_of(*version) => {
                 self.progress = None;
                 if let Some(change) = &mut self.change {
-                    change.ended = Some(seen.at);
+                    change.ended = Some(observed.at);
                 }
                 self.revisions.change += 1;
                 self.revisions.nodes += 1;
@@ -86,52 +86,53 @@ impl Engine {
         }
     }
 
-    /// What may be gone with the nodes that the change under way names lost, in millionths.
-    fn bereft(&mut self, of_all: u64, of_a_quorum: u64) {
-        let part = |millionths: u64| millionths as f64 / 1e6;
+    /// Records the ring shares, in millionths, where all owners or a write quorum were declared
+    /// lost.
+    fn record_possible_loss(&mut self, all_owners_lost: u64, quorum_lost: u64) {
+        let fraction = |millionths: u64| millionths as f64 / 1e6;
         if let Some(change) = &mut self.change {
             change.bereft = Some(Bereft {
-                of_all: part(of_all),
-                of_a_quorum: part(of_a_quorum),
+                of_all: fraction(all_owners_lost),
+                of_a_quorum: fraction(quorum_lost),
             });
             self.revisions.change += 1;
         }
     }
 
-    fn absorb_reply(&mut self, answered: WishAnswered) {
-        let write = self.asked.remove(&answered.number).flatten();
+    fn handle_reply(&mut self, reply: WishAnswered) {
+        let write = self.asked.remove(&reply.number).flatten();
         if let Some(trace) = &mut self.trace
-            && trace.id == answered.number
+            && trace.id == reply.number
         {
-            trace::answer(trace, answered.at, &answered.outcome);
+            trace::answer(trace, reply.at, &reply.outcome);
             self.revisions.trace += 1;
         }
-        let (Some((key, value)), Outcome::Stored(answer)) = (write, &answered.outcome) else {
+        let (Some((key, value)), Outcome::Stored(answer)) = (write, &reply.outcome) else {
             return;
         };
         let before = self.state();
-        // Whoever deletes what others have written since leaves theirs.
-        let beside = || Some(answer.siblings.values().next()?.bytes().into());
+        // A delete leaves concurrently written values in place.
+        let surviving_sibling = || Some(answer.siblings.values().next()?.bytes().into());
         self.contents
-            .write(&key, value.clone().or_else(beside).as_ref());
+            .write(&key, value.clone().or_else(surviving_sibling).as_ref());
         let writes = self.contents.writes();
         self.situation = Arc::new(Situation {
             writes,
             ..Situation::clone(&self.situation)
         });
         self.primaries.count_written(&self.ring, &self.contents);
-        // A key that is new did not move: it counts as one that was there before the change.
+        // Count a new key on the previous ring too, so that it does not appear to have moved.
         if let Some((ring, before)) = &mut self.before {
             before.count_written(ring, &self.contents);
         }
         self.revisions.nodes += 1;
         self.revisions.situation += 1;
         self.revisions.inspection += 1;
-        let deed = if value.is_some() {
+        let action = if value.is_some() {
             Deed::Put(key.to_vec())
         } else {
             Deed::Delete(key.to_vec())
         };
-        self.undo.remember(deed, before);
+        self.undo.remember(action, before);
     }
 }

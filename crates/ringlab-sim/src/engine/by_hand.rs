@@ -1,5 +1,4 @@
-//! An engine driven by hand: event by event, request by request, refusal by refusal. For callers
-//! that want an answer to each of their calls instead of snapshots.
+//! Accessors and single-stepping, for callers that need a result per call instead of snapshots.
 
 #[cfg(test)]
 mod tests;
@@ -15,56 +14,55 @@ use crate::engine::protocol::{KeySource, Refusal, Trace};
 use crate::world::history::History;
 
 impl Engine {
-    /// Every node, and those that are leaving.
+    /// Returns the nodes in the spec, followed by removed nodes that are still leaving.
     pub fn nodes(&self) -> impl Iterator<Item = &NodeSpec> {
-        let is_there = |node: &&NodeSpec| self.cluster.node(node.id).is_some();
-        let leaving = self.departed.iter().filter(is_there);
+        let is_present = |node: &&NodeSpec| self.cluster.node(node.id).is_some();
+        let leaving = self.departed.iter().filter(is_present);
         self.situation.nodes.iter().chain(leaving)
     }
 
-    /// Where its keys come from.
+    /// Returns the source of the dataset.
     #[must_use]
     pub fn key_source(&self) -> &KeySource {
         &self.situation.keys
     }
 
-    /// The keys that were loaded onto its ring; what was written since is not among them.
+    /// Returns the preloaded dataset, which excludes later client writes.
     #[must_use]
     pub fn keyspace(&self) -> &Arc<Keyspace> {
         self.contents.keyspace()
     }
 
-    /// Simulated time.
+    /// Returns the current simulated time.
     #[must_use]
     pub const fn now(&self) -> Instant {
         self.cluster.now()
     }
 
-    /// The digest of all that happened.
+    /// Returns the digest of all events so far.
     #[must_use]
     pub const fn history(&self) -> History {
         self.cluster.history()
     }
 
-    /// The way of the last request.
+    /// Returns the trace of the latest request.
     #[must_use]
     pub const fn trace(&self) -> Option<&Trace> {
         self.trace.as_ref()
     }
 
-    /// What could not be granted since it was last told, here or by a snapshot.
+    /// Takes the refusals recorded since the last snapshot or call to this method.
     pub fn take_refusals(&mut self) -> Vec<Refusal> {
         std::mem::take(&mut self.refusals)
     }
 
-    /// Lets the next event happen; whether there was one before `until`. Time goes on to `until`
-    /// when there was none.
+    /// Processes the next event and returns `true`. If none is due by `until`, advances the clock
+    /// to `until` and returns `false`.
     pub fn step(&mut self, until: Instant) -> bool {
         !self.run(until, 1, |_| false)
     }
 
-    /// Lets time pass until the last request has its answer: a client gives up after a while, so
-    /// there is always one.
+    /// Runs until the latest request is answered. Clients time out, so an answer always arrives.
     pub fn run_until_answered(&mut self) {
         let is_answered = |engine: &Self| {
             let trace = engine.trace.as_ref();

@@ -1,36 +1,37 @@
-//! What clients find: the loaded population, and what they wrote over it. It knows no nodes.
+//! The cluster's logical contents, independent of which nodes store them.
 
+use std::collections::BTreeMap;
 use std::ops::Bound::{Excluded, Included, Unbounded};
 use std::sync::Arc;
 
 use ringlab::keyspace::{Keyspace, Load};
 use ringlab::ring::TokenRange;
 use ringlab::ring::hash::{Token, token};
-use ringlab::sorted::{LongMap, SortedMap};
+use ringlab::sorted::SortedMap;
 
 use crate::engine::spec::Write;
 
-/// A population with written keys over it.
+/// A preloaded dataset with an overlay of client writes.
 #[derive(Clone, Debug)]
 pub(super) struct Contents {
     keyspace: Arc<Keyspace>,
-    written: LongMap<Token, SortedMap<Arc<[u8]>, Written>>,
+    written: BTreeMap<Token, SortedMap<Arc<[u8]>, OverlayEntry>>,
     writes: usize,
 }
 
-/// A written key: its value, and what it adds to and hides of the loaded population.
+/// A written key's value, its load, and the load of the preloaded row that it shadows.
 #[derive(Clone, Debug)]
-struct Written {
+struct OverlayEntry {
     value: Option<Arc<[u8]>>,
-    adds: Load,
-    hides: Load,
+    added: Load,
+    shadowed: Load,
 }
 
 impl Contents {
     pub(super) fn new(keyspace: Arc<Keyspace>, writes: &[Write]) -> Self {
         let mut contents = Self {
             keyspace,
-            written: LongMap::new(),
+            written: BTreeMap::new(),
             writes: 0,
         };
         for (key, value) in writes {
@@ -43,89 +44,88 @@ impl Contents {
         &self.keyspace
     }
 
-    /// Takes a write in; `None` is a delete.
+    /// Records a write, or a delete if `value` is `None`.
     pub(super) fn write(&mut self, key: &Arc<[u8]>, value: Option<&Arc<[u8]>>) {
         let row = self.keyspace.find(key);
-        let hides = row.map_or(Load::default(), |row| self.keyspace.load_of(row));
-        let adds = value.map_or(Load::default(), |value| Load {
+        let shadowed = row.map_or(Load::default(), |row| self.keyspace.load_of(row));
+        let added = value.map_or(Load::default(), |value| Load {
             keys: 1,
-            requests: hides.requests,
+            requests: shadowed.requests,
             bytes: (key.len() + value.len()) as u64,
         });
-        let written = Written {
+        let written = OverlayEntry {
             value: value.cloned(),
-            adds,
-            hides,
+            added,
+            shadowed,
         };
-        let at_token = self.written.get_or_insert_with(token(key), SortedMap::new);
+        let at_token = self.written.entry(token(key)).or_default();
         if at_token.insert(key.clone(), written).is_none() {
             self.writes += 1;
         }
     }
 
-    /// How many keys were written over.
+    /// Returns the number of distinct keys written or deleted.
     pub(super) const fn writes_len(&self) -> usize {
         self.writes
     }
 
-    /// Whether `key` was written over.
+    /// Returns whether `key` was written or deleted.
     pub(super) fn is_written(&self, key: &[u8]) -> bool {
-        self.written_at(key).is_some()
+        self.entry(key).is_some()
     }
 
-    /// Whether `key` was deleted.
+    /// Returns whether the last write to `key` was a delete.
     pub(super) fn is_deleted(&self, key: &[u8]) -> bool {
-        self.written_at(key)
+        self.entry(key)
             .is_some_and(|written| written.value.is_none())
     }
 
-    /// One entry a written key, by token.
+    /// Returns the last write to each key, in token order.
     pub(super) fn writes(&self) -> Vec<Write> {
         let keys = self.written.values().flatten();
         keys.map(|(key, written)| (key.clone(), written.value.clone()))
             .collect()
     }
 
-    /// All of it.
+    /// Returns the load of all keys.
     pub(super) fn total(&self) -> Load {
         self.written
             .values()
             .flat_map(SortedMap::values)
-            .fold(self.keyspace.total(), Written::over)
+            .fold(self.keyspace.total(), OverlayEntry::apply)
     }
 
-    /// The keys in a range. O(log keys + written keys in it).
+    /// Returns the load of the keys in `range`, in O(log keys + written keys in the range).
     pub(super) fn load(&self, range: TokenRange) -> Load {
-        let loaded = self.keyspace.load(range);
-        let over = |load, bounds| {
+        let preloaded = self.keyspace.load(range);
+        let apply = |load, bounds| {
             let keys = self.written.range(bounds);
             keys.flat_map(|(_, keys)| keys.values())
-                .fold(load, Written::over)
+                .fold(load, OverlayEntry::apply)
         };
         if range.after < range.to {
-            return over(loaded, (Excluded(range.after), Included(range.to)));
+            return apply(preloaded, (Excluded(range.after), Included(range.to)));
         }
-        let up_to_the_top = over(loaded, (Excluded(range.after), Unbounded));
-        over(up_to_the_top, (Unbounded, Included(range.to)))
+        let before_wrap = apply(preloaded, (Excluded(range.after), Unbounded));
+        apply(before_wrap, (Unbounded, Included(range.to)))
     }
 
-    /// Tells what each written key changes in the loaded population: its token, what it adds, what it
-    /// hides.
-    pub(super) fn each_change(&self, tell: &mut dyn FnMut(Token, Load, Load)) {
+    /// Calls `visit` with the token, added load and shadowed load of each written key.
+    pub(super) fn each_change(&self, visit: &mut dyn FnMut(Token, Load, Load)) {
         for (&token, keys) in &self.written {
             for written in keys.values() {
-                tell(token, written.adds, written.hides);
+                visit(token, written.added, written.shadowed);
             }
         }
     }
 
-    fn written_at(&self, key: &[u8]) -> Option<&Written> {
+    fn entry(&self, key: &[u8]) -> Option<&OverlayEntry> {
         self.written.get(&token(key))?.get(key)
     }
 }
 
-impl Written {
-    fn over(load: Load, written: &Self) -> Load {
-        load + written.adds - written.hides
+impl OverlayEntry {
+    fn apply(load: Load, written: &Self) -> Load {
+        load + written.added - written.shadowed
     }
 }

@@ -1,4 +1,4 @@
-//! What a person lets go wrong: done to the world, known to no node.
+//! User-injected faults. They act on the simulated environment, so nodes must detect them.
 
 use ringlab::ring::NodeId;
 use ringlab::sorted::{SortedMap, SortedSet};
@@ -11,24 +11,24 @@ use crate::engine::protocol::{Condition, Fault, Refused};
 use crate::world::cluster::Node;
 use crate::world::network::Trouble;
 
-/// The number of the one partition there may be.
+/// Network fault id of the partition. Only one partition exists at a time.
 const PARTITION: u32 = 0;
 
-/// What is wrong in the world of an engine.
+/// The injected faults and each node's progress in recovering from them.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Faults {
     /// The side of the partition without the coordinator; empty when there is none.
     apart: SortedSet<NodeId>,
     /// Nodes whose disk was wiped.
     wiped: SortedSet<NodeId>,
-    /// Nodes that were away and have not compared themselves since.
+    /// Nodes that have not completed an anti-entropy exchange since becoming reachable again.
     returned: SortedSet<NodeId>,
-    /// By node: buckets in which it differed from the last node that it compared itself with.
+    /// Number of differing buckets in each node's latest anti-entropy exchange.
     differing: SortedMap<NodeId, u64>,
 }
 
 impl Faults {
-    /// An exchange of a node has ended. One that was broken off tells nothing.
+    /// Records the result of an anti-entropy exchange. Aborted exchanges are ignored.
     pub(super) fn compared(&mut self, node: NodeId, end: ExchangeEnd, differing: u64) {
         if end == ExchangeEnd::Done {
             self.differing.insert(node, differing);
@@ -36,12 +36,13 @@ impl Faults {
         }
     }
 
-    /// Whether a node may differ from others: it did, or was away and has not looked.
+    /// Returns whether `node` found differences in its last exchange, or has had none since an
+    /// outage.
     fn may_differ(&self, node: NodeId) -> bool {
         self.returned.contains(&node) || self.differing(node).unwrap_or_default() > 0
     }
 
-    /// Buckets in which a node differed when it last compared itself; `None` when it never did.
+    /// Returns the number of differing buckets in the node's last exchange, if it has had one.
     pub(super) fn differing(&self, node: NodeId) -> Option<u64> {
         self.differing.get(&node).copied()
     }
@@ -50,12 +51,12 @@ impl Faults {
 impl Engine {
     pub(super) fn fault(&mut self, fault: Fault) -> Result<(), Refused> {
         match fault {
-            Fault::Pause(node) => self.pause(self.storing(node)?)?,
-            Fault::Resume(node) => self.resume(self.storing(node)?),
+            Fault::Pause(node) => self.pause(self.check_target(node)?)?,
+            Fault::Resume(node) => self.resume(self.check_target(node)?),
             Fault::Partition(nodes) => self.partition(nodes)?,
-            Fault::Crash(node) => self.crash(self.storing(node)?),
-            Fault::Restart(node) => self.restart(self.storing(node)?)?,
-            Fault::Wipe(node) => self.wipe(self.storing(node)?),
+            Fault::Crash(node) => self.crash(self.check_target(node)?),
+            Fault::Restart(node) => self.restart(self.check_target(node)?)?,
+            Fault::Wipe(node) => self.wipe(self.check_target(node)?),
             Fault::Heal => self.heal()?,
         }
         self.revisions.nodes += 1;
@@ -63,7 +64,7 @@ impl Engine {
         Ok(())
     }
 
-    /// How a node is, seen from outside.
+    /// Returns the node's actual condition, regardless of what its peers have detected.
     pub(super) fn condition(&self, node: NodeId) -> Condition {
         let Some(in_cluster) = self.cluster.node(node) else {
             return Condition::Well;
@@ -86,35 +87,35 @@ impl Engine {
         }
     }
 
-    /// Whether a node is on the other side of a partition.
+    /// Returns whether `node` is partitioned from the coordinator.
     pub(super) fn is_apart(&self, node: NodeId) -> bool {
         self.faults.apart.contains(&node)
     }
 
-    /// What the coordinator believes of a node.
+    /// Returns the node's health according to the coordinator's failure detector.
     pub(super) fn believed(&self, node: NodeId) -> Health {
         let coordinator = self.cluster.node(COORDINATOR);
         coordinator.map_or(Health::Up, |coordinator| coordinator.health(node))
     }
 
-    /// Whether anything is wrong, believed to be, not yet handed over, compared or heard of.
-    /// O(nodes log nodes).
+    /// Returns whether a fault is active or suspected, or hints, anti-entropy or settings are still
+    /// pending. Takes O(nodes log nodes).
     pub(super) fn is_uneasy(&self) -> bool {
-        let (taken, nodes) = self.taken();
-        let compares = self.situation.settings.get(Setting::AntiEntropy) == 1;
-        let has_copies = self.sizes_in_force().0 > 1;
-        let is_wrong = |node: &Node| {
+        let (up_to_date, nodes) = self.taken();
+        let anti_entropy_enabled = self.situation.settings.get(Setting::AntiEntropy) == 1;
+        let is_replicated = self.sizes_in_force().0 > 1;
+        let needs_recovery = |node: &Node| {
             let id = node.id();
-            let is_well = self.condition(id) == Condition::Well;
-            // One that holds nothing that others hold never compares itself.
-            let has_copies = has_copies && self.ring.virtual_nodes_of(id) > 0;
-            let may_differ = compares && has_copies && self.faults.may_differ(id);
-            !is_well || may_differ || node.hints() > 0 || self.believed(id) != Health::Up
+            let is_healthy = self.condition(id) == Condition::Well;
+            // A node that shares no range with another never runs anti-entropy.
+            let is_replicated = is_replicated && self.ring.virtual_nodes_of(id) > 0;
+            let may_differ = anti_entropy_enabled && is_replicated && self.faults.may_differ(id);
+            !is_healthy || may_differ || node.hints() > 0 || self.believed(id) != Health::Up
         };
-        taken < nodes || self.cluster.nodes().any(is_wrong)
+        up_to_date < nodes || self.cluster.nodes().any(needs_recovery)
     }
 
-    /// Whether these nodes may be named lost: they are down, and no change waits for them.
+    /// Checks that `nodes` can be declared lost: each is down, and no change is waiting for it.
     pub(super) fn check_lost(&self, nodes: &[NodeId]) -> Result<(), Refused> {
         for &node in nodes {
             let spec = self.ring.node(node).ok_or(Refused::NoSuchNode(node))?;
@@ -133,36 +134,37 @@ impl Engine {
     }
 
     fn partition(&mut self, nodes: Vec<NodeId>) -> Result<(), Refused> {
-        let apart = nodes.into_iter().map(|node| self.storing(node));
-        let apart = apart.collect::<Result<SortedSet<_>, _>>()?;
-        let reached = self.faults.apart.difference(&apart);
-        self.faults.returned.extend(reached.copied());
-        self.faults.apart = apart;
+        let isolated = nodes.into_iter().map(|node| self.check_target(node));
+        let isolated = isolated.collect::<Result<SortedSet<_>, _>>()?;
+        let reconnected = self.faults.apart.difference(&isolated);
+        self.faults.returned.extend(reconnected.copied());
+        self.faults.apart = isolated;
         self.cut();
         Ok(())
     }
 
-    /// Cuts the two sides of the partition from each other, if there is one: anew when nodes join, who
-    /// come to the side of the coordinator.
+    /// Applies the current partition, if any, to the network. Must be called again when nodes join,
+    /// to put them on the coordinator's side.
     pub(super) fn cut(&mut self) {
-        let apart = &self.faults.apart;
-        if apart.is_empty() {
+        let isolated = &self.faults.apart;
+        if isolated.is_empty() {
             return self.cluster.network_mut().ends(PARTITION);
         }
         let others = self.cluster.nodes().map(Node::id);
-        let others = others.filter(|node| !apart.contains(node));
-        let ways = others.flat_map(|other| {
-            let both_ways = move |&node| [(node, other), (other, node)];
-            apart.iter().flat_map(both_ways)
+        let others = others.filter(|node| !isolated.contains(node));
+        let links = others.flat_map(|other| {
+            let both_directions = move |&node| [(node, other), (other, node)];
+            isolated.iter().flat_map(both_directions)
         });
-        let cut = Trouble::Cuts(ways.collect());
+        let cut = Trouble::Cuts(links.collect());
         self.cluster.network_mut().begins(PARTITION, cut);
     }
 
-    /// What was wiped away before has been given to it again, if it knows its cluster.
+    /// Crashes a node. A wiped node that has a layout again has rejoined, so it no longer counts as
+    /// wiped.
     fn crash(&mut self, node: NodeId) {
-        let runs = self.cluster.node(node).filter(|_| self.cluster.is_up(node));
-        if runs.is_some_and(|runs| runs.layout().is_some()) {
+        let running = self.cluster.node(node).filter(|_| self.cluster.is_up(node));
+        if running.is_some_and(|running| running.layout().is_some()) {
             self.faults.wiped.remove(&node);
         }
         self.cluster.crash(node);
@@ -200,20 +202,19 @@ impl Engine {
 
     fn heal(&mut self) -> Result<(), Refused> {
         self.cluster.network_mut().heal();
-        let apart = std::mem::take(&mut self.faults.apart);
-        self.faults.returned.extend(apart);
+        let isolated = std::mem::take(&mut self.faults.apart);
+        self.faults.returned.extend(isolated);
         let nodes: Vec<NodeId> = self.cluster.nodes().map(|node| node.id()).collect();
-        let begin_again = |healed: Result<(), Refused>, node| {
+        let recover = |result: Result<(), Refused>, node| {
             self.resume(node);
-            healed.and(self.restart(node))
+            result.and(self.restart(node))
         };
-        nodes.into_iter().fold(Ok(()), begin_again)
+        nodes.into_iter().fold(Ok(()), recover)
     }
 
-    /// A node to which something may be done: one that stores. The coordinator is where clients
-    /// are, and without it nothing could be asked any more.
-    fn storing(&self, node: NodeId) -> Result<NodeId, Refused> {
-        let is_there = self.cluster.node(node).is_some() && node != COORDINATOR;
-        is_there.then_some(node).ok_or(Refused::NoSuchNode(node))
+    /// Checks that `node` exists and is not the coordinator, which must stay up to serve clients.
+    fn check_target(&self, node: NodeId) -> Result<NodeId, Refused> {
+        let is_valid = self.cluster.node(node).is_some() && node != COORDINATOR;
+        is_valid.then_some(node).ok_or(Refused::NoSuchNode(node))
     }
 }

@@ -1,4 +1,4 @@
-//! What stands at a place of the ring: the exact range, its owners, its hottest keys.
+//! Looks up the ranges, owners and hottest keys of a token or node.
 
 use ringlab::keyspace::Keyspace;
 use ringlab::ring::hash::Token;
@@ -7,28 +7,28 @@ use ringlab::ring::{NodeId, Replication, Ring, TokenRange};
 use super::contents::Contents;
 use crate::engine::protocol::{Inspect, Inspection, KEYS_SHOWN_MAX, KeyLoad, TOKENS_SHOWN_MAX};
 
-/// Looks at a place.
+/// Returns details about `target`.
 pub(super) fn inspect(
-    at: &Inspect,
+    target: &Inspect,
     ring: &Ring,
     replication: Replication,
     contents: &Contents,
 ) -> Inspection {
-    match at {
+    match target {
         Inspect::Nothing => Inspection::Nothing,
         Inspect::Token(token) => inspect_token(*token, ring, replication, contents),
         Inspect::Node(node) => inspect_node(*node, ring, contents),
     }
 }
 
-/// A node's keys with most requests, of the loaded population. O(its ranges x log keys).
+/// Returns the node's most requested preloaded keys, in O(ranges of the node x log keys).
 pub(super) fn hottest_keys(ring: &Ring, node: NodeId, contents: &Contents) -> Vec<KeyLoad> {
     let tokens = ring.tokens_of(node);
     let ranges = tokens
         .iter()
         .filter_map(|token| ring.range_at(*token))
         .map(|(range, _)| range);
-    hottest_of(contents, ranges)
+    hottest_in_ranges(contents, ranges)
 }
 
 fn inspect_token(
@@ -51,7 +51,7 @@ fn inspect_token(
         share: range.share(),
         owners: ring.preference_list(token, replication).to_vec(),
         load: contents.load(range),
-        hottest: hottest_of(contents, [range]),
+        hottest: hottest_in_ranges(contents, [range]),
     }
 }
 
@@ -67,8 +67,11 @@ fn inspect_node(node: NodeId, ring: &Ring, contents: &Contents) -> Inspection {
     }
 }
 
-/// The loaded keys with most requests; those that were deleted since are left out.
-fn hottest_of(contents: &Contents, ranges: impl IntoIterator<Item = TokenRange>) -> Vec<KeyLoad> {
+/// Returns the most requested preloaded keys in `ranges`, skipping deleted keys.
+fn hottest_in_ranges(
+    contents: &Contents,
+    ranges: impl IntoIterator<Item = TokenRange>,
+) -> Vec<KeyLoad> {
     let keyspace = contents.keyspace();
     let rows = keyspace.hottest(ranges, KEYS_SHOWN_MAX + contents.writes_len());
     let alive = |key: &KeyLoad| !contents.is_deleted(&key.key);

@@ -1,5 +1,5 @@
-//! From a wish to a change of the layout: which nodes come, with which ids and names, which N, R and
-//! W, and what the situation is then. It changes nothing itself.
+//! Validates membership and quorum commands and plans the resulting layout change, including the
+//! ids, names and zones of new nodes. Planning has no side effects.
 
 use ringlab::ring::{NodeId, NodeName, NodeSpec, RingError, Weight, Zone};
 use ringlab::sorted::{SortedMap, SortedSet};
@@ -10,54 +10,54 @@ use super::{COORDINATOR_NAME, settings};
 use crate::engine::protocol::{Command, Deed, NewNode, Refused, Situation, SituationError};
 use crate::engine::spec::numbered_name;
 
-/// A change that can be made: what to tell the cluster, and what comes of it.
+/// A validated layout change and the spec that results from it.
 #[derive(Clone, Debug)]
 pub(super) struct Plan {
     pub(super) change: MembershipChange,
-    /// Settings to tell the cluster instead: the layout's, and any that were wanted with them.
+    /// Settings to submit instead of `change`: layout settings and any others in the same command.
     pub(super) values: Vec<(Setting, u64)>,
     pub(super) next: Situation,
     pub(super) deed: Deed,
 }
 
-/// Plans a membership command over a situation; `None` when that is as wanted already, or the command
-/// is of another kind.
-pub(super) fn plan(now: &Situation, command: &Command) -> Option<Result<Plan, Refused>> {
+/// Plans `command` against the current spec. Returns `None` if it is a no-op or is not a layout
+/// command.
+pub(super) fn plan(current: &Situation, command: &Command) -> Option<Result<Plan, Refused>> {
     let planned = match command {
-        Command::Add(nodes) => add(now, nodes),
-        Command::Remove(ids) => remove(now, ids),
-        Command::Reweight(id, weight) => reweight(now, *id, *weight),
-        Command::Rezone(id, zone) => rezone(now, *id, zone),
-        Command::Replace(ids) => replace(now, ids),
-        Command::Set(values) => resize(now, values),
+        Command::Add(nodes) => add(current, nodes),
+        Command::Remove(ids) => remove(current, ids),
+        Command::Reweight(id, weight) => reweight(current, *id, *weight),
+        Command::Rezone(id, zone) => rezone(current, *id, zone),
+        Command::Replace(ids) => replace(current, ids),
+        Command::Set(values) => change_quorum(current, values),
         _ => return None,
     };
-    let planned = planned.and_then(possible);
-    let is_there = |plan: &Plan| plan.next == *now;
-    (!planned.as_ref().is_ok_and(is_there)).then_some(planned)
+    let planned = planned.and_then(validate);
+    let is_noop = |plan: &Plan| plan.next == *current;
+    (!planned.as_ref().is_ok_and(is_noop)).then_some(planned)
 }
 
-/// Whether any of these settings belongs to the layout.
+/// Returns whether any of these settings is stored in the layout.
 pub(super) fn is_of_the_layout(values: &[(Setting, u64)]) -> bool {
     let mut values = values.iter();
     values.any(|(setting, _)| setting.is_of_the_layout())
 }
 
-/// Other settings of the layout.
-fn resize(now: &Situation, values: &[(Setting, u64)]) -> Result<Plan, Refused> {
-    let settings = now.settings.with(values).map_err(Refused::Setting)?;
+/// Plans a change to N, R, W or the zone spread.
+fn change_quorum(current: &Situation, values: &[(Setting, u64)]) -> Result<Plan, Refused> {
+    let settings = current.settings.with(values).map_err(Refused::Setting)?;
     Ok(Plan {
         change: MembershipChange::default(),
-        values: now.settings.changes_to(&settings),
+        values: current.settings.changes_to(&settings),
         deed: settings::deed(values),
         next: Situation {
             settings,
-            ..now.clone()
+            ..current.clone()
         },
     })
 }
 
-fn possible(plan: Plan) -> Result<Plan, Refused> {
+fn validate(plan: Plan) -> Result<Plan, Refused> {
     match plan.next.check() {
         Ok(()) => Ok(plan),
         Err(SituationError::NameTwice(name)) => Err(Refused::Ring(RingError::NameTaken(name))),
@@ -65,8 +65,8 @@ fn possible(plan: Plan) -> Result<Plan, Refused> {
     }
 }
 
-fn add(now: &Situation, nodes: &[NewNode]) -> Result<Plan, Refused> {
-    let mut next = now.clone();
+fn add(current: &Situation, nodes: &[NewNode]) -> Result<Plan, Refused> {
+    let mut next = current.clone();
     let mut change = MembershipChange::default();
     for node in nodes {
         let spec = NodeSpec {
@@ -94,16 +94,16 @@ fn add(now: &Situation, nodes: &[NewNode]) -> Result<Plan, Refused> {
     })
 }
 
-fn remove(now: &Situation, ids: &[NodeId]) -> Result<Plan, Refused> {
-    let mut next = now.clone();
+fn remove(current: &Situation, ids: &[NodeId]) -> Result<Plan, Refused> {
+    let mut next = current.clone();
     let mut last = None;
     for id in ids {
-        let place = place_of(&next, *id)?;
-        last = Some(next.nodes.remove(place).name);
+        let index = index_of(&next, *id)?;
+        last = Some(next.nodes.remove(index).name);
     }
-    let stores = |node: &NodeSpec| node.weight != Weight::ZERO;
+    let has_weight = |node: &NodeSpec| node.weight != Weight::ZERO;
     match last {
-        Some(name) if !next.nodes.iter().any(stores) => Err(Refused::LastNode(name)),
+        Some(name) if !next.nodes.iter().any(has_weight) => Err(Refused::LastNode(name)),
         last => Ok(Plan {
             change: MembershipChange {
                 remove: ids.to_vec(),
@@ -116,38 +116,38 @@ fn remove(now: &Situation, ids: &[NodeId]) -> Result<Plan, Refused> {
     }
 }
 
-/// A new node for each lost one, with its name, weight and zone: it stands where that one stood, so
-/// nothing else moves.
-fn replace(now: &Situation, ids: &[NodeId]) -> Result<Plan, Refused> {
-    let mut next = now.clone();
-    let mut only = None;
+/// Plans a replacement for each lost node. It inherits the name, weight and zone, and therefore the
+/// tokens, so no other data moves.
+fn replace(current: &Situation, ids: &[NodeId]) -> Result<Plan, Refused> {
+    let mut next = current.clone();
+    let mut last_name = None;
     let mut change = MembershipChange::default();
     for id in ids {
-        let place = place_of(&next, *id)?;
-        let lost = next.nodes.remove(place);
-        only = Some(lost.name.clone());
-        let by = NodeSpec {
+        let index = index_of(&next, *id)?;
+        let lost = next.nodes.remove(index);
+        last_name = Some(lost.name.clone());
+        let replacement = NodeSpec {
             id: NodeId(next.next_id),
             ..lost
         };
         next.next_id += 1;
-        next.nodes.push(by.clone());
-        change.add.push(by);
+        next.nodes.push(replacement.clone());
+        change.add.push(replacement);
         change.lost.push(*id);
     }
     Ok(Plan {
         change,
         values: Vec::new(),
         next,
-        deed: Deed::Replace(ids.len() as u32, only.filter(|_| ids.len() == 1)),
+        deed: Deed::Replace(ids.len() as u32, last_name.filter(|_| ids.len() == 1)),
     })
 }
 
-fn reweight(now: &Situation, id: NodeId, weight: Weight) -> Result<Plan, Refused> {
-    let mut next = now.clone();
-    let place = place_of(&next, id)?;
-    let name = next.nodes[place].name.clone();
-    next.nodes[place].weight = weight;
+fn reweight(current: &Situation, id: NodeId, weight: Weight) -> Result<Plan, Refused> {
+    let mut next = current.clone();
+    let index = index_of(&next, id)?;
+    let name = next.nodes[index].name.clone();
+    next.nodes[index].weight = weight;
     if next.check() == Err(SituationError::NoStorage) {
         return Err(Refused::LastNode(name));
     }
@@ -163,11 +163,11 @@ fn reweight(now: &Situation, id: NodeId, weight: Weight) -> Result<Plan, Refused
     })
 }
 
-fn rezone(now: &Situation, id: NodeId, zone: &Zone) -> Result<Plan, Refused> {
-    let mut next = now.clone();
-    let place = place_of(&next, id)?;
-    next.nodes[place].zone = zone.clone();
-    let deed = Deed::Rezone(next.nodes[place].name.clone());
+fn rezone(current: &Situation, id: NodeId, zone: &Zone) -> Result<Plan, Refused> {
+    let mut next = current.clone();
+    let index = index_of(&next, id)?;
+    next.nodes[index].zone = zone.clone();
+    let action = Deed::Rezone(next.nodes[index].name.clone());
     let rezone = vec![(id, zone.clone())];
     Ok(Plan {
         change: MembershipChange {
@@ -176,35 +176,36 @@ fn rezone(now: &Situation, id: NodeId, zone: &Zone) -> Result<Plan, Refused> {
         },
         values: Vec::new(),
         next,
-        deed,
+        deed: action,
     })
 }
 
-/// Nodes that are not among the next ones, nor have their part taken under their name.
+/// Returns the nodes that are neither in `next` nor replaced by a node of the same name.
 pub(super) fn gone(nodes: &[NodeSpec], next: &[NodeSpec]) -> Vec<NodeSpec> {
-    let stands = |node: &NodeSpec, stays: &NodeSpec| stays.id == node.id || stays.name == node.name;
-    let left = |node: &&NodeSpec| !next.iter().any(|stays| stands(node, stays));
-    nodes.iter().filter(left).cloned().collect()
+    let is_same =
+        |node: &NodeSpec, other: &NodeSpec| other.id == node.id || other.name == node.name;
+    let has_left = |node: &&NodeSpec| !next.iter().any(|other| is_same(node, other));
+    nodes.iter().filter(has_left).cloned().collect()
 }
 
-fn place_of(situation: &Situation, id: NodeId) -> Result<usize, Refused> {
-    let place = situation.nodes.iter().position(|node| node.id == id);
-    place.ok_or(Refused::Ring(RingError::UnknownNode(id)))
+fn index_of(spec: &Situation, id: NodeId) -> Result<usize, Refused> {
+    let index = spec.nodes.iter().position(|node| node.id == id);
+    index.ok_or(Refused::Ring(RingError::UnknownNode(id)))
 }
 
-/// `node-K` for the smallest K, from the next id on, that nobody is named.
-fn free_name(situation: &Situation) -> NodeName {
-    let taken: SortedSet<&NodeName> = situation.nodes.iter().map(|node| &node.name).collect();
-    (situation.next_id..)
+/// Returns the first unused name `node-K`, counting up from the next node id.
+fn free_name(spec: &Situation) -> NodeName {
+    let taken: SortedSet<&NodeName> = spec.nodes.iter().map(|node| &node.name).collect();
+    (spec.next_id..)
         .map(numbered_name)
         .find(|name| !taken.contains(name))
-        .expect("there are more numbers than nodes")
+        .expect("finitely many names are taken")
 }
 
-/// The zone with the fewest nodes, the first by name of equal ones.
-fn emptiest_zone(situation: &Situation) -> Zone {
+/// Returns the zone with the fewest nodes, breaking ties by name.
+fn emptiest_zone(spec: &Situation) -> Zone {
     let mut nodes = SortedMap::<&Zone, u32>::new();
-    for node in &situation.nodes {
+    for node in &spec.nodes {
         *nodes.entry(&node.zone).or_default() += 1;
     }
     let emptiest = nodes.into_iter().min_by_key(|(_, nodes)| *nodes);

@@ -1,5 +1,5 @@
-//! What `hash mod n` would have moved, counted key by key, some keys at a time: it is for showing
-//! only, and nobody waits for it.
+//! Counts the keys that `hash mod n` placement would have moved. The figure is only for comparison,
+//! so it is computed incrementally and never delays a change.
 
 use ringlab::keyspace::{Load, moved_by_modulo};
 use ringlab::ring::Ring;
@@ -7,10 +7,10 @@ use ringlab::ring::hash::Token;
 
 use super::contents::Contents;
 
-/// Keys counted in one call: a few milliseconds in a browser.
+/// Rows counted per call, which take a few milliseconds in a browser.
 pub(super) const ROWS_PER_CALL: u32 = 250_000;
 
-/// A count under way.
+/// The state of an incremental count.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Modulo {
     before: u32,
@@ -20,7 +20,7 @@ pub(super) struct Modulo {
 }
 
 impl Modulo {
-    /// The count for a change from one ring to another.
+    /// Starts a count for the change from `before` to `after`.
     pub(super) fn between(before: &Ring, after: &Ring) -> Self {
         let nodes = |ring: &Ring| u32::try_from(ring.storage_nodes()).unwrap_or(u32::MAX);
         Self {
@@ -31,8 +31,10 @@ impl Modulo {
         }
     }
 
-    /// Counts on for at most `rows` keys; gives the sum once all are counted, those that were written
-    /// with them. O(rows, and in the end written keys).
+    /// Counts up to `rows` more rows. After the last row, returns the total including client
+    /// writes.
+    ///
+    /// Takes O(rows), plus O(written keys) on the final call.
     pub(super) fn count(&mut self, contents: &Contents, rows: u32) -> Option<Load> {
         let keyspace = contents.keyspace();
         let end = self.next_row.saturating_add(rows).min(keyspace.len());
@@ -42,9 +44,9 @@ impl Modulo {
             return None;
         }
         let mut moved = self.moved;
-        contents.each_change(&mut |token, adds, hides| {
+        contents.each_change(&mut |token, added, shadowed| {
             if self.moves(token) {
-                moved = moved + adds - hides;
+                moved = moved + added - shadowed;
             }
         });
         Some(moved)

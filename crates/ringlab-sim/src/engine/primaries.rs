@@ -1,4 +1,4 @@
-//! Who has what as primary on a ring: keys, requests, bytes, and the part of the ring.
+//! Tracks the keys, requests, bytes and ring share for which each node is the primary.
 
 use ringlab::keyspace::{Census, Load, Unevenness};
 use ringlab::ring::movement::Move;
@@ -9,25 +9,25 @@ use super::contents::Contents;
 use super::inspect::hottest_keys;
 use crate::engine::protocol::Hottest;
 
-/// The primaries of a ring.
+/// Per-node primary load on one ring.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Primaries {
-    loaded: Census,
-    /// What written keys add and hide.
+    preloaded: Census,
+    /// The load that client writes add and shadow on each node.
     written: SortedMap<NodeId, (Load, Load)>,
     widths: SortedMap<NodeId, u128>,
 }
 
 impl Primaries {
-    /// Counts afresh. O(virtual nodes x log keys + written keys).
+    /// Counts from scratch, in O(virtual nodes x log keys + written keys).
     pub(super) fn count(ring: &Ring, contents: &Contents) -> Self {
         let mut widths = SortedMap::new();
         for (range, node) in ring.ranges() {
             *widths.entry(node).or_default() += range.width();
         }
-        let loaded = Census::count(ring, contents.keyspace());
+        let preloaded = Census::count(ring, contents.keyspace());
         let mut primaries = Self {
-            loaded,
+            preloaded,
             widths,
             written: SortedMap::new(),
         };
@@ -35,10 +35,10 @@ impl Primaries {
         primaries
     }
 
-    /// The same after a membership change that led to `ring`. O(moves x log keys + written keys).
+    /// Returns the loads after `moves` produced `ring`, in O(moves x log keys + written keys).
     pub(super) fn after(&self, moves: &[Move], ring: &Ring, contents: &Contents) -> Self {
         let mut primaries = self.clone();
-        primaries.loaded.follow(moves, contents.keyspace());
+        primaries.preloaded.follow(moves, contents.keyspace());
         for moved in moves {
             let width = moved.range.width();
             if let Some(left) = primaries.widths.get_mut(&moved.from) {
@@ -50,46 +50,47 @@ impl Primaries {
         primaries
     }
 
-    /// Counts the written keys again. O(written keys).
+    /// Recounts the client writes, in O(written keys).
     pub(super) fn count_written(&mut self, ring: &Ring, contents: &Contents) {
         self.written.clear();
-        contents.each_change(&mut |token, adds, hides| {
+        contents.each_change(&mut |token, added, shadowed| {
             if let Some(primary) = ring.primary(token) {
-                let (added, hidden) = self.written.entry(primary).or_default();
-                *added += adds;
-                *hidden += hides;
+                let (total_added, total_shadowed) = self.written.entry(primary).or_default();
+                *total_added += added;
+                *total_shadowed += shadowed;
             }
         });
     }
 
-    /// The load of a node.
+    /// Returns the node's primary load.
     pub(super) fn load_of(&self, node: NodeId) -> Load {
-        let (adds, hides) = self.written.get(&node).copied().unwrap_or_default();
-        self.loaded.load_of(node) + adds - hides
+        let (added, shadowed) = self.written.get(&node).copied().unwrap_or_default();
+        self.preloaded.load_of(node) + added - shadowed
     }
 
-    /// The load of a node that was on the ring; `None` for one that was not.
+    /// Returns the node's primary load, or `None` if it never owned a range.
     pub(super) fn known(&self, node: NodeId) -> Option<Load> {
         self.widths.contains_key(&node).then(|| self.load_of(node))
     }
 
-    /// The part of the ring that a node owns, 0 to 1.
+    /// Returns the fraction of the ring that `node` owns.
     pub(super) fn share_of(&self, node: NodeId) -> f64 {
         let width = self.widths.get(&node).copied().unwrap_or_default();
         TokenRange::share_of(width)
     }
 
-    /// How unevenly keys lie.
+    /// Returns the imbalance of key counts.
     pub(super) fn keys(&self, ring: &Ring) -> Unevenness {
-        self.unevenness(ring, |load| load.keys)
+        self.imbalance(ring, |load| load.keys)
     }
 
-    /// How unevenly requests lie.
+    /// Returns the imbalance of request counts.
     pub(super) fn requests(&self, ring: &Ring) -> Unevenness {
-        self.unevenness(ring, |load| load.requests)
+        self.imbalance(ring, |load| load.requests)
     }
 
-    /// The node with most requests, the smallest id of equal ones; none where there are no requests.
+    /// Returns the node with the most requests (lowest id on a tie), or `None` if there are no
+    /// requests.
     pub(super) fn hottest(&self, ring: &Ring, contents: &Contents) -> Option<Hottest> {
         let by_requests = |node: &NodeId| (self.load_of(*node).requests, std::cmp::Reverse(*node));
         let node = ring.nodes().map(|node| node.id).max_by_key(by_requests);
@@ -101,7 +102,7 @@ impl Primaries {
         })
     }
 
-    fn unevenness(&self, ring: &Ring, amount: impl Fn(Load) -> u64) -> Unevenness {
+    fn imbalance(&self, ring: &Ring, amount: impl Fn(Load) -> u64) -> Unevenness {
         Unevenness::of(
             ring.nodes()
                 .map(|node| (amount(self.load_of(node.id)), node.weight)),

@@ -1,4 +1,4 @@
-//! How far the membership change under way is, from what its leader and sources let be seen.
+//! Tracks a layout change's progress from the events of its leader and transfer sources.
 
 use std::time::Duration;
 
@@ -12,17 +12,17 @@ use super::COORDINATOR;
 use crate::engine::protocol::{Phase, TransferProgress};
 use crate::world::cluster::Seen;
 
-/// What a phase takes when nothing is copied: a round trip and a sync, with room.
-const PHASE: Duration = Duration::from_millis(2);
-/// Keys that a cluster copies in a round trip, as a first guess.
+/// Estimated duration of a phase that copies no data: a round trip and a sync, plus a margin.
+const PHASE_ESTIMATE: Duration = Duration::from_millis(2);
+/// Initial estimate of the keys copied per round trip.
 const KEYS_PER_ROUND_TRIP: u64 = 2_048;
 
-/// When nothing came of a change for so long, someone does not answer: many round trips.
-const STALLED: Duration = Duration::from_millis(100);
-/// Longer than its leader ever waits before it asks again.
-const STALLED_FOR_GOOD: Duration = Duration::from_secs(600);
+/// Time without progress, many round trips, after which a change is reported as stalled.
+const STALL_THRESHOLD: Duration = Duration::from_millis(100);
+/// Time without progress after which settling gives up. Exceeds the leader's longest retry delay.
+const STALL_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// A change under way.
+/// The progress of one layout change.
 #[derive(Clone, Debug)]
 pub(super) struct Progress {
     version: u64,
@@ -30,15 +30,15 @@ pub(super) struct Progress {
     copying_since: Instant,
     copied: Load,
     planned: Load,
-    /// When something came of it last.
-    went_on: Instant,
-    /// Whom its leader and sources asked in vain.
+    /// Time of the most recent progress.
+    last_progress: Instant,
+    /// Nodes that have not responded to the leader or a transfer source.
     waits_for: SortedSet<NodeId>,
     is_refused: bool,
 }
 
 impl Progress {
-    /// A change that was just handed to its leader.
+    /// Starts tracking a change that was just submitted to its leader.
     pub(super) fn begin(now: Instant) -> Self {
         Self {
             version: 0,
@@ -46,57 +46,58 @@ impl Progress {
             copying_since: now,
             copied: Load::default(),
             planned: Load::default(),
-            went_on: now,
+            last_progress: now,
             waits_for: SortedSet::new(),
             is_refused: false,
         }
     }
 
-    /// Whether it is that of the change to this version: another one's end may be told late.
+    /// Returns whether this change leads to `version`. An earlier change may report its end late.
     pub(super) const fn is_of(&self, version: u64) -> bool {
         self.version == version
     }
 
-    /// Whether whom it was handed to never began it.
+    /// Returns whether the coordinator refused to start the change.
     pub(super) const fn is_refused(&self) -> bool {
         self.is_refused
     }
 
-    /// Whether nothing has come of it since then for so long that nothing will until a fault ends.
+    /// Returns whether the change has been idle for so long after `began` that it cannot continue
+    /// until a fault is healed.
     pub(super) fn has_stalled_since(&self, began: Instant, now: Instant) -> bool {
-        now.since(self.went_on.max(began)) > STALLED_FOR_GOOD
+        now.since(self.last_progress.max(began)) > STALL_TIMEOUT
     }
 
-    /// Whether a node was asked in vain.
+    /// Returns whether the change is blocked on `node`.
     pub(super) fn waits_for(&self, node: NodeId) -> bool {
         self.waits_for.contains(&node)
     }
 
-    /// Takes an event in.
-    pub(super) fn follow(&mut self, seen: &Seen) {
-        match &seen.event {
+    /// Updates the progress from an event.
+    pub(super) fn follow(&mut self, observed: &Seen) {
+        match &observed.event {
             Event::ChangeBegan { .. }
             | Event::PhaseBegan { .. }
             | Event::StepTaken { .. }
             | Event::BatchConfirmed { .. } => {
-                self.went_on = seen.at;
+                self.last_progress = observed.at;
                 self.waits_for.clear();
             }
             _ => {}
         }
-        match &seen.event {
+        match &observed.event {
             Event::ChangeBegan { version, planned } => {
                 (self.version, self.planned) = (*version, *planned);
                 self.is_refused = false;
             }
-            Event::ChangeRefused { .. } if seen.node == COORDINATOR => {
-                // One that has begun goes on without who refuses to take part.
+            Event::ChangeRefused { .. } if observed.node == COORDINATOR => {
+                // A refusal does not stop a change that has already started.
                 self.is_refused = self.version == 0;
             }
             Event::PhaseBegan { phase, .. } => {
                 self.phase = *phase;
                 if self.phase == Phase::Transfer {
-                    self.copying_since = seen.at;
+                    self.copying_since = observed.at;
                 }
             }
             Event::BatchConfirmed { load, .. } => self.copied += *load,
@@ -105,16 +106,16 @@ impl Progress {
         }
     }
 
-    /// What the page shows.
+    /// Returns the progress to report in a snapshot.
     pub(super) fn show(&self, now: Instant) -> TransferProgress {
         TransferProgress {
             version: self.version,
             phase: self.phase,
-            // A source or target that began again sends and stores once more what was counted.
-            copied: least(self.copied, self.planned),
+            // A restarted source or target repeats batches that were already counted.
+            copied: min_load(self.copied, self.planned),
             planned: self.planned,
             remaining: self.remaining(now),
-            is_stalled: now.since(self.went_on) > STALLED,
+            is_stalled: now.since(self.last_progress) > STALL_THRESHOLD,
             waits_for: self.waits_for.iter().copied().collect(),
         }
     }
@@ -122,7 +123,7 @@ impl Progress {
     fn remaining(&self, now: Instant) -> Duration {
         let left = self.planned.keys.saturating_sub(self.copied.keys);
         let copying = if self.copied.keys == 0 {
-            PHASE * u32::try_from(left.div_ceil(KEYS_PER_ROUND_TRIP)).unwrap_or(u32::MAX)
+            PHASE_ESTIMATE * u32::try_from(left.div_ceil(KEYS_PER_ROUND_TRIP)).unwrap_or(u32::MAX)
         } else {
             let spent = now.since(self.copying_since).as_micros();
             let rest = spent.saturating_mul(u128::from(left)) / u128::from(self.copied.keys);
@@ -134,14 +135,14 @@ impl Progress {
             Phase::Commit => 2,
             Phase::Retire => 1,
         };
-        copying.saturating_add(PHASE * phases)
+        copying.saturating_add(PHASE_ESTIMATE * phases)
     }
 }
 
-fn least(one: Load, other: Load) -> Load {
+fn min_load(a: Load, b: Load) -> Load {
     Load {
-        keys: one.keys.min(other.keys),
-        requests: one.requests.min(other.requests),
-        bytes: one.bytes.min(other.bytes),
+        keys: a.keys.min(b.keys),
+        requests: a.requests.min(b.requests),
+        bytes: a.bytes.min(b.bytes),
     }
 }

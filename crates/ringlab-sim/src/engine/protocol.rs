@@ -1,6 +1,6 @@
-//! What a page, a package or a server exchanges with an engine: commands in, snapshots out.
+//! The commands an engine accepts and the snapshots it returns.
 //!
-//! It knows no browser and no engine; each type here is a boundary type, so it serialises.
+//! All types are serializable, so the engine can run in a worker or another process.
 
 mod change;
 mod command;

@@ -1,4 +1,4 @@
-//! From a situation to a ring and a cluster that is settled in it.
+//! Builds a ring and a settled cluster from a spec.
 
 use ringlab::ring::{NodeSpec, Ring, RingError, Weight, Zone};
 use ringlab::store::model::pair::{Key, Value};
@@ -11,48 +11,49 @@ use crate::engine::protocol::Situation;
 use crate::engine::spec::Write;
 use crate::world::cluster::{Cluster, Origin, WorldOptions};
 
-/// The ring of a situation, with the coordinator on it.
-pub(super) fn ring_of(situation: &Situation) -> Result<Ring, RingError> {
+/// Builds the spec's ring and adds the coordinator.
+pub(super) fn ring_of(spec: &Situation) -> Result<Ring, RingError> {
     let coordinator = NodeSpec {
         id: COORDINATOR,
         name: COORDINATOR_NAME.parse()?,
         weight: Weight::ZERO,
         zone: Zone::default(),
     };
-    let nodes = situation.nodes.iter().cloned();
-    Ring::with_nodes(situation.settings.virtual_nodes, nodes.chain([coordinator]))
+    let nodes = spec.nodes.iter().cloned();
+    Ring::with_nodes(spec.settings.virtual_nodes, nodes.chain([coordinator]))
 }
 
-/// A cluster that holds the loaded population and what was written over it.
+/// Builds a cluster that holds the dataset and the spec's writes. The spec must be valid.
 pub(super) fn cluster_of(
-    situation: &Situation,
+    spec: &Situation,
     ring: &Ring,
     contents: &Contents,
     now: Instant,
 ) -> Cluster {
-    let settings = situation.settings.store();
+    let settings = spec.settings.store();
     let origin = Origin {
         ring: ring.clone(),
-        settings: settings.unwrap_or_else(|_| unreachable!("the situation was checked")),
+        settings: settings.unwrap_or_else(|_| unreachable!("the spec was validated")),
         keyspace: contents.keyspace().clone(),
-        cells: situation.writes.iter().map(cell_of).collect(),
+        cells: spec.writes.iter().map(to_record).collect(),
         coordinators: vec![COORDINATOR],
     };
-    Cluster::new(origin, WorldOptions::DATA_CENTRE, now, situation.seed)
+    Cluster::new(origin, WorldOptions::DATA_CENTRE, now, spec.seed)
 }
 
-/// The cell of a written key: one version over the loaded row, by the same actor.
-fn cell_of((key, value): &Write) -> (Key, Siblings) {
-    let key = Key::new(key).unwrap_or_else(|_| unreachable!("the situation was checked"));
+/// Converts a write to a record with one version, which supersedes the preloaded row and has the
+/// same actor.
+fn to_record((key, value): &Write) -> (Key, Siblings) {
+    let key = Key::new(key).unwrap_or_else(|_| unreachable!("the spec was validated"));
     let value = value.as_deref().map(Value::new).transpose();
-    let value = value.unwrap_or_else(|_| unreachable!("the situation was checked"));
-    let mut loaded = VersionVector::default();
-    loaded.include(Dot::LOADED);
+    let value = value.unwrap_or_else(|_| unreachable!("the spec was validated"));
+    let mut context = VersionVector::default();
+    context.include(Dot::LOADED);
     let dot = Dot {
         counter: Dot::LOADED.counter + 1,
         ..Dot::LOADED
     };
     let mut siblings = Siblings::default();
-    siblings.write(dot, loaded, value);
+    siblings.write(dot, context, value);
     (key, siblings)
 }

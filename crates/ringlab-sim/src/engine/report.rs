@@ -1,10 +1,9 @@
-//! What a membership change costs, beside what perfect balance would move and beside `hash mod n`.
-//! It knows rings and keys; it moves nothing.
+//! Computes the cost of a membership change and the ideal cost under perfect balance.
 
 use ringlab::keyspace::Load;
 use ringlab::ring::movement::{Movement, Transfer, exchanges};
 use ringlab::ring::{NodeId, Ring, TokenRange};
-use ringlab::sorted::{SortedMap, sort_by_key};
+use ringlab::sorted::SortedMap;
 use ringlab::store::model::quorum::Sizes;
 use ringlab::store::storage::RangeSet;
 use ringlab::time::Instant;
@@ -13,52 +12,61 @@ use super::contents::Contents;
 use super::primaries::Primaries;
 use crate::engine::protocol::{Bereft, ChangeReport, Deed, LINKS_MAX};
 
-/// One side of a change: a ring, and who has what on it as primary.
+/// A ring and its primary loads, before or after a change.
 #[derive(Clone, Copy)]
 pub(super) struct Side<'a> {
     pub(super) ring: &'a Ring,
     pub(super) primaries: &'a Primaries,
 }
 
-/// What moves when one ring with its N, R and W becomes another.
+/// A ring with its N, R and W.
+#[derive(Clone, Copy)]
+pub(super) struct ReplicatedRing<'a> {
+    pub(super) ring: &'a Ring,
+    pub(super) quorum: Sizes,
+}
+
+/// The ranges that move when the ring or the quorum config changes.
 pub(super) struct Moved {
     pub(super) movement: Movement,
-    /// All that is sent for it: what new owners lack; or, where reads would miss what was acknowledged before,
-    /// all that any owner had, to all that own it then.
+    /// The required transfers. Normally these fill new owners. If the new read quorum could miss
+    /// earlier writes, every old owner sends to every new owner.
     copies: Vec<Transfer>,
-    /// Owners of each range in the end.
+    /// Number of owners per range after the change.
     owners: u32,
 }
 
 impl Moved {
-    /// O(points x replicas).
-    pub(super) fn between(
-        before: (&Ring, Sizes),
-        after: (&Ring, Sizes),
-        lives: impl Fn(NodeId) -> bool,
+    /// Compares two rings in O(points x replicas), using only live nodes as sources.
+    pub(super) fn between<'a>(
+        before: ReplicatedRing<'a>,
+        after: ReplicatedRing<'a>,
+        is_alive: impl Fn(NodeId) -> bool,
     ) -> Self {
-        let lists = |(ring, sizes): (_, Sizes)| (ring, sizes.replication);
-        let in_force = |(ring, sizes): (&Ring, Sizes)| sizes.among(ring.storage_nodes());
-        let movement = Movement::between(lists(before), lists(after), &lives);
-        let mut copies = if in_force(after).meet_writes_of(&in_force(before)) {
+        let placement = |side: ReplicatedRing<'a>| (side.ring, side.quorum.replication);
+        let effective = |side: ReplicatedRing<'a>| side.quorum.among(side.ring.storage_nodes());
+        let movement = Movement::between(placement(before), placement(after), &is_alive);
+        let mut copies = if effective(after).meet_writes_of(&effective(before)) {
             movement.copies().to_vec()
         } else {
-            exchanges(lists(before), lists(after))
+            exchanges(placement(before), placement(after))
         };
-        copies.retain(|copy| lives(copy.from));
+        copies.retain(|copy| is_alive(copy.from));
         Self {
             movement,
             copies,
-            owners: in_force(after).replication.n,
+            owners: effective(after).replication.n,
         }
     }
 }
 
-/// Measures the way from one side to the other, of which `moved` tells the ranges. O(changed ranges x log
-/// keys). What `hash mod n` would have moved is counted [later](super::modulo).
+/// Builds the report for a change, in O(changed ranges x log keys). The `hash mod n` figure is
+/// filled in [later](super::modulo).
 pub(super) fn report(
-    (deed, began): (Deed, Instant),
-    (before, after): (Side<'_>, Side<'_>),
+    action: Deed,
+    began: Instant,
+    before: Side<'_>,
+    after: Side<'_>,
     moved: &Moved,
     contents: &Contents,
 ) -> ChangeReport {
@@ -73,11 +81,11 @@ pub(super) fn report(
     let lost = sum(movement.lost());
     let gained = movement.gains().iter();
     let gained: Load = gained.map(|gained| contents.load(gained.range)).sum();
-    // What is lost all its new owners gain, and nobody can send it.
+    // Every new owner gains the lost ranges, but no source can send them.
     let to_copy = (0..*owners).fold(gained, |left, _| left - lost);
     ChangeReport {
-        bereft: matches!(deed, Deed::Replace(..)).then(Bereft::default),
-        deed,
+        bereft: matches!(action, Deed::Replace(..)).then(Bereft::default),
+        deed: action,
         began,
         ended: None,
         total: contents.total(),
@@ -88,7 +96,7 @@ pub(super) fn report(
             .sum(),
         rerouted: sum(movement.rerouted()),
         to_copy,
-        sent_again: without(received(copies, contents), to_copy),
+        sent_again: saturating_sub(received(copies, contents), to_copy),
         sent: sent.iter().map(|(_, load)| *load).sum(),
         lost,
         share_moved: TokenRange::share_of(movement.moved_width()),
@@ -108,7 +116,8 @@ pub(super) fn report(
     }
 }
 
-/// Each key counted once for every node that a copy of it is sent to, however many send it.
+/// Sums the transferred load, counting each key once per target regardless of the number of
+/// sources.
 fn received(copies: &[Transfer], contents: &Contents) -> Load {
     let mut received = SortedMap::<_, Vec<_>>::new();
     for copy in copies {
@@ -124,8 +133,7 @@ fn load_of(ranges: &RangeSet, contents: &Contents) -> Load {
     ranges.ranges().map(|range| contents.load(range)).sum()
 }
 
-/// What is left of `all` without a part of it.
-fn without(all: Load, part: Load) -> Load {
+fn saturating_sub(all: Load, part: Load) -> Load {
     Load {
         keys: all.keys.saturating_sub(part.keys),
         requests: all.requests.saturating_sub(part.requests),
@@ -133,7 +141,7 @@ fn without(all: Load, part: Load) -> Load {
     }
 }
 
-/// Who sends how much to whom.
+/// Sums the transferred load for each source and target.
 fn sent(copies: &[Transfer], contents: &Contents) -> SortedMap<(NodeId, NodeId), Load> {
     let mut loads = SortedMap::<_, Load>::new();
     for copy in copies {
@@ -142,47 +150,45 @@ fn sent(copies: &[Transfer], contents: &Contents) -> SortedMap<(NodeId, NodeId),
     loads
 }
 
-/// The same, most bytes first, as many as are told.
+/// Returns the [`LINKS_MAX`] largest transfers by bytes, and the number omitted.
 fn links(sent: &SortedMap<(NodeId, NodeId), Load>) -> (Vec<(NodeId, NodeId, Load)>, u32) {
     let mut links: Vec<_> = sent
         .iter()
         .map(|(&(from, to), &load)| (from, to, load))
         .collect();
-    sort_by_key(&mut links, |&(from, to, load)| {
-        (std::cmp::Reverse(load.bytes), from, to)
-    });
+    links.sort_by_key(|&(from, to, load)| (std::cmp::Reverse(load.bytes), from, to));
     let left_out = links.len().saturating_sub(LINKS_MAX) as u32;
     links.truncate(LINKS_MAX);
     (links, left_out)
 }
 
-/// The part of everything by which fair shares grow: what would move if each node had exactly its
-/// share before and after.
+/// Returns the load that would move if every node owned exactly its fair share before and after.
 fn balance(before: &Ring, after: &Ring, total: Load) -> Load {
-    let all = |ring: &Ring| -> u128 {
+    let total_weight = |ring: &Ring| -> u128 {
         ring.nodes()
             .map(|node| u128::from(node.weight.thousandths()))
             .sum()
     };
-    let (all_before, all_after) = (all(before), all(after));
+    let (weight_before, weight_after) = (total_weight(before), total_weight(after));
     let grown: u128 = after
         .nodes()
         .map(|node| {
-            let was = before
+            let old_weight = before
                 .node(node.id)
                 .map_or(0, |node| node.weight.thousandths());
-            let fair_after = u128::from(node.weight.thousandths()) * all_before;
-            fair_after.saturating_sub(u128::from(was) * all_after)
+            let fair_after = u128::from(node.weight.thousandths()) * weight_before;
+            fair_after.saturating_sub(u128::from(old_weight) * weight_after)
         })
         .sum();
-    let part = |amount: u64| {
-        let whole = all_before * all_after;
-        // Rounded to the nearest; the weights of a ring are below 2^27, so nothing overflows.
-        u64::try_from((u128::from(amount) * grown + whole / 2) / whole.max(1)).unwrap_or(u64::MAX)
+    let scale = |amount: u64| {
+        let denominator = weight_before * weight_after;
+        // Round to nearest. A ring's total weight is below 2^27, so this cannot overflow.
+        u64::try_from((u128::from(amount) * grown + denominator / 2) / denominator.max(1))
+            .unwrap_or(u64::MAX)
     };
     Load {
-        keys: part(total.keys),
-        requests: part(total.requests),
-        bytes: part(total.bytes),
+        keys: scale(total.keys),
+        requests: scale(total.requests),
+        bytes: scale(total.bytes),
     }
 }

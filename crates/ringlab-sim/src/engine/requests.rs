@@ -1,4 +1,4 @@
-//! What end users ask of a cluster, and the clients that ask it for them.
+//! Validates user requests and submits them to the simulated clients.
 
 use ringlab::store::client::{Client, Wish};
 use ringlab::store::model::pair::{Key, Value};
@@ -9,10 +9,10 @@ use crate::engine::protocol::{Refused, Request, Trace, User};
 use crate::engine::spec::WRITES_MAX;
 
 impl Engine {
-    /// The client of an end user and the name of its cluster: for contexts that are carried elsewhere.
+    /// Returns a user's client and the cluster id, for exporting and importing causal contexts.
     pub fn client(&mut self, user: User) -> (&mut Client, ClusterId) {
         let client = self.cluster.client(user as usize);
-        // One that is made anew gives the same names to other writes.
+        // A rebuilt cluster reuses dots, so it needs a new id to invalidate old contexts.
         let cluster = self.situation.seed ^ u64::from(self.worlds) << u32::BITS;
         (client, ClusterId(cluster))
     }
@@ -33,8 +33,8 @@ impl Engine {
             let value = value.as_ref().map(|value| value.bytes().into());
             (key.bytes().into(), value)
         });
-        let room = self.contents.writes_len() + self.asked.len() < WRITES_MAX;
-        if write.is_some() && !room && !self.contents.is_written(key.bytes()) {
+        let has_capacity = self.contents.writes_len() + self.asked.len() < WRITES_MAX;
+        if write.is_some() && !has_capacity && !self.contents.is_written(key.bytes()) {
             return Err(Refused::TooManyWrites);
         }
         self.requests += 1;
@@ -50,12 +50,13 @@ impl Engine {
             request: request.clone(),
         });
         self.revisions.trace += 1;
-        let wish = match (request, value) {
+        let client_request = match (request, value) {
             (Request::Put { .. }, Some(value)) => Wish::Put(key, value),
             (Request::Delete { .. }, _) => Wish::Delete(key),
             _ => Wish::Get(key),
         };
-        self.cluster.ask(user as usize, self.requests, wish);
+        self.cluster
+            .ask(user as usize, self.requests, client_request);
         Ok(())
     }
 }

@@ -1,4 +1,4 @@
-//! Settings that change while the cluster runs: how they are asked for, and what the nodes go by.
+//! Applies settings to the running cluster and tracks their propagation.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use crate::engine::protocol::{
 };
 use crate::world::cluster::{Cluster, Node};
 
-/// What the coordinator goes by, and since when.
+/// The coordinator's current settings, and when each last changed.
 #[derive(Clone, Debug, Default)]
 pub(super) struct InForce {
     layout: u64,
@@ -21,29 +21,29 @@ pub(super) struct InForce {
 }
 
 impl InForce {
-    /// What a cluster begins with.
+    /// Records the initial settings of a cluster.
     pub(super) fn at_first(cluster: &Cluster) -> Self {
-        let mut in_force = Self::default();
-        in_force.follow(cluster);
-        in_force
+        let mut tracker = Self::default();
+        tracker.follow(cluster);
+        tracker
     }
 
-    /// Sees what the coordinator goes by now. O(settings).
+    /// Refreshes the values from the coordinator, in O(settings).
     pub(super) fn follow(&mut self, cluster: &Cluster) {
         let Some(coordinator) = cluster.node(COORDINATOR) else {
             return;
         };
         let settings = coordinator.settings();
         self.epoch = coordinator.epoch().number;
-        self.layout = coordinator.layout().map_or(0, version_of_reads);
-        for (place, row) in TABLE.iter().enumerate() {
+        self.layout = coordinator.layout().map_or(0, read_version);
+        for (index, row) in TABLE.iter().enumerate() {
             let value = settings.get(row.setting);
-            match self.all.get_mut(place) {
-                Some(known) if known.value == value => {}
-                Some(known) => {
-                    let is_of_the_layout = row.setting.is_of_the_layout();
-                    known.value = value;
-                    known.since = if is_of_the_layout {
+            match self.all.get_mut(index) {
+                Some(entry) if entry.value == value => {}
+                Some(entry) => {
+                    let is_layout_setting = row.setting.is_of_the_layout();
+                    entry.value = value;
+                    entry.since = if is_layout_setting {
                         self.layout
                     } else {
                         self.epoch
@@ -60,76 +60,79 @@ impl InForce {
 }
 
 impl Engine {
-    /// Settings of the store that each node goes by when it hears of them: the coordinator decides
-    /// at once, in a membership change, too.
+    /// Changes non-layout settings. The coordinator adopts them immediately, even during a
+    /// membership change, and other nodes adopt them on receipt.
     pub(super) fn set(&mut self, values: &[(Setting, u64)]) -> Result<(), Refused> {
-        let wanted = self.situation.settings.with(values);
-        let settings = wanted.map_err(Refused::Setting)?;
+        let requested = self.situation.settings.with(values);
+        let settings = requested.map_err(Refused::Setting)?;
         if settings != self.situation.settings {
             let before = self.state();
-            self.spread(settings);
+            self.broadcast_settings(settings);
             self.undo.remember(deed(values), before);
         }
         Ok(())
     }
 
-    /// Whether these settings change the layout: now, or perhaps when those that wait have done so.
+    /// Returns whether `values` change the layout, or might once the queued changes have run.
     pub(super) fn changes_layout(&self, values: &[(Setting, u64)]) -> bool {
-        let now = &self.situation.settings;
-        let changes = now.with(values).map(|wanted| now.changes_to(&wanted));
+        let current = &self.situation.settings;
+        let changes = current
+            .with(values)
+            .map(|requested| current.changes_to(&requested));
         let changes_now = changes.is_ok_and(|changes| is_of_the_layout(&changes));
         changes_now || self.has_queue() && is_of_the_layout(values)
     }
 
-    /// What nodes go by, and how many by the newest. O(nodes log nodes).
+    /// Returns the current settings and how many nodes have them, in O(nodes log nodes).
     pub(super) fn settings_in_force(&self) -> SettingsInForce {
-        let (taken, nodes) = self.taken();
+        let (up_to_date, nodes) = self.taken();
         SettingsInForce {
             epoch: self.in_force.epoch,
-            taken,
+            taken: up_to_date,
             nodes,
             layout: self.in_force.layout,
             all: self.in_force.all.clone(),
         }
     }
 
-    /// N, R and W that reads go by, as the nodes can give them.
+    /// Returns the N, R and W used for reads, capped by the number of storage nodes.
     pub(super) fn sizes_in_force(&self) -> (u32, u32, u32) {
         let coordinator = self.cluster.node(COORDINATOR);
         let layout = coordinator.and_then(Node::layout);
         layout.map_or((0, 0, 0), |layout| {
-            let sizes = layout.placement().sizes_in_force();
-            (sizes.replication.n, sizes.r, sizes.w)
+            let quorum = layout.placement().sizes_in_force();
+            (quorum.replication.n, quorum.r, quorum.w)
         })
     }
 
-    /// How many nodes go by the newest settings, and how many there are, without the coordinator.
+    /// Returns the number of nodes on the latest epoch and the total, both excluding the
+    /// coordinator.
     pub(super) fn taken(&self) -> (u32, u32) {
         let nodes = || self.cluster.nodes().filter(|node| node.id() != COORDINATOR);
-        let taken = nodes().filter(|node| node.epoch().number >= self.in_force.epoch);
-        (taken.count() as u32, nodes().count() as u32)
+        let up_to_date = nodes().filter(|node| node.epoch().number >= self.in_force.epoch);
+        (up_to_date.count() as u32, nodes().count() as u32)
     }
 
-    /// Returns to a state that differs in nothing but such settings, while the cluster runs;
-    /// whether it does.
+    /// Restores a checkpoint without a rebuild if it differs only in non-layout settings. Returns
+    /// whether it was restored.
     pub(super) fn spread_back(&mut self, state: &State) -> bool {
         let other = Situation {
             settings: self.situation.settings.clone(),
             ..Situation::clone(&state.situation)
         };
-        let (now, then) = (&self.situation.settings, &state.situation.settings);
-        let changes = now.changes_to(then);
-        let is_same = Arc::ptr_eq(self.contents.keyspace(), &state.keyspace)
+        let (current, target) = (&self.situation.settings, &state.situation.settings);
+        let changes = current.changes_to(target);
+        let can_restore = Arc::ptr_eq(self.contents.keyspace(), &state.keyspace)
             && other == *self.situation
-            && now.virtual_nodes == then.virtual_nodes
+            && current.virtual_nodes == target.virtual_nodes
             && !is_of_the_layout(&changes);
-        if is_same {
-            self.spread(then.clone());
+        if can_restore {
+            self.broadcast_settings(target.clone());
         }
-        is_same
+        can_restore
     }
 
-    fn spread(&mut self, settings: Settings) {
+    fn broadcast_settings(&mut self, settings: Settings) {
         let changes = self.situation.settings.changes_to(&settings);
         if changes.is_empty() {
             return;
@@ -145,8 +148,8 @@ impl Engine {
     }
 }
 
-/// The version that reads go by.
-fn version_of_reads(layout: &Layout) -> u64 {
+/// Returns the layout version used for reads.
+fn read_version(layout: &Layout) -> u64 {
     let stage = layout.stage();
     if stage.step >= Step::Committed {
         stage.version
@@ -155,7 +158,7 @@ fn version_of_reads(layout: &Layout) -> u64 {
     }
 }
 
-/// Other settings as a deed.
+/// Returns the undo action for a settings change.
 pub(super) fn deed(values: &[(Setting, u64)]) -> Deed {
     match values {
         &[(setting, value)] => Deed::Set(setting, value),

@@ -1,4 +1,4 @@
-//! What an engine is, for whoever shows it: only what is newer than what they have.
+//! Builds incremental snapshots of an engine.
 
 use super::Engine;
 use super::picture::picture;
@@ -6,25 +6,26 @@ use super::{inspect, table};
 use crate::engine::protocol::{Revisions, Snapshot};
 
 impl Engine {
-    /// What it is, without the sections that the asker has seen.
+    /// Returns the current state, omitting sections whose revision matches `seen`. Drains the
+    /// pending refusals and transfer batches.
     pub fn snapshot(&mut self, seen: Revisions) -> Snapshot {
-        let now = self.revisions;
+        let current = self.revisions;
         let replication = self.situation.settings.replication();
-        let newer = |wanted: bool| wanted.then_some(());
+        let newer = |changed: bool| changed.then_some(());
         Snapshot {
             number: 0,
             now: self.cluster.now(),
             events: self.cluster.history().events(),
             history: self.cluster.history().digest(),
-            revisions: now,
-            situation: newer(now.situation != seen.situation).map(|()| self.situation.clone()),
-            nodes: newer(now.nodes != seen.nodes).map(|()| table::table(self)),
-            settings: newer(now.settings != seen.settings).map(|()| self.settings_in_force()),
-            ring: newer(now.ring != seen.ring)
+            revisions: current,
+            situation: newer(current.situation != seen.situation).map(|()| self.situation.clone()),
+            nodes: newer(current.nodes != seen.nodes).map(|()| table::table(self)),
+            settings: newer(current.settings != seen.settings).map(|()| self.settings_in_force()),
+            ring: newer(current.ring != seen.ring)
                 .map(|()| picture(&self.ring, &self.bins, self.contents.keyspace())),
-            change: newer(now.change != seen.change).and_then(|()| self.change.clone()),
-            trace: newer(now.trace != seen.trace).and_then(|()| self.trace.clone()),
-            inspection: newer(now.inspection != seen.inspection)
+            change: newer(current.change != seen.change).and_then(|()| self.change.clone()),
+            trace: newer(current.trace != seen.trace).and_then(|()| self.trace.clone()),
+            inspection: newer(current.inspection != seen.inspection)
                 .map(|()| inspect::inspect(&self.inspect, &self.ring, replication, &self.contents)),
             transfer: self
                 .progress

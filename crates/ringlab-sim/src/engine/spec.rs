@@ -1,6 +1,5 @@
-//! A situation: everything a run starts from, small enough for a link. It knows no engine.
+//! The cluster spec: a description of a run's initial state, compact enough to share as a link.
 
-use std::fmt;
 use std::sync::Arc;
 
 use ringlab::keyspace::KEY_BYTES_MAX;
@@ -18,42 +17,44 @@ mod tests;
 pub use fragment::{FRAGMENT_BYTES_MAX, FragmentError};
 pub use settings::Settings;
 
-/// Most nodes in one situation.
+/// Maximum number of nodes in a spec.
 pub const NODES_MAX: usize = 1_000;
 /// Largest number of virtual nodes for a node of weight 1.
 pub const VIRTUAL_NODES_MAX: u32 = 1_024;
-/// What an error calls them.
+/// The name of the virtual node setting in [`SituationError::OutOfBounds`].
 pub const VIRTUAL_NODES: &str = "virtual nodes";
-/// The same of those that one node has.
+/// The name of one node's virtual node count in [`SituationError::OutOfBounds`].
 pub const NODE_POINTS: &str = "virtual nodes of one node";
-/// Most virtual nodes of all nodes together.
+/// Maximum total number of virtual nodes.
 pub const POINTS_MAX: u64 = 1 << 20;
-/// Most keys in one population.
+/// Maximum number of keys in a dataset.
 pub const KEYS_MAX: u32 = 5_000_000;
-/// Largest exponent of a Zipf population, in thousandths.
+/// Maximum Zipf exponent, in thousandths.
 pub const EXPONENT_MAX: u32 = 3_000;
-/// Most writes over the loaded keys that a situation remembers.
+/// Maximum number of written keys in a spec.
 pub const WRITES_MAX: usize = 10_000;
 
-/// The whole of it. Own keys are not in it: only that they were own.
+/// The initial state of a simulated cluster.
+///
+/// A user-supplied dataset is referenced by label only; its keys are not included.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Situation {
-    /// Feeds every random choice of the run.
+    /// The seed for all randomness in the run.
     pub seed: u64,
-    /// In force.
+    /// The ring and store settings.
     pub settings: Settings,
     /// Where the keys come from.
     pub keys: KeySource,
-    /// By id.
+    /// The nodes, in id order.
     pub nodes: Vec<NodeSpec>,
     /// The id of the next node to join: ids are never reused.
     pub next_id: u32,
-    /// What clients wrote over the loaded keys, one entry a key; `None` is a delete.
+    /// Client writes on top of the dataset, one per key.
     pub writes: Vec<Write>,
 }
 
-/// A key and what was last written to it; `None` is a delete. Shared, for undo keeps many situations with
-/// the same writes.
+/// A key and its last written value, or `None` for a delete. Reference-counted because the undo
+/// history holds many specs with the same writes.
 pub type Write = (Arc<[u8]>, Option<Arc<[u8]>>);
 
 /// Where the keys come from.
@@ -61,9 +62,9 @@ pub type Write = (Arc<[u8]>, Option<Arc<[u8]>>);
 pub enum KeySource {
     /// 50,000 npm packages with their monthly downloads.
     Sample,
-    /// Made from a seed.
+    /// Generated from a seed.
     Generated(Population),
-    /// A person's own file; only its label and count are known to others.
+    /// A user-supplied file. Only its label and key count are shared.
     Own {
         /// The file's name.
         label: String,
@@ -72,28 +73,28 @@ pub enum KeySource {
     },
 }
 
-/// A made population.
+/// Parameters of a generated dataset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Population {
-    /// How requests lie on the keys.
+    /// The distribution of requests over keys.
     pub shape: Shape,
     /// How many keys, 1 to 5,000,000.
     pub keys: u32,
-    /// Feeds the random names.
+    /// The seed for random key names.
     pub seed: u64,
 }
 
-/// How requests lie on the keys.
+/// The key names and request distribution of a generated dataset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Shape {
-    /// Random names, the same requests each.
+    /// Random names with equal request counts.
     Uniform,
     /// Random names; the k-th key has requests in proportion to 1 / k^s, s in thousandths.
     Zipf {
-        /// Thousandths; 1,000 is the classic law.
+        /// The exponent s in thousandths; 1,000 gives the classic Zipf law.
         exponent: u32,
     },
-    /// `key-0000001`, `key-0000002`, ..., the same requests each.
+    /// `key-0000001`, `key-0000002` and so on, with equal request counts.
     Sequential,
     /// Random names; one key has this percentage of all requests.
     HotKey {
@@ -102,35 +103,42 @@ pub enum Shape {
     },
 }
 
-/// What is wrong with a situation, and where.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The reason a cluster spec is invalid.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum SituationError {
-    /// A number is out of its bounds.
+    /// A number is out of range.
+    #[error("{name}: {asked} is out of range; expected {} to {}", .bounds.0, .bounds.1)]
     OutOfBounds {
-        /// Which.
+        /// The name of the quantity.
         name: String,
-        /// What was asked.
+        /// The requested value.
         asked: u64,
-        /// The smallest and the largest.
+        /// The inclusive minimum and maximum.
         bounds: (u64, u64),
     },
-    /// A setting of the store cannot be so.
+    /// A store setting is invalid.
+    #[error(transparent)]
     Setting(SettingError),
     /// Two nodes share a name.
+    #[error("two nodes are named {0}")]
     NameTwice(NodeName),
-    /// Two nodes share an id, or it was not given yet.
+    /// A node id is duplicated or is not below `next_id`.
+    #[error("node id {} is duplicated or unallocated", .0.0)]
     Id(NodeId),
-    /// No node has a weight above 0: nobody could hold a key.
+    /// Every node has weight 0.
+    #[error("no node has a weight above 0, so keys cannot be stored")]
     NoStorage,
-    /// A write that no client could have made, or the second one of its key.
+    /// A write has an invalid key or value, or repeats an earlier write's key.
+    #[error("write {number} has an invalid key or value, or a duplicate key")]
     Write {
-        /// Which one of the writes, from 0.
+        /// The zero-based index of the write.
         number: u64,
     },
 }
 
 impl Situation {
-    /// Eight nodes of weight 1 in three zones, the sample keys, N = 3, R = W = 2.
+    /// Returns the default spec: eight nodes of weight 1 in three zones, the sample dataset, N = 3
+    /// and R = W = 2.
     #[must_use]
     pub fn fresh(seed: u64) -> Self {
         let node = |id: u32| NodeSpec {
@@ -139,7 +147,7 @@ impl Situation {
             weight: Weight::ONE,
             zone: ["a", "b", "c"][(id as usize - 1) % 3]
                 .parse()
-                .unwrap_or_else(|_| unreachable!("a letter is a zone")),
+                .unwrap_or_else(|_| unreachable!("a letter is a valid zone name")),
         };
         Self {
             seed,
@@ -151,11 +159,11 @@ impl Situation {
         }
     }
 
-    /// Makes sure that it can be. O(nodes log nodes).
+    /// Validates the spec, in O(nodes log nodes).
     ///
     /// # Errors
     ///
-    /// [`SituationError`]: the first thing that is wrong with it.
+    /// Returns the first problem found.
     pub fn check(&self) -> Result<(), SituationError> {
         self.settings.check()?;
         self.keys.check()?;
@@ -167,7 +175,7 @@ impl Situation {
             .iter()
             .map(|node| node.weight.thousandths())
             .max();
-        // To the nearest, as the ring does.
+        // Round to nearest, as the ring does.
         let points =
             u64::from(heaviest.unwrap_or_default()) * u64::from(self.settings.virtual_nodes) + 500;
         within(NODE_POINTS, points / 1_000, 0, NODE_POINTS_MAX.into())?;
@@ -190,16 +198,16 @@ impl Situation {
         let mut keys = SortedSet::new();
         for (number, (key, value)) in (0..).zip(&self.writes) {
             let value_bytes = value.as_ref().map_or(0, |value| value.len());
-            let possible =
+            let is_valid =
                 (1..=KEY_BYTES_MAX).contains(&key.len()) && value_bytes <= VALUE_BYTES_MAX;
-            if !possible || !keys.insert(key) {
+            if !is_valid || !keys.insert(key) {
                 return Err(SituationError::Write { number });
             }
         }
         Ok(())
     }
 
-    /// About how many virtual nodes it asks for.
+    /// Estimates the total number of virtual nodes.
     fn points(&self) -> u64 {
         let thousandths: u64 = self
             .nodes
@@ -212,21 +220,21 @@ impl Situation {
     }
 }
 
-/// `node-K`.
+/// Returns the name `node-{number}`.
 #[must_use]
 pub fn numbered_name(number: u32) -> NodeName {
     format!("node-{number}")
         .parse()
-        .unwrap_or_else(|_| unreachable!("a word and a number are a name"))
+        .unwrap_or_else(|_| unreachable!("`node-K` is a valid node name"))
 }
 
 impl KeySource {
     pub(crate) fn check(&self) -> Result<(), SituationError> {
-        let Self::Generated(population) = self else {
+        let Self::Generated(dataset) = self else {
             return Ok(());
         };
-        within("keys", population.keys.into(), 1, KEYS_MAX.into())?;
-        match population.shape {
+        within("keys", dataset.keys.into(), 1, KEYS_MAX.into())?;
+        match dataset.shape {
             Shape::Zipf { exponent } => within(
                 "exponent in thousandths",
                 exponent.into(),
@@ -239,42 +247,13 @@ impl KeySource {
     }
 }
 
-fn within(name: &str, asked: u64, least: u64, most: u64) -> Result<(), SituationError> {
-    if (least..=most).contains(&asked) {
+fn within(name: &str, value: u64, min: u64, max: u64) -> Result<(), SituationError> {
+    if (min..=max).contains(&value) {
         return Ok(());
     }
     Err(SituationError::OutOfBounds {
         name: name.to_owned(),
-        asked,
-        bounds: (least, most),
+        asked: value,
+        bounds: (min, max),
     })
 }
-
-impl fmt::Display for SituationError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::OutOfBounds {
-                name,
-                asked,
-                bounds: (least, most),
-            } => {
-                write!(
-                    f,
-                    "{name}: {asked} is asked for; {least} to {most} are possible"
-                )
-            }
-            Self::Setting(error) => error.fmt(f),
-            Self::NameTwice(name) => write!(f, "two nodes are named {name}"),
-            Self::Id(id) => write!(f, "node id {} stands twice or was never given", id.0),
-            Self::Write { number } => {
-                write!(
-                    f,
-                    "write {number} is not possible, or its key was written before"
-                )
-            }
-            Self::NoStorage => write!(f, "no node has a weight above 0: nobody could hold a key"),
-        }
-    }
-}
-
-impl std::error::Error for SituationError {}

@@ -1,10 +1,10 @@
-//! What a refusal is about. It judges no command: it is asked after one was refused.
+//! Attributes a refusal to the input that caused it.
 
 use ringlab::ring::RingError;
 
 use crate::engine::protocol::{Command, Refused, Subject};
 
-/// What a command wants.
+/// Returns the default subject for a refusal of `command`.
 pub(super) fn of(command: &Command) -> Subject {
     match command {
         Command::Open(_) | Command::Inspect(_) | Command::Settle => Subject::Situation,
@@ -14,7 +14,7 @@ pub(super) fn of(command: &Command) -> Subject {
         Command::Reweight(id, _) => Subject::Weight(*id),
         Command::Rezone(id, _) => Subject::Zone(*id),
         Command::Set(values) => values.first().map_or(Subject::Situation, |(first, _)| {
-            // What was to change, even where it is another setting that forbids it.
+            // Report the setting being changed, even if another setting's value forbids it.
             Subject::Setting(*first)
         }),
         Command::VirtualNodes(_) => Subject::VirtualNodes,
@@ -24,7 +24,7 @@ pub(super) fn of(command: &Command) -> Subject {
     }
 }
 
-/// The part of it that the reason names.
+/// Narrows `subject` if `reason` identifies a specific field.
 pub(super) fn because_of(subject: Subject, reason: &Refused) -> Subject {
     match (subject, reason) {
         (Subject::NewNodes, Refused::Ring(RingError::NameTaken(_))) => Subject::NewName,

@@ -1,27 +1,26 @@
-//! The node table: every node with what it owns and what it holds.
+//! Builds the node table of a snapshot.
 
 use ringlab::keyspace::Load;
 use ringlab::ring::NodeSpec;
-use ringlab::sorted::sort_by_key;
 
 use super::Engine;
 use crate::engine::protocol::{Condition, NodeRow, NodeState, NodeTable};
 
-/// All nodes by id, those that the last change removed among them. O(nodes log nodes).
+/// Lists all nodes by id, including those removed by the last change. Takes O(nodes log nodes).
 pub(super) fn table(engine: &Engine) -> NodeTable {
-    let situation = &engine.situation;
-    let all_weights: u64 = situation
+    let spec = &engine.situation;
+    let total_weight: u64 = spec
         .nodes
         .iter()
         .map(|node| u64::from(node.weight.thousandths()))
         .sum();
-    let staying = situation
+    let staying = spec
         .nodes
         .iter()
-        .map(|node| row(engine, node, all_weights));
+        .map(|node| row(engine, node, total_weight));
     let departed = engine.departed.iter().map(|node| row(engine, node, 0));
     let mut rows: Vec<_> = staying.chain(departed).collect();
-    sort_by_key(&mut rows, |row| row.id);
+    rows.sort_by_key(|row| row.id);
     NodeTable {
         rows,
         total: engine.contents.total(),
@@ -31,13 +30,13 @@ pub(super) fn table(engine: &Engine) -> NodeTable {
     }
 }
 
-/// A node's row; `all_weights` is 0 for one that leaves.
-fn row(engine: &Engine, node: &NodeSpec, all_weights: u64) -> NodeRow {
+/// Builds one row. Pass a `total_weight` of 0 for a departing node.
+fn row(engine: &Engine, node: &NodeSpec, total_weight: u64) -> NodeRow {
     let in_cluster = engine.cluster.node(node.id);
     let condition = engine.condition(node.id);
-    // A node that stopped is seen as it was; what was on a disk that was wiped is gone.
+    // A stopped node reports its last state, unless its disk was wiped.
     let on_disk = in_cluster.filter(|_| condition != Condition::Wiped);
-    let fair = match all_weights {
+    let fair = match total_weight {
         0 => 0.0,
         all => f64::from(node.weight.thousandths()) / all as f64,
     };

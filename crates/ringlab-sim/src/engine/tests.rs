@@ -1,4 +1,4 @@
-//! Stories of an engine, as a page would tell them: commands in, snapshots out.
+//! Engine tests driven through commands and snapshots, and their shared helpers.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -23,10 +23,10 @@ mod settings;
 mod undo;
 
 const KEYS: u32 = 2_000;
-/// What a write is answered when nobody wrote beside it.
+/// The answer to a write without siblings.
 const STORED: Answer = Answer::Stored { beside: 0 };
 
-/// `key-0`, `key-1`, ... of which the k-th has k requests.
+/// Builds keys `key-0`, `key-1` and so on, where key k has k requests.
 fn keyspace(keys: u32) -> Arc<Keyspace> {
     let mut builder = KeyspaceBuilder::new(keys.into());
     for number in 0..keys {
@@ -37,7 +37,7 @@ fn keyspace(keys: u32) -> Arc<Keyspace> {
     Arc::new(builder.finish())
 }
 
-fn own(keys: u32) -> KeySource {
+fn own_keys(keys: u32) -> KeySource {
     KeySource::Own {
         label: "numbered".into(),
         keys: keys.into(),
@@ -45,26 +45,26 @@ fn own(keys: u32) -> KeySource {
 }
 
 fn engine() -> Engine {
-    engine_of(
+    engine_with(
         Situation {
-            keys: own(KEYS),
+            keys: own_keys(KEYS),
             ..Situation::fresh(7)
         },
         KEYS,
     )
 }
 
-fn engine_of(situation: Situation, keys: u32) -> Engine {
-    Engine::new(situation, keyspace(keys)).unwrap()
+fn engine_with(spec: Situation, keys: u32) -> Engine {
+    Engine::new(spec, keyspace(keys)).unwrap()
 }
 
-/// Everything there is to see.
-fn whole(engine: &mut Engine) -> Snapshot {
+/// Takes a snapshot with all sections.
+fn full_snapshot(engine: &mut Engine) -> Snapshot {
     engine.snapshot(Revisions::default())
 }
 
 fn table(engine: &mut Engine) -> NodeTable {
-    whole(engine).nodes.unwrap()
+    full_snapshot(engine).nodes.unwrap()
 }
 
 fn put(key: &str, value: &str) -> Command {
@@ -93,18 +93,18 @@ fn add(count: usize) -> Command {
     Command::Add(vec![NewNode::default(); count])
 }
 
-/// Does these commands one after the other, each to its end; none may be refused.
+/// Runs each command to completion and asserts that none is rejected.
 fn run(engine: &mut Engine, commands: impl IntoIterator<Item = Command>) {
     for command in commands {
         engine.handle(command);
         engine.handle(Command::Settle);
-        assert_eq!(whole(engine).refusals, []);
+        assert_eq!(full_snapshot(engine).refusals, []);
     }
 }
 
 fn answer_to(engine: &mut Engine, command: Command) -> Answer {
     run(engine, [command]);
-    whole(engine).trace.unwrap().answer.unwrap()
+    full_snapshot(engine).trace.unwrap().answer.unwrap()
 }
 
 fn values(values: &[&str]) -> Answer {
@@ -116,10 +116,10 @@ fn values(values: &[&str]) -> Answer {
     )
 }
 
-/// What each node must hold when nothing is under way, counted key by key.
-fn owed(engine: &Engine) -> SortedMap<NodeId, u64> {
+/// Counts by brute force the keys that each node should hold in a settled cluster.
+fn expected_counts(engine: &Engine) -> SortedMap<NodeId, u64> {
     let replication = engine.situation.settings.replication();
-    let mut owed = SortedMap::new();
+    let mut expected_counts = SortedMap::new();
     let keyspace = engine.contents.keyspace();
     let loaded = (0..keyspace.len()).map(|row| keyspace.key(row).to_vec());
     let written = engine.situation.writes.clone();
@@ -132,24 +132,24 @@ fn owed(engine: &Engine) -> SortedMap<NodeId, u64> {
     let new = new.filter(|key| keyspace.find(key).is_none());
     for key in loaded.chain(new).filter(|key| !deleted(key)) {
         for &node in &*engine.ring.preference_list(token(&key), replication) {
-            *owed.entry(node).or_default() += 1;
+            *expected_counts.entry(node).or_default() += 1;
         }
     }
-    owed
+    expected_counts
 }
 
-/// Each node holds exactly what it owns.
-fn check_held(engine: &mut Engine) {
+/// Asserts that each node holds as many keys as it owns.
+fn assert_holds_owned_keys(engine: &mut Engine) {
     assert!(engine.is_settled());
-    let owed = owed(engine);
+    let expected_counts = expected_counts(engine);
     for row in table(engine).rows {
-        let expected = owed.get(&row.id).copied().unwrap_or_default();
+        let expected = expected_counts.get(&row.id).copied().unwrap_or_default();
         assert_eq!(row.held.keys, expected, "{} holds what it owns", row.name);
     }
 }
 
 #[test]
-fn a_fresh_engine_shows_everything_once() {
+fn snapshot_omits_unchanged_sections() {
     let mut engine = engine();
     let first = Ask {
         number: 1,
@@ -192,13 +192,13 @@ fn a_fresh_engine_shows_everything_once() {
     assert!(second.nodes.is_none() && second.ring.is_none() && second.situation.is_none());
 }
 
-/// A run that uses every command.
+/// Runs a mix of membership, settings and client commands.
 fn busy_run(seed: u64) -> Snapshot {
-    let situation = Situation {
-        keys: own(KEYS),
+    let spec = Situation {
+        keys: own_keys(KEYS),
         ..Situation::fresh(seed)
     };
-    let mut engine = engine_of(situation, KEYS);
+    let mut engine = engine_with(spec, KEYS);
     let millisecond = Duration::from_millis(1);
     let commands = [
         add(1),
@@ -219,83 +219,86 @@ fn busy_run(seed: u64) -> Snapshot {
         Command::Settle,
     ];
     for (number, command) in (1..).zip(commands) {
-        let ask = Ask {
+        let poll = Ask {
             number,
             commands: vec![command],
             advance: millisecond,
             ..Ask::default()
         };
-        assert_eq!(engine.answer(ask, || true).refusals, []);
+        assert_eq!(engine.answer(poll, || true).refusals, []);
     }
-    whole(&mut engine)
+    full_snapshot(&mut engine)
 }
 
 #[test]
-fn the_same_seed_and_commands_give_the_same_history_here_and_everywhere() {
+fn history_is_deterministic() {
     let (once, again, other) = (busy_run(1), busy_run(1), busy_run(2));
     assert_eq!((once.events, once.history), (again.events, again.history));
     assert_ne!(once.history, other.history);
-    // Fixed on every platform; a change of the protocol changes it, and says so here.
+    // The digest is the same on every platform and changes only with the protocol.
     assert_eq!((once.events, once.history), GOLDEN_HISTORY);
 }
 
 #[test]
-fn without_time_an_answer_goes_less_far_and_the_next_ones_catch_up() {
-    let ask = |advance| Ask {
+fn interrupted_polls_produce_same_history() {
+    let poll = |advance| Ask {
         commands: Vec::new(),
         advance,
         ..Ask::default()
     };
-    let (mut at_once, mut in_pieces) = (engine(), engine());
-    for engine in [&mut at_once, &mut in_pieces] {
+    let (mut uninterrupted, mut interrupted) = (engine(), engine());
+    for engine in [&mut uninterrupted, &mut interrupted] {
         engine.handle(add(20));
     }
     let until = Duration::from_millis(20);
-    let whole = at_once.answer(ask(until), || true);
-    let mut pieces = 0;
-    let piece = loop {
-        let left = whole.now.since(in_pieces.cluster.now());
-        let piece = in_pieces.answer(ask(left), || false);
-        pieces += 1;
-        if piece.now == whole.now {
-            break piece;
+    let complete = uninterrupted.answer(poll(until), || true);
+    let mut polls = 0;
+    let partial = loop {
+        let left = complete.now.since(interrupted.cluster.now());
+        let partial = interrupted.answer(poll(left), || false);
+        polls += 1;
+        if partial.now == complete.now {
+            break partial;
         }
     };
-    assert!(pieces > 3, "{} events in {pieces} pieces", whole.events);
-    assert_eq!((piece.events, piece.history), (whole.events, whole.history));
+    assert!(polls > 3, "{} events in {polls} pieces", complete.events);
+    assert_eq!(
+        (partial.events, partial.history),
+        (complete.events, complete.history)
+    );
 }
 
 /// Events of `busy_run(1)` and their digest.
 const GOLDEN_HISTORY: (u64, u64) = (640, 10_881_901_570_388_699_201);
 
 #[test]
-fn above_an_arc_a_pixel_the_ring_is_drawn_in_bins_that_add_up() {
+fn large_ring_is_drawn_in_bins() {
     let mut engine = engine();
     run(&mut engine, [Command::VirtualNodes(1_000)]);
-    let picture = whole(&mut engine).ring.unwrap();
+    let picture = full_snapshot(&mut engine).ring.unwrap();
     assert_eq!(picture.virtual_nodes, 8_000);
     let Owners::Bins(bins) = picture.owners else {
-        panic!("8,000 arcs are too many")
+        panic!("expected bins for 8,000 virtual nodes")
     };
     assert_eq!(bins.len(), 2_048);
     let width = 1_u64 << 53;
-    for (bin, (owner, part)) in (0_u64..).zip(bins) {
-        // Asked at 256 points of the bin, most must be the owner's, about as many as it says.
+    for (bin, (owner, share)) in (0_u64..).zip(bins) {
+        // Sample 256 points in the bin. The owner's count should be close to its reported share.
         let points = (0..256).map(|point| Token(bin * width + point * (width / 256) + width / 512));
         let owners: Vec<_> = points.map(|point| engine.ring.primary(point)).collect();
-        let its = owners
+        let owned = owners
             .iter()
             .filter(|primary| **primary == Some(owner))
             .count();
         assert!(
-            its.abs_diff(part.into()) <= 8,
-            "bin {bin}: {its} of 256 points, part {part}"
+            owned.abs_diff(share.into()) <= 8,
+            "bin {bin}: {owned} of 256 points, part {share}"
         );
     }
 }
 
 #[test]
-fn bins_follow_each_change_as_if_all_were_looked_at_anew() {
+fn incremental_bins_match_full_recount() {
     let mut engine = engine();
     run(&mut engine, [Command::VirtualNodes(400)]);
     let changes = [
@@ -311,50 +314,50 @@ fn bins_follow_each_change_as_if_all_were_looked_at_anew() {
         assert_ne!(engine.bins, before, "{change:?}");
         assert_eq!(engine.bins, Bins::of(&engine.ring), "{change:?}");
     }
-    // With few arcs there are none, and then there are again.
+    // A small ring is drawn as arcs and needs no bins.
     run(&mut engine, [Command::VirtualNodes(10)]);
     assert_eq!(engine.bins, Bins::default());
 }
 
 #[test]
-fn a_place_of_the_ring_tells_whether_a_key_has_its_token() {
+fn inspection_reports_key_at_token() {
     let mut engine = engine();
     run(&mut engine, [put("written", "x"), delete("key-78")]);
-    for (key, is_there) in [
+    for (key, exists) in [
         ("key-77", true),
         ("written", true),
         ("key-78", false),
         ("no such key", false),
     ] {
         engine.handle(Command::Inspect(Inspect::Token(token(key.as_bytes()))));
-        let Some(Inspection::Range { has_key, .. }) = whole(&mut engine).inspection else {
-            panic!("a range")
+        let Some(Inspection::Range { has_key, .. }) = full_snapshot(&mut engine).inspection else {
+            panic!("expected a range inspection")
         };
-        assert_eq!(has_key, is_there, "{key}");
+        assert_eq!(has_key, exists, "{key}");
     }
 }
 
 #[test]
-fn the_next_hottest_keys_follow_those_that_were_deleted() {
+fn hottest_keys_skip_deleted_keys() {
     let mut engine = engine();
     engine.handle(Command::Inspect(Inspect::Node(NodeId(3))));
     let hottest = |engine: &mut Engine| {
-        let Some(Inspection::Node { hottest, .. }) = whole(engine).inspection else {
-            panic!("a node")
+        let Some(Inspection::Node { hottest, .. }) = full_snapshot(engine).inspection else {
+            panic!("expected a node inspection")
         };
         hottest
     };
     let before = hottest(&mut engine);
     let name = |key: &KeyLoad| String::from_utf8(key.key.clone()).unwrap();
-    let gone = before.iter().take(3).map(|key| delete(&name(key)));
-    run(&mut engine, gone);
+    let deletes = before.iter().take(3).map(|key| delete(&name(key)));
+    run(&mut engine, deletes);
     let after = hottest(&mut engine);
     assert_eq!((before.len(), after.len()), (10, 10));
     assert_eq!(after[..7], before[3..]);
 }
 
 #[test]
-fn a_place_of_the_ring_tells_its_range_owners_and_keys() {
+fn inspection_reports_range_owners_and_keys() {
     let mut engine = engine();
     let token = token(b"key-77");
     engine.handle(Command::Inspect(Inspect::Token(token)));
@@ -364,9 +367,9 @@ fn a_place_of_the_ring_tells_its_range_owners_and_keys() {
         load,
         hottest,
         ..
-    }) = whole(&mut engine).inspection
+    }) = full_snapshot(&mut engine).inspection
     else {
-        panic!("a range")
+        panic!("expected a range inspection")
     };
     assert!(range.contains(token));
     let replication = engine.situation.settings.replication();
@@ -381,9 +384,9 @@ fn a_place_of_the_ring_tells_its_range_owners_and_keys() {
     engine.handle(Command::Inspect(Inspect::Node(NodeId(3))));
     let Some(Inspection::Node {
         tokens, hottest, ..
-    }) = whole(&mut engine).inspection
+    }) = full_snapshot(&mut engine).inspection
     else {
-        panic!("a node")
+        panic!("expected a node inspection")
     };
     assert_eq!(tokens.len(), 256);
     assert!(
@@ -396,10 +399,10 @@ fn a_place_of_the_ring_tells_its_range_owners_and_keys() {
             .iter()
             .all(|key| engine.ring.primary(key.token) == Some(NodeId(3)))
     );
-    // A ring made anew is looked at in the same place.
+    // The selection survives a rebuild.
     run(&mut engine, [Command::VirtualNodes(100)]);
-    let Some(Inspection::Node { tokens, .. }) = whole(&mut engine).inspection else {
-        panic!("still the node")
+    let Some(Inspection::Node { tokens, .. }) = full_snapshot(&mut engine).inspection else {
+        panic!("expected a node inspection")
     };
     assert_eq!(tokens.len(), 100);
 }

@@ -1,4 +1,4 @@
-//! The way of one request, put together from what nodes let be seen.
+//! Builds a request trace from node events.
 
 use ringlab::store::protocol::message::{Event, Outcome, RequestKind};
 use ringlab::time::Instant;
@@ -6,9 +6,9 @@ use ringlab::time::Instant;
 use crate::engine::protocol::{Answer, Request, Step, StepKind, Trace};
 use crate::world::cluster::Seen;
 
-/// Takes an event in; whether it is one of this request.
-pub(super) fn follow(trace: &mut Trace, seen: &Seen) -> bool {
-    let (request, what) = match &seen.event {
+/// Appends a step if the event belongs to the traced request, and returns whether it did.
+pub(super) fn follow(trace: &mut Trace, observed: &Seen) -> bool {
+    let (request, step_kind) = match &observed.event {
         Event::RequestBegan { request, kind, .. } => (
             request,
             StepKind::Coordinate {
@@ -52,10 +52,13 @@ pub(super) fn follow(trace: &mut Trace, seen: &Seen) -> bool {
     if request.number != trace.id {
         return false;
     }
-    if matches!(what, StepKind::Coordinate { .. }) {
-        trace.coordinator = seen.node;
+    if matches!(step_kind, StepKind::Coordinate { .. }) {
+        trace.coordinator = observed.node;
     }
-    trace.steps.push(Step { at: seen.at, what });
+    trace.steps.push(Step {
+        at: observed.at,
+        what: step_kind,
+    });
     true
 }
 
@@ -68,10 +71,10 @@ pub(super) fn answer(trace: &mut Trace, at: Instant, outcome: &Outcome) {
     if let Outcome::Stored(answer) | Outcome::Values(answer) = outcome {
         trace.fallbacks.clone_from(&answer.fallbacks);
     }
-    let own = u32::from(matches!(trace.request, Request::Put { .. }));
+    let own_values = u32::from(matches!(trace.request, Request::Put { .. }));
     trace.answer = Some(match outcome {
         Outcome::Stored(answer) => Answer::Stored {
-            beside: (answer.siblings.values().count() as u32).saturating_sub(own),
+            beside: (answer.siblings.values().count() as u32).saturating_sub(own_values),
         },
         Outcome::Values(answer) => Answer::Values(
             answer

@@ -1,8 +1,8 @@
-//! The way back: situations before each change, and after each undo. It knows no engine.
+//! A bounded undo and redo history.
 
 use crate::engine::protocol::{Deed, UNDO_MAX};
 
-/// States to return to, with the deed that led away from each.
+/// Stacks of saved states, each labelled with the action that undo or redo would apply to.
 #[derive(Clone, Debug)]
 pub(super) struct Undo<S> {
     past: Vec<(Deed, S)>,
@@ -10,49 +10,49 @@ pub(super) struct Undo<S> {
 }
 
 impl<S> Undo<S> {
-    /// Remembers the state before a deed. What was undone can't be done again after it.
-    pub(super) fn remember(&mut self, deed: Deed, before: S) {
+    /// Saves the state preceding `action` and clears the redo stack.
+    pub(super) fn remember(&mut self, action: Deed, before: S) {
         self.future.clear();
         if self.past.len() == UNDO_MAX {
             self.past.remove(0);
         }
-        self.past.push((deed, before));
+        self.past.push((action, before));
     }
 
-    /// Goes one deed back from `now`.
-    pub(super) fn undo(&mut self, now: S) -> Result<S, S> {
-        Self::step(&mut self.past, &mut self.future, now)
+    /// Exchanges `current` for the previous state. Returns `Err(current)` if there is none.
+    pub(super) fn undo(&mut self, current: S) -> Result<S, S> {
+        Self::step(&mut self.past, &mut self.future, current)
     }
 
-    /// Goes one deed forward again from `now`.
-    pub(super) fn redo(&mut self, now: S) -> Result<S, S> {
-        Self::step(&mut self.future, &mut self.past, now)
+    /// Exchanges `current` for the last undone state. Returns `Err(current)` if there is none.
+    pub(super) fn redo(&mut self, current: S) -> Result<S, S> {
+        Self::step(&mut self.future, &mut self.past, current)
     }
 
-    /// What undo would take back.
+    /// Returns the action that undo would revert.
     pub(super) fn undoable(&self) -> Option<&Deed> {
-        self.past.last().map(|(deed, _)| deed)
+        self.past.last().map(|(action, _)| action)
     }
 
-    /// What redo would do again.
+    /// Returns the action that redo would reapply.
     pub(super) fn redoable(&self) -> Option<&Deed> {
-        self.future.last().map(|(deed, _)| deed)
+        self.future.last().map(|(action, _)| action)
     }
 
-    /// Goes through the past from the latest state on and forgets all from the first one that is
-    /// not to be kept.
+    /// Visits past states from newest to oldest, and drops the first that fails `keep` and all
+    /// older ones.
     pub(super) fn forget_unless(&mut self, mut keep: impl FnMut(&S) -> bool) {
-        let forgotten = self.past.iter().rposition(|(_, state)| !keep(state));
-        self.past.drain(..forgotten.map_or(0, |last| last + 1));
+        let newest_dropped = self.past.iter().rposition(|(_, state)| !keep(state));
+        self.past.drain(..newest_dropped.map_or(0, |last| last + 1));
     }
 
-    fn step(from: &mut Vec<(Deed, S)>, to: &mut Vec<(Deed, S)>, now: S) -> Result<S, S> {
+    fn step(from: &mut Vec<(Deed, S)>, to: &mut Vec<(Deed, S)>, current: S) -> Result<S, S> {
         match from.pop() {
-            Some((deed, state)) => {
-                to.push((deed, now));
+            Some((action, state)) => {
+                to.push((action, current));
                 Ok(state)
             }
-            None => Err(now),
+            None => Err(current),
         }
     }
 }
@@ -84,16 +84,18 @@ mod tests {
         assert_eq!(undo.redo(1), Ok(2));
         assert_eq!(undo.undoable(), Some(&Deed::Configure));
         undo.remember(Deed::Load, 2);
-        assert_eq!(undo.redo(9), Err(9), "a new deed ends what could be redone");
+        assert_eq!(undo.redo(9), Err(9), "a new action clears the redo stack");
     }
 
     #[test]
-    fn the_oldest_states_are_forgotten() {
+    fn drops_oldest_states() {
         let mut undo = Undo::default();
         for before in 0..=UNDO_MAX {
             undo.remember(Deed::Configure, before);
         }
-        let oldest = (0..UNDO_MAX).fold(UNDO_MAX + 1, |now, _| undo.undo(now).expect("remembered"));
+        let oldest = (0..UNDO_MAX).fold(UNDO_MAX + 1, |current, _| {
+            undo.undo(current).expect("within the undo limit")
+        });
         assert_eq!((oldest, undo.undo(oldest)), (1, Err(1)));
 
         let mut undo = Undo::default();

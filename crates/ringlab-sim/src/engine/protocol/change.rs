@@ -1,4 +1,4 @@
-//! A membership change: what it costs, and how far it is. Boundary types; they know no engine.
+//! Reports on the cost and progress of a membership change.
 
 use std::time::Duration;
 
@@ -15,63 +15,64 @@ use super::snapshot::Deed;
 /// A membership change and what it cost.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ChangeReport {
-    /// What was done.
+    /// The action that caused the change.
     pub deed: Deed,
-    /// When it began.
+    /// When the change started.
     pub began: Instant,
     /// When the old layout was retired; `None` while data still moves.
     pub ended: Option<Instant>,
-    /// All keys when it began.
+    /// Total load at the start of the change.
     pub total: Load,
     /// Keys whose primary changed, with their requests and bytes.
     pub moved: Load,
-    /// Of those, a copy was already at the new primary.
+    /// The part of `moved` whose new primary already held a replica.
     pub rerouted: Load,
-    /// Copies to send to nodes that had none, so that each key has its N again: keys counted once
-    /// a copy.
+    /// Copies sent to new owners to restore N replicas. A key counts once per copy.
     pub to_copy: Load,
-    /// Copies to send to nodes that have one already: where fewer nodes than N are left, one that
-    /// leaves has no heir, and each of the others may lack a write that it took. Counted alike.
+    /// Copies sent to existing owners, counted like `to_copy`. For example, when fewer than N nodes
+    /// remain, a leaving node has no successor and sends to all others, since any of them may have
+    /// missed a write.
     pub sent_again: Load,
-    /// All that is sent, as often as it is: a node without a partner among those that lose the range
-    /// hears it from every owner, each of which may have missed a write.
+    /// Total transfer volume, including duplicates. A new owner that is not paired with a departing
+    /// one receives the range from every owner, since any of them may have missed a write.
     pub sent: Load,
     /// Keys with no live copy left.
     pub lost: Load,
-    /// What may be gone with the nodes that it names lost; `None` where it names none.
+    /// Possible data loss, or `None` if the change declares no node lost.
     pub bereft: Option<Bereft>,
-    /// Part of the ring whose primary changed, 0 to 1.
+    /// Fraction of the ring whose primary changed.
     pub share_moved: f64,
-    /// What would move from perfect balance to perfect balance: the part by which fair shares
-    /// grow. The keys of an uneven ring may move less.
+    /// The load that would move between two perfectly balanced rings, which is the total growth of
+    /// fair shares. An imbalanced ring may move less.
     pub balance: Load,
     /// What `hash mod n` would have moved, counted key by key; `None` until all are counted.
     pub modulo: Option<Load>,
-    /// Evenness of keys before and after.
+    /// Key imbalance before and after.
     pub keys: (Unevenness, Unevenness),
-    /// Evenness of requests before and after.
+    /// Request imbalance before and after.
     pub requests: (Unevenness, Unevenness),
-    /// The node with most requests now.
+    /// The node with the most requests after the change.
     pub hottest: Option<Hottest>,
-    /// From node to node: keys whose copy is sent, largest first, at most [`LINKS_MAX`].
+    /// The largest transfers as (source, target, load), in descending order, up to [`LINKS_MAX`].
     pub links: Vec<(NodeId, NodeId, Load)>,
-    /// Links beyond the listed ones.
+    /// Number of transfers omitted from `links`.
     pub links_left_out: u32,
 }
 
-/// Parts of the ring that lost nodes leave without all they should have, 0 to 1.
+/// Fractions of the ring that may have lost data because nodes were declared lost.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Bereft {
-    /// Every owner is lost: what was written there is gone.
+    /// Fraction that lost all its owners, and therefore all its data.
     pub of_all: f64,
-    /// W owners or more are lost, but not all: what only these had acknowledged is gone.
+    /// Fraction that lost at least W owners but not all. Writes acknowledged only by those owners
+    /// are gone.
     pub of_a_quorum: f64,
 }
 
-/// Links that a change report lists.
+/// Maximum length of [`ChangeReport::links`].
 pub const LINKS_MAX: usize = 64;
 
-/// The node with most requests, and the key that makes it so.
+/// The node with the most requests, and its hottest keys.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Hottest {
     /// The node.
@@ -82,35 +83,35 @@ pub struct Hottest {
     pub keys: Vec<KeyLoad>,
 }
 
-/// How far the data transfer is.
+/// Progress of the data transfer for a layout change.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TransferProgress {
-    /// The layout version it leads to.
+    /// The target layout version.
     pub version: u64,
-    /// What happens now.
+    /// The current phase.
     pub phase: Phase,
     /// Copies confirmed by their new owners.
     pub copied: Load,
-    /// All copies of the plan.
+    /// Total load to copy.
     pub planned: Load,
-    /// Simulated time until the layout before is retired, estimated from the progress so far;
-    /// before anything was copied, from the plan.
+    /// Estimated simulated time until the old layout is retired. Based on the rate so far, or on
+    /// the plan if nothing has been copied yet.
     pub remaining: Duration,
-    /// Nothing has come of it for longer than a step takes: someone does not answer.
+    /// Whether progress has stopped for longer than a step should take.
     pub is_stalled: bool,
-    /// Who was asked in vain, as often as its leader asks before it says so.
+    /// Nodes reported as unresponsive after repeated attempts.
     pub waits_for: Vec<NodeId>,
 }
 
-/// Copies that arrived, by source and target.
+/// Confirmed transfer batches between one source and one target.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Flight {
-    /// Who sent.
+    /// The source node.
     pub from: NodeId,
-    /// Who stored.
+    /// The target node.
     pub to: NodeId,
-    /// How much.
+    /// Total load of the batches.
     pub load: Load,
-    /// A point of the ring among them.
+    /// A token within the transferred data.
     pub at: Token,
 }

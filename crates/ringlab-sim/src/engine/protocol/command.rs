@@ -1,6 +1,5 @@
-//! What can be asked of an engine, and why it may not be granted. Boundary types; they know no engine.
+//! Engine commands and the reasons they can be rejected.
 
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,71 +12,69 @@ use serde::{Deserialize, Serialize};
 use super::fault::Fault;
 use crate::engine::spec::{Situation, SituationError, WRITES_MAX};
 
-/// Membership changes and requests that may wait for the one under way.
+/// Maximum number of layout changes queued behind the one in progress.
 pub const WAITING_MAX: usize = 64;
 
-/// A wish. What cannot be granted comes back as a [`Refusal`] in the next snapshot, with nothing
-/// changed.
+/// An instruction to the engine. A rejected command has no effect and produces a [`Refusal`] in the
+/// next snapshot.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Command {
-    /// Start afresh from a description whose keys are the loaded ones. Not counted as a move.
+    /// Rebuilds the cluster from a spec that uses the current dataset. Reports no data movement.
     Open(Arc<Situation>),
-    /// Membership change: nodes join, in one layout version.
+    /// Adds nodes in a single layout version.
     Add(Vec<NewNode>),
-    /// Membership change: nodes hand over what they hold, then leave.
+    /// Removes nodes after they have transferred their data.
     Remove(Vec<NodeId>),
-    /// Membership change: a node takes a larger or smaller part.
+    /// Changes a node's weight.
     Reweight(NodeId, Weight),
-    /// Membership change: a node stands elsewhere. Moves data only while placement is zone-aware.
+    /// Changes a node's zone. Moves data only if placement is zone-aware.
     Rezone(NodeId, Zone),
-    /// Membership change: nodes that are down, all of them together, are named lost, and each has
-    /// its part taken by a new one of its name, weight and zone. Nobody waits for a lost node, and it
-    /// never comes back.
+    /// Declares stopped nodes lost and replaces each with a new node of the same name, weight and
+    /// zone, in one change. The cluster does not wait for a lost node and never readmits it.
     Replace(Vec<NodeId>),
-    /// Settings of the store, all at once, while it runs. Those of the layout (N, R, W, spread)
-    /// are a change of the layout and wait their turn as membership changes do; all others spread
-    /// from node to node at once.
+    /// Changes store settings atomically on the running cluster. Layout settings (N, R, W, spread)
+    /// are queued like membership changes; the others are broadcast immediately.
     Set(Vec<(Setting, u64)>),
-    /// A new ring with so many virtual nodes for a node of weight 1. Not counted as a move; of what
-    /// was written to a key the last value that was acknowledged is kept, without its siblings.
+    /// Rebuilds the ring with this many virtual nodes per unit of weight. Reports no data movement.
+    /// Each written key keeps its last acknowledged value, without siblings.
     VirtualNodes(u32),
-    /// An end user's request to its client.
+    /// Sends a request through the given user's client.
     Request(User, Request),
-    /// What stands at a point of the ring; answered by [`Snapshot::inspection`](super::Snapshot::inspection).
+    /// Selects what [`Snapshot::inspection`](super::Snapshot::inspection) describes.
     Inspect(Inspect),
-    /// Something goes wrong, or is right again.
+    /// Injects or heals a fault.
     Fault(Fault),
-    /// Let the change under way run to its end at once.
+    /// Runs until all changes and requests have completed, or a change stalls.
     Settle,
-    /// Return to the situation before the last change.
+    /// Reverts the last action.
     Undo,
-    /// Take the last undo back.
+    /// Reapplies the last undone action.
     Redo,
 }
 
-/// A node to be added; what is left out is chosen: the next free `node-K`, the least used zone.
+/// A node to add.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewNode {
-    /// Its name, or the next free one.
+    /// The node's name. Defaults to the next unused `node-K`.
     pub name: Option<NodeName>,
-    /// Its weight.
+    /// The node's weight.
     pub weight: Weight,
-    /// Its zone, or the one with the fewest nodes.
+    /// The node's zone. Defaults to the zone with the fewest nodes.
     pub zone: Option<Zone>,
 }
 
-/// Who asks. Each end user has a client of its own, which carries what that user has read: two
-/// who write at the same time leave siblings.
+/// A simulated user. Each has a separate client and causal context, so concurrent writes by two
+/// users create siblings.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum User {
-    /// The first.
+    /// The first user.
     #[default]
     Ada,
-    /// The second.
+    /// The second user.
     Ben,
 }
 
-/// What an end user asks of the client.
+/// A user's key-value operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Request {
     /// Store a value.
@@ -100,7 +97,7 @@ pub enum Request {
 }
 
 impl Request {
-    /// The key it is about.
+    /// Returns the key that the request operates on.
     #[must_use]
     pub fn key(&self) -> &[u8] {
         match self {
@@ -109,66 +106,66 @@ impl Request {
     }
 }
 
-/// Where to look.
+/// The target of an inspection.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Inspect {
     /// A point of the ring.
     Token(Token),
     /// A node: its tokens and its hottest keys.
     Node(NodeId),
-    /// Nothing any more.
+    /// Clears the selection.
     Nothing,
 }
 
-/// One message from the page to its engine: what to do, how long to run, what is seen already.
+/// One poll of the engine: commands to apply, time to simulate and the revisions the caller has.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Ask {
-    /// Grows by one with each question; the answer repeats it.
+    /// A sequence number, echoed in the snapshot.
     pub number: u64,
-    /// In order.
+    /// Commands to apply, in order.
     pub commands: Vec<Command>,
     /// Simulated time to run after the commands.
     pub advance: Duration,
-    /// The revisions the page holds; a section that is not newer is left out of the answer.
+    /// The caller's current revisions. Unchanged sections are omitted from the snapshot.
     pub seen: Revisions,
 }
 
-/// A number per section of a snapshot that grows when the section changes.
+/// A counter for each snapshot section, incremented when the section changes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Revisions {
-    /// Of [`Snapshot::situation`](super::Snapshot::situation).
+    /// Revision of [`Snapshot::situation`](super::Snapshot::situation).
     pub situation: u64,
-    /// Of [`Snapshot::nodes`](super::Snapshot::nodes).
+    /// Revision of [`Snapshot::nodes`](super::Snapshot::nodes).
     pub nodes: u64,
-    /// Of [`Snapshot::settings`](super::Snapshot::settings).
+    /// Revision of [`Snapshot::settings`](super::Snapshot::settings).
     pub settings: u64,
-    /// Of [`Snapshot::ring`](super::Snapshot::ring).
+    /// Revision of [`Snapshot::ring`](super::Snapshot::ring).
     pub ring: u64,
-    /// Of [`Snapshot::change`](super::Snapshot::change).
+    /// Revision of [`Snapshot::change`](super::Snapshot::change).
     pub change: u64,
-    /// Of [`Snapshot::trace`](super::Snapshot::trace).
+    /// Revision of [`Snapshot::trace`](super::Snapshot::trace).
     pub trace: u64,
-    /// Of [`Snapshot::inspection`](super::Snapshot::inspection).
+    /// Revision of [`Snapshot::inspection`](super::Snapshot::inspection).
     pub inspection: u64,
 }
 
-/// A command that was not carried out, and why.
+/// A report of a rejected command.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Refusal {
-    /// What could not be had, for the page to place the message.
+    /// The offending input, so that the dashboard can show the error next to it.
     pub subject: Subject,
-    /// Why.
+    /// The reason for the rejection.
     pub reason: Refused,
 }
 
-/// What a refusal is about: of which node, setting or request, which part.
+/// The input that a refusal refers to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Subject {
-    /// A situation to open, or keys to load.
+    /// A spec to open or a dataset to load.
     Situation,
     /// The name of a node to add.
     NewName,
-    /// Nodes to add, because of their number, their weight, or the time.
+    /// The count, weight or timing of nodes to add.
     NewNodes,
     /// These nodes' removal.
     Removal(Vec<NodeId>),
@@ -178,7 +175,7 @@ pub enum Subject {
     Weight(NodeId),
     /// A node's zone.
     Zone(NodeId),
-    /// The virtual nodes of a node of weight 1.
+    /// The number of virtual nodes per unit of weight.
     VirtualNodes,
     /// A setting of the store.
     Setting(Setting),
@@ -188,94 +185,61 @@ pub enum Subject {
     Value,
     /// Undo and redo.
     Undo,
-    /// What is to go wrong.
+    /// A fault to inject.
     Fault,
 }
 
-/// Why a command was not carried out; its text says what and where.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+/// The reason a command was rejected.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, thiserror::Error)]
 pub enum Refused {
-    /// The ring cannot take it.
+    /// The ring rejected the change.
+    #[error(transparent)]
     Ring(RingError),
-    /// A setting cannot be so.
+    /// A setting is invalid.
+    #[error(transparent)]
     Setting(SettingError),
-    /// The key cannot be stored.
+    /// The key is invalid.
+    #[error(transparent)]
     Key(KeyError),
     /// The value is longer than the limit.
+    #[error("the value has {bytes} bytes; the limit is {limit}")]
     ValueTooLong {
         /// Its length in bytes.
         bytes: u64,
         /// The limit in bytes.
         limit: u64,
     },
-    /// The last storage node holds all data.
+    /// The change would leave no storage node.
+    #[error("{0} is the last node that stores data: add another node first")]
     LastNode(NodeName),
-    /// What would come of it is not possible.
+    /// The resulting spec is invalid.
+    #[error(transparent)]
     Situation(SituationError),
-    /// The situation asks for other keys than the loaded ones.
+    /// The spec names a dataset other than the loaded one.
+    #[error("the cluster spec uses a different dataset: load that dataset first")]
     OtherKeys,
-    /// As many as [`WAITING_MAX`] wait already.
+    /// [`WAITING_MAX`] changes are already queued.
+    #[error("{WAITING_MAX} changes are already queued: wait for the current change to finish")]
     TooManyWaiting,
-    /// As many as [`WRITES_MAX`] keys were written over already.
+    /// [`WRITES_MAX`] distinct keys have already been written.
+    #[error("the limit of {WRITES_MAX} written keys is reached: undo some, or load other keys")]
     TooManyWrites,
     /// Nothing to undo or redo.
+    #[error("nothing to undo or redo")]
     NothingToUndo,
-    /// No node with this id stores anything.
+    /// No storage node has this id.
+    #[error("no storage node has id {}", .0.0)]
     NoSuchNode(NodeId),
-    /// The node crashed: only a restart gets it to do anything.
+    /// The node has crashed and must be restarted first.
+    #[error("node {} has crashed: restart it first", .0.0)]
     Crashed(NodeId),
-    /// The node cannot begin again from its disk.
+    /// The node failed to recover from its disk, for the given reason.
+    #[error("node {id} cannot restart from its disk: {1}", id = .0.0)]
     CannotRestart(NodeId, String),
-    /// The node runs, so it is not lost.
+    /// The node is running, so it cannot be declared lost.
+    #[error("{0} is still running: remove it instead, so that it transfers its data")]
     Runs(NodeName),
-    /// The change under way waits for the node.
+    /// The change in progress is waiting for this node.
+    #[error("the change in progress is waiting for {0}: undo that change, or restart {0}")]
     IsWaitedFor(NodeName),
 }
-
-impl fmt::Display for Refused {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Ring(error) => error.fmt(f),
-            Self::Setting(error) => error.fmt(f),
-            Self::Key(error) => error.fmt(f),
-            Self::Situation(error) => error.fmt(f),
-            Self::ValueTooLong { bytes, limit } => {
-                write!(f, "the value has {bytes} bytes; {limit} are the most")
-            }
-            Self::LastNode(name) => {
-                write!(f, "the last node that stores, {name}, holds all the data")
-            }
-            Self::OtherKeys => write!(f, "the situation asks for other keys than the loaded ones"),
-            Self::TooManyWaiting => {
-                write!(
-                    f,
-                    "{WAITING_MAX} changes wait for the one under way: let it end first"
-                )
-            }
-            Self::TooManyWrites => {
-                write!(
-                    f,
-                    "{WRITES_MAX} keys were written over: undo some, or load other keys"
-                )
-            }
-            Self::NoSuchNode(NodeId(id)) => write!(f, "no node with the id {id} stores anything"),
-            Self::Crashed(NodeId(id)) => {
-                write!(f, "the node with the id {id} crashed: restart it first")
-            }
-            Self::CannotRestart(NodeId(id), reason) => {
-                write!(
-                    f,
-                    "the node with the id {id} cannot begin from its disk: {reason}"
-                )
-            }
-            Self::Runs(name) => write!(f, "{name} runs: remove it, and it hands over what it has"),
-            Self::IsWaitedFor(name) => write!(
-                f,
-                "the change under way waits for {name}: undo that change, or restart {name}"
-            ),
-            Self::NothingToUndo => write!(f, "nothing to undo or to redo"),
-        }
-    }
-}
-
-impl std::error::Error for Refused {}

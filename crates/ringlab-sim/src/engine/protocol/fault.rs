@@ -1,44 +1,45 @@
-//! What a person lets go wrong in a cluster. Boundary types; they know no engine.
+//! Faults that a user can inject, and the resulting node conditions.
 
 use ringlab::ring::NodeId;
 use serde::{Deserialize, Serialize};
 
-/// Something that goes wrong, or is right again. No change of the situation: undo, redo and links
-/// know nothing of it, and a cluster that is made anew is whole.
+/// A fault to inject or heal.
+///
+/// Faults are not part of the cluster spec: undo, redo and links do not record them, and a rebuild
+/// clears them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Fault {
-    /// A node does nothing from now on; what comes for it waits.
+    /// Suspends a node. Its incoming messages are queued.
     Pause(NodeId),
-    /// A paused node goes on, with all that has come for it.
+    /// Resumes a paused node and delivers its queued messages.
     Resume(NodeId),
-    /// A partition: these nodes hear only each other, and all others only each other. It takes the
-    /// place of the one before.
+    /// Partitions these nodes from all others, replacing any existing partition.
     Partition(Vec<NodeId>),
-    /// A node stops. It keeps what its disk had synced, and what comes for it is lost.
+    /// Stops a node. Synced data survives, and incoming messages are dropped.
     Crash(NodeId),
-    /// A node that crashed begins again with what its disk has.
+    /// Restarts a crashed node from its disk.
     Restart(NodeId),
-    /// A node stops, if it runs, and its disk has nothing any more. When it restarts it knows no
-    /// cluster, and the cluster still counts on it.
+    /// Stops a node and erases its disk. After a restart it has no layout, although the cluster
+    /// still counts it as a member.
     Wipe(NodeId),
-    /// No partition any more, no node is paused, and those that crashed begin again.
+    /// Ends the partition, resumes paused nodes and restarts crashed ones.
     Heal,
 }
 
-/// Whether a node does what it should.
+/// A node's actual condition in the simulation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Condition {
-    /// It does.
+    /// Running normally.
     #[default]
     Well,
-    /// It is on the other side of a partition than clients and their coordinator.
+    /// Partitioned from the clients and the coordinator.
     Apart,
-    /// It does nothing, for a while.
+    /// Temporarily suspended.
     Paused,
-    /// It stopped; its disk has what it had synced.
+    /// Stopped, with its synced data intact.
     Crashed,
-    /// It stopped, and its disk has nothing.
+    /// Stopped, with an empty disk.
     Wiped,
-    /// It runs after its disk was wiped: it knows no cluster and answers for nothing.
+    /// Running after a wipe. The node has no layout and serves no keys.
     Blank,
 }

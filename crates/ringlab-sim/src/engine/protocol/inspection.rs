@@ -1,60 +1,60 @@
-//! What stands at a place of the ring. Boundary types; they know no engine.
+//! The results of inspecting a token or node.
 
 use ringlab::keyspace::Load;
 use ringlab::ring::hash::Token;
 use ringlab::ring::{NodeId, TokenRange};
 use serde::{Deserialize, Serialize};
 
-/// What stands at a place of the ring.
+/// Details about the selected token or node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Inspection {
-    /// Nothing was asked.
+    /// Nothing is selected.
     Nothing,
     /// The virtual node that owns a token.
     Range {
-        /// The token asked for.
+        /// The selected token.
         token: Token,
         /// Whether a key has exactly that token.
         has_key: bool,
         /// The range that ends at the virtual node.
         range: TokenRange,
-        /// Its part of the ring, 0 to 1.
+        /// The range's fraction of the ring.
         share: f64,
         /// The preference list of its keys: the primary first.
         owners: Vec<NodeId>,
-        /// Its keys.
+        /// The load in the range.
         load: Load,
-        /// Its keys with most requests.
+        /// The most requested keys in the range.
         hottest: Vec<KeyLoad>,
     },
     /// A node.
     Node {
-        /// Which.
+        /// The selected node.
         node: NodeId,
         /// Its tokens in order, at most [`TOKENS_SHOWN_MAX`].
         tokens: Vec<Token>,
-        /// Its tokens beyond those.
+        /// Number of tokens omitted from `tokens`.
         tokens_left_out: u32,
-        /// Its keys with most requests.
+        /// The node's most requested keys.
         hottest: Vec<KeyLoad>,
     },
 }
 
-/// Tokens that an inspection of a node lists.
+/// Maximum number of tokens in a node inspection.
 pub const TOKENS_SHOWN_MAX: usize = 4_096;
 
-/// Keys that an inspection lists.
+/// Maximum number of keys in an inspection.
 pub const KEYS_SHOWN_MAX: usize = 10;
 
 /// One key and its load.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyLoad {
-    /// Its bytes.
+    /// The key.
     pub key: Vec<u8>,
-    /// Its token.
+    /// The key's position on the ring.
     pub token: Token,
-    /// Its requests.
+    /// Number of requests for the key.
     pub requests: u64,
-    /// Its size.
+    /// Size of the row in bytes.
     pub bytes: u64,
 }

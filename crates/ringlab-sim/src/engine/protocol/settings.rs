@@ -1,31 +1,31 @@
-//! The settings that nodes go by. Boundary types; they know no engine.
+//! The settings section of a snapshot.
 
 use ringlab::store::model::settings::Setting;
 use serde::{Deserialize, Serialize};
 
-/// The settings that nodes go by, and how far the newest have come.
+/// The cluster's current settings and how far they have propagated.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SettingsInForce {
-    /// The newest epoch that was decided; 0 is what the cluster began with.
+    /// The latest settings epoch. The initial settings have epoch 0.
     pub epoch: u64,
-    /// Nodes that go by it, the coordinator not counted.
+    /// Number of nodes that have adopted that epoch, excluding the coordinator.
     pub taken: u32,
-    /// All nodes, the coordinator not counted.
+    /// Total number of nodes, excluding the coordinator.
     pub nodes: u32,
-    /// The layout version that reads go by: it has N, R, W and the spread.
+    /// The layout version used for reads, which determines N, R, W and the spread.
     pub layout: u64,
-    /// Every setting, in the order of the table.
+    /// Every setting, in the order of [`TABLE`](super::TABLE).
     pub all: Vec<SettingInForce>,
 }
 
-/// A setting as the coordinator has it.
+/// The current value of one setting on the coordinator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SettingInForce {
-    /// Which.
+    /// The setting.
     pub setting: Setting,
-    /// Its value, in its unit.
+    /// The value, in the setting's unit.
     pub value: u64,
-    /// The epoch that it came with; of a setting of the layout, the layout version. 0: it is what
-    /// the cluster began with.
+    /// The epoch that set this value, or the layout version for a layout setting. 0 for an initial
+    /// value.
     pub since: u64,
 }

@@ -1,4 +1,4 @@
-//! What an engine shows of itself. Boundary types; they know no engine.
+//! Snapshots of an engine's state.
 
 use std::sync::Arc;
 
@@ -22,10 +22,10 @@ use crate::engine::spec::Situation;
 /// Above this many virtual nodes the ring is drawn in bins: an arc would be thinner than a pixel.
 pub const ARCS_MAX: usize = 2_500;
 
-/// Situations that undo can return to.
+/// Maximum number of undo steps.
 pub const UNDO_MAX: usize = 100;
 
-/// What the engine shows of itself. Sections that the asker holds already are `None`.
+/// An engine's state at one instant. Sections that the caller already has are `None`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Snapshot {
     /// The [`Ask::number`](super::Ask::number) that this answers.
@@ -38,113 +38,113 @@ pub struct Snapshot {
     pub history: u64,
     /// The revisions of all sections.
     pub revisions: Revisions,
-    /// The whole situation: what a link holds.
+    /// The cluster spec, as stored in a shareable link.
     pub situation: Option<Arc<Situation>>,
     /// Every node, by id.
     pub nodes: Option<NodeTable>,
-    /// The settings that nodes go by.
+    /// The current settings.
     pub settings: Option<SettingsInForce>,
     /// The ring as it is drawn.
     pub ring: Option<RingPicture>,
     /// The last membership change and what it cost.
     pub change: Option<ChangeReport>,
-    /// The way of the last request.
+    /// The trace of the latest request.
     pub trace: Option<Trace>,
-    /// What was asked to be inspected.
+    /// Details about the selected token or node.
     pub inspection: Option<Inspection>,
-    /// The data transfer under way.
+    /// The data transfer in progress.
     pub transfer: Option<TransferProgress>,
-    /// Changes that wait for the one under way.
+    /// Number of queued changes.
     pub waiting: u32,
-    /// Something is wrong, or not yet put right again: time goes on mattering.
+    /// Whether a fault is active or recovery is incomplete, so the caller should keep advancing
+    /// time.
     pub is_uneasy: bool,
     /// Batches that arrived since the last snapshot, grouped by source and target.
     pub flights: Vec<Flight>,
-    /// What could not be granted since the last snapshot.
+    /// Commands rejected since the last snapshot.
     pub refusals: Vec<Refusal>,
-    /// What undo would take back, if anything.
+    /// The action that undo would revert.
     pub undo: Option<Deed>,
-    /// What redo would do again, if anything.
+    /// The action that redo would reapply.
     pub redo: Option<Deed>,
 }
 
-/// A change that undo knows: the page words it.
+/// An action in the undo history.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Deed {
-    /// So many nodes joined; the name when it was one.
+    /// Added this many nodes. Includes the name if there was only one.
     Add(u32, Option<NodeName>),
-    /// So many nodes left; the name when it was one.
+    /// Removed this many nodes. Includes the name if there was only one.
     Remove(u32, Option<NodeName>),
-    /// So many lost nodes had their parts taken by new ones of their names; its name when it was one.
+    /// Replaced this many lost nodes. Includes the name if there was only one.
     Replace(u32, Option<NodeName>),
-    /// This node's weight.
+    /// Changed this node's weight.
     Reweight(NodeName),
-    /// This node's zone.
+    /// Changed this node's zone.
     Rezone(NodeName),
-    /// This setting of the store, to a value in its unit.
+    /// Changed one store setting to this value, in the setting's unit.
     Set(Setting, u64),
-    /// Settings.
+    /// Changed several settings, the seed or the virtual node count.
     Configure,
-    /// Other nodes, all at once.
+    /// Opened a spec with different nodes.
     Open,
-    /// Other keys.
+    /// Loaded another dataset.
     Load,
-    /// A put of this key.
+    /// Wrote this key.
     Put(Vec<u8>),
-    /// A delete of this key.
+    /// Deleted this key.
     Delete(Vec<u8>),
 }
 
-/// Every node, by id; the columns of the page's table.
+/// The data for the dashboard's node table.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct NodeTable {
-    /// By id.
+    /// One row per node, sorted by id.
     pub rows: Vec<NodeRow>,
-    /// All keys, requests and bytes of the population.
+    /// Total load of all keys.
     pub total: Load,
-    /// How even the primaries' keys are.
+    /// Imbalance of primary key counts.
     pub keys: Unevenness,
-    /// How even the primaries' requests are.
+    /// Imbalance of primary request counts.
     pub requests: Unevenness,
-    /// N, R and W in force, capped by the number of storage nodes.
+    /// The current N, R and W, capped by the number of storage nodes.
     pub effective: (u32, u32, u32),
 }
 
-/// One node.
+/// One row of the node table.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NodeRow {
-    /// Never reused.
+    /// The node's id, which is never reused.
     pub id: NodeId,
-    /// As given.
+    /// The node's name.
     pub name: NodeName,
-    /// Where it is in its life.
+    /// Membership state.
     pub state: NodeState,
-    /// Its part.
+    /// Relative capacity.
     pub weight: Weight,
-    /// Where it stands.
+    /// Failure domain.
     pub zone: Zone,
-    /// Its points on the ring.
+    /// Number of points on the ring.
     pub virtual_nodes: u32,
-    /// Part of the ring it owns as primary, 0 to 1.
+    /// Fraction of the ring owned as primary.
     pub share: f64,
-    /// Part it should own by its weight, 0 to 1.
+    /// Fraction of the ring that the node's weight entitles it to.
     pub fair: f64,
-    /// Keys it is the primary of, with their requests and bytes.
+    /// Load of the keys for which the node is the primary.
     pub primary: Load,
-    /// The same before the last membership change; `None` for a node that was not there.
+    /// Primary load before the last membership change, or `None` for a new node.
     pub before: Option<Load>,
-    /// Keys and bytes it holds a copy of, counted in its store.
+    /// Load of all replicas in the node's store.
     pub held: Load,
-    /// Whether it does what it should.
+    /// The node's actual condition.
     pub condition: Condition,
-    /// Whether it is on the other side of a partition, whatever else it is.
+    /// Whether the node is partitioned from the coordinator, regardless of `condition`.
     pub is_apart: bool,
-    /// What the coordinator believes of it, which it can only find out by asking.
+    /// The node's health according to the coordinator's failure detector.
     pub health: Health,
-    /// Writes that it keeps for replicas which could not be reached.
+    /// Number of hints held for unreachable replicas.
     pub hints: u64,
-    /// Buckets in which it differed from the last node that it compared itself with; `None` when
-    /// it never did.
+    /// Number of differing buckets in the node's last anti-entropy exchange, if it has had one.
     pub differing: Option<u64>,
 }
 
@@ -153,17 +153,17 @@ pub struct NodeRow {
 pub struct RingPicture {
     /// Points on the ring.
     pub virtual_nodes: u64,
-    /// Who owns what.
+    /// Primary ownership of the ring.
     pub owners: Owners,
-    /// Keys in each of equally wide parts of the ring, clockwise from token 0.
+    /// Key counts in equal-width bins, clockwise from token 0.
     pub density: Vec<u32>,
 }
 
-/// Who owns the ring, clockwise from token 0.
+/// Primary ownership of the ring, clockwise from token 0.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Owners {
     /// Each arc ends at its token (inclusive); the first one begins after the last one's token.
     Arcs(Vec<(Token, NodeId)>),
-    /// Equally wide bins: the node that owns most of each, and its part of the bin, 0 to 255.
+    /// Equal-width bins, each with its largest owner and that owner's share out of 255.
     Bins(Vec<(NodeId, u8)>),
 }

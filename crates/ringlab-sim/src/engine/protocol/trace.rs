@@ -1,4 +1,4 @@
-//! The way of one request. Boundary types; they know no engine.
+//! Step-by-step traces of client requests.
 
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
@@ -9,101 +9,99 @@ use serde::{Deserialize, Serialize};
 
 use super::command::{Request, User};
 
-/// The way of one request through client, coordinator and replicas.
+/// The path of one request through the client, coordinator and replicas.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Trace {
-    /// Which request of the run.
+    /// The request's sequence number in this run.
     pub id: u64,
-    /// Who asked.
+    /// The user who sent the request.
     pub user: User,
-    /// What was asked.
+    /// The requested operation.
     pub request: Request,
     /// The key's token.
     pub token: Token,
-    /// Who coordinates.
+    /// The coordinating node.
     pub coordinator: NodeId,
-    /// In order of time.
+    /// The steps so far, in chronological order.
     pub steps: Vec<Step>,
-    /// The answer, once there.
+    /// The result, or `None` while the request is pending.
     pub answer: Option<Answer>,
-    /// Fallbacks whose replies were counted: with any, the quorum was sloppy.
+    /// Fallbacks whose replies were counted. Non-empty if the quorum was sloppy.
     pub fallbacks: Vec<Fallback>,
 }
 
 /// One step of a request.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Step {
-    /// When.
+    /// The time of the step.
     pub at: Instant,
-    /// What.
+    /// The kind of step.
     pub what: StepKind,
 }
 
 /// What happened in a step.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum StepKind {
-    /// The client handed the request to the coordinator. A put whose client holds no context for
-    /// its key reads first.
+    /// The coordinator received the request. A put starts with a read if the client has no causal
+    /// context for the key.
     Coordinate {
-        /// It reads, for the context or for the answer.
+        /// Whether this is a read, either for a get or to fetch a context.
         read: bool,
     },
-    /// The coordinator looked the preference list up and asked each of these nodes.
+    /// The coordinator sent the request to nodes on the preference list.
     Ask {
-        /// Primary first; in a change, old and new owners.
+        /// The recipients, primary first. Includes old and new owners during a layout change.
         replicas: Vec<NodeId>,
-        /// Replies that are enough: R or W.
+        /// The quorum size, R or W.
         needed: u32,
     },
     /// A replica answered.
     Reply {
-        /// Which.
+        /// The responding node.
         from: NodeId,
         /// Replies counted so far.
         counted: u32,
-        /// Replies that are enough.
+        /// The quorum size.
         needed: u32,
     },
-    /// Replicas did not reply in time: the coordinator asked these nodes in their places.
+    /// Some replicas timed out, and the coordinator contacted these fallbacks instead.
     Fallbacks(Vec<Fallback>),
-    /// The replicas that a read asked first take long: the coordinator asks the others.
+    /// The first replicas were slow, and the coordinator sent the read to the rest.
     Hedge,
-    /// Enough replied.
+    /// The quorum was reached.
     Quorum,
     /// A replica's reply came after the quorum.
     Late {
-        /// Which.
+        /// The responding node.
         from: NodeId,
     },
-    /// Where the last writer wins: so many values are dropped that this writer had not read, or are not
-    /// shown to this reader.
+    /// Last-writer-wins discarded this many concurrent values, or hid them from the reader.
     Dropped(usize),
-    /// Replicas that a read found behind were told what they lack.
+    /// Read repair was sent to these stale replicas.
     Repaired(Vec<NodeId>),
-    /// The client has the answer.
+    /// The client received the result.
     Answer,
 }
 
-/// What the client was told.
+/// The result of a request, as seen by the client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Answer {
-    /// Stored by W replicas; so many values stand beside it, by writers who did not know of it.
+    /// W replicas stored the write.
     Stored {
-        /// Its siblings.
+        /// Number of concurrent values kept as siblings.
         beside: u32,
     },
-    /// The values, more than one when writers did not know of each other; empty when the key is
-    /// not there.
+    /// The key's values: none if it is absent, several if it has siblings.
     Values(Vec<Vec<u8>>),
     /// Too few replicas answered in time.
     QuorumUnreachable {
         /// Replies that were needed.
         needed: u32,
-        /// Replies that came.
+        /// Replies received.
         answered: u32,
     },
-    /// No coordinator tried it.
+    /// The request was rejected without being attempted.
     Refused(message::Refusal),
-    /// The client heard nothing for as long as it waits.
+    /// The client timed out.
     NoAnswer,
 }

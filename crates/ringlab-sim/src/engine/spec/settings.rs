@@ -1,5 +1,4 @@
-//! The settings of a situation: what an operator of the store chose, and the one that only a new
-//! ring can have. It knows no engine.
+//! The settings in a cluster spec: the virtual node count and overrides of the store's defaults.
 
 use ringlab::ring::{Replication, Spread};
 use ringlab::sorted::SortedMap;
@@ -12,49 +11,49 @@ use super::{SituationError, VIRTUAL_NODES, VIRTUAL_NODES_MAX, within};
 /// Settings of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Settings {
-    /// Points on the ring of a node of weight 1. All others change while the cluster runs; with
-    /// another number of points the ring is made anew.
+    /// Virtual nodes per unit of weight. Unlike the other settings, changing this rebuilds the
+    /// ring.
     pub virtual_nodes: u32,
-    /// Settings of the store that are not the table's defaults, in its units.
+    /// Store settings that differ from their defaults, each in its own unit.
     pub chosen: SortedMap<Setting, u64>,
 }
 
 impl Default for Settings {
-    /// Those of the store, and its nodes watch each other.
+    /// Returns the store's defaults with gossip enabled.
     fn default() -> Self {
-        let usual = settings::Settings {
+        let defaults = settings::Settings {
             gossips: true,
             ..settings::Settings::DEFAULT
         };
         Self {
             virtual_nodes: 256,
-            chosen: chosen(&usual),
+            chosen: overrides(&defaults),
         }
     }
 }
 
 impl Settings {
-    /// The value of a setting of the store, in its unit. O(log settings).
+    /// Returns the value of a store setting in its unit, in O(log settings).
     #[must_use]
     pub fn get(&self, setting: Setting) -> u64 {
-        let chosen = self.chosen.get(&setting).copied();
-        chosen.unwrap_or_else(|| setting.row().default())
+        let overridden = self.chosen.get(&setting).copied();
+        overridden.unwrap_or_else(|| setting.row().default())
     }
 
-    /// The same with other values of the store's settings, all at once.
+    /// Returns a copy with all of `values` applied together.
     ///
     /// # Errors
     ///
-    /// [`SettingError`] when one is out of its bounds, or two do not go together.
+    /// Fails if a value is out of range or conflicts with another setting.
     pub fn with(&self, values: &[(Setting, u64)]) -> Result<Self, SettingError> {
         let store = self.store()?.with(values)?;
         Ok(Self {
-            chosen: chosen(&store),
+            chosen: overrides(&store),
             ..*self
         })
     }
 
-    /// What has to be set so that these become `next`.
+    /// Returns the store settings that differ in `next`, with their new values.
     #[must_use]
     pub fn changes_to(&self, next: &Self) -> Vec<(Setting, u64)> {
         let settings = TABLE.iter().map(|row| row.setting);
@@ -64,34 +63,34 @@ impl Settings {
             .collect()
     }
 
-    /// The store's own.
+    /// Converts to the store's settings type.
     ///
     /// # Errors
     ///
-    /// [`SettingError`] when one is out of its bounds, or two do not go together.
+    /// Fails if a value is out of range or conflicts with another setting.
     pub fn store(&self) -> Result<settings::Settings, SettingError> {
-        let chosen: Vec<_> = self
+        let overridden: Vec<_> = self
             .chosen
             .iter()
             .map(|(&setting, &value)| (setting, value))
             .collect();
-        settings::Settings::DEFAULT.with(&chosen)
+        settings::Settings::DEFAULT.with(&overridden)
     }
 
-    /// Makes sure that every setting is within its bounds, and that they go together.
+    /// Checks that all settings are in range and consistent.
     ///
     /// # Errors
     ///
-    /// [`SituationError::OutOfBounds`] for the virtual nodes, [`SituationError::Setting`] for all
-    /// others.
+    /// Returns [`SituationError::OutOfBounds`] for the virtual node count, and
+    /// [`SituationError::Setting`] for a store setting.
     pub fn check(&self) -> Result<(), SituationError> {
-        let most = VIRTUAL_NODES_MAX.into();
-        within(VIRTUAL_NODES, self.virtual_nodes.into(), 1, most)?;
+        let max = VIRTUAL_NODES_MAX.into();
+        within(VIRTUAL_NODES, self.virtual_nodes.into(), 1, max)?;
         self.store().map_err(SituationError::Setting)?;
         Ok(())
     }
 
-    /// How replicas are chosen.
+    /// Returns the replication factor and zone spread.
     #[must_use]
     pub fn replication(&self) -> Replication {
         Replication {
@@ -104,7 +103,7 @@ impl Settings {
         }
     }
 
-    /// The same with R and W.
+    /// Returns the quorum config.
     #[must_use]
     pub fn sizes(&self) -> Sizes {
         Sizes {
@@ -115,8 +114,8 @@ impl Settings {
     }
 }
 
-/// What is not as in the table.
-fn chosen(store: &settings::Settings) -> SortedMap<Setting, u64> {
+/// Returns the settings that differ from their defaults.
+fn overrides(store: &settings::Settings) -> SortedMap<Setting, u64> {
     let all = TABLE
         .iter()
         .map(|row| (row.setting, store.get(row.setting)));

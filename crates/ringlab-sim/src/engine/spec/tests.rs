@@ -1,4 +1,4 @@
-//! Links: what is written is read again; what is broken or absurd is refused by name.
+//! Tests for spec validation and link encoding.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -17,41 +17,40 @@ fn fragment_of_bytes(bytes: &[u8]) -> String {
 }
 
 fn with(change: impl FnOnce(&mut Situation)) -> Situation {
-    let mut situation = Situation::fresh(1);
-    change(&mut situation);
-    situation
+    let mut spec = Situation::fresh(1);
+    change(&mut spec);
+    spec
 }
 
 fn thousand_nodes() -> Situation {
-    with(|situation| {
-        let first = situation.nodes[0].clone();
-        situation.nodes = (1..=1_000)
+    with(|spec| {
+        let first = spec.nodes[0].clone();
+        spec.nodes = (1..=1_000)
             .map(|id| NodeSpec {
                 id: NodeId(id),
                 name: numbered_name(id),
                 ..first.clone()
             })
             .collect();
-        situation.next_id = 1_001;
+        spec.next_id = 1_001;
     })
 }
 
 #[test]
-fn a_situation_comes_back_from_its_fragment() {
-    let written = with(|situation| {
-        situation
-            .writes
+fn fragment_round_trip() {
+    let written = with(|spec| {
+        spec.writes
             .push(([0, 255, 10].into(), Some(b"value"[..].into())));
-        situation.writes.push((b"gone"[..].into(), None));
-        situation.keys = KeySource::Own {
+        spec.writes.push((b"gone"[..].into(), None));
+        spec.keys = KeySource::Own {
             label: "keys.csv".into(),
             keys: 12,
         };
     });
-    let every = ringlab::store::model::settings::TABLE
+    let overrides = ringlab::store::model::settings::TABLE
         .iter()
         .map(|row| (row.setting, row.default()));
-    let most = |(setting, value)| match setting {
+    let non_default = |(setting, value)| match setting {
         Setting::ProbeTimeout | Setting::HintLifetime | Setting::ValueBytesMax => {
             (setting, value - 1)
         }
@@ -59,24 +58,24 @@ fn a_situation_comes_back_from_its_fragment() {
         Setting::GossipInterval => (setting, 60_000),
         setting => (setting, setting.row().most),
     };
-    let every: Vec<_> = every.map(most).collect();
-    let set = with(|situation| situation.settings = situation.settings.with(&every).unwrap());
-    assert_eq!(set.settings.chosen.len(), every.len());
-    for situation in [Situation::fresh(u64::MAX), thousand_nodes(), written, set] {
-        let fragment = situation.to_fragment().unwrap();
-        assert_eq!(Situation::from_fragment(&fragment).unwrap(), situation);
+    let overrides: Vec<_> = overrides.map(non_default).collect();
+    let set = with(|spec| spec.settings = spec.settings.with(&overrides).unwrap());
+    assert_eq!(set.settings.chosen.len(), overrides.len());
+    for spec in [Situation::fresh(u64::MAX), thousand_nodes(), written, set] {
+        let fragment = spec.to_fragment().unwrap();
+        assert_eq!(Situation::from_fragment(&fragment).unwrap(), spec);
     }
 }
 
 #[test]
-fn a_thousand_nodes_fit_a_link_that_mail_programs_keep_whole() {
+fn thousand_node_link_is_short_enough_for_email() {
     let bytes = thousand_nodes().to_fragment().unwrap().len();
     assert!(bytes < 8_000, "{bytes} bytes");
 }
 
 #[test]
-fn what_is_too_large_for_a_link_is_said() {
-    // Bytes that do not deflate: the digits of a simple generator.
+fn rejects_spec_too_large_for_link() {
+    // Incompressible bytes from a linear congruential generator.
     let mut state = 1_u64;
     let mut noise = || {
         state = state
@@ -85,16 +84,16 @@ fn what_is_too_large_for_a_link_is_said() {
         (state >> 56) as u8
     };
     let value = (0..100_000).map(|_| noise()).collect();
-    let large = with(|situation| situation.writes.push((b"key"[..].into(), Some(value))));
-    let refused = large.to_fragment().unwrap_err();
+    let large = with(|spec| spec.writes.push((b"key"[..].into(), Some(value))));
+    let error = large.to_fragment().unwrap_err();
     assert!(
-        matches!(refused, FragmentError::TooLong { bytes } if bytes > 100_000),
-        "{refused}"
+        matches!(error, FragmentError::TooLong { bytes } if bytes > 100_000),
+        "{error}"
     );
 }
 
 #[test]
-fn broken_fragments_are_refused() {
+fn rejects_corrupt_fragments() {
     let good = Situation::fresh(1).to_fragment().unwrap();
     let long = format!("v2.{}", "A".repeat(FRAGMENT_BYTES_MAX));
     let bomb = fragment_of_bytes(&vec![0; 64 << 20]);
@@ -133,10 +132,10 @@ fn broken_fragments_are_refused() {
 }
 
 #[test]
-fn absurd_sizes_are_refused_by_name() {
-    let chosen = |setting, value| {
-        with(|situation| {
-            situation.settings.chosen.insert(setting, value);
+fn range_errors_name_the_field() {
+    let with_setting = |setting, value| {
+        with(|spec| {
+            spec.settings.chosen.insert(setting, value);
         })
     };
     let cases: [(&str, Situation); 9] = [
@@ -144,11 +143,14 @@ fn absurd_sizes_are_refused_by_name() {
             "virtual nodes: 4000000000",
             with(|s| s.settings.virtual_nodes = 4_000_000_000),
         ),
-        ("n is 0", chosen(Setting::N, 0)),
-        ("n is 9", chosen(Setting::N, 9)),
-        ("r is 4", chosen(Setting::R, 4)),
-        ("w is 0", chosen(Setting::W, 0)),
-        ("memtable-bytes is 1 B", chosen(Setting::MemtableBytes, 1)),
+        ("n is 0", with_setting(Setting::N, 0)),
+        ("n is 9", with_setting(Setting::N, 9)),
+        ("r is 4", with_setting(Setting::R, 4)),
+        ("w is 0", with_setting(Setting::W, 0)),
+        (
+            "memtable-bytes is 1 B",
+            with_setting(Setting::MemtableBytes, 1),
+        ),
         (
             "keys: 0",
             with(|s| {
@@ -162,17 +164,17 @@ fn absurd_sizes_are_refused_by_name() {
         ("node-1", with(|s| s.nodes[1].name = numbered_name(1))),
         ("nodes: 0", with(|s| s.nodes.clear())),
     ];
-    for (expected, situation) in cases {
-        let fragment = situation.to_fragment().unwrap();
+    for (expected, spec) in cases {
+        let fragment = spec.to_fragment().unwrap();
         let error = Situation::from_fragment(&fragment).unwrap_err();
         assert!(error.to_string().contains(expected), "{expected}: {error}");
     }
 }
 
-/// A link that the first version of the page wrote, byte by byte: seed 7, 64 virtual nodes, N 4,
-/// R 3, W 2, zones first, the sample, two nodes, one deletion.
+/// The bytes encode seed 7, 64 virtual nodes, N = 4, R = 3, W = 2, zone-aware placement, the sample
+/// dataset, two nodes and one delete.
 #[test]
-fn a_link_of_the_first_version_is_still_read() {
+fn decodes_v1_link() {
     let bytes = [
         &[7, 64, 4, 3, 2, 1, 0, 2][..],
         &[
@@ -183,9 +185,9 @@ fn a_link_of_the_first_version_is_still_read() {
     .concat();
     let packed = miniz_oxide::deflate::compress_to_vec(&bytes, 9);
     let link = format!("v1.{}", URL_SAFE_NO_PAD.encode(packed));
-    let situation = Situation::from_fragment(&link).unwrap();
-    let settings = &situation.settings;
-    assert_eq!((situation.seed, settings.virtual_nodes), (7, 64));
+    let spec = Situation::from_fragment(&link).unwrap();
+    let settings = &spec.settings;
+    assert_eq!((spec.seed, settings.virtual_nodes), (7, 64));
     for (setting, value) in [
         (Setting::N, 4),
         (Setting::R, 3),
@@ -196,61 +198,61 @@ fn a_link_of_the_first_version_is_still_read() {
         assert_eq!(settings.get(setting), value);
     }
     assert_eq!(settings.chosen.len(), 4, "W is the default");
-    assert_eq!(situation.nodes[1].name.as_str(), "b");
-    assert_eq!(situation.writes, [(b"k"[..].into(), None)]);
-    let again = situation.to_fragment().unwrap();
-    assert!(again.starts_with("v2."));
-    assert_eq!(Situation::from_fragment(&again).unwrap(), situation);
+    assert_eq!(spec.nodes[1].name.as_str(), "b");
+    assert_eq!(spec.writes, [(b"k"[..].into(), None)]);
+    let reencoded = spec.to_fragment().unwrap();
+    assert!(reencoded.starts_with("v2."));
+    assert_eq!(Situation::from_fragment(&reencoded).unwrap(), spec);
 }
 
 #[test]
-fn a_link_with_a_setting_that_nobody_knows_says_so() {
-    let strange = (
+fn rejects_unknown_setting() {
+    let head = (
         1_u64,
         256_u32,
         vec![("number-of-things", 3_u64)],
         KeySource::Sample,
     );
     let rest = (Situation::fresh(1).nodes, 9_u32, Vec::<Write>::new());
-    let bytes = postcard::to_stdvec(&(strange, rest)).unwrap();
+    let bytes = postcard::to_stdvec(&(head, rest)).unwrap();
     let error = Situation::from_fragment(&fragment_of_bytes(&bytes)).unwrap_err();
     assert_eq!(error.to_string(), "\"number-of-things\" is no setting");
 }
 
 #[test]
-fn nodes_need_an_id_that_was_given_and_somebody_must_store() {
-    let early = with(|situation| situation.next_id = 8);
-    assert_eq!(early.check(), Err(SituationError::Id(NodeId(8))));
-    let idle = with(|situation| {
-        for node in &mut situation.nodes {
+fn rejects_unallocated_id_and_zero_total_weight() {
+    let unallocated = with(|spec| spec.next_id = 8);
+    assert_eq!(unallocated.check(), Err(SituationError::Id(NodeId(8))));
+    let weightless = with(|spec| {
+        for node in &mut spec.nodes {
             node.weight = Weight::ZERO;
         }
     });
-    assert_eq!(idle.check(), Err(SituationError::NoStorage));
+    assert_eq!(weightless.check(), Err(SituationError::NoStorage));
 }
 
 #[test]
-fn writes_are_possible_and_one_a_key() {
+fn rejects_invalid_and_duplicate_writes() {
     let write = |key: &[u8]| (key.into(), None);
-    let checked = |writes: Vec<Write>| with(|situation| situation.writes = writes).check();
+    let checked = |writes: Vec<Write>| with(|spec| spec.writes = writes).check();
     assert_eq!(checked(vec![write(b"a"), write(b"b")]), Ok(()));
-    let refused = |number| Err(SituationError::Write { number });
-    assert_eq!(checked(vec![write(b"a"), write(b"a")]), refused(1));
-    assert_eq!(checked(vec![write(b"")]), refused(0));
-    assert_eq!(checked(vec![write(&[b'k'; KEY_BYTES_MAX + 1])]), refused(0));
+    let error = |number| Err(SituationError::Write { number });
+    assert_eq!(checked(vec![write(b"a"), write(b"a")]), error(1));
+    assert_eq!(checked(vec![write(b"")]), error(0));
+    assert_eq!(checked(vec![write(&[b'k'; KEY_BYTES_MAX + 1])]), error(0));
     let large = (b"a"[..].into(), Some(vec![0; VALUE_BYTES_MAX + 1].into()));
-    assert_eq!(checked(vec![large]), refused(0));
+    assert_eq!(checked(vec![large]), error(0));
 }
 
 #[test]
-fn any_text_is_read_without_a_panic() {
+fn arbitrary_fragment_does_not_panic() {
     let config = ProptestConfig {
         failure_persistence: None,
         ..ProptestConfig::default()
     };
     proptest!(config, |(text in "v[12]\\.[A-Za-z0-9_-]{0,200}")| {
-        if let Ok(situation) = Situation::from_fragment(&text) {
-            prop_assert!(situation.check().is_ok());
+        if let Ok(spec) = Situation::from_fragment(&text) {
+            prop_assert!(spec.check().is_ok());
         }
     });
 }

@@ -1,38 +1,43 @@
-//! What cannot be granted: a reason that says what and where, and nothing has changed.
+//! Tests that invalid commands are rejected with a useful error and have no effect.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
 
-fn named(name: &str) -> Command {
+fn add_named(name: &str) -> Command {
     Command::Add(vec![NewNode {
         name: Some(name.parse().unwrap()),
         ..NewNode::default()
     }])
 }
 
-/// The command is refused for the reason, about the subject, and nothing has changed.
-fn check(engine: &mut Engine, command: Command, subject: Subject, reason: &str) {
-    let before = whole(engine);
+/// Asserts that `command` is rejected with this subject and message, leaving the engine unchanged.
+fn assert_rejected(engine: &mut Engine, command: Command, subject: Subject, reason: &str) {
+    let before = full_snapshot(engine);
     engine.handle(command);
-    let after = whole(engine);
+    let after = full_snapshot(engine);
     assert_eq!(after.refusals.len(), 1, "{reason}");
     assert_eq!(after.refusals[0].subject, subject, "{reason}");
     let text = after.refusals[0].reason.to_string();
-    assert!(text.contains(reason), "{text:?} says {reason:?}");
+    assert!(text.contains(reason), "{text:?} should contain {reason:?}");
     assert_eq!(after.situation, before.situation);
     assert_eq!(after.history, before.history);
     assert_eq!(after.nodes, before.nodes);
 }
 
 #[test]
-fn nodes_that_cannot_come_or_go_are_refused() {
+fn rejects_invalid_membership_changes() {
     let mut engine = engine();
-    let mut refuses = |command, subject, reason| check(&mut engine, command, subject, reason);
-    refuses(named("node-3"), Subject::NewName, "node-3 is there already");
+    let mut refuses =
+        |command, subject, reason| assert_rejected(&mut engine, command, subject, reason);
     refuses(
-        named("coordinator"),
+        add_named("node-3"),
+        Subject::NewName,
+        "node-3 is there already",
+    );
+    refuses(
+        add_named("coordinator"),
         Subject::NewName,
         "coordinator is there already",
     );
@@ -58,24 +63,25 @@ fn nodes_that_cannot_come_or_go_are_refused() {
 }
 
 #[test]
-fn requests_that_nobody_could_store_are_refused() {
+fn rejects_invalid_keys_and_values() {
     let mut engine = engine();
-    let mut refuses = |command, subject, reason| check(&mut engine, command, subject, reason);
+    let mut refuses =
+        |command, subject, reason| assert_rejected(&mut engine, command, subject, reason);
     refuses(get(""), Subject::Key, "key is empty");
     refuses(get(&"k".repeat(65_537)), Subject::Key, "65537 bytes; 65536");
     refuses(
         put("k", &"v".repeat(1_048_577)),
         Subject::Value,
-        "1048577 bytes; 1048576",
+        "1048577 bytes; the limit is 1048576",
     );
 }
 
 #[test]
-fn settings_out_of_their_bounds_are_refused_with_bound_and_unit() {
+fn setting_errors_include_bounds_and_unit() {
     let mut engine = engine();
     for (setting, value, reason) in [
         (Setting::N, 9, "n is 9; it goes from 1 to 8"),
-        // Too small for R, but it is N that was to change.
+        // R exceeds the new N, but the refusal is attributed to N.
         (Setting::N, 1, "r is 2; it is at most 1, which is n"),
         (Setting::R, 0, "r is 0; it goes from 1 to 8"),
         (Setting::W, 4, "w is 4; it is at most 3, which is n"),
@@ -96,30 +102,30 @@ fn settings_out_of_their_bounds_are_refused_with_bound_and_unit() {
         ),
     ] {
         let subject = Subject::Setting(setting);
-        check(&mut engine, set(setting, value), subject, reason);
+        assert_rejected(&mut engine, set(setting, value), subject, reason);
     }
     for virtual_nodes in [0, 1_025] {
-        let reason = format!("virtual nodes: {virtual_nodes} is asked for; 1 to 1024");
+        let reason = format!("virtual nodes: {virtual_nodes} is out of range; expected 1 to 1024");
         let command = Command::VirtualNodes(virtual_nodes);
-        check(&mut engine, command, Subject::VirtualNodes, &reason);
+        assert_rejected(&mut engine, command, Subject::VirtualNodes, &reason);
     }
 }
 
 #[test]
-fn what_is_not_there_is_not_opened_and_not_undone() {
+fn rejects_other_dataset_and_empty_undo() {
     let mut engine = engine();
     let other_keys = Command::Open(Arc::new(Situation::fresh(1)));
-    check(
+    assert_rejected(
         &mut engine,
         other_keys,
         Subject::Situation,
-        "other keys than",
+        "different dataset",
     );
-    check(&mut engine, Command::Undo, Subject::Undo, "nothing to undo");
+    assert_rejected(&mut engine, Command::Undo, Subject::Undo, "nothing to undo");
 }
 
 #[test]
-fn the_last_storage_node_keeps_its_weight() {
+fn rejects_draining_last_storage_node() {
     let mut engine = engine();
     run(
         &mut engine,
@@ -130,27 +136,26 @@ fn the_last_storage_node_keeps_its_weight() {
         (Command::Remove(vec![last]), Subject::Removal(vec![last])),
         (Command::Reweight(last, Weight::ZERO), Subject::Weight(last)),
     ] {
-        check(
-            &mut engine,
-            command,
-            subject,
-            "the last node that stores, node-8,",
-        );
+        assert_rejected(&mut engine, command, subject, "node-8 is the last node");
     }
     assert_eq!(answer_to(&mut engine, get("key-1")), values(&["1"]));
 }
 
 #[test]
-fn more_replicas_than_nodes_are_stored_and_capped() {
+fn quorum_is_capped_by_node_count() {
     let mut engine = engine();
     run(
         &mut engine,
         [Command::Remove((1..=6).map(NodeId).collect())],
     );
-    let wanted = vec![(Setting::N, 5), (Setting::R, 3), (Setting::W, 4)];
-    run(&mut engine, [Command::Set(wanted.clone())]);
-    let settings = whole(&mut engine).situation.unwrap().settings.clone();
-    for (setting, value) in wanted {
+    let requested = vec![(Setting::N, 5), (Setting::R, 3), (Setting::W, 4)];
+    run(&mut engine, [Command::Set(requested.clone())]);
+    let settings = full_snapshot(&mut engine)
+        .situation
+        .unwrap()
+        .settings
+        .clone();
+    for (setting, value) in requested {
         assert_eq!(settings.get(setting), value);
     }
     assert_eq!(table(&mut engine).effective, (2, 2, 2));
@@ -159,31 +164,31 @@ fn more_replicas_than_nodes_are_stored_and_capped() {
 }
 
 #[test]
-fn a_situation_that_is_impossible_is_not_opened() {
-    let mut situation = Situation {
-        keys: own(KEYS),
+fn rejects_duplicate_and_reserved_names() {
+    let mut spec = Situation {
+        keys: own_keys(KEYS),
         ..Situation::fresh(1)
     };
-    situation.nodes[1].name = situation.nodes[0].name.clone();
-    let refused = Engine::new(situation, keyspace(KEYS)).unwrap_err();
+    spec.nodes[1].name = spec.nodes[0].name.clone();
+    let error = Engine::new(spec, keyspace(KEYS)).unwrap_err();
     assert!(matches!(
-        refused,
+        error,
         Refused::Situation(SituationError::NameTwice(_))
     ));
     let mut taken = Situation {
-        keys: own(KEYS),
+        keys: own_keys(KEYS),
         ..Situation::fresh(1)
     };
     taken.nodes[0].name = COORDINATOR_NAME.parse().unwrap();
-    let refused = Engine::new(taken, keyspace(KEYS)).unwrap_err();
-    assert!(matches!(refused, Refused::Ring(RingError::NameTaken(_))));
+    let error = Engine::new(taken, keyspace(KEYS)).unwrap_err();
+    assert!(matches!(error, Refused::Ring(RingError::NameTaken(_))));
 }
 
 #[test]
-fn a_node_too_heavy_for_the_ring_is_refused() {
+fn rejects_excessive_weight() {
     let mut engine = engine();
-    let weighing = |weight: &str| Command::Reweight(NodeId(1), weight.parse().unwrap());
-    run(&mut engine, [Command::VirtualNodes(1_024), weighing("64")]);
+    let reweight = |weight: &str| Command::Reweight(NodeId(1), weight.parse().unwrap());
+    run(&mut engine, [Command::VirtualNodes(1_024), reweight("64")]);
     let subject = Subject::Weight(NodeId(1));
-    check(&mut engine, weighing("65"), subject, "virtual nodes");
+    assert_rejected(&mut engine, reweight("65"), subject, "virtual nodes");
 }

@@ -1,4 +1,4 @@
-//! Requests of an end user: the answers, and the way that is shown.
+//! Tests for client requests and their traces.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -6,7 +6,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 
 #[test]
-fn what_was_put_is_got_until_it_is_deleted() {
+fn put_get_delete() {
     let mut engine = engine();
     assert_eq!(
         answer_to(&mut engine, get("key-9")),
@@ -26,11 +26,11 @@ fn what_was_put_is_got_until_it_is_deleted() {
     assert_eq!(answer_to(&mut engine, put("key-9", "again")), STORED);
     assert_eq!(answer_to(&mut engine, get("key-9")), values(&["again"]));
     assert_eq!(answer_to(&mut engine, get("nobody")), values(&[]));
-    check_held(&mut engine);
+    assert_holds_owned_keys(&mut engine);
 }
 
 #[test]
-fn the_table_counts_what_was_written() {
+fn node_table_includes_writes() {
     let mut engine = engine();
     let total = |engine: &mut Engine| {
         let table = table(engine);
@@ -54,10 +54,10 @@ fn the_table_counts_what_was_written() {
 }
 
 #[test]
-fn a_put_is_shown_from_the_client_to_the_quorum() {
+fn traces_put_to_quorum() {
     let mut engine = engine();
     run(&mut engine, [put("key-3", "three")]);
-    let trace = whole(&mut engine).trace.unwrap();
+    let trace = full_snapshot(&mut engine).trace.unwrap();
     assert_eq!(
         (trace.coordinator, trace.token),
         (COORDINATOR, token(b"key-3"))
@@ -66,20 +66,20 @@ fn a_put_is_shown_from_the_client_to_the_quorum() {
     let owners = engine
         .ring
         .preference_list(trace.token, engine.situation.settings.replication());
-    let mut asked: Vec<NodeId> = Vec::new();
+    let mut contacted: Vec<NodeId> = Vec::new();
     let mut quorums = Vec::new();
     for step in &trace.steps {
         match &step.what {
             StepKind::Ask { replicas, needed } => {
                 assert_eq!(*needed, 2);
-                asked.extend(replicas);
+                contacted.extend(replicas);
             }
             StepKind::Coordinate { read } => quorums.push((*read, 0)),
             StepKind::Reply {
                 counted, needed, ..
             } => {
                 let (_, last) = quorums.last_mut().unwrap();
-                assert_eq!(*counted, *last + 1, "one reply more");
+                assert_eq!(*counted, *last + 1, "replies are counted one at a time");
                 assert!(counted <= needed);
                 *last = *counted;
             }
@@ -91,7 +91,7 @@ fn a_put_is_shown_from_the_client_to_the_quorum() {
         [(true, 2), (false, 2)],
         "it reads for the context, then writes"
     );
-    assert!(asked.iter().all(|node| owners.contains(node)));
+    assert!(contacted.iter().all(|node| owners.contains(node)));
     assert_eq!(
         trace
             .steps
@@ -101,17 +101,17 @@ fn a_put_is_shown_from_the_client_to_the_quorum() {
         2
     );
 
-    // The client has the context now, so the next put is one leg.
+    // The client now has the context, so the next put skips the read.
     run(&mut engine, [put("key-3", "drei")]);
-    let steps = whole(&mut engine).trace.unwrap().steps;
-    let legs = steps
+    let steps = full_snapshot(&mut engine).trace.unwrap().steps;
+    let rounds = steps
         .iter()
         .filter(|step| matches!(step.what, StepKind::Coordinate { .. }));
-    assert_eq!(legs.count(), 1);
+    assert_eq!(rounds.count(), 1);
 }
 
 #[test]
-fn what_one_client_has_read_another_one_replaces() {
+fn context_transfers_between_clients() {
     let mut engine = engine();
     let by_ben = |value: &str| {
         let (key, value) = (b"cart".to_vec(), value.into());
@@ -122,15 +122,15 @@ fn what_one_client_has_read_another_one_replaces() {
     let (ada, cluster) = engine.client(User::Ada);
     let context = ada.context(&key, cluster);
     let (ben, _) = engine.client(User::Ben);
-    let damaged = ben.take_context(key.clone(), &context[1..], cluster);
-    assert_eq!(damaged, Err(ContextError::Corrupt));
+    let truncated = ben.take_context(key.clone(), &context[1..], cluster);
+    assert_eq!(truncated, Err(ContextError::Corrupt));
     assert_eq!(ben.take_context(key, &context, cluster), Ok(()));
     run(&mut engine, [by_ben("rice")]);
     assert_eq!(answer_to(&mut engine, get("cart")), values(&["rice"]));
 }
 
 #[test]
-fn who_read_that_there_is_nothing_replaces_nothing() {
+fn empty_context_supersedes_nothing() {
     let mut engine = engine();
     run(&mut engine, [get("cart")]);
     let key = Key::new(b"cart").unwrap();
@@ -145,7 +145,7 @@ fn who_read_that_there_is_nothing_replaces_nothing() {
 }
 
 #[test]
-fn a_deletion_and_what_others_wrote_meanwhile_stand_beside_each_other() {
+fn concurrent_put_survives_delete() {
     let mut engine = engine();
     let by_ben = |request| Command::Request(User::Ben, request);
     let read = |key: &str| by_ben(Request::Get { key: key.into() });
@@ -156,7 +156,7 @@ fn a_deletion_and_what_others_wrote_meanwhile_stand_beside_each_other() {
     assert_eq!(deleted, Answer::Stored { beside: 1 });
     assert_eq!(answer_to(&mut engine, get("cart")), values(&["milk"]));
     assert_eq!(table(&mut engine).total.keys, u64::from(KEYS) + 1);
-    // A deletion is no value that stands beside another.
+    // A tombstone does not count as a sibling value.
     run(&mut engine, [put("list", "milk"), delete("list")]);
     let (key, value) = (b"list".to_vec(), b"tea".to_vec());
     let written = answer_to(&mut engine, by_ben(Request::Put { key, value }));
@@ -164,21 +164,21 @@ fn a_deletion_and_what_others_wrote_meanwhile_stand_beside_each_other() {
 }
 
 #[test]
-fn what_is_inspected_is_shown_anew_after_a_write() {
+fn write_refreshes_inspection() {
     let mut engine = engine();
-    let at = Inspect::Token(token(b"key-9"));
-    run(&mut engine, [Command::Inspect(at)]);
-    let seen = whole(&mut engine).revisions;
+    let target = Inspect::Token(token(b"key-9"));
+    run(&mut engine, [Command::Inspect(target)]);
+    let seen = full_snapshot(&mut engine).revisions;
     run(&mut engine, [delete("key-9")]);
     let Some(Inspection::Range { has_key, .. }) = engine.snapshot(seen).inspection else {
-        panic!("a range")
+        panic!("expected a range inspection")
     };
     assert!(!has_key);
 }
 
-/// The new cluster gives the same names to other writes.
+/// A rebuilt cluster reuses dots, so it must reject old contexts.
 #[test]
-fn a_context_is_of_the_cluster_that_gave_it() {
+fn rebuild_changes_cluster_id() {
     let mut engine = engine();
     let before = engine.client(User::Ada).1;
     run(&mut engine, [put("k", "v")]);
@@ -188,16 +188,16 @@ fn a_context_is_of_the_cluster_that_gave_it() {
 }
 
 #[test]
-fn written_keys_count_for_all_that_is_told_of_a_change() {
-    let mut engine = engine_of(Situation::fresh(7), 0);
+fn change_report_includes_written_keys() {
+    let mut engine = engine_with(Situation::fresh(7), 0);
     run(&mut engine, [add(1)]);
     assert_eq!(
-        whole(&mut engine).change.unwrap().hottest,
+        full_snapshot(&mut engine).change.unwrap().hottest,
         None,
         "there are no requests"
     );
     run(&mut engine, (0..60).map(|key| put(&format!("{key}"), "v")));
     run(&mut engine, [add(1)]);
-    let change = whole(&mut engine).change.unwrap();
+    let change = full_snapshot(&mut engine).change.unwrap();
     assert!(change.modulo.unwrap().keys > 30 && change.moved.keys < 30);
 }

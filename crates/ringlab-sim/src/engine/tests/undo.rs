@@ -1,4 +1,4 @@
-//! Undo and redo: the situation, what was written and the table come back.
+//! Tests that undo and redo restore the spec, the written values and the node table.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -6,9 +6,9 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 use crate::engine::protocol::Fault;
 
-/// What a person would compare: nodes with their keys, and the situation.
-fn seen(engine: &mut Engine) -> (Arc<Situation>, Vec<(NodeId, Load, Load)>) {
-    let snapshot = whole(engine);
+/// Returns the spec and each node's primary and stored load.
+fn visible_state(engine: &mut Engine) -> (Arc<Situation>, Vec<(NodeId, Load, Load)>) {
+    let snapshot = full_snapshot(engine);
     let rows = snapshot.nodes.unwrap().rows.into_iter();
     let rows = rows.filter(|row| row.state != NodeState::Removed);
     let rows = rows.map(|row| (row.id, row.primary, row.held)).collect();
@@ -16,7 +16,7 @@ fn seen(engine: &mut Engine) -> (Arc<Situation>, Vec<(NodeId, Load, Load)>) {
 }
 
 #[test]
-fn every_change_can_be_undone_and_done_again() {
+fn undoes_and_redoes_every_action() {
     let mut engine = engine();
     let commands = [
         add(1),
@@ -29,70 +29,70 @@ fn every_change_can_be_undone_and_done_again() {
         set(Setting::Strictness, 1),
         Command::VirtualNodes(64),
     ];
-    let mut states = vec![seen(&mut engine)];
+    let mut states = vec![visible_state(&mut engine)];
     for command in commands {
         run(&mut engine, [command]);
-        // What two of three replicas have acknowledged, the third has, too.
+        // Let the write reach the third replica.
         engine.advance(Duration::from_millis(20));
-        states.push(seen(&mut engine));
+        states.push(visible_state(&mut engine));
     }
     for state in states.iter().rev().skip(1) {
         run(&mut engine, [Command::Undo]);
-        assert_eq!(&seen(&mut engine), state);
-        check_held(&mut engine);
+        assert_eq!(&visible_state(&mut engine), state);
+        assert_holds_owned_keys(&mut engine);
     }
     assert_eq!(answer_to(&mut engine, get("key-4")), values(&["4"]));
     for state in states.iter().skip(1) {
         run(&mut engine, [Command::Redo]);
-        assert_eq!(&seen(&mut engine), state);
-        check_held(&mut engine);
+        assert_eq!(&visible_state(&mut engine), state);
+        assert_holds_owned_keys(&mut engine);
     }
     assert_eq!(answer_to(&mut engine, get("key-1")), values(&["one"]));
     assert_eq!(answer_to(&mut engine, get("key-4")), values(&[]));
 }
 
 #[test]
-fn a_change_is_undone_while_its_data_still_moves() {
+fn undoes_change_during_transfer() {
     let mut engine = engine();
-    let before = seen(&mut engine);
+    let before = visible_state(&mut engine);
     engine.handle(add(3));
     engine.advance(Duration::from_millis(2));
     assert!(!engine.is_settled());
     run(&mut engine, [Command::Undo]);
-    assert_eq!(seen(&mut engine), before);
-    check_held(&mut engine);
+    assert_eq!(visible_state(&mut engine), before);
+    assert_holds_owned_keys(&mut engine);
 }
 
 #[test]
-fn other_keys_come_with_undo_and_one_older_population_is_kept() {
+fn undo_keeps_one_previous_dataset() {
     let mut engine = engine();
     run(&mut engine, [put("key-1", "one")]);
-    engine.load(own(100), keyspace(100));
+    engine.load(own_keys(100), keyspace(100));
     assert_eq!(table(&mut engine).total.keys, 100);
     assert_eq!(
         answer_to(&mut engine, get("key-1")),
         values(&["1"]),
-        "writes went with the keys"
+        "loading a dataset discards writes"
     );
-    assert_eq!(whole(&mut engine).undo, Some(Deed::Load));
+    assert_eq!(full_snapshot(&mut engine).undo, Some(Deed::Load));
     run(&mut engine, [Command::Undo]);
     assert_eq!(table(&mut engine).total.keys, u64::from(KEYS));
     assert_eq!(answer_to(&mut engine, get("key-1")), values(&["one"]));
 
-    engine.load(own(200), keyspace(200));
-    engine.load(own(300), keyspace(300));
+    engine.load(own_keys(200), keyspace(200));
+    engine.load(own_keys(300), keyspace(300));
     run(&mut engine, [Command::Undo]);
     assert_eq!(table(&mut engine).total.keys, 200);
     engine.handle(Command::Undo);
     assert_eq!(
-        whole(&mut engine).refusals[0].reason,
+        full_snapshot(&mut engine).refusals[0].reason,
         Refused::NothingToUndo
     );
 }
 
-/// The situation is the same before and after: nothing is asked of the cluster.
+/// Both checkpoints have the same spec, so the undo does not touch the cluster.
 #[test]
-fn undo_of_the_same_value_leaves_a_blank_node_where_it_is() {
+fn noop_undo_keeps_wiped_node() {
     let mut engine = engine();
     run(&mut engine, [put("key-1", "one"), put("key-1", "one")]);
     for fault in [Fault::Wipe, Fault::Restart] {
@@ -101,9 +101,9 @@ fn undo_of_the_same_value_leaves_a_blank_node_where_it_is() {
     run(&mut engine, [Command::Undo]);
     engine.advance(Duration::from_millis(20));
     assert!(engine.cluster.node(NodeId(3)).is_some());
-    // Nor does it go when something else is refused.
-    let nothing = ringlab::store::protocol::layout::MembershipChange::default();
-    engine.cluster.admin(COORDINATOR, nothing);
+    // An unrelated rejected change must not remove the node either.
+    let empty_change = ringlab::store::protocol::layout::MembershipChange::default();
+    engine.cluster.admin(COORDINATOR, empty_change);
     engine.advance(Duration::from_millis(20));
     assert!(engine.cluster.node(NodeId(3)).is_some());
 }

@@ -1,5 +1,4 @@
-//! What stands in a link, version by version: the order of its parts never changes within one. It
-//! knows no bytes.
+//! The serialized form of each link version. Field order is part of the format and must not change.
 
 use ringlab::ring::NodeSpec;
 use ringlab::store::model::settings::Setting;
@@ -7,11 +6,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::engine::spec::{KeySource, Settings, Situation, SituationError, Write};
 
-/// The first version knew four settings of the store; all others were the usual ones.
+/// Version 1 holds four store settings. All others take their defaults.
 #[derive(Deserialize)]
-pub(super) struct First {
+pub(super) struct SpecV1 {
     seed: u64,
-    settings: FirstSettings,
+    settings: SettingsV1,
     keys: KeySource,
     nodes: Vec<NodeSpec>,
     next_id: u32,
@@ -19,7 +18,7 @@ pub(super) struct First {
 }
 
 #[derive(Deserialize)]
-struct FirstSettings {
+struct SettingsV1 {
     virtual_nodes: u32,
     n: u32,
     r: u32,
@@ -27,10 +26,9 @@ struct FirstSettings {
     zone_aware: bool,
 }
 
-/// The second names the settings that are not the store's defaults: their places in the table may
-/// change.
+/// Version 2 holds non-default settings by name, since their order in the table may change.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Second {
+pub(super) struct SpecV2 {
     seed: u64,
     virtual_nodes: u32,
     settings: Vec<(String, u64)>,
@@ -40,8 +38,8 @@ pub(super) struct Second {
     writes: Vec<Write>,
 }
 
-impl From<&Situation> for Second {
-    fn from(situation: &Situation) -> Self {
+impl From<&Situation> for SpecV2 {
+    fn from(spec: &Situation) -> Self {
         let Situation {
             seed,
             settings,
@@ -49,7 +47,7 @@ impl From<&Situation> for Second {
             nodes,
             next_id,
             writes,
-        } = situation.clone();
+        } = spec.clone();
         let named = |(setting, value): (Setting, u64)| (setting.row().name.to_owned(), value);
         Self {
             seed,
@@ -63,37 +61,34 @@ impl From<&Situation> for Second {
     }
 }
 
-impl TryFrom<Second> for Situation {
+impl TryFrom<SpecV2> for Situation {
     type Error = SituationError;
 
-    fn try_from(second: Second) -> Result<Self, SituationError> {
-        let known = |(name, value): (String, u64)| Ok((Setting::named(&name)?, value));
-        let values: Result<Vec<_>, _> = second.settings.into_iter().map(known).collect();
+    fn try_from(v2: SpecV2) -> Result<Self, SituationError> {
+        let parse = |(name, value): (String, u64)| Ok((Setting::named(&name)?, value));
+        let values: Result<Vec<_>, _> = v2.settings.into_iter().map(parse).collect();
         Ok(Self {
-            seed: second.seed,
-            settings: chosen(
-                second.virtual_nodes,
-                values.map_err(SituationError::Setting)?,
-            )?,
-            keys: second.keys,
-            nodes: second.nodes,
-            next_id: second.next_id,
-            writes: second.writes,
+            seed: v2.seed,
+            settings: with_overrides(v2.virtual_nodes, values.map_err(SituationError::Setting)?)?,
+            keys: v2.keys,
+            nodes: v2.nodes,
+            next_id: v2.next_id,
+            writes: v2.writes,
         })
     }
 }
 
-impl TryFrom<First> for Situation {
+impl TryFrom<SpecV1> for Situation {
     type Error = SituationError;
 
-    fn try_from(first: First) -> Result<Self, SituationError> {
-        let FirstSettings {
+    fn try_from(v1: SpecV1) -> Result<Self, SituationError> {
+        let SettingsV1 {
             virtual_nodes,
             n,
             r,
             w,
             zone_aware,
-        } = first.settings;
+        } = v1.settings;
         let mut values = vec![
             (Setting::N, n.into()),
             (Setting::R, r.into()),
@@ -102,18 +97,21 @@ impl TryFrom<First> for Situation {
         ];
         values.extend(Settings::default().chosen);
         Ok(Self {
-            seed: first.seed,
-            settings: chosen(virtual_nodes, values)?,
-            keys: first.keys,
-            nodes: first.nodes,
-            next_id: first.next_id,
-            writes: first.writes,
+            seed: v1.seed,
+            settings: with_overrides(virtual_nodes, values)?,
+            keys: v1.keys,
+            nodes: v1.nodes,
+            next_id: v1.next_id,
+            writes: v1.writes,
         })
     }
 }
 
-/// These values over the store's defaults.
-fn chosen(virtual_nodes: u32, values: Vec<(Setting, u64)>) -> Result<Settings, SituationError> {
+/// Applies `values` on top of the store's defaults.
+fn with_overrides(
+    virtual_nodes: u32,
+    values: Vec<(Setting, u64)>,
+) -> Result<Settings, SituationError> {
     let defaults = Settings {
         virtual_nodes,
         chosen: Default::default(),
