@@ -10,8 +10,8 @@
 pub mod protocol;
 pub mod spec;
 
-mod absorb;
-mod by_hand;
+mod events;
+mod stepping;
 mod contents;
 mod faults;
 mod inspect;
