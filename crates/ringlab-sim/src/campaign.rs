@@ -1,4 +1,9 @@
 //! Randomized fault injection with invariant checking.
+//!
+//! A seed generates a [`script`] of [`workload`] operations, [`fault`]s and operator actions. The
+//! [`run`] module executes it while the [`checker`]s compare the cluster with an [`oracle`], and
+//! [`shrink`] minimizes a failing script. Independently, [`history_checker`] verifies the
+//! [`operation_history`] that clients observed. [`injected_bug`] tests that the checkers can fail.
 
 pub mod script;
 pub mod fault;

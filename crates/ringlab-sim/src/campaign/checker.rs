@@ -1,10 +1,11 @@
-//! What must always hold, one invariant a file. Checkers look at what a world lets be seen and at
-//! its nodes; they change nothing, so a run is the same with them and without.
+//! Checkers for the store's invariants.
+//!
+//! Checkers observe events and node state but never modify them, so they do not affect a run.
 
 mod acknowledged;
 mod bounds;
 mod clean_reads;
-mod comparison;
+mod anti_entropy;
 mod detector;
 mod hints;
 mod layouts;
@@ -33,66 +34,67 @@ use crate::world::cluster::{Cluster, Sight};
 
 pub(crate) use lost_updates::PAIRS_MAX;
 
-/// Violations of one invariant that are told of a run; more say nothing new.
+/// Maximum number of violations recorded per invariant and run. More would be repetitive.
 const VIOLATIONS_MAX: usize = 5;
 
-/// An invariant of the store. The letters are those of its list.
+/// An invariant of the store. Labels such as D1 refer to the list in `docs/tests.md`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Check {
     /// D1: at an acknowledgement, W nodes have the write on disk.
     AcknowledgedIsStored,
-    /// D3: what fewer than W nodes acknowledged is not acknowledged.
+    /// D3: a write is acknowledged only after W nodes have confirmed it.
     NoEarlyAnswer,
-    /// D4: nothing of a refused request is stored.
+    /// D4: a rejected write is never stored.
     RefusedIsNotStored,
-    /// C1: no acknowledged write is gone unless another replaced it.
+    /// C1: an acknowledged write survives until another write supersedes it.
     NoLostUpdate,
-    /// C2: nothing is there that another write replaced.
+    /// C2: a superseded write does not remain as a sibling.
     NoFalseSibling,
-    /// C3: writers who read first leave no more siblings than there are writers.
+    /// C3: read-modify-write clients create at most one sibling each.
     NoSiblingExplosion,
-    /// C4: a name is given once.
+    /// C4: a dot is never assigned twice.
     DotsAreUnique,
-    /// Q4 and Q6: a client wrote every version in an answer, with that value and that context.
+    /// Q4 and Q6: every returned version has the value and context that a client wrote.
     ToldAsWritten,
-    /// C7: what was deleted does not come back.
+    /// C7: deleted values are not resurrected.
     DeletedStaysDeleted,
     /// Every acknowledged element of a set is in it at the end.
     SetsAreWhole,
-    /// Q1: a get that begins after an acknowledgement sees that write; Q3 where quorums are sloppy.
+    /// Q1: a get sees every write acknowledged before it started. Q3 is the sloppy quorum variant.
     RegularReads,
-    /// Q2: with repair before the answer, what was read once is read again.
+    /// Q2: with blocking read repair, a read never returns older data than an earlier read.
     MonotonicReads,
-    /// Q5: a read of equal replicas writes nothing.
+    /// Q5: a read of identical replicas triggers no repair.
     CleanReadsWriteNothing,
-    /// H1: replies that count are of different machines.
+    /// H1: the replies in a quorum come from distinct nodes.
     CountedOnce,
-    /// H2: in the end nobody keeps a hint.
+    /// H2: no hints remain at the end of a run.
     HintsEnd,
-    /// H3: a hint is confirmed when it is stored, and not before.
+    /// H3: a hint is confirmed only after it is stored.
     HintsAreStored,
-    /// H4: no receiver gets more hints of a holder at a time than it may.
+    /// H4: hint delivery respects the per-round limit.
     HintsAreBounded,
-    /// M1: in the end every view is equal, and who was removed owns nothing.
+    /// M1: all nodes converge on one layout, in which removed nodes own nothing.
     ViewsAgree,
-    /// M3: in the end each node holds what it owns, and its count equals a recount.
+    /// M3: each node ends up holding only what it owns, with accurate load counters.
     HeldIsOwned,
-    /// M4: one change at a time, and each ends.
+    /// M4: layout changes do not overlap, and each one terminates.
     OneChangeAtATime,
-    /// M5: ownership changes when an operator wants it; who was away convicts nobody.
+    /// M5: failure detection never changes ownership, and a node does not blame peers for its own
+    /// pause.
     BeliefsChangeNothing,
-    /// A7: when replicas were made equal, the next comparison finds nothing.
+    /// A7: anti-entropy finds no differences between converged replicas.
     RepairsEnd,
-    /// L1: when all is well again, every request succeeds.
+    /// L1: once all faults are healed, every request succeeds.
     RequestsSucceed,
-    /// L2: when all is well again, all that was under way ends.
+    /// L2: once all faults are healed, all pending work completes.
     EverythingEnds,
-    /// L3: nothing grows without a bound.
+    /// L3: all queues are bounded.
     QueuesAreBounded,
 }
 
 impl Check {
-    /// Every one.
+    /// All invariants.
     pub const ALL: [Self; 25] = [
         Self::AcknowledgedIsStored,
         Self::NoEarlyAnswer,
@@ -125,61 +127,62 @@ impl Check {
 /// A broken invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// Which.
+    /// The violated invariant.
     pub check: Check,
-    /// When it was noticed.
+    /// When the violation was detected.
     pub at: Instant,
-    /// What was seen.
+    /// A description of the evidence.
     pub what: String,
 }
 
-/// What was found broken.
+/// Collects the violations of a run.
 #[derive(Clone, Debug, Default)]
 pub struct Found {
     violations: Vec<Violation>,
 }
 
-/// What a checker may look at.
+/// A read-only view of a run for checkers.
 #[derive(Clone, Copy)]
 pub struct Scene<'a> {
-    /// The world.
+    /// The simulated cluster.
     pub cluster: &'a Cluster,
-    /// What is to be expected.
+    /// The model of expected results.
     pub oracle: &'a Oracle,
-    /// What users did.
+    /// The simulated users and their completed operations.
     pub users: &'a Users,
-    /// What settings may be in force.
+    /// The range of settings that any node may be using.
     pub chosen: &'a Chosen,
-    /// Whose disk lost what it had said it had synced, if replicas have not compared themselves
-    /// since. Its node cannot know: what is gone looks like the end of the log, as after any crash.
-    /// So it may answer as if it had never had it, and reads over it are neither regular nor
-    /// monotonic. All else holds: another copy is left.
+    /// The node whose disk lost synced data, until anti-entropy has repaired it.
+    ///
+    /// The node cannot detect the loss, which looks like a log truncated by a crash. Reads that
+    /// involve it may therefore be neither regular nor monotonic. All other invariants still hold,
+    /// because another copy exists.
     pub lost_by: Option<NodeId>,
-    /// Whether an operator wanted another membership.
+    /// Whether an operator has requested a layout change.
     pub layout_changes: bool,
     /// When all faults ended, if they have.
     pub healed: Option<Instant>,
-    /// Whether replicas have compared themselves for so long that all are equal.
+    /// Whether anti-entropy has run long enough for all replicas to converge.
     pub is_equal: bool,
 }
 
-/// One invariant, or a few that look at the same.
+/// Checks one invariant, or several that depend on the same observations.
 pub trait Checker {
-    /// Something can be seen. The world is as it is after the step that it happened in.
-    fn saw(&mut self, _sight: &Sight, _scene: &Scene<'_>, _found: &mut Found) {}
+    /// Handles an observation. The context shows the state after the step that produced it.
+    fn saw(&mut self, _observation: &Sight, _context: &Scene<'_>, _violations: &mut Found) {}
 
-    /// Everything is quiet, and nothing else will happen.
-    fn at_the_end(&mut self, _scene: &Scene<'_>, _found: &mut Found) {}
+    /// Checks the final state, once the cluster is quiescent.
+    fn at_the_end(&mut self, _context: &Scene<'_>, _violations: &mut Found) {}
 }
 
-/// Every checker, new.
+/// Creates one instance of every checker.
 #[must_use]
 pub fn all() -> Vec<Box<dyn Checker>> {
     vec![
         Box::new(acknowledged::Acknowledged::default()),
         Box::new(bounds::Bounds),
         Box::new(clean_reads::CleanReads::default()),
-        Box::new(comparison::Comparisons::default()),
+        Box::new(anti_entropy::AntiEntropy::default()),
         Box::new(detector::Detector::default()),
         Box::new(hints::HintsStored::default()),
         Box::new(layouts::Layouts::default()),
@@ -197,15 +200,22 @@ pub fn all() -> Vec<Box<dyn Checker>> {
 }
 
 impl Found {
-    /// Notes a violation.
-    pub fn report(&mut self, check: Check, at: Instant, what: String) {
-        let same = self.violations.iter().filter(|told| told.check == check);
+    /// Records a violation, unless the limit for its invariant has been reached.
+    pub fn report(&mut self, check: Check, at: Instant, message: String) {
+        let same = self
+            .violations
+            .iter()
+            .filter(|violation| violation.check == check);
         if same.count() < VIOLATIONS_MAX {
-            self.violations.push(Violation { check, at, what });
+            self.violations.push(Violation {
+                check,
+                at,
+                what: message,
+            });
         }
     }
 
-    /// All of them, in the order in which they were noticed.
+    /// Returns the violations in order of detection.
     #[must_use]
     pub fn violations(&self) -> &[Violation] {
         &self.violations
@@ -213,19 +223,19 @@ impl Found {
 }
 
 impl Scene<'_> {
-    /// The time.
+    /// Returns the current simulated time.
     #[must_use]
     pub fn now(&self) -> Instant {
         self.cluster.now()
     }
 
-    /// What is in force when all agree.
+    /// Returns one node's placement, which is the cluster's placement once all nodes agree.
     #[must_use]
     pub fn placement(&self) -> Option<&Placement> {
         self.layouts().next().map(Layout::placement)
     }
 
-    /// What its nodes know of the membership.
+    /// Returns the layout of every node that has one.
     pub fn layouts(&self) -> impl Iterator<Item = &Layout> {
         self.cluster.nodes().filter_map(Node::layout)
     }

@@ -1,8 +1,8 @@
-//! What can go wrong in a world, as data: each fault has a kind, numbers and a time to last. Faults
-//! are done to a world from outside; nodes and messages know nothing of them.
+//! Network, process, disk and clock faults, described as data. They act on the simulated
+//! environment and need no support from the nodes.
 //!
-//! A fault names nodes by their place among those that are there when it begins: so a script can
-//! be written before its run, and still hits somebody when other steps of it are left out.
+//! A fault selects its targets by index among the nodes that exist when it starts. A script can
+//! therefore be generated in advance, and stays valid when shrinking removes other steps.
 
 mod apply;
 mod shape;
@@ -15,149 +15,144 @@ pub use apply::Ongoing;
 pub use shape::Shape;
 pub use swarm::{Kind, Swarm};
 
-/// Something that goes wrong.
+/// A fault and its parameters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// One message in so many is lost, everywhere.
+    /// Drops messages on all links.
     Loss(OneIn),
-    /// One message between nodes in so many comes twice.
+    /// Duplicates messages between nodes.
     Doubling(OneIn),
-    /// One message in so many comes with other bytes, and is dropped.
+    /// Corrupts messages, which are then discarded.
     Corruption(OneIn),
-    /// One message in so many takes up to so much longer: others overtake it.
+    /// Delays some messages by up to the given duration, so that others overtake them.
     Reordering(OneIn, Duration),
-    /// Messages of one node to another wait until the fault ends.
+    /// Holds messages from the first node to the second until the fault ends.
     Clog(Place, Place),
-    /// The connection of two nodes is reset: what is on its way between them is lost.
+    /// Resets the connection between two nodes, dropping messages in flight.
     Reset(Place, Place),
-    /// Messages from and to a node take so many times as long.
+    /// Multiplies the latency of a node's links by the given factor.
     SlowLink(Place, u32),
-    /// A node does not reach another, which reaches it.
+    /// Drops messages from the first node to the second, in that direction only.
     OneWay(Place, Place),
-    /// The network falls into parts.
+    /// Partitions the network, ordering the nodes from the given one.
     Partition(Shape, Place),
-    /// A client's requests and answers are lost, one in so many.
+    /// Drops client requests and responses.
     ClientLoss(OneIn),
-    /// A node does nothing for a while, then all at once.
+    /// Suspends a node, which processes its backlog when the fault ends.
     Pause(Place),
-    /// A node stops at once, and begins again from its disk when the fault ends.
+    /// Crashes a node and restarts it from disk when the fault ends.
     Crash(Place),
-    /// A node stops in the middle of what its disk does, which may be the next thing or one of so
-    /// many after it, and begins again when the fault ends.
+    /// Cuts a node's power during disk I/O, after the given number of operations. Restarts the node
+    /// when the fault ends.
     PowerCut(Place, u32),
-    /// A node loses its power after so many operations of its disk, begins again, and so on until the
-    /// fault ends.
+    /// Repeatedly restarts a node and cuts its power after the given number of disk operations.
     RestartLoop(Place, u32),
-    /// A node's disk takes so many times as long.
+    /// Multiplies a node's disk latency by the given factor.
     SlowDisk(Place, u32),
-    /// A node's disk has no room.
+    /// Makes a node's disk run out of space.
     FullDisk(Place),
-    /// A node's disk fails at one append or sync in so many; who it was is restarted in the end.
+    /// Fails some appends and syncs. Restarts the node when the fault ends.
     WriteErrors(Place, OneIn),
-    /// A node's disk fails at one read in so many.
+    /// Fails some disk reads. Restarts the node when the fault ends.
     ReadErrors(Place, OneIn),
-    /// A bit of one append in so many is stored as its opposite.
+    /// Flips one bit in some appends.
     FlippedBits(Place, OneIn),
-    /// One append in so many lands elsewhere in its file, over what is there.
+    /// Writes some appends to the wrong offset in their file, overwriting existing data.
     MisdirectedWrites(Place, OneIn),
-    /// A node's disk says that it has synced, and has not; then the power goes, and all of that
-    /// with it.
+    /// Makes syncs report success without persisting data, then cuts the power.
     LyingSyncs(Place),
-    /// A node stops and its disk is empty: it never comes back as who it was.
+    /// Stops a node for good and erases its disk.
     Wipe(Place),
-    /// A node's clock is so many microseconds ahead, or behind.
+    /// Shifts a node's clock by a signed number of microseconds.
     Skew(Place, i64),
-    /// A node's clock goes so many millionths faster, or slower.
+    /// Changes a node's clock rate by a signed number of parts per million.
     Drift(Place, i32),
-    /// A node's clock goes to and fro.
+    /// Makes a node's clock jump back and forth at the given interval.
     Strobe(Place, Duration),
 }
 
 impl Fault {
-    /// Where it takes from a node what that node had stored, if it does.
+    /// Returns the target node if this fault can destroy stored data.
     #[must_use]
     pub const fn damages(&self) -> Option<Place> {
         match self {
-            Self::FlippedBits(place, _)
-            | Self::MisdirectedWrites(place, _)
-            | Self::LyingSyncs(place)
-            | Self::Wipe(place) => Some(*place),
+            Self::FlippedBits(index, _)
+            | Self::MisdirectedWrites(index, _)
+            | Self::LyingSyncs(index)
+            | Self::Wipe(index) => Some(*index),
             _ => None,
         }
     }
 
-    /// The same damage elsewhere.
+    /// Redirects a data-destroying fault to `index`. Other faults are returned unchanged.
     #[must_use]
-    pub const fn damaging(self, place: Place) -> Self {
+    pub const fn damaging(self, index: Place) -> Self {
         match self {
-            Self::FlippedBits(_, one_in) => Self::FlippedBits(place, one_in),
-            Self::MisdirectedWrites(_, one_in) => Self::MisdirectedWrites(place, one_in),
-            Self::LyingSyncs(_) => Self::LyingSyncs(place),
-            Self::Wipe(_) => Self::Wipe(place),
+            Self::FlippedBits(_, one_in) => Self::FlippedBits(index, one_in),
+            Self::MisdirectedWrites(_, one_in) => Self::MisdirectedWrites(index, one_in),
+            Self::LyingSyncs(_) => Self::LyingSyncs(index),
+            Self::Wipe(_) => Self::Wipe(index),
             other => other,
         }
     }
 }
 
-/// One in so many; at least 1.
+/// A probability of 1 in n, where n is at least 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OneIn(pub u32);
 
-/// A node by its place among those that are there, counted round and round.
+/// An index into the existing nodes, taken modulo their count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Place(pub u32);
 
 impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Loss(OneIn(many)) => write!(f, "lose one message in {many}"),
-            Self::Doubling(OneIn(many)) => write!(f, "double one message in {many}"),
-            Self::Corruption(OneIn(many)) => write!(f, "spoil one message in {many}"),
-            Self::Reordering(OneIn(many), extra) => {
-                write!(f, "delay one message in {many} by up to {extra:?}")
+            Self::Loss(OneIn(count)) => write!(f, "lose one message in {count}"),
+            Self::Doubling(OneIn(count)) => write!(f, "duplicate one message in {count}"),
+            Self::Corruption(OneIn(count)) => write!(f, "corrupt one message in {count}"),
+            Self::Reordering(OneIn(count), extra) => {
+                write!(f, "delay one message in {count} by up to {extra:?}")
             }
-            Self::Clog(from, to) => write!(f, "clog the way from {from} to {to}"),
-            Self::Reset(one, other) => write!(f, "reset the connection of {one} and {other}"),
+            Self::Clog(from, to) => write!(f, "clog the link from {from} to {to}"),
+            Self::Reset(one, other) => write!(f, "reset the connection between {one} and {other}"),
             Self::SlowLink(node, times) => write!(f, "slow the links of {node} {times} times"),
-            Self::OneWay(from, to) => write!(f, "cut the way from {from} to {to}"),
-            Self::Partition(shape, first) => write!(f, "partition: {shape}, from {first} on"),
-            Self::ClientLoss(OneIn(many)) => write!(f, "lose one message of clients in {many}"),
+            Self::OneWay(from, to) => write!(f, "cut the link from {from} to {to}"),
+            Self::Partition(shape, first) => write!(f, "partition: {shape}, starting at {first}"),
+            Self::ClientLoss(OneIn(count)) => write!(f, "lose one client message in {count}"),
             Self::Pause(node) => write!(f, "pause {node}"),
             Self::Crash(node) => write!(f, "crash {node}"),
             Self::PowerCut(node, after) => {
-                write!(
-                    f,
-                    "cut the power of {node} after {after} operations of its disk"
-                )
+                write!(f, "cut the power of {node} after {after} disk operations")
             }
             Self::RestartLoop(node, after) => {
                 write!(
                     f,
-                    "restart {node} again and again, {after} operations of its disk each time"
+                    "restart {node} repeatedly, every {after} disk operations"
                 )
             }
             Self::SlowDisk(node, times) => write!(f, "slow the disk of {node} {times} times"),
             Self::FullDisk(node) => write!(f, "fill the disk of {node}"),
-            Self::WriteErrors(node, OneIn(many)) => {
-                write!(f, "fail one append or sync in {many} of {node}")
+            Self::WriteErrors(node, OneIn(count)) => {
+                write!(f, "fail one append or sync in {count} on {node}")
             }
-            Self::ReadErrors(node, OneIn(many)) => write!(f, "fail one read in {many} of {node}"),
-            Self::FlippedBits(node, OneIn(many)) => {
-                write!(f, "flip a bit of one append in {many} of {node}")
+            Self::ReadErrors(node, OneIn(count)) => write!(f, "fail one read in {count} on {node}"),
+            Self::FlippedBits(node, OneIn(count)) => {
+                write!(f, "flip a bit of one append in {count} on {node}")
             }
-            Self::MisdirectedWrites(node, OneIn(many)) => {
-                write!(f, "misdirect one append in {many} of {node}")
+            Self::MisdirectedWrites(node, OneIn(count)) => {
+                write!(f, "misdirect one append in {count} on {node}")
             }
             Self::LyingSyncs(node) => {
-                write!(f, "let the disk of {node} sync nothing, then cut its power")
+                write!(f, "ignore syncs on {node}, then cut its power")
             }
             Self::Wipe(node) => write!(f, "wipe {node}"),
             Self::Skew(node, micros) => write!(f, "move the clock of {node} by {micros} us"),
-            Self::Drift(node, parts) => {
-                write!(f, "let the clock of {node} go {parts} millionths faster")
+            Self::Drift(node, ppm) => {
+                write!(f, "drift the clock of {node} by {ppm} ppm")
             }
             Self::Strobe(node, every) => {
-                write!(f, "let the clock of {node} go to and fro every {every:?}")
+                write!(f, "strobe the clock of {node} every {every:?}")
             }
         }
     }
@@ -165,7 +160,7 @@ impl fmt::Display for Fault {
 
 impl fmt::Display for Place {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the node in place {}", self.0)
+        write!(f, "the node at index {}", self.0)
     }
 }
 

@@ -1,12 +1,14 @@
-//! Whether a history is what its run promises: each key a register whose values stand side by side
-//! when their writers did not know of each other, each set whole. It knows no store, no vectors and
-//! no settings, only what users asked and were told, and when.
+//! A black-box consistency checker for operation histories.
 //!
-//! A write replaced all that its user had read, and all that this had replaced. A read must show
-//! nothing that nobody wrote. Where that is promised, it must also show each write that was
-//! acknowledged before it began, unless what it shows replaced that, or a deletion may have; and
-//! nothing that a write replaced which was acknowledged before it began. At the end every
-//! acknowledged element of a set must be in it.
+//! It uses only the requests, responses and times that clients observed. Each key is modelled as a
+//! multi-value register or a grow-only set. A write supersedes everything its client had read,
+//! transitively. The rules are:
+//!
+//! - A read returns only values that were written.
+//! - If reads are regular, a read returns every write acknowledged before it started, unless a
+//!   returned value superseded that write or a delete may have.
+//! - If reads are also exact, a read returns no value superseded by such an acknowledged write.
+//! - The final read of a set contains every acknowledged element.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -15,46 +17,50 @@ use crate::campaign::operation_history::{Chronicle, Promises, may_be_done};
 use crate::campaign::oracle::Writes;
 use crate::campaign::workload::{Deed, End, What};
 
-/// A promise that a history breaks.
+/// A violation of a history's guarantees.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Breach {
-    /// The line of the operation that shows it, from 1.
+    /// The one-based line of the offending operation.
     pub line: usize,
-    /// What is wrong.
+    /// A description of the violation.
     pub what: String,
 }
 
-/// All that a history breaks, in the order of its lines. O(operations^2) of one key.
+/// Returns all violations in line order. Takes O(operations^2) per key.
 #[must_use]
-pub fn judge(chronicle: &Chronicle) -> Vec<Breach> {
+pub fn judge(history: &Chronicle) -> Vec<Breach> {
     let mut keys = BTreeMap::<&str, Vec<(usize, &Deed)>>::new();
-    for (place, deed) in chronicle.deeds.iter().enumerate() {
-        let line = Chronicle::line_of(place);
-        keys.entry(&deed.key).or_default().push((line, deed));
+    for (index, operation) in history.deeds.iter().enumerate() {
+        let line = Chronicle::line_of(index);
+        keys.entry(&operation.key)
+            .or_default()
+            .push((line, operation));
     }
-    let promises = &chronicle.promises;
-    let mut breaches = Vec::new();
-    for (key, deeds) in &keys {
-        let adds = |(_, deed): &(usize, &Deed)| matches!(deed.what, What::Added(_));
-        if deeds.iter().any(adds) {
-            judge_set(deeds, promises, &mut breaches);
+    let guarantees = &history.promises;
+    let mut violations = Vec::new();
+    for (key, operations) in &keys {
+        let adds = |(_, operation): &(usize, &Deed)| matches!(operation.what, What::Added(_));
+        if operations.iter().any(adds) {
+            check_set(operations, guarantees, &mut violations);
         } else {
-            let loaded = promises.loaded.get(*key).map(String::as_str);
-            Register::new(deeds, loaded).judge(deeds, promises, &mut breaches);
+            let loaded = guarantees.loaded.get(*key).map(String::as_str);
+            Register::new(operations, loaded).check(operations, guarantees, &mut violations);
         }
     }
-    breaches.sort_by_key(|breach| breach.line);
-    breaches
+    violations.sort_by_key(|violation| violation.line);
+    violations
 }
 
-/// Whether a read that begins then must see all that was acknowledged before.
-fn sees_all(promises: &Promises, began: u64) -> bool {
-    promises.regular || promises.settled.is_some_and(|settled| began >= settled)
+/// Returns whether a read starting at `began` must see all previously acknowledged writes.
+fn sees_all(guarantees: &Promises, began: u64) -> bool {
+    guarantees.regular || guarantees.settled.is_some_and(|settled| began >= settled)
 }
 
-fn was_read<'a>((line, deed): &(usize, &'a Deed)) -> Option<(usize, &'a Deed, &'a [String])> {
-    match &deed.what {
-        What::Read(values) if deed.end == End::Done => Some((*line, deed, values)),
+fn completed_read<'a>(
+    (line, operation): &(usize, &'a Deed),
+) -> Option<(usize, &'a Deed, &'a [String])> {
+    match &operation.what {
+        What::Read(values) if operation.end == End::Done => Some((*line, operation, values)),
         _ => None,
     }
 }
@@ -62,164 +68,184 @@ fn was_read<'a>((line, deed): &(usize, &'a Deed)) -> Option<(usize, &'a Deed, &'
 /// The writes of one key.
 struct Register<'a> {
     writes: Vec<Write<'a>>,
-    /// By value.
-    places: BTreeMap<&'a str, usize>,
-    /// By write, itself and all that it replaced.
+    /// The index into `writes` of each value.
+    index_by_value: BTreeMap<&'a str, usize>,
+    /// For each write, the set of itself and every write it superseded.
     known: Vec<Writes>,
-    twice: Vec<Breach>,
+    duplicates: Vec<Breach>,
 }
 
 struct Write<'a> {
-    /// Nothing for what was loaded.
+    /// The line in the history, or `None` for a preloaded value.
     line: Option<usize>,
     began: u64,
     /// When it was acknowledged, if it was.
     acknowledged: Option<u64>,
     may_be_done: bool,
     deletes: bool,
-    /// Whether it was asked for again when nobody knew what had become of it.
+    /// Whether the write was sent more than once.
     is_repeated: bool,
     replaced: &'a [String],
 }
 
 impl<'a> Register<'a> {
-    fn new(deeds: &[(usize, &'a Deed)], loaded: Option<&'a str>) -> Self {
+    fn new(operations: &[(usize, &'a Deed)], loaded: Option<&'a str>) -> Self {
         let mut register = Self {
             writes: Vec::new(),
-            places: BTreeMap::new(),
+            index_by_value: BTreeMap::new(),
             known: Vec::new(),
-            twice: Vec::new(),
+            duplicates: Vec::new(),
         };
         if let Some(value) = loaded {
-            register.places.insert(value, 0);
+            register.index_by_value.insert(value, 0);
             register.writes.push(Write::loaded());
         }
-        for &(line, deed) in deeds {
-            let (value, replaced) = match &deed.what {
+        for &(line, operation) in operations {
+            let (value, replaced) = match &operation.what {
                 What::Wrote { value, replaced } => (Some(value), replaced),
                 What::Deleted(replaced) => (None, replaced),
                 What::Read(_) | What::Added(_) => continue,
             };
-            let place = register.writes.len();
+            let index = register.writes.len();
             if let Some(value) = value
-                && register.places.insert(value, place).is_some()
+                && register.index_by_value.insert(value, index).is_some()
             {
-                let what = format!("{}: `{value}` is written a second time", deed.key);
-                register.twice.push(Breach { line, what });
+                let message = format!("{}: `{value}` is written a second time", operation.key);
+                register.duplicates.push(Breach {
+                    line,
+                    what: message,
+                });
             }
             register
                 .writes
-                .push(Write::of(line, deed, value.is_none(), replaced));
+                .push(Write::new(line, operation, value.is_none(), replaced));
         }
         register.known = (0..register.writes.len())
-            .map(|place| register.all_known(place))
+            .map(|index| register.causal_past(index))
             .collect();
         register
     }
 
-    /// A write and all that it replaced, directly or not.
-    fn all_known(&self, place: usize) -> Writes {
-        let (mut known, mut open) = (Writes::from_iter([place]), vec![place]);
-        while let Some(place) = open.pop() {
-            let replaced = self.writes[place].replaced.iter();
-            for &place in replaced.filter_map(|value| self.places.get(&**value)) {
-                if !known.contains(place) {
-                    known.insert(place);
-                    open.push(place);
+    /// Returns the write at `index` and every write it transitively superseded.
+    fn causal_past(&self, index: usize) -> Writes {
+        let (mut known, mut stack) = (Writes::from_iter([index]), vec![index]);
+        while let Some(index) = stack.pop() {
+            let replaced = self.writes[index].replaced.iter();
+            for &index in replaced.filter_map(|value| self.index_by_value.get(&**value)) {
+                if !known.contains(index) {
+                    known.insert(index);
+                    stack.push(index);
                 }
             }
         }
         known
     }
 
-    fn judge(self, deeds: &[(usize, &Deed)], promises: &Promises, breaches: &mut Vec<Breach>) {
-        for (line, deed) in deeds {
-            // What a write replaced its user had read.
-            let replaced = match &deed.what {
+    fn check(
+        self,
+        operations: &[(usize, &Deed)],
+        guarantees: &Promises,
+        violations: &mut Vec<Breach>,
+    ) {
+        for (line, operation) in operations {
+            // The values that a write superseded were read first, so validate them as reads.
+            let replaced = match &operation.what {
                 What::Wrote { replaced, .. } | What::Deleted(replaced) => &replaced[..],
                 What::Read(_) | What::Added(_) => &[],
             };
-            for what in replaced
+            for message in replaced
                 .iter()
-                .filter_map(|value| self.shown(value, deed).err())
+                .filter_map(|value| self.find_write(value, operation).err())
             {
-                let what = format!("{}: {what}", deed.key);
-                breaches.push(Breach { line: *line, what });
+                let message = format!("{}: {message}", operation.key);
+                violations.push(Breach {
+                    line: *line,
+                    what: message,
+                });
             }
         }
-        for (line, deed, values) in deeds.iter().filter_map(was_read) {
-            let mut report = |what: String| {
-                let what = format!("{}: {what}", deed.key);
-                breaches.push(Breach { line, what });
+        for (line, operation, values) in operations.iter().filter_map(completed_read) {
+            let mut report = |message: String| {
+                let message = format!("{}: {message}", operation.key);
+                violations.push(Breach {
+                    line,
+                    what: message,
+                });
             };
-            let shown: Vec<usize> = values
+            let returned: Vec<usize> = values
                 .iter()
-                .filter_map(|value| match self.shown(value, deed) {
-                    Ok(place) => Some(place),
-                    Err(what) => {
-                        report(what);
+                .filter_map(|value| match self.find_write(value, operation) {
+                    Ok(index) => Some(index),
+                    Err(message) => {
+                        report(message);
                         None
                     }
                 })
                 .collect();
-            if !sees_all(promises, deed.began) {
+            if !sees_all(guarantees, operation.began) {
                 continue;
             }
-            for place in self.missing(&shown, deed) {
-                let by = self.writes[place].name();
+            for index in self.missing(&returned, operation) {
+                let write = self.writes[index].name();
                 report(format!(
-                    "the read does not see {by}, acknowledged before it"
+                    "the read does not see {write}, acknowledged before it"
                 ));
             }
-            for place in shown.into_iter().filter(|_| promises.exact) {
-                if let Some(by) = self.replaced_by(place, deed) {
-                    let (shown, by) = (self.writes[place].name(), self.writes[by].name());
-                    report(format!("the read shows {shown}, which {by} had replaced"));
+            for index in returned.into_iter().filter(|_| guarantees.exact) {
+                if let Some(write) = self.replaced_by(index, operation) {
+                    let (returned, write) = (self.writes[index].name(), self.writes[write].name());
+                    report(format!(
+                        "the read returned {returned}, which {write} had superseded"
+                    ));
                 }
             }
         }
-        breaches.extend(self.twice);
+        violations.extend(self.duplicates);
     }
 
-    /// Which write a read shows.
-    fn shown(&self, value: &str, read: &Deed) -> Result<usize, String> {
-        let Some(&place) = self.places.get(value) else {
-            return Err(format!("the read shows `{value}`, which nobody wrote"));
+    /// Returns the index of the write that produced `value`, or why `read` cannot have returned it.
+    fn find_write(&self, value: &str, read: &Deed) -> Result<usize, String> {
+        let Some(&index) = self.index_by_value.get(value) else {
+            return Err(format!(
+                "the read returned `{value}`, which was never written"
+            ));
         };
-        let write = &self.writes[place];
+        let write = &self.writes[index];
         if !write.may_be_done {
-            return Err(format!("the read shows `{value}`, which was refused"));
+            return Err(format!("the read returned `{value}`, which was refused"));
         }
         if write.began > read.ended {
-            return Err(format!("the read shows `{value}` before it was written"));
+            return Err(format!("the read returned `{value}` before it was written"));
         }
-        Ok(place)
+        Ok(index)
     }
 
-    /// Acknowledged writes that a read should show, or what replaced them.
-    fn missing(&self, shown: &[usize], read: &Deed) -> Vec<usize> {
+    /// Returns the acknowledged writes that `read` neither returned nor could have seen superseded.
+    fn missing(&self, returned: &[usize], read: &Deed) -> Vec<usize> {
         let mut known = Writes::default();
-        for &place in shown {
-            known.extend(&self.known[place]);
+        for &index in returned {
+            known.extend(&self.known[index]);
         }
-        for (place, write) in self.writes.iter().enumerate() {
+        for (index, write) in self.writes.iter().enumerate() {
             if write.deletes && write.may_be_done && write.began <= read.ended {
-                known.extend(&self.known[place]);
+                known.extend(&self.known[index]);
             }
         }
-        let must = |place: &usize| self.writes[*place].is_before(read);
-        let places = (0..self.writes.len()).filter(must);
-        places.filter(|&place| !known.contains(place)).collect()
+        let is_required = |index: &usize| self.writes[*index].is_before(read);
+        let index_by_value = (0..self.writes.len()).filter(is_required);
+        index_by_value
+            .filter(|&index| !known.contains(index))
+            .collect()
     }
 
-    /// What replaced a write before a read began. A write that was asked for twice may have come the
-    /// second time after that.
-    fn replaced_by(&self, place: usize, read: &Deed) -> Option<usize> {
-        if self.writes[place].is_repeated {
+    /// Finds a write that superseded `index` before `read` started. Retried writes are exempt,
+    /// since the retry may have been applied later.
+    fn replaced_by(&self, index: usize, read: &Deed) -> Option<usize> {
+        if self.writes[index].is_repeated {
             return None;
         }
         (0..self.writes.len()).find(|&other| {
-            let replaced = other != place && self.known[other].contains(place);
+            let replaced = other != index && self.known[other].contains(index);
             replaced && self.writes[other].is_before(read)
         })
     }
@@ -238,19 +264,19 @@ impl<'a> Write<'a> {
         }
     }
 
-    fn of(line: usize, deed: &Deed, deletes: bool, replaced: &'a [String]) -> Self {
+    fn new(line: usize, operation: &Deed, deletes: bool, replaced: &'a [String]) -> Self {
         Self {
             line: Some(line),
-            began: deed.began,
-            acknowledged: (deed.end == End::Done).then_some(deed.ended),
-            may_be_done: may_be_done(deed),
+            began: operation.began,
+            acknowledged: (operation.end == End::Done).then_some(operation.ended),
+            may_be_done: may_be_done(operation),
             deletes,
-            is_repeated: deed.writes > 1,
+            is_repeated: operation.writes > 1,
             replaced,
         }
     }
 
-    /// Whether it was acknowledged when a read began.
+    /// Returns whether the write was acknowledged before `read` started.
     fn is_before(&self, read: &Deed) -> bool {
         self.acknowledged
             .is_some_and(|at| self.line.is_none() || at < read.began)
@@ -260,62 +286,77 @@ impl<'a> Write<'a> {
         match self.line {
             Some(line) if self.deletes => format!("the deletion of line {line}"),
             Some(line) => format!("the write of line {line}"),
-            None => "what was loaded".to_owned(),
+            None => "the preloaded value".to_owned(),
         }
     }
 }
 
-fn judge_set(deeds: &[(usize, &Deed)], promises: &Promises, breaches: &mut Vec<Breach>) {
+fn check_set(operations: &[(usize, &Deed)], guarantees: &Promises, violations: &mut Vec<Breach>) {
     let mut added = BTreeMap::new();
-    for (line, deed) in deeds {
-        let What::Added(element) = &deed.what else {
+    for (line, operation) in operations {
+        let What::Added(element) = &operation.what else {
             continue;
         };
-        if added.insert(&**element, (*line, *deed)).is_some() {
-            let what = format!("{}: `{element}` is added a second time", deed.key);
-            breaches.push(Breach { line: *line, what });
+        if added.insert(&**element, (*line, *operation)).is_some() {
+            let message = format!("{}: `{element}` is added a second time", operation.key);
+            violations.push(Breach {
+                line: *line,
+                what: message,
+            });
         }
     }
-    let mut is_read = false;
-    for (line, deed, values) in deeds.iter().filter_map(was_read) {
-        is_read |= promises
+    let mut has_final_read = false;
+    for (line, operation, values) in operations.iter().filter_map(completed_read) {
+        has_final_read |= guarantees
             .settled
-            .is_some_and(|settled| deed.began >= settled);
-        let mut report = |what: String| {
-            let what = format!("{}: {what}", deed.key);
-            breaches.push(Breach { line, what });
+            .is_some_and(|settled| operation.began >= settled);
+        let mut report = |message: String| {
+            let message = format!("{}: {message}", operation.key);
+            violations.push(Breach {
+                line,
+                what: message,
+            });
         };
         let elements: BTreeSet<&str> = elements(values).collect();
         for element in &elements {
             match added.get(element) {
-                None => report(format!("it has `{element}`, which nobody added")),
+                None => report(format!(
+                    "the set contains `{element}`, which was never added"
+                )),
                 Some((_, add)) if !may_be_done(add) => {
-                    report(format!("it has `{element}`, which was refused"));
+                    report(format!("the set contains `{element}`, which was refused"));
                 }
-                Some((_, add)) if add.began > deed.ended => {
-                    report(format!("it has `{element}` before it was added"));
+                Some((_, add)) if add.began > operation.ended => {
+                    report(format!("the set contains `{element}` before it was added"));
                 }
                 Some(_) => {}
             }
         }
-        if !sees_all(promises, deed.began) {
+        if !sees_all(guarantees, operation.began) {
             continue;
         }
         for (element, (line, add)) in &added {
-            let is_before = add.end == End::Done && add.ended < deed.began;
+            let is_before = add.end == End::Done && add.ended < operation.began;
             if is_before && !elements.contains(element) {
-                report(format!("it lacks `{element}`, acknowledged in line {line}"));
+                report(format!(
+                    "the set lacks `{element}`, acknowledged in line {line}"
+                ));
             }
         }
     }
     let acknowledged = added.values().find(|(_, add)| add.end == End::Done);
-    if let Some((line, add)) = acknowledged.filter(|_| promises.settled.is_some() && !is_read) {
-        let what = format!("{}: nobody reads the set at the end", add.key);
-        breaches.push(Breach { line: *line, what });
+    if let Some((line, add)) =
+        acknowledged.filter(|_| guarantees.settled.is_some() && !has_final_read)
+    {
+        let message = format!("{}: the set has no final read", add.key);
+        violations.push(Breach {
+            line: *line,
+            what: message,
+        });
     }
 }
 
-/// The elements of a set whose parts stand side by side.
+/// Returns the comma-separated elements of all of a set's siblings.
 fn elements(values: &[String]) -> impl Iterator<Item = &str> {
     let elements = values.iter().flat_map(|value| value.split(','));
     elements.filter(|element| !element.is_empty())

@@ -1,7 +1,7 @@
-//! What users did in a run, as lines of JSON that whoever has nothing else can judge: first what the
-//! run promises, then one operation a line. It knows no cluster and does not judge.
-
-use std::fmt;
+//! The client-visible history of a run, and its JSON Lines format.
+//!
+//! The first line states the run's guarantees and each further line is one operation, so a file can
+//! be checked on its own.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -9,134 +9,140 @@ use serde::{Deserialize, Serialize};
 use crate::campaign::workload::{Deed, End};
 use ringlab::sorted::SortedMap;
 
-/// Operations that a text may have: far more than a run.
+/// Maximum number of operations in a history, far more than a run produces.
 pub const DEEDS_MAX: usize = 10_000;
-/// Bytes of its longest line.
+/// Maximum line length in bytes.
 pub const LINE_BYTES_MAX: usize = 1 << 20;
 
-/// What a run promises of its history, by its settings and by what went wrong in it.
+/// The guarantees that apply to a run, given its settings and faults.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Promises {
-    /// Every read sees what was acknowledged before it began, or what replaced that.
+    /// Every read sees each write acknowledged before it started, or a superseding write.
     pub regular: bool,
-    /// No read shows what a write replaced that was acknowledged before it began.
+    /// No read returns a value superseded by a write acknowledged before the read started.
     pub exact: bool,
-    /// When all replicas had become equal, in microseconds, if nothing was dropped as was wanted: no
-    /// later read misses anything, and each key and set is read once more.
+    /// The time in microseconds by which all replicas had converged, unless last-writer-wins may
+    /// have dropped writes. Later reads miss nothing, and every key and set is read again
+    /// afterwards.
     pub settled: Option<u64>,
-    /// Values that were there at first, by key.
+    /// The preloaded values, by key.
     pub loaded: SortedMap<String, String>,
 }
 
-/// A history.
+/// The operations of a run and the guarantees they must satisfy.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Chronicle {
-    /// What is promised of it.
+    /// The guarantees that apply.
     pub promises: Promises,
-    /// In the order in which they ended.
+    /// The operations, in order of completion.
     pub deeds: Vec<Deed>,
 }
 
-/// Where a text is no history.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// An error parsing a history.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("line {line}, column {column}: {what}")]
 pub struct NoChronicle {
-    /// The line, from 1.
+    /// The one-based line number.
     pub line: usize,
-    /// The column in it, from 1, in bytes.
+    /// The one-based column, in bytes.
     pub column: usize,
-    /// What stands there, and what was expected.
+    /// What was found and what was expected.
     pub what: String,
 }
 
 impl Chronicle {
-    /// As lines of JSON.
+    /// Serializes the history as JSON Lines.
     ///
     /// # Errors
-    /// None that this data can cause.
+    ///
+    /// Forwards errors from `serde_json`, although these types cannot cause any.
     pub fn write(&self) -> Result<String, serde_json::Error> {
         let mut text = serde_json::to_string(&self.promises)? + "\n";
-        for deed in &self.deeds {
-            text += &serde_json::to_string(deed)?;
+        for operation in &self.deeds {
+            text += &serde_json::to_string(operation)?;
             text.push('\n');
         }
         Ok(text)
     }
 
-    /// From lines of JSON. O(bytes).
+    /// Parses a history from JSON Lines, in O(bytes).
     ///
     /// # Errors
-    /// The first place that is not as it should be.
+    ///
+    /// Fails at the first line that is malformed, exceeds a size limit or ends before it starts.
     pub fn read(text: &str) -> Result<Self, NoChronicle> {
-        let mut lines = text.lines().enumerate().map(|(at, line)| (at + 1, line));
-        let Some(first) = lines.next() else {
-            let what = "the text is empty: expected what the run promises, \
+        let mut lines = text
+            .lines()
+            .enumerate()
+            .map(|(index, line)| (index + 1, line));
+        let Some((number, first)) = lines.next() else {
+            let message = "the text is empty: expected the run's guarantees, such \
                         as {\"regular\":true,\"exact\":true,\"settled\":null,\"loaded\":{}}";
-            return Err(wrong(1, 1, what.into()));
+            return Err(parse_error(1, 1, message.into()));
         };
-        let promises = read(first)?;
-        let mut deeds = Vec::new();
-        for line in lines {
-            if deeds.len() == DEEDS_MAX {
-                let what =
-                    format!("expected the end: a history has at most {DEEDS_MAX} operations");
-                return Err(wrong(line.0, 1, what));
+        let guarantees = parse_line(number, first)?;
+        let mut operations = Vec::new();
+        for (number, line) in lines {
+            if operations.len() == DEEDS_MAX {
+                let message = format!("too many operations: the limit is {DEEDS_MAX}");
+                return Err(parse_error(number, 1, message));
             }
-            let deed: Deed = read(line)?;
-            if deed.ended < deed.began {
-                let what = format!(
-                    "it ended at {}: expected {} or later, when it began",
-                    deed.ended, deed.began
+            let operation: Deed = parse_line(number, line)?;
+            if operation.ended < operation.began {
+                let message = format!(
+                    "the operation ends at {}, before it starts: expected {} or later",
+                    operation.ended, operation.began
                 );
-                return Err(wrong(line.0, 1, what));
+                return Err(parse_error(number, 1, message));
             }
-            deeds.push(deed);
+            operations.push(operation);
         }
-        Ok(Self { promises, deeds })
+        Ok(Self {
+            promises: guarantees,
+            deeds: operations,
+        })
     }
 
-    /// The line of an operation, from 1.
+    /// Returns the one-based line number of the operation at `index`.
     #[must_use]
-    pub const fn line_of(deed: usize) -> usize {
-        deed + 2
+    pub const fn line_of(index: usize) -> usize {
+        index + 2
     }
 }
 
-fn read<T: DeserializeOwned>((line, text): (usize, &str)) -> Result<T, NoChronicle> {
+fn parse_line<T: DeserializeOwned>(line: usize, text: &str) -> Result<T, NoChronicle> {
     if text.len() > LINE_BYTES_MAX {
-        let what = format!("expected the end of the line: it may have {LINE_BYTES_MAX} bytes");
-        return Err(wrong(line, LINE_BYTES_MAX + 1, what));
+        let message = format!("the line is too long: the limit is {LINE_BYTES_MAX} bytes");
+        return Err(parse_error(line, LINE_BYTES_MAX + 1, message));
     }
     serde_json::from_str(text).map_err(|error| {
-        let told = error.to_string();
-        let place = format!(" at line {} column {}", error.line(), error.column());
-        let told = told.strip_suffix(&place).unwrap_or(&told);
-        let what = match told {
+        let reason = error.to_string();
+        let location = format!(" at line {} column {}", error.line(), error.column());
+        let reason = reason.strip_suffix(&location).unwrap_or(&reason);
+        let message = match reason {
             "trailing characters" => "trailing characters: expected the end of the line".to_owned(),
-            told if error.is_eof() => format!("{told}: expected the rest of it in this line"),
-            told => told.to_owned(),
+            reason if error.is_eof() => {
+                format!("{reason}: expected the rest of the record on this line")
+            }
+            reason => reason.to_owned(),
         };
-        wrong(line, error.column().max(1), what)
+        parse_error(line, error.column().max(1), message)
     })
 }
 
-const fn wrong(line: usize, column: usize, what: String) -> NoChronicle {
-    NoChronicle { line, column, what }
-}
-
-/// Whether it may have been done.
-pub(crate) const fn may_be_done(deed: &Deed) -> bool {
-    !matches!(deed.end, End::Refused)
-}
-
-impl fmt::Display for NoChronicle {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { line, column, what } = self;
-        write!(f, "line {line}, column {column}: {what}")
+const fn parse_error(line: usize, column: usize, message: String) -> NoChronicle {
+    NoChronicle {
+        line,
+        column,
+        what: message,
     }
 }
 
-impl std::error::Error for NoChronicle {}
+/// Returns whether the operation may have taken effect.
+pub(crate) const fn may_be_done(operation: &Deed) -> bool {
+    !matches!(operation.end, End::Refused)
+}
 
 #[cfg(test)]
 mod tests;

@@ -1,6 +1,7 @@
-//! What is to be expected: what each write replaced, from what clients were told alone, as exact
-//! sets. It knows no vectors and no nodes, so that it cannot be wrong where the store is (the idea
-//! of riak_kv's `kv679_eqc`).
+//! A reference model of causality, built from what clients have read.
+//!
+//! It tracks the exact set of writes that each write supersedes. Because it uses no version
+//! vectors, it cannot share the store's bugs. The idea comes from riak_kv's `kv679_eqc`.
 
 mod writes;
 
@@ -13,78 +14,78 @@ use ringlab::time::Instant;
 
 pub use writes::Writes;
 
-/// All that clients asked, and what came of it.
+/// A record of all client requests and the writes they produced.
 #[derive(Clone, Debug, Default)]
 pub struct Oracle {
     keys: BTreeMap<Key, Past>,
     requests: BTreeMap<RequestId, Request>,
 }
 
-/// A request, from when its client sent it.
+/// A request and the model's state when it was sent.
 #[derive(Clone, Debug)]
 pub struct Request {
-    /// Whose.
+    /// The index of the sending user.
     pub user: usize,
-    /// About what.
+    /// The requested key.
     pub key: Key,
     /// Read, write or delete.
     pub kind: RequestKind,
-    /// When it was sent.
+    /// When the request was sent.
     pub began: Instant,
-    /// What its client had read, or says that it had.
+    /// The writes covered by the client's context.
     pub read: Writes,
-    /// What was acknowledged when it was sent.
+    /// The key's writes that were acknowledged before the request was sent.
     pub acknowledged: Writes,
-    /// The same, of writes that no fallback had a part in.
+    /// The subset of `acknowledged` whose quorums had no fallbacks.
     pub acknowledged_by_owners: Writes,
 }
 
-/// The writes of a key.
+/// The write history of one key.
 #[derive(Clone, Debug, Default)]
 pub struct Past {
     writes: Vec<Write>,
-    /// A write that was named twice is one all the same.
-    names: BTreeMap<Dot, usize>,
+    /// The write index of each dot. A retried write can have several dots.
+    dots: BTreeMap<Dot, usize>,
     acknowledged: Writes,
     acknowledged_by_owners: Writes,
-    /// What replicas may have forgotten, for it was deleted long ago.
+    /// Writes covered by purged tombstones.
     forgotten: Writes,
-    /// What later writes dropped, as was wanted: it may be gone, and it may still be somewhere.
+    /// Writes dropped by last-writer-wins. Replicas may or may not still hold them.
     dropped: Writes,
 }
 
-/// A write that got a name.
+/// A write that was assigned a dot.
 #[derive(Clone, Debug)]
 pub struct Write {
-    /// Which request it was; none loaded it.
+    /// The originating request, or `None` for a preloaded row.
     pub request: Option<RequestId>,
-    /// Whether it deletes.
+    /// Whether the write is a delete.
     pub deletes: bool,
-    /// All that it replaced, and what that had replaced.
+    /// The writes it supersedes, transitively.
     pub replaced: Writes,
 }
 
-/// What is wrong with a cell.
+/// A discrepancy between a stored record and the model.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Flaw {
-    /// It has neither this acknowledged write nor one that replaced it.
+    /// The record has neither this acknowledged write nor a superseding one.
     Lost(usize),
-    /// It has this write, which another one replaced.
+    /// The record still has this superseded write.
     Replaced(usize),
-    /// Nobody wrote this.
+    /// The record has a dot that belongs to no known write.
     Foreign(Dot),
 }
 
 impl Oracle {
-    /// A key has a loaded row.
+    /// Records that `key` has a preloaded row.
     pub fn loaded(&mut self, key: &Key) {
-        let past = self.keys.entry(key.clone()).or_default();
-        let place = past.add(Dot::LOADED, None, false, Writes::default());
-        past.acknowledged.insert(place);
-        past.acknowledged_by_owners.insert(place);
+        let history = self.keys.entry(key.clone()).or_default();
+        let index = history.add(Dot::LOADED, None, false, Writes::default());
+        history.acknowledged.insert(index);
+        history.acknowledged_by_owners.insert(index);
     }
 
-    /// A client sends a request, having read so much.
+    /// Records a request from a client whose context covers `read`.
     pub fn asked(
         &mut self,
         id: RequestId,
@@ -92,105 +93,105 @@ impl Oracle {
         (key, kind): (&Key, RequestKind),
         read: &Writes,
     ) {
-        let past = self.keys.entry(key.clone()).or_default();
+        let history = self.keys.entry(key.clone()).or_default();
         let request = Request {
             user,
             key: key.clone(),
             kind,
             began,
             read: read.clone(),
-            acknowledged: past.acknowledged.clone(),
-            acknowledged_by_owners: past.acknowledged_by_owners.clone(),
+            acknowledged: history.acknowledged.clone(),
+            acknowledged_by_owners: history.acknowledged_by_owners.clone(),
         };
         self.requests.insert(id, request);
     }
 
-    /// A write got a name.
+    /// Records that the write of request `id` was assigned `dot`.
     ///
     /// # Errors
     ///
-    /// In words: its key has that name already, or nobody asked for it.
+    /// Returns a description if the dot was already used for this key or the request is unknown.
     pub fn named(&mut self, id: RequestId, dot: Dot) -> Result<(), String> {
         let Some(request) = self.requests.get(&id) else {
-            return Err(format!("{dot:?} names {id:?}, which nobody asked"));
+            return Err(format!("{dot:?} was assigned to unknown request {id:?}"));
         };
-        let past = self.keys.entry(request.key.clone()).or_default();
-        if past.names.contains_key(&dot) {
+        let history = self.keys.entry(request.key.clone()).or_default();
+        if history.dots.contains_key(&dot) {
             let key = &request.key;
             return Err(format!(
-                "{key:?}: {dot:?} is given a second time, to {id:?}"
+                "{key:?}: {dot:?} was assigned a second time, to {id:?}"
             ));
         }
-        let of_request = |write: &Write| write.request == Some(id);
-        match past.writes.iter().position(of_request) {
-            Some(place) => {
-                past.names.insert(dot, place);
+        let is_from_request = |write: &Write| write.request == Some(id);
+        match history.writes.iter().position(is_from_request) {
+            Some(index) => {
+                history.dots.insert(dot, index);
             }
             None => {
                 let deletes = request.kind == RequestKind::Delete;
-                past.add(dot, Some(id), deletes, request.read.clone());
+                history.add(dot, Some(id), deletes, request.read.clone());
             }
         }
         Ok(())
     }
 
-    /// A write is acknowledged with this answer; which one it is, if the answer has it.
+    /// Records an acknowledgement. Returns the write's index if `answer` contains or supersedes it.
     pub fn acknowledged(&mut self, id: RequestId, answer: &Answer) -> Option<usize> {
         let request = self.requests.get(&id)?;
-        let past = self.keys.get_mut(&request.key)?;
-        let of_request = |write: &Write| write.request == Some(id);
-        let place = past.writes.iter().position(of_request)?;
-        let is_known = past.known(&answer.siblings).contains(place);
-        past.acknowledged.insert(place);
+        let history = self.keys.get_mut(&request.key)?;
+        let is_from_request = |write: &Write| write.request == Some(id);
+        let index = history.writes.iter().position(is_from_request)?;
+        let is_known = history.known(&answer.siblings).contains(index);
+        history.acknowledged.insert(index);
         if answer.fallbacks.is_empty() {
-            past.acknowledged_by_owners.insert(place);
+            history.acknowledged_by_owners.insert(index);
         }
-        is_known.then_some(place)
+        is_known.then_some(index)
     }
 
-    /// A replica forgets a cell of nothing but tombstones: nobody has to know any more what they
-    /// deleted.
-    pub fn forgotten(&mut self, key: &Key, cell: &Siblings) {
-        if let Some(past) = self.keys.get_mut(key) {
-            let known = past.known(cell);
-            past.forgotten.extend(&known);
+    /// Records that a replica purged a tombstone-only record. The writes it covered may now be
+    /// absent.
+    pub fn forgotten(&mut self, key: &Key, record: &Siblings) {
+        if let Some(history) = self.keys.get_mut(key) {
+            let known = history.known(record);
+            history.forgotten.extend(&known);
         }
     }
 
-    /// A write dropped these versions, which its writer had not read.
+    /// Records that last-writer-wins dropped these concurrent versions.
     pub fn dropped(&mut self, id: RequestId, versions: &[Dot]) {
         let Some(request) = self.requests.get(&id) else {
             return;
         };
-        if let Some(past) = self.keys.get_mut(&request.key) {
-            for place in versions.iter().filter_map(|dot| past.names.get(dot)) {
-                past.dropped.insert(*place);
-                past.dropped.extend(&past.writes[*place].replaced);
+        if let Some(history) = self.keys.get_mut(&request.key) {
+            for index in versions.iter().filter_map(|dot| history.dots.get(dot)) {
+                history.dropped.insert(*index);
+                history.dropped.extend(&history.writes[*index].replaced);
             }
         }
     }
 
-    /// A request.
+    /// Looks up a request by id.
     #[must_use]
     pub fn request(&self, id: RequestId) -> Option<&Request> {
         self.requests.get(&id)
     }
 
-    /// What whoever is told a cell has read then.
+    /// Returns the writes that a client has seen after reading `siblings`.
     #[must_use]
     pub fn read(&self, key: &Key, siblings: &Siblings) -> Writes {
         self.keys
             .get(key)
-            .map(|past| past.known(siblings))
+            .map(|history| history.known(siblings))
             .unwrap_or_default()
     }
 
-    /// Every key that was loaded or asked for, with its writes.
+    /// Returns every preloaded or requested key with its history.
     pub fn keys(&self) -> impl Iterator<Item = (&Key, &Past)> {
         self.keys.iter()
     }
 
-    /// The writes of a key.
+    /// Returns the history of `key`.
     #[must_use]
     pub fn past(&self, key: &Key) -> Option<&Past> {
         self.keys.get(key)
@@ -198,96 +199,99 @@ impl Oracle {
 }
 
 impl Past {
-    /// All writes that a cell has or has replaced.
+    /// Returns the writes that `siblings` contain or supersede.
     #[must_use]
     pub fn known(&self, siblings: &Siblings) -> Writes {
         let mut known = Writes::default();
         for version in siblings.versions() {
-            if let Some(&place) = self.names.get(&version.dot) {
-                known.insert(place);
-                known.extend(&self.writes[place].replaced);
+            if let Some(&index) = self.dots.get(&version.dot) {
+                known.insert(index);
+                known.extend(&self.writes[index].replaced);
             }
         }
         known
     }
 
-    /// The same, and writes that are forgotten everywhere: what a cell shows, or need not.
+    /// Returns the writes that `siblings` contain or supersede, plus all purged writes.
     fn accounted_for(&self, siblings: &Siblings) -> Writes {
         let mut known = self.known(siblings);
         known.extend(&self.forgotten);
         known
     }
 
-    /// What is wrong with a cell that should have every acknowledged write, and no replaced one.
+    /// Compares a converged record with the model. It must cover every acknowledged write and
+    /// contain no superseded one.
     #[must_use]
     pub fn flaws(&self, siblings: &Siblings) -> Vec<Flaw> {
         let mut known = self.accounted_for(siblings);
         known.extend(&self.dropped);
         let lost = self.acknowledged.without(&known).map(Flaw::Lost);
         let mut flaws: Vec<Flaw> = lost.collect();
-        let mut replaced = self.forgotten_values();
+        let mut replaced = self.purged_values();
         let present = siblings.versions().iter().map(|version| version.dot);
-        for &place in present.filter_map(|dot| self.names.get(&dot)) {
-            replaced.extend(&self.writes[place].replaced);
+        for &index in present.filter_map(|dot| self.dots.get(&dot)) {
+            replaced.extend(&self.writes[index].replaced);
         }
-        for place in self.acknowledged.iter() {
-            replaced.extend(&self.writes[place].replaced);
+        for index in self.acknowledged.iter() {
+            replaced.extend(&self.writes[index].replaced);
         }
         for version in siblings.versions() {
-            match self.names.get(&version.dot) {
+            match self.dots.get(&version.dot) {
                 None => flaws.push(Flaw::Foreign(version.dot)),
-                Some(&place) if replaced.contains(place) => flaws.push(Flaw::Replaced(place)),
+                Some(&index) if replaced.contains(index) => flaws.push(Flaw::Replaced(index)),
                 Some(_) => {}
             }
         }
         flaws
     }
 
-    /// Acknowledged writes that a cell has lost as was wanted: later ones dropped them.
+    /// Counts the acknowledged writes missing from `siblings` because last-writer-wins dropped
+    /// them.
     #[must_use]
     pub fn dropped_from(&self, siblings: &Siblings) -> usize {
         let known = self.accounted_for(siblings);
         let lost = self.acknowledged.without(&known);
-        lost.filter(|&place| self.dropped.contains(place)).count()
+        lost.filter(|&index| self.dropped.contains(index)).count()
     }
 
-    /// What of `must` a reader has not seen, and should have.
-    pub fn unseen(&self, must: &Writes, siblings: &Siblings) -> Vec<usize> {
+    /// Returns the writes in `required` that `siblings` do not cover, excluding purged and dropped
+    /// writes.
+    pub fn unseen(&self, required: &Writes, siblings: &Siblings) -> Vec<usize> {
         let mut seen = self.accounted_for(siblings);
         seen.extend(&self.dropped);
-        must.without(&seen).collect()
+        required.without(&seen).collect()
     }
 
-    /// What of a cell was deleted and forgotten.
+    /// Returns the values in `siblings` that had been deleted and purged.
     pub fn back_from_the_dead(&self, siblings: &Siblings) -> Vec<usize> {
-        let forgotten = self.forgotten_values();
-        let names = siblings.versions().iter().map(|version| version.dot);
-        let shown = names.filter_map(|dot| self.names.get(&dot).copied());
-        shown.filter(|&place| forgotten.contains(place)).collect()
+        let purged = self.purged_values();
+        let dots = siblings.versions().iter().map(|version| version.dot);
+        let present = dots.filter_map(|dot| self.dots.get(&dot).copied());
+        present.filter(|&index| purged.contains(index)).collect()
     }
 
-    /// Values that were forgotten with the tombstones that deleted them: they must not come back,
-    /// as a tombstone may.
-    fn forgotten_values(&self) -> Writes {
+    /// Returns the purged writes other than deletes. A tombstone may reappear, but a value must
+    /// not.
+    fn purged_values(&self) -> Writes {
         let writes = self.forgotten.iter();
         writes
-            .filter(|&place| !self.writes[place].deletes)
+            .filter(|&index| !self.writes[index].deletes)
             .collect()
     }
 
-    /// How many names a write has.
+    /// Returns the number of dots assigned to a write.
     #[must_use]
-    pub fn names_of(&self, place: usize) -> usize {
-        self.names.values().filter(|&&named| named == place).count()
+    pub fn names_of(&self, index: usize) -> usize {
+        self.dots.values().filter(|&&other| other == index).count()
     }
 
-    /// Every write, in the order in which they were named.
+    /// Returns all writes, in the order they were first assigned a dot.
     #[must_use]
     pub fn writes(&self) -> &[Write] {
         &self.writes
     }
 
-    /// Those that were acknowledged.
+    /// Returns the acknowledged writes.
     #[must_use]
     pub const fn acknowledged(&self) -> &Writes {
         &self.acknowledged
@@ -300,14 +304,14 @@ impl Past {
         deletes: bool,
         replaced: Writes,
     ) -> usize {
-        let place = self.writes.len();
-        self.names.insert(dot, place);
+        let index = self.writes.len();
+        self.dots.insert(dot, index);
         self.writes.push(Write {
             request,
             deletes,
             replaced,
         });
-        place
+        index
     }
 }
 

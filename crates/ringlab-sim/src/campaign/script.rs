@@ -1,8 +1,7 @@
-//! All that is done to a world in one run, fixed before it begins: a seed makes it, and leaving
-//! steps out makes it smaller. It knows no cluster.
+//! Scripts: the inputs of a campaign run, generated from a seed before the run starts.
 
 mod choice;
-mod draw;
+mod generate;
 mod keep;
 mod membership;
 
@@ -18,72 +17,72 @@ pub use choice::{Choice, Choices};
 pub use keep::{Keep, KeepError};
 pub use membership::Move;
 
-/// One run from its beginning to its end, but for what follows from it.
+/// The initial configuration and timed steps of one run.
 #[derive(Clone, Debug)]
 pub struct Script {
-    /// What it was made from; the world draws from it, too.
+    /// The seed that generated the script. It also seeds the simulation.
     pub seed: u64,
-    /// What the world begins with.
+    /// The initial configuration.
     pub setup: Setup,
-    /// In order of time. A step keeps its place when others are left out.
+    /// The steps in chronological order. Their indices stay the same when others are skipped.
     pub steps: Vec<Step>,
 }
 
-/// What a world begins with.
+/// The cluster, workload and fault configuration of a run.
 #[derive(Clone, Debug)]
 pub struct Setup {
-    /// How many nodes.
+    /// Initial number of nodes.
     pub nodes: u32,
-    /// Virtual nodes of each.
+    /// Virtual nodes per node.
     pub virtual_nodes: u32,
-    /// Keys that are loaded: `key-0` and so on.
+    /// Number of preloaded keys, named `key-0` and so on.
     pub rows: u32,
-    /// Of every node.
+    /// The initial settings of every node.
     pub settings: Settings,
-    /// What its operator may want of them.
+    /// The settings changes that the operator may request.
     pub choices: Choices,
-    /// How many end users.
+    /// Number of simulated users.
     pub users: usize,
-    /// How often they try what failed again.
+    /// Number of retries per operation.
     pub tries: u32,
-    /// Whether the last of them leaves what it can to a client of the library.
+    /// Whether the last user delegates supported operations to the library's client.
     pub has_patron: bool,
-    /// What they do.
+    /// The operation mix.
     pub mix: Mix,
-    /// What goes wrong.
+    /// The enabled fault kinds.
     pub swarm: Swarm,
-    /// How long things go wrong.
+    /// The duration over which the steps are spread.
     pub span: Duration,
 }
 
-/// Something that is done at a moment.
+/// An action scheduled at a given time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Step {
-    /// So long after the beginning.
+    /// The time since the start of the run.
     pub at: Duration,
-    /// What.
+    /// The action to perform.
     pub act: Act,
 }
 
-/// What is done.
+/// An action in a script.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Act {
-    /// A user does this when it is done with what it is at.
+    /// Queues an operation for the user with this index.
     Operate(usize, Operation),
-    /// This goes wrong for so long.
+    /// Injects a fault for the given duration.
     Fault(Fault, Duration),
-    /// An operator wants this.
+    /// Requests a membership change.
     Move(Move),
-    /// An operator wants other settings, or they are decided and the first half hears of it first.
+    /// Changes settings.
     Choose(Choice, Half),
 }
 
-/// Which nodes are told.
+/// The nodes that initially receive a settings change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Half {
-    /// The first half.
+    /// The first half of the nodes receive it before the rest.
     First,
-    /// All.
+    /// The operator submits it normally, for all nodes.
     All,
 }
 
@@ -91,10 +90,10 @@ impl fmt::Display for Act {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Operate(user, operation) => write!(f, "user {user}: {operation}"),
-            Self::Fault(fault, lasts) => write!(f, "fault, for {lasts:?}: {fault}"),
-            Self::Move(wanted) => write!(f, "operator: {wanted}"),
+            Self::Fault(fault, duration) => write!(f, "fault, for {duration:?}: {fault}"),
+            Self::Move(change) => write!(f, "operator: {change}"),
             Self::Choose(choice, Half::All) => write!(f, "operator: {choice}"),
-            Self::Choose(choice, Half::First) => write!(f, "half of the nodes hear: {choice}"),
+            Self::Choose(choice, Half::First) => write!(f, "half of the nodes receive: {choice}"),
         }
     }
 }

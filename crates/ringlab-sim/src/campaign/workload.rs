@@ -1,7 +1,8 @@
-//! What end users do: which keys, which operations, with which contexts. It knows no cluster.
+//! The client workload of a campaign: operations, key distributions and simulated users.
 
 mod mix;
-mod patron;
+mod managed_client;
+mod record;
 mod user;
 mod users;
 mod zipf;
@@ -11,22 +12,22 @@ use std::fmt;
 use ringlab::store::model::pair::Key;
 
 pub use mix::{Keys, Mix};
-pub use user::{Deed, End, What};
+pub use record::{Deed, End, What};
 pub use users::Users;
 pub use zipf::Zipf;
 
-/// Something that an end user does, in one request or in two.
+/// A user operation on a numbered key or set, consisting of a read, a write or both.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Operation {
-    /// Reads.
+    /// Reads a key.
     Get(u32),
     /// Reads, then replaces what it read.
     Modify(u32, Size),
-    /// Writes over what it read or wrote last, however long ago that was.
+    /// Writes with the user's latest context for the key, however old it is.
     Put(u32, Size),
-    /// Writes over the oldest thing it remembers to have read: a context that is stale.
+    /// Writes with the user's oldest saved context for the key.
     PutStale(u32),
-    /// Writes without having read: a sibling of whatever is there.
+    /// Writes with an empty context, creating a sibling of any existing value.
     PutBlind(u32),
     /// Reads, then deletes what it read.
     Delete(u32),
@@ -36,7 +37,7 @@ pub enum Operation {
     Elements(u32),
 }
 
-/// How large a value is.
+/// The size class of a written value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Size {
     /// A few bytes.
@@ -45,11 +46,11 @@ pub enum Size {
     Huge,
 }
 
-/// Bytes of a huge value.
+/// The length of a [`Size::Huge`] value.
 pub const HUGE_BYTES: usize = 64 << 10;
 
 impl Operation {
-    /// The key it is about. Sets have keys of their own.
+    /// Returns the operation's key. Sets use a separate namespace.
     #[must_use]
     pub fn key(self) -> Key {
         let name = match self {
@@ -61,10 +62,10 @@ impl Operation {
             | Self::Delete(key) => key_name(key),
             Self::Add(set) | Self::Elements(set) => set_name(set),
         };
-        Key::new(name.as_bytes()).expect("a name is short and not empty")
+        Key::new(name.as_bytes()).expect("generated key names are valid")
     }
 
-    /// Whether it reads before it writes, or only reads.
+    /// Returns whether the operation starts with a read.
     #[must_use]
     pub const fn reads(self) -> bool {
         matches!(
@@ -74,13 +75,13 @@ impl Operation {
     }
 }
 
-/// The name of a key with a value.
+/// Returns the key name of a numbered register.
 #[must_use]
 pub fn key_name(key: u32) -> String {
     format!("key-{key}")
 }
 
-/// The name of a key with a set.
+/// Returns the key name of a numbered set.
 #[must_use]
 pub fn set_name(set: u32) -> String {
     format!("set-{set}")

@@ -6,7 +6,7 @@ use ringlab::sorted::{SortedMap, SortedSet};
 use ringlab::store::model::settings::Setting;
 use ringlab::store::protocol::layout::MembershipChange;
 
-use super::{COORDINATOR_NAME, settings};
+use super::COORDINATOR_NAME;
 use crate::engine::protocol::{Command, Deed, NewNode, Refused, Situation, SituationError};
 use crate::engine::spec::numbered_name;
 
@@ -43,13 +43,21 @@ pub(super) fn is_of_the_layout(values: &[(Setting, u64)]) -> bool {
     values.any(|(setting, _)| setting.is_of_the_layout())
 }
 
+/// Returns the undo action for a settings change.
+pub(super) fn deed(values: &[(Setting, u64)]) -> Deed {
+    match values {
+        &[(setting, value)] => Deed::Set(setting, value),
+        _ => Deed::Configure,
+    }
+}
+
 /// Plans a change to N, R, W or the zone spread.
 fn change_quorum(current: &Situation, values: &[(Setting, u64)]) -> Result<Plan, Refused> {
     let settings = current.settings.with(values).map_err(Refused::Setting)?;
     Ok(Plan {
         change: MembershipChange::default(),
         values: current.settings.changes_to(&settings),
-        deed: settings::deed(values),
+        deed: deed(values),
         next: Situation {
             settings,
             ..current.clone()

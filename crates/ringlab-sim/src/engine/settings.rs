@@ -5,11 +5,9 @@ use std::sync::Arc;
 use ringlab::store::model::settings::{Setting, TABLE};
 use ringlab::store::protocol::layout::{Layout, Step};
 
-use super::membership::is_of_the_layout;
+use super::membership::{deed, is_of_the_layout};
 use super::{COORDINATOR, Engine, State};
-use crate::engine::protocol::{
-    Deed, Refused, SettingInForce, Settings, SettingsInForce, Situation,
-};
+use crate::engine::protocol::{Refused, SettingInForce, Settings, SettingsInForce, Situation};
 use crate::world::cluster::{Cluster, Node};
 
 /// The coordinator's current settings, and when each last changed.
@@ -155,13 +153,5 @@ fn read_version(layout: &Layout) -> u64 {
         stage.version
     } else {
         layout.settled_in().0
-    }
-}
-
-/// Returns the undo action for a settings change.
-pub(super) fn deed(values: &[(Setting, u64)]) -> Deed {
-    match values {
-        &[(setting, value)] => Deed::Set(setting, value),
-        _ => Deed::Configure,
     }
 }

@@ -1,5 +1,4 @@
-//! D1 and D3: what is acknowledged is on the disks of W nodes at that very moment, and W nodes said
-//! so.
+//! Checks that W nodes have stored (D1) and confirmed (D3) a write by the time it is acknowledged.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,32 +9,31 @@ use ringlab::store::protocol::layout::{Layout, Placement, Step};
 use ringlab::store::protocol::message::{AppendId, Event, Outcome, Record, Refusal, RequestId};
 
 use super::{Check, Checker, Found, Scene};
-use crate::campaign::oracle::Writes;
+use crate::campaign::oracle::{Write, Writes};
 use crate::world::cluster::{Node, Sight};
 
 #[derive(Default)]
 pub(super) struct Acknowledged {
-    /// What nodes gave their disks, until it is stored.
+    /// Records appended but not yet synced.
     appended: BTreeMap<(NodeId, AppendId), Record>,
-    /// The writes of each key that are on each node's disk, or were replaced by what is; of a node that
-    /// was wiped since, what it had acknowledged before.
+    /// The writes that each node has stored or superseded, by key. Entries survive a wipe, because
+    /// the node's earlier confirmations were valid.
     stored: BTreeMap<Key, BTreeMap<NodeId, Writes>>,
-    /// Hints on disks: by holder, of which key, in whose place.
+    /// Stored hints as (holder, key, intended replica).
     hints: BTreeSet<(NodeId, Key, NodeId)>,
-    /// Of requests that a coordinator has not answered yet, how many nodes must have stored what they
-    /// write.
+    /// The required write quorum of each pending request, by coordinator.
     needed: BTreeMap<(NodeId, RequestId), u32>,
 }
 
 impl Checker for Acknowledged {
-    fn saw(&mut self, sight: &Sight, scene: &Scene<'_>, found: &mut Found) {
-        match sight {
+    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
+        match observation {
             Sight::Appended(node, id, record) => {
                 self.appended.insert((*node, *id), record.clone());
             }
             Sight::Stored(node, id) => {
                 if let Some(record) = self.appended.remove(&(*node, *id)) {
-                    self.store(*node, &record, scene);
+                    self.store(*node, &record, context);
                 }
             }
             Sight::Crashed(node) => {
@@ -44,40 +42,43 @@ impl Checker for Acknowledged {
                     .retain(|(coordinator, _), _| coordinator != node);
             }
             Sight::Event(node, Event::RequestBegan { request, .. }) => {
-                let layout = scene.cluster.node(*node).and_then(Node::layout);
-                let needed = layout.map_or(0, needed);
-                // One that comes twice goes by what it came with first.
+                let layout = context.cluster.node(*node).and_then(Node::layout);
+                let needed = layout.map_or(0, write_quorum);
+                // A duplicated request keeps the quorum of its first arrival.
                 self.needed.entry((*node, *request)).or_insert(needed);
             }
             Sight::Replied(_, _, Outcome::Refused(Refusal::RepeatedId)) => {}
             Sight::Replied(coordinator, id, outcome) => {
                 let needed = self.needed.remove(&(*coordinator, *id));
                 let needed = needed.unwrap_or_default();
-                let (Outcome::Stored(answer), Some(request)) = (outcome, scene.oracle.request(*id))
+                let (Outcome::Stored(answer), Some(request)) =
+                    (outcome, context.oracle.request(*id))
                 else {
                     return;
                 };
-                let said = answer.replicas.len() + answer.fallbacks.len();
-                if (said as u32) < needed {
-                    let what = format!("{:?}: {said} of {needed} acknowledged it", request.key);
-                    found.report(Check::NoEarlyAnswer, scene.now(), what);
-                }
-                let past = scene.oracle.past(&request.key);
-                let writes = past.map_or(&[][..], |past| past.writes());
-                let of_request =
-                    |write: &crate::campaign::oracle::Write| write.request == Some(*id);
-                let Some(place) = writes.iter().position(of_request) else {
-                    let what = format!("{:?}: {id:?} was never named", request.key);
-                    return found.report(Check::AcknowledgedIsStored, scene.now(), what);
-                };
-                let nodes = self.stored.get(&request.key).into_iter().flatten();
-                let having = nodes.filter(|(_, writes)| writes.contains(place)).count() as u32;
-                if having < needed {
-                    let what = format!(
-                        "{:?}: the write of {id:?} is on {having} disks, not {needed}",
+                let confirmations = answer.replicas.len() + answer.fallbacks.len();
+                if (confirmations as u32) < needed {
+                    let message = format!(
+                        "{:?}: {confirmations} of {needed} acknowledged it",
                         request.key
                     );
-                    found.report(Check::AcknowledgedIsStored, scene.now(), what);
+                    violations.report(Check::NoEarlyAnswer, context.now(), message);
+                }
+                let history = context.oracle.past(&request.key);
+                let writes = history.map_or(&[][..], |history| history.writes());
+                let is_from_request = |write: &Write| write.request == Some(*id);
+                let Some(index) = writes.iter().position(is_from_request) else {
+                    let message = format!("{:?}: {id:?} was never assigned a dot", request.key);
+                    return violations.report(Check::AcknowledgedIsStored, context.now(), message);
+                };
+                let nodes = self.stored.get(&request.key).into_iter().flatten();
+                let copies = nodes.filter(|(_, writes)| writes.contains(index)).count() as u32;
+                if copies < needed {
+                    let message = format!(
+                        "{:?}: the write of {id:?} is on {copies} disks, not {needed}",
+                        request.key
+                    );
+                    violations.report(Check::AcknowledgedIsStored, context.now(), message);
                 }
             }
             _ => {}
@@ -85,10 +86,11 @@ impl Checker for Acknowledged {
     }
 }
 
-/// W by what a coordinator goes by when a request begins, or as many nodes as there are that store.
-/// During a change that of both layouts; only while it may still be withdrawn that of the old one,
-/// for a coordinator goes by the change when its disk has it, which cannot be seen from here.
-fn needed(layout: &Layout) -> u32 {
+/// Returns the write quorum for a request started under `layout`, capped by the storage node count.
+///
+/// A committed change requires the larger W of both layouts. Before the commit only the old W is
+/// checked: the coordinator adopts a change once it is on disk, which is not observable here.
+fn write_quorum(layout: &Layout) -> u32 {
     let w = |placement: &Placement| placement.sizes_in_force().w;
     let (placement, other) = layout.writes();
     let other = other.filter(|_| layout.stage().step == Step::Committed);
@@ -96,37 +98,37 @@ fn needed(layout: &Layout) -> u32 {
 }
 
 impl Acknowledged {
-    fn store(&mut self, node: NodeId, record: &Record, scene: &Scene<'_>) {
+    fn store(&mut self, node: NodeId, record: &Record, context: &Scene<'_>) {
         match record {
-            // A hint is a copy on another machine, too.
-            Record::Cell(key, siblings) => self.add(node, key, siblings, scene),
-            Record::Hint((key, place), siblings) => {
-                self.hints.insert((node, key.clone(), *place));
-                self.add(node, key, siblings, scene);
+            Record::Cell(key, siblings) => self.add(node, key, siblings, context),
+            Record::Hint((key, replica), siblings) => {
+                // A hint also counts as a copy on a separate node.
+                self.hints.insert((node, key.clone(), *replica));
+                self.add(node, key, siblings, context);
             }
-            Record::Cells(cells) => {
-                for (key, siblings) in cells.iter() {
-                    self.add(node, key, siblings, scene);
+            Record::Cells(records) => {
+                for (key, siblings) in records.iter() {
+                    self.add(node, key, siblings, context);
                 }
             }
             Record::Batch(batch) => {
                 for (key, siblings) in &batch.cells {
-                    self.add(node, key, siblings, scene);
+                    self.add(node, key, siblings, context);
                 }
             }
-            Record::HintGone((key, place)) => {
-                self.hints.remove(&(node, key.clone(), *place));
+            Record::HintGone((key, replica)) => {
+                self.hints.remove(&(node, key.clone(), *replica));
             }
             Record::Forgotten(_) | Record::Step(_) => {}
             Record::Released(_) => {
-                let Some(storage) = scene.cluster.node(node) else {
+                let Some(storage) = context.cluster.node(node) else {
                     return;
                 };
                 let keeps_hint = |key: &Key| {
                     let mut hints = self.hints.iter();
-                    hints.any(|(holder, of, _)| (*holder, of) == (node, key))
+                    hints.any(|(holder, hinted_key, _)| (*holder, hinted_key) == (node, key))
                 };
-                // What it owns and a disk that lied has forgotten, it has not let go.
+                // An owned key that is missing was lost by a faulty disk, not released.
                 let owns = |key: &Key| {
                     let layout = storage.layout();
                     layout.is_some_and(|layout| layout.serves(node, key.token()))
@@ -141,8 +143,8 @@ impl Acknowledged {
         }
     }
 
-    fn add(&mut self, node: NodeId, key: &Key, siblings: &Siblings, scene: &Scene<'_>) {
-        let known = scene.oracle.read(key, siblings);
+    fn add(&mut self, node: NodeId, key: &Key, siblings: &Siblings, context: &Scene<'_>) {
+        let known = context.oracle.read(key, siblings);
         let nodes = self.stored.entry(key.clone()).or_default();
         nodes.entry(node).or_default().extend(&known);
     }

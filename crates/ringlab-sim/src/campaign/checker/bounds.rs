@@ -1,4 +1,4 @@
-//! L3: nothing grows without a bound.
+//! Checks that pending requests, hints and scheduled events stay bounded (L3).
 
 use ringlab::store::coordinator::REQUESTS_IN_FLIGHT_MAX;
 use ringlab::store::model::settings::Setting;
@@ -6,20 +6,20 @@ use ringlab::store::model::settings::Setting;
 use super::{Check, Checker, Found, Scene};
 use crate::world::cluster::Sight;
 
-/// Events that may wait in a world of a few nodes: far more than a correct one ever has.
+/// Limit on scheduled events, far above what a correct small cluster reaches.
 const WAITING_MAX: usize = 100_000;
 
 pub(super) struct Bounds;
 
 impl Checker for Bounds {
-    fn saw(&mut self, sight: &Sight, scene: &Scene<'_>, found: &mut Found) {
-        let Sight::Event(id, _) = sight else {
+    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
+        let Sight::Event(id, _) = observation else {
             return;
         };
-        let Some(node) = scene.cluster.node(*id) else {
+        let Some(node) = context.cluster.node(*id) else {
             return;
         };
-        for (what, many, most) in [
+        for (queue, count, limit) in [
             (
                 "requests",
                 node.requests_in_flight(),
@@ -28,13 +28,13 @@ impl Checker for Bounds {
             (
                 "hints",
                 node.hints(),
-                scene.chosen.most(Setting::HintsMax) as usize,
+                context.chosen.most(Setting::HintsMax) as usize,
             ),
-            ("events", scene.cluster.waiting(), WAITING_MAX),
+            ("events", context.cluster.waiting(), WAITING_MAX),
         ] {
-            if many > most {
-                let what = format!("{id:?}: {many} {what}, more than {most}");
-                found.report(Check::QueuesAreBounded, scene.now(), what);
+            if count > limit {
+                let message = format!("{id:?}: {count} {queue}, more than {limit}");
+                violations.report(Check::QueuesAreBounded, context.now(), message);
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Q5: a read whose replicas all said the same writes nothing.
+//! Checks that a read with identical replies triggers no repair (Q5).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,52 +10,54 @@ use crate::world::cluster::Sight;
 
 #[derive(Default)]
 pub(super) struct CleanReads {
-    /// What was said to each read: the coordinator itself sends no message, and others may say
-    /// something twice.
-    said: BTreeMap<RequestId, Vec<Siblings>>,
-    with_fallbacks: BTreeSet<RequestId>,
+    /// The replies to each read. Includes duplicates and the coordinator's local record, for which
+    /// no message is sent.
+    replies: BTreeMap<RequestId, Vec<Siblings>>,
+    exempt: BTreeSet<RequestId>,
 }
 
 impl Checker for CleanReads {
-    fn saw(&mut self, sight: &Sight, scene: &Scene<'_>, found: &mut Found) {
-        match sight {
+    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
+        match observation {
             Sight::Event(
                 node,
                 Event::Asked {
                     request, replicas, ..
                 },
             ) => {
-                let asked = scene.oracle.request(*request);
-                let Some(asked) = asked.filter(|asked| asked.kind == RequestKind::Get) else {
+                let read = context.oracle.request(*request);
+                let Some(read) = read.filter(|read| read.kind == RequestKind::Get) else {
                     return;
                 };
                 if replicas.contains(node)
-                    && let Some(coordinator) = scene.cluster.node(*node)
+                    && let Some(coordinator) = context.cluster.node(*node)
                 {
-                    let own = coordinator.cell(&asked.key).unwrap_or_default();
-                    self.said.entry(*request).or_default().push(own);
+                    let local = coordinator.cell(&read.key).unwrap_or_default();
+                    self.replies.entry(*request).or_default().push(local);
                 }
             }
             Sight::Sent(_, _, Message::ReadReply { request, siblings }) => {
-                let said = self.said.entry(*request).or_default();
-                said.push(siblings.clone());
+                let replies = self.replies.entry(*request).or_default();
+                replies.push(siblings.clone());
             }
-            // What a fallback keeps is not what a replica has: such a read finds differences. And whom a
-            // hedged read asks later has more to say, which may be the coordinator itself.
+            // Skip these reads. A fallback's hints differ from a replica's record, and a hedged
+            // read collects further replies, possibly from the coordinator itself.
             Sight::Event(_, Event::FallbacksAsked { request, .. } | Event::Hedged { request }) => {
-                self.said.remove(request);
-                self.with_fallbacks.insert(*request);
+                self.replies.remove(request);
+                self.exempt.insert(*request);
             }
             Sight::Event(_, Event::Repaired { request, .. }) => {
-                let said = self.said.get(request);
-                let Some(said) = said.filter(|_| !self.with_fallbacks.contains(request)) else {
+                let replies = self.replies.get(request);
+                let Some(replies) = replies.filter(|_| !self.exempt.contains(request)) else {
                     return;
                 };
-                let mut cells = said.iter();
-                let first = cells.next();
-                if cells.all(|cell| Some(cell) == first) {
-                    let what = format!("{request:?} repairs, and all said {first:?}");
-                    found.report(Check::CleanReadsWriteNothing, scene.now(), what);
+                let mut records = replies.iter();
+                let first = records.next();
+                if records.all(|record| Some(record) == first) {
+                    let message = format!(
+                        "{request:?} triggered a repair although all replies were {first:?}"
+                    );
+                    violations.report(Check::CleanReadsWriteNothing, context.now(), message);
                 }
             }
             _ => {}

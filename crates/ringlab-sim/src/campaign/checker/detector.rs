@@ -1,5 +1,5 @@
-//! M5: what nodes believe of each other changes no ownership, and who was away accuses nobody for
-//! it, as long as its clock tells it.
+//! Checks that failure detection never changes ownership, and that a node with a correct clock does
+//! not blame its peers for its own pause (M5).
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,35 +12,36 @@ use ringlab::time::Instant;
 use super::{Check, Checker, Found, Scene};
 use crate::world::cluster::Sight;
 
-/// Shorter than any wait for an answer to a probe: who accuses so soon after a pause has not asked.
+/// Shorter than any probe timeout, so an accusation this soon after a pause cannot be based on a
+/// probe.
 const TOO_SOON: Duration = Duration::from_millis(10);
 
 #[derive(Default)]
 pub(super) struct Detector {
-    /// When each node went on, after so many whole periods.
+    /// When each node last resumed, and how many whole gossip intervals it was paused.
     resumed: BTreeMap<NodeId, (Instant, u128)>,
 }
 
 impl Checker for Detector {
-    fn saw(&mut self, sight: &Sight, scene: &Scene<'_>, found: &mut Found) {
-        match sight {
-            Sight::Resumed(node, away) => {
-                let period = scene.chosen.most(Setting::GossipInterval);
-                let periods = away.as_millis() / u128::from(period.max(1));
-                if scene.cluster.is_clock_right(*node) {
-                    self.resumed.insert(*node, (scene.now(), periods));
+    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
+        match observation {
+            Sight::Resumed(node, paused) => {
+                let period = context.chosen.most(Setting::GossipInterval);
+                let periods = paused.as_millis() / u128::from(period.max(1));
+                if context.cluster.is_clock_right(*node) {
+                    self.resumed.insert(*node, (context.now(), periods));
                 }
             }
-            Sight::Event(_, Event::ChangeBegan { version, .. }) if !scene.layout_changes => {
-                let what = format!("nobody wants the change to {version}");
-                found.report(Check::BeliefsChangeNothing, scene.now(), what);
+            Sight::Event(_, Event::ChangeBegan { version, .. }) if !context.layout_changes => {
+                let message = format!("no operator requested the change to layout {version}");
+                violations.report(Check::BeliefsChangeNothing, context.now(), message);
             }
             Sight::Event(node, Event::Suspected { node: suspect, by }) if node == by => {
-                self.accuses((*node, *suspect), 1, scene, found);
+                self.check_accusation(*node, *suspect, 1, context, violations);
             }
-            // Who was away between two periods has missed nothing that it convicts by.
+            // A pause of less than two intervals cannot have caused a down verdict.
             Sight::Event(node, Event::Down { node: suspect, by }) if node == by => {
-                self.accuses((*node, *suspect), 2, scene, found);
+                self.check_accusation(*node, *suspect, 2, context, violations);
             }
             _ => {}
         }
@@ -48,21 +49,24 @@ impl Checker for Detector {
 }
 
 impl Detector {
-    /// A node accuses another one: not at once after it was away for so many periods.
-    fn accuses(
+    /// Reports a violation if `node` accuses `suspect` right after a pause of at least `periods`
+    /// gossip intervals.
+    fn check_accusation(
         &self,
-        (node, suspect): (NodeId, NodeId),
+        node: NodeId,
+        suspect: NodeId,
         periods: u128,
-        scene: &Scene<'_>,
-        found: &mut Found,
+        context: &Scene<'_>,
+        violations: &mut Found,
     ) {
-        let is_too_soon =
-            |&(at, away): &(Instant, u128)| away >= periods && scene.now().since(at) < TOO_SOON;
-        // Its clock may have gone wrong since it went on.
-        let is_told = scene.cluster.is_clock_right(node);
-        if is_told && self.resumed.get(&node).is_some_and(is_too_soon) {
-            let what = format!("{node:?} was away and accuses {suspect:?}");
-            found.report(Check::BeliefsChangeNothing, scene.now(), what);
+        let is_too_soon = |&(at, paused): &(Instant, u128)| {
+            paused >= periods && context.now().since(at) < TOO_SOON
+        };
+        // A clock fault may have started since the node resumed.
+        let has_correct_clock = context.cluster.is_clock_right(node);
+        if has_correct_clock && self.resumed.get(&node).is_some_and(is_too_soon) {
+            let message = format!("{node:?} accused {suspect:?} right after its own pause");
+            violations.report(Check::BeliefsChangeNothing, context.now(), message);
         }
     }
 }

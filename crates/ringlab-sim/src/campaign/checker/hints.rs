@@ -1,5 +1,5 @@
-//! H2, H3 and H4: hints end, who confirms a hint has it, and no receiver gets more of a holder at a time
-//! than it may.
+//! Checks that hints eventually drain (H2), are stored before being confirmed (H3), and are
+//! delivered at a bounded rate (H4).
 
 use std::collections::BTreeMap;
 
@@ -15,18 +15,18 @@ use crate::world::cluster::Sight;
 
 #[derive(Default)]
 pub(super) struct HintsStored {
-    /// Hints on their way, by holder and receiver.
+    /// Sent hints, by holder, receiver and id.
     sent: BTreeMap<(NodeId, NodeId, HintId), Sent>,
-    /// How many hints a holder has sent a receiver at the last moment at which it did.
+    /// For each holder and receiver, the time of the latest send and the number of hints sent then.
     rounds: BTreeMap<(NodeId, NodeId), (Instant, u64)>,
 }
 
-/// What a hint has, and for whom another one is to keep it, if not for itself.
+/// A hint's key and siblings, and its intended replica if that is not the receiver.
 type Sent = (Key, Siblings, Option<NodeId>);
 
 impl Checker for HintsStored {
-    fn saw(&mut self, sight: &Sight, scene: &Scene<'_>, found: &mut Found) {
-        match sight {
+    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
+        match observation {
             Sight::Sent(
                 holder,
                 receiver,
@@ -34,50 +34,59 @@ impl Checker for HintsStored {
                     hint,
                     key,
                     siblings,
-                    place,
+                    place: replica,
                     ..
                 },
             ) => {
-                let cell = (key.clone(), siblings.clone(), *place);
-                self.sent.insert((*holder, *receiver, *hint), cell);
-                self.count(*holder, *receiver, scene, found);
+                let record = (key.clone(), siblings.clone(), *replica);
+                self.sent.insert((*holder, *receiver, *hint), record);
+                self.check_rate(*holder, *receiver, context, violations);
             }
             Sight::Sent(receiver, holder, Message::HandedOver { hint }) => {
                 let sent = self.sent.get(&(*holder, *receiver, *hint));
-                let (Some((key, siblings, place)), Some(node)) =
-                    (sent, scene.cluster.node(*receiver))
+                let (Some((key, siblings, replica)), Some(node)) =
+                    (sent, context.cluster.node(*receiver))
                 else {
                     return;
                 };
-                // A node with damage may have stored it and be unable to read it: it fetches that from others.
+                // A node with corrupt storage may be unable to read back the record. It will resync
+                // it.
                 let Some(stored) = node.cell(key).filter(|_| node.is_well()) else {
                     return;
                 };
-                // A context that was cut short does not tell all that was replaced.
-                let lacks = |past: &Past| !past.unseen(&past.known(siblings), &stored).is_empty();
-                // An heir keeps it as a hint of its own, which only a read of it would show.
-                let is_there = place.is_some() || !scene.oracle.past(key).is_some_and(lacks);
-                if !is_there {
-                    let what = format!("{receiver:?} confirms {key:?} and has {stored:?}");
-                    found.report(Check::HintsAreStored, scene.now(), what);
+                // Compare through the oracle, since a truncated context omits superseded writes.
+                let lacks =
+                    |history: &Past| !history.unseen(&history.known(siblings), &stored).is_empty();
+                // A successor stores the record as a hint, which is not visible here.
+                let is_stored = replica.is_some() || !context.oracle.past(key).is_some_and(lacks);
+                if !is_stored {
+                    let message =
+                        format!("{receiver:?} confirmed a hint for {key:?} but stores {stored:?}");
+                    violations.report(Check::HintsAreStored, context.now(), message);
                 }
             }
             _ => {}
         }
     }
 
-    fn at_the_end(&mut self, scene: &Scene<'_>, found: &mut Found) {
-        for node in scene.cluster.nodes().filter(|node| node.hints() > 0) {
-            let what = format!("{:?} still keeps {} hints", node.id(), node.hints());
-            found.report(Check::HintsEnd, scene.now(), what);
+    fn at_the_end(&mut self, context: &Scene<'_>, violations: &mut Found) {
+        for node in context.cluster.nodes().filter(|node| node.hints() > 0) {
+            let message = format!("{:?} still keeps {} hints", node.id(), node.hints());
+            violations.report(Check::HintsEnd, context.now(), message);
         }
     }
 }
 
 impl HintsStored {
-    fn count(&mut self, holder: NodeId, receiver: NodeId, scene: &Scene<'_>, found: &mut Found) {
-        let now = scene.now();
-        let Some(node) = scene.cluster.node(holder) else {
+    fn check_rate(
+        &mut self,
+        holder: NodeId,
+        receiver: NodeId,
+        context: &Scene<'_>,
+        violations: &mut Found,
+    ) {
+        let now = context.now();
+        let Some(node) = context.cluster.node(holder) else {
             return;
         };
         let (since, hints) = self.rounds.entry((holder, receiver)).or_insert((now, 0));
@@ -85,10 +94,10 @@ impl HintsStored {
             (*since, *hints) = (now, 0);
         }
         *hints += 1;
-        // By a clock that jumps, one round may follow another at once.
+        // Allow two rounds, because a clock jump can start the next one immediately.
         if *hints > 2 * node.settings().hints.per_round {
-            let what = format!("{holder:?} sends {receiver:?} {hints} hints at once");
-            found.report(Check::HintsAreBounded, now, what);
+            let message = format!("{holder:?} sends {receiver:?} {hints} hints at once");
+            violations.report(Check::HintsAreBounded, now, message);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! L1: when all is well again, every request succeeds.
+//! Checks that every request succeeds once all faults are healed (L1).
 
 use super::{Check, Checker, Found, Scene};
 use crate::campaign::workload::End;
@@ -6,17 +6,21 @@ use crate::campaign::workload::End;
 pub(super) struct Liveness;
 
 impl Checker for Liveness {
-    fn at_the_end(&mut self, scene: &Scene<'_>, found: &mut Found) {
-        let Some(healed) = scene.healed else {
+    fn at_the_end(&mut self, context: &Scene<'_>, violations: &mut Found) {
+        let Some(healed) = context.healed else {
             return;
         };
-        let late = scene
+        let after_healing = context
             .users
             .deeds()
             .iter()
-            .filter(|deed| deed.began > healed.0);
-        for deed in late.filter(|deed| deed.end != End::Done) {
-            found.report(Check::RequestsSucceed, scene.now(), format!("{deed:?}"));
+            .filter(|operation| operation.began > healed.0);
+        for operation in after_healing.filter(|operation| operation.end != End::Done) {
+            violations.report(
+                Check::RequestsSucceed,
+                context.now(),
+                format!("{operation:?}"),
+            );
         }
     }
 }

@@ -1,100 +1,104 @@
-//! C1, C2 and C7: in the end each replica of a key has every write that was acknowledged and that
-//! none replaced, and nothing that another one replaced. What was deleted and forgotten no read shows at
-//! any time: the next write would hide it.
+//! Checks that each replica ends up with every acknowledged, unsuperseded write (C1) and no
+//! superseded one (C2).
+//!
+//! Resurrection of purged values (C7) is also checked on every read, because a later write would
+//! hide it.
 
 use ringlab::ring::NodeId;
 use ringlab::store::model::pair::Key;
 use ringlab::store::protocol::message::{Outcome, RequestId};
 
 use super::{Check, Checker, Found, Scene};
-use crate::campaign::oracle::{Flaw, Past};
+use crate::campaign::oracle::{Flaw, Past, Write};
 use crate::world::cluster::Sight;
 
-/// Pairs that a context of a run has at most: of as many nodes, and of their lives.
+/// Upper bound on the entries in a run's contexts, across all nodes and generations.
 pub(crate) const PAIRS_MAX: u64 = 32;
 
 pub(super) struct LostUpdates;
 
 impl Checker for LostUpdates {
-    fn saw(&mut self, sight: &Sight, scene: &Scene<'_>, found: &mut Found) {
-        let Sight::Replied(_, id, Outcome::Values(answer)) = sight else {
+    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
+        let Sight::Replied(_, id, Outcome::Values(answer)) = observation else {
             return;
         };
-        let request = scene.oracle.request(*id);
-        let past = request.and_then(|request| scene.oracle.past(&request.key));
-        let (Some(request), Some(past)) = (request, past) else {
+        let request = context.oracle.request(*id);
+        let history = request.and_then(|request| context.oracle.past(&request.key));
+        let (Some(request), Some(history)) = (request, history) else {
             return;
         };
-        if scene.chosen.cuts(PAIRS_MAX) {
+        if context.chosen.cuts(PAIRS_MAX) {
             return;
         }
-        for place in past.back_from_the_dead(&answer.siblings) {
-            let by = name(past.writes()[place].request);
-            let what = format!("{:?}: {id:?} shows the write of {by} again", request.key);
-            found.report(Check::DeletedStaysDeleted, scene.now(), what);
+        for index in history.back_from_the_dead(&answer.siblings) {
+            let writer = writer_name(history.writes()[index].request);
+            let message = format!(
+                "{:?}: {id:?} returned the deleted write of {writer}",
+                request.key
+            );
+            violations.report(Check::DeletedStaysDeleted, context.now(), message);
         }
     }
 
-    fn at_the_end(&mut self, scene: &Scene<'_>, found: &mut Found) {
-        let Some(placement) = scene.placement() else {
+    fn at_the_end(&mut self, context: &Scene<'_>, violations: &mut Found) {
+        let Some(placement) = context.placement() else {
             return;
         };
-        for (key, past) in scene.oracle.keys() {
+        for (key, history) in context.oracle.keys() {
             for &owner in &*placement.replicas(key.token()) {
-                let Some(node) = scene.cluster.node(owner) else {
-                    let what = format!("{owner:?} owns {key:?} and is gone");
-                    found.report(Check::NoLostUpdate, scene.now(), what);
+                let Some(node) = context.cluster.node(owner) else {
+                    let message = format!("{owner:?} owns {key:?} but no longer exists");
+                    violations.report(Check::NoLostUpdate, context.now(), message);
                     continue;
                 };
-                for flaw in past.flaws(&node.cell(key).unwrap_or_default()) {
-                    let (check, what) = tell(key, owner, past, &flaw);
-                    if check != Check::NoLostUpdate && scene.chosen.cuts(PAIRS_MAX) {
+                for flaw in history.flaws(&node.cell(key).unwrap_or_default()) {
+                    let (check, message) = describe_flaw(key, owner, history, &flaw);
+                    if check != Check::NoLostUpdate && context.chosen.cuts(PAIRS_MAX) {
                         continue;
                     }
-                    found.report(check, scene.now(), what);
+                    violations.report(check, context.now(), message);
                 }
             }
         }
     }
 }
 
-fn tell(key: &Key, owner: NodeId, past: &Past, flaw: &Flaw) -> (Check, String) {
-    let request = |place: usize| past.writes()[place].request;
+fn describe_flaw(key: &Key, owner: NodeId, history: &Past, flaw: &Flaw) -> (Check, String) {
+    let request = |index: usize| history.writes()[index].request;
     match *flaw {
-        Flaw::Lost(place) => {
-            let what = format!(
+        Flaw::Lost(index) => {
+            let message = format!(
                 "{owner:?} has lost the write of {} of {key:?}",
-                name(request(place))
+                writer_name(request(index))
             );
-            (Check::NoLostUpdate, what)
+            (Check::NoLostUpdate, message)
         }
         Flaw::Foreign(dot) => {
-            let what = format!("{owner:?} has {dot:?} of {key:?}, which nobody wrote");
-            (Check::NoLostUpdate, what)
+            let message = format!("{owner:?} has {dot:?} of {key:?}, which was never written");
+            (Check::NoLostUpdate, message)
         }
-        Flaw::Replaced(place) => {
-            let replaces = |write: &&crate::campaign::oracle::Write| write.replaced.contains(place);
-            let by = past.writes().iter().rev().find(replaces);
-            let by_delete =
-                |write: &&crate::campaign::oracle::Write| write.deletes && replaces(write);
-            let check = if past.writes().iter().any(|write| by_delete(&write)) {
+        Flaw::Replaced(index) => {
+            let replaces = |write: &&Write| write.replaced.contains(index);
+            let writer = history.writes().iter().rev().find(replaces);
+            let by_delete = |write: &&Write| write.deletes && replaces(write);
+            let check = if history.writes().iter().any(|write| by_delete(&write)) {
                 Check::DeletedStaysDeleted
             } else {
                 Check::NoFalseSibling
             };
-            let what = format!(
+            let message = format!(
                 "{owner:?} still has the write of {} of {key:?}, which {} replaced",
-                name(request(place)),
-                name(by.and_then(|write| write.request))
+                writer_name(request(index)),
+                writer_name(writer.and_then(|write| write.request))
             );
-            (check, what)
+            (check, message)
         }
     }
 }
 
-fn name(request: Option<RequestId>) -> String {
+fn writer_name(request: Option<RequestId>) -> String {
     match request {
         Some(id) => format!("request {}", id.number),
-        None => "nobody (it was loaded)".to_owned(),
+        None => "the preloaded dataset".to_owned(),
     }
 }

@@ -1,6 +1,6 @@
-//! Q2: where a read repairs before it answers and two read quorums always meet, what one read has
-//! shown every later one shows. Not once the membership was to change, and not when a disk lost
-//! something.
+//! Checks that reads are monotonic under blocking read repair and overlapping read quorums (Q2).
+//!
+//! The guarantee does not apply after a layout change is requested or a disk loses data.
 
 use std::collections::BTreeMap;
 
@@ -13,39 +13,45 @@ use crate::world::cluster::Sight;
 
 #[derive(Default)]
 pub(super) struct MonotonicReads {
-    /// What reads have shown.
-    shown: BTreeMap<Key, Writes>,
-    /// What they had shown when a request was sent.
-    when_asked: BTreeMap<RequestId, Writes>,
+    /// The writes that reads have returned so far.
+    returned: BTreeMap<Key, Writes>,
+    /// The value of `returned` for each request's key when the request was sent.
+    at_request_start: BTreeMap<RequestId, Writes>,
 }
 
 impl Checker for MonotonicReads {
-    fn saw(&mut self, sight: &Sight, scene: &Scene<'_>, found: &mut Found) {
-        let chosen = scene.chosen;
-        let promised = chosen.repairs_first() && chosen.reads_meet() && !chosen.is_sloppy();
-        if !promised || chosen.drops() || scene.layout_changes || scene.lost_by.is_some() {
+    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
+        let bounds = context.chosen;
+        let is_guaranteed = bounds.repairs_first() && bounds.reads_meet() && !bounds.is_sloppy();
+        if !is_guaranteed || bounds.drops() || context.layout_changes || context.lost_by.is_some() {
             return;
         }
-        match sight {
+        match observation {
             Sight::Asked(_, id, command) => {
-                let shown = self.shown.get(command.key()).cloned().unwrap_or_default();
-                self.when_asked.insert(*id, shown);
+                let returned = self
+                    .returned
+                    .get(command.key())
+                    .cloned()
+                    .unwrap_or_default();
+                self.at_request_start.insert(*id, returned);
             }
             Sight::Replied(_, id, Outcome::Values(answer)) => {
-                let (Some(must), Some(request)) =
-                    (self.when_asked.remove(id), scene.oracle.request(*id))
-                else {
+                let (Some(required), Some(request)) = (
+                    self.at_request_start.remove(id),
+                    context.oracle.request(*id),
+                ) else {
                     return;
                 };
-                let Some(past) = scene.oracle.past(&request.key) else {
+                let Some(history) = context.oracle.past(&request.key) else {
                     return;
                 };
-                if !past.unseen(&must, &answer.siblings).is_empty() {
-                    let what = format!("{:?}: {id:?} does not see what was read", request.key);
-                    found.report(Check::MonotonicReads, scene.now(), what);
+                if !history.unseen(&required, &answer.siblings).is_empty() {
+                    let message =
+                        format!("{:?}: {id:?} missed a previously read write", request.key);
+                    violations.report(Check::MonotonicReads, context.now(), message);
                 }
-                let shown = self.shown.entry(request.key.clone()).or_default();
-                shown.extend(&past.known(&answer.siblings));
+                let returned = self.returned.entry(request.key.clone()).or_default();
+                returned.extend(&history.known(&answer.siblings));
             }
             _ => {}
         }

@@ -1,4 +1,4 @@
-//! M3: in the end each node holds what it owns, and its count equals a recount.
+//! Checks that each node ends up holding only what it owns, with accurate load counters (M3).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,44 +14,48 @@ use super::{Check, Checker, Found, Scene};
 pub(super) struct Ownership;
 
 impl Checker for Ownership {
-    fn at_the_end(&mut self, scene: &Scene<'_>, found: &mut Found) {
-        let Some(placement) = scene.placement() else {
+    fn at_the_end(&mut self, context: &Scene<'_>, violations: &mut Found) {
+        let Some(placement) = context.placement() else {
             return;
         };
         let mut held = held_ranges(&placement.ring, placement.sizes.replication);
-        for node in scene.cluster.nodes() {
+        for node in context.cluster.nodes() {
             let owned = held.remove(&node.id()).unwrap_or_default();
-            if let Some(what) = wrong(node, &owned) {
-                found.report(Check::HeldIsOwned, scene.now(), what);
+            if let Some(message) = find_violation(node, &owned) {
+                violations.report(Check::HeldIsOwned, context.now(), message);
             }
         }
         for (node, _) in held {
             let NodeId(id) = node;
-            found.report(
+            violations.report(
                 Check::HeldIsOwned,
-                scene.now(),
-                format!("node {id} owns and is gone"),
+                context.now(),
+                format!("node {id} owns ranges but no longer exists"),
             );
         }
     }
 }
 
-fn wrong(node: &Node, owned: &RangeSet) -> Option<String> {
+fn find_violation(node: &Node, owned: &RangeSet) -> Option<String> {
     let (id, storage) = (node.id(), node.storage());
     if storage.keyspace().is_some() && storage.held() != owned {
         return Some(format!("{id:?} holds {:?}, owns {owned:?}", storage.held()));
     }
-    let cells = storage.try_cells().unwrap_or_default();
-    let foreign = cells.iter().find(|(key, _)| !owned.contains(key.token()));
+    let records = storage.try_cells().unwrap_or_default();
+    let foreign = records.iter().find(|(key, _)| !owned.contains(key.token()));
     if let Some((key, _)) = foreign {
-        return Some(format!("{id:?} still has {key:?}"));
+        return Some(format!("{id:?} still stores unowned key {key:?}"));
     }
     let recounted = recount(node);
-    (storage.load() != recounted)
-        .then(|| format!("{id:?} counts {:?}, has {recounted:?}", storage.load()))
+    (storage.load() != recounted).then(|| {
+        format!(
+            "{id:?} reports {:?} but stores {recounted:?}",
+            storage.load()
+        )
+    })
 }
 
-/// The load of a store, key by key.
+/// Recomputes a node's load key by key.
 fn recount(node: &Node) -> Load {
     let storage = node.storage();
     let mut load = Load::default();
@@ -64,16 +68,16 @@ fn recount(node: &Node) -> Load {
     });
     let held = rows.filter(|(key, _)| storage.held().contains(key.token()));
     let rows: BTreeMap<Key, Load> = held.collect();
-    let cells = storage.try_cells().unwrap_or_default();
-    let written = cells.iter().map(|(key, _)| key);
+    let records = storage.try_cells().unwrap_or_default();
+    let written = records.iter().map(|(key, _)| key);
     for key in written.chain(rows.keys()).collect::<BTreeSet<_>>() {
-        let cell = node.cell(key).unwrap_or_default();
-        if cell.values().next().is_none() {
+        let record = node.cell(key).unwrap_or_default();
+        if record.values().next().is_none() {
             continue;
         }
         load.keys += 1;
         load.requests += rows.get(key).map_or(0, |row| row.requests);
-        load.bytes += key.bytes().len() as u64 + cell.bytes();
+        load.bytes += key.bytes().len() as u64 + record.bytes();
     }
     load
 }

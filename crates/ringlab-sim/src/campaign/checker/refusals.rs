@@ -1,4 +1,4 @@
-//! D4: a request is refused before any of it is stored, and no node stores it later.
+//! Checks that no node ever stores a rejected write (D4).
 
 use std::collections::BTreeSet;
 
@@ -14,46 +14,50 @@ pub(super) struct Refusals {
 }
 
 impl Checker for Refusals {
-    fn saw(&mut self, sight: &Sight, scene: &Scene<'_>, _found: &mut Found) {
-        let Sight::Replied(_, id, Outcome::Refused(refusal)) = sight else {
+    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, _violations: &mut Found) {
+        let Sight::Replied(_, id, Outcome::Refused(refusal)) = observation else {
             return;
         };
-        let is_excused = match refusal {
-            // Only the second copy of the request is refused: the first one goes on.
+        let is_exempt = match refusal {
+            // Only the duplicate is rejected; the original request continues.
             Refusal::RepeatedId => true,
-            // A replica may have named the write before it crashed, and not know that any more.
-            Refusal::TooManySiblings { .. } => written(scene, *id).is_some(),
+            // A replica may have assigned the write a dot, then crashed and lost track of it.
+            Refusal::TooManySiblings { .. } => find_write(context, *id).is_some(),
             _ => false,
         };
-        if !is_excused {
+        if !is_exempt {
             self.refused.insert(*id);
         }
     }
 
-    fn at_the_end(&mut self, scene: &Scene<'_>, found: &mut Found) {
+    fn at_the_end(&mut self, context: &Scene<'_>, violations: &mut Found) {
         for &id in &self.refused {
-            let Some((past, place)) = written(scene, id) else {
+            let Some((history, index)) = find_write(context, id) else {
                 continue;
             };
-            let key = &scene.oracle.request(id).expect("it was written").key;
-            let has = |node: &&Node| {
-                let cell = node.cell(key).unwrap_or_default();
-                past.known(&cell).contains(place)
+            let key = &context
+                .oracle
+                .request(id)
+                .expect("the write has a request")
+                .key;
+            let has_write = |node: &&Node| {
+                let record = node.cell(key).unwrap_or_default();
+                history.known(&record).contains(index)
             };
-            if let Some(node) = scene.cluster.nodes().find(has) {
+            if let Some(node) = context.cluster.nodes().find(has_write) {
                 let node = node.id();
-                let what =
+                let message =
                     format!("{node:?} has the write of {id:?} of {key:?}, which was refused");
-                found.report(Check::RefusedIsNotStored, scene.now(), what);
+                violations.report(Check::RefusedIsNotStored, context.now(), message);
             }
         }
     }
 }
 
-/// The write of a request, if it was named, among those of its key.
-fn written<'a>(scene: &Scene<'a>, id: RequestId) -> Option<(&'a Past, usize)> {
-    let past = scene.oracle.past(&scene.oracle.request(id)?.key)?;
-    let of_request = |write: &Write| write.request == Some(id);
-    let place = past.writes().iter().position(of_request)?;
-    Some((past, place))
+/// Returns the key's history and the index of the request's write, if it was assigned a dot.
+fn find_write<'a>(context: &Scene<'a>, id: RequestId) -> Option<(&'a Past, usize)> {
+    let history = context.oracle.past(&context.oracle.request(id)?.key)?;
+    let is_from_request = |write: &Write| write.request == Some(id);
+    let index = history.writes().iter().position(is_from_request)?;
+    Some((history, index))
 }

@@ -1,7 +1,8 @@
-//! Q1 and Q3: a get that begins after an acknowledgement sees that write or one that replaced it,
-//! where the quorums that it reads by meet all writes and no disk lost anything, whatever N, R and W
-//! were before. Where quorums are sloppy that holds for what owners alone acknowledged and owners alone
-//! answer.
+//! Checks that a get sees every write acknowledged before it started, or a superseding write (Q1).
+//!
+//! This holds if the read's layout has R + W > N and no disk lost data, regardless of earlier
+//! quorum configs. With sloppy quorums, it holds only for reads and writes served without fallbacks
+//! (Q3).
 
 use std::collections::BTreeSet;
 
@@ -12,46 +13,46 @@ use crate::world::cluster::Sight;
 
 #[derive(Default)]
 pub(super) struct RegularReads {
-    /// Requests that began where R + W > N.
-    meet: BTreeSet<RequestId>,
+    /// Requests started under a layout with R + W > N.
+    overlapping: BTreeSet<RequestId>,
 }
 
 impl Checker for RegularReads {
-    fn saw(&mut self, sight: &Sight, scene: &Scene<'_>, found: &mut Found) {
-        if let Sight::Event(node, Event::RequestBegan { request, .. }) = sight {
-            let layout = scene.cluster.node(*node).and_then(|node| node.layout());
+    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
+        if let Sight::Event(node, Event::RequestBegan { request, .. }) = observation {
+            let layout = context.cluster.node(*node).and_then(|node| node.layout());
             if layout.is_some_and(|layout| layout.placement().sizes_in_force().intersect()) {
-                self.meet.insert(*request);
+                self.overlapping.insert(*request);
             }
         }
-        let Sight::Replied(coordinator, id, Outcome::Values(answer)) = sight else {
+        let Sight::Replied(coordinator, id, Outcome::Values(answer)) = observation else {
             return;
         };
-        let promised = self.meet.remove(id) && !scene.chosen.drops();
-        // What others have copied of it while nodes came and went may lack the same.
-        let may_lack = |node| scene.layout_changes || answer.replicas.contains(&node);
-        if !promised || scene.lost_by.is_some_and(may_lack) || !answer.fallbacks.is_empty() {
+        let is_guaranteed = self.overlapping.remove(id) && !context.chosen.drops();
+        // A layout change may have copied the faulty node's incomplete data to other nodes.
+        let may_lack = |node| context.layout_changes || answer.replicas.contains(&node);
+        if !is_guaranteed || context.lost_by.is_some_and(may_lack) || !answer.fallbacks.is_empty() {
             return;
         }
-        let Some(request) = scene.oracle.request(*id) else {
+        let Some(request) = context.oracle.request(*id) else {
             return;
         };
-        let must_see = if scene.chosen.is_sloppy() {
+        let must_see = if context.chosen.is_sloppy() {
             &request.acknowledged_by_owners
         } else {
             &request.acknowledged
         };
-        let Some(past) = scene.oracle.past(&request.key) else {
+        let Some(history) = context.oracle.past(&request.key) else {
             return;
         };
-        for place in past.unseen(must_see, &answer.siblings) {
-            let write = past.writes()[place].request;
-            let what = format!(
-                "{:?}: {id:?}, answered by {:?} over {coordinator:?}, does not see the write of \
+        for index in history.unseen(must_see, &answer.siblings) {
+            let write = history.writes()[index].request;
+            let message = format!(
+                "{:?}: {id:?}, answered by {:?} via {coordinator:?}, does not see the write of \
                  {write:?}",
                 request.key, answer.replicas
             );
-            found.report(Check::RegularReads, scene.now(), what);
+            violations.report(Check::RegularReads, context.now(), message);
         }
     }
 }

@@ -1,5 +1,5 @@
-//! Every acknowledged element of a set is in it at the end: the same as no lost update, from what
-//! users alone know.
+//! Checks that every acknowledged set element is present at the end. This detects lost updates from
+//! client observations alone, without the oracle.
 
 use ringlab::store::model::pair::{Key, Value};
 
@@ -9,21 +9,21 @@ use crate::campaign::workload::{Deed, End, What};
 pub(super) struct Sets;
 
 impl Checker for Sets {
-    fn at_the_end(&mut self, scene: &Scene<'_>, found: &mut Found) {
-        let Some(placement) = scene.placement() else {
+    fn at_the_end(&mut self, context: &Scene<'_>, violations: &mut Found) {
+        let Some(placement) = context.placement() else {
             return;
         };
-        // Where writes may drop what their writer has not read, elements are lost as was wanted.
-        if scene.chosen.drops() {
+        // Last-writer-wins drops concurrent additions by design.
+        if context.chosen.drops() {
             return;
         }
-        let done = scene
+        let done = context
             .users
             .deeds()
             .iter()
-            .filter(|deed| deed.end == End::Done);
-        let added = |deed: &Deed| match &deed.what {
-            What::Added(element) => Some((deed.key.clone(), element.clone())),
+            .filter(|operation| operation.end == End::Done);
+        let added = |operation: &Deed| match &operation.what {
+            What::Added(element) => Some((operation.key.clone(), element.clone())),
             _ => None,
         };
         for (name, element) in done.filter_map(added) {
@@ -31,17 +31,17 @@ impl Checker for Sets {
                 continue;
             };
             for &owner in &*placement.replicas(key.token()) {
-                let Some(node) = scene.cluster.node(owner) else {
+                let Some(node) = context.cluster.node(owner) else {
                     continue;
                 };
-                let cell = node.cell(&key).unwrap_or_default();
-                let has = |value: &Value| {
+                let record = node.cell(&key).unwrap_or_default();
+                let has_element = |value: &Value| {
                     let mut elements = value.bytes().split(|byte| *byte == b',');
                     elements.any(|other| other == element.as_bytes())
                 };
-                if !cell.values().any(has) {
-                    let what = format!("{owner:?}: {name} lacks {element}: {cell:?}");
-                    found.report(Check::SetsAreWhole, scene.now(), what);
+                if !record.values().any(has_element) {
+                    let message = format!("{owner:?}: {name} lacks {element}: {record:?}");
+                    violations.report(Check::SetsAreWhole, context.now(), message);
                 }
             }
         }

@@ -1,43 +1,43 @@
-//! C3: writers who read first leave no more siblings than there are writers. Each write of which
-//! nobody knows whether it happened, and each that did not read first, may leave one more; so may
-//! one that was named twice.
+//! Checks that read-modify-write clients create at most one sibling each (C3).
+//!
+//! Each blind write, write with an unknown outcome, or extra dot for one write may add another.
 
 use ringlab::store::protocol::message::Outcome;
 
 use super::{Check, Checker, Found, PAIRS_MAX, Scene};
+use crate::campaign::oracle::Writes;
 use crate::world::cluster::Sight;
 
 pub(super) struct SiblingsBound;
 
 impl Checker for SiblingsBound {
-    fn saw(&mut self, sight: &Sight, scene: &Scene<'_>, found: &mut Found) {
-        let Sight::Replied(_, id, Outcome::Values(answer)) = sight else {
+    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
+        let Sight::Replied(_, id, Outcome::Values(answer)) = observation else {
             return;
         };
-        let Some(request) = scene.oracle.request(*id) else {
+        let Some(request) = context.oracle.request(*id) else {
             return;
         };
-        let Some(past) = scene.oracle.past(&request.key) else {
+        let Some(history) = context.oracle.past(&request.key) else {
             return;
         };
-        if scene.chosen.cuts(PAIRS_MAX) {
+        if context.chosen.cuts(PAIRS_MAX) {
             return;
         }
-        let known = past.known(&answer.siblings);
-        // A write is over for good when another one replaced it; a user has one that is not, and
-        // one for each that it never knew the end of or that it made without looking.
-        let mut replaced = crate::campaign::oracle::Writes::default();
-        for place in known.iter() {
-            replaced.extend(&past.writes()[place].replaced);
+        let known = history.known(&answer.siblings);
+        // Only writes that no other write superseded may be siblings.
+        let mut replaced = Writes::default();
+        for index in known.iter() {
+            replaced.extend(&history.writes()[index].replaced);
         }
-        // One that its node has stored and not acknowledged when it stops stands beside itself, if it or
-        // another node is asked once more.
-        let left = known.without(&replaced);
-        let most: usize = left.map(|place| past.names_of(place)).sum();
+        // If a node crashes between storing and confirming a write, a retry assigns a second dot
+        // and the write becomes its own sibling.
+        let live = known.without(&replaced);
+        let max: usize = live.map(|index| history.names_of(index)).sum();
         let siblings = answer.siblings.versions().len();
-        if siblings > most.max(1) {
-            let what = format!("{:?}: {siblings} siblings, {most} expected", request.key);
-            found.report(Check::NoSiblingExplosion, scene.now(), what);
+        if siblings > max.max(1) {
+            let message = format!("{:?}: {siblings} siblings, {max} expected", request.key);
+            violations.report(Check::NoSiblingExplosion, context.now(), message);
         }
     }
 }

@@ -1,8 +1,10 @@
-//! H1: replies that count are of different machines, and no fallback stands in for itself.
+//! Checks that a quorum's replies come from distinct nodes, and that no node is its own fallback
+//! (H1).
 
 use std::collections::BTreeSet;
 
 use ringlab::ring::NodeId;
+use ringlab::store::model::quorum::Fallback;
 use ringlab::store::protocol::message::{Answer, Outcome};
 
 use super::{Check, Checker, Found, Scene};
@@ -11,32 +13,36 @@ use crate::world::cluster::Sight;
 pub(super) struct Targets;
 
 impl Checker for Targets {
-    fn saw(&mut self, sight: &Sight, scene: &Scene<'_>, found: &mut Found) {
-        let Sight::Replied(_, id, Outcome::Values(answer) | Outcome::Stored(answer)) = sight else {
+    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
+        let Sight::Replied(_, id, Outcome::Values(answer) | Outcome::Stored(answer)) = observation
+        else {
             return;
         };
-        if let Some(what) = wrong(answer) {
-            found.report(Check::CountedOnce, scene.now(), format!("{id:?}: {what}"));
+        if let Some(message) = find_violation(answer) {
+            violations.report(
+                Check::CountedOnce,
+                context.now(),
+                format!("{id:?}: {message}"),
+            );
         }
-        if !answer.fallbacks.is_empty() && !scene.chosen.is_sloppy() {
-            let what = format!(
-                "{id:?}: fallbacks {:?} and strict quorums",
+        if !answer.fallbacks.is_empty() && !context.chosen.is_sloppy() {
+            let message = format!(
+                "{id:?}: fallbacks {:?} were counted in a strict quorum",
                 answer.fallbacks
             );
-            found.report(Check::CountedOnce, scene.now(), what);
+            violations.report(Check::CountedOnce, context.now(), message);
         }
     }
 }
 
-fn wrong(answer: &Answer) -> Option<String> {
+fn find_violation(answer: &Answer) -> Option<String> {
     let fallbacks = answer.fallbacks.iter().map(|fallback| fallback.node);
     let counted: Vec<NodeId> = answer.replicas.iter().copied().chain(fallbacks).collect();
-    let different: BTreeSet<NodeId> = counted.iter().copied().collect();
-    if different.len() < counted.len() {
-        return Some(format!("{counted:?} are not all different"));
+    let distinct: BTreeSet<NodeId> = counted.iter().copied().collect();
+    if distinct.len() < counted.len() {
+        return Some(format!("{counted:?} contains a duplicate"));
     }
-    let stands_for_itself =
-        |fallback: &&ringlab::store::model::quorum::Fallback| fallback.node == fallback.place;
-    let itself = answer.fallbacks.iter().find(stands_for_itself)?;
-    Some(format!("{itself:?} stands in for itself"))
+    let is_own_fallback = |fallback: &&Fallback| fallback.node == fallback.place;
+    let invalid = answer.fallbacks.iter().find(is_own_fallback)?;
+    Some(format!("{invalid:?} is its own fallback"))
 }

@@ -1,6 +1,8 @@
-//! Q4 and Q6: each version in an answer is one that a client wrote, with its own value and its own
-//! context, whatever R and W are. A client that gets a value with the context of another one would
-//! replace what it never saw with its next write.
+//! Checks that every returned version has the value and context that a client wrote, for any R and
+//! W (Q4 and Q6).
+//!
+//! If a value came with another version's context, the client's next write would supersede data it
+//! never saw.
 
 use std::collections::BTreeMap;
 
@@ -13,32 +15,32 @@ use crate::world::cluster::Sight;
 
 #[derive(Default)]
 pub(super) struct Versions {
-    asked: BTreeMap<RequestId, Command>,
-    named: BTreeMap<(Key, Dot), RequestId>,
+    commands: BTreeMap<RequestId, Command>,
+    writers: BTreeMap<(Key, Dot), RequestId>,
 }
 
 impl Checker for Versions {
-    fn saw(&mut self, sight: &Sight, scene: &Scene<'_>, found: &mut Found) {
-        match sight {
+    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
+        match observation {
             Sight::Asked(_, id, command) => {
-                self.asked.insert(*id, command.clone());
+                self.commands.insert(*id, command.clone());
             }
             Sight::Event(_, Event::Named { request, dot }) => {
-                if let Some(command) = self.asked.get(request) {
-                    self.named.insert((command.key().clone(), *dot), *request);
+                if let Some(command) = self.commands.get(request) {
+                    self.writers.insert((command.key().clone(), *dot), *request);
                 }
             }
             Sight::Replied(_, id, Outcome::Values(answer) | Outcome::Stored(answer)) => {
-                let Some(key) = self.asked.get(id).map(Command::key) else {
+                let Some(key) = self.commands.get(id).map(Command::key) else {
                     return;
                 };
-                // Where the last writer wins, a version covers what it dropped.
-                let covers_more = scene.chosen.drops();
+                // Under last-writer-wins, a version's context also covers the versions it dropped.
+                let covers_more = context.chosen.drops();
                 let versions = answer.siblings.versions().iter();
                 for version in versions.filter(|version| version.dot != Dot::LOADED) {
-                    if let Some(wrong) = self.wrong(key, version, covers_more) {
-                        let what = format!("{key:?}: {id:?} is told {version:?}, {wrong}");
-                        found.report(Check::ToldAsWritten, scene.now(), what);
+                    if let Some(reason) = self.find_violation(key, version, covers_more) {
+                        let message = format!("{key:?}: {id:?} returned {version:?}, {reason}");
+                        violations.report(Check::ToldAsWritten, context.now(), message);
                     }
                 }
             }
@@ -48,17 +50,23 @@ impl Checker for Versions {
 }
 
 impl Versions {
-    fn wrong(&self, key: &Key, version: &Version, covers_more: bool) -> Option<&'static str> {
-        let writer = self.named.get(&(key.clone(), version.dot));
-        let (context, value) = match writer.and_then(|writer| self.asked.get(writer)) {
+    fn find_violation(
+        &self,
+        key: &Key,
+        version: &Version,
+        covers_more: bool,
+    ) -> Option<&'static str> {
+        let writer = self.writers.get(&(key.clone(), version.dot));
+        let (context, value) = match writer.and_then(|writer| self.commands.get(writer)) {
             Some(Command::Put { context, value, .. }) => (context, Some(value)),
             Some(Command::Delete { context, .. }) => (context, None),
-            Some(Command::Get { .. }) | None => return Some("which nobody wrote"),
+            Some(Command::Get { .. }) | None => return Some("which was never written"),
         };
         if version.value.as_ref() != value {
-            return Some("which has another value");
+            return Some("which was written with a different value");
         }
-        // A context may be cut short, but never covers more than its writer had read.
-        (!covers_more && !context.covers(&version.context)).then_some("whose writer had read less")
+        // A context may be truncated, but never covers more than its writer had read.
+        (!covers_more && !context.covers(&version.context))
+            .then_some("whose context exceeds its writer's")
     }
 }

@@ -1,4 +1,4 @@
-//! Letting a fault begin and end in a world.
+//! Starts and ends faults on a simulated cluster.
 
 use std::time::Duration;
 
@@ -12,169 +12,183 @@ use crate::world::cluster::Cluster;
 use crate::world::disk::{DiskFaults, MILLION};
 use crate::world::network::{End, Trouble, Ways};
 
-/// How far ahead a clock that goes to and fro then is.
-const STROBE: Duration = Duration::from_millis(700);
+/// The size of a strobing clock's jumps.
+const STROBE_OFFSET: Duration = Duration::from_millis(700);
 
-/// From one restart of a node in a loop of them to the next.
+/// The interval between restarts in a restart loop.
 const RESTART_EVERY: Duration = Duration::from_millis(300);
 
-/// A fault under way: what has to be done to end it.
+/// An active fault, with the state needed to end it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ongoing {
-    /// The network's trouble of this number.
+    /// The network fault with this id.
     Trouble(u32),
-    /// This node waits.
+    /// This node is paused.
     Paused(NodeId),
     /// This node is down, or will be.
     Down(NodeId),
-    /// This node loses its power after so many operations of its disk, each time that it begins, up to
-    /// this moment.
+    /// This node is in a restart loop, with this many disk operations per restart, until this
+    /// instant.
     Restarting(NodeId, u32, Instant),
     /// This node's disk is slow.
     SlowDisk(NodeId),
     /// This node's disk is full.
     FullDisk(NodeId),
-    /// This node's disk fails.
+    /// This node's disk returns I/O errors.
     FailingDisk(NodeId),
-    /// This node's disk does not keep what it is given.
+    /// This node's disk corrupts writes.
     DamagingDisk(NodeId),
-    /// This node's disk syncs nothing.
+    /// This node's disk ignores syncs.
     LyingDisk(NodeId),
-    /// This node's clock is off by so many microseconds.
+    /// This node's clock is off by this many microseconds.
     Skewed(NodeId, i64),
-    /// This node's clock goes wrong.
+    /// This node's clock runs at the wrong rate.
     Drifting(NodeId),
-    /// This node's clock goes to and fro.
+    /// This node's clock jumps back and forth.
     Strobing(NodeId),
 }
 
 impl Fault {
-    /// Begins it; `number` is new for each and `lasts` is how long it will. When it ends or has its
-    /// next turn, and what is under way until then. Without nodes nothing happens.
+    /// Starts the fault for `duration`. `number` must be unique among faults.
+    ///
+    /// Returns a deadline and the active fault. At the deadline the caller must call
+    /// [`Ongoing::turn`], followed by [`Ongoing::end`] if that returns `None`. Returns `None` if
+    /// the fault needs no cleanup or the cluster has no nodes.
     pub fn begin(
         self,
         cluster: &mut Cluster,
         number: u32,
-        lasts: Duration,
+        duration: Duration,
     ) -> Option<(Instant, Ongoing)> {
-        let ongoing = self.started(cluster, number, lasts)?;
+        let ongoing = self.inject(cluster, number, duration)?;
         let next = ongoing.turn(cluster);
-        Some((next.unwrap_or(cluster.now() + lasts), ongoing))
+        Some((next.unwrap_or(cluster.now() + duration), ongoing))
     }
 
-    fn started(self, cluster: &mut Cluster, number: u32, lasts: Duration) -> Option<Ongoing> {
+    fn inject(self, cluster: &mut Cluster, number: u32, duration: Duration) -> Option<Ongoing> {
         let nodes: Vec<NodeId> = cluster.nodes().map(Node::id).collect();
         if nodes.is_empty() {
             return None;
         }
-        let node = |place: Place| nodes[place.0 as usize % nodes.len()];
+        let node = |index: Place| nodes[index.0 as usize % nodes.len()];
         let now = cluster.now();
         Some(match self {
-            Self::Pause(place) => {
-                cluster.pause(node(place));
-                Ongoing::Paused(node(place))
+            Self::Pause(index) => {
+                cluster.pause(node(index));
+                Ongoing::Paused(node(index))
             }
-            Self::Crash(place) => {
-                cluster.crash(node(place));
-                Ongoing::Down(node(place))
+            Self::Crash(index) => {
+                cluster.crash(node(index));
+                Ongoing::Down(node(index))
             }
-            Self::RestartLoop(place, after) => Ongoing::Restarting(node(place), after, now + lasts),
+            Self::RestartLoop(index, after) => {
+                Ongoing::Restarting(node(index), after, now + duration)
+            }
             Self::Reset(one, other) => {
                 cluster.reset(node(one), node(other));
                 return None;
             }
-            Self::Wipe(place) => {
-                cluster.wipe(node(place));
+            Self::Wipe(index) => {
+                cluster.wipe(node(index));
                 return None;
             }
-            Self::SlowDisk(place, times) => {
-                cluster.slow_disk(node(place), times);
-                Ongoing::SlowDisk(node(place))
+            Self::SlowDisk(index, times) => {
+                cluster.slow_disk(node(index), times);
+                Ongoing::SlowDisk(node(index))
             }
-            Self::Skew(place, micros) => {
-                cluster.set_clock(node(place), |clock| clock.jump(now, micros));
-                Ongoing::Skewed(node(place), micros)
+            Self::Skew(index, micros) => {
+                cluster.set_clock(node(index), |clock| clock.jump(now, micros));
+                Ongoing::Skewed(node(index), micros)
             }
-            Self::Drift(place, parts) => {
-                cluster.set_clock(node(place), |clock| clock.set_drift(now, parts));
-                Ongoing::Drifting(node(place))
+            Self::Drift(index, ppm) => {
+                cluster.set_clock(node(index), |clock| clock.set_drift(now, ppm));
+                Ongoing::Drifting(node(index))
             }
-            Self::Strobe(place, every) => {
-                let strobe = Strobe { every, by: STROBE };
-                cluster.set_clock(node(place), |clock| clock.set_strobe(Some(strobe)));
-                Ongoing::Strobing(node(place))
+            Self::Strobe(index, every) => {
+                let strobe = Strobe {
+                    every,
+                    by: STROBE_OFFSET,
+                };
+                cluster.set_clock(node(index), |clock| clock.set_strobe(Some(strobe)));
+                Ongoing::Strobing(node(index))
             }
             other => {
                 if let Some(ongoing) = other.begin_on_disk(cluster, &nodes) {
                     return Some(ongoing);
                 }
-                let trouble = other.trouble(&nodes, now + lasts)?;
-                cluster.network_mut().begins(number, trouble);
+                let network_fault = other.network_fault(&nodes, now + duration)?;
+                cluster.network_mut().begins(number, network_fault);
                 Ongoing::Trouble(number)
             }
         })
     }
 
-    /// Begins a fault of a disk among these nodes; nothing for another.
+    /// Starts a disk fault. Returns `None` for other kinds.
     fn begin_on_disk(self, cluster: &Cluster, nodes: &[NodeId]) -> Option<Ongoing> {
-        let node = |place: Place| nodes[place.0 as usize % nodes.len()];
+        let node = |index: Place| nodes[index.0 as usize % nodes.len()];
         Some(match self {
-            Self::PowerCut(place, after) => {
-                let disk = cluster.disk(node(place))?;
+            Self::PowerCut(index, after) => {
+                let disk = cluster.disk(node(index))?;
                 disk.borrow_mut().cut_power_after(after.into());
-                Ongoing::Down(node(place))
+                Ongoing::Down(node(index))
             }
-            Self::FullDisk(place) => {
-                change_disk(cluster, node(place), |faults| faults.capacity_bytes = 0);
-                Ongoing::FullDisk(node(place))
+            Self::FullDisk(index) => {
+                change_disk(cluster, node(index), |faults| faults.capacity_bytes = 0);
+                Ongoing::FullDisk(node(index))
             }
-            Self::WriteErrors(place, OneIn(one_in)) => {
-                let of_a_million = MILLION / one_in;
-                change_disk(cluster, node(place), |faults| {
-                    (faults.write_error, faults.sync_error) = (of_a_million, of_a_million);
+            Self::WriteErrors(index, OneIn(one_in)) => {
+                let ppm = MILLION / one_in;
+                change_disk(cluster, node(index), |faults| {
+                    (faults.write_error, faults.sync_error) = (ppm, ppm);
                 });
-                Ongoing::FailingDisk(node(place))
+                Ongoing::FailingDisk(node(index))
             }
-            Self::ReadErrors(place, OneIn(one_in)) => {
-                change_disk(cluster, node(place), |faults| {
+            Self::ReadErrors(index, OneIn(one_in)) => {
+                change_disk(cluster, node(index), |faults| {
                     faults.read_error = MILLION / one_in;
                 });
-                Ongoing::FailingDisk(node(place))
+                Ongoing::FailingDisk(node(index))
             }
-            Self::FlippedBits(place, OneIn(one_in)) => {
-                change_disk(cluster, node(place), |faults| {
+            Self::FlippedBits(index, OneIn(one_in)) => {
+                change_disk(cluster, node(index), |faults| {
                     faults.flipped_bit = MILLION / one_in;
                 });
-                Ongoing::DamagingDisk(node(place))
+                Ongoing::DamagingDisk(node(index))
             }
-            Self::MisdirectedWrites(place, OneIn(one_in)) => {
-                change_disk(cluster, node(place), |faults| {
+            Self::MisdirectedWrites(index, OneIn(one_in)) => {
+                change_disk(cluster, node(index), |faults| {
                     faults.misdirected = MILLION / one_in;
                 });
-                Ongoing::DamagingDisk(node(place))
+                Ongoing::DamagingDisk(node(index))
             }
-            Self::LyingSyncs(place) => {
-                change_disk(cluster, node(place), |faults| faults.lying_sync = MILLION);
-                Ongoing::LyingDisk(node(place))
+            Self::LyingSyncs(index) => {
+                change_disk(cluster, node(index), |faults| faults.lying_sync = MILLION);
+                Ongoing::LyingDisk(node(index))
             }
             _ => return None,
         })
     }
 
-    /// What a fault of the network is among these nodes; nothing for another.
-    fn trouble(self, nodes: &[NodeId], until: Instant) -> Option<Trouble> {
-        let node = |place: Place| nodes[place.0 as usize % nodes.len()];
-        let end = |place: Place| End::Node(node(place));
-        let ways = Ways::All;
+    /// Resolves a network fault against `nodes`. Returns `None` for other kinds.
+    fn network_fault(self, nodes: &[NodeId], until: Instant) -> Option<Trouble> {
+        let node = |index: Place| nodes[index.0 as usize % nodes.len()];
+        let end = |index: Place| End::Node(node(index));
+        let links = Ways::All;
         Some(match self {
-            Self::Loss(OneIn(one_in)) => Trouble::Loses { ways, one_in },
+            Self::Loss(OneIn(one_in)) => Trouble::Loses {
+                ways: links,
+                one_in,
+            },
             Self::Doubling(OneIn(one_in)) => Trouble::Doubles {
                 ways: Ways::BetweenNodes,
                 one_in,
             },
-            Self::Corruption(OneIn(one_in)) => Trouble::Spoils { ways, one_in },
+            Self::Corruption(OneIn(one_in)) => Trouble::Spoils {
+                ways: links,
+                one_in,
+            },
             Self::Reordering(OneIn(one_in), extra) => Trouble::Delays {
-                ways,
+                ways: links,
                 one_in,
                 extra,
             },
@@ -186,8 +200,8 @@ impl Fault {
                 ways: Ways::From(end(from), end(to)),
                 until,
             },
-            Self::SlowLink(place, times) => Trouble::Slows {
-                ways: Ways::Of(end(place)),
+            Self::SlowLink(index, times) => Trouble::Slows {
+                ways: Ways::Of(end(index)),
                 times,
             },
             Self::OneWay(from, to) => Trouble::Cuts([(node(from), node(to))].into()),
@@ -202,7 +216,8 @@ impl Fault {
 }
 
 impl Ongoing {
-    /// Takes the next turn of a fault that has turns, and tells when the one after it is due.
+    /// Runs the next cycle of a repeating fault and returns when the following one is due. Returns
+    /// `None` if the fault should end.
     pub fn turn(self, cluster: &mut Cluster) -> Option<Instant> {
         let now = cluster.now();
         let Self::Restarting(node, after, until) = self else {
@@ -218,7 +233,7 @@ impl Ongoing {
         Some(until.min(now + RESTART_EVERY))
     }
 
-    /// Ends it. The node that it was done to may be gone.
+    /// Ends the fault. Safe to call even if the target node has been removed.
     pub fn end(self, cluster: &mut Cluster) {
         let now = cluster.now();
         match self {
@@ -261,14 +276,13 @@ impl Ongoing {
     }
 }
 
-/// Stops a node that still runs and begins it again. Where its disk still fails, it stays down: who
-/// ends that restarts it.
+/// Crashes a node, if it is running, and restarts it.
 fn restart(cluster: &mut Cluster, node: NodeId) {
     cluster.crash(node);
     if let Some(disk) = cluster.disk(node) {
         disk.borrow_mut().restore_power();
     }
-    // Why it cannot is seen in what follows: the node stays down.
+    // If another disk fault prevents recovery, the node stays down until that fault ends.
     let _ = cluster.restart(node);
 }
 

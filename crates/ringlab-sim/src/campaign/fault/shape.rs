@@ -1,16 +1,16 @@
-//! The shapes in which a network falls into parts. It knows no network.
+//! Network partition topologies.
 
 use std::fmt;
 
 use ringlab::ring::NodeId;
 use ringlab::sorted::SortedSet;
 
-/// A shape, after Jepsen's nemeses.
+/// A partition topology, modelled on Jepsen's nemeses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Shape {
-    /// One node alone.
+    /// The first node is isolated.
     OneIsolated,
-    /// Two halves; the first has the node in the middle.
+    /// Two halves. With an odd node count, the first half is larger.
     Halves,
     /// Two halves and a node between them that reaches both.
     Bridge,
@@ -27,13 +27,14 @@ impl Shape {
         Self::MajoritiesRing,
     ];
 
-    /// The ways that are cut, in both directions, when the nodes stand in this order. O(nodes^2).
+    /// Returns the links to cut, in both directions, for nodes in the given order. Takes
+    /// O(nodes^2).
     #[must_use]
     pub fn cuts(self, nodes: &[NodeId]) -> SortedSet<(NodeId, NodeId)> {
         let mut cuts = SortedSet::new();
-        for (one, &from) in nodes.iter().enumerate() {
-            for (other, &to) in nodes.iter().enumerate() {
-                if one != other && !self.reaches(one, other, nodes.len()) {
+        for (a, &from) in nodes.iter().enumerate() {
+            for (b, &to) in nodes.iter().enumerate() {
+                if a != b && !self.reaches(a, b, nodes.len()) {
                     cuts.insert((from, to));
                 }
             }
@@ -41,19 +42,19 @@ impl Shape {
         cuts
     }
 
-    fn reaches(self, one: usize, other: usize, nodes: usize) -> bool {
+    fn reaches(self, a: usize, b: usize, nodes: usize) -> bool {
         match self {
-            Self::OneIsolated => one > 0 && other > 0,
-            Self::Halves => (one < nodes.div_ceil(2)) == (other < nodes.div_ceil(2)),
+            Self::OneIsolated => a > 0 && b > 0,
+            Self::Halves => (a < nodes.div_ceil(2)) == (b < nodes.div_ceil(2)),
             Self::Bridge => {
-                let side = |place: usize| place <= nodes / 2;
-                one == 0 || other == 0 || side(one) == side(other)
+                let side = |index: usize| index <= nodes / 2;
+                a == 0 || b == 0 || side(a) == side(b)
             }
             Self::MajoritiesRing => {
-                let apart = one.abs_diff(other);
-                let apart = apart.min(nodes - apart);
-                // With itself and so many on each side it is the smallest majority.
-                apart <= (nodes / 2).div_ceil(2)
+                let distance = a.abs_diff(b);
+                let distance = distance.min(nodes - distance);
+                // The fewest neighbours per side that form a majority with the node itself.
+                distance <= (nodes / 2).div_ceil(2)
             }
         }
     }

@@ -1,5 +1,5 @@
-//! Which faults a run has, and how bad: a random part of all kinds, so that runs differ in kind and
-//! not only in number (Groce et al., "Swarm Testing", 2012).
+//! Selects a random subset of fault kinds for each run, which produces more varied runs than
+//! enabling them all (Groce et al., "Swarm Testing", 2012).
 
 use std::time::Duration;
 
@@ -61,11 +61,11 @@ pub enum Kind {
     Strobe,
 }
 
-/// The faults of one run.
+/// The fault kinds enabled in one run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Swarm {
     kinds: Vec<Kind>,
-    /// The longest that a fault of it lasts.
+    /// Maximum fault duration.
     longest: Duration,
 }
 
@@ -99,18 +99,18 @@ impl Kind {
         Self::Strobe,
     ];
 
-    /// A fault of this kind.
-    fn draw(self, chance: &mut Chance) -> Fault {
-        let mut place = || Place(chance.up_to(63));
-        let (node, other) = (place(), place());
-        let one_in = OneIn(2 + chance.up_to(38));
-        let times = 2 + chance.up_to(98);
+    /// Generates a fault of this kind with random parameters.
+    fn draw(self, rng: &mut Chance) -> Fault {
+        let mut pick_node = || Place(rng.up_to(63));
+        let (node, other) = (pick_node(), pick_node());
+        let one_in = OneIn(2 + rng.up_to(38));
+        let times = 2 + rng.up_to(98);
         match self {
             Self::Loss => Fault::Loss(one_in),
             Self::Doubling => Fault::Doubling(one_in),
             Self::Corruption => Fault::Corruption(one_in),
             Self::Reordering => {
-                let extra = Duration::from_millis(1 + u64::from(chance.up_to(400)));
+                let extra = Duration::from_millis(1 + u64::from(rng.up_to(400)));
                 Fault::Reordering(one_in, extra)
             }
             Self::Clog => Fault::Clog(node, other),
@@ -118,14 +118,14 @@ impl Kind {
             Self::SlowLink => Fault::SlowLink(node, times),
             Self::OneWay => Fault::OneWay(node, other),
             Self::Partition => {
-                let shape = chance.up_to(Shape::ALL.len() as u32 - 1) as usize;
+                let shape = rng.up_to(Shape::ALL.len() as u32 - 1) as usize;
                 Fault::Partition(Shape::ALL[shape], node)
             }
             Self::ClientLoss => Fault::ClientLoss(one_in),
             Self::Pause => Fault::Pause(node),
             Self::Crash => Fault::Crash(node),
-            Self::PowerCut => Fault::PowerCut(node, 1 + chance.up_to(63)),
-            Self::RestartLoop => Fault::RestartLoop(node, 1 + chance.up_to(63)),
+            Self::PowerCut => Fault::PowerCut(node, 1 + rng.up_to(63)),
+            Self::RestartLoop => Fault::RestartLoop(node, 1 + rng.up_to(63)),
             Self::SlowDisk => Fault::SlowDisk(node, times * 10),
             Self::FullDisk => Fault::FullDisk(node),
             Self::WriteErrors => Fault::WriteErrors(node, one_in),
@@ -135,15 +135,15 @@ impl Kind {
             Self::LyingSyncs => Fault::LyingSyncs(node),
             Self::Wipe => Fault::Wipe(node),
             Self::Skew => {
-                let micros = i64::from(chance.up_to(10_000_000));
+                let micros = i64::from(rng.up_to(10_000_000));
                 Fault::Skew(node, micros - 5_000_000)
             }
             Self::Drift => {
-                let parts = chance.up_to(400_000).cast_signed();
-                Fault::Drift(node, parts - 200_000)
+                let ppm = rng.up_to(400_000).cast_signed();
+                Fault::Drift(node, ppm - 200_000)
             }
             Self::Strobe => {
-                let every = Duration::from_millis(10 + u64::from(chance.up_to(990)));
+                let every = Duration::from_millis(10 + u64::from(rng.up_to(990)));
                 Fault::Strobe(node, every)
             }
         }
@@ -151,15 +151,15 @@ impl Kind {
 }
 
 impl Swarm {
-    /// Each kind is in it or not; how long they last at most is its own, too.
-    pub fn draw(chance: &mut Chance) -> Self {
-        let kinds = Kind::ALL.into_iter().filter(|_| chance.up_to(1) == 0);
+    /// Enables each kind with probability 1/2 and picks a random maximum duration.
+    pub fn draw(rng: &mut Chance) -> Self {
+        let kinds = Kind::ALL.into_iter().filter(|_| rng.up_to(1) == 0);
         let kinds = kinds.collect();
-        let longest = Duration::from_millis(500 + u64::from(chance.up_to(9_500)));
+        let longest = Duration::from_millis(500 + u64::from(rng.up_to(9_500)));
         Self { kinds, longest }
     }
 
-    /// No fault.
+    /// Returns a swarm with no faults enabled.
     #[must_use]
     pub const fn calm() -> Self {
         Self {
@@ -168,24 +168,24 @@ impl Swarm {
         }
     }
 
-    /// The kinds in it.
+    /// Returns the enabled kinds.
     #[must_use]
     pub fn kinds(&self) -> &[Kind] {
         &self.kinds
     }
 
-    /// The longest that a fault of it lasts.
+    /// Returns the maximum fault duration.
     #[must_use]
     pub const fn longest(&self) -> Duration {
         self.longest
     }
 
-    /// A fault of one of its kinds and how long it lasts; nothing when it has none.
-    pub fn fault(&self, chance: &mut Chance) -> Option<(Fault, Duration)> {
+    /// Generates a fault and its duration, or returns `None` if no kinds are enabled.
+    pub fn fault(&self, rng: &mut Chance) -> Option<(Fault, Duration)> {
         let last = u32::try_from(self.kinds.len()).ok()?.checked_sub(1)?;
-        let kind = self.kinds[chance.up_to(last) as usize];
-        let most = u32::try_from(self.longest.as_millis()).unwrap_or(u32::MAX);
-        let lasts = Duration::from_millis(u64::from(1 + chance.up_to(most)));
-        Some((kind.draw(chance), lasts))
+        let kind = self.kinds[rng.up_to(last) as usize];
+        let max = u32::try_from(self.longest.as_millis()).unwrap_or(u32::MAX);
+        let duration = Duration::from_millis(u64::from(1 + rng.up_to(max)));
+        Some((kind.draw(rng), duration))
     }
 }

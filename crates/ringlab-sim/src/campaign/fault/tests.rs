@@ -1,4 +1,4 @@
-//! Partitions have their shapes, every kind of fault comes up, and each ends without a trace.
+//! Tests for partition topologies, swarm selection and applying faults.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -14,62 +14,62 @@ use crate::world::cluster::{Cluster, Sight};
 use crate::world::origin::{BEGINNING, ring_of, steady};
 use crate::world::random::Chance;
 
-fn nodes(many: u32) -> Vec<NodeId> {
-    (0..many).map(NodeId).collect()
+fn nodes(count: u32) -> Vec<NodeId> {
+    (0..count).map(NodeId).collect()
 }
 
-/// Whom each node reaches, itself too.
-fn reached(shape: Shape, many: u32) -> Vec<BTreeSet<NodeId>> {
-    let cuts = shape.cuts(&nodes(many));
-    let nodes = nodes(many);
-    let of = |from: NodeId| {
+/// Returns the nodes reachable from each node, including itself.
+fn reached(shape: Shape, count: u32) -> Vec<BTreeSet<NodeId>> {
+    let cuts = shape.cuts(&nodes(count));
+    let nodes = nodes(count);
+    let reachable_from = |from: NodeId| {
         let reached = nodes.iter().filter(|&&to| !cuts.contains(&(from, to)));
         reached.copied().collect()
     };
-    nodes.iter().map(|&from| of(from)).collect()
+    nodes.iter().map(|&from| reachable_from(from)).collect()
 }
 
 #[test]
-fn what_is_cut_one_way_is_cut_the_other_way() {
+fn partitions_are_symmetric() {
     for shape in Shape::ALL {
-        for many in 1..9 {
-            let cuts = shape.cuts(&nodes(many));
+        for count in 1..9 {
+            let cuts = shape.cuts(&nodes(count));
             assert!(cuts.iter().all(|&(from, to)| cuts.contains(&(to, from))));
         }
     }
 }
 
 #[test]
-fn in_a_ring_of_majorities_each_has_its_own() {
-    for many in 5..10 {
-        let reached = reached(Shape::MajoritiesRing, many);
-        let majority = many as usize / 2 + 1;
+fn majorities_ring_has_distinct_majorities() {
+    for count in 5..10 {
+        let reached = reached(Shape::MajoritiesRing, count);
+        let majority = count as usize / 2 + 1;
         assert!(
             reached.iter().all(|nodes| nodes.len() >= majority),
-            "{many}"
+            "{count}"
         );
-        let different: BTreeSet<_> = reached.iter().collect();
-        assert_eq!(different.len(), many as usize, "{many}");
+        let distinct: BTreeSet<_> = reached.iter().collect();
+        assert_eq!(distinct.len(), count as usize, "{count}");
     }
 }
 
 #[test]
-fn halves_do_not_meet_but_over_a_bridge() {
-    for many in 3..9 {
-        let halves = reached(Shape::Halves, many);
+fn halves_connect_only_through_bridge() {
+    for count in 3..9 {
+        let halves = reached(Shape::Halves, count);
         assert!(halves[0].is_disjoint(halves.last().unwrap()));
-        let bridge = reached(Shape::Bridge, many);
-        assert_eq!(bridge[0].len(), many as usize);
+        let bridge = reached(Shape::Bridge, count);
+        assert_eq!(bridge[0].len(), count as usize);
         let (first, last) = (&bridge[1], bridge.last().unwrap());
         let both: BTreeSet<_> = first.intersection(last).collect();
         assert_eq!(both, BTreeSet::from([&NodeId(0)]));
-        let alone = reached(Shape::OneIsolated, many);
-        assert_eq!((alone[0].len(), alone[1].len()), (1, many as usize - 1));
+        let alone = reached(Shape::OneIsolated, count);
+        assert_eq!((alone[0].len(), alone[1].len()), (1, count as usize - 1));
     }
 }
 
 #[test]
-fn swarms_have_every_kind_and_never_all_alike() {
+fn swarms_vary_and_cover_all_kinds() {
     let mut kinds = BTreeSet::new();
     let mut sizes = BTreeSet::new();
     for seed in 0..100 {
@@ -87,13 +87,13 @@ fn cluster() -> Cluster {
 }
 
 #[test]
-fn a_reset_connection_loses_what_is_on_its_way() {
+fn reset_drops_messages_in_flight() {
     let mut cluster = cluster();
-    let wanted = MembershipChange {
+    let change = MembershipChange {
         remove: vec![NodeId(2)],
         ..MembershipChange::default()
     };
-    cluster.admin(NodeId(0), wanted);
+    cluster.admin(NodeId(0), change);
     while !cluster.is_message_on_its_way() {
         assert!(cluster.step(BEGINNING + Duration::from_secs(1)));
     }
@@ -102,29 +102,32 @@ fn a_reset_connection_loses_what_is_on_its_way() {
     assert_eq!(
         cluster.network().seen().lost,
         1,
-        "to node 1 and not to node 2"
+        "only the message to node 1 is lost"
     );
 }
 
 #[test]
-fn a_node_in_a_loop_of_restarts_has_many_lives_and_is_up_in_the_end() {
+fn restart_loop_ends_with_node_running() {
     let mut cluster = cluster();
-    let lasts = Duration::from_secs(2);
+    let duration = Duration::from_secs(2);
     let restarts = Fault::RestartLoop(Place(1), 1_000);
-    let (mut next, ongoing) = restarts.begin(&mut cluster, 1, lasts).unwrap();
-    let mut turns = 1;
+    let (mut next, ongoing) = restarts.begin(&mut cluster, 1, duration).unwrap();
+    let mut cycles = 1;
     loop {
         while cluster.step(next) {}
         match ongoing.turn(&mut cluster) {
             Some(later) => next = later,
             None => break,
         }
-        turns += 1;
+        cycles += 1;
     }
-    assert_eq!(cluster.now(), BEGINNING + lasts);
+    assert_eq!(cluster.now(), BEGINNING + duration);
     ongoing.end(&mut cluster);
-    let is_end = |sight: &Sight| matches!(sight, Sight::Crashed(NodeId(1)));
-    let lives = cluster.take_sights().into_iter().filter(is_end).count();
-    assert!(turns > 5 && lives == turns + 1, "{lives} in {turns} turns");
+    let is_crash = |observation: &Sight| matches!(observation, Sight::Crashed(NodeId(1)));
+    let crashes = cluster.take_sights().into_iter().filter(is_crash).count();
+    assert!(
+        cycles > 5 && crashes == cycles + 1,
+        "{crashes} in {cycles} turns"
+    );
     assert!(cluster.is_up(NodeId(1)));
 }

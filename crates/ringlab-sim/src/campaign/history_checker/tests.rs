@@ -1,5 +1,4 @@
-//! Histories of runs are as promised; one with a planted error is not, and neither are those of
-//! planted bugs.
+//! Tests that the checker accepts valid histories and rejects corrupted ones and injected bugs.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -9,17 +8,17 @@ use crate::campaign::injected_bug::Sabotage;
 use crate::campaign::run;
 use crate::campaign::script::{Keep, Script};
 
-/// Runs whose histories are judged.
+/// Number of simulated runs to check.
 const SEEDS: u64 = if cfg!(target_arch = "wasm32") { 5 } else { 200 };
 
-fn judged(text: &str) -> Vec<String> {
-    let chronicle = Chronicle::read(text).unwrap_or_else(|error| panic!("{error}: {text}"));
-    judge(&chronicle).iter().map(Breach::to_string).collect()
+fn check_text(text: &str) -> Vec<String> {
+    let history = Chronicle::read(text).unwrap_or_else(|error| panic!("{error}: {text}"));
+    judge(&history).iter().map(Breach::to_string).collect()
 }
 
-/// Two users, a key that was loaded, one that was not, and a set: all of it as it should be. An
-/// operation is `began ended user key what end`.
-const GOOD: &[&str] = &[
+/// A valid history with two users, a preloaded key, a new key and a set. Each line is `began ended
+/// user key what end`.
+const VALID: &[&str] = &[
     r#"10 20 0 key-0 {"Read":["1"]} Done"#,
     r#"30 40 0 key-0 {"Wrote":{"value":"0.1","replaced":["1"]}} Done"#,
     r#"35 45 1 key-0 {"Wrote":{"value":"1.1","replaced":["1"]}} Done"#,
@@ -37,47 +36,47 @@ const GOOD: &[&str] = &[
     r#"210 220 0 set-0 {"Read":["0.3","1.4,0.3"]} Done"#,
 ];
 
-fn text(regular: bool, deeds: &[&str]) -> String {
-    let promises =
+fn text(regular: bool, operations: &[&str]) -> String {
+    let guarantees =
         format!(r#"{{"regular":{regular},"exact":true,"settled":200,"loaded":{{"key-0":"1"}}}}"#);
-    let deeds = deeds.iter().map(|deed| {
-        let words: Vec<&str> = deed.split(' ').collect();
-        let [began, ended, user, key, what, end] = words[..] else {
-            panic!("{deed}");
+    let operations = operations.iter().map(|operation| {
+        let fields: Vec<&str> = operation.split(' ').collect();
+        let [began, ended, user, key, what, end] = fields[..] else {
+            panic!("{operation}");
         };
         let (before, after) = (format!(r#""key":"{key}","what":{what}"#), r#""writes":1"#);
         format!(
             r#"{{"began":{began},"ended":{ended},"user":{user},{before},{after},"end":"{end}"}}"#
         )
     });
-    [promises]
+    [guarantees]
         .into_iter()
-        .chain(deeds)
+        .chain(operations)
         .collect::<Vec<_>>()
         .join("\n")
 }
 
 #[test]
-fn a_good_history_passes() {
-    assert_eq!(judged(&text(true, GOOD)), [""; 0]);
+fn accepts_valid_history() {
+    assert_eq!(check_text(&text(true, VALID)), [""; 0]);
 }
 
-/// Errors: in place of which operation, what instead, and what must be told.
-const PLANTED: &[(usize, &str, &str)] = &[
+/// Corruptions of [`VALID`] as (index, replacement operation, expected message).
+const CORRUPTIONS: &[(usize, &str, &str)] = &[
     (
         0,
         r#"10 20 0 key-0 {"Read":[]} Done"#,
-        "line 2: key-0: the read does not see what was loaded",
+        "line 2: key-0: the read does not see the preloaded value",
     ),
     (
         0,
         r#"10 20 0 key-0 {"Read":["7"]} Done"#,
-        "line 2: key-0: the read shows `7`, which nobody wrote",
+        "line 2: key-0: the read returned `7`, which was never written",
     ),
     (
         0,
         r#"10 20 0 key-0 {"Read":["1","0.2"]} Done"#,
-        "line 2: key-0: the read shows `0.2` before it was written",
+        "line 2: key-0: the read returned `0.2` before it was written",
     ),
     (
         3,
@@ -87,7 +86,7 @@ const PLANTED: &[(usize, &str, &str)] = &[
     (
         3,
         r#"50 60 1 key-0 {"Read":["0.1","1.1","1"]} Done"#,
-        "line 5: key-0: the read shows what was loaded, which the write of line 3 had replaced",
+        "line 5: key-0: the read returned the preloaded value, which the write of line 3 had superseded",
     ),
     (
         2,
@@ -97,12 +96,12 @@ const PLANTED: &[(usize, &str, &str)] = &[
     (
         10,
         r#"120 130 0 key-1 {"Read":["1.2"]} Done"#,
-        "line 12: key-1: the read shows `1.2`, which was refused",
+        "line 12: key-1: the read returned `1.2`, which was refused",
     ),
     (
         10,
         r#"120 130 0 key-1 {"Read":["1.3"]} Done"#,
-        "line 12: key-1: the read shows the write of line 10, which the deletion of line 11 had replaced",
+        "line 12: key-1: the read returned the write of line 10, which the deletion of line 11 had superseded",
     ),
     (
         9,
@@ -112,32 +111,32 @@ const PLANTED: &[(usize, &str, &str)] = &[
     (
         13,
         r#"160 170 0 set-0 {"Read":["0.3"]} Done"#,
-        "line 15: set-0: it lacks `1.4`, acknowledged in line 14",
+        "line 15: set-0: the set lacks `1.4`, acknowledged in line 14",
     ),
     (
         14,
         r#"210 220 0 set-0 {"Read":["0.3"]} Done"#,
-        "line 16: set-0: it lacks `1.4`, acknowledged in line 14",
+        "line 16: set-0: the set lacks `1.4`, acknowledged in line 14",
     ),
     (
         14,
         r#"210 220 0 set-0 {"Read":["0.3,1.4,9"]} Done"#,
-        "line 16: set-0: it has `9`, which nobody added",
+        "line 16: set-0: the set contains `9`, which was never added",
     ),
     (
         14,
         r#"210 220 0 set-0 {"Read":["0.3,1.4"]} Unknown"#,
-        "line 13: set-0: nobody reads the set at the end",
+        "line 13: set-0: the set has no final read",
     ),
     (
         12,
         r#"141 151 1 set-0 {"Added":"1.4"} Refused"#,
-        "line 15: set-0: it has `1.4`, which was refused",
+        "line 15: set-0: the set contains `1.4`, which was refused",
     ),
     (
         12,
         r#"221 231 1 set-0 {"Added":"1.4"} Done"#,
-        "line 15: set-0: it has `1.4` before it was added",
+        "line 15: set-0: the set contains `1.4` before it was added",
     ),
     (
         12,
@@ -147,33 +146,35 @@ const PLANTED: &[(usize, &str, &str)] = &[
 ];
 
 #[test]
-fn each_planted_error_is_refused_with_its_reason() {
-    for &(place, deed, reason) in PLANTED {
-        let mut deeds = GOOD.to_vec();
-        deeds[place] = deed;
-        let breaches = judged(&text(true, &deeds));
-        let told = breaches.iter().any(|breach| breach.starts_with(reason));
-        assert!(told, "{reason}: {breaches:?}");
+fn reports_each_corruption() {
+    for &(index, operation, reason) in CORRUPTIONS {
+        let mut operations = VALID.to_vec();
+        operations[index] = operation;
+        let violations = check_text(&text(true, &operations));
+        let is_reported = violations
+            .iter()
+            .any(|violation| violation.starts_with(reason));
+        assert!(is_reported, "{reason}: {violations:?}");
     }
 }
 
 #[test]
-fn what_is_not_promised_is_not_asked_for() {
-    let mut deeds = GOOD.to_vec();
-    deeds[3] = r#"50 60 1 key-0 {"Read":["1.1"]} Done"#;
-    deeds[13] = r#"160 170 0 set-0 {"Read":[]} Done"#;
-    assert_eq!(judged(&text(false, &deeds)), [""; 0]);
+fn checks_only_declared_guarantees() {
+    let mut operations = VALID.to_vec();
+    operations[3] = r#"50 60 1 key-0 {"Read":["1.1"]} Done"#;
+    operations[13] = r#"160 170 0 set-0 {"Read":[]} Done"#;
+    assert_eq!(check_text(&text(false, &operations)), [""; 0]);
     let late = r#"210 220 1 key-0 {"Read":["1.1"]} Done"#;
-    deeds.push(late);
+    operations.push(late);
     assert_eq!(
-        judged(&text(false, &deeds)),
+        check_text(&text(false, &operations)),
         ["line 17: key-0: the read does not see the write of line 3, acknowledged before it"],
-        "at the end all is there"
+        "reads after convergence must see all writes"
     );
 }
 
 #[test]
-fn histories_of_runs_are_as_promised() {
+fn accepts_simulated_histories() {
     let mut regular = 0;
     for seed in 0..SEEDS {
         let verdict = run::run(&Script::of(seed), &Keep::All);
@@ -181,22 +182,25 @@ fn histories_of_runs_are_as_promised() {
         regular += u64::from(verdict.chronicle.promises.regular);
         let replay =
             format!("cargo xtask sim --seed {seed} --export x && cargo xtask sim --check x");
-        assert_eq!(judged(&text), [""; 0], "replay: {replay}");
+        assert_eq!(check_text(&text), [""; 0], "replay: {replay}");
     }
-    assert!(regular > SEEDS / 10, "{regular} runs promise regular reads");
+    assert!(
+        regular > SEEDS / 10,
+        "only {regular} runs guarantee regular reads"
+    );
 }
 
 #[test]
-fn histories_of_planted_bugs_are_not() {
-    for sabotage in [
+fn detects_injected_bugs() {
+    for bug in [
         Sabotage::CopyNotStored,
         Sabotage::VersionAlone,
         Sabotage::ContextIgnored,
     ] {
-        let is_refused = |seed| {
-            let verdict = run::sabotaged(&Script::of(seed), &Keep::All, sabotage);
+        let is_detected = |seed| {
+            let verdict = run::sabotaged(&Script::of(seed), &Keep::All, bug);
             !judge(&verdict.chronicle).is_empty()
         };
-        assert!((0..200).any(is_refused), "{sabotage:?} is not seen");
+        assert!((0..200).any(is_detected), "{bug:?} was not detected");
     }
 }

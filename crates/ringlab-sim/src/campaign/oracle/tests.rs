@@ -1,4 +1,4 @@
-//! The oracle tells lost, replaced and foreign writes from what should be there.
+//! Tests for the causality model.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -23,17 +23,17 @@ fn key() -> Key {
     Key::new(b"key").unwrap()
 }
 
-fn cell(dots: &[u64]) -> Siblings {
-    let mut cell = Siblings::default();
+fn record(dots: &[u64]) -> Siblings {
+    let mut record = Siblings::default();
     for &counter in dots {
         let value = Value::new(b"x").unwrap();
-        cell.write(dot(counter), VersionVector::default(), Some(value));
+        record.write(dot(counter), VersionVector::default(), Some(value));
     }
-    cell
+    record
 }
 
-/// Writes 1 and 2 know nothing of each other, 3 replaces 1; 1 and 2 and 3 are acknowledged.
-fn told() -> Oracle {
+/// Builds three acknowledged writes: 1 and 2 are concurrent, and 3 supersedes 1.
+fn three_writes() -> Oracle {
     let mut oracle = Oracle::default();
     for (number, read) in [(1, vec![]), (2, vec![]), (3, vec![0])] {
         let read: Writes = read.into_iter().collect();
@@ -41,7 +41,7 @@ fn told() -> Oracle {
         oracle.asked(id(number), when, (&key(), RequestKind::Put), &read);
         oracle.named(id(number), dot(number)).unwrap();
         let answer = Answer {
-            siblings: cell(&[number]),
+            siblings: record(&[number]),
             replicas: Vec::new(),
             fallbacks: Vec::new(),
         };
@@ -54,9 +54,9 @@ fn told() -> Oracle {
 }
 
 #[test]
-fn what_none_replaced_and_no_other_is_right() {
-    let oracle = told();
-    let flaws = |dots: &[u64]| oracle.past(&key()).unwrap().flaws(&cell(dots));
+fn finds_lost_superseded_and_unknown_writes() {
+    let oracle = three_writes();
+    let flaws = |dots: &[u64]| oracle.past(&key()).unwrap().flaws(&record(dots));
     assert_eq!(flaws(&[2, 3]), []);
     assert_eq!(flaws(&[3]), [Flaw::Lost(1)]);
     assert_eq!(flaws(&[1, 2]), [Flaw::Lost(2), Flaw::Replaced(0)]);
@@ -64,29 +64,32 @@ fn what_none_replaced_and_no_other_is_right() {
     assert_eq!(flaws(&[2, 3, 9]), [Flaw::Foreign(dot(9))]);
 }
 
-/// Each once, however often it is told, and none that a reader replaced or that is there all the same.
+/// Repeated reports count once. Writes that were superseded or are still present do not count.
 #[test]
-fn what_last_writers_dropped_is_counted() {
-    let mut oracle = told();
+fn counts_dropped_writes() {
+    let mut oracle = three_writes();
     oracle.dropped(id(3), &[dot(2)]);
     oracle.dropped(id(3), &[dot(2), dot(1)]);
-    let dropped = |dots: &[u64]| oracle.past(&key()).unwrap().dropped_from(&cell(dots));
+    let dropped = |dots: &[u64]| oracle.past(&key()).unwrap().dropped_from(&record(dots));
     assert_eq!((dropped(&[3]), dropped(&[2, 3])), (1, 0));
 }
 
 #[test]
-fn a_name_is_given_once_and_a_write_with_two_names_is_one() {
-    let mut oracle = told();
+fn dots_are_unique_but_write_may_have_several() {
+    let mut oracle = three_writes();
     assert!(oracle.named(id(2), dot(1)).is_err());
-    assert!(oracle.named(id(9), dot(9)).is_err(), "nobody asked");
+    assert!(
+        oracle.named(id(9), dot(9)).is_err(),
+        "the request is unknown"
+    );
     oracle.named(id(1), dot(4)).unwrap();
-    let past = oracle.past(&key()).unwrap();
-    assert_eq!(past.writes().len(), 3);
-    assert_eq!(past.flaws(&cell(&[2, 3, 4])), [Flaw::Replaced(0)]);
+    let history = oracle.past(&key()).unwrap();
+    assert_eq!(history.writes().len(), 3);
+    assert_eq!(history.flaws(&record(&[2, 3, 4])), [Flaw::Replaced(0)]);
 }
 
 #[test]
-fn sets_of_writes_do_what_sets_do() {
+fn write_set_operations() {
     let some: Writes = [0, 63, 64, 200].into_iter().collect();
     let mut others: Writes = [63, 300].into_iter().collect();
     assert_eq!(some.without(&others).collect::<Vec<_>>(), [0, 64, 200]);

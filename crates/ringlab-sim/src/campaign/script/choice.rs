@@ -1,4 +1,4 @@
-//! Which settings an operator may want in a run, and when that makes sense. It knows no cluster.
+//! The settings changes that a script can contain.
 
 use std::fmt;
 
@@ -6,18 +6,18 @@ use ringlab::store::model::settings::Setting::{self, *};
 
 use crate::world::random::Chance;
 
-/// What an operator wants at once.
+/// Settings that an operator changes in one request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Choice(pub &'static [(Setting, u64)]);
 
-/// Settings that are changed together, and one run in how many changes them.
+/// Related choices, enabled together in one of every `one_in` runs.
 struct Family {
     one_in: u32,
     choices: &'static [Choice],
 }
 
-/// Every setting that nodes go by, but two: how long hints and tombstones are kept is drawn once a
-/// run, for hints that end early may be all that is left of a write.
+/// Choices for every setting except the hint lifetime and tombstone grace. Those are fixed per run,
+/// because a hint that expires early may be the last copy of a write.
 const FAMILIES: &[Family] = &[
     Family {
         one_in: 4,
@@ -27,7 +27,7 @@ const FAMILIES: &[Family] = &[
             Choice(&[(N, 2), (R, 1), (W, 2)]),
             Choice(&[(N, 5), (R, 3), (W, 3)]),
             Choice(&[(N, 1), (R, 1), (W, 1)]),
-            // One after the other, as an operator would who is careful.
+            // Incremental changes, as a careful operator would make them.
             Choice(&[(N, 3), (W, 3)]),
             Choice(&[(N, 3), (W, 2)]),
             Choice(&[(N, 3), (R, 2)]),
@@ -135,39 +135,39 @@ const FAMILIES: &[Family] = &[
     },
 ];
 
-/// Those of one run.
+/// The choices enabled in one run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Choices(Vec<Choice>);
 
 impl Choices {
-    /// Each family is in it or not. Without `hints` nothing that leaves any.
-    pub(super) fn draw(hints: bool, chance: &mut Chance) -> Self {
+    /// Enables a random subset of families. Excludes sloppy quorums unless `allow_hints` is set.
+    pub(super) fn draw(allow_hints: bool, rng: &mut Chance) -> Self {
         let families = FAMILIES
             .iter()
-            .filter(|family| chance.up_to(family.one_in - 1) == 0);
+            .filter(|family| rng.up_to(family.one_in - 1) == 0);
         let families: Vec<&Family> = families.collect();
         let choices = families.iter().flat_map(|family| family.choices).copied();
-        let leaves_hints = |choice: &Choice| choice.0.contains(&(Strictness, 1));
+        let creates_hints = |choice: &Choice| choice.0.contains(&(Strictness, 1));
         Self(
             choices
-                .filter(|choice| hints || !leaves_hints(choice))
+                .filter(|choice| allow_hints || !creates_hints(choice))
                 .collect(),
         )
     }
 
-    /// One of them, if there is any.
-    pub(super) fn choose(&self, chance: &mut Chance) -> Option<Choice> {
+    /// Picks a random choice, or returns `None` if none are enabled.
+    pub(super) fn choose(&self, rng: &mut Chance) -> Option<Choice> {
         let last = u32::try_from(self.0.len()).ok()?.checked_sub(1)?;
-        Some(self.0[chance.up_to(last) as usize])
+        Some(self.0[rng.up_to(last) as usize])
     }
 }
 
 impl fmt::Display for Choice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (place, &(setting, value)) in self.0.iter().enumerate() {
+        for (index, &(setting, value)) in self.0.iter().enumerate() {
             let row = setting.row();
-            let between = if place == 0 { "" } else { ", " };
-            write!(f, "{between}{} {}", row.name, row.text(value))?;
+            let separator = if index == 0 { "" } else { ", " };
+            write!(f, "{separator}{} {}", row.name, row.text(value))?;
         }
         Ok(())
     }
@@ -185,13 +185,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_setting_is_chosen_and_each_choice_can_be() {
-        let mut chosen = BTreeSet::from([HintLifetime, TombstoneGrace]);
+    fn choices_are_valid_and_cover_all_settings() {
+        let mut covered = BTreeSet::from([HintLifetime, TombstoneGrace]);
         for choice in FAMILIES.iter().flat_map(|family| family.choices) {
-            chosen.extend(choice.0.iter().map(|(setting, _)| *setting));
+            covered.extend(choice.0.iter().map(|(setting, _)| *setting));
             assert!(Settings::DEFAULT.with(choice.0).is_ok(), "{choice}");
         }
         let all: BTreeSet<Setting> = TABLE.iter().map(|row| row.setting).collect();
-        assert_eq!(chosen, all);
+        assert_eq!(covered, all);
     }
 }

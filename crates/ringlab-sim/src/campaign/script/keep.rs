@@ -1,39 +1,42 @@
-//! Which steps of a script are done: a text such as `3,7-9,12`.
+//! Selects the steps of a script to run, using a syntax such as `3,7-9,12`.
 
 use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
-/// The steps that are kept.
+/// A filter on a script's steps.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Keep {
-    /// All.
+    /// Runs every step.
     All,
-    /// These, by place.
+    /// Runs only the steps with these indices.
     Only(BTreeSet<usize>),
 }
 
-/// Why a text does not name steps.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// An error parsing a step list.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum KeepError {
-    /// This is no number.
+    /// This text is not a step index.
+    #[error("invalid step index `{0}`: expected a list such as 3,7-9")]
     NotANumber(String),
-    /// This begins after it ends.
+    /// The range's start is greater than its end.
+    #[error("the range {0}-{1} starts after it ends")]
     Backwards(usize, usize),
-    /// More steps than any script has.
+    /// The index is larger than any script's length.
+    #[error("step index {0} is too large: it must be below {STEPS_MAX}")]
     TooMany(usize),
 }
 
-/// More steps than a script has.
+/// An upper bound on the length of any script.
 const STEPS_MAX: usize = 100_000;
 
 impl Keep {
-    /// Whether a step is done.
+    /// Returns whether the step at `index` is selected.
     #[must_use]
-    pub fn has(&self, place: usize) -> bool {
+    pub fn has(&self, index: usize) -> bool {
         match self {
             Self::All => true,
-            Self::Only(places) => places.contains(&place),
+            Self::Only(indices) => indices.contains(&index),
         }
     }
 }
@@ -46,7 +49,7 @@ impl FromStr for Keep {
             let number = text.trim().parse::<usize>();
             number.map_err(|_| KeepError::NotANumber(text.trim().to_owned()))
         };
-        let mut places = BTreeSet::new();
+        let mut indices = BTreeSet::new();
         for part in text.split(',').filter(|part| !part.trim().is_empty()) {
             let (first, last) = match part.split_once('-') {
                 Some((first, last)) => (number(first)?, number(last)?),
@@ -58,26 +61,26 @@ impl FromStr for Keep {
             if last >= STEPS_MAX {
                 return Err(KeepError::TooMany(last));
             }
-            places.extend(first..=last);
+            indices.extend(first..=last);
         }
-        Ok(Self::Only(places))
+        Ok(Self::Only(indices))
     }
 }
 
 impl fmt::Display for Keep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self::Only(places) = self else {
+        let Self::Only(indices) = self else {
             return f.write_str("all");
         };
-        let mut runs = Vec::<(usize, usize)>::new();
-        for &place in places {
-            match runs.last_mut() {
-                Some((_, last)) if *last + 1 == place => *last = place,
-                _ => runs.push((place, place)),
+        let mut ranges = Vec::<(usize, usize)>::new();
+        for &index in indices {
+            match ranges.last_mut() {
+                Some((_, last)) if *last + 1 == index => *last = index,
+                _ => ranges.push((index, index)),
             }
         }
-        for (at, (first, last)) in runs.into_iter().enumerate() {
-            let comma = if at == 0 { "" } else { "," };
+        for (position, (first, last)) in ranges.into_iter().enumerate() {
+            let comma = if position == 0 { "" } else { "," };
             if first == last {
                 write!(f, "{comma}{first}")?;
             } else {
@@ -87,15 +90,3 @@ impl fmt::Display for Keep {
         Ok(())
     }
 }
-
-impl fmt::Display for KeepError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NotANumber(text) => write!(f, "`{text}` is not the number of a step"),
-            Self::Backwards(first, last) => write!(f, "{first}-{last} begins after it ends"),
-            Self::TooMany(last) => write!(f, "no script has a step {last}"),
-        }
-    }
-}
-
-impl std::error::Error for KeepError {}

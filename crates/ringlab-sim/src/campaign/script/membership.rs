@@ -1,39 +1,39 @@
-//! What an operator may want of the membership, sensible or not. It knows no ring.
+//! The membership requests that a script can contain, including invalid ones.
 
 use std::fmt;
 
 use crate::campaign::fault::Place;
 
-/// A wish of an operator. Nodes are named by their place among those that are there.
+/// An operator's membership request. Targets are indices into the nodes that exist at the time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Move {
-    /// So many nodes join at once, of this weight in thousandths.
+    /// Adds nodes in one change.
     Join {
-        /// How many.
+        /// The number of nodes.
         nodes: u32,
-        /// Of which weight.
+        /// The weight of each, in thousandths.
         weight: u32,
     },
-    /// A node leaves.
+    /// Removes a node.
     Leave(Place),
-    /// A node joins and another leaves, in one change.
+    /// Adds a node and removes the given one in a single change.
     Replace(Place),
-    /// A node takes a larger or smaller part.
+    /// Sets a node's weight, in thousandths.
     Reweigh(Place, u32),
-    /// A node that is there is added again, under its own id.
+    /// Tries to add an existing node again.
     AddAgain(Place),
-    /// The node that was removed last is added again, under its old id.
+    /// Tries to add the most recently removed node under its old id.
     Rejoin,
-    /// The change under way is to be withdrawn.
+    /// Aborts the change in progress.
     Withdraw,
-    /// A node is to lead on with the change under way, whoever led it.
+    /// Makes a node take over as leader of the change in progress.
     LeadOn(Place),
-    /// Two changes are asked for at the same moment, of two nodes.
+    /// Submits two changes to two nodes simultaneously.
     Two(Place),
 }
 
 impl Move {
-    /// Whether a node that holds something may be gone after it, or hold less.
+    /// Returns whether the request may remove a node or reduce its weight.
     pub const fn takes_away(self) -> bool {
         matches!(
             self,
@@ -50,9 +50,9 @@ impl fmt::Display for Move {
             Self::Replace(node) => write!(f, "replace {node}"),
             Self::Reweigh(node, weight) => write!(f, "give {node} the weight {weight}"),
             Self::AddAgain(node) => write!(f, "add {node} a second time"),
-            Self::Rejoin => f.write_str("add the node again that was removed last"),
-            Self::Withdraw => f.write_str("withdraw the change under way"),
-            Self::LeadOn(node) => write!(f, "let {node} lead on with the change under way"),
+            Self::Rejoin => f.write_str("re-add the most recently removed node"),
+            Self::Withdraw => f.write_str("abort the change in progress"),
+            Self::LeadOn(node) => write!(f, "have {node} take over the change in progress"),
             Self::Two(node) => write!(f, "add a node and remove {node}, as two changes at once"),
         }
     }

@@ -1,4 +1,4 @@
-//! A seed makes one script, and a text names its steps.
+//! Tests for script generation and step lists.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -6,7 +6,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 
 #[test]
-fn a_seed_makes_one_script_of_two_hundred_operations_or_more() {
+fn scripts_are_deterministic_and_well_formed() {
     for seed in 0..50 {
         let (once, again) = (Script::of(seed), Script::of(seed));
         assert_eq!(once.steps, again.steps);
@@ -20,7 +20,7 @@ fn a_seed_makes_one_script_of_two_hundred_operations_or_more() {
 }
 
 #[test]
-fn what_is_kept_comes_back_from_its_text() {
+fn step_list_round_trip() {
     for text in ["", "3", "3,7", "3-5,7,9-10"] {
         let keep: Keep = text.parse().unwrap();
         assert_eq!(keep.to_string(), text);
@@ -31,7 +31,7 @@ fn what_is_kept_comes_back_from_its_text() {
 }
 
 #[test]
-fn what_names_no_steps_is_refused() {
+fn rejects_invalid_step_lists() {
     for (text, error) in [
         ("x", KeepError::NotANumber("x".into())),
         ("1,-3", KeepError::NotANumber(String::new())),

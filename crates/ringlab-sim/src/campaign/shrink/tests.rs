@@ -1,4 +1,4 @@
-//! What is left is what was needed.
+//! Tests for script minimization.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -6,7 +6,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 
 #[test]
-fn only_what_is_needed_is_left() {
+fn keeps_only_required_steps() {
     for needed in [
         vec![],
         vec![0],
@@ -21,13 +21,13 @@ fn only_what_is_needed_is_left() {
 }
 
 #[test]
-fn one_of_two_that_each_suffice_is_left() {
+fn keeps_one_of_two_sufficient_steps() {
     let shrunk = shrink(10, |kept| kept.contains(&2) || kept.contains(&7));
     assert_eq!(shrunk.len(), 1);
 }
 
 #[test]
-fn it_gives_up_in_the_end() {
+fn stops_at_run_limit() {
     let mut runs = 0;
     shrink(100_000, |_| {
         runs += 1;

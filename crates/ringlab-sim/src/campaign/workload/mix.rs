@@ -1,98 +1,99 @@
-//! Which operations on which keys: one mix a run. It knows no user.
+//! The distribution of operations and keys in a run.
 
 use super::{Operation, Size, Zipf};
 use crate::world::random::Chance;
 
-/// Which keys are asked for.
+/// A distribution over key numbers.
 #[derive(Clone, Debug)]
 pub enum Keys {
-    /// Each as often as another.
+    /// Uniform over this many keys.
     Uniform(u32),
-    /// A few often, most rarely.
+    /// Zipf-distributed.
     Zipf(Zipf),
-    /// One of them every second time.
+    /// Key 0 half of the time, otherwise uniform over this many keys.
     Hot(u32),
 }
 
-/// How often each operation comes up, as weights.
+/// A weighted mix of operations.
 #[derive(Clone, Debug)]
 pub struct Mix {
-    /// On which keys.
+    /// The key distribution.
     pub keys: Keys,
-    /// How many sets there are to add to.
+    /// The number of sets.
     pub sets: u32,
-    /// By operation, in the order of [`Operation`]; sets alone are read at the end.
+    /// Weights in the order of [`Operation`]'s variants. `Elements` has none, because it is used
+    /// only at the end of a run.
     pub weights: [u32; 7],
-    /// One value in so many is huge; none when 0.
+    /// One in this many values is huge. 0 disables huge values.
     pub huge_one_in: u32,
 }
 
 impl Mix {
-    /// A mix of its own for each run: reads and sets always, everything else by chance.
-    pub fn draw(chance: &mut Chance) -> Self {
-        let many = 1 + chance.up_to(11);
-        let keys = match chance.up_to(2) {
-            0 => Keys::Uniform(many),
-            1 => Keys::Zipf(Zipf::new(many)),
-            _ => Keys::Hot(many),
+    /// Generates a random mix. Gets and set additions have fixed weights.
+    pub fn draw(rng: &mut Chance) -> Self {
+        let count = 1 + rng.up_to(11);
+        let keys = match rng.up_to(2) {
+            0 => Keys::Uniform(count),
+            1 => Keys::Zipf(Zipf::new(count)),
+            _ => Keys::Hot(count),
         };
         let mut weights = [6, 0, 0, 0, 0, 0, 3];
         for weight in &mut weights[1..6] {
-            *weight = chance.up_to(3);
+            *weight = rng.up_to(3);
         }
-        // Something is written.
+        // Ensure that every mix has register writes.
         weights[1] += 2;
-        let huge_one_in = if chance.up_to(7) == 0 { 10 } else { 0 };
+        let huge_one_in = if rng.up_to(7) == 0 { 10 } else { 0 };
         Self {
             keys,
-            sets: 1 + chance.up_to(2),
+            sets: 1 + rng.up_to(2),
             weights,
             huge_one_in,
         }
     }
 
-    /// The next operation.
-    pub fn operation(&self, chance: &mut Chance) -> Operation {
-        let all: u32 = self.weights.iter().sum();
-        let mut point = chance.up_to(all.saturating_sub(1));
-        let which = self.weights.iter().position(|&weight| {
-            let here = point < weight;
+    /// Generates an operation.
+    pub fn operation(&self, rng: &mut Chance) -> Operation {
+        let total: u32 = self.weights.iter().sum();
+        let mut point = rng.up_to(total.saturating_sub(1));
+        let variant = self.weights.iter().position(|&weight| {
+            let is_hit = point < weight;
             point = point.saturating_sub(weight);
-            here
+            is_hit
         });
-        let key = self.keys.draw(chance);
-        let huge = self.huge_one_in > 0 && chance.up_to(self.huge_one_in - 1) == 0;
+        let key = self.keys.draw(rng);
+        let huge = self.huge_one_in > 0 && rng.up_to(self.huge_one_in - 1) == 0;
         let size = if huge { Size::Huge } else { Size::Small };
-        match which {
+        match variant {
             Some(1) => Operation::Modify(key, size),
             Some(2) => Operation::Put(key, size),
             Some(3) => Operation::PutStale(key),
             Some(4) => Operation::PutBlind(key),
             Some(5) => Operation::Delete(key),
-            Some(6) => Operation::Add(chance.up_to(self.sets.saturating_sub(1))),
+            Some(6) => Operation::Add(rng.up_to(self.sets.saturating_sub(1))),
             _ => Operation::Get(key),
         }
     }
 }
 
 impl Keys {
-    /// A key.
-    pub fn draw(&self, chance: &mut Chance) -> u32 {
+    /// Samples a key number.
+    pub fn draw(&self, rng: &mut Chance) -> u32 {
         match self {
-            Self::Uniform(many) => chance.up_to(many.saturating_sub(1)),
-            Self::Zipf(zipf) => zipf.draw(chance),
-            Self::Hot(many) => match chance.up_to(1) {
+            Self::Uniform(count) => rng.up_to(count.saturating_sub(1)),
+            Self::Zipf(zipf) => zipf.draw(rng),
+            Self::Hot(count) => match rng.up_to(1) {
                 0 => 0,
-                _ => chance.up_to(many.saturating_sub(1)),
+                _ => rng.up_to(count.saturating_sub(1)),
             },
         }
     }
 
-    /// How many there are.
+    /// Returns the number of keys.
     #[must_use]
     pub fn many(&self) -> u32 {
         match self {
-            Self::Uniform(many) | Self::Hot(many) => *many,
+            Self::Uniform(count) | Self::Hot(count) => *count,
             Self::Zipf(zipf) => zipf.many(),
         }
     }

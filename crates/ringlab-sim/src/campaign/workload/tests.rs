@@ -1,4 +1,4 @@
-//! Draws have the shapes that they promise.
+//! Tests for the key and operation distributions.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -19,10 +19,10 @@ fn counts(draw: impl FnMut(u32) -> u32) -> BTreeMap<u32, u32> {
 }
 
 #[test]
-fn the_second_key_comes_half_as_often_as_the_first() {
+fn zipf_frequency_is_inverse_to_rank() {
     let zipf = Zipf::new(10);
-    let mut chance = Chance::new(1);
-    let counts = counts(|_| zipf.draw(&mut chance));
+    let mut rng = Chance::new(1);
+    let counts = counts(|_| zipf.draw(&mut rng));
     assert_eq!(counts.len(), 10);
     for rank in 1..10 {
         let share = counts[&rank] * (rank + 1);
@@ -31,23 +31,23 @@ fn the_second_key_comes_half_as_often_as_the_first() {
 }
 
 #[test]
-fn the_hot_key_comes_every_second_time() {
-    let mut chance = Chance::new(1);
-    let counts = counts(|_| Keys::Hot(10).draw(&mut chance));
+fn hot_key_gets_half_of_draws() {
+    let mut rng = Chance::new(1);
+    let counts = counts(|_| Keys::Hot(10).draw(&mut rng));
     let expected = DRAWS / 2 + DRAWS / 20;
     assert!(counts[&0].abs_diff(expected) < DRAWS / 50, "{counts:?}");
 }
 
 #[test]
-fn operations_come_by_their_weights() {
+fn operations_follow_weights() {
     let mix = Mix {
         keys: Keys::Uniform(3),
         sets: 2,
         weights: [3, 0, 0, 0, 0, 1, 2],
         huge_one_in: 0,
     };
-    let mut chance = Chance::new(1);
-    let counts = counts(|_| match mix.operation(&mut chance) {
+    let mut rng = Chance::new(1);
+    let counts = counts(|_| match mix.operation(&mut rng) {
         Operation::Get(_) => 0,
         Operation::Delete(_) => 1,
         Operation::Add(_) => 2,

@@ -1,84 +1,38 @@
-//! One end user and what it remembers: operations one after the other, contexts by key. It sends
-//! nothing itself.
+//! The state machine of a simulated user that manages its own contexts and retries. It runs one
+//! operation at a time and leaves sending to its caller.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use ringlab::store::model::pair::{Key, Value};
+use ringlab::store::model::settings::{Merge, ReadRepair, Strictness};
 use ringlab::store::model::version::VersionVector;
 use ringlab::store::protocol::message::{
-    Answer, Certainty, Command, Outcome, RequestId, RequestKind,
+    Answer, Certainty, Command, Options, Outcome, RequestId, RequestKind,
 };
 use ringlab::time::Instant;
-use serde::{Deserialize, Serialize};
 
-use super::{HUGE_BYTES, Operation, Size};
+use super::{Deed, End, HUGE_BYTES, Operation, Size, What};
 use crate::campaign::oracle::Writes;
+use crate::world::random::Chance;
 
-/// Contexts of a key that a user remembers; the oldest is the stale one.
+/// Number of contexts saved per key. Stale puts use the oldest.
 const CONTEXTS_MAX: usize = 4;
-/// How long a user waits for an answer: longer than a coordinator waits for replicas.
-const PATIENCE: Duration = Duration::from_secs(3);
-
-/// One operation from its beginning to its end: a line of the history.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Deed {
-    /// When it began, in microseconds.
-    pub began: u64,
-    /// When its user knew how it ended, or gave up.
-    pub ended: u64,
-    /// Whose.
-    pub user: usize,
-    /// On which key.
-    pub key: String,
-    /// What it did.
-    pub what: What,
-    /// How often its write was asked for: again when nobody knew what had become of it.
-    pub writes: u32,
-    /// How it ended.
-    pub end: End,
-}
-
-/// What an operation did.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum What {
-    /// It read these values.
-    Read(Vec<String>),
-    /// It wrote a value in the place of those that its user had read.
-    Wrote {
-        /// Unique.
-        value: String,
-        /// What it replaces.
-        replaced: Vec<String>,
-    },
-    /// It deleted the values that its user had read.
-    Deleted(Vec<String>),
-    /// It added an element to a set.
-    Added(String),
-}
-
-/// How an operation ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum End {
-    /// It was done.
-    Done,
-    /// It was refused, and changed nothing.
-    Refused,
-    /// Nobody can say whether it was done.
-    Unknown,
-}
+/// The user's request timeout, which exceeds the coordinator's deadline.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
+/// One in this many requests overrides the cluster's settings with the safest options.
+const SAFE_OPTIONS_ONE_IN: u32 = 8;
 
 #[derive(Clone, Debug)]
 pub(super) struct User {
     pub(super) number: usize,
     pub(super) waiting: VecDeque<Operation>,
-    pub(super) doing: Option<Doing>,
+    pub(super) active: Option<ActiveOperation>,
     contexts: BTreeMap<Key, VecDeque<Context>>,
     written: u64,
 }
 
-/// What a user was told of a key at some time.
+/// A causal context from one response, with the writes and values it covers.
 #[derive(Clone, Debug, Default)]
 struct Context {
     vector: VersionVector,
@@ -86,33 +40,33 @@ struct Context {
     values: BTreeSet<String>,
 }
 
-/// The operation that a user is at.
+/// A user's operation in progress.
 #[derive(Clone, Debug)]
-pub(super) struct Doing {
+pub(super) struct ActiveOperation {
     pub(super) key: Key,
     operation: Operation,
     began: Instant,
-    /// The request that it waits for.
+    /// The outstanding request.
     pub(super) id: RequestId,
-    /// Until when.
-    pub(super) until: Instant,
-    /// Requests that it may still make when one fails.
-    pub(super) tries: u32,
+    /// The deadline of the outstanding request.
+    pub(super) deadline: Instant,
+    /// Remaining retries.
+    pub(super) retries: u32,
     context: Context,
-    /// The write, once it is known.
+    /// The write to send, or `None` while reading.
     write: Option<(What, Option<Value>)>,
-    /// How often it was asked for.
+    /// Number of times the write has been sent.
     writes: u32,
-    /// An earlier try may have been done.
-    is_unsure: bool,
+    /// Whether an earlier attempt may have taken effect.
+    may_have_applied: bool,
 }
 
-/// What a user does when it knows more.
+/// The caller's next step after a response or timeout.
 pub(super) enum Next {
-    /// Another request.
-    Ask,
-    /// Nothing: the operation is over.
-    Over(Deed),
+    /// Send the operation's next request.
+    Send,
+    /// Record the completed operation.
+    Complete(Deed),
 }
 
 impl User {
@@ -120,15 +74,15 @@ impl User {
         Self {
             number,
             waiting: VecDeque::new(),
-            doing: None,
+            active: None,
             contexts: BTreeMap::new(),
             written: 0,
         }
     }
 
-    /// Begins its next operation when it is idle; whether it did.
-    pub(super) fn begin(&mut self, now: Instant, tries: u32) -> bool {
-        if self.doing.is_some() {
+    /// Starts the next queued operation if none is in progress, and returns whether it did.
+    pub(super) fn begin(&mut self, now: Instant, retries: u32) -> bool {
+        if self.active.is_some() {
             return false;
         }
         let Some(operation) = self.waiting.pop_front() else {
@@ -142,106 +96,115 @@ impl User {
             _ => None,
         };
         let context = context.cloned().unwrap_or_default();
-        let mut doing = Doing {
+        let mut active = ActiveOperation {
             key,
             operation,
             began: now,
             id: RequestId::default(),
-            until: now,
-            tries,
+            deadline: now,
+            retries,
             context,
             write: None,
             writes: 0,
-            is_unsure: false,
+            may_have_applied: false,
         };
         if !operation.reads() {
-            doing.write = Some(self.write(&doing));
+            active.write = Some(self.write(&active));
         }
-        self.doing = Some(doing);
+        self.active = Some(active);
         true
     }
 
-    /// An answer to the request that it waits for; `read` is all that whoever is told it has read.
-    pub(super) fn told(&mut self, outcome: &Outcome, read: Writes, now: Instant) -> Option<Next> {
-        let doing = self.doing.as_mut()?;
+    /// Handles the response to the outstanding request, which covers the writes in `read`.
+    pub(super) fn handle_response(
+        &mut self,
+        outcome: &Outcome,
+        read: Writes,
+        now: Instant,
+    ) -> Option<Next> {
+        let active = self.active.as_mut()?;
         match outcome {
             Outcome::Values(answer) => {
-                let context = Context::of(answer, read);
-                doing.context = context.clone();
+                let context = Context::new(answer, read);
+                active.context = context.clone();
                 let only_reads =
-                    matches!(doing.operation, Operation::Get(_) | Operation::Elements(_));
-                self.remember(context);
+                    matches!(active.operation, Operation::Get(_) | Operation::Elements(_));
+                self.save_context(context);
                 if only_reads {
-                    return Some(self.over(End::Done, now));
+                    return Some(self.complete(End::Done, now));
                 }
-                let doing = self.doing.take()?;
-                let write = Some(self.write(&doing));
-                self.doing = Some(Doing { write, ..doing });
-                Some(Next::Ask)
+                let active = self.active.take()?;
+                let write = Some(self.write(&active));
+                self.active = Some(ActiveOperation { write, ..active });
+                Some(Next::Send)
             }
             Outcome::Stored(answer) => {
-                self.remember(Context::of(answer, read));
-                Some(self.over(End::Done, now))
+                self.save_context(Context::new(answer, read));
+                Some(self.complete(End::Done, now))
             }
             Outcome::QuorumUnreachable { .. } | Outcome::NoAnswer => {
-                Some(self.failed(End::Unknown, now))
+                Some(self.handle_failure(End::Unknown, now))
             }
             Outcome::Refused(_) => {
-                let kind = match doing.write {
+                let kind = match active.write {
                     Some(_) => RequestKind::Put,
                     None => RequestKind::Get,
                 };
                 let is_sure = outcome.certainty(kind) == Certainty::Failed;
                 let end = if is_sure { End::Refused } else { End::Unknown };
-                Some(self.failed(end, now))
+                Some(self.handle_failure(end, now))
             }
         }
     }
 
-    /// Its request came to nothing, as far as it knows.
-    pub(super) fn failed(&mut self, end: End, now: Instant) -> Next {
-        let Some(doing) = &mut self.doing else {
-            unreachable!("only what was begun fails");
+    /// Retries a failed request, or completes the operation if no retries remain.
+    pub(super) fn handle_failure(&mut self, end: End, now: Instant) -> Next {
+        let Some(active) = &mut self.active else {
+            unreachable!("no operation is in progress");
         };
-        doing.is_unsure |= end == End::Unknown && doing.write.is_some();
-        if doing.tries > 0 {
-            doing.tries -= 1;
-            return Next::Ask;
+        active.may_have_applied |= end == End::Unknown && active.write.is_some();
+        if active.retries > 0 {
+            active.retries -= 1;
+            return Next::Send;
         }
-        let end = if doing.is_unsure { End::Unknown } else { end };
-        self.over(end, now)
+        let end = if active.may_have_applied {
+            End::Unknown
+        } else {
+            end
+        };
+        self.complete(end, now)
     }
 
-    fn over(&mut self, end: End, now: Instant) -> Next {
-        let Some(doing) = self.doing.take() else {
-            unreachable!("only what was begun ends");
+    fn complete(&mut self, end: End, now: Instant) -> Next {
+        let Some(active) = self.active.take() else {
+            unreachable!("no operation is in progress");
         };
-        let values = || doing.context.values.iter().cloned().collect();
-        let what = match doing.write {
+        let values = || active.context.values.iter().cloned().collect();
+        let what = match active.write {
             Some((what, _)) => what,
             None => What::Read(values()),
         };
-        Next::Over(Deed {
-            began: doing.began.0,
+        Next::Complete(Deed {
+            began: active.began.0,
             ended: now.0,
             user: self.number,
-            key: String::from_utf8_lossy(doing.key.bytes()).into_owned(),
+            key: String::from_utf8_lossy(active.key.bytes()).into_owned(),
             what,
-            writes: doing.writes,
+            writes: active.writes,
             end,
         })
     }
 
-    /// What an operation writes, given what its user has read.
-    fn write(&mut self, doing: &Doing) -> (What, Option<Value>) {
+    /// Builds an operation's write from the values the user has read.
+    fn write(&mut self, active: &ActiveOperation) -> (What, Option<Value>) {
         self.written += 1;
         let name = format!("{}.{}", self.number, self.written);
-        let replaced = doing.context.values.iter().cloned().collect();
-        match doing.operation {
+        let replaced = active.context.values.iter().cloned().collect();
+        match active.operation {
             Operation::Delete(_) => (What::Deleted(replaced), None),
             Operation::Add(_) => {
                 let mut elements: BTreeSet<&str> = BTreeSet::from([&*name]);
-                for value in &doing.context.values {
+                for value in &active.context.values {
                     elements.extend(value.split(',').filter(|element| !element.is_empty()));
                 }
                 let set = elements.into_iter().collect::<Vec<_>>().join(",");
@@ -262,11 +225,11 @@ impl User {
         }
     }
 
-    fn remember(&mut self, context: Context) {
-        let Some(doing) = &self.doing else {
+    fn save_context(&mut self, context: Context) {
+        let Some(active) = &self.active else {
             return;
         };
-        let contexts = self.contexts.entry(doing.key.clone()).or_default();
+        let contexts = self.contexts.entry(active.key.clone()).or_default();
         if contexts.len() == CONTEXTS_MAX {
             contexts.pop_front();
         }
@@ -274,14 +237,14 @@ impl User {
     }
 }
 
-impl Doing {
-    /// Its next request has this name, and is given up then.
-    pub(super) fn asks(&mut self, id: RequestId, now: Instant) {
-        (self.id, self.until) = (id, now + PATIENCE);
+impl ActiveOperation {
+    /// Registers `id` as the outstanding request and starts its timeout.
+    pub(super) fn start_request(&mut self, id: RequestId, now: Instant) {
+        (self.id, self.deadline) = (id, now + REQUEST_TIMEOUT);
         self.writes += u32::from(self.write.is_some());
     }
 
-    /// The request to make now, and all that its context has read.
+    /// Returns the next command to send and the writes its context covers.
     pub(super) fn command(&self) -> (Command, &Writes) {
         let key = self.key.clone();
         let context = self.context.vector.clone();
@@ -299,7 +262,7 @@ impl Doing {
 }
 
 impl Context {
-    fn of(answer: &Answer, read: Writes) -> Self {
+    fn new(answer: &Answer, read: Writes) -> Self {
         Self {
             vector: answer.siblings.context(),
             read,
@@ -308,7 +271,20 @@ impl Context {
     }
 }
 
-/// The names of the values that an answer has.
+/// Returns default options, or occasionally overrides that can only strengthen the guarantees.
+pub(super) fn random_options(rng: &mut Chance) -> Options {
+    if rng.up_to(SAFE_OPTIONS_ONE_IN - 1) > 0 {
+        return Options::default();
+    }
+    Options {
+        strictness: Some(Strictness::Strict),
+        read_repair: Some(ReadRepair::Blocking),
+        merge: Some(Merge::Siblings),
+        ..Options::default()
+    }
+}
+
+/// Returns the values in `answer` without their padding.
 pub(super) fn names_of(answer: &Answer) -> BTreeSet<String> {
     let names = answer.siblings.values().map(|value| {
         let name = value.bytes().split(|byte| *byte == b' ').next();
@@ -317,7 +293,7 @@ pub(super) fn names_of(answer: &Answer) -> BTreeSet<String> {
     names.collect()
 }
 
-/// A value of a name; a huge one is that and very many spaces.
+/// Builds a value from `name`, padded with spaces if it is huge.
 pub(super) fn value_of(name: &str, size: Size) -> Value {
     let mut bytes = name.as_bytes().to_vec();
     if size == Size::Huge {
@@ -327,5 +303,5 @@ pub(super) fn value_of(name: &str, size: Size) -> Value {
 }
 
 fn value(bytes: &[u8]) -> Value {
-    Value::new(bytes).expect("a user's values are short enough")
+    Value::new(bytes).expect("generated values are within the size limit")
 }

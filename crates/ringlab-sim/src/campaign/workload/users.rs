@@ -1,73 +1,69 @@
-//! Many end users at once: whom they ask, what they are told, what they did.
+//! Connects the simulated users to the cluster and the oracle, and records their operations.
 
 use crate::world::cluster::Node;
 use ringlab::ring::NodeId;
-use ringlab::store::model::settings::{Merge, ReadRepair, Strictness};
-use ringlab::store::protocol::message::{Options, Outcome, RequestId};
+use ringlab::store::protocol::message::{Outcome, RequestId};
 use ringlab::time::Instant;
 
-use super::patron::{Next as ByPatron, Patron};
-use super::user::{Next, User};
+use super::managed_client::{Action, ManagedClient};
+use super::user::{Next, User, random_options};
 use super::{Deed, End, Operation};
 use crate::campaign::oracle::Oracle;
 use crate::world::cluster::Cluster;
 use crate::world::random::Chance;
 
-/// Operations that wait for one user; more are left out.
+/// Maximum number of queued operations per user. Further operations are dropped.
 const WAITING_MAX: usize = 1_000;
 
-/// One request in so many is more careful than the cluster.
-const CAREFUL_ONE_IN: u32 = 8;
-
-/// End users, each with one operation at a time.
+/// A group of concurrent users, each running one operation at a time.
 #[derive(Clone, Debug)]
 pub struct Users {
     users: Vec<User>,
     requests: u64,
     deeds: Vec<Deed>,
-    chance: Chance,
-    /// How often a request that failed is tried again.
-    tries: u32,
-    /// Who does what a client of the library can in the place of the last of them.
-    patron: Option<Patron>,
+    rng: Chance,
+    /// Number of retries per operation.
+    retries: u32,
+    /// If present, runs the last user's supported operations through the library's client.
+    client: Option<ManagedClient>,
 }
 
 impl Users {
-    /// So many users, who try what failed again so often.
+    /// Creates `count` users that retry each operation up to `retries` times.
     #[must_use]
-    pub fn new(many: usize, tries: u32, seed: u64) -> Self {
+    pub fn new(count: usize, retries: u32, seed: u64) -> Self {
         Self {
-            users: (0..many).map(User::new).collect(),
+            users: (0..count).map(User::new).collect(),
             requests: 0,
             deeds: Vec::new(),
-            chance: Chance::new(seed),
-            tries,
-            patron: None,
+            rng: Chance::new(seed),
+            retries,
+            client: None,
         }
     }
 
-    /// The last of them leaves what it can to a client of the library.
+    /// Routes the last user's supported operations through the library's client.
     #[must_use]
     pub fn with_patron(self, seed: u64) -> Self {
-        let patron = Some(Patron::new(self.many(), seed));
-        Self { patron, ..self }
+        let client = Some(ManagedClient::new(self.many(), seed));
+        Self { client, ..self }
     }
 
-    /// How many they are.
+    /// Returns the number of users.
     #[must_use]
     pub fn many(&self) -> usize {
         self.users.len()
     }
 
-    /// From now on what fails is tried again so often.
-    pub const fn set_tries(&mut self, tries: u32) {
-        self.tries = tries;
-        if let (0, Some(patron)) = (tries, &mut self.patron) {
-            patron.ask_once();
+    /// Sets the retry limit for future operations. 0 also disables the managed client's retries.
+    pub const fn set_tries(&mut self, retries: u32) {
+        self.retries = retries;
+        if let (0, Some(client)) = (retries, &mut self.client) {
+            client.disable_retries();
         }
     }
 
-    /// A user does something when it is done with what it is at.
+    /// Queues an operation for `user`, starting it immediately if the user is idle.
     pub fn operate(
         &mut self,
         user: usize,
@@ -76,22 +72,22 @@ impl Users {
         oracle: &mut Oracle,
     ) {
         let is_last = user + 1 == self.users.len();
-        if let Some(patron) = self.patron.as_mut().filter(|_| is_last)
-            && Patron::does(operation)
+        if let Some(client) = self.client.as_mut().filter(|_| is_last)
+            && ManagedClient::supports(operation)
         {
-            if patron.queued() < WAITING_MAX {
-                patron.enqueue(operation);
-                self.patron_goes_on(cluster, oracle);
+            if client.queued() < WAITING_MAX {
+                client.enqueue(operation);
+                self.start_client_operation(cluster, oracle);
             }
             return;
         }
         if self.users[user].waiting.len() < WAITING_MAX {
             self.users[user].waiting.push_back(operation);
-            self.go_on(user, cluster, oracle);
+            self.start_next(user, cluster, oracle);
         }
     }
 
-    /// An answer reached its user.
+    /// Delivers a response to the user waiting for it, if any.
     pub fn told(
         &mut self,
         id: RequestId,
@@ -105,55 +101,56 @@ impl Users {
             }
             _ => Default::default(),
         };
-        let is_patrons = |patron: &&mut Patron| patron.awaits(id);
-        if let Some(patron) = self.patron.as_mut().filter(is_patrons) {
-            let next = patron.told((id, outcome), read, &ids(cluster), cluster.now());
-            return self.patron_does(next, cluster, oracle);
+        let is_recipient = |client: &&mut ManagedClient| client.awaits(id);
+        if let Some(client) = self.client.as_mut().filter(is_recipient) {
+            let next = client.handle_response(id, outcome, read, &node_ids(cluster), cluster.now());
+            return self.apply_client_actions(next, cluster, oracle);
         }
-        let waits = |user: &User| user.doing.as_ref().is_some_and(|doing| doing.id == id);
-        let Some(user) = self.users.iter().position(waits) else {
+        let is_waiting = |user: &User| user.active.as_ref().is_some_and(|active| active.id == id);
+        let Some(user) = self.users.iter().position(is_waiting) else {
             return;
         };
-        let next = self.users[user].told(outcome, read, cluster.now());
+        let next = self.users[user].handle_response(outcome, read, cluster.now());
         self.next(user, next, cluster, oracle);
     }
 
-    /// When a user next gives a request up, or asks again.
+    /// Returns the earliest timeout or retry deadline. The caller must call
+    /// [`give_up`](Self::give_up) at that time.
     #[must_use]
     pub fn next_at(&self) -> Option<Instant> {
-        let doing = self.users.iter().filter_map(|user| user.doing.as_ref());
-        let patron = self.patron.as_ref().and_then(Patron::next_at);
-        doing.map(|doing| doing.until).chain(patron).min()
+        let active = self.users.iter().filter_map(|user| user.active.as_ref());
+        let client = self.client.as_ref().and_then(ManagedClient::next_at);
+        active.map(|active| active.deadline).chain(client).min()
     }
 
-    /// Users give up the requests that they have waited for long enough.
+    /// Handles all timeouts and retries that are due.
     pub fn give_up(&mut self, cluster: &mut Cluster, oracle: &mut Oracle) {
         let now = cluster.now();
-        if let Some(patron) = &mut self.patron
-            && patron.next_at().is_some_and(|at| at <= now)
+        if let Some(client) = &mut self.client
+            && client.next_at().is_some_and(|at| at <= now)
         {
-            let next = patron.time_passed(&ids(cluster), now);
-            self.patron_does(next, cluster, oracle);
+            let next = client.handle_timeout(&node_ids(cluster), now);
+            self.apply_client_actions(next, cluster, oracle);
         }
         for user in 0..self.users.len() {
-            if let Some(doing) = &self.users[user].doing
-                && doing.until <= now
+            if let Some(active) = &self.users[user].active
+                && active.deadline <= now
             {
-                cluster.give_up(doing.id);
-                let next = self.users[user].failed(End::Unknown, now);
+                cluster.give_up(active.id);
+                let next = self.users[user].handle_failure(End::Unknown, now);
                 self.next(user, Some(next), cluster, oracle);
             }
         }
     }
 
-    /// Whether nobody is at anything.
+    /// Returns whether no operation is in progress.
     #[must_use]
     pub fn are_idle(&self) -> bool {
-        let is_idle = self.patron.as_ref().is_none_or(Patron::is_idle);
-        is_idle && self.users.iter().all(|user| user.doing.is_none())
+        let is_idle = self.client.as_ref().is_none_or(ManagedClient::is_idle);
+        is_idle && self.users.iter().all(|user| user.active.is_none())
     }
 
-    /// All that they did.
+    /// Returns the completed operations.
     #[must_use]
     pub fn deeds(&self) -> &[Deed] {
         &self.deeds
@@ -167,85 +164,77 @@ impl Users {
         oracle: &mut Oracle,
     ) {
         match next {
-            Some(Next::Ask) => self.ask(user, cluster, oracle),
-            Some(Next::Over(deed)) => {
-                self.deeds.push(deed);
-                self.go_on(user, cluster, oracle);
+            Some(Next::Send) => self.send_request(user, cluster, oracle),
+            Some(Next::Complete(operation)) => {
+                self.deeds.push(operation);
+                self.start_next(user, cluster, oracle);
             }
             None => {}
         }
     }
 
-    fn patron_goes_on(&mut self, cluster: &mut Cluster, oracle: &mut Oracle) {
-        if let Some(patron) = &mut self.patron {
-            let next = patron.go_on(&ids(cluster), cluster.now());
-            self.patron_does(next, cluster, oracle);
+    fn start_client_operation(&mut self, cluster: &mut Cluster, oracle: &mut Oracle) {
+        if let Some(client) = &mut self.client {
+            let next = client.start_next(&node_ids(cluster), cluster.now());
+            self.apply_client_actions(next, cluster, oracle);
         }
     }
 
-    fn patron_does(&mut self, next: Vec<ByPatron>, cluster: &mut Cluster, oracle: &mut Oracle) {
-        for next in next {
-            match next {
-                ByPatron::Ask {
+    fn apply_client_actions(
+        &mut self,
+        actions: Vec<Action>,
+        cluster: &mut Cluster,
+        oracle: &mut Oracle,
+    ) {
+        for action in actions {
+            match action {
+                Action::Send {
                     to,
                     id,
                     command,
                     options,
                     read,
                 } => {
-                    let about = (command.key(), command.kind());
-                    oracle.asked(id, (self.many(), cluster.now()), about, &read);
+                    let target = (command.key(), command.kind());
+                    oracle.asked(id, (self.many(), cluster.now()), target, &read);
                     cluster.request_with(options, to, id, command);
                 }
-                ByPatron::GiveUp(id) => cluster.give_up(id),
-                ByPatron::Over(deed) => {
-                    self.deeds.push(deed);
-                    self.patron_goes_on(cluster, oracle);
+                Action::GiveUp(id) => cluster.give_up(id),
+                Action::Complete(operation) => {
+                    self.deeds.push(operation);
+                    self.start_client_operation(cluster, oracle);
                 }
             }
         }
     }
 
-    fn go_on(&mut self, user: usize, cluster: &mut Cluster, oracle: &mut Oracle) {
-        if self.users[user].begin(cluster.now(), self.tries) {
-            self.ask(user, cluster, oracle);
+    fn start_next(&mut self, user: usize, cluster: &mut Cluster, oracle: &mut Oracle) {
+        if self.users[user].begin(cluster.now(), self.retries) {
+            self.send_request(user, cluster, oracle);
         }
     }
 
-    /// Sends the request of a user to a node that it knows, by chance.
-    fn ask(&mut self, user: usize, cluster: &mut Cluster, oracle: &mut Oracle) {
-        let nodes = ids(cluster);
+    /// Sends a user's next request to a random coordinator.
+    fn send_request(&mut self, user: usize, cluster: &mut Cluster, oracle: &mut Oracle) {
+        let nodes = node_ids(cluster);
         let last = nodes.len().saturating_sub(1) as u32;
-        let coordinator = nodes[self.chance.up_to(last) as usize];
-        let options = options(&mut self.chance);
+        let coordinator = nodes[self.rng.up_to(last) as usize];
+        let options = random_options(&mut self.rng);
         let number = self.requests;
         self.requests += 1;
         let now = cluster.now();
         let user = &mut self.users[user];
-        let Some(doing) = &mut user.doing else {
+        let Some(active) = &mut user.active else {
             return;
         };
-        doing.asks(RequestId { number, leg: 0 }, now);
-        let (command, read) = doing.command();
-        let about = (command.key(), command.kind());
-        oracle.asked(doing.id, (user.number, now), about, read);
-        cluster.request_with(options, coordinator, doing.id, command);
+        active.start_request(RequestId { number, leg: 0 }, now);
+        let (command, read) = active.command();
+        let target = (command.key(), command.kind());
+        oracle.asked(active.id, (user.number, now), target, read);
+        cluster.request_with(options, coordinator, active.id, command);
     }
 }
 
-/// What a request wants, whatever the cluster has: now and then all that keeps a promise better.
-pub(super) fn options(chance: &mut Chance) -> Options {
-    if chance.up_to(CAREFUL_ONE_IN - 1) > 0 {
-        return Options::default();
-    }
-    Options {
-        strictness: Some(Strictness::Strict),
-        read_repair: Some(ReadRepair::Blocking),
-        merge: Some(Merge::Siblings),
-        ..Options::default()
-    }
-}
-
-fn ids(cluster: &Cluster) -> Vec<NodeId> {
+fn node_ids(cluster: &Cluster) -> Vec<NodeId> {
     cluster.nodes().map(Node::id).collect()
 }

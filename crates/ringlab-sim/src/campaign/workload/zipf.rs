@@ -1,21 +1,21 @@
-//! A few popular things and a long tail, in whole numbers: the same draws on every platform.
+//! A Zipf sampler that uses integer arithmetic, so results are identical on every platform.
 
 use ringlab::store::protocol::message::Random;
 
 use crate::world::random::Chance;
 
-/// What a weight is a part of: the most popular thing weighs this.
+/// The fixed-point weight of the first rank.
 const SCALE: u64 = 1 << 32;
 
-/// Ranks by Zipf's law with exponent 1: the second half as often as the first, the third a third.
+/// A Zipf distribution with exponent 1: rank k has a weight proportional to 1/k.
 #[derive(Clone, Debug)]
 pub struct Zipf {
-    /// The weights of all ranks up to each.
+    /// Cumulative weights by rank.
     sums: Vec<u64>,
 }
 
 impl Zipf {
-    /// So many ranks, at least one. O(ranks).
+    /// Creates a distribution over `ranks` ranks, or one rank if that is 0. Takes O(ranks).
     #[must_use]
     pub fn new(ranks: u32) -> Self {
         let weights = (1..=u64::from(ranks.max(1))).map(|rank| SCALE / rank);
@@ -28,16 +28,16 @@ impl Zipf {
         }
     }
 
-    /// How many ranks there are.
+    /// Returns the number of ranks.
     #[must_use]
     pub fn many(&self) -> u32 {
         self.sums.len() as u32
     }
 
-    /// A rank from 0. O(log ranks).
-    pub fn draw(&self, chance: &mut Chance) -> u32 {
-        let all = self.sums.last().copied().unwrap_or(1);
-        let point = chance.next_u64() % all;
+    /// Samples a zero-based rank, in O(log ranks).
+    pub fn draw(&self, rng: &mut Chance) -> u32 {
+        let total = self.sums.last().copied().unwrap_or(1);
+        let point = rng.next_u64() % total;
         self.sums.partition_point(|&sum| sum <= point) as u32
     }
 }

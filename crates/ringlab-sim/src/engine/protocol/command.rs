@@ -210,7 +210,7 @@ pub enum Refused {
         limit: u64,
     },
     /// The change would leave no storage node.
-    #[error("{0} is the last node that stores data: add another node first")]
+    #[error("the last storage node, {0}, holds all the data")]
     LastNode(NodeName),
     /// The resulting spec is invalid.
     #[error(transparent)]

@@ -45,7 +45,7 @@ fn rejects_invalid_membership_changes() {
     for (ids, reason) in [
         (vec![NodeId(99)], "no node with id 99"),
         (vec![COORDINATOR], "no node with id 0"),
-        ((1..=8).map(NodeId).collect(), "last node"),
+        ((1..=8).map(NodeId).collect(), "last storage node"),
     ] {
         refuses(Command::Remove(ids.clone()), Subject::Removal(ids), reason);
     }
@@ -136,7 +136,12 @@ fn rejects_draining_last_storage_node() {
         (Command::Remove(vec![last]), Subject::Removal(vec![last])),
         (Command::Reweight(last, Weight::ZERO), Subject::Weight(last)),
     ] {
-        assert_rejected(&mut engine, command, subject, "node-8 is the last node");
+        assert_rejected(
+            &mut engine,
+            command,
+            subject,
+            "the last storage node, node-8,",
+        );
     }
     assert_eq!(answer_to(&mut engine, get("key-1")), values(&["1"]));
 }

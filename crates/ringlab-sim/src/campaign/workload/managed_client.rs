@@ -1,0 +1,329 @@
+//! A simulated user that delegates contexts, retries and timeouts to the library's [`Client`].
+//!
+//! It infers from the responses alone which writes the client's contexts should cover, so that the
+//! oracle can check the client too.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use ringlab::ring::NodeId;
+use ringlab::store::client::{Client, ClientEffect, Retries, Wish};
+use ringlab::store::model::pair::Key;
+use ringlab::store::protocol::message::{
+    Answer, Certainty, Command, Options, Outcome, Refusal, RequestId, RequestKind,
+};
+use ringlab::time::Instant;
+
+use super::user::{names_of, random_options, value_of};
+use super::{Deed, End, Operation, What};
+use crate::campaign::oracle::Writes;
+use crate::world::random::Chance;
+
+/// Offset that keeps request numbers distinct from those of other users.
+const REQUEST_NUMBER_OFFSET: u64 = 1 << 40;
+
+/// Runs queued operations through a [`Client`] and returns the resulting actions to the caller.
+#[derive(Clone, Debug)]
+pub(super) struct ManagedClient {
+    number: usize,
+    client: Client,
+    rng: Chance,
+    waiting: VecDeque<Operation>,
+    active: Option<ActiveOperation>,
+    /// The writes that the client's context should cover, by key.
+    known: BTreeMap<Key, Known>,
+    /// The client's pending retry and timeout timers.
+    timers: BTreeSet<(Instant, Timer)>,
+    requests: u64,
+    written: u64,
+}
+
+/// The writes and values seen in a response.
+#[derive(Clone, Debug, Default)]
+struct Known {
+    writes: Writes,
+    values: BTreeSet<String>,
+}
+
+#[derive(Clone, Debug)]
+struct ActiveOperation {
+    began: Instant,
+    request: Wish,
+    /// The unique name of the value to write, for a put.
+    name: Option<String>,
+    what: What,
+    writes: u32,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Timer {
+    Retry(u64),
+    Timeout(RequestId),
+}
+
+/// An action for the caller to perform.
+pub(super) enum Action {
+    /// Send a request whose context covers `read`.
+    Send {
+        to: NodeId,
+        id: RequestId,
+        command: Command,
+        options: Options,
+        read: Writes,
+    },
+    /// Abandon a request that timed out.
+    GiveUp(RequestId),
+    /// Record a completed operation.
+    Complete(Deed),
+}
+
+impl ManagedClient {
+    /// Creates a client for user `number`, with retries enabled.
+    pub(super) fn new(number: usize, seed: u64) -> Self {
+        let mut client = Client::default();
+        client.set_retries(Retries::USUAL);
+        Self {
+            number,
+            client,
+            rng: Chance::new(seed),
+            waiting: VecDeque::new(),
+            active: None,
+            known: BTreeMap::new(),
+            timers: BTreeSet::new(),
+            requests: 0,
+            written: 0,
+        }
+    }
+
+    /// Returns whether the client supports `operation`. It always writes with its latest context.
+    pub(super) const fn supports(operation: Operation) -> bool {
+        matches!(
+            operation,
+            Operation::Get(_) | Operation::Put(..) | Operation::Modify(..) | Operation::Delete(_)
+        )
+    }
+
+    /// Disables retries, so that failures are reported immediately.
+    pub(super) const fn disable_retries(&mut self) {
+        self.client.set_retries(Retries::NONE);
+    }
+
+    /// Queues an operation. Modifies and deletes get an explicit read first, because the client
+    /// would otherwise reuse a cached context.
+    pub(super) fn enqueue(&mut self, operation: Operation) {
+        if let Operation::Modify(key, _) | Operation::Delete(key) = operation {
+            self.waiting.push_back(Operation::Get(key));
+        }
+        self.waiting.push_back(operation);
+    }
+
+    /// Returns the number of queued operations.
+    pub(super) fn queued(&self) -> usize {
+        self.waiting.len()
+    }
+
+    pub(super) const fn is_idle(&self) -> bool {
+        self.active.is_none()
+    }
+
+    pub(super) fn awaits(&self, id: RequestId) -> bool {
+        self.client.awaits(id.number)
+    }
+
+    /// Returns the deadline of the earliest timer.
+    pub(super) fn next_at(&self) -> Option<Instant> {
+        self.timers.first().map(|(at, _)| *at)
+    }
+
+    /// Starts the next queued operation if none is in progress.
+    pub(super) fn start_next(&mut self, coordinators: &[NodeId], now: Instant) -> Vec<Action> {
+        let Some(operation) = self.waiting.pop_front_if(|_| self.active.is_none()) else {
+            return Vec::new();
+        };
+        let key = operation.key();
+        let mut name = None;
+        let request = match operation {
+            Operation::Delete(_) => Wish::Delete(key),
+            Operation::Put(_, size) | Operation::Modify(_, size) => {
+                self.written += 1;
+                let value_name = format!("{}.{}", self.number, self.written);
+                let value = value_of(&value_name, size);
+                name = Some(value_name);
+                Wish::Put(key, value)
+            }
+            _ => Wish::Get(key),
+        };
+        self.active = Some(ActiveOperation {
+            began: now,
+            request: request.clone(),
+            name,
+            what: What::Read(Vec::new()),
+            writes: 0,
+        });
+        self.requests += 1;
+        let number = REQUEST_NUMBER_OFFSET + self.requests;
+        let mut effects = Vec::new();
+        self.client.set_options(random_options(&mut self.rng));
+        self.client.set_coordinators(coordinators.iter().copied());
+        self.client
+            .ask(&mut self.rng, number, request, &mut effects);
+        self.apply_effects(effects, now)
+    }
+
+    /// Handles a response that covers the writes in `read`.
+    pub(super) fn handle_response(
+        &mut self,
+        id: RequestId,
+        outcome: &Outcome,
+        read: Writes,
+        coordinators: &[NodeId],
+        now: Instant,
+    ) -> Vec<Action> {
+        let mut effects = Vec::new();
+        self.client.set_coordinators(coordinators.iter().copied());
+        self.client
+            .reply(&mut self.rng, id, outcome.clone(), &mut effects);
+        // The client accepted the response if it finished or moved to the next leg instead of
+        // retrying.
+        let is_accepted = effects.iter().any(|effect| match effect {
+            ClientEffect::Answer { .. } => true,
+            ClientEffect::Request { id: next, .. } => next.leg == id.leg + 1,
+            ClientEffect::Wait { .. } => false,
+        });
+        if is_accepted {
+            self.update_known(outcome, read);
+        }
+        self.apply_effects(effects, now)
+    }
+
+    /// Fires all timers that are due at `now`.
+    pub(super) fn handle_timeout(&mut self, coordinators: &[NodeId], now: Instant) -> Vec<Action> {
+        let mut actions = Vec::new();
+        while let Some(&(at, timer)) = self.timers.first().filter(|(at, _)| *at <= now) {
+            self.timers.remove(&(at, timer));
+            match timer {
+                Timer::Retry(number) => {
+                    let mut effects = Vec::new();
+                    self.client.set_coordinators(coordinators.iter().copied());
+                    self.client.waited(&mut self.rng, number, &mut effects);
+                    actions.extend(self.apply_effects(effects, now));
+                }
+                Timer::Timeout(id) if self.awaits(id) => {
+                    actions.push(Action::GiveUp(id));
+                    actions.extend(self.handle_response(
+                        id,
+                        &Outcome::NoAnswer,
+                        Writes::default(),
+                        coordinators,
+                        now,
+                    ));
+                }
+                Timer::Timeout(_) => {}
+            }
+        }
+        actions
+    }
+
+    fn update_known(&mut self, outcome: &Outcome, read: Writes) {
+        let Some(active) = &mut self.active else {
+            return;
+        };
+        let key = active.request.key();
+        match outcome {
+            Outcome::Values(answer) => {
+                if let What::Read(values) = &mut active.what {
+                    *values = names_of(answer).into_iter().collect();
+                }
+                self.known.insert(key.clone(), Known::new(answer, read));
+            }
+            Outcome::Stored(answer) if answer.siblings.versions().len() == 1 => {
+                self.known.insert(key.clone(), Known::new(answer, read));
+            }
+            // The key has unread siblings, possibly too many to add another. The client must read
+            // before it supersedes them.
+            Outcome::Stored(_) | Outcome::Refused(Refusal::TooManySiblings { .. }) => {
+                self.known.remove(key);
+            }
+            Outcome::QuorumUnreachable { .. } | Outcome::Refused(_) | Outcome::NoAnswer => {}
+        }
+    }
+
+    fn apply_effects(&mut self, effects: Vec<ClientEffect>, now: Instant) -> Vec<Action> {
+        let actions = effects.into_iter().filter_map(|effect| match effect {
+            ClientEffect::Request {
+                to,
+                id,
+                command,
+                options,
+                patience: timeout,
+            } => {
+                self.timers.insert((now + timeout, Timer::Timeout(id)));
+                let read = self.record_command(&command);
+                Some(Action::Send {
+                    to,
+                    id,
+                    command,
+                    options,
+                    read,
+                })
+            }
+            ClientEffect::Wait {
+                number,
+                span: delay,
+            } => {
+                self.timers.insert((now + delay, Timer::Retry(number)));
+                None
+            }
+            ClientEffect::Answer { outcome, .. } => {
+                self.complete(&outcome, now).map(Action::Complete)
+            }
+        });
+        actions.collect()
+    }
+
+    /// Records an outgoing command and returns the writes that its context covers.
+    fn record_command(&mut self, command: &Command) -> Writes {
+        let known = self.known.get(command.key()).cloned().unwrap_or_default();
+        if let Some(active) = self
+            .active
+            .as_mut()
+            .filter(|_| command.kind() != RequestKind::Get)
+        {
+            active.writes += 1;
+            let replaced = known.values.into_iter().collect();
+            active.what = match active.name.clone() {
+                Some(value) => What::Wrote { value, replaced },
+                None => What::Deleted(replaced),
+            };
+        }
+        known.writes
+    }
+
+    fn complete(&mut self, outcome: &Outcome, now: Instant) -> Option<Deed> {
+        let active = self.active.take()?;
+        let kind = match active.what {
+            What::Read(_) => RequestKind::Get,
+            _ => RequestKind::Put,
+        };
+        let end = match (outcome.certainty(kind), kind) {
+            (Certainty::Acknowledged, _) => End::Done,
+            (Certainty::Failed, RequestKind::Put) => End::Refused,
+            (Certainty::Failed | Certainty::Unknown, _) => End::Unknown,
+        };
+        Some(Deed {
+            began: active.began.0,
+            ended: now.0,
+            user: self.number,
+            key: String::from_utf8_lossy(active.request.key().bytes()).into_owned(),
+            what: active.what,
+            writes: active.writes,
+            end,
+        })
+    }
+}
+
+impl Known {
+    fn new(answer: &Answer, writes: Writes) -> Self {
+        let values = names_of(answer).into_iter().collect();
+        Self { writes, values }
+    }
+}
