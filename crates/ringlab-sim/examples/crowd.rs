@@ -1,6 +1,8 @@
-//! Fifty nodes and a thousand operations a simulated second, without faults: how much faster than
-//! real time a world runs. `cargo run --release -p ringlab-sim --example crowd`; in a worker of a
-//! browser `cargo xtask bench page`.
+//! Measures simulation speed relative to real time, with 50 nodes, 1,000 operations per simulated
+//! second and no faults.
+//!
+//! Run it with `cargo run --release -p ringlab-sim --example crowd`, or in a browser worker with
+//! `cargo xtask bench page`.
 
 use std::error::Error;
 use std::sync::Arc;
@@ -18,22 +20,21 @@ use ringlab_sim::world::random::Chance;
 
 const NODES: u32 = 50;
 const KEYS: u32 = 10_000;
-/// Between two operations: a thousand a second.
-const BETWEEN: Duration = Duration::from_millis(1);
+/// Simulated time between operations.
+const OPERATION_INTERVAL: Duration = Duration::from_millis(1);
 const OPERATIONS: u64 = 100_000;
-/// The first one is slower: memory is new to the process, and a browser compiles what has run for a
-/// while once more, for speed.
+/// Number of measurements. The first is slower because of page faults and browser JIT warm-up.
 const ROUNDS: u32 = 4;
 
 fn main() -> Result<(), Box<dyn Error>> {
     for _ in 0..ROUNDS {
-        machine::say(&crowd()?);
+        platform::log(&measure()?);
     }
     Ok(())
 }
 
-/// What a run tells.
-fn crowd() -> Result<String, Box<dyn Error>> {
+/// Runs one measurement and returns its summary line, which the benchmark tools parse.
+fn measure() -> Result<String, Box<dyn Error>> {
     let specs = (0..NODES).map(|id| {
         Ok(NodeSpec {
             id: NodeId(id),
@@ -57,26 +58,26 @@ fn crowd() -> Result<String, Box<dyn Error>> {
     let mut cluster = Cluster::new(origin, WorldOptions::DATA_CENTRE, Instant::ZERO, 1);
     let keys = (0..KEYS).map(|number| Key::new(format!("key-{number}").as_bytes()));
     let keys = keys.collect::<Result<Vec<_>, _>>()?;
-    let mut chance = Chance::new(2);
-    let mut seen = Vec::new();
-    let began = machine::seconds();
+    let mut rng = Chance::new(2);
+    let mut events = Vec::new();
+    let began = platform::seconds();
     for number in 0..OPERATIONS {
-        let key = keys[chance.up_to(KEYS - 1) as usize].clone();
-        // Three reads a write, as of a client that has read what it replaces.
-        let command = match chance.up_to(3) {
+        let key = keys[rng.up_to(KEYS - 1) as usize].clone();
+        // Three reads per write. Each write supersedes the key's current versions.
+        let command = match rng.up_to(3) {
             0 => Command::Put {
-                context: context_of(&cluster, &key),
+                context: current_context(&cluster, &key),
                 value: Value::new(&number.to_le_bytes())?,
                 key,
             },
             _ => Command::Get { key },
         };
-        let coordinator = NodeId(chance.up_to(NODES - 1));
+        let coordinator = NodeId(rng.up_to(NODES - 1));
         cluster.request(coordinator, RequestId { number, leg: 0 }, command);
-        cluster.run(BETWEEN);
-        cluster.take_seen(&mut seen);
+        cluster.run(OPERATION_INTERVAL);
+        cluster.take_seen(&mut events);
     }
-    let real = machine::seconds() - began;
+    let real = platform::seconds() - began;
     let simulated = cluster.now().since(Instant::ZERO).as_secs_f64();
     Ok(format!(
         "{NODES} nodes, {OPERATIONS} operations, {} events: {simulated:.0} s simulated in {real:.2} s, \
@@ -87,44 +88,44 @@ fn crowd() -> Result<String, Box<dyn Error>> {
     ))
 }
 
-/// What a client that has just read a key would carry: what its primary has, which names every
-/// version.
-fn context_of(cluster: &Cluster, key: &Key) -> VersionVector {
+/// Returns the context of the primary's record, standing in for a client that has just read the
+/// key.
+fn current_context(cluster: &Cluster, key: &Key) -> VersionVector {
     let layout = cluster.nodes().find_map(|node| node.layout());
     let primary = layout.and_then(|layout| layout.reads().primary(key.token()));
     let primary = primary.and_then(|primary| cluster.node(primary));
-    let cell = primary.and_then(|primary| primary.cell(key));
-    cell.unwrap_or_default().context()
+    let record = primary.and_then(|primary| primary.cell(key));
+    record.unwrap_or_default().context()
 }
 
 #[cfg(not(all(target_arch = "wasm32", target_os = "unknown")))]
 #[expect(
     clippy::disallowed_methods,
-    reason = "how long it takes is what is measured"
+    reason = "this benchmark measures wall-clock time"
 )]
-mod machine {
+mod platform {
     use std::sync::LazyLock;
     use std::time::Instant;
 
-    static BEGAN: LazyLock<Instant> = LazyLock::new(Instant::now);
+    static START: LazyLock<Instant> = LazyLock::new(Instant::now);
 
-    /// Since it was asked for first.
+    /// Returns the seconds elapsed since the first call.
     pub(crate) fn seconds() -> f64 {
-        BEGAN.elapsed().as_secs_f64()
+        START.elapsed().as_secs_f64()
     }
 
-    pub(crate) fn say(text: &str) {
+    pub(crate) fn log(text: &str) {
         println!("{text}");
     }
 }
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
-mod machine {
+mod platform {
     pub(crate) fn seconds() -> f64 {
         js_sys::Date::now() / 1_000.0
     }
 
-    pub(crate) fn say(text: &str) {
+    pub(crate) fn log(text: &str) {
         web_sys::console::log_1(&text.into());
     }
 }

@@ -1,70 +1,69 @@
-//! What was asked for.
+//! Command-line parsing for the `sim` binary.
 
 use std::ops::Range;
 
+use lexopt::prelude::*;
 use ringlab_sim::campaign::script::Keep;
 
-/// What one call does.
+/// The task selected on the command line.
 pub(crate) enum Task {
-    /// Runs all of these seeds, or up to the first that breaks something.
-    Seeds { seeds: Range<u64>, stops: bool },
-    /// Runs one seed and tells all that happens.
+    /// Runs a range of seeds, optionally stopping at the first failure.
+    Seeds {
+        seeds: Range<u64>,
+        until_failure: bool,
+    },
+    /// Runs one seed and prints its full trace.
     Replay {
         seed: u64,
         keep: Keep,
         export: Option<String>,
     },
-    /// Judges the history in this file.
+    /// Checks the history in this file.
     Check(String),
 }
 
-const USAGE: &str = "sim --seeds A..B [--until-failure] | --seed S [--keep 3,7-9] [--export FILE] | \
-                     --check FILE";
+pub(crate) const USAGE: &str = "\
+usage: sim --seeds A..B [--until-failure]
+       sim --seed S [--keep 3,7-9] [--export FILE]
+       sim --check FILE";
 
-pub(crate) fn parse(words: impl Iterator<Item = String>) -> Result<Task, String> {
+pub(crate) fn parse(mut parser: lexopt::Parser) -> Result<Task, lexopt::Error> {
     let (mut seeds, mut seed, mut keep, mut export) = (None, None, Keep::All, None);
-    let (mut stops, mut check) = (false, None);
-    let mut words = words;
-    while let Some(word) = words.next() {
-        let mut value = || {
-            words
-                .next()
-                .ok_or_else(|| format!("{word} wants a value: {USAGE}"))
-        };
-        match word.as_str() {
-            "--seeds" => seeds = Some(range(&value()?)?),
-            "--seed" => seed = Some(number(&value()?)?),
-            "--keep" => {
-                keep = value()?
-                    .parse()
-                    .map_err(|error| format!("--keep: {error}"))?
-            }
-            "--export" => export = Some(value()?),
-            "--check" => check = Some(value()?),
-            "--until-failure" => stops = true,
-            _ => return Err(format!("`{word}` is no option: {USAGE}")),
+    let (mut until_failure, mut check) = (false, None);
+    while let Some(argument) = parser.next()? {
+        match argument {
+            Long("seeds") => seeds = Some(parser.value()?.parse_with(parse_range)?),
+            Long("seed") => seed = Some(parser.value()?.parse_with(parse_seed)?),
+            Long("keep") => keep = parser.value()?.parse()?,
+            Long("export") => export = Some(parser.value()?.string()?),
+            Long("check") => check = Some(parser.value()?.string()?),
+            Long("until-failure") => until_failure = true,
+            _ => return Err(argument.unexpected()),
         }
     }
     match (seeds, seed, check) {
-        (Some(seeds), None, None) => Ok(Task::Seeds { seeds, stops }),
+        (Some(seeds), None, None) => Ok(Task::Seeds {
+            seeds,
+            until_failure,
+        }),
         (None, Some(seed), None) => Ok(Task::Replay { seed, keep, export }),
         (None, None, Some(path)) => Ok(Task::Check(path)),
-        _ => Err(format!("--seeds, --seed or --check: {USAGE}")),
+        _ => Err("expected exactly one of --seeds, --seed and --check".into()),
     }
 }
 
-fn range(text: &str) -> Result<Range<u64>, String> {
-    let (first, end) = text
+fn parse_range(text: &str) -> Result<Range<u64>, &'static str> {
+    let (start, end) = text
         .split_once("..")
-        .ok_or_else(|| format!("`{text}` is no range of seeds, as 0..1000 is"))?;
-    let range = number(first)?..number(end)?;
+        .ok_or("expected a seed range such as 0..1000")?;
+    let range = parse_seed(start)?..parse_seed(end)?;
     if range.is_empty() {
-        return Err(format!("the range {text} has no seed"));
+        return Err("the seed range is empty");
     }
     Ok(range)
 }
 
-fn number(text: &str) -> Result<u64, String> {
+fn parse_seed(text: &str) -> Result<u64, &'static str> {
     text.parse()
-        .map_err(|_| format!("`{text}` is no seed: a number from 0 to 2^64 - 1"))
+        .map_err(|_| "expected a seed from 0 to 2^64 - 1")
 }

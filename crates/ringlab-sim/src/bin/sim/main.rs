@@ -1,26 +1,32 @@
-//! Seeds in, verdicts out: what `cargo xtask sim` runs, one process a core. It has no clock.
+//! Runs fault campaigns, replays single seeds and checks exported histories.
+//!
+//! `cargo xtask sim` starts one process per core and enforces time limits. The exit status is 0 on
+//! success, 1 if a violation was found, and 2 on a usage or I/O error.
 
 mod arguments;
 mod report;
 
 use std::process::ExitCode;
 
-use arguments::Task;
+use arguments::{Task, USAGE};
 
 fn main() -> ExitCode {
-    let task = match arguments::parse(std::env::args().skip(1)) {
+    let task = match arguments::parse(lexopt::Parser::from_env()) {
         Ok(task) => task,
         Err(error) => {
-            eprintln!("sim: {error}");
+            eprintln!("sim: {error}\n{USAGE}");
             return ExitCode::from(2);
         }
     };
-    let clean = match task {
-        Task::Seeds { seeds, stops } => report::seeds(seeds, stops),
+    let passed = match task {
+        Task::Seeds {
+            seeds,
+            until_failure,
+        } => report::seeds(seeds, until_failure),
         Task::Check(path) => report::check(&path),
         Task::Replay { seed, keep, export } => report::replay(seed, &keep, export.as_deref()),
     };
-    match clean {
+    match passed {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {

@@ -1,4 +1,4 @@
-//! Running seeds and telling what they came to.
+//! Runs the selected task and prints its results.
 
 use std::collections::BTreeSet;
 use std::io::{self, Write as _};
@@ -11,11 +11,11 @@ use ringlab_sim::campaign::run::{Verdict, run, told};
 use ringlab_sim::campaign::script::{Keep, Script};
 use ringlab_sim::campaign::shrink::shrink;
 
-/// Failing seeds that are shrunk and told whole; of more, one line each.
-const TOLD_MAX: u32 = 5;
+/// Number of failing seeds to shrink and report in full. Further failures get one line each.
+const DETAILED_FAILURES_MAX: u32 = 5;
 
-/// Runs seeds; whether nothing was broken. Ends with a line of what was counted.
-pub(crate) fn seeds(seeds: Range<u64>, stops: bool) -> io::Result<bool> {
+/// Runs `seeds` and returns whether all passed. `cargo xtask sim` parses the final summary line.
+pub(crate) fn seeds(seeds: Range<u64>, until_failure: bool) -> io::Result<bool> {
     let mut out = io::stdout().lock();
     let (mut ran, mut broken, mut dropped, mut events, mut simulated) = (0_u64, 0, 0, 0, 0);
     for seed in seeds {
@@ -29,13 +29,13 @@ pub(crate) fn seeds(seeds: Range<u64>, stops: bool) -> io::Result<bool> {
             continue;
         };
         broken += 1;
-        if broken <= TOLD_MAX {
-            writeln!(out, "{}", failure(&script, first.check))?;
+        if broken <= DETAILED_FAILURES_MAX {
+            writeln!(out, "{}", failure_report(&script, first.check))?;
         } else {
             writeln!(out, "seed {seed}: {first}")?;
         }
         out.flush()?;
-        if stops {
+        if until_failure {
             break;
         }
     }
@@ -46,56 +46,56 @@ pub(crate) fn seeds(seeds: Range<u64>, stops: bool) -> io::Result<bool> {
     Ok(broken == 0)
 }
 
-/// Bytes of a history that is judged at most.
+/// Maximum size of a history file.
 const HISTORY_BYTES_MAX: u64 = 1 << 28;
 
-/// Judges the history in a file by nothing else; whether it is as promised.
+/// Checks an exported history and returns whether it satisfies its guarantees.
 pub(crate) fn check(path: &str) -> io::Result<bool> {
-    let named = |what: String| io::Error::other(format!("{path}: {what}"));
+    let file_error = |message: String| io::Error::other(format!("{path}: {message}"));
     let bytes = std::fs::metadata(path)
-        .map_err(|error| named(error.to_string()))?
+        .map_err(|error| file_error(error.to_string()))?
         .len();
     if bytes > HISTORY_BYTES_MAX {
-        let what = format!("it has {bytes} bytes, {HISTORY_BYTES_MAX} are possible");
-        return Err(named(what));
+        let message = format!("the file has {bytes} bytes; the limit is {HISTORY_BYTES_MAX}");
+        return Err(file_error(message));
     }
-    let text = std::fs::read_to_string(path).map_err(|error| named(error.to_string()))?;
-    let chronicle = Chronicle::read(&text).map_err(|error| named(error.to_string()))?;
-    let breaches = judge(&chronicle);
+    let text = std::fs::read_to_string(path).map_err(|error| file_error(error.to_string()))?;
+    let history = Chronicle::read(&text).map_err(|error| file_error(error.to_string()))?;
+    let violations = judge(&history);
     let mut out = io::stdout().lock();
-    for breach in &breaches {
-        writeln!(out, "{path}: {breach}")?;
+    for violation in &violations {
+        writeln!(out, "{path}: {violation}")?;
     }
-    let operations = chronicle.deeds.len();
-    match breaches.len() {
-        0 => writeln!(out, "{operations} operations, all as promised")?,
-        many => writeln!(out, "{operations} operations, {many} promises broken")?,
+    let operations = history.deeds.len();
+    match violations.len() {
+        0 => writeln!(out, "{operations} operations, no violations")?,
+        count => writeln!(out, "{operations} operations, {count} violations")?,
     }
-    Ok(breaches.is_empty())
+    Ok(violations.is_empty())
 }
 
-/// Runs one seed and tells all that happens; writes what users did to a file, one line of JSON
-/// each.
+/// Runs one seed with tracing and returns whether it passed. Writes the operation history to
+/// `export`, if given.
 pub(crate) fn replay(seed: u64, keep: &Keep, export: Option<&str>) -> io::Result<bool> {
     let script = Script::of(seed);
     let mut out = io::stdout().lock();
     writeln!(out, "seed {seed}: {}", script.setup)?;
-    let mut failed = None;
+    let mut write_error = None;
     let verdict = told(&script, keep, &mut |line| {
-        failed = writeln!(out, "{line}").err().or(failed.take());
+        write_error = writeln!(out, "{line}").err().or(write_error.take());
     });
-    if let Some(error) = failed {
+    if let Some(error) = write_error {
         return Err(error);
     }
     if let Some(path) = export {
         let lines = verdict.chronicle.write().map_err(io::Error::other)?;
         std::fs::write(path, lines)?;
     }
-    tell(&mut out, &verdict)?;
+    print_summary(&mut out, &verdict)?;
     Ok(verdict.violations.is_empty())
 }
 
-fn tell(out: &mut impl io::Write, verdict: &Verdict) -> io::Result<()> {
+fn print_summary(out: &mut impl io::Write, verdict: &Verdict) -> io::Result<()> {
     let (events, digest) = verdict.history;
     writeln!(
         out,
@@ -103,17 +103,20 @@ fn tell(out: &mut impl io::Write, verdict: &Verdict) -> io::Result<()> {
         verdict.chronicle.deeds.len()
     )?;
     let dropped = verdict.dropped;
-    writeln!(out, "{dropped} acknowledged writes dropped by last writers")?;
+    writeln!(
+        out,
+        "{dropped} acknowledged writes dropped by last-writer-wins"
+    )?;
     writeln!(out, "network: {:?}", verdict.network)?;
-    writeln!(out, "came to rest after {:?}", verdict.rested)?;
+    writeln!(out, "settled after {:?}", verdict.rested)?;
     for violation in &verdict.violations {
         writeln!(out, "VIOLATION {violation}")?;
     }
     Ok(())
 }
 
-/// The fewest steps of a script that still break the same, and how to replay them.
-fn failure(script: &Script, check: Check) -> String {
+/// Shrinks a script that violates `check`, and formats the remaining steps and a replay command.
+fn failure_report(script: &Script, check: Check) -> String {
     let fails = |kept: &BTreeSet<usize>| {
         let verdict = run(script, &Keep::Only(kept.clone()));
         verdict
@@ -124,9 +127,9 @@ fn failure(script: &Script, check: Check) -> String {
     let kept = Keep::Only(shrink(script.steps.len(), fails));
     let verdict = run(script, &kept);
     let mut text = format!("seed {}: {}\n", script.seed, script.setup);
-    for (place, step) in script.steps.iter().enumerate() {
-        if kept.has(place) {
-            text += &format!("  {place:>4} {:>10?} {}\n", step.at, step.act);
+    for (index, step) in script.steps.iter().enumerate() {
+        if kept.has(index) {
+            text += &format!("  {index:>4} {:>10?} {}\n", step.at, step.act);
         }
     }
     for violation in &verdict.violations {
