@@ -1,5 +1,5 @@
-//! Scenarios: texts of steps with what is expected to be seen after each, run in a world and
-//! rewritten when what is seen is right (after etcd's `rafttest`).
+//! Data-driven cluster tests in the style of etcd's `rafttest`. A scenario is a text file of
+//! commands and their expected output, which can be regenerated from a run.
 //!
 //! ```text
 //! # A write waits for two of three.
@@ -10,21 +10,20 @@
 //! stored by 0 1
 //! ```
 //!
-//! Lines before the first step set the world up. A step begins with `> `; what follows, up to an
-//! empty line, is expected. `#` begins a comment.
+//! Lines before the first step configure the cluster. A step starts with `> ` and is followed by
+//! its expected output, up to the next step, blank line or comment. Comment lines start with `#`.
 
 pub mod diagram;
 
 mod parse;
-mod stage;
+mod runner;
 
-use std::fmt;
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
 use ringlab::store::model::settings::{Setting, Settings};
 
-/// A scenario as it was read.
+/// A parsed scenario.
 #[derive(Clone, Debug)]
 pub struct Scenario {
     setup: Setup,
@@ -40,141 +39,144 @@ struct Setup {
 
 #[derive(Clone, Debug)]
 struct Step {
-    /// The line that it stands in.
+    /// The one-based line number of the command.
     line: usize,
-    doing: Doing,
+    action: Action,
     expected: Vec<String>,
 }
 
-/// What a step does.
+/// The command of a step. For client and operator requests, the last `NodeId` field is the node
+/// that receives the request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Doing {
-    /// A user reads a key, asking a node.
+enum Action {
+    /// Reads a key and saves its context.
     Get(User, String, NodeId),
-    /// A user writes with the context it has read.
+    /// Writes a value with the user's saved context.
     Put(User, String, String, NodeId),
-    /// The same without a context.
+    /// Writes a value with an empty context.
     Blind(User, String, String, NodeId),
-    /// A user deletes what it has read.
+    /// Deletes a key with the user's saved context.
     Delete(User, String, NodeId),
-    /// A user writes so many keys, which are numbers, asking a node.
+    /// Writes this many numbered keys sequentially.
     Fill(u32, NodeId),
-    /// The same all at once.
+    /// Writes this many numbered keys concurrently.
     Flood(u32, NodeId),
-    /// Time passes.
+    /// Advances simulated time.
     Run(Duration),
-    /// Nodes stop for a while.
+    /// Suspends a node.
     Pause(NodeId),
+    /// Resumes a paused node.
     Resume(NodeId),
-    /// The network falls into these parts.
+    /// Partitions the network into these groups.
     Partition(Vec<Vec<NodeId>>),
-    /// What one sends the other is lost.
+    /// Drops messages from the first node to the second.
     Cut(NodeId, NodeId),
-    /// One message in so many comes twice.
+    /// Duplicates one in this many messages.
     Double(u32),
-    /// One message in so many is lost.
+    /// Drops one in this many messages.
     Lose(u32),
-    /// Messages take so many times as long from and to a node.
+    /// Multiplies the latency of a node's links.
     Slow(NodeId, u32),
-    /// All is well again.
+    /// Ends all network faults.
     Heal,
-    /// A clock is off by so many milliseconds.
+    /// Shifts a node's clock by this many milliseconds.
     Skew(NodeId, i64),
-    /// A new node joins; an operator asks a node for it.
+    /// Adds a node.
     Add(NodeId, NodeId),
-    /// A node leaves.
+    /// Removes a node.
     Remove(NodeId, NodeId),
-    /// A node is dead for good and another one takes its part, under its name.
+    /// Declares the first node lost and replaces it with the second, under the same name.
     Replace(NodeId, NodeId, NodeId),
-    /// The change under way is withdrawn, without those that are lost.
+    /// Aborts the change in progress, declaring the listed nodes lost.
     Withdraw(NodeId, Vec<NodeId>),
-    /// A node leads the change under way on, without those that are lost.
+    /// Makes a node lead the change in progress, declaring the listed nodes lost.
     TakeOver(NodeId, Vec<NodeId>),
-    /// A node stops, and begins again with what its disk has.
+    /// Stops a node.
     Crash(NodeId),
+    /// Restarts a stopped node from its disk.
     Restart(NodeId),
-    /// A node stops, and its disk has nothing any more.
+    /// Stops a node and erases its disk.
     Wipe(NodeId),
-    /// An operator asks a node for another setting, while all goes on.
+    /// Changes a setting on the running cluster.
     Set(Setting, u64, NodeId),
-    /// Shows what each node has of a key.
+    /// Prints each node's record for a key.
     Show(String),
-    /// Shows who keeps hints.
+    /// Prints each node's hint count.
     Hints,
-    /// Shows what is on a node's disk, and how often it was read since it was last shown.
+    /// Prints a node's files and the number of disk reads since they were last printed.
     Disk(NodeId),
-    /// Shows whom nodes believe not to be up.
-    Beliefs,
-    /// Shows who is on the ring that each node reads by.
-    OnRing,
+    /// Prints the peers that each node considers suspect or down.
+    PeerStates,
+    /// Prints the members of each node's read ring.
+    Ring,
 }
 
-/// A user of a scenario: its contexts are its own.
+/// The index of a user. Each user has separate causal contexts.
 type User = usize;
 
-/// Why a text is no scenario: where, and what was expected there.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// An error parsing a scenario.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("line {line}, column {column}: expected {expected}")]
 pub struct ScenarioError {
-    /// From 1.
+    /// The one-based line number.
     pub line: usize,
-    /// From 1.
+    /// The one-based column, in characters.
     pub column: usize,
-    /// What should stand there.
+    /// A description of the expected input.
     pub expected: String,
 }
 
-/// What a scenario showed.
+/// The result of running a scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shown {
-    /// Steps that showed something else than expected: their lines, what was expected and what
-    /// was shown.
+    /// The steps whose output differed, as (line, expected output, actual output).
     pub differences: Vec<(usize, Vec<String>, Vec<String>)>,
-    /// The text with what was shown in the place of what was expected.
+    /// The scenario text with the actual output in place of the expected output.
     pub rewritten: String,
 }
 
 impl Scenario {
-    /// Reads a scenario.
+    /// Parses a scenario.
     ///
     /// # Errors
     ///
-    /// [`ScenarioError`] at the first word that makes no sense.
+    /// Returns the position of the first invalid token.
     pub fn parse(text: &str) -> Result<Self, ScenarioError> {
         parse::scenario(text)
     }
 
-    /// The line that each step stands in, from 1.
+    /// Returns the one-based line number of each step.
     pub fn lines(&self) -> impl Iterator<Item = usize> {
         self.steps.iter().map(|step| step.line)
     }
 
-    /// Runs it; `text` is what it was read from.
+    /// Runs the scenario on a new cluster. `text` must be the source it was parsed from.
     #[must_use]
     pub fn run(&self, text: &str) -> Shown {
-        let mut stage = stage::Stage::new(&self.setup);
+        let mut runner = runner::Runner::new(&self.setup);
         let mut differences = Vec::new();
-        let mut shown = Vec::new();
+        let mut outputs = Vec::new();
         for step in &self.steps {
-            let seen = stage.take(&step.doing);
-            if seen != step.expected {
-                differences.push((step.line, step.expected.clone(), seen.clone()));
+            let actual = runner.execute(&step.action);
+            if actual != step.expected {
+                differences.push((step.line, step.expected.clone(), actual.clone()));
             }
-            shown.push(seen);
+            outputs.push(actual);
         }
         Shown {
             differences,
-            rewritten: rewritten(text, &shown),
+            rewritten: rewritten(text, &outputs),
         }
     }
 }
 
-/// A text with what each of its steps showed.
-fn rewritten(text: &str, shown: &[Vec<String>]) -> String {
+/// Returns `text` with each step's expected output replaced by its entry in `outputs`.
+fn rewritten(text: &str, outputs: &[Vec<String>]) -> String {
     let mut out = String::new();
-    let mut shown = shown.iter();
+    let mut outputs = outputs.iter();
     let mut in_expected = false;
     for line in text.lines() {
-        let is_step = line.starts_with(parse::STEP);
+        let is_step = line.starts_with(parse::STEP_PREFIX);
         let ends = line.trim().is_empty() || line.starts_with('#') || is_step;
         in_expected &= !ends;
         if !in_expected {
@@ -182,8 +184,8 @@ fn rewritten(text: &str, shown: &[Vec<String>]) -> String {
             out.push('\n');
         }
         if is_step {
-            for seen in shown.next().into_iter().flatten() {
-                out.push_str(seen);
+            for actual in outputs.next().into_iter().flatten() {
+                out.push_str(actual);
                 out.push('\n');
             }
             in_expected = true;
@@ -191,19 +193,6 @@ fn rewritten(text: &str, shown: &[Vec<String>]) -> String {
     }
     out
 }
-
-impl fmt::Display for ScenarioError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self {
-            line,
-            column,
-            expected,
-        } = self;
-        write!(f, "line {line}, column {column}: expected {expected}")
-    }
-}
-
-impl std::error::Error for ScenarioError {}
 
 #[cfg(test)]
 mod tests;

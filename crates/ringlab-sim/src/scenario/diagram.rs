@@ -1,9 +1,9 @@
-//! What is seen of a world, as a sequence diagram in Mermaid's words. It knows no world.
+//! Renders observations of a cluster as a Mermaid sequence diagram.
 //!
-//! An arrow stands where its message was sent, with the time since the first one; what a node says
-//! to itself needs no network and is not seen.
+//! Arrows are ordered by send time and labelled with the time since the first arrow. A node's
+//! messages to itself bypass the network and are not drawn.
 
-mod words;
+mod labels;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -14,37 +14,36 @@ use ringlab::time::Instant;
 
 use crate::world::cluster::Sight;
 
-/// A sequence diagram that grows with what is seen; it is shown as Mermaid reads it.
+/// A sequence diagram built from observations. Its `Display` output is Mermaid source.
 #[derive(Clone, Debug, Default)]
 pub struct Diagram {
     /// When the first arrow was drawn.
     began: Option<Instant>,
     nodes: BTreeSet<NodeId>,
-    /// Whom a client asked.
+    /// The coordinator of each client request.
     coordinators: BTreeMap<RequestId, NodeId>,
     lines: Vec<String>,
 }
 
 impl Diagram {
-    /// Something can be seen. What happens all the time, gossip and the spreading of settings, is
-    /// left out.
-    pub fn see(&mut self, at: Instant, sight: &Sight) {
-        match sight {
+    /// Adds an observation to the diagram. Gossip and settings broadcasts are omitted.
+    pub fn see(&mut self, at: Instant, observation: &Sight) {
+        match observation {
             Sight::Asked(to, id, command) => {
                 self.coordinators.insert(*id, *to);
-                let to = self.name(*to);
-                self.arrow(at, "client", &to, &words::of_command(command));
+                let to = self.participant(*to);
+                self.arrow(at, "client", &to, &labels::command_label(command));
             }
             Sight::Sent(from, to, message) => {
-                if let Some(words) = words::of_message(message) {
-                    let (from, to) = (self.name(*from), self.name(*to));
-                    self.arrow(at, &from, &to, &words);
+                if let Some(label) = labels::message_label(message) {
+                    let (from, to) = (self.participant(*from), self.participant(*to));
+                    self.arrow(at, &from, &to, &label);
                 }
             }
             Sight::Told(id, outcome) => {
                 if let Some(&from) = self.coordinators.get(id) {
-                    let from = self.name(from);
-                    self.arrow(at, &from, "client", &words::of_outcome(outcome));
+                    let from = self.participant(from);
+                    self.arrow(at, &from, "client", &labels::outcome_label(outcome));
                 }
             }
             Sight::Event(node, event) => self.event(*node, event),
@@ -53,26 +52,26 @@ impl Diagram {
         }
     }
 
-    /// Says something of a node.
+    /// Adds a note over `node`.
     pub fn note(&mut self, node: NodeId, text: &str) {
-        let node = self.name(node);
+        let node = self.participant(node);
         self.lines.push(format!("Note over {node}: {text}"));
     }
 
     fn event(&mut self, node: NodeId, event: &Event) {
-        if let Some(words) = words::of_event(event) {
-            self.note(node, &words);
+        if let Some(label) = labels::event_label(event) {
+            self.note(node, &label);
         }
     }
 
-    fn arrow(&mut self, at: Instant, from: &str, to: &str, words: &str) {
+    fn arrow(&mut self, at: Instant, from: &str, to: &str, label: &str) {
         let began = *self.began.get_or_insert(at);
         let micros = at.since(began).as_micros();
         let time = format!("{}.{:02} ms", micros / 1_000, micros % 1_000 / 10);
-        self.lines.push(format!("{from}->>{to}: {words} [{time}]"));
+        self.lines.push(format!("{from}->>{to}: {label} [{time}]"));
     }
 
-    fn name(&mut self, node: NodeId) -> String {
+    fn participant(&mut self, node: NodeId) -> String {
         self.nodes.insert(node);
         format!("n{}", node.0)
     }

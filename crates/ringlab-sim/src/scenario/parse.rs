@@ -1,4 +1,4 @@
-//! Reading scenarios, word by word, so that an error can say where it is.
+//! The scenario parser. It reads one word at a time, so errors carry a line and column.
 
 use std::str::FromStr;
 use std::time::Duration;
@@ -8,39 +8,43 @@ use ringlab::ring::NodeId;
 use ringlab::store::model::pair::VALUE_BYTES_MAX;
 use ringlab::store::model::settings::{Setting, SettingError, Settings};
 
-use super::{Doing, Scenario, ScenarioError, Setup, Step, User};
+use super::{Action, Scenario, ScenarioError, Setup, Step, User};
 
-/// What a step begins with.
-pub(super) const STEP: &str = "> ";
-/// Nodes of a scenario at most.
+/// The prefix of a command line.
+pub(super) const STEP_PREFIX: &str = "> ";
+/// Maximum initial cluster size.
 const NODES_MAX: u32 = 64;
-/// Keys that one step writes at most.
+/// Maximum key count for `fill`.
 const KEYS_MAX: u32 = 1_000;
-/// Keys that one step writes at once at most: more than a node takes.
+/// Maximum key count for `flood`, high enough to overload a node.
 const FLOOD_MAX: u32 = 20_000;
 
-/// The longest time of a scenario, and the most that a clock is off by: a year.
-const SPAN_MAX: Duration = Duration::from_secs(365 * 24 * 60 * 60);
+/// Maximum `run` duration and clock skew: one year.
+const DURATION_MAX: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 
 type Parsed<T> = Result<T, ScenarioError>;
 
-/// What a word is to be, and how many bytes it may have.
-type Wanted = (&'static str, usize);
+/// The constraints on a key or value argument.
+#[derive(Clone, Copy)]
+struct WordRule {
+    expected: &'static str,
+    max_bytes: usize,
+}
 
-const KEY: Wanted = (
-    "a key of at most 64 KiB, which begins with neither # nor >",
-    KEY_BYTES_MAX,
-);
-const VALUE: Wanted = (
-    "a value of at most 1 MiB, which begins with neither # nor >",
-    VALUE_BYTES_MAX,
-);
+const KEY: WordRule = WordRule {
+    expected: "a key of at most 64 KiB that does not start with # or >",
+    max_bytes: KEY_BYTES_MAX,
+};
+const VALUE: WordRule = WordRule {
+    expected: "a value of at most 1 MiB that does not start with # or >",
+    max_bytes: VALUE_BYTES_MAX,
+};
 
-/// The words of a line, and where the next one begins.
-struct Words<'a> {
+/// A cursor over the whitespace-separated words of one line.
+struct Cursor<'a> {
     line: usize,
     text: &'a str,
-    at: usize,
+    offset: usize,
 }
 
 pub(super) fn scenario(text: &str) -> Parsed<Scenario> {
@@ -50,161 +54,163 @@ pub(super) fn scenario(text: &str) -> Parsed<Scenario> {
         settings: Settings::SMALL,
     };
     let mut steps = Vec::<Step>::new();
-    let mut expects = false;
+    let mut in_output = false;
     for (number, text) in (1..).zip(text.lines()) {
-        let (line, at) = (number, 0);
+        let (line, offset) = (number, 0);
         if text.trim().is_empty() || text.starts_with('#') {
-            expects = false;
-        } else if text.starts_with(STEP) {
-            let at = STEP.len();
-            let doing = doing(&mut Words { line, text, at })?;
+            in_output = false;
+        } else if text.starts_with(STEP_PREFIX) {
+            let offset = STEP_PREFIX.len();
+            let action = action(&mut Cursor { line, text, offset })?;
             steps.push(Step {
                 line,
-                doing,
+                action,
                 expected: Vec::new(),
             });
-            expects = true;
-        } else if expects && let Some(step) = steps.last_mut() {
+            in_output = true;
+        } else if in_output && let Some(step) = steps.last_mut() {
             step.expected.push(text.to_owned());
         } else if steps.is_empty() {
-            set_up(&mut setup, &mut Words { line, text, at })?;
+            setup_line(&mut setup, &mut Cursor { line, text, offset })?;
         } else {
-            return Err(Words { line, text, at }.wants("a step: `> ` and what to do"));
+            return Err(Cursor { line, text, offset }.error("a step: `> ` followed by a command"));
         }
     }
     Ok(Scenario { setup, steps })
 }
 
-fn set_up(setup: &mut Setup, words: &mut Words<'_>) -> Parsed<()> {
-    let begin = words.at;
-    let values = match words.next() {
+fn setup_line(setup: &mut Setup, cursor: &mut Cursor<'_>) -> Parsed<()> {
+    let start = cursor.offset;
+    let values = match cursor.next() {
         Some("nodes") => {
-            setup.nodes = words.up_to(NODES_MAX, "how many nodes: 1 to 64")?;
+            setup.nodes = cursor.up_to(NODES_MAX, "a node count from 1 to 64")?;
             Vec::new()
         }
         Some("quorum") => vec![
-            (Setting::N, words.number("n, the copies of a key")?),
-            (Setting::R, words.number("r, from 1 to n")?),
-            (Setting::W, words.number("w, from 1 to n")?),
+            (Setting::N, cursor.number("n, the replication factor")?),
+            (Setting::R, cursor.number("r, from 1 to n")?),
+            (Setting::W, cursor.number("w, from 1 to n")?),
         ],
-        Some("set") => vec![words.setting()?],
+        Some("set") => vec![cursor.setting()?],
         _ => {
-            words.at = begin;
-            return Err(words.wants("nodes, quorum or set"));
+            cursor.offset = start;
+            return Err(cursor.error("nodes, quorum or set"));
         }
     };
-    words.end()?;
+    cursor.end()?;
     setup.settings = setup.settings.with(&values).map_err(|error| {
-        words.at = begin;
-        words.refuses(&error)
+        cursor.offset = start;
+        cursor.setting_error(&error)
     })?;
     Ok(())
 }
 
-fn doing(words: &mut Words<'_>) -> Parsed<Doing> {
-    let begin = words.at;
-    let verb = words.next().unwrap_or_default().to_owned();
-    let doing = match verb.as_str() {
+fn action(cursor: &mut Cursor<'_>) -> Parsed<Action> {
+    let start = cursor.offset;
+    let verb = cursor.next().unwrap_or_default().to_owned();
+    let action = match verb.as_str() {
         "get" => {
-            let key = words.word(KEY)?;
-            let (user, node) = words.whom()?;
-            Doing::Get(user, key, node)
+            let key = cursor.word(KEY)?;
+            let (user, node) = cursor.user_and_node()?;
+            Action::Get(user, key, node)
         }
         "put" | "blind" => {
-            let (key, value) = (words.word(KEY)?, words.word(VALUE)?);
-            let (user, node) = words.whom()?;
+            let (key, value) = (cursor.word(KEY)?, cursor.word(VALUE)?);
+            let (user, node) = cursor.user_and_node()?;
             match verb.as_str() {
-                "put" => Doing::Put(user, key, value, node),
-                _ => Doing::Blind(user, key, value, node),
+                "put" => Action::Put(user, key, value, node),
+                _ => Action::Blind(user, key, value, node),
             }
         }
         "delete" => {
-            let key = words.word(KEY)?;
-            let (user, node) = words.whom()?;
-            Doing::Delete(user, key, node)
+            let key = cursor.word(KEY)?;
+            let (user, node) = cursor.user_and_node()?;
+            Action::Delete(user, key, node)
         }
-        "fill" => Doing::Fill(
-            words.up_to(KEYS_MAX, "how many keys: 1 to 1000")?,
-            words.via()?,
+        "fill" => Action::Fill(
+            cursor.up_to(KEYS_MAX, "a key count from 1 to 1000")?,
+            cursor.via()?,
         ),
-        "flood" => Doing::Flood(
-            words.up_to(FLOOD_MAX, "how many keys: 1 to 20000")?,
-            words.via()?,
+        "flood" => Action::Flood(
+            cursor.up_to(FLOOD_MAX, "a key count from 1 to 20000")?,
+            cursor.via()?,
         ),
-        "run" => Doing::Run(words.span()?),
-        "pause" => Doing::Pause(words.node()?),
-        "resume" => Doing::Resume(words.node()?),
-        "partition" => Doing::Partition(words.parts()?),
-        "cut" => Doing::Cut(words.node()?, words.node()?),
-        "double" => Doing::Double(words.number("one in how many")?),
-        "lose" => Doing::Lose(words.number("one in how many")?),
-        "slow" => Doing::Slow(words.node()?, words.number("how many times")?),
-        "heal" => Doing::Heal,
-        "skew" => Doing::Skew(words.node()?, words.skew()?),
-        "add" | "remove" | "replace" | "withdraw" | "takeover" => change(&verb, words)?,
-        "crash" => Doing::Crash(words.node()?),
-        "restart" => Doing::Restart(words.node()?),
-        "wipe" => Doing::Wipe(words.node()?),
+        "run" => Action::Run(cursor.duration()?),
+        "pause" => Action::Pause(cursor.node()?),
+        "resume" => Action::Resume(cursor.node()?),
+        "partition" => Action::Partition(cursor.groups()?),
+        "cut" => Action::Cut(cursor.node()?, cursor.node()?),
+        "double" => Action::Double(cursor.number("a number n, for one message in n")?),
+        "lose" => Action::Lose(cursor.number("a number n, for one message in n")?),
+        "slow" => Action::Slow(cursor.node()?, cursor.number("a slowdown factor")?),
+        "heal" => Action::Heal,
+        "skew" => Action::Skew(cursor.node()?, cursor.skew()?),
+        "add" | "remove" | "replace" | "withdraw" | "takeover" => change(&verb, cursor)?,
+        "crash" => Action::Crash(cursor.node()?),
+        "restart" => Action::Restart(cursor.node()?),
+        "wipe" => Action::Wipe(cursor.node()?),
         "set" => {
-            let (setting, value) = words.setting()?;
-            Doing::Set(setting, value, words.via()?)
+            let (setting, value) = cursor.setting()?;
+            Action::Set(setting, value, cursor.via()?)
         }
-        "show" => Doing::Show(words.word(KEY)?),
-        "hints" => Doing::Hints,
-        "disk" => Doing::Disk(words.node()?),
-        "beliefs" => Doing::Beliefs,
-        "ring" => Doing::OnRing,
+        "show" => Action::Show(cursor.word(KEY)?),
+        "hints" => Action::Hints,
+        "disk" => Action::Disk(cursor.node()?),
+        "beliefs" => Action::PeerStates,
+        "ring" => Action::Ring,
         _ => {
-            words.at = begin;
-            return Err(words.wants(
+            cursor.offset = start;
+            return Err(cursor.error(
                 "get, put, blind, delete, fill, flood, run, pause, resume, partition, cut, double, \
                  lose, slow, heal, skew, add, remove, replace, withdraw, takeover, crash, restart, \
                  wipe, set, show, hints, disk, beliefs or ring",
             ));
         }
     };
-    words.end()?;
-    Ok(doing)
+    cursor.end()?;
+    Ok(action)
 }
 
-/// What an operator does: to which nodes, and by which node.
-fn change(verb: &str, words: &mut Words<'_>) -> Parsed<Doing> {
+/// Parses the arguments of a membership command.
+fn change(verb: &str, cursor: &mut Cursor<'_>) -> Parsed<Action> {
     match verb {
-        "add" => Ok(Doing::Add(words.node()?, words.via()?)),
-        "remove" => Ok(Doing::Remove(words.node()?, words.via()?)),
+        "add" => Ok(Action::Add(cursor.node()?, cursor.via()?)),
+        "remove" => Ok(Action::Remove(cursor.node()?, cursor.via()?)),
         "replace" => {
-            let lost = words.node()?;
-            words.literal("by")?;
-            Ok(Doing::Replace(lost, words.node()?, words.via()?))
+            let lost = cursor.node()?;
+            cursor.literal("by")?;
+            Ok(Action::Replace(lost, cursor.node()?, cursor.via()?))
         }
-        "withdraw" => Ok(Doing::Withdraw(words.via()?, words.lost()?)),
-        _ => Ok(Doing::TakeOver(words.via()?, words.lost()?)),
+        "withdraw" => Ok(Action::Withdraw(cursor.via()?, cursor.lost()?)),
+        _ => Ok(Action::TakeOver(cursor.via()?, cursor.lost()?)),
     }
 }
 
-impl<'a> Words<'a> {
+impl<'a> Cursor<'a> {
     fn next(&mut self) -> Option<&'a str> {
-        let rest = &self.text[self.at..];
-        let begin = self.at + (rest.len() - rest.trim_start().len());
-        let word = self.text[begin..].split_whitespace().next()?;
-        self.at = begin + word.len();
+        let rest = &self.text[self.offset..];
+        let start = self.offset + (rest.len() - rest.trim_start().len());
+        let word = self.text[start..].split_whitespace().next()?;
+        self.offset = start + word.len();
         Some(word)
     }
 
-    /// The next word as something; the error says what it should be.
+    /// Converts the next word with `read`, or fails with `expected` at that word's position.
     fn read<T>(&mut self, expected: &str, read: impl FnOnce(&str) -> Option<T>) -> Parsed<T> {
-        let at = self.at;
+        let offset = self.offset;
         let found = self.next().and_then(read);
         found.ok_or_else(|| {
-            self.at = at;
-            self.wants(expected)
+            self.offset = offset;
+            self.error(expected)
         })
     }
 
-    /// A key or a value. What is seen of it may begin a line, which is then neither a step nor a comment.
-    fn word(&mut self, (wanted, most): Wanted) -> Parsed<String> {
-        self.read(wanted, |word| {
-            let is_plain = !matches!(word.as_bytes()[0], b'#' | b'>') && word.len() <= most;
+    /// Parses a key or value. It may start an output line, so it must not look like a step or a
+    /// comment.
+    fn word(&mut self, rule: WordRule) -> Parsed<String> {
+        self.read(rule.expected, |word| {
+            let is_plain =
+                !matches!(word.as_bytes()[0], b'#' | b'>') && word.len() <= rule.max_bytes;
             is_plain.then(|| word.to_owned())
         })
     }
@@ -213,122 +219,124 @@ impl<'a> Words<'a> {
         self.read(expected, |word| word.parse().ok())
     }
 
-    /// From 1 to `most`.
-    fn up_to(&mut self, most: u32, expected: &str) -> Parsed<u32> {
+    /// Parses a number from 1 to `max`.
+    fn up_to(&mut self, max: u32, expected: &str) -> Parsed<u32> {
         self.read(expected, |word| {
-            word.parse().ok().filter(|many| (1..=most).contains(many))
+            word.parse().ok().filter(|count| (1..=max).contains(count))
         })
     }
 
-    /// Such as `gossip on`.
+    /// Parses a setting name and value, such as `gossip on`.
     fn setting(&mut self) -> Parsed<(Setting, u64)> {
-        let mut at = self.at;
-        let named = Setting::named(self.next().unwrap_or_default());
-        let value = named.and_then(|setting| {
-            at = self.at;
+        let mut offset = self.offset;
+        let setting_name = Setting::named(self.next().unwrap_or_default());
+        let value = setting_name.and_then(|setting| {
+            offset = self.offset;
             let value = setting.parse(self.next().unwrap_or_default())?;
             Ok((setting, value))
         });
         value.map_err(|error| {
-            self.at = at;
-            self.refuses(&error)
+            self.offset = offset;
+            self.setting_error(&error)
         })
     }
 
     fn node(&mut self) -> Parsed<NodeId> {
-        self.number("the number of a node").map(NodeId)
+        self.number("a node id").map(NodeId)
     }
 
-    fn literal(&mut self, wanted: &str) -> Parsed<()> {
-        self.read(&format!("`{wanted}`"), |word| {
-            (word == wanted).then_some(())
+    fn literal(&mut self, keyword: &str) -> Parsed<()> {
+        self.read(&format!("`{keyword}`"), |word| {
+            (word == keyword).then_some(())
         })
     }
 
-    /// Such as `250ms` or `3s`.
-    fn span(&mut self) -> Parsed<Duration> {
+    /// Parses a duration such as `250ms` or `3s`.
+    fn duration(&mut self) -> Parsed<Duration> {
         self.read("a time, such as 250ms or 3s, of at most a year", |word| {
-            let span = match word.strip_suffix("ms") {
+            let duration = match word.strip_suffix("ms") {
                 Some(millis) => Duration::from_millis(millis.parse().ok()?),
                 None => Duration::from_secs(word.strip_suffix('s')?.parse().ok()?),
             };
-            (span <= SPAN_MAX).then_some(span)
+            (duration <= DURATION_MAX).then_some(duration)
         })
     }
 
-    /// Milliseconds, such as `-500`.
+    /// Parses a signed clock offset in milliseconds, such as `-500`.
     fn skew(&mut self) -> Parsed<i64> {
         self.read("milliseconds, ahead or behind, at most a year", |word| {
             let millis: i64 = word.parse().ok()?;
-            (Duration::from_millis(millis.unsigned_abs()) <= SPAN_MAX).then_some(millis)
+            (Duration::from_millis(millis.unsigned_abs()) <= DURATION_MAX).then_some(millis)
         })
     }
 
-    /// `via NODE`.
+    /// Parses `via NODE`.
     fn via(&mut self) -> Parsed<NodeId> {
         self.literal("via")?;
         self.node()
     }
 
-    /// `lost NODE NODE`, or nothing.
+    /// Parses an optional `lost NODE...` clause.
     fn lost(&mut self) -> Parsed<Vec<NodeId>> {
         let mut lost = Vec::new();
-        if !self.text[self.at..].trim().is_empty() {
+        if !self.text[self.offset..].trim().is_empty() {
             self.literal("lost")?;
             lost.push(self.node()?);
         }
-        while !self.text[self.at..].trim().is_empty() {
+        while !self.text[self.offset..].trim().is_empty() {
             lost.push(self.node()?);
         }
         Ok(lost)
     }
 
-    /// `via NODE`, and `as USER` when that is not the first.
-    fn whom(&mut self) -> Parsed<(User, NodeId)> {
+    /// Parses `via NODE [as USER]`. The user defaults to 0.
+    fn user_and_node(&mut self) -> Parsed<(User, NodeId)> {
         let node = self.via()?;
-        if self.text[self.at..].trim().is_empty() {
+        if self.text[self.offset..].trim().is_empty() {
             return Ok((0, node));
         }
         self.literal("as")?;
-        let user = self.read("the number of a user: 0 to 9", |word| {
-            word.parse().ok().filter(|user| *user < super::stage::USERS)
+        let user = self.read("a user number from 0 to 9", |word| {
+            word.parse()
+                .ok()
+                .filter(|user| *user < super::runner::USERS)
         });
         Ok((user?, node))
     }
 
-    /// Such as `0 1 | 2 3 4`.
-    fn parts(&mut self) -> Parsed<Vec<Vec<NodeId>>> {
-        let mut parts = vec![Vec::new()];
-        while !self.text[self.at..].trim().is_empty() {
-            let part = self.read("the number of a node, or `|`", |word| match word {
+    /// Parses node groups such as `0 1 | 2 3 4`.
+    fn groups(&mut self) -> Parsed<Vec<Vec<NodeId>>> {
+        let mut groups = vec![Vec::new()];
+        while !self.text[self.offset..].trim().is_empty() {
+            let part = self.read("a node id or `|`", |word| match word {
                 "|" => Some(None),
                 word => word.parse().ok().map(|node| Some(NodeId(node))),
             })?;
-            match (part, parts.last_mut()) {
+            match (part, groups.last_mut()) {
                 (Some(node), Some(last)) => last.push(node),
-                _ => parts.push(Vec::new()),
+                _ => groups.push(Vec::new()),
             }
         }
-        Ok(parts)
+        Ok(groups)
     }
 
     fn end(&self) -> Parsed<()> {
-        if self.text[self.at..].trim().is_empty() {
+        if self.text[self.offset..].trim().is_empty() {
             return Ok(());
         }
-        Err(self.wants("the end of the line"))
+        Err(self.error("the end of the line"))
     }
 
-    fn refuses(&self, error: &SettingError) -> ScenarioError {
-        self.wants(&format!("settings that can be: {error}"))
+    fn setting_error(&self, error: &SettingError) -> ScenarioError {
+        self.error(&format!("valid settings: {error}"))
     }
 
-    fn wants(&self, expected: &str) -> ScenarioError {
-        let rest = &self.text[self.at..];
+    fn error(&self, expected: &str) -> ScenarioError {
+        let rest = &self.text[self.offset..];
         let spaces = rest.len() - rest.trim_start().len();
         ScenarioError {
             line: self.line,
-            column: self.text[..self.at + spaces].chars().count() + 1,
+            column: self.text[..self.offset + spaces].chars().count() + 1,
             expected: expected.to_owned(),
         }
     }

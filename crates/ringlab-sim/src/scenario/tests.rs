@@ -1,16 +1,16 @@
-//! Every scenario shows what it expects, and what is no scenario is refused with its place.
+//! Runs the scenario files and tests the parser's errors.
 //!
-//! `RINGLAB_REWRITE=1 cargo test -p ringlab-sim scenario` rewrites what is expected.
+//! Regenerate the expected output with `RINGLAB_REWRITE=1 cargo test -p ringlab-sim scenario`.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
 
-/// Set to anything to have what is shown written into the files.
+/// If this environment variable is set, the test updates the files instead of comparing them.
 const REWRITE_VARIABLE: &str = "RINGLAB_REWRITE";
 
-/// Each file of `scenarios/`, by name.
+/// Embeds the named files from `scenarios/` as (name, text) pairs.
 macro_rules! scenarios {
     ($($name:literal),* $(,)?) => {
         &[$(($name, include_str!(concat!("../../scenarios/", $name, ".txt")))),*]
@@ -54,41 +54,40 @@ const SCENARIOS: &[(&str, &str)] = scenarios![
     "bloom_filter",
 ];
 
-/// Tells which mechanism and which mistake each scenario is about.
+/// The test guide, which lists what each scenario covers.
 const DOCUMENT: &str = include_str!("../../../../docs/tests.md");
 
 #[test]
-fn every_scenario_shows_what_it_expects() {
+fn scenarios_produce_expected_output() {
     for (name, text) in SCENARIOS {
         let scenario = Scenario::parse(text).unwrap_or_else(|error| panic!("{name}.txt: {error}"));
-        let shown = scenario.run(text);
+        let result = scenario.run(text);
         if std::env::var_os(REWRITE_VARIABLE).is_some() {
             let path = format!("{}/scenarios/{name}.txt", env!("CARGO_MANIFEST_DIR"));
-            std::fs::write(path, &shown.rewritten).unwrap();
+            std::fs::write(path, &result.rewritten).unwrap();
             continue;
         }
-        let told: Vec<String> = shown
+        let mismatches: Vec<String> = result
             .differences
             .iter()
-            .map(|(line, expected, seen)| {
-                format!("{name}.txt:{line}: expected {expected:#?}, saw {seen:#?}")
+            .map(|(line, expected, actual)| {
+                format!("{name}.txt:{line}: expected {expected:#?}, saw {actual:#?}")
             })
             .collect();
         assert!(
-            told.is_empty(),
+            mismatches.is_empty(),
             "{}\nrewrite: {REWRITE_VARIABLE}=1 cargo test -p ringlab-sim scenario",
-            told.join("\n")
+            mismatches.join("\n")
         );
         assert_eq!(
-            shown.rewritten, *text,
-            "{name}: nothing differs, so nothing changes"
+            result.rewritten, *text,
+            "{name}: rewriting a passing scenario must not change it"
         );
     }
 }
 
-/// Scenarios that the sections of the document name which have a column for them: what stands there
-/// between backticks and is no path.
-fn named() -> Vec<&'static str> {
+/// Returns the backticked names, except paths, in the guide's sections that have a scenario column.
+fn documented() -> Vec<&'static str> {
     let sections = DOCUMENT.split("\n## ");
     let sections = sections.filter(|section| section.contains(" | scenario | "));
     let quoted = sections.flat_map(|section| section.split('`').skip(1).step_by(2));
@@ -96,49 +95,58 @@ fn named() -> Vec<&'static str> {
 }
 
 #[test]
-fn the_document_names_every_scenario_and_no_other() {
-    let (named, scenarios) = (named(), SCENARIOS.iter().map(|(name, _)| *name));
+fn docs_list_exactly_the_scenarios() {
+    let (documented, scenarios) = (documented(), SCENARIOS.iter().map(|(name, _)| *name));
     for name in scenarios.clone() {
-        assert!(named.contains(&name), "docs/tests.md does not name {name}");
+        assert!(
+            documented.contains(&name),
+            "docs/tests.md does not name {name}"
+        );
     }
-    for name in named {
-        assert!(scenarios.clone().any(|it| it == name), "no {name}.txt");
+    for name in documented {
+        assert!(
+            scenarios.clone().any(|listed| listed == name),
+            "no {name}.txt"
+        );
     }
 }
 
 #[cfg(not(target_arch = "wasm32"))]
 #[test]
-fn every_file_is_played() {
+fn every_scenario_file_is_listed() {
     let files = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios")).unwrap();
     for file in files {
         let name = file.unwrap().file_name().into_string().unwrap();
-        let is_it = |(it, _): &(&str, _)| name.strip_suffix(".txt") == Some(it);
-        assert!(SCENARIOS.iter().any(is_it), "{name} is not in the list");
+        let matches_file = |(listed, _): &(&str, _)| name.strip_suffix(".txt") == Some(listed);
+        assert!(
+            SCENARIOS.iter().any(matches_file),
+            "{name} is not in the list"
+        );
     }
 }
 
 #[test]
-fn what_is_expected_and_not_seen_is_told() {
+fn reports_output_mismatch() {
     let text = "nodes 3\n\n> put a 1 via 0\nstored by nobody\n";
-    let shown = Scenario::parse(text).unwrap().run(text);
-    assert_eq!(shown.differences.len(), 1);
-    assert_eq!(shown.differences[0].0, 3);
-    assert!(!shown.rewritten.contains("nobody"));
+    let result = Scenario::parse(text).unwrap().run(text);
+    assert_eq!(result.differences.len(), 1);
+    assert_eq!(result.differences[0].0, 3);
+    assert!(!result.rewritten.contains("nobody"));
 }
 
 #[test]
-fn clocks_may_be_a_year_off() {
+fn accepts_maximum_clock_skew() {
     for skew in ["31536000000", "-31536000000"] {
         let text = format!("> skew 0 {skew}\n> get a via 0\nnothing by 0 1\n");
-        let shown = Scenario::parse(&text).unwrap().run(&text);
-        assert_eq!(shown.rewritten.lines().count(), 3, "{shown:?}");
+        let result = Scenario::parse(&text).unwrap().run(&text);
+        assert_eq!(result.rewritten.lines().count(), 3, "{result:?}");
     }
 }
 
 #[test]
-fn what_is_no_scenario_is_refused_with_its_place() {
+fn parse_errors_give_position() {
     for (text, line, column, expected) in [
-        ("nodes many", 1, 7, "how many nodes"),
+        ("nodes many", 1, 7, "a node count"),
         ("nodes 0", 1, 7, "1 to 64"),
         ("quorum 3 2", 1, 11, "w, from 1 to n"),
         ("quorum 3 4 2", 1, 1, "r is 4; it is at most 3, which is n"),
@@ -155,7 +163,7 @@ fn what_is_no_scenario_is_refused_with_its_place() {
         ("> put a 1 to 0", 1, 11, "`via`"),
         ("> put a #1 via 0", 1, 9, "at most 1 MiB"),
         ("> get > via 0", 1, 7, "at most 64 KiB"),
-        ("> put a 1 via x", 1, 15, "the number of a node"),
+        ("> put a 1 via x", 1, 15, "a node id"),
         ("> get a via 0 as 17", 1, 18, "0 to 9"),
         ("> run 3 s", 1, 7, "250ms or 3s"),
         ("> run 31536001s", 1, 7, "at most a year"),

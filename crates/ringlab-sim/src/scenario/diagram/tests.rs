@@ -1,72 +1,72 @@
-//! The diagrams of docs/store.md are those of runs, made again and compared.
+//! Checks that the diagrams in docs/store.md match simulated runs.
 //!
-//! `RINGLAB_REWRITE=1 cargo test -p ringlab-sim diagram` writes them anew.
+//! Regenerate them with `RINGLAB_REWRITE=1 cargo test -p ringlab-sim diagram`.
 
-mod stories;
+mod recordings;
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
 
-use self::stories::STORIES;
+use self::recordings::RECORDINGS;
 
-/// Set to anything to have what is shown written into the document.
+/// If this environment variable is set, the test updates the document instead of comparing it.
 const REWRITE_VARIABLE: &str = "RINGLAB_REWRITE";
 const DOCUMENT: &str = include_str!("../../../../../docs/store.md");
 
-/// What stands before and after a story's diagram.
-fn marks(name: &str) -> (String, &'static str) {
+/// Returns the markers that enclose the named diagram.
+fn markers(name: &str) -> (String, &'static str) {
     (format!("<!-- trace: {name} -->\n```mermaid\n"), "```\n")
 }
 
-/// A document with the diagrams of all stories in their places.
+/// Returns `document` with all diagrams regenerated.
 fn rewritten(document: &str) -> String {
     let mut text = document.to_owned();
-    for (name, story) in STORIES {
-        let (before, after) = marks(name);
+    for (name, record) in RECORDINGS {
+        let (before, after) = markers(name);
         let Some(begin) = text.find(&before).map(|at| at + before.len()) else {
-            panic!("docs/store.md has no place for the trace {name:?}");
+            panic!("docs/store.md has no marker for the trace {name:?}");
         };
         let length = text[begin..].find(after);
         let end = begin + length.unwrap_or_else(|| panic!("the trace {name:?} has no end"));
-        text.replace_range(begin..end, &story().to_string());
+        text.replace_range(begin..end, &record().to_string());
     }
     text
 }
 
 #[test]
-fn the_document_shows_what_happens() {
-    let right = rewritten(DOCUMENT);
+fn documented_diagrams_are_current() {
+    let expected = rewritten(DOCUMENT);
     if std::env::var_os(REWRITE_VARIABLE).is_some() {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/store.md");
-        std::fs::write(path, right).unwrap();
+        std::fs::write(path, expected).unwrap();
         return;
     }
-    let differs = DOCUMENT
+    let first_difference = DOCUMENT
         .lines()
-        .zip(right.lines())
-        .find(|(is, be)| is != be);
+        .zip(expected.lines())
+        .find(|(old, new)| old != new);
     assert!(
-        right == DOCUMENT,
-        "docs/store.md differs, first in {differs:#?}\n\
+        expected == DOCUMENT,
+        "docs/store.md differs, first in {first_difference:#?}\n\
          rewrite: {REWRITE_VARIABLE}=1 cargo test -p ringlab-sim diagram"
     );
     let traces = DOCUMENT.matches("<!-- trace: ").count();
-    assert_eq!(traces, STORIES.len(), "every trace has its story");
+    assert_eq!(traces, RECORDINGS.len(), "every diagram has a recording");
 }
 
 #[test]
-fn a_document_that_tells_otherwise_is_put_right() {
-    let wrong = DOCUMENT.replacen("enough replies", "hardly any replies", 1);
-    assert_ne!(wrong, DOCUMENT);
-    assert_eq!(rewritten(&wrong), rewritten(DOCUMENT));
+fn rewrite_fixes_stale_diagram() {
+    let stale = DOCUMENT.replacen("quorum reached", "quorum missed", 1);
+    assert_ne!(stale, DOCUMENT);
+    assert_eq!(rewritten(&stale), rewritten(DOCUMENT));
 }
 
 #[test]
-fn a_line_has_nothing_that_ends_it_early() {
-    for (name, story) in STORIES {
-        let text = story().to_string();
+fn labels_contain_no_mermaid_syntax() {
+    for (name, record) in RECORDINGS {
+        let text = record().to_string();
         assert!(text.lines().count() > 5, "{name}: {text}");
         assert!(!text.contains([';', '#']), "{name}: {text}");
     }

@@ -1,9 +1,11 @@
-//! The world in which a scenario plays: does its steps and says what is seen.
+//! Executes scenario steps on a simulated cluster and formats their output.
+//!
+//! Scenario files compare this output byte for byte, so its wording must not change.
 
 use std::time::Duration;
 
 use ringlab::ring::{NodeId, NodeSpec, Weight};
-use ringlab::sorted::{SortedMap, SortedSet, sort};
+use ringlab::sorted::{SortedMap, SortedSet};
 use ringlab::store::model::health::Health;
 use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::quorum::Fallback;
@@ -11,79 +13,79 @@ use ringlab::store::model::version::{Siblings, VersionVector};
 use ringlab::store::protocol::layout::MembershipChange;
 use ringlab::store::protocol::message::{Command, Event, Outcome, RequestId};
 
-use super::{Doing, Setup, User};
+use super::{Action, Setup, User};
 use crate::world::cluster::{Cluster, Node, Sight};
 use crate::world::network::{Trouble, Ways};
 use crate::world::origin::{ring_of, spec, steady};
 
-/// Users of a scenario.
+/// Number of users available to a scenario.
 pub(super) const USERS: usize = 10;
-/// How long a request is waited for.
-const PATIENCE: Duration = Duration::from_secs(3);
-/// What happened in this time is looked at together.
-const LOOKED_AT_AFTER: Duration = Duration::from_secs(60);
+/// How long to wait for a response.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
+/// Simulated time between drains of the observation buffer.
+const DRAIN_INTERVAL: Duration = Duration::from_secs(60);
 
-pub(super) struct Stage {
+pub(super) struct Runner {
     cluster: Cluster,
     contexts: SortedMap<(User, Key), VersionVector>,
     requests: u64,
-    troubles: u32,
+    fault_count: u32,
 }
 
-impl Stage {
+impl Runner {
     pub(super) fn new(setup: &Setup) -> Self {
         let ring = ring_of(setup.nodes, setup.virtual_nodes);
         Self {
             cluster: steady(ring, setup.settings),
             contexts: SortedMap::new(),
             requests: 0,
-            troubles: 0,
+            fault_count: 0,
         }
     }
 
-    /// Does a step; what is seen of it, in lines.
-    pub(super) fn take(&mut self, doing: &Doing) -> Vec<String> {
-        match doing {
-            Doing::Get(user, key, node) => {
+    /// Executes one step and returns its output lines.
+    pub(super) fn execute(&mut self, action: &Action) -> Vec<String> {
+        match action {
+            Action::Get(user, key, node) => {
                 let key = key_of(key);
                 self.request(*user, *node, Command::Get { key })
             }
-            Doing::Put(user, key, value, node) => {
+            Action::Put(user, key, value, node) => {
                 let context = self.context(*user, &key_of(key));
                 self.request(*user, *node, put(key, value, context))
             }
-            Doing::Blind(user, key, value, node) => {
+            Action::Blind(user, key, value, node) => {
                 let put = put(key, value, VersionVector::default());
                 self.request(*user, *node, put)
             }
-            Doing::Delete(user, key, node) => {
+            Action::Delete(user, key, node) => {
                 let key = key_of(key);
                 let context = self.context(*user, &key);
                 self.request(*user, *node, Command::Delete { key, context })
             }
-            Doing::Fill(keys, node) => self.fill(*keys, *node),
-            Doing::Flood(keys, node) => self.flood(*keys, *node),
-            Doing::Run(span) => self.run(*span),
-            Doing::Add(..)
-            | Doing::Remove(..)
-            | Doing::Replace(..)
-            | Doing::Withdraw(..)
-            | Doing::TakeOver(..)
-            | Doing::Set(..) => self.change(doing),
-            Doing::Disk(node) => self.disk(*node),
-            Doing::Show(key) => {
+            Action::Fill(keys, node) => self.fill(*keys, *node),
+            Action::Flood(keys, node) => self.flood(*keys, *node),
+            Action::Run(duration) => self.run(*duration),
+            Action::Add(..)
+            | Action::Remove(..)
+            | Action::Replace(..)
+            | Action::Withdraw(..)
+            | Action::TakeOver(..)
+            | Action::Set(..) => self.change(action),
+            Action::Disk(node) => self.disk(*node),
+            Action::Show(key) => {
                 let key = key_of(key);
                 self.nodes(&|node| {
-                    let cell = node.cell(&key).filter(|cell| !cell.is_empty())?;
-                    Some(format!("has {}", cell_line(&cell)))
+                    let record = node.cell(&key).filter(|record| !record.is_empty())?;
+                    Some(format!("has {}", format_record(&record)))
                 })
             }
-            Doing::Hints => self.nodes(&|node| {
+            Action::Hints => self.nodes(&|node| {
                 let hints = node.hints();
                 (hints > 0).then(|| format!("keeps {hints}"))
             }),
-            Doing::Beliefs => self.nodes(&|node| self.beliefs(node)),
-            Doing::OnRing => self.nodes(&|node| {
+            Action::PeerStates => self.nodes(&|node| self.peer_states(node)),
+            Action::Ring => self.nodes(&|node| {
                 let nodes = node.layout()?.reads().nodes().map(|node| node.id);
                 Some(format!("reads by {}", ids(nodes.collect())))
             }),
@@ -94,93 +96,98 @@ impl Stage {
         }
     }
 
-    fn fault(&mut self, fault: &Doing) {
-        self.troubles += 1;
+    fn fault(&mut self, fault: &Action) {
+        self.fault_count += 1;
         let now = self.cluster.now();
-        let ways = Ways::BetweenNodes;
-        let trouble = match fault {
-            Doing::Pause(node) => return self.cluster.pause(*node),
-            Doing::Resume(node) => return self.cluster.resume(*node),
-            Doing::Crash(node) => return self.cluster.crash(*node),
-            Doing::Restart(node) => {
+        let links = Ways::BetweenNodes;
+        let network_fault = match fault {
+            Action::Pause(node) => return self.cluster.pause(*node),
+            Action::Resume(node) => return self.cluster.resume(*node),
+            Action::Crash(node) => return self.cluster.crash(*node),
+            Action::Restart(node) => {
                 return self
                     .cluster
                     .restart(*node)
-                    .unwrap_or_else(|_| unreachable!("no disk goes wrong"));
+                    .unwrap_or_else(|_| unreachable!("scenarios inject no disk faults"));
             }
-            Doing::Wipe(node) => return self.cluster.wipe(*node),
-            Doing::Heal => return self.cluster.network_mut().heal(),
-            Doing::Skew(node, millis) => {
+            Action::Wipe(node) => return self.cluster.wipe(*node),
+            Action::Heal => return self.cluster.network_mut().heal(),
+            Action::Skew(node, millis) => {
                 return self
                     .cluster
                     .set_clock(*node, |clock| clock.jump(now, millis * 1_000));
             }
-            Doing::Partition(parts) => Trouble::Cuts(cuts(parts)),
-            Doing::Cut(from, to) => Trouble::Cuts([(*from, *to)].into()),
-            Doing::Double(one_in) => Trouble::Doubles {
-                ways,
+            Action::Partition(groups) => Trouble::Cuts(cuts(groups)),
+            Action::Cut(from, to) => Trouble::Cuts([(*from, *to)].into()),
+            Action::Double(one_in) => Trouble::Doubles {
+                ways: links,
                 one_in: *one_in,
             },
-            Doing::Lose(one_in) => Trouble::Loses {
-                ways,
+            Action::Lose(one_in) => Trouble::Loses {
+                ways: links,
                 one_in: *one_in,
             },
-            Doing::Slow(node, times) => Trouble::Slows {
+            Action::Slow(node, times) => Trouble::Slows {
                 ways: Ways::Of(crate::world::network::End::Node(*node)),
                 times: *times,
             },
             _ => return,
         };
-        self.cluster.network_mut().begins(self.troubles, trouble);
+        self.cluster
+            .network_mut()
+            .begins(self.fault_count, network_fault);
     }
 
-    /// Writes keys 1, 2, 3 and so on; tells how many are stored.
+    /// Writes keys `1..=keys` sequentially and reports how many were stored.
     fn fill(&mut self, keys: u32, node: NodeId) -> Vec<String> {
         let (mut lines, mut stored) = (Vec::new(), 0);
         for key in 1..=keys {
             let key = key.to_string();
             let put = put(&key, &key, VersionVector::default());
-            let outcome = self.ask(0, node, put, &mut lines);
+            let outcome = self.send_and_wait(0, node, put, &mut lines);
             stored += u32::from(matches!(outcome, Outcome::Stored(_)));
         }
         lines.push(format!("{stored} stored"));
         lines
     }
 
-    /// Writes the same keys all at once; tells how the requests ended, in the order of the answers.
+    /// Writes keys `1..=keys` concurrently and reports the outcomes in response order, grouping
+    /// equal ones.
     fn flood(&mut self, keys: u32, node: NodeId) -> Vec<String> {
         let first = self.requests;
         for key in 1..=keys {
             let key = key.to_string();
             self.send(node, put(&key, &key, VersionVector::default()));
         }
-        self.cluster.run(PATIENCE);
-        let (mut lines, mut ends) = (Vec::new(), Vec::new());
-        for sight in self.cluster.take_sights() {
-            match sight {
+        self.cluster.run(REQUEST_TIMEOUT);
+        let (mut lines, mut outcomes) = (Vec::new(), Vec::new());
+        for observation in self.cluster.take_sights() {
+            match observation {
                 Sight::Told(id, Outcome::Stored(_)) if id.number >= first => {
-                    ends.push("stored".to_owned());
+                    outcomes.push("stored".to_owned());
                 }
-                Sight::Told(id, outcome) if id.number >= first => ends.push(outcome_line(&outcome)),
-                sight => tell(&sight, &mut lines),
+                Sight::Told(id, outcome) if id.number >= first => {
+                    outcomes.push(format_outcome(&outcome))
+                }
+                observation => log_event(&observation, &mut lines),
             }
         }
-        ends.resize(keys as usize, outcome_line(&Outcome::NoAnswer));
-        for alike in ends.chunk_by(|one, next| one == next) {
-            lines.push(format!("{} {}", alike.len(), alike[0]));
+        outcomes.resize(keys as usize, format_outcome(&Outcome::NoAnswer));
+        for group in outcomes.chunk_by(|one, next| one == next) {
+            lines.push(format!("{} {}", group.len(), group[0]));
         }
         lines
     }
 
     fn request(&mut self, user: User, node: NodeId, command: Command) -> Vec<String> {
         let mut lines = Vec::new();
-        let outcome = self.ask(user, node, command, &mut lines);
-        lines.push(outcome_line(&outcome));
+        let outcome = self.send_and_wait(user, node, command, &mut lines);
+        lines.push(format_outcome(&outcome));
         lines
     }
 
-    /// What comes of a request; `lines` gets what else happens until then.
-    fn ask(
+    /// Sends a request and waits for its outcome, logging other events to `lines`.
+    fn send_and_wait(
         &mut self,
         user: User,
         node: NodeId,
@@ -189,18 +196,18 @@ impl Stage {
     ) -> Outcome {
         let key = command.key().clone();
         let id = self.send(node, command);
-        let until = self.cluster.now() + PATIENCE;
+        let until = self.cluster.now() + REQUEST_TIMEOUT;
         loop {
-            for sight in self.cluster.take_sights() {
-                match sight {
-                    Sight::Told(told, outcome) if told == id => {
+            for observation in self.cluster.take_sights() {
+                match observation {
+                    Sight::Told(answered, outcome) if answered == id => {
                         if let Outcome::Values(answer) | Outcome::Stored(answer) = &outcome {
                             let context = answer.siblings.context();
                             self.contexts.insert((user, key), context);
                         }
                         return outcome;
                     }
-                    sight => tell(&sight, lines),
+                    observation => log_event(&observation, lines),
                 }
             }
             if !self.cluster.step(until) {
@@ -220,44 +227,44 @@ impl Stage {
         id
     }
 
-    /// Lets time pass; of all that happens then, what a person would want to be told.
-    fn run(&mut self, span: Duration) -> Vec<String> {
+    /// Advances simulated time and returns the notable events.
+    fn run(&mut self, duration: Duration) -> Vec<String> {
         let mut lines = Vec::new();
-        let end = self.cluster.now() + span;
+        let end = self.cluster.now() + duration;
         while self.cluster.now() < end {
-            // All that happens is kept until it is looked at.
+            // Observations are buffered, so run in slices to bound memory use.
             let left = end.since(self.cluster.now());
-            self.cluster.run(left.min(LOOKED_AT_AFTER));
-            for sight in self.cluster.take_sights() {
-                tell(&sight, &mut lines);
+            self.cluster.run(left.min(DRAIN_INTERVAL));
+            for observation in self.cluster.take_sights() {
+                log_event(&observation, &mut lines);
             }
         }
         lines
     }
 
-    /// What an operator does, and what comes of it at once.
-    fn change(&mut self, wanted: &Doing) -> Vec<String> {
+    /// Submits an operator request and returns the events of the next 10 ms.
+    fn change(&mut self, action: &Action) -> Vec<String> {
         let mut change = MembershipChange::default();
-        match wanted {
-            Doing::Add(node, asked) => {
+        match action {
+            Action::Add(node, via) => {
                 change.add = vec![spec(node.0, Weight::ONE)];
-                self.cluster.admin(*asked, change);
+                self.cluster.admin(*via, change);
             }
-            Doing::Remove(node, asked) => {
+            Action::Remove(node, via) => {
                 change.remove = vec![*node];
-                self.cluster.admin(*asked, change);
+                self.cluster.admin(*via, change);
             }
-            Doing::Replace(lost, by, asked) => {
+            Action::Replace(lost, replacement, via) => {
                 let name = spec(lost.0, Weight::ONE).name;
-                let by = NodeSpec {
+                let replacement = NodeSpec {
                     name,
-                    ..spec(by.0, Weight::ONE)
+                    ..spec(replacement.0, Weight::ONE)
                 };
-                self.cluster.replace(*asked, *lost, by);
+                self.cluster.replace(*via, *lost, replacement);
             }
-            Doing::Withdraw(asked, lost) => self.cluster.withdraw(*asked, lost),
-            Doing::TakeOver(asked, lost) => self.cluster.take_over(*asked, lost),
-            Doing::Set(setting, value, asked) => self.cluster.choose(*asked, &[(*setting, *value)]),
+            Action::Withdraw(via, lost) => self.cluster.withdraw(*via, lost),
+            Action::TakeOver(via, lost) => self.cluster.take_over(*via, lost),
+            Action::Set(setting, value, via) => self.cluster.choose(*via, &[(*setting, *value)]),
             _ => {}
         }
         self.run(Duration::from_millis(10))
@@ -275,12 +282,12 @@ impl Stage {
         lines
     }
 
-    /// What is seen of each node where there is anything to see.
-    fn nodes(&self, see: &dyn Fn(&Node) -> Option<String>) -> Vec<String> {
+    /// Returns a line for each node that `describe` reports on, or "none".
+    fn nodes(&self, describe: &dyn Fn(&Node) -> Option<String>) -> Vec<String> {
         let mut lines = Vec::new();
         for node in self.cluster.nodes() {
-            if let Some(seen) = see(node) {
-                lines.push(format!("node {} {seen}", node.id().0));
+            if let Some(description) = describe(node) {
+                lines.push(format!("node {} {description}", node.id().0));
             }
         }
         if lines.is_empty() {
@@ -289,18 +296,18 @@ impl Stage {
         lines
     }
 
-    /// Whom a node believes not to be up.
-    fn beliefs(&self, node: &Node) -> Option<String> {
-        let mut beliefs = Vec::new();
+    /// Lists the peers that `node` considers suspect or down.
+    fn peer_states(&self, node: &Node) -> Option<String> {
+        let mut peer_states = Vec::new();
         for other in self.cluster.nodes().map(Node::id) {
             let word = match node.health(other) {
                 Health::Up => continue,
                 Health::Suspect => "suspect",
                 Health::Down => "down",
             };
-            beliefs.push(format!("{} for {word}", other.0));
+            peer_states.push(format!("{} for {word}", other.0));
         }
-        (!beliefs.is_empty()).then(|| format!("takes {}", joined(&beliefs, ", ")))
+        (!peer_states.is_empty()).then(|| format!("takes {}", peer_states.join(", ")))
     }
 
     fn context(&self, user: User, key: &Key) -> VersionVector {
@@ -309,11 +316,15 @@ impl Stage {
     }
 }
 
-fn cuts(parts: &[Vec<NodeId>]) -> SortedSet<(NodeId, NodeId)> {
+fn cuts(groups: &[Vec<NodeId>]) -> SortedSet<(NodeId, NodeId)> {
     let mut cuts = SortedSet::new();
-    for (place, part) in parts.iter().enumerate() {
-        for (_, other) in parts.iter().enumerate().filter(|(it, _)| *it != place) {
-            for &from in part {
+    for (index, group) in groups.iter().enumerate() {
+        for (_, other) in groups
+            .iter()
+            .enumerate()
+            .filter(|(other_index, _)| *other_index != index)
+        {
+            for &from in group {
                 for &to in other {
                     cuts.insert((from, to));
                 }
@@ -323,12 +334,12 @@ fn cuts(parts: &[Vec<NodeId>]) -> SortedSet<(NodeId, NodeId)> {
     cuts
 }
 
-/// Adds what a person would want to be told of what happened, if anything.
-fn tell(sight: &Sight, lines: &mut Vec<String>) {
-    let Sight::Event(NodeId(node), event) = sight else {
+/// Appends a line if the observation is a notable event.
+fn log_event(observation: &Sight, lines: &mut Vec<String>) {
+    let Sight::Event(NodeId(node), event) = observation else {
         return;
     };
-    let change = |version: &u64, what: &str| format!("the change to {version} {what}");
+    let change = |version: &u64, status: &str| format!("the change to {version} {status}");
     lines.push(match event {
         Event::Down { node: down, by } if by.0 == *node => {
             format!("node {node} takes {} for down", down.0)
@@ -348,7 +359,7 @@ fn tell(sight: &Sight, lines: &mut Vec<String>) {
             format!("node {node} leads the change to {version} on")
         }
         Event::ChangeRefused { reason } => format!("refused: {reason}"),
-        // Most comparisons find nothing.
+        // Most exchanges find no differences and are not logged.
         Event::ExchangeEnded { with, tally, .. } if tally.differing > 0 => format!(
             "node {node} compares with {}: differing buckets {}, cells received {}, sent {}",
             with.0, tally.differing, tally.received, tally.sent
@@ -357,12 +368,14 @@ fn tell(sight: &Sight, lines: &mut Vec<String>) {
     });
 }
 
-fn outcome_line(outcome: &Outcome) -> String {
+fn format_outcome(outcome: &Outcome) -> String {
     match outcome {
-        Outcome::Stored(answer) => format!("stored{}", by(&answer.replicas, &answer.fallbacks)),
+        Outcome::Stored(answer) => {
+            format!("stored{}", responders(&answer.replicas, &answer.fallbacks))
+        }
         Outcome::Values(answer) => {
-            let by = by(&answer.replicas, &answer.fallbacks);
-            format!("{}{by}", cell_line(&answer.siblings))
+            let responders = responders(&answer.replicas, &answer.fallbacks);
+            format!("{}{responders}", format_record(&answer.siblings))
         }
         Outcome::QuorumUnreachable {
             needed,
@@ -370,16 +383,16 @@ fn outcome_line(outcome: &Outcome) -> String {
             replicas,
             fallbacks,
         } => {
-            let by = by(replicas, fallbacks);
-            format!("unreachable: {answered} of {needed} answered{by}")
+            let responders = responders(replicas, fallbacks);
+            format!("unreachable: {answered} of {needed} answered{responders}")
         }
         Outcome::Refused(refusal) => format!("refused: {refusal}"),
         Outcome::NoAnswer => "no answer".to_owned(),
     }
 }
 
-/// Who answered, and who in whose place.
-fn by(replicas: &[NodeId], fallbacks: &[Fallback]) -> String {
+/// Formats the replicas and fallbacks that responded.
+fn responders(replicas: &[NodeId], fallbacks: &[Fallback]) -> String {
     let mut all = Vec::new();
     if !replicas.is_empty() {
         all.push(ids(replicas.to_vec()));
@@ -390,12 +403,12 @@ fn by(replicas: &[NodeId], fallbacks: &[Fallback]) -> String {
     if all.is_empty() {
         return String::new();
     }
-    format!(" by {}", joined(&all, ", "))
+    format!(" by {}", all.join(", "))
 }
 
-fn cell_line(cell: &Siblings) -> String {
+fn format_record(record: &Siblings) -> String {
     let mut values = Vec::new();
-    for version in cell.versions() {
+    for version in record.versions() {
         values.push(match &version.value {
             Some(value) => String::from_utf8_lossy(value.bytes()).into_owned(),
             None => "(deleted)".to_owned(),
@@ -404,29 +417,14 @@ fn cell_line(cell: &Siblings) -> String {
     if values.is_empty() {
         return "nothing".to_owned();
     }
-    sort(&mut values);
-    joined(&values, ", ")
+    values.sort();
+    values.join(", ")
 }
 
 fn ids(mut nodes: Vec<NodeId>) -> String {
-    sort(&mut nodes);
-    let mut ids = Vec::new();
-    for node in nodes {
-        ids.push(node.0.to_string());
-    }
-    joined(&ids, " ")
-}
-
-/// The standard library's `join` is a kilobyte in a browser.
-fn joined(texts: &[String], between: &str) -> String {
-    let mut all = String::new();
-    for (number, text) in texts.iter().enumerate() {
-        if number > 0 {
-            all.push_str(between);
-        }
-        all.push_str(text);
-    }
-    all
+    nodes.sort();
+    let ids: Vec<_> = nodes.iter().map(|node| node.0.to_string()).collect();
+    ids.join(" ")
 }
 
 fn put(key: &str, value: &str, context: VersionVector) -> Command {
@@ -438,9 +436,9 @@ fn put(key: &str, value: &str, context: VersionVector) -> Command {
 }
 
 fn key_of(text: &str) -> Key {
-    Key::new(text.as_bytes()).unwrap_or_else(|_| unreachable!("a word is a key"))
+    Key::new(text.as_bytes()).unwrap_or_else(|_| unreachable!("the parser validated the key"))
 }
 
 fn value_of(text: &str) -> Value {
-    Value::new(text.as_bytes()).unwrap_or_else(|_| unreachable!("a word is a value"))
+    Value::new(text.as_bytes()).unwrap_or_else(|_| unreachable!("the parser validated the value"))
 }
