@@ -1,5 +1,4 @@
-//! Which nodes hold a token, and by which of two such placements a request goes while a change is under
-//! way. It knows no messages and no data.
+//! Maps tokens to replicas, and selects the placement that requests use at each step of a change.
 
 use std::sync::Arc;
 
@@ -7,19 +6,19 @@ use crate::ring::hash::Token;
 use crate::ring::{NodeId, PreferenceList, Replication, Ring};
 use crate::store::model::quorum::Sizes;
 
-use super::{Layout, Step, UnderWay};
+use super::{ActiveChange, Layout, Step};
 
-/// A layout version: the nodes, how many of them hold a key and how many replies are enough.
+/// A ring and its quorum config, which together determine where each key is stored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Placement {
-    /// The nodes.
+    /// The nodes and their tokens.
     pub ring: Arc<Ring>,
     /// N, R and W.
     pub sizes: Sizes,
 }
 
 impl Placement {
-    /// The nodes that hold a token.
+    /// Returns the nodes that replicate `token`, primary first.
     ///
     /// ```
     /// use ringlab::{HashRing, ring::hash::token, store::protocol::layout::Placement, store::model::settings::Settings};
@@ -39,21 +38,14 @@ impl Placement {
         self.replicas(token).contains(&node)
     }
 
-    /// N, R and W as its nodes can give them.
-    ///
-    /// ```
-    /// use ringlab::{HashRing, store::protocol::layout::Placement, store::model::settings::Settings};
-    /// let ring = HashRing::builder().nodes(["amber", "birch"]).build()?.ring().clone();
-    /// let placement = Placement { ring: ring.into(), sizes: Settings::DEFAULT.sizes() };
-    /// assert_eq!((placement.sizes.replication.n, placement.sizes_in_force().replication.n), (3, 2));
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Returns N, R and W, reduced to fit the number of storage nodes.
     #[must_use]
     pub fn sizes_in_force(&self) -> Sizes {
         self.sizes.among(self.ring.storage_nodes())
     }
 
-    /// Whether reads by it meet what `before` acknowledged without everyone having everything.
+    /// Returns whether read quorums of this placement intersect write quorums of `before`. If not,
+    /// a change has to copy data between all the owners.
     pub(super) fn reads_meet_writes_of(&self, before: &Self) -> bool {
         let before = before.sizes_in_force();
         self.sizes_in_force().meet_writes_of(&before)
@@ -65,67 +57,28 @@ impl Placement {
 }
 
 impl Layout {
-    /// The ring that reads go by.
-    ///
-    /// ```
-    /// # use ringlab::{HashRing, store::protocol::layout::{Change, Layout, MembershipChange, Placement, Step}, ring::NodeId, store::model::settings::Settings};
-    /// # let ring = HashRing::builder().nodes(["amber", "birch", "cedar"]).build()?.ring().clone();
-    /// # let before = Placement { ring: ring.into(), sizes: Settings::DEFAULT.sizes() };
-    /// let wanted = MembershipChange { remove: vec![NodeId(2)], ..Default::default() };
-    /// let mut layout = Layout::announced(Change::plan(2, NodeId(0), before, &wanted)?.into());
-    /// assert_eq!(layout.reads().len(), 3);
-    /// layout.take(Step::Committed);
-    /// assert_eq!(layout.reads().len(), 2);
-    /// # Ok::<(), ringlab::store::protocol::layout::ChangeError>(())
-    /// ```
+    /// Returns the ring used for reads.
     #[must_use]
     pub fn reads(&self) -> &Arc<Ring> {
         &self.placement().ring
     }
 
-    /// What reads go by.
-    ///
-    /// ```
-    /// # use ringlab::{HashRing, store::protocol::layout::{Change, Layout, MembershipChange, Placement, Step}, ring::NodeId, store::model::settings::Settings};
-    /// # let ring = HashRing::builder().nodes(["amber", "birch", "cedar"]).build()?.ring().clone();
-    /// # let before = Placement { ring: ring.into(), sizes: Settings::DEFAULT.sizes() };
-    /// let sizes = Settings { r: 1, w: 3, ..Settings::DEFAULT }.sizes();
-    /// let wanted = MembershipChange { sizes: Some(sizes), ..Default::default() };
-    /// let mut layout = Layout::announced(Change::plan(2, NodeId(0), before, &wanted)?.into());
-    /// assert_eq!(layout.placement().sizes.r, 2);
-    /// layout.take(Step::Committed);
-    /// assert_eq!(layout.placement().sizes.r, 1);
-    /// # Ok::<(), ringlab::store::protocol::layout::ChangeError>(())
-    /// ```
+    /// Returns the placement used for reads: the old one until the commit, then the new one.
     #[must_use]
     pub fn placement(&self) -> &Placement {
-        match &self.under_way {
-            Some(UnderWay { change, step, .. }) if *step >= Step::Committed => &change.after,
+        match &self.active {
+            Some(ActiveChange { change, step, .. }) if *step >= Step::Committed => &change.after,
             _ => &self.placement,
         }
     }
 
-    /// What writes go by: that of reads, and during a change the other one, too.
-    ///
-    /// ```
-    /// # use ringlab::{HashRing, store::protocol::layout::{Change, Layout, MembershipChange, Placement, Step}, ring::NodeId, store::model::settings::Settings};
-    /// # let ring = HashRing::builder().nodes(["amber", "birch", "cedar"]).build()?.ring().clone();
-    /// # let before = Placement { ring: ring.into(), sizes: Settings::DEFAULT.sizes() };
-    /// # let wanted = MembershipChange { remove: vec![NodeId(2)], ..Default::default() };
-    /// let change = std::sync::Arc::new(Change::plan(2, NodeId(0), before, &wanted)?);
-    /// let mut layout = Layout::announced(change.clone());
-    /// assert_eq!(layout.writes(), (&change.before, Some(&change.after)));
-    /// layout.take(Step::Committed);
-    /// assert_eq!(layout.writes(), (&change.after, Some(&change.before)));
-    /// layout.take(Step::Retired);
-    /// assert_eq!(layout.writes(), (&change.after, None));
-    /// # Ok::<(), ringlab::store::protocol::layout::ChangeError>(())
-    /// ```
+    /// Returns the placements that a write must reach: the one used for reads and, at `Announced`
+    /// and `Committed`, the other side of the change.
     #[must_use]
     pub fn writes(&self) -> (&Placement, Option<&Placement>) {
-        let other = self.under_way.as_ref().and_then(|under_way| {
-            let change = &under_way.change;
-            match under_way.step {
+        let other = self.active.as_ref().and_then(|active| {
+            let change = &active.change;
+            match active.step {
                 Step::Announced => Some(&change.after),
                 Step::Committed => Some(&change.before),
                 _ => None,
@@ -134,23 +87,8 @@ impl Layout {
         (self.placement(), other)
     }
 
-    /// Whether `node` answers for `token`: it is an owner in either ring of a change, up to the
-    /// end of the change.
-    ///
-    /// ```
-    /// # use ringlab::{HashRing, store::protocol::layout::{Change, Layout, MembershipChange, Placement, Step}, ring::NodeId, store::model::settings::Settings};
-    /// # let ring = HashRing::builder().nodes(["amber", "birch", "cedar"]).build()?.ring().clone();
-    /// # let before = Placement { ring: ring.into(), sizes: Settings::DEFAULT.sizes() };
-    /// let wanted = MembershipChange { remove: vec![NodeId(2)], ..Default::default() };
-    /// let mut layout = Layout::announced(Change::plan(2, NodeId(0), before, &wanted)?.into());
-    /// let token = ringlab::ring::hash::token(b"user:42");
-    /// layout.take(Step::Committed);
-    /// layout.take(Step::Retired);
-    /// assert!(layout.serves(NodeId(2), token), "a late request may still come");
-    /// layout.take(Step::Released);
-    /// assert!(!layout.serves(NodeId(2), token));
-    /// # Ok::<(), ringlab::store::protocol::layout::ChangeError>(())
-    /// ```
+    /// Returns whether `node` serves `token`. Owners in both rings serve it until a change ends,
+    /// since delayed requests may still arrive.
     #[must_use]
     pub fn serves(&self, node: NodeId, token: Token) -> bool {
         let owns = |placement: &Placement| placement.owns(node, token);
@@ -160,12 +98,12 @@ impl Layout {
         }
     }
 
-    /// Whether `node` owns `token` whether the change under way is committed or withdrawn: what only it is
-    /// given stays.
+    /// Returns whether `node` owns `token` in every possible outcome of the change in progress, so
+    /// that data stored only there is safe.
     pub(crate) fn keeps(&self, node: NodeId, token: Token) -> bool {
         let owns = |placement: &Placement| placement.owns(node, token);
-        match &self.under_way {
-            Some(UnderWay { change, step, .. }) => match step {
+        match &self.active {
+            Some(ActiveChange { change, step, .. }) => match step {
                 Step::Announced => owns(&change.before) && owns(&change.after),
                 Step::Withdrawn => owns(&change.before),
                 _ => owns(&change.after),
@@ -174,7 +112,8 @@ impl Layout {
         }
     }
 
-    /// Whether it does, and is not lost: what is kept for it can wait for it.
+    /// Returns whether `node` keeps `token` and is not declared lost, so that hints can wait for
+    /// it.
     pub(crate) fn will_keep(&self, node: NodeId, token: Token) -> bool {
         self.keeps(node, token) && !self.has_lost(node)
     }

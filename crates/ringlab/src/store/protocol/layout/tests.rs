@@ -1,4 +1,4 @@
-//! What a change plans, and what each step reads by, writes by and serves.
+//! Tests change planning and the placements used at each step.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -7,7 +7,7 @@ use super::*;
 use crate::ring::hash::Token;
 use crate::ring::{NodeSpec, Replication, RingError, Spread, Weight, Zone};
 
-const SIZES: Sizes = Sizes {
+const QUORUM: Sizes = Sizes {
     replication: Replication {
         n: 3,
         spread: Spread::Any,
@@ -31,14 +31,17 @@ fn ring(nodes: u32) -> Arc<Ring> {
 
 fn placement(nodes: u32) -> Placement {
     let ring = ring(nodes);
-    Placement { ring, sizes: SIZES }
+    Placement {
+        ring,
+        sizes: QUORUM,
+    }
 }
 
-fn change(wanted: &MembershipChange) -> Change {
-    Change::plan(2, NodeId(0), placement(5), wanted).unwrap()
+fn change(request: &MembershipChange) -> Change {
+    Change::plan(2, NodeId(0), placement(5), request).unwrap()
 }
 
-fn one_comes_one_goes() -> Change {
+fn replacement() -> Change {
     change(&MembershipChange {
         add: vec![spec(5)],
         remove: vec![NodeId(1)],
@@ -51,8 +54,8 @@ fn tokens() -> impl Iterator<Item = Token> {
 }
 
 #[test]
-fn a_plan_gives_every_new_owner_what_it_lacks_and_takes_what_old_owners_lose() {
-    let change = one_comes_one_goes();
+fn plan_copies_gained_ranges_and_drops_old_ones() {
+    let change = replacement();
     for token in tokens() {
         let before = change.before.replicas(token);
         let after = change.after.replicas(token);
@@ -74,10 +77,10 @@ fn a_plan_gives_every_new_owner_what_it_lacks_and_takes_what_old_owners_lose() {
 }
 
 #[test]
-fn steps_turn_reads_then_writes_then_service() {
-    let change = Arc::new(one_comes_one_goes());
+fn steps_switch_reads_then_writes_then_serving() {
+    let change = Arc::new(replacement());
     let (before, after) = (change.before.clone(), change.after.clone());
-    let mut layout = Layout::settled(1, before.ring.clone(), SIZES);
+    let mut layout = Layout::settled(1, before.ring.clone(), QUORUM);
     layout.announce(change.clone());
     let mut seen = Vec::new();
     loop {
@@ -105,7 +108,7 @@ fn steps_turn_reads_then_writes_then_service() {
 }
 
 #[test]
-fn stages_grow_from_step_to_step_and_version_to_version() {
+fn stages_order_by_version_then_step() {
     let stage = |version, step| Stage { version, step };
     let stages = [
         stage(1, Step::Released),
@@ -120,7 +123,7 @@ fn stages_grow_from_step_to_step_and_version_to_version() {
 }
 
 #[test]
-fn what_a_lost_node_had_every_owner_that_remains_gives() {
+fn lost_ranges_are_copied_from_all_survivors() {
     let change = change(&MembershipChange {
         add: vec![spec(5)],
         lost: vec![NodeId(1)],
@@ -132,7 +135,7 @@ fn what_a_lost_node_had_every_owner_that_remains_gives() {
         let before = change.before.replicas(token);
         let after = change.after.replicas(token);
         for &node in after.iter().filter(|node| !before.contains(node)) {
-            let gives = |source: NodeId| {
+            let is_source = |source: NodeId| {
                 let targets = change.copies.get(&source);
                 let ranges = targets.and_then(|targets| targets.get(&node));
                 ranges.is_some_and(|ranges| ranges.contains(token))
@@ -140,38 +143,45 @@ fn what_a_lost_node_had_every_owner_that_remains_gives() {
             for &source in before.iter().filter(|&&source| source != NodeId(1)) {
                 let displaced = !after.contains(&source);
                 let all = before.contains(&NodeId(1)) && !displaced;
-                assert!(gives(source) || !all, "{source:?} to {node:?} at {token:?}");
+                assert!(
+                    is_source(source) || !all,
+                    "{source:?} to {node:?} at {token:?}"
+                );
             }
             assert!(change.gains[&node].contains(token));
         }
     }
-    assert_eq!(change.bereft(), Bereft::default(), "two of three have it");
+    assert_eq!(
+        change.bereft(),
+        Bereft::default(),
+        "two of three replicas survive"
+    );
 }
 
 #[test]
-fn what_may_be_gone_with_the_lost_is_what_they_alone_could_acknowledge() {
+fn reports_ranges_that_lost_a_quorum() {
     let lost = [NodeId(1), NodeId(2), NodeId(3)];
     let change = change(&MembershipChange {
         lost: lost.to_vec(),
         ..MembershipChange::default()
     });
-    let bereft = change.bereft();
+    let loss = change.bereft();
     let mut seen = [0; 4];
     for token in tokens() {
         let owners = change.before.replicas(token);
-        let gone = owners.iter().filter(|owner| lost.contains(owner)).count();
-        assert_eq!(bereft.of_all.contains(token), gone == 3);
-        assert_eq!(bereft.of_a_quorum.contains(token), gone == 2);
-        seen[gone] += 1;
+        let lost_owners = owners.iter().filter(|owner| lost.contains(owner)).count();
+        assert_eq!(loss.of_all.contains(token), lost_owners == 3);
+        assert_eq!(loss.of_a_quorum.contains(token), lost_owners == 2);
+        seen[lost_owners] += 1;
     }
     assert!(seen[1..].iter().all(|&times| times > 0), "{seen:?}");
 }
 
 #[test]
-fn a_change_that_is_withdrawn_leaves_what_was_and_serves_both_until_its_end() {
-    let change = Arc::new(one_comes_one_goes());
+fn abort_restores_old_placement() {
+    let change = Arc::new(replacement());
     let before = change.before.clone();
-    let mut layout = Layout::settled(1, before.ring.clone(), SIZES);
+    let mut layout = Layout::settled(1, before.ring.clone(), QUORUM);
     layout.announce(change.clone());
     layout.take(Step::Withdrawn);
     assert_eq!(layout.writes(), (&before, None));
@@ -185,7 +195,7 @@ fn a_change_that_is_withdrawn_leaves_what_was_and_serves_both_until_its_end() {
 }
 
 #[test]
-fn a_coordinator_that_joins_moves_nothing() {
+fn adding_zero_weight_node_moves_no_data() {
     let coordinator = NodeSpec {
         weight: Weight::ZERO,
         ..spec(5)
@@ -199,7 +209,7 @@ fn a_coordinator_that_joins_moves_nothing() {
 }
 
 #[test]
-fn a_zone_alone_is_a_change() {
+fn accepts_zone_only_change() {
     let change = change(&MembershipChange {
         rezone: vec![(NodeId(1), "north".parse().unwrap())],
         ..MembershipChange::default()
@@ -211,20 +221,36 @@ fn a_zone_alone_is_a_change() {
 }
 
 #[test]
-fn an_id_is_not_given_twice() {
-    let mut back = spec(1);
-    back.name = "again".parse().unwrap();
-    let wanted = MembershipChange {
-        add: vec![back],
-        remove: vec![NodeId(1)],
-        ..MembershipChange::default()
-    };
-    let refused = Change::plan(2, NodeId(0), placement(5), &wanted).unwrap_err();
-    assert_eq!(refused, ChangeError::Ring(RingError::IdTaken(NodeId(1))));
+fn rejects_empty_change() {
+    let result = Change::plan(2, NodeId(0), placement(5), &MembershipChange::default());
+    assert_eq!(result.unwrap_err(), ChangeError::Nothing);
 }
 
 #[test]
-fn who_is_lost_stays_lost_whatever_the_same_leader_said_before() {
+fn rejects_removal_of_last_storage_node() {
+    let request = MembershipChange {
+        remove: vec![NodeId(0), NodeId(1)],
+        ..MembershipChange::default()
+    };
+    let error = request.applied_to(&ring(2)).unwrap_err();
+    assert_eq!(error, ChangeError::LastStorageNode(spec(0).name));
+}
+
+#[test]
+fn rejects_reused_node_id() {
+    let mut reused = spec(1);
+    reused.name = "again".parse().unwrap();
+    let request = MembershipChange {
+        add: vec![reused],
+        remove: vec![NodeId(1)],
+        ..MembershipChange::default()
+    };
+    let error = Change::plan(2, NodeId(0), placement(5), &request).unwrap_err();
+    assert_eq!(error, ChangeError::Ring(RingError::IdTaken(NodeId(1))));
+}
+
+#[test]
+fn lost_set_only_grows_within_a_term() {
     let change = change(&MembershipChange {
         remove: vec![NodeId(2)],
         ..MembershipChange::default()
@@ -242,18 +268,21 @@ fn who_is_lost_stays_lost_whatever_the_same_leader_said_before() {
         assert!(layout.has_lost(NodeId(3)));
     }
     assert!(layout.follow(&lead(0, 0, &[3, 4])));
-    assert!(layout.follow(&lead(1, 1, &[])), "a later term begins anew");
+    assert!(
+        layout.follow(&lead(1, 1, &[])),
+        "a new term resets the lost set"
+    );
 }
 
-/// W may have been raised since: two of three had what was acknowledged before.
+/// W may have been raised recently, so older writes may be on only two of three replicas.
 #[test]
-fn what_is_lost_with_fewer_owners_than_w_is_in_doubt_too() {
+fn reports_possible_loss_with_fewer_than_w_lost() {
     let mut before = placement(3);
     before.sizes.w = 3;
-    let wanted = MembershipChange {
+    let request = MembershipChange {
         lost: vec![NodeId(1), NodeId(2)],
         ..MembershipChange::default()
     };
-    let change = Change::plan(2, NodeId(0), before, &wanted).unwrap();
+    let change = Change::plan(2, NodeId(0), before, &request).unwrap();
     assert!(!change.bereft().of_a_quorum.is_empty());
 }
