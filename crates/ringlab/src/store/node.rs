@@ -1,53 +1,44 @@
-//! A node: hands each input to the part that it concerns and gives out what should happen. It
-//! knows every part and does nothing itself.
+//! A cluster node: owns the store's components and routes each input to the right one.
+//!
+//! Start with [`Node::handle`], which describes how a driver runs a node.
 
-mod settings_broadcast;
-
-mod collecting;
-mod comparing;
-mod data;
+mod anti_entropy;
 mod gossip;
-mod inquiring;
-mod leading;
-mod membership;
-mod opening;
-mod outsiders;
-mod planning;
-mod refetching;
+mod hints;
+mod replication;
+mod resync;
 mod settings;
-/// What a node lets be seen of itself.
-mod showing;
-mod transferring;
-mod withdrawing;
+mod startup;
+mod status;
+mod tombstone_gc;
 
-use crate::ring::{NodeId, Replication, Ring, TokenRange};
-use crate::sorted::SortedMap;
+use crate::ring::NodeId;
 use crate::store::anti_entropy::Repair;
 use crate::store::coordinator::{Coordinator, Reply, View, refuse};
 use crate::store::gossip::Gossip;
-use crate::store::membership::leader::Leader;
-use crate::store::membership::transfer::Transfer;
+use crate::store::membership::settings_broadcast::SettingsBroadcast;
+use crate::store::membership::{Context, MembershipState};
 use crate::store::model::health::Health;
 use crate::store::model::settings::{Adopted, Epoch, Settings};
-use crate::store::node::settings_broadcast::Spreader;
-use crate::store::protocol::layout::{Layout, Stage, Step};
+use crate::store::protocol::layout::{Layout, Step};
 use crate::store::protocol::message::{
-    AppendId, Command, Effect, Event, Input, Message, NodeState, Options, Random, Refusal,
-    RequestId, TimerId,
+    Command, Effect, Input, Message, NodeState, Options, Random, Refusal, RequestId, TimerId,
 };
 use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::Replica;
-use crate::store::storage::RangeSet;
 use crate::store::storage::disk::{Disk, MemoryDisk};
 use crate::store::tombstone_gc::Collector;
 use crate::time::Instant;
 
-use self::inquiring::Inquiry;
-pub use self::opening::{Machine, OpenError, format};
-use self::refetching::Refetch;
+use self::resync::Resync;
+pub use self::startup::{Machine, OpenError, format};
+pub use crate::store::membership::ownership::held_ranges;
 
-/// One node of a cluster: replica of the keys it owns, coordinator of what clients ask it, source
-/// and target of data that moves, and the one that leads when it is the claimant.
+/// One node of a cluster, as a deterministic state machine.
+///
+/// A node stores the keys it owns, coordinates client requests and takes part in membership
+/// changes. It has no clock, threads or sockets: a driver passes inputs to [`Node::handle`] and
+/// carries out the resulting effects.
 ///
 /// ```
 /// use std::sync::Arc;
@@ -68,61 +59,38 @@ use self::refetching::Refetch;
 ///
 /// let command = Command::Get { key: Key::new(b"left-pad")? };
 /// let mut effects = Vec::new();
+/// node.handle(Instant::ZERO, &mut || 0, Input::Start, &mut effects);
 /// let (id, options) = (RequestId::default(), Options::default());
 /// let request = Input::Request { id, command, options };
 /// node.handle(Instant::ZERO, &mut || 0, request, &mut effects);
 /// let answered = |effect: &Effect| matches!(effect, Effect::Reply { outcome: Outcome::Values(_), .. });
-/// assert!(effects.iter().any(answered), "alone it has all that can be asked");
+/// assert!(effects.iter().any(answered), "a single node forms its own quorum");
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Clone, Debug)]
 pub struct Node<D = MemoryDisk> {
     id: NodeId,
-    /// What was decided; N, R and W are the layout's.
+    /// The cluster settings. The layout overrides their N, R and W.
     settings: Settings,
-    /// When it was decided.
+    /// The version of `settings`.
     epoch: Epoch,
-    state: NodeState,
-    /// `None` until the change is announced that makes it join.
-    layout: Option<Layout>,
+    membership: MembershipState,
     replica: Replica<D>,
     coordinator: Coordinator,
     gossip: Gossip,
-    /// What it sends in the change under way.
-    transfer: Option<Transfer>,
-    /// The change in the middle of which it began again: what it sent in it before, it does not know.
-    resumed: Option<u64>,
-    /// The change that it leads.
-    leader: Option<Leader>,
-    /// Whom it tells which settings it decided on.
-    spreader: Spreader,
-    /// How it finds out that other replicas differ.
-    repair: Repair,
-    /// How it finds tombstones that may be forgotten.
-    collector: Collector,
-    /// The last step it acknowledged; a later one that it took waits for older requests to end, or
-    /// for the disk.
-    acknowledged: Option<Stage>,
-    /// The append of the last step that it took.
-    step: Option<AppendId>,
-    /// Rows of the loaded population that it received in the change under way.
-    received: RangeSet,
-    /// Whether it led to the layout in force, and may not have told that it is in force.
-    led: bool,
-    /// How it fetches what damage took.
-    refetch: Refetch,
-    /// The latest version by which it may have cells that it does not own: taken on the word of senders
-    /// that had heard of it, or brought back by damage.
-    strays_of: Option<u64>,
-    /// A change of which others say that this node took a step, or whose writes it took, and its disk
-    /// knows nothing.
-    forgotten: Option<u64>,
-    /// Whether it may plan a change, for all that others know.
-    inquiry: Inquiry,
+    settings_broadcast: SettingsBroadcast,
+    anti_entropy: Repair,
+    tombstone_gc: Collector,
+    resync: Resync,
 }
 
 impl<D: Disk> Node<D> {
-    fn of(id: NodeId, adopted: Adopted, mut replica: Replica<D>) -> Self {
+    fn new(
+        id: NodeId,
+        adopted: Adopted,
+        membership: MembershipState,
+        mut replica: Replica<D>,
+    ) -> Self {
         let Adopted { epoch, settings } = adopted;
         replica.configure(&settings);
         let mut gossip = Gossip::default();
@@ -131,37 +99,41 @@ impl<D: Disk> Node<D> {
             id,
             settings,
             epoch,
-            state: NodeState::Joining,
-            layout: None,
+            membership,
             replica,
             coordinator: Coordinator::default(),
             gossip,
-            transfer: None,
-            resumed: None,
-            leader: None,
-            spreader: Spreader::default(),
-            repair: Repair::default(),
-            collector: Collector::default(),
-            acknowledged: None,
-            step: None,
-            received: RangeSet::default(),
-            led: false,
-            refetch: Refetch::default(),
-            strays_of: None,
-            forgotten: None,
-            inquiry: Inquiry::Due,
+            settings_broadcast: SettingsBroadcast::default(),
+            anti_entropy: Repair::default(),
+            tombstone_gc: Collector::default(),
+            resync: Resync::default(),
         }
     }
 
-    /// Takes one input and adds what should happen to `out`, in order.
+    /// Processes one input and appends the resulting effects to `out`.
     ///
-    /// ```
-    /// use ringlab::store::protocol::message::{Effect, Event, Input, NodeState};
-    /// use ringlab::{store::node::Node, ring::NodeId, store::model::settings::Settings, time::Instant};
-    /// let (mut node, mut out) = (Node::joining(NodeId(7), Settings::DEFAULT), Vec::new());
-    /// node.handle(Instant::ZERO, &mut || 0, Input::Start, &mut out);
-    /// assert!(matches!(out[0], Effect::Observe(Event::State(NodeState::Joining))));
-    /// ```
+    /// # Driver obligations
+    ///
+    /// - Pass [`Input::Start`] once, before any other input, each time a node is created or opened.
+    /// - Never let `now` go backwards, and supply uniformly distributed numbers through `rng`.
+    /// - Carry out the effects in order. This method does not clear `out`.
+    /// - Deliver each [`Effect::Send`] to its recipient as an [`Input::Message`]. Messages may be
+    ///   lost, delayed, reordered or duplicated, but their contents and sender are trusted.
+    /// - Return each [`Effect::Reply`] to the client that made the request.
+    /// - Pass [`Input::Timer`] when a timer from [`Effect::SetTimer`] expires. Setting the same
+    ///   timer again replaces its deadline, and [`Effect::CancelTimer`] removes it.
+    /// - Answer each [`Effect::Sync`] with [`Input::Sync`]. Writes are not acknowledged until then.
+    ///   Handling other inputs first lets their writes share one sync.
+    ///
+    /// [`Effect::Append`], [`Effect::Stored`] and [`Effect::Observe`] are informational.
+    ///
+    /// # Blocking
+    ///
+    /// This method calls the [`Disk`] synchronously. Any input may read or write files,
+    /// [`Input::Sync`] waits for them to become durable, and [`TimerId::Disk`] runs flushes and
+    /// compactions. With a real disk, run the node on a dedicated thread, not on an async executor.
+    ///
+    /// Storage errors are reported as events and through [`Node::is_well`].
     pub fn handle(
         &mut self,
         now: Instant,
@@ -170,80 +142,89 @@ impl<D: Disk> Node<D> {
         out: &mut Vec<Effect>,
     ) {
         let out = &mut Outbox::new(self.id, now, rng, out);
-        self.take(input, out);
+        self.dispatch(input, out);
         loop {
             while let Some(message) = out.next_own() {
                 self.receive(self.id, message, out);
             }
-            // The leader may be this node, and its next step due.
-            if !self.acknowledge_step(out) {
+            // If this node is the leader, its own acknowledgement may start the next step.
+            if !self.with_membership(|membership, cx| membership.acknowledge_step(cx, out)) {
                 break;
             }
         }
         self.replica.see_to_troubles(out);
     }
 
-    fn take(&mut self, input: Input, out: &mut Outbox<'_>) {
+    /// Lends the other components to the membership state machine for one call.
+    fn with_membership<T>(
+        &mut self,
+        call: impl FnOnce(&mut MembershipState, &mut Context<'_, D>) -> T,
+    ) -> T {
+        let mut cx = Context {
+            replica: &mut self.replica,
+            coordinator: &mut self.coordinator,
+            gossip: &mut self.gossip,
+            settings_broadcast: &mut self.settings_broadcast,
+            settings: &self.settings,
+            epoch: self.epoch,
+        };
+        call(&mut self.membership, &mut cx)
+    }
+
+    fn dispatch(&mut self, input: Input, out: &mut Outbox<'_>) {
         match input {
             Input::Message { from, message } => self.receive(from, message, out),
             Input::Request {
                 id,
                 command,
                 options,
-            } => self.coordinate(id, (command, options), out),
+            } => self.coordinate(id, command, options, out),
             Input::Sync => self.sync(out),
-            Input::Timer(timer) => self.wake(timer, out),
-            Input::Start => {
-                out.observe(Event::State(self.state));
-                self.watch(out);
-                self.go_by_settings(out);
-                Collector::set_timer(self.settings.tombstone_grace, out);
-                self.go_on(out);
-            }
-            Input::Settings(wanted) => self.settings_wanted(self.id, wanted, out),
-            Input::Admin(wanted) => self.change_wanted(self.id, wanted, out),
-            Input::Withdraw(lost) => self.withdrawal_wanted(self.id, lost, out),
-            Input::TakeOver(lost) => self.take_over(&lost, out),
+            Input::Timer(timer) => self.handle_timeout(timer, out),
+            Input::Start => self.start(out),
+            Input::Settings(change) => self.request_settings(self.id, change, out),
+            Input::Admin(change) => self.with_membership(|membership, cx| {
+                membership.request_change(out.id, change, cx, out)
+            }),
+            Input::Withdraw(lost) => self.membership.request_abort(self.id, lost, out),
+            Input::TakeOver(lost) => self.membership.take_over(&lost, out),
         }
     }
 
-    /// A timer ran out. Where all goes well few do: the code of requests stays together without this.
+    /// Dispatches an expired timer. Few timers expire in a healthy cluster, so `#[cold]` keeps this
+    /// code out of the request path.
     #[cold]
-    fn wake(&mut self, timer: TimerId, out: &mut Outbox<'_>) {
+    fn handle_timeout(&mut self, timer: TimerId, out: &mut Outbox<'_>) {
         match timer {
             TimerId::Hedge(id) => self.coordinator.hedge(id, out),
             TimerId::Request(id) => self.coordinator.deadline(id, out),
             TimerId::Patience(id) => {
-                if let Some(layout) = &self.layout {
+                if let Some(layout) = self.membership.layout() {
                     let view = View {
                         layout,
                         settings: &self.settings,
-                        health: &|node| health(&self.gossip, layout, (self.id, node)),
+                        health: &|node| health(&self.gossip, layout, self.id, node),
                     };
                     self.coordinator.patience(id, view, out);
                 }
             }
-            TimerId::Hints => self.hand_over(out),
-            TimerId::Step => {
-                if let Some(leader) = &mut self.leader {
-                    leader.late(out);
-                }
-            }
+            TimerId::Hints => self.deliver_hints(out),
+            TimerId::Step => self.membership.handle_step_timeout(out),
             TimerId::Batch(target) => {
-                if let Some(transfer) = &mut self.transfer
-                    && transfer.late(target, out)
-                {
-                    self.send_on(out);
-                }
+                self.membership
+                    .handle_batch_timeout(target, &mut self.replica, out)
             }
-            TimerId::Gossip | TimerId::Probe => self.gossip_timer(timer, out),
-            TimerId::AntiEntropy => self.exchange_due(out),
-            TimerId::Exchange => self.repair.late(out),
-            TimerId::Collection => self.collect(out),
-            TimerId::Settings => self.spread_late(out),
-            TimerId::Inquiry => self.ask_silent(out),
+            TimerId::Gossip | TimerId::Probe => self.handle_gossip_timeout(timer, out),
+            TimerId::AntiEntropy => self.start_exchange(out),
+            TimerId::Exchange => self.anti_entropy.late(out),
+            TimerId::Collection => self.run_tombstone_gc(out),
+            TimerId::Settings => self.handle_broadcast_timeout(out),
+            TimerId::Inquiry => {
+                let ready = self.with_membership(|membership, cx| membership.poll_peers(cx, out));
+                self.resume_settings_request(ready, out);
+            }
             TimerId::Disk => self.replica.work(out),
-            TimerId::Refetch => self.refetch_due(out),
+            TimerId::Refetch => self.handle_resync_timeout(out),
         }
     }
 
@@ -271,25 +252,30 @@ impl<D: Disk> Node<D> {
             Message::OtherLife { request, life } => {
                 self.coordinator.in_life(from, (request, life), out);
             }
-            asked @ (Message::Read { .. }
+            Message::Read { .. }
             | Message::Write { .. }
             | Message::Replicate { .. }
             | Message::Repair { .. }
             | Message::HandOver { .. }
-            | Message::HandedOver { .. }) => self.receive_as_replica(from, asked, out),
-            other @ (Message::Membership(_)
+            | Message::HandedOver { .. } => self.receive_as_replica(from, message, out),
+            Message::Membership(_)
             | Message::Gossip { .. }
             | Message::Settings(_)
             | Message::AntiEntropy(_)
-            | Message::Collection(_)) => self.receive_about_cluster(from, other, out),
+            | Message::Collection(_) => self.receive_background(from, message, out),
         }
     }
 
-    /// What nodes say to each other that is about no request.
+    /// Dispatches a message of one of the background protocols.
     #[cold]
-    fn receive_about_cluster(&mut self, from: NodeId, message: Message, out: &mut Outbox<'_>) {
+    fn receive_background(&mut self, from: NodeId, message: Message, out: &mut Outbox<'_>) {
         match message {
-            Message::Membership(message) => self.receive_membership(from, message, out),
+            Message::Membership(message) => {
+                let ready = self.with_membership(|membership, cx| {
+                    membership.handle_message(from, message, cx, out)
+                });
+                self.resume_settings_request(ready, out);
+            }
             Message::Gossip {
                 probe,
                 version,
@@ -297,72 +283,56 @@ impl<D: Disk> Node<D> {
                 epoch,
                 rumours,
             } => {
-                self.correct(from, epoch, out);
-                self.receive_gossip(from, probe, (version, waits), rumours, out);
+                self.send_newer_settings(from, epoch, out);
+                self.receive_gossip(from, probe, version, waits, rumours, out);
             }
-            Message::Settings(news) => self.receive_settings(from, news, out),
-            Message::AntiEntropy(message) => self.receive_comparison(from, message, out),
-            Message::Collection(message) => self.receive_collection(from, message, out),
-            // All else is about a request.
+            Message::Settings(message) => self.receive_settings(from, message, out),
+            Message::AntiEntropy(message) => self.receive_anti_entropy(from, message, out),
+            Message::Collection(message) => self.receive_tombstone_gc(from, message, out),
+            // `receive` handles the request messages.
             _ => {}
         }
     }
 
-    fn coordinate(&mut self, id: RequestId, asked: (Command, Options), out: &mut Outbox<'_>) {
-        let leaves = |layout: &Layout| {
-            // From here on its requests must end, not begin: it goes when they have.
-            let last = matches!(layout.stage().step, Step::Retired | Step::Withdrawn);
-            last && layout.reads().node(self.id).is_none()
+    /// Starts coordinating a client request, or refuses it if this node is not a member.
+    fn coordinate(
+        &mut self,
+        id: RequestId,
+        command: Command,
+        options: Options,
+        out: &mut Outbox<'_>,
+    ) {
+        let is_draining = |layout: &Layout| {
+            // A departing node must drain its requests before it can leave.
+            let is_ending = matches!(layout.stage().step, Step::Retired | Step::Withdrawn);
+            is_ending && layout.reads().node(self.id).is_none()
         };
-        match &self.layout {
-            Some(layout) if self.state != NodeState::Removed && !leaves(layout) => {
-                let known = self.after_a_crash(layout);
+        match self.membership.layout() {
+            Some(layout)
+                if self.membership.state() != NodeState::Removed && !is_draining(layout) =>
+            {
+                let durable = self.membership.durable_layout(layout, &self.replica);
                 let view = View {
-                    layout: known.as_ref().unwrap_or(layout),
+                    layout: durable.as_ref().unwrap_or(layout),
                     settings: &self.settings,
-                    health: &|node| health(&self.gossip, layout, (self.id, node)),
+                    health: &|node| health(&self.gossip, layout, self.id, node),
                 };
-                self.coordinator.begin(id, asked, view, out);
+                self.coordinator.begin(id, (command, options), view, out);
             }
             _ => refuse(id, Refusal::NotInCluster, out),
         }
     }
 }
 
-/// What a node believes of another one; it is up itself, and who is named lost is down.
-fn health(gossip: &Gossip, layout: &Layout, (own, node): (NodeId, NodeId)) -> Health {
-    if node == own {
+/// Returns the health of `node` as seen from `local`. A node declared lost counts as down.
+fn health(gossip: &Gossip, layout: &Layout, local: NodeId, node: NodeId) -> Health {
+    if node == local {
         Health::Up
     } else if layout.has_lost(node) {
         Health::Down
     } else {
         gossip.health(node)
     }
-}
-
-/// Which ranges each node holds when every key has its replicas: the first state of a cluster, in
-/// one walk over the ring. O(virtual nodes x n).
-///
-/// A node of weight 0 holds nothing and is not in the answer.
-///
-/// ```
-/// use ringlab::{HashRing, store::node::held_ranges, ring::NodeId};
-/// let ring = HashRing::builder().nodes(["amber", "birch"]).build()?;
-/// let held = held_ranges(ring.ring(), 1.into());
-/// assert_eq!(held[&NodeId(0)].complement(), held[&NodeId(1)]);
-/// # Ok::<(), ringlab::ring::RingError>(())
-/// ```
-#[must_use]
-pub fn held_ranges(ring: &Ring, replication: Replication) -> SortedMap<NodeId, RangeSet> {
-    let mut held = SortedMap::<NodeId, Vec<TokenRange>>::new();
-    for (range, _) in ring.ranges() {
-        for &node in &*ring.preference_list(range.to, replication) {
-            held.entry(node).or_default().push(range);
-        }
-    }
-    let sets = held.into_iter();
-    sets.map(|(node, ranges)| (node, ranges.into_iter().collect()))
-        .collect()
 }
 
 #[cfg(test)]

@@ -1,14 +1,14 @@
-//! The role of the node that leads a membership change: it asks every node for one step after the
-//! other and begins the next one when all have acknowledged. It knows no data.
+//! Drives a membership change: requests each step from every node, and starts the next step once
+//! all have acknowledged it.
 //!
-//! Who leads: the claimant, the node with the lowest id of the ring in force that is not named
-//! lost; another node hands an operator's wish on to it, once. So two changes cannot begin at two places,
-//! and the second one is refused while the first is under way (riak_core has a claimant for the
-//! same reason). Whether its disk has forgotten the first, a claimant that began again asks the others.
+//! As in riak_core, only the claimant starts a change. It is the node with the lowest id on the
+//! current ring that is not declared lost, and other nodes forward requests to it. Two changes
+//! therefore cannot start in different places, and a second is refused while one is in progress. A
+//! restarted claimant first polls its peers, in case its disk lost a change.
 //!
-//! A step that binds (Announced, Committed, Withdrawn) it takes itself before it asks anyone else,
-//! and so it does when it takes over: after a crash its own disk says what others may have been
-//! asked, whom they follow, and whether the change was committed or withdrawn.
+//! The leader persists each decision (announce, commit, abort or take over) before sending it to
+//! any peer. After a crash, its own disk therefore shows what peers may have been asked to do,
+//! which leader they follow, and whether the change was committed or aborted.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,105 +20,106 @@ use crate::store::protocol::message::{Event, Membership, Message, Phase, TimerId
 use crate::store::protocol::outbox::Outbox;
 use crate::time::doubled;
 
-/// How long a leader waits for acknowledgements of a step before it asks again: longer than any
-/// request may be in flight, for which nodes wait before they acknowledge.
-pub(crate) const STEP_PATIENCE: Duration = Duration::from_secs(5);
-/// How often a leader asks again before it reports the change as stuck. It goes on asking then:
-/// a node that comes back takes part again.
+/// How long the leader waits for acknowledgements before retrying. Nodes drain their older requests
+/// before they acknowledge, so this is longer than a request stays in flight.
+pub(crate) const STEP_TIMEOUT: Duration = Duration::from_secs(5);
+/// The number of retries before a change is reported as stuck. Retries continue afterwards, so that
+/// a node that comes back can resume.
 pub(crate) const STEP_RETRIES_MAX: u32 = 5;
-/// How often the time between two askings of a change that is stuck is doubled: to 5 minutes.
+/// Caps the backoff of a stuck change at about 5 minutes.
 const STEP_DOUBLINGS_MAX: u32 = 6;
 
-/// A change that this node leads.
+/// The leader's progress through one change.
 #[derive(Clone, Debug)]
 pub(crate) struct Leader {
     change: Arc<Change>,
-    doing: Doing,
-    /// Who has not acknowledged yet.
+    state: State,
+    /// Nodes that have not acknowledged the current request.
     waiting: SortedSet<NodeId>,
-    /// Sources that have not confirmed all of their copies; theirs to report when a target is stuck.
+    /// Sources that have not finished streaming. Each source reports its own stuck targets.
     streaming: SortedSet<NodeId>,
-    /// Of these, the ones that have said nothing since they were asked again: no source that stopped
-    /// reports anything.
+    /// Sources that have not replied since the last retry. A stopped source cannot report itself.
     silent: SortedSet<NodeId>,
-    /// Whether others than itself are asked for what is done now.
-    is_told: bool,
-    is_withdrawn: bool,
-    /// 0 unless it took over.
+    /// Whether the current request may be sent to peers. False until a decision is durable here.
+    may_send: bool,
+    is_aborted: bool,
+    /// The leadership term, which is 0 until a takeover.
     term: u64,
-    /// Nodes that died while the change is under way: they are not waited for.
+    /// Nodes declared lost during the change. The leader does not wait for them.
     lost: SortedSet<NodeId>,
-    /// When it took over: the last step that any node has taken, as far as it has heard.
+    /// The latest step that any follower reported during a takeover.
     furthest: Step,
-    /// Nodes that follow and know nothing of the change.
+    /// Followers that reported having no record of the change.
     unaware: SortedSet<NodeId>,
     retries: u32,
 }
 
+/// What the leader is currently waiting for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Doing {
-    /// It took over: all follow it and tell how far they are.
+enum State {
+    /// After a takeover, every node accepts the new leader and reports its last step.
     Gather,
     Announce,
     Transfer,
-    /// The change does not take place: all write by the old ring again, then what was gained goes.
-    Withdraw,
+    /// Every node returns to writing to the old ring only.
+    Abort,
     Commit,
     Retire,
-    /// All but the leader, which may have to leave.
+    /// Every peer releases its old ranges. The leader goes last, because it may be leaving.
     Release,
     ReleaseOwn,
     Ended,
 }
 
 impl Leader {
-    pub(crate) fn begin(change: Arc<Change>, out: &mut Outbox<'_>) -> Self {
-        let mut leader = Self::at(Doing::Announce, change);
-        leader.ask(out);
+    /// Starts leading a newly planned change.
+    pub(crate) fn start(change: Arc<Change>, out: &mut Outbox<'_>) -> Self {
+        let mut leader = Self::new(State::Announce, change);
+        leader.start_round(out);
         leader
     }
 
-    /// Leads on, after a restart, from the step that this node has taken itself: all before it was
-    /// taken by all. Who has taken it says so again.
+    /// Resumes after a restart at `step`, the last one this node took. Every node has completed the
+    /// earlier steps, and those that took this one acknowledge it again.
     pub(crate) fn resume(
         change: Arc<Change>,
         lead: &Lead,
         step: Step,
         out: &mut Outbox<'_>,
     ) -> Self {
-        let doing = match step {
-            Step::Announced => Doing::Announce,
-            Step::Withdrawn => Doing::Withdraw,
-            Step::Committed => Doing::Commit,
-            Step::Retired => Doing::Retire,
-            Step::Released => Doing::ReleaseOwn,
+        let state = match step {
+            Step::Announced => State::Announce,
+            Step::Withdrawn => State::Abort,
+            Step::Committed => State::Commit,
+            Step::Retired => State::Retire,
+            Step::Released => State::ReleaseOwn,
         };
-        let mut leader = Self::at(doing, change);
-        leader.is_withdrawn = step == Step::Withdrawn;
+        let mut leader = Self::new(state, change);
+        leader.is_aborted = step == Step::Withdrawn;
         leader.term = lead.term;
         leader.lost.clone_from(&lead.lost);
-        leader.ask(out);
+        leader.start_round(out);
         leader
     }
 
-    /// Leads on where another one stopped, or this one waited in vain.
+    /// Starts leading in a new term, by asking every node how far the change has progressed.
     pub(crate) fn take_over(change: Arc<Change>, lead: &Lead, out: &mut Outbox<'_>) -> Self {
-        let mut leader = Self::at(Doing::Gather, change);
+        let mut leader = Self::new(State::Gather, change);
         leader.term = lead.term;
         leader.lost.clone_from(&lead.lost);
-        leader.ask(out);
+        leader.start_round(out);
         leader
     }
 
-    fn at(doing: Doing, change: Arc<Change>) -> Self {
+    fn new(state: State, change: Arc<Change>) -> Self {
         Self {
             streaming: change.copies.keys().copied().collect(),
             silent: SortedSet::new(),
             change,
-            doing,
+            state,
             waiting: SortedSet::new(),
-            is_told: false,
-            is_withdrawn: false,
+            may_send: false,
+            is_aborted: false,
             term: 0,
             lost: SortedSet::new(),
             furthest: Step::Announced,
@@ -127,87 +128,88 @@ impl Leader {
         }
     }
 
-    /// An operator does not want the change any more, and these nodes do not live to hear of it.
-    /// Refused once it is committed: reads may go by the new owners already.
-    pub(crate) fn withdraw(
+    /// Aborts the change without waiting for the `lost` nodes. Fails after the commit, since reads
+    /// may already use the new owners.
+    pub(crate) fn abort(
         &mut self,
         lost: &[NodeId],
         out: &mut Outbox<'_>,
     ) -> Result<(), ChangeError> {
         let version = self.change.version;
         let lost = lost.iter().copied().filter(|&node| node != out.id);
-        if self.is_withdrawn {
+        if self.is_aborted {
             self.lost.extend(lost);
             self.waiting.retain(|node| !self.lost.contains(node));
-            self.proceed(out);
+            self.advance(out);
             return Ok(());
         }
-        match self.doing {
-            Doing::Announce | Doing::Transfer => {}
-            // It ends by itself, and is withdrawn if it can be.
-            Doing::Gather => return Err(ChangeError::UnderWay { version }),
+        match self.state {
+            State::Announce | State::Transfer => {}
+            // The takeover aborts the change by itself if that is still possible.
+            State::Gather => return Err(ChangeError::UnderWay { version }),
             _ => return Err(ChangeError::Committed { version }),
         }
         self.lost.extend(lost);
-        self.go_back(out);
+        self.start_abort(out);
         Ok(())
     }
 
-    /// A node was removed before and never takes part again: a change by which it would join is withdrawn,
-    /// without it.
-    pub(crate) fn goes_without(&mut self, node: NodeId, out: &mut Outbox<'_>) {
+    /// Aborts the change if it would add `node`, which was removed earlier and can never rejoin.
+    pub(crate) fn handle_removed_node(&mut self, node: NodeId, out: &mut Outbox<'_>) {
         let joins = |added: &NodeSpec| added.id == node;
-        let goes_back = matches!(self.doing, Doing::Announce | Doing::Withdraw);
-        if !goes_back || !self.change.wanted.add.iter().any(joins) {
+        let can_abort = matches!(self.state, State::Announce | State::Abort);
+        if !can_abort || !self.change.wanted.add.iter().any(joins) {
             return;
         }
         self.lost.insert(node);
-        if self.doing == Doing::Announce {
-            return self.go_back(out);
+        if self.state == State::Announce {
+            return self.start_abort(out);
         }
         self.waiting.remove(&node);
-        self.proceed(out);
+        self.advance(out);
     }
 
-    fn go_back(&mut self, out: &mut Outbox<'_>) {
+    fn start_abort(&mut self, out: &mut Outbox<'_>) {
         let version = self.change.version;
-        self.is_withdrawn = true;
-        self.doing = Doing::Withdraw;
+        self.is_aborted = true;
+        self.state = State::Abort;
         out.observe(Event::ChangeWithdrawn { version });
-        self.ask(out);
+        self.start_round(out);
     }
 
-    /// Whether every node lives in the new layout.
+    /// Returns whether every node has finished the change.
     pub(crate) fn is_done(&self) -> bool {
-        self.doing == Doing::Ended
+        self.state == State::Ended
     }
 
-    /// What this node took itself, its disk has: now others may be asked for it.
-    pub(crate) fn remembered(&mut self, stage: Stage, out: &mut Outbox<'_>) {
-        let is_it = self.doing.step() == Some(stage.step) && stage.version == self.change.version;
-        if is_it && !self.is_told {
-            self.is_told = true;
-            let own = SortedSet::from([out.id]);
-            self.send_to(&self.waiting - &own, out);
+    /// Requests `stage` from the peers, now that it is durable on this node.
+    pub(crate) fn handle_step_synced(&mut self, stage: Stage, out: &mut Outbox<'_>) {
+        let is_current =
+            self.state.step() == Some(stage.step) && stage.version == self.change.version;
+        if is_current && !self.may_send {
+            self.may_send = true;
+            let local = SortedSet::from([out.id]);
+            self.send_to(&self.waiting - &local, out);
         }
     }
 
-    /// A node follows, and took this step last, if any.
-    pub(crate) fn followed(
+    /// Records that `node` accepts this leader, along with the last step it took.
+    pub(crate) fn handle_follower(
         &mut self,
         node: NodeId,
-        (change, term): (&Change, u64),
+        change: &Change,
+        term: u64,
         step: Option<Step>,
         out: &mut Outbox<'_>,
     ) {
-        if self.doing != Doing::Gather || term != self.term || !self.change.is_same(change) {
+        if self.state != State::Gather || term != self.term || !self.change.is_same(change) {
             return;
         }
         match step {
             Some(step) => {
                 self.unaware.remove(&node);
-                // Who has committed was lost then: those who went back did not wait for it.
-                self.is_withdrawn |= step == Step::Withdrawn;
+                // An abort wins over a commit: any node that committed had been declared lost.
+                self.is_aborted |= step == Step::Withdrawn;
                 self.furthest = self.furthest.max(step);
             }
             None => {
@@ -215,80 +217,81 @@ impl Leader {
             }
         }
         self.waiting.remove(&node);
-        if node == out.id && !self.is_told {
-            // Its own disk has it: after a crash it knows whom the others follow.
-            self.is_told = true;
+        if node == out.id && !self.may_send {
+            // The new term is durable here, so peers may now follow it.
+            self.may_send = true;
             self.send_to(self.waiting.clone(), out);
         }
-        self.proceed(out);
+        self.advance(out);
     }
 
-    /// Whether the change that it leads leads to this version.
+    /// Returns whether the change targets `version`.
     pub(crate) fn leads_to(&self, version: u64) -> bool {
         version == self.change.version
     }
 
-    /// Whether it leads to the same version by another change.
-    pub(crate) fn leads_another(&self, change: &Change) -> bool {
+    /// Returns whether `change` is a different change to the same version.
+    pub(crate) fn conflicts_with(&self, change: &Change) -> bool {
         self.leads_to(change.version) && !self.change.is_same(change)
     }
 
-    /// Those that it has asked, or would have.
+    /// Returns the participants that have not been declared lost.
     pub(crate) fn followers(&self) -> SortedSet<NodeId> {
         let all: SortedSet<NodeId> = self.change.nodes.iter().copied().collect();
         &all - &self.lost
     }
 
-    /// The version that it leads to is settled with some node, and perhaps it is known who led to it. If
-    /// this one did, all have taken every step but the last: it has them take that, and takes it after
-    /// them, for until then its disk says that there is something to lead. Whether it leads on.
-    pub(crate) fn settled(
+    /// Handles a report that the target version has already settled on `node`. Returns whether this
+    /// node should keep leading.
+    ///
+    /// If this node led the change to that point, only `Released` remains. It takes that step after
+    /// its peers, so that its journal shows an unfinished change until they are done.
+    pub(crate) fn handle_settled(
         &mut self,
         node: NodeId,
         placement: &Placement,
         led_by: Option<NodeId>,
         out: &mut Outbox<'_>,
     ) -> bool {
-        let is_withdrawn = *placement == self.change.before;
-        let is_its = is_withdrawn || *placement == self.change.after;
-        if !is_its || led_by.is_some_and(|led_by| led_by != out.id) {
+        let is_aborted = *placement == self.change.before;
+        let is_outcome = is_aborted || *placement == self.change.after;
+        if !is_outcome || led_by.is_some_and(|led_by| led_by != out.id) {
             return false;
         }
-        match self.doing {
-            Doing::Gather => {
-                // The others are to follow first, or they would not listen.
+        match self.state {
+            State::Gather => {
+                // Peers ignore step requests until they have accepted this leader.
                 self.furthest = Step::Released;
-                self.is_withdrawn = is_withdrawn;
+                self.is_aborted = is_aborted;
                 self.waiting.remove(&node);
-                self.proceed(out);
+                self.advance(out);
             }
-            Doing::Release | Doing::ReleaseOwn | Doing::Ended => {}
-            // Earlier than that it has forgotten how far it was, or another one ended it.
-            doing if doing != Doing::Retire && led_by.is_none() => return false,
+            State::Release | State::ReleaseOwn | State::Ended => {}
+            // Either this node lost its progress, or another node ended the change.
+            state if state != State::Retire && led_by.is_none() => return false,
             _ => {
-                self.is_withdrawn = is_withdrawn;
-                self.doing = Doing::Release;
-                self.ask(out);
+                self.is_aborted = is_aborted;
+                self.state = State::Release;
+                self.start_round(out);
             }
         }
         true
     }
 
-    /// A node took a step. One that took an earlier one last is asked for what comes next for it:
-    /// others may be further, for it has forgotten what it had taken. What this node might itself
-    /// forget it asks nobody for, not even a node that is late.
-    pub(crate) fn taken(&mut self, node: NodeId, stage: Stage, out: &mut Outbox<'_>) {
-        let Some(step) = self.doing.step() else {
+    /// Handles `node`'s acknowledgement of `stage`. A node that reports an earlier stage has lost
+    /// some steps and is sent the next one it needs, but only once the current decision is durable.
+    pub(crate) fn handle_ack(&mut self, node: NodeId, stage: Stage, out: &mut Outbox<'_>) {
+        let Some(step) = self.state.step() else {
             return;
         };
         let version = self.change.version;
-        let asked = Stage { version, step };
-        if stage == asked {
+        let requested = Stage { version, step };
+        if stage == requested {
             self.waiting.remove(&node);
-            self.proceed(out);
-        } else if stage < asked && self.waiting.contains(&node) && self.is_told {
+            self.advance(out);
+        } else if stage < requested && self.waiting.contains(&node) && self.may_send {
             let message = match stage.step.next() {
-                _ if self.is_withdrawn && stage.step != Step::Withdrawn => self.withdrawal(out.id),
+                _ if self.is_aborted && stage.step != Step::Withdrawn => self.abort_message(out.id),
                 Some(step) if stage.version == version => Membership::Take(Stage { version, step }),
                 _ => Membership::Announce(self.change.clone()),
             };
@@ -296,122 +299,134 @@ impl Leader {
         }
     }
 
-    /// A source has begun to send.
-    pub(crate) fn began_streaming(&mut self, node: NodeId, version: u64, out: &mut Outbox<'_>) {
-        if self.doing == Doing::Transfer && version == self.change.version {
+    /// Records that a source has started streaming.
+    pub(crate) fn handle_stream_started(
+        &mut self,
+        node: NodeId,
+        version: u64,
+        out: &mut Outbox<'_>,
+    ) {
+        if self.state == State::Transfer && version == self.change.version {
             self.waiting.remove(&node);
             self.silent.remove(&node);
-            self.proceed(out);
+            self.advance(out);
         }
     }
 
-    /// A source has nothing left to send.
-    pub(crate) fn streamed(&mut self, node: NodeId, version: u64, out: &mut Outbox<'_>) {
+    /// Records that a source has finished streaming.
+    pub(crate) fn handle_stream_finished(
+        &mut self,
+        node: NodeId,
+        version: u64,
+        out: &mut Outbox<'_>,
+    ) {
         if version == self.change.version {
             self.streaming.remove(&node);
             self.silent.remove(&node);
-            self.proceed(out);
+            self.advance(out);
         }
     }
 
-    /// Some acknowledgements are late: asks again, less and less often once it is stuck. Sources that
-    /// stream are asked as long as they do, for what they said may be lost, and they may have stopped.
-    pub(crate) fn late(&mut self, out: &mut Outbox<'_>) {
+    /// Retries the current request, backing off once the change is stuck. Sources are polled for as
+    /// long as they stream, since they may stop or their final report may be lost.
+    pub(crate) fn handle_timeout(&mut self, out: &mut Outbox<'_>) {
         if !self.waiting.is_empty() {
-            self.count_late(&self.waiting.clone(), out);
+            self.count_retry(&self.waiting.clone(), out);
             self.send(out);
-        } else if self.doing == Doing::Transfer {
-            self.count_late(&self.silent.clone(), out);
+        } else if self.state == State::Transfer {
+            self.count_retry(&self.silent.clone(), out);
             self.silent.clone_from(&self.streaming);
             self.send_to(self.streaming.clone(), out);
         }
     }
 
-    /// These do not answer, once more; reports the change as stuck when that was often enough.
-    fn count_late(&mut self, late: &SortedSet<NodeId>, out: &mut Outbox<'_>) {
-        if late.is_empty() {
+    /// Counts a retry, and reports the change as stuck on reaching [`STEP_RETRIES_MAX`].
+    fn count_retry(&mut self, overdue: &SortedSet<NodeId>, out: &mut Outbox<'_>) {
+        if overdue.is_empty() {
             self.retries = 0;
             return;
         }
         if self.retries == STEP_RETRIES_MAX {
             out.observe(Event::ChangeStuck {
                 version: self.change.version,
-                waiting: late.iter().copied().collect(),
+                waiting: overdue.iter().copied().collect(),
             });
         }
         self.retries = self.retries.saturating_add(1);
     }
 
-    fn proceed(&mut self, out: &mut Outbox<'_>) {
-        while self.waiting.is_empty() && self.doing != Doing::Ended {
-            if self.doing == Doing::Transfer && !self.streaming.is_empty() {
+    /// Advances through the states until one has to wait for a node.
+    fn advance(&mut self, out: &mut Outbox<'_>) {
+        while self.waiting.is_empty() && self.state != State::Ended {
+            if self.state == State::Transfer && !self.streaming.is_empty() {
                 return;
             }
-            if self.doing == Doing::Gather
+            if self.state == State::Gather
                 && matches!(self.furthest, Step::Committed | Step::Retired)
                 && !self.unaware.is_empty()
             {
-                // They had what was copied to them, and have lost it: the change cannot go on with
+                // These nodes have lost the data copied to them, so the change cannot continue with
                 // them.
                 self.waiting = std::mem::take(&mut self.unaware);
                 return;
             }
-            self.doing = match self.doing {
-                Doing::Gather => self.go_on(out),
-                doing => doing.next(),
+            self.state = match self.state {
+                State::Gather => self.state_after_takeover(out),
+                state => state.next(),
             };
-            self.ask(out);
+            self.start_round(out);
         }
     }
 
-    /// All follow: what is left to do.
-    fn go_on(&mut self, out: &mut Outbox<'_>) -> Doing {
+    /// Chooses the state to resume in once every node has accepted the takeover.
+    fn state_after_takeover(&mut self, out: &mut Outbox<'_>) -> State {
         match self.furthest {
             Step::Released => {
-                // Who knows nothing of what is over has nothing to end.
+                // Nodes with no record of the finished change have nothing to release.
                 self.lost.extend(std::mem::take(&mut self.unaware));
-                Doing::Release
+                State::Release
             }
-            Step::Committed if !self.is_withdrawn => Doing::Commit,
-            Step::Retired if !self.is_withdrawn => Doing::Retire,
+            Step::Committed if !self.is_aborted => State::Commit,
+            Step::Retired if !self.is_aborted => State::Retire,
             _ => {
-                self.is_withdrawn = true;
+                self.is_aborted = true;
                 let version = self.change.version;
                 out.observe(Event::ChangeWithdrawn { version });
-                Doing::Withdraw
+                State::Abort
             }
         }
     }
 
-    /// Asks everyone for what is done now.
-    fn ask(&mut self, out: &mut Outbox<'_>) {
+    /// Starts the current state by sending its request.
+    fn start_round(&mut self, out: &mut Outbox<'_>) {
         let version = self.change.version;
-        self.waiting = &self.asked(out.id) - &self.lost;
-        self.is_told = !self.doing.binds();
+        self.waiting = &self.recipients(out.id) - &self.lost;
+        self.may_send = !self.state.is_decision();
         self.silent.clear();
         self.retries = 0;
         out.cancel_timer(TimerId::Step);
-        if let Some(phase) = self.doing.phase() {
+        if let Some(phase) = self.state.phase() {
             out.observe(Event::PhaseBegan { version, phase });
         }
-        if self.doing == Doing::Ended {
+        if self.state == State::Ended {
             out.observe(Event::ChangeEnded { version });
         } else {
             self.send(out);
         }
     }
 
-    fn asked(&self, leader: NodeId) -> SortedSet<NodeId> {
-        let mut asked: SortedSet<NodeId> = match self.doing {
-            Doing::Transfer => return self.streaming.clone(),
-            Doing::ReleaseOwn => return SortedSet::from([leader]),
-            Doing::Ended => return SortedSet::new(),
+    /// Returns the nodes that must acknowledge the current state.
+    fn recipients(&self, leader: NodeId) -> SortedSet<NodeId> {
+        let mut recipients: SortedSet<NodeId> = match self.state {
+            State::Transfer => return self.streaming.clone(),
+            State::ReleaseOwn => return SortedSet::from([leader]),
+            State::Ended => return SortedSet::new(),
             _ => self.change.nodes.iter().copied().collect(),
         };
-        if self.doing == Doing::Release {
-            asked.remove(&leader);
+        if self.state == State::Release {
+            recipients.remove(&leader);
         }
-        asked
+        recipients
     }
 
     fn lead(&self, leader: NodeId) -> Lead {
@@ -422,26 +437,26 @@ impl Leader {
         }
     }
 
-    fn withdrawal(&self, leader: NodeId) -> Membership {
+    fn abort_message(&self, leader: NodeId) -> Membership {
         Membership::Withdraw(self.change.clone(), self.lead(leader))
     }
 
     fn send(&self, out: &mut Outbox<'_>) {
-        let mut asked = self.waiting.clone();
-        asked.retain(|&node| self.is_told || node == out.id);
-        self.send_to(asked, out);
+        let mut recipients = self.waiting.clone();
+        recipients.retain(|&node| self.may_send || node == out.id);
+        self.send_to(recipients, out);
     }
 
     fn send_to(&self, nodes: SortedSet<NodeId>, out: &mut Outbox<'_>) {
         let doublings = self.retries.saturating_sub(STEP_RETRIES_MAX);
-        let patience = doubled(STEP_PATIENCE, doublings.min(STEP_DOUBLINGS_MAX));
-        out.set_timer_patiently(TimerId::Step, patience);
+        let timeout = doubled(STEP_TIMEOUT, doublings.min(STEP_DOUBLINGS_MAX));
+        out.set_timer_patiently(TimerId::Step, timeout);
         let version = self.change.version;
         for node in nodes {
-            let message = match (self.doing, self.doing.step()) {
-                (Doing::Gather, _) => Membership::Lead(self.change.clone(), self.lead(out.id)),
-                (Doing::Announce, _) => Membership::Announce(self.change.clone()),
-                (Doing::Withdraw, _) => self.withdrawal(out.id),
+            let message = match (self.state, self.state.step()) {
+                (State::Gather, _) => Membership::Lead(self.change.clone(), self.lead(out.id)),
+                (State::Announce, _) => Membership::Announce(self.change.clone()),
+                (State::Abort, _) => self.abort_message(out.id),
                 (_, Some(step)) => Membership::Take(Stage { version, step }),
                 (_, None) => Membership::Stream { version },
             };
@@ -450,24 +465,24 @@ impl Leader {
     }
 }
 
-impl Doing {
+impl State {
     const fn next(self) -> Self {
         match self {
             Self::Gather => Self::Gather,
             Self::Announce => Self::Transfer,
             Self::Transfer => Self::Commit,
             Self::Commit => Self::Retire,
-            Self::Withdraw | Self::Retire => Self::Release,
+            Self::Abort | Self::Retire => Self::Release,
             Self::Release => Self::ReleaseOwn,
             Self::ReleaseOwn | Self::Ended => Self::Ended,
         }
     }
 
-    /// What nodes acknowledge to have done.
+    /// Returns the step that nodes acknowledge in this state.
     const fn step(self) -> Option<Step> {
         match self {
             Self::Announce => Some(Step::Announced),
-            Self::Withdraw => Some(Step::Withdrawn),
+            Self::Abort => Some(Step::Withdrawn),
             Self::Commit => Some(Step::Committed),
             Self::Retire => Some(Step::Retired),
             Self::Release | Self::ReleaseOwn => Some(Step::Released),
@@ -475,11 +490,12 @@ impl Doing {
         }
     }
 
-    /// Whether it decides what becomes of the change, or who leads it.
-    const fn binds(self) -> bool {
+    /// Returns whether this state decides the outcome or the leader, and so must be persisted
+    /// first.
+    const fn is_decision(self) -> bool {
         matches!(
             self,
-            Self::Gather | Self::Announce | Self::Withdraw | Self::Commit
+            Self::Gather | Self::Announce | Self::Abort | Self::Commit
         )
     }
 
@@ -489,7 +505,7 @@ impl Doing {
             Self::Transfer => Some(Phase::Transfer),
             Self::Commit => Some(Phase::Commit),
             Self::Retire => Some(Phase::Retire),
-            Self::Gather | Self::Withdraw | Self::Release | Self::ReleaseOwn | Self::Ended => None,
+            Self::Gather | Self::Abort | Self::Release | Self::ReleaseOwn | Self::Ended => None,
         }
     }
 }

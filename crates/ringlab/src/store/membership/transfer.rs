@@ -1,9 +1,8 @@
-//! The role of a node as a source: it streams what new owners lack, batch by batch, each stored by
-//! its target before the next one leaves. It knows the plan's slice that is its own, and no ring.
+//! Streams ranges from an old owner to new owners, with one batch in flight per target.
 //!
-//! Hundreds of small ranges travel in one batch, so that a node which joins a large cluster does
-//! not cost a round trip a range. A batch is cut when it is sent: what is written later goes to
-//! the target anyway, for every write since the announcement goes to old and new owners.
+//! A batch can carry hundreds of small ranges, so joining a large cluster does not cost a round
+//! trip per range. Each batch is read just before it is first sent. Later writes reach the target
+//! directly, because all writes go to both old and new owners after the announcement.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -17,48 +16,48 @@ use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::{Batch, Cells, RangeSet, Storage};
 use crate::time::doubled;
 
-/// Most loaded rows of a batch, and most written cells: few, so that a transfer is a steady stream
-/// beside which requests go on, and its progress is seen.
+/// The maximum number of preloaded rows, and of written records, in a batch. Small batches let
+/// requests interleave with the transfer and make its progress visible.
 pub const BATCH_KEYS_MAX: u64 = 256;
-/// Most bytes of a batch, unless keys of one token have more.
+/// The maximum size of a batch in bytes, unless the keys of a single token exceed it.
 pub const BATCH_BYTES_MAX: u64 = 4 << 20;
-/// Most ranges of a batch.
+/// The maximum number of ranges in a batch.
 pub const BATCH_RANGES_MAX: usize = 4_096;
-/// Targets that a source sends to at a time; the others wait.
+/// The maximum number of targets that a source streams to at once.
 pub const STREAMS_MAX: usize = 4;
-/// How long a source waits for a batch to be stored before it sends it again.
+/// How long a source waits for a batch to be acknowledged before resending it.
 pub const BATCH_PATIENCE: Duration = Duration::from_secs(10);
-/// How often a batch is sent again before the change is reported as stuck. It is sent on, less and
-/// less often: a target that comes back is to go on where it was.
+/// The number of resends before the change is reported as stuck. Resends then continue with
+/// backoff, so that a target that comes back can resume.
 pub const BATCH_RETRIES_MAX: u32 = 5;
-/// How often the time between two sendings is doubled then: to 5 minutes and 20 seconds.
+/// Caps the resend backoff at 5 minutes and 20 seconds.
 const BATCH_DOUBLINGS_MAX: u32 = 5;
 
-/// All that a source has to send for one change.
+/// The data that one source has to send for one change.
 #[derive(Clone, Debug)]
 pub(crate) struct Transfer {
     version: u64,
     leader: NodeId,
-    /// By target; gone when all of it is confirmed.
+    /// The unfinished streams, by target.
     streams: SortedMap<NodeId, Stream>,
 }
 
-/// What is sent to one target.
+/// The progress of the stream to one target.
 #[derive(Clone, Debug)]
 struct Stream {
     remaining: VecDeque<TokenRange>,
     /// The number of the next batch.
     next: u64,
-    on_its_way: Option<Arc<Batch>>,
+    in_flight: Option<Arc<Batch>>,
     retries: u32,
 }
 
 impl Transfer {
-    /// What `change` plans for this node, in this life of it; nothing is sent yet. A change that
-    /// plans nothing for it is done at once.
-    pub(crate) fn new(change: &Change, life: u64, out: &Outbox<'_>) -> Self {
-        let own = change.copies.get(&out.id).into_iter().flatten();
-        let streams = own.map(|(&target, ranges)| (target, Stream::new(ranges, life)));
+    /// Prepares the streams that `change` assigns to this node, without sending anything. If there
+    /// are none, the transfer is already done.
+    pub(crate) fn new(change: &Change, generation: u64, out: &Outbox<'_>) -> Self {
+        let targets = change.copies.get(&out.id).into_iter().flatten();
+        let streams = targets.map(|(&target, ranges)| (target, Stream::new(ranges, generation)));
         Self {
             version: change.version,
             leader: change.leader,
@@ -70,17 +69,17 @@ impl Transfer {
         self.version
     }
 
-    /// Whether every target confirmed everything.
+    /// Returns whether every target has acknowledged all of its batches.
     pub(crate) fn is_done(&self) -> bool {
         self.streams.is_empty()
     }
 
-    /// A target has stored a batch; whether the next may go.
-    pub(crate) fn confirmed(&mut self, target: NodeId, number: u64, out: &mut Outbox<'_>) -> bool {
+    /// Handles `target`'s acknowledgement of a batch. Returns whether the next batch may be sent.
+    pub(crate) fn handle_ack(&mut self, target: NodeId, number: u64, out: &mut Outbox<'_>) -> bool {
         let Some(stream) = self.streams.get_mut(&target) else {
             return false;
         };
-        let Some(batch) = stream.on_its_way.take_if(|batch| batch.number == number) else {
+        let Some(batch) = stream.in_flight.take_if(|batch| batch.number == number) else {
             return false;
         };
         stream.retries = 0;
@@ -96,12 +95,13 @@ impl Transfer {
         true
     }
 
-    /// A batch was not confirmed in time, or not sent; whether the next may go.
-    pub(crate) fn late(&mut self, target: NodeId, out: &mut Outbox<'_>) -> bool {
+    /// Resends the unacknowledged batch. Returns `true` if none is in flight, in which case the
+    /// caller should try to send the next one.
+    pub(crate) fn handle_timeout(&mut self, target: NodeId, out: &mut Outbox<'_>) -> bool {
         let Some(stream) = self.streams.get_mut(&target) else {
             return false;
         };
-        let Some(batch) = stream.on_its_way.clone() else {
+        let Some(batch) = stream.in_flight.clone() else {
             return true;
         };
         if stream.retries == BATCH_RETRIES_MAX {
@@ -112,26 +112,26 @@ impl Transfer {
         }
         let doublings = stream.retries.saturating_sub(BATCH_RETRIES_MAX - 1);
         stream.retries = stream.retries.saturating_add(1);
-        let patience = doubled(BATCH_PATIENCE, doublings.min(BATCH_DOUBLINGS_MAX));
-        send(target, batch, patience, out);
+        let timeout = doubled(BATCH_PATIENCE, doublings.min(BATCH_DOUBLINGS_MAX));
+        send(target, batch, timeout, out);
         false
     }
 
-    /// Sends the next batch to each of the first targets that has none on its way. What cannot be
-    /// read now is tried again later.
-    pub(crate) fn proceed<C: Cells>(
+    /// Sends a batch on each idle stream among the first [`STREAMS_MAX`], or notifies the leader if
+    /// all have finished. After a read error, the batch timer triggers a retry.
+    pub(crate) fn send_batches<C: Cells>(
         &mut self,
         storage: &Storage<C>,
         out: &mut Outbox<'_>,
     ) -> Result<(), C::Error> {
         for (&target, stream) in self.streams.iter_mut().take(STREAMS_MAX) {
-            if stream.on_its_way.is_some() {
+            if stream.in_flight.is_some() {
                 continue;
             }
-            // Moved when the batch leaves.
+            // Set the timer first so that a failed read is retried. Sending resets it.
             out.set_timer_patiently(TimerId::Batch(target), BATCH_PATIENCE);
-            let batch = Arc::new(stream.cut(self.version, storage)?);
-            stream.on_its_way = Some(batch.clone());
+            let batch = Arc::new(stream.next_batch(self.version, storage)?);
+            stream.in_flight = Some(batch.clone());
             out.observe(Event::BatchSent {
                 to: target,
                 load: batch.load,
@@ -148,29 +148,32 @@ impl Transfer {
     }
 }
 
-fn send(target: NodeId, batch: Arc<Batch>, patience: Duration, out: &mut Outbox<'_>) {
-    out.set_timer_patiently(TimerId::Batch(target), patience);
+fn send(target: NodeId, batch: Arc<Batch>, timeout: Duration, out: &mut Outbox<'_>) {
+    out.set_timer_patiently(TimerId::Batch(target), timeout);
     out.send(target, Message::Membership(Membership::Batch(batch)));
 }
 
 impl Stream {
-    fn new(ranges: &RangeSet, life: u64) -> Self {
+    fn new(ranges: &RangeSet, generation: u64) -> Self {
         Self {
             remaining: ranges.ranges().collect(),
-            // A confirmation that an earlier life waited for is for none of this one's.
-            next: life << 32,
-            on_its_way: None,
+            // Acknowledgements addressed to an earlier generation must not match.
+            next: generation << 32,
+            in_flight: None,
             retries: 0,
         }
     }
 
-    /// Takes as many ranges from what remains as one batch may have, the last one in part; nothing
-    /// when they cannot be read.
-    fn cut<C: Cells>(&mut self, version: u64, storage: &Storage<C>) -> Result<Batch, C::Error> {
+    /// Reads the next batch, splitting its last range if needed. On error, no range is consumed.
+    fn next_batch<C: Cells>(
+        &mut self,
+        version: u64,
+        storage: &Storage<C>,
+    ) -> Result<Batch, C::Error> {
         let mut ranges = Vec::new();
-        let cut = self.ranges(storage, &mut ranges);
+        let result = self.take_ranges(storage, &mut ranges);
         let set = ranges.iter().copied().collect();
-        match cut.and_then(|()| Batch::of(version, self.next, set, storage)) {
+        match result.and_then(|()| Batch::of(version, self.next, set, storage)) {
             Ok(batch) => {
                 self.next += 1;
                 Ok(batch)
@@ -184,20 +187,20 @@ impl Stream {
         }
     }
 
-    /// Moves ranges from what remains to `ranges`, as many as fit.
-    fn ranges<C: Cells>(
+    /// Moves as many of the remaining ranges into `ranges` as fit in one batch.
+    fn take_ranges<C: Cells>(
         &mut self,
         storage: &Storage<C>,
         ranges: &mut Vec<TokenRange>,
     ) -> Result<(), C::Error> {
         let (mut keys, mut bytes) = (BATCH_KEYS_MAX, BATCH_BYTES_MAX);
         while let Some(&range) = self.remaining.front() {
-            let mut fits = storage.try_beginning(range, keys, bytes)?;
-            if fits.is_none() && ranges.is_empty() {
-                // One key, however large.
-                fits = storage.try_beginning(range, 1, u64::MAX)?.or(Some(range));
+            let mut prefix = storage.try_beginning(range, keys, bytes)?;
+            if prefix.is_none() && ranges.is_empty() {
+                // Always send at least one key, however large.
+                prefix = storage.try_beginning(range, 1, u64::MAX)?.or(Some(range));
             }
-            let Some(part) = fits else {
+            let Some(part) = prefix else {
                 break;
             };
             let load = storage.try_load_in(part)?;

@@ -1,8 +1,7 @@
-//! A node's part in gossip: whom it watches, and what it believes of them.
+//! Routes timers and messages to the gossip failure detector.
 
 use crate::ring::NodeId;
 use crate::store::model::health::{Health, Rumour};
-use crate::store::protocol::layout::Layout;
 use crate::store::protocol::message::{NodeState, Probe, TimerId};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::disk::Disk;
@@ -10,7 +9,8 @@ use crate::store::storage::disk::Disk;
 use super::Node;
 
 impl<D: Disk> Node<D> {
-    /// How another node seems to be. A belief of this node, which changes nobody's ownership.
+    /// Returns a peer's health according to the local failure detector. Health never affects
+    /// ownership.
     ///
     /// ```
     /// use ringlab::store::model::health::{Health, Rumour, Status};
@@ -34,19 +34,8 @@ impl<D: Disk> Node<D> {
         self.gossip.health(node)
     }
 
-    /// Watches the nodes of its layout: all that take part in a change, too.
-    pub(super) fn watch(&mut self, out: &mut Outbox<'_>) {
-        let Some(layout) = self.layout.as_ref().filter(|_| self.settings.gossips) else {
-            return;
-        };
-        let settings = &self.settings.gossip;
-        let nodes = self.all_nodes();
-        let version = layout.stage().version;
-        self.gossip.follow(version, nodes, settings, out);
-    }
-
-    pub(super) fn gossip_timer(&mut self, timer: TimerId, out: &mut Outbox<'_>) {
-        self.tell_waits();
+    pub(super) fn handle_gossip_timeout(&mut self, timer: TimerId, out: &mut Outbox<'_>) {
+        self.update_waiting_flag();
         let settings = &self.settings.gossip;
         match timer {
             _ if !self.settings.gossips => self.gossip.stop(out),
@@ -59,21 +48,22 @@ impl<D: Disk> Node<D> {
         &mut self,
         from: NodeId,
         probe: Probe,
-        (version, waits): (u64, bool),
-        rumours: Vec<Rumour>,
+        version: u64,
+        is_waiting: bool,
+        updates: Vec<Rumour>,
         out: &mut Outbox<'_>,
     ) {
-        if self.state == NodeState::Removed || self.is_behind(from, (version, waits), out) {
+        if self.membership.state() == NodeState::Removed
+            || self.membership.fence_gossip(from, version, is_waiting, out)
+        {
             return;
         }
-        self.tell_waits();
-        self.gossip.receive(from, probe, (version, rumours), out);
+        self.update_waiting_flag();
+        self.gossip.receive(from, probe, (version, updates), out);
     }
 
-    /// Whoever leads the change under way need not be told how it ended.
-    fn tell_waits(&mut self) {
-        let changes = |layout: &Layout| layout.change().is_some();
-        let waits = self.layout.as_ref().is_some_and(changes) && self.leader.is_none();
-        self.gossip.tell_waits(waits);
+    /// Sets the gossip flag that asks peers for the outcome of the change in progress.
+    fn update_waiting_flag(&mut self) {
+        self.gossip.tell_waits(self.membership.is_follower());
     }
 }

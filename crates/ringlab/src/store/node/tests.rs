@@ -1,27 +1,26 @@
-//! One node at a time: what it says before and after its disk, to whom it listens, when it gives
-//! up.
+//! Tests that drive a single node: durability, request admission, timeouts and retries.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-mod forgetful;
-mod handing_on;
-mod laggards;
-mod malformed;
-mod outsiders;
-mod withdrawn;
+mod abort;
+mod catch_up;
+mod corruption;
+mod fencing;
+mod hints;
+mod state_loss;
 
 use std::sync::Arc;
 
 use super::*;
-use crate::ring::{NodeSpec, Weight};
+use crate::ring::{NodeSpec, Ring, TokenRange, Weight};
 use crate::store::membership::leader::STEP_RETRIES_MAX;
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::settings::{Merge, REQUEST_DEADLINE};
 use crate::store::model::version::{Siblings, VersionVector};
-use crate::store::protocol::layout::{Change, MembershipChange};
-use crate::store::protocol::message::{Answered, Membership, NewVersion, Outcome};
-use crate::store::storage::Storage;
+use crate::store::protocol::layout::{Change, MembershipChange, Stage};
+use crate::store::protocol::message::{Answered, Event, Membership, NewVersion, Outcome};
+use crate::store::storage::{RangeSet, Storage};
 
 const SETTINGS: Settings = Settings::DEFAULT;
 
@@ -43,7 +42,7 @@ fn node(id: u32, nodes: u32) -> Node {
     Node::restored(NodeId(id), SETTINGS, layout, Storage::default())
 }
 
-/// The next life of a node.
+/// Restarts `node` from its disk.
 fn reopened(mut node: Node) -> Node {
     let disk = std::mem::take(node.replica.storage_mut().engine_mut().disk_mut());
     Node::open(node.id, SETTINGS, Machine::new(disk)).unwrap()
@@ -55,7 +54,7 @@ fn handle(node: &mut Node, input: Input) -> Vec<Effect> {
     out
 }
 
-fn asks(id: RequestId, command: Command) -> Input {
+fn client_request(id: RequestId, command: Command) -> Input {
     let options = Options::default();
     Input::Request {
         id,
@@ -73,7 +72,7 @@ fn key(number: u64) -> Key {
     Key::new(&number.to_le_bytes()).unwrap()
 }
 
-/// A key that a node owns, or does not.
+/// Returns a key that node `id` owns, or one that it does not.
 fn key_of(id: u32, nodes: u32, owned: bool) -> Key {
     let ring = ring(nodes);
     let owns = |key: &Key| {
@@ -110,15 +109,21 @@ fn sends(effects: &[Effect]) -> Vec<(&NodeId, &Message)> {
 }
 
 #[test]
-fn a_replica_acknowledges_after_its_disk_and_once() {
+fn failed_sync_marks_storage_unhealthy() {
+    let mut node = Node::joining(NodeId(7), SETTINGS);
+    assert!(node.is_well());
+    *node.replica.storage_mut().engine_mut().disk_mut() = MemoryDisk::default();
+    handle(&mut node, Input::Sync);
+    assert!(!node.is_well());
+}
+
+#[test]
+fn acknowledges_write_once_after_sync() {
     let mut node = node(1, 5);
     let effects = handle(&mut node, from(2, write(key_of(1, 5, true), 1)));
-    assert!(
-        sends(&effects).is_empty(),
-        "nothing is said before the disk has it"
-    );
-    let asks = |effect: &&Effect| matches!(effect, Effect::Sync);
-    assert_eq!(effects.iter().filter(asks).count(), 1);
+    assert!(sends(&effects).is_empty(), "no reply before the sync");
+    let is_sync = |effect: &&Effect| matches!(effect, Effect::Sync);
+    assert_eq!(effects.iter().filter(is_sync).count(), 1);
     let effects = handle(&mut node, Input::Sync);
     assert!(matches!(
         sends(&effects)[..],
@@ -128,22 +133,28 @@ fn a_replica_acknowledges_after_its_disk_and_once() {
 }
 
 #[test]
-fn a_write_that_comes_twice_is_named_once() {
+fn duplicate_write_gets_one_dot() {
     let mut node = node(1, 5);
-    let named = |effects: &[Effect]| {
-        let names = |effect: &&Effect| matches!(effect, Effect::Observe(Event::Named { .. }));
-        effects.iter().filter(names).count()
+    let dots_issued = |effects: &[Effect]| {
+        let is_dot = |effect: &&Effect| matches!(effect, Effect::Observe(Event::Named { .. }));
+        effects.iter().filter(is_dot).count()
     };
     let key = key_of(1, 5, true);
-    assert_eq!(named(&handle(&mut node, from(2, write(key.clone(), 1)))), 1);
-    assert_eq!(named(&handle(&mut node, from(2, write(key.clone(), 1)))), 0);
-    // Another coordinator counts its own requests.
-    assert_eq!(named(&handle(&mut node, from(3, write(key, 1)))), 1);
+    assert_eq!(
+        dots_issued(&handle(&mut node, from(2, write(key.clone(), 1)))),
+        1
+    );
+    assert_eq!(
+        dots_issued(&handle(&mut node, from(2, write(key.clone(), 1)))),
+        0
+    );
+    // Request ids are scoped to their coordinator.
+    assert_eq!(dots_issued(&handle(&mut node, from(3, write(key, 1)))), 1);
 }
 
-/// A write that was declined may have been named elsewhere since: its copy is no second chance.
+/// Another replica may have assigned a dot to the declined write in the meantime.
 #[test]
-fn a_write_that_was_declined_is_not_named_when_it_comes_again() {
+fn ignores_duplicate_of_declined_write() {
     let mut node = node(1, 5);
     let foreign = key_of(1, 5, false);
     handle(&mut node, from(2, write(foreign.clone(), 1)));
@@ -152,9 +163,9 @@ fn a_write_that_was_declined_is_not_named_when_it_comes_again() {
     assert_eq!(node.storage().try_cells().unwrap().len(), 0);
 }
 
-/// What an earlier life named, this one does not know.
+/// A node does not know which writes an earlier generation accepted.
 #[test]
-fn a_write_for_another_life_is_not_named() {
+fn rejects_write_for_other_generation() {
     let mut node = node(1, 5);
     let mut write = write(key_of(1, 5, true), 1);
     if let Message::Write { life, .. } = &mut write {
@@ -168,10 +179,10 @@ fn a_write_for_another_life_is_not_named() {
     assert_eq!(node.storage().try_cells().unwrap().len(), 0);
 }
 
-/// A context of a cluster that was wiped names more than this one has given: whoever writes with it must not
-/// replace what comes later.
+/// A context from a wiped cluster can cover dots that have not been issued yet. A write with such a
+/// context must not supersede later writes.
 #[test]
-fn what_is_named_after_a_context_of_the_future_is_not_taken_for_read() {
+fn future_context_does_not_cover_later_writes() {
     let mut node = node(0, 1);
     handle(&mut node, Input::Start);
     let mut put = |number, context: VersionVector| {
@@ -185,7 +196,7 @@ fn what_is_named_after_a_context_of_the_future_is_not_taken_for_read() {
             context,
             value,
         };
-        handle(&mut node, asks(id, command));
+        handle(&mut node, client_request(id, command));
         handle(&mut node, Input::Sync);
         node.cell(&key).unwrap()
     };
@@ -201,9 +212,9 @@ fn what_is_named_after_a_context_of_the_future_is_not_taken_for_read() {
     assert_eq!(joined, after);
 }
 
-/// A crash may take what is not stored: nobody is told it before.
+/// A crash could undo an unsynced write, so readers must not see it.
 #[test]
-fn what_is_not_stored_is_not_read() {
+fn read_waits_for_pending_sync() {
     let mut node = node(1, 5);
     let key = key_of(1, 5, true);
     handle(&mut node, from(2, write(key.clone(), 1)));
@@ -224,7 +235,7 @@ fn what_is_not_stored_is_not_read() {
 }
 
 #[test]
-fn what_is_not_its_own_it_declines_unless_the_sender_knows_better() {
+fn declines_unowned_key_unless_sender_is_ahead() {
     let mut node = node(1, 5);
     let foreign = key_of(1, 5, false);
     let declined = handle(&mut node, from(2, write(foreign.clone(), 1)));
@@ -233,40 +244,40 @@ fn what_is_not_its_own_it_declines_unless_the_sender_knows_better() {
         [(_, Message::Declined { .. })]
     ));
     assert_eq!(node.storage().try_cells().unwrap().len(), 0);
-    // Another coordinator, or this would be the same write again.
+    // Use another coordinator, or the write would count as a duplicate.
     handle(&mut node, from(3, write(foreign, 2)));
     let cells = node.storage().try_cells().unwrap();
-    assert_eq!(cells.len(), 1, "a later layout is right");
+    assert_eq!(cells.len(), 1, "a sender with a later layout is trusted");
 }
 
-/// Whoever asks may have forgotten that the node was removed, and that others own the key.
+/// The sender may have lost the change that removed this node and moved the key elsewhere.
 #[test]
-fn a_blank_node_takes_only_what_old_owners_take_too() {
+fn empty_node_accepts_writes_only_at_announced() {
     let mut node = Node::joining(NodeId(1), SETTINGS);
-    for (step, takes) in [
+    for (step, accepts) in [
         (Step::Released, false),
         (Step::Announced, true),
         (Step::Committed, false),
     ] {
-        let asked = Message::Replicate {
+        let message = Message::Replicate {
             request: RequestId::default(),
             stage: Stage { version: 2, step },
             key: key_of(1, 5, true),
             siblings: Siblings::loaded(Value::new(b"1").unwrap()),
             place: None,
         };
-        let effects = handle(&mut node, from(2, asked));
+        let effects = handle(&mut node, from(2, message));
         let declined = matches!(sends(&effects)[..], [(_, Message::Declined { .. })]);
-        assert_eq!(declined, !takes, "{step:?}: {effects:?}");
+        assert_eq!(declined, !accepts, "{step:?}: {effects:?}");
     }
 }
 
 #[test]
-fn a_node_outside_the_cluster_coordinates_nothing() {
+fn non_member_refuses_requests() {
     let mut node = Node::joining(NodeId(8), SETTINGS);
     let command = Command::Get { key: key(1) };
     let id = RequestId::default();
-    let effects = handle(&mut node, asks(id, command));
+    let effects = handle(&mut node, client_request(id, command));
     let refused = Outcome::Refused(Refusal::NotInCluster);
     let reply =
         |effect: &Effect| matches!(effect, Effect::Reply { outcome, .. } if *outcome == refused);
@@ -274,13 +285,13 @@ fn a_node_outside_the_cluster_coordinates_nothing() {
 }
 
 #[test]
-fn a_request_that_nobody_answers_ends_at_its_deadline() {
+fn unanswered_request_fails_at_deadline() {
     let mut node = node(1, 5);
     let command = Command::Get {
         key: key_of(1, 5, false),
     };
     let id = RequestId::default();
-    let effects = handle(&mut node, asks(id, command));
+    let effects = handle(&mut node, client_request(id, command));
     let timer = |effect: &Effect| match effect {
         Effect::SetTimer { id, at } => Some((*id, *at)),
         _ => None,
@@ -290,36 +301,36 @@ fn a_request_that_nobody_answers_ends_at_its_deadline() {
     let effects = handle(&mut node, Input::Timer(timer));
     let (needed, answered) = (2, 0);
     let answer = Answered::QuorumUnreachable { needed, answered };
-    let says = |effect: &Effect| matches!(effect, Effect::Observe(Event::Answered { answer: a, .. }) if *a == answer);
-    assert!(effects.iter().any(says));
+    let is_answer = |effect: &Effect| matches!(effect, Effect::Observe(Event::Answered { answer: a, .. }) if *a == answer);
+    assert!(effects.iter().any(is_answer));
     assert_eq!(node.requests_in_flight(), 0);
 }
 
 #[test]
-fn enough_replicas_that_decline_end_a_request_early() {
+fn request_fails_early_when_quorum_declines() {
     let mut node = node(1, 5);
     let key = key_of(1, 5, false);
     let owners = ring(5).preference_list(key.token(), SETTINGS.replication);
     let id = RequestId::default();
     let command = Command::Get { key };
-    handle(&mut node, asks(id, command));
+    handle(&mut node, client_request(id, command));
     let declined = |owner: NodeId| from(owner.0, Message::Declined { request: id });
     assert!(handle(&mut node, declined(owners[0])).is_empty());
     let effects = handle(&mut node, declined(owners[1]));
     assert!(
         matches!(effects[1], Effect::Reply { .. }),
-        "two of three cannot come: {effects:?}"
+        "the quorum is unreachable: {effects:?}"
     );
 }
 
 #[test]
-fn a_name_in_flight_is_refused() {
+fn rejects_duplicate_request_id() {
     let mut node = node(1, 5);
     let command = Command::Get {
         key: key_of(1, 5, false),
     };
     let id = RequestId::default();
-    let request = asks(id, command);
+    let request = client_request(id, command);
     handle(&mut node, request.clone());
     let effects = handle(&mut node, request);
     let refused = Outcome::Refused(Refusal::RepeatedId);
@@ -330,16 +341,23 @@ fn a_name_in_flight_is_refused() {
 }
 
 #[test]
-fn a_leader_that_nobody_answers_reports_and_asks_on_less_and_less_often() {
+fn stuck_leader_reports_once_and_backs_off() {
     let mut leader = node(0, 3);
-    let wanted = Arc::new(MembershipChange {
+    let request = Arc::new(MembershipChange {
         add: vec![spec(3)],
         ..MembershipChange::default()
     });
-    let planned = handle(&mut leader, Input::Admin(wanted));
-    assert!(sends(&planned).is_empty(), "it could still forget it");
-    let asked = handle(&mut leader, Input::Sync);
-    assert_eq!(sends(&asked).len(), 3, "all but itself, the new one too");
+    let planned = handle(&mut leader, Input::Admin(request));
+    assert!(
+        sends(&planned).is_empty(),
+        "the announcement is not durable yet"
+    );
+    let announced = handle(&mut leader, Input::Sync);
+    assert_eq!(
+        sends(&announced).len(),
+        3,
+        "all peers, including the new one"
+    );
     for _ in 0..STEP_RETRIES_MAX {
         let again = handle(&mut leader, Input::Timer(TimerId::Step));
         assert_eq!(sends(&again).len(), 3);
@@ -349,19 +367,19 @@ fn a_leader_that_nobody_answers_reports_and_asks_on_less_and_less_often() {
         version: 2,
         waiting: vec![NodeId(1), NodeId(2), NodeId(3)],
     };
-    let told = |effect: &Effect| matches!(effect, Effect::Observe(event) if *event == stuck);
-    assert!(told(&effects[0]));
+    let is_stuck = |effect: &Effect| matches!(effect, Effect::Observe(event) if *event == stuck);
+    assert!(is_stuck(&effects[0]));
     assert_eq!(sends(&effects).len(), 3);
-    let mut waits = vec![patience(&effects)];
+    let mut waits = vec![retry_deadline(&effects)];
     for _ in 0..9 {
         let again = handle(&mut leader, Input::Timer(TimerId::Step));
-        assert!(!again.iter().any(told), "told once");
+        assert!(!again.iter().any(is_stuck), "reported only once");
         assert_eq!(sends(&again).len(), 3);
-        waits.push(patience(&again));
+        waits.push(retry_deadline(&again));
     }
     let seconds: Vec<u64> = waits.iter().map(|wait| wait.0 / 1_000_000).collect();
     assert_eq!(seconds, [10, 20, 40, 80, 160, 320, 320, 320, 320, 320]);
-    // Who comes back is heard.
+    // Late acknowledgements still count.
     let stage = Stage {
         version: 2,
         step: Step::Announced,
@@ -376,8 +394,8 @@ fn a_leader_that_nobody_answers_reports_and_asks_on_less_and_less_often() {
     assert!(sends(&streams).iter().all(|(_, message)| stream(message)));
 }
 
-/// When the leader asks again.
-fn patience(effects: &[Effect]) -> Instant {
+/// Returns the deadline of the leader's retry timer.
+fn retry_deadline(effects: &[Effect]) -> Instant {
     let step = effects.iter().find_map(|effect| match effect {
         Effect::SetTimer {
             id: TimerId::Step,
@@ -389,13 +407,13 @@ fn patience(effects: &[Effect]) -> Instant {
 }
 
 #[test]
-fn a_leader_asks_again_whether_all_is_copied_for_the_word_of_it_may_be_lost() {
+fn leader_polls_streaming_sources() {
     let mut leader = node(0, 3);
-    let wanted = Arc::new(MembershipChange {
+    let request = Arc::new(MembershipChange {
         add: vec![spec(3)],
         ..MembershipChange::default()
     });
-    handle(&mut leader, Input::Admin(wanted));
+    handle(&mut leader, Input::Admin(request));
     handle(&mut leader, Input::Sync);
     let (version, step) = (2, Step::Announced);
     for id in 1..=3 {
@@ -406,36 +424,43 @@ fn a_leader_asks_again_whether_all_is_copied_for_the_word_of_it_may_be_lost() {
         let streaming = Membership::Streaming { version };
         handle(&mut leader, from(id, Message::Membership(streaming)));
     }
-    let asked = |effects: &[Effect]| {
+    let stream_requests = |effects: &[Effect]| {
         let stream = |sent: &&(&NodeId, &Message)| {
             matches!(sent.1, Message::Membership(Membership::Stream { .. }))
         };
         sends(effects).iter().filter(stream).count()
     };
-    let late = |leader: &mut Node, speaks: &[u32]| {
+    let time_out = |leader: &mut Node, responsive: &[u32]| {
         let mut reported = Vec::new();
         for _ in 0..2 * STEP_RETRIES_MAX {
             let effects = handle(leader, Input::Timer(TimerId::Step));
-            assert_eq!(asked(&effects), 2, "{effects:?}");
+            assert_eq!(stream_requests(&effects), 2, "{effects:?}");
             reported.extend(effects.iter().filter_map(|effect| match effect {
                 Effect::Observe(Event::ChangeStuck { waiting, .. }) => Some(waiting.clone()),
                 _ => None,
             }));
-            for &id in speaks {
+            for &id in responsive {
                 let streaming = Membership::Streaming { version };
                 handle(leader, from(id, Message::Membership(streaming)));
             }
         }
         reported
     };
-    assert!(late(&mut leader, &[1, 2]).is_empty(), "both go on");
+    assert!(
+        time_out(&mut leader, &[1, 2]).is_empty(),
+        "both sources reply"
+    );
     let one = vec![NodeId(2)];
-    assert_eq!(late(&mut leader, &[1]), [one], "the silent one, once");
+    assert_eq!(
+        time_out(&mut leader, &[1]),
+        [one],
+        "only the silent source is reported"
+    );
 }
 
 #[test]
-fn a_step_is_acknowledged_again_and_steps_are_not_skipped() {
-    let wanted = MembershipChange {
+fn repeats_ack_and_never_skips_steps() {
+    let request = MembershipChange {
         remove: vec![NodeId(2)],
         ..MembershipChange::default()
     };
@@ -443,7 +468,7 @@ fn a_step_is_acknowledged_again_and_steps_are_not_skipped() {
         2,
         NodeId(0),
         node(0, 3).layout().unwrap().placement().clone(),
-        &wanted,
+        &request,
     )
     .unwrap();
     let announce = || Message::Membership(Membership::Announce(Arc::new(change.clone())));
@@ -461,16 +486,16 @@ fn a_step_is_acknowledged_again_and_steps_are_not_skipped() {
     };
     let skip = Message::Membership(Membership::Take(stage));
     let effects = handle(&mut node, from(0, skip));
-    let said = sends(&effects);
+    let sent = sends(&effects);
     assert!(
-        matches!(said[..], [(_, Message::Membership(Membership::TakenUp(_)))]),
-        "it says how far it is: {said:?}"
+        matches!(sent[..], [(_, Message::Membership(Membership::TakenUp(_)))]),
+        "expected a report of the current stage: {sent:?}"
     );
     assert_eq!(node.layout().unwrap().stage().step, Step::Announced);
 }
 
 #[test]
-fn held_ranges_are_what_each_node_owns() {
+fn held_ranges_match_preference_lists() {
     let ring = ring(7);
     let held = held_ranges(&ring, SETTINGS.replication);
     for number in 0..2_000 {

@@ -1,4 +1,4 @@
-//! What a leader makes of what others tell that follow it.
+//! Tests how a new leader resumes a change after a takeover.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -20,19 +20,19 @@ fn change() -> Arc<Change> {
     };
     let ring = Ring::with_nodes(8, (0..4).map(spec)).unwrap().into();
     let sizes = Settings::DEFAULT.sizes();
-    let wanted = MembershipChange {
+    let request = MembershipChange {
         remove: vec![NodeId(3)],
         ..MembershipChange::default()
     };
-    Change::plan(2, LEADER, Placement { ring, sizes }, &wanted)
+    Change::plan(2, LEADER, Placement { ring, sizes }, &request)
         .unwrap()
         .into()
 }
 
-/// It takes over, and each node took this step last.
-fn goes_on(steps: [Step; 4]) -> Doing {
-    let (change, mut effects, mut zeros) = (change(), Vec::new(), || 0);
-    let out = &mut Outbox::new(LEADER, Instant::ZERO, &mut zeros, &mut effects);
+/// Returns the leader's state after a takeover in which the nodes report `steps`.
+fn state_after(steps: [Step; 4]) -> State {
+    let (change, mut effects, mut rng) = (change(), Vec::new(), || 0);
+    let out = &mut Outbox::new(LEADER, Instant::ZERO, &mut rng, &mut effects);
     let lead = Lead {
         term: 1,
         leader: LEADER,
@@ -40,22 +40,22 @@ fn goes_on(steps: [Step; 4]) -> Doing {
     };
     let mut leader = Leader::take_over(change.clone(), &lead, out);
     for (node, step) in (0..).map(NodeId).zip(steps) {
-        leader.followed(node, (&change, 1), Some(step), out);
+        leader.handle_follower(node, &change, 1, Some(step), out);
     }
-    leader.doing
+    leader.state
 }
 
-/// Who went back did so without those that had committed, who were lost then.
+/// The nodes that aborted did so after declaring lost the ones that had committed.
 #[test]
-fn what_some_have_withdrawn_is_not_committed_any_more() {
+fn takeover_prefers_abort_to_commit() {
     use Step::{Announced, Committed, Withdrawn};
-    assert_eq!(goes_on([Announced; 4]), Doing::Withdraw);
+    assert_eq!(state_after([Announced; 4]), State::Abort);
     assert_eq!(
-        goes_on([Announced, Committed, Announced, Announced]),
-        Doing::Commit
+        state_after([Announced, Committed, Announced, Announced]),
+        State::Commit
     );
     assert_eq!(
-        goes_on([Announced, Withdrawn, Committed, Withdrawn]),
-        Doing::Withdraw
+        state_after([Announced, Withdrawn, Committed, Withdrawn]),
+        State::Abort
     );
 }

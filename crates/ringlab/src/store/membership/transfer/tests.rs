@@ -1,5 +1,4 @@
-//! A source alone with its store: what its batches cover, how large they are, what it does when
-//! nobody answers.
+//! Tests a transfer source: batch contents, size limits and retries.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -31,7 +30,7 @@ fn placement() -> Placement {
     }
 }
 
-/// A change that has only this source send these ranges to each of these targets.
+/// Builds a change in which `SOURCE` sends `ranges` to each of `targets` nodes.
 fn change(ranges: &RangeSet, targets: u32) -> Change {
     let targets = (10..10 + targets).map(|target| (NodeId(target), ranges.clone()));
     let targets: SortedMap<NodeId, RangeSet> = targets.collect();
@@ -50,7 +49,7 @@ fn change(ranges: &RangeSet, targets: u32) -> Change {
     }
 }
 
-fn population(keys: u32) -> Arc<Keyspace> {
+fn dataset(keys: u32) -> Arc<Keyspace> {
     let mut builder = KeyspaceBuilder::new(keys.into());
     for number in 0..keys {
         builder.push(&number.to_le_bytes(), 1, None).unwrap();
@@ -62,15 +61,15 @@ fn whole() -> RangeSet {
     TokenRange::whole(Token(5)).into()
 }
 
-fn written(storage: &mut Storage, number: u64, bytes: usize) {
+fn write_record(storage: &mut Storage, number: u64, bytes: usize) {
     let key = Key::new(format!("written {number}").as_bytes()).unwrap();
-    let mut cell = Siblings::default();
+    let mut record = Siblings::default();
     let value = Value::new(&vec![1; bytes]).unwrap();
-    cell.write(Dot::LOADED, VersionVector::default(), Some(value));
-    storage.join(&key, &cell);
+    record.write(Dot::LOADED, VersionVector::default(), Some(value));
+    storage.join(&key, &record);
 }
 
-/// A source, and what it has sent.
+/// A source and the effects it has produced.
 struct Run {
     storage: Storage,
     transfer: Option<Transfer>,
@@ -78,31 +77,31 @@ struct Run {
 }
 
 impl Run {
-    fn begin(storage: Storage, change: &Change) -> Self {
+    fn start(storage: Storage, change: &Change) -> Self {
         let mut run = Self {
             storage,
             transfer: None,
             effects: Vec::new(),
         };
-        let mut zeros = || 0;
-        let out = &mut Outbox::new(SOURCE, Instant::ZERO, &mut zeros, &mut run.effects);
+        let mut rng = || 0;
+        let out = &mut Outbox::new(SOURCE, Instant::ZERO, &mut rng, &mut run.effects);
         let mut transfer = Transfer::new(change, 0, out);
-        let Ok(()) = transfer.proceed(&run.storage, out);
+        let Ok(()) = transfer.send_batches(&run.storage, out);
         run.transfer = Some(transfer);
         run
     }
 
-    fn with(&mut self, act: impl FnOnce(&mut Transfer, &Storage, &mut Outbox<'_>)) {
-        let mut zeros = || 0;
-        let out = &mut Outbox::new(SOURCE, Instant::ZERO, &mut zeros, &mut self.effects);
+    fn with(&mut self, action: impl FnOnce(&mut Transfer, &Storage, &mut Outbox<'_>)) {
+        let mut rng = || 0;
+        let out = &mut Outbox::new(SOURCE, Instant::ZERO, &mut rng, &mut self.effects);
         let transfer = self.transfer.as_mut().unwrap();
-        act(transfer, &self.storage, out);
+        action(transfer, &self.storage, out);
     }
 
     fn confirm(&mut self, target: NodeId, number: u64) {
         self.with(|transfer, storage, out| {
-            if transfer.confirmed(target, number, out) {
-                let Ok(()) = transfer.proceed(storage, out);
+            if transfer.handle_ack(target, number, out) {
+                let Ok(()) = transfer.send_batches(storage, out);
             }
         });
     }
@@ -118,7 +117,7 @@ impl Run {
         sent.collect()
     }
 
-    /// Confirms everything until all is sent; the batches.
+    /// Acknowledges batches until the transfer finishes, and returns them.
     fn confirm_all(&mut self) -> Vec<Arc<Batch>> {
         let mut batches = Vec::new();
         while !self.transfer.as_ref().unwrap().is_done() {
@@ -133,14 +132,14 @@ impl Run {
 }
 
 #[test]
-fn batches_carry_everything_once_and_keep_to_their_limits() {
-    let population = population(3 * BATCH_KEYS_MAX as u32);
-    let mut storage = Storage::loaded(population, whole());
+fn batches_cover_ranges_once_within_limits() {
+    let dataset = dataset(3 * BATCH_KEYS_MAX as u32);
+    let mut storage = Storage::loaded(dataset, whole());
     for number in 0..100 {
-        written(&mut storage, number, 100_000);
+        write_record(&mut storage, number, 100_000);
     }
     let all = storage.load();
-    let mut run = Run::begin(storage, &change(&whole(), 1));
+    let mut run = Run::start(storage, &change(&whole(), 1));
     let batches = run.confirm_all();
     assert!(batches.len() >= 4, "{}", batches.len());
     let mut covered = RangeSet::default();
@@ -155,16 +154,16 @@ fn batches_carry_everything_once_and_keep_to_their_limits() {
 }
 
 #[test]
-fn a_target_that_takes_the_batches_has_what_the_source_has() {
-    let mut storage = Storage::loaded(population(10_000), whole());
-    (0..50).for_each(|number| written(&mut storage, number, 10));
-    let mut run = Run::begin(storage.clone(), &change(&whole(), 1));
+fn target_matches_source_after_transfer() {
+    let mut storage = Storage::loaded(dataset(10_000), whole());
+    (0..50).for_each(|number| write_record(&mut storage, number, 10));
+    let mut run = Run::start(storage.clone(), &change(&whole(), 1));
     let mut target = Storage::default();
     for batch in run.confirm_all() {
         let (keyspace, held) = batch.loaded.clone().unwrap();
         target.hold(&keyspace, &held);
-        for (key, cell) in &batch.cells {
-            target.join(key, cell);
+        for (key, record) in &batch.cells {
+            target.join(key, record);
         }
     }
     assert_eq!(target.load(), storage.load());
@@ -173,64 +172,64 @@ fn a_target_that_takes_the_batches_has_what_the_source_has() {
 }
 
 #[test]
-fn many_small_ranges_travel_in_one_batch() {
+fn small_ranges_share_a_batch() {
     let range = |number: u64| TokenRange {
         after: Token(number << 50),
         to: Token((number << 50) + 1_000),
     };
     let ranges: RangeSet = (0..1_000).map(range).collect();
-    let storage = Storage::loaded(population(1_000), whole());
-    let mut run = Run::begin(storage, &change(&ranges, 1));
+    let storage = Storage::loaded(dataset(1_000), whole());
+    let mut run = Run::start(storage, &change(&ranges, 1));
     let batches = run.confirm_all();
     assert_eq!(batches.len(), 1);
     assert_eq!(batches[0].ranges, ranges);
 }
 
 #[test]
-fn a_batch_waits_for_the_one_before_and_a_target_for_its_turn() {
-    let storage = Storage::loaded(population(3 * BATCH_KEYS_MAX as u32), whole());
+fn limits_batches_and_streams_in_flight() {
+    let storage = Storage::loaded(dataset(3 * BATCH_KEYS_MAX as u32), whole());
     let targets = STREAMS_MAX as u32 + 2;
-    let mut run = Run::begin(storage, &change(&whole(), targets));
+    let mut run = Run::start(storage, &change(&whole(), targets));
     let sent = run.sent();
     assert_eq!(sent.len(), STREAMS_MAX);
     run.confirm(sent[0].0, 7);
-    assert_eq!(run.sent().len(), 0, "another number confirms nothing");
+    assert_eq!(run.sent().len(), 0, "an ack for another batch is ignored");
     run.confirm(sent[0].0, 0);
     let next = run.sent();
     assert_eq!((next.len(), next[0].0, next[0].1.number), (1, sent[0].0, 1));
 }
 
 #[test]
-fn a_batch_nobody_confirms_is_reported_once_and_sent_on() {
-    let storage = Storage::loaded(population(10), whole());
-    let mut run = Run::begin(storage, &change(&whole(), 1));
+fn reports_stuck_batch_once_and_keeps_retrying() {
+    let storage = Storage::loaded(dataset(10), whole());
+    let mut run = Run::start(storage, &change(&whole(), 1));
     let target = run.sent()[0].0;
     for _ in 0..BATCH_RETRIES_MAX {
-        run.with(|transfer, _, out| assert!(!transfer.late(target, out)));
+        run.with(|transfer, _, out| assert!(!transfer.handle_timeout(target, out)));
         assert_eq!(run.sent().len(), 1);
     }
-    run.with(|transfer, _, out| assert!(!transfer.late(target, out)));
+    run.with(|transfer, _, out| assert!(!transfer.handle_timeout(target, out)));
     let stuck = Event::ChangeStuck {
         version: 2,
         waiting: vec![target],
     };
-    let told = |effect: &Effect| matches!(effect, Effect::Observe(event) if *event == stuck);
-    assert!(run.effects.iter().any(told));
-    assert_eq!(run.sent().len(), 1, "it is sent on");
+    let is_stuck = |effect: &Effect| matches!(effect, Effect::Observe(event) if *event == stuck);
+    assert!(run.effects.iter().any(is_stuck));
+    assert_eq!(run.sent().len(), 1, "retries continue");
     for _ in 0..BATCH_RETRIES_MAX {
-        run.with(|transfer, _, out| assert!(!transfer.late(target, out)));
-        assert!(!run.effects.iter().any(told), "told once");
+        run.with(|transfer, _, out| assert!(!transfer.handle_timeout(target, out)));
+        assert!(!run.effects.iter().any(is_stuck), "reported only once");
         assert_eq!(run.sent().len(), 1);
     }
     run.confirm(target, 0);
-    assert!(run.transfer.unwrap().is_done(), "late is not never");
+    assert!(run.transfer.unwrap().is_done(), "a late ack still counts");
 }
 
 #[test]
-fn a_source_without_anything_to_send_is_done_at_once() {
+fn empty_transfer_finishes_immediately() {
     let mut change = change(&whole(), 1);
     change.copies.clear();
-    let run = Run::begin(Storage::default(), &change);
+    let run = Run::start(Storage::default(), &change);
     let streamed = |effect: &Effect| {
         let Effect::Send { to, message } = effect else {
             return false;

@@ -1,4 +1,4 @@
-//! One node's store follows the settings while it runs; settings that cannot be do not enter it.
+//! Tests that settings take effect on a running node, and that invalid ones are rejected.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -11,7 +11,7 @@ use crate::store::model::pair::{Key, Value};
 use crate::store::model::settings::{Merge, Setting};
 use crate::store::model::version::{Siblings, VersionVector};
 use crate::store::node::{Machine, OpenError};
-use crate::store::protocol::layout::{ChangeError, Stage, Step};
+use crate::store::protocol::layout::{ChangeError, Layout, MembershipChange, Stage, Step};
 use crate::store::protocol::message::{
     Effect, HintId, Input, Membership, NewVersion, RequestId, TimerId,
 };
@@ -20,11 +20,11 @@ use crate::store::storage::disk::MemoryDisk;
 use crate::time::Instant;
 
 const ID: NodeId = NodeId(0);
-/// Keys that are written before a change, and again after it.
+/// The number of keys written before a settings change, and again after it.
 const KEYS: u64 = 100;
 
-/// The only node of its cluster.
-fn alone() -> Node {
+/// Returns the only node of a cluster.
+fn single_node() -> Node {
     let amber = NodeSpec {
         id: ID,
         name: "amber".parse().unwrap(),
@@ -43,7 +43,7 @@ fn handle(node: &mut Node, input: Input) -> Vec<Effect> {
     out
 }
 
-fn choose(node: &mut Node, values: &[(Setting, u64)]) -> Vec<Effect> {
+fn configure(node: &mut Node, values: &[(Setting, u64)]) -> Vec<Effect> {
     let mut effects = handle(node, Input::Settings(values.into()));
     effects.extend(handle(node, Input::Sync));
     effects
@@ -75,24 +75,24 @@ fn write(node: &mut Node, numbers: std::ops::Range<u64>) {
     }
 }
 
-/// Lets the store do what it put off.
-fn work(node: &mut Node) {
+/// Runs the storage engine's deferred work to completion.
+fn run_deferred_work(node: &mut Node) {
     while node.storage().engine().puts_off() {
         handle(node, Input::Timer(TimerId::Disk));
     }
 }
 
-/// Whether the node asks for a turn to do what its store put off.
-fn wants_to_work(effects: &[Effect]) -> bool {
+/// Returns whether `effects` schedule deferred storage work.
+fn schedules_work(effects: &[Effect]) -> bool {
     let is_disk =
         |effect: &Effect| matches!(effect, Effect::SetTimer { id, .. } if *id == TimerId::Disk);
     effects.iter().any(is_disk)
 }
 
-fn has_all(node: &Node, keys: u64) {
+fn assert_has_keys(node: &Node, keys: u64) {
     for number in 0..keys {
-        let cell = node.cell(&key(number)).unwrap();
-        assert_eq!(cell.values().count(), 1, "key {number}");
+        let record = node.cell(&key(number)).unwrap();
+        assert_eq!(record.values().count(), 1, "key {number}");
     }
 }
 
@@ -105,99 +105,106 @@ fn segments(node: &mut Node) -> usize {
     names.iter().filter(|name| name.ends_with(".log")).count()
 }
 
-/// The same node after a crash that took nothing.
-fn again(node: &mut Node) -> Node {
+/// Reopens the node from a copy of its disk.
+fn reopen(node: &mut Node) -> Node {
     Node::open(ID, Settings::DEFAULT, Machine::new(disk(node))).unwrap()
 }
 
 #[test]
-fn a_smaller_memtable_becomes_a_table_at_once() {
-    let mut node = alone();
+fn shrinking_memtable_triggers_flush() {
+    let mut node = single_node();
     write(&mut node, 0..KEYS);
     assert_eq!(node.storage().engine().tables(), 0);
-    let effects = choose(&mut node, &[(Setting::MemtableBytes, 2 << 10)]);
-    assert!(wants_to_work(&effects), "without another write");
-    work(&mut node);
+    let effects = configure(&mut node, &[(Setting::MemtableBytes, 2 << 10)]);
+    assert!(
+        schedules_work(&effects),
+        "the flush must not wait for a write"
+    );
+    run_deferred_work(&mut node);
     assert_eq!(node.storage().engine().tables(), 1);
-    has_all(&node, KEYS);
-    has_all(&again(&mut node), KEYS);
+    assert_has_keys(&node, KEYS);
+    assert_has_keys(&reopen(&mut node), KEYS);
 }
 
 #[test]
-fn small_tables_become_one_though_nothing_else_is_due() {
-    let mut node = alone();
-    choose(&mut node, &[(Setting::MemtableBytes, 2 << 10)]);
+fn compacts_small_tables_when_idle() {
+    let mut node = single_node();
+    configure(&mut node, &[(Setting::MemtableBytes, 2 << 10)]);
     write(&mut node, 0..KEYS);
-    while wants_to_work(&handle(&mut node, Input::Timer(TimerId::Disk))) {}
+    while schedules_work(&handle(&mut node, Input::Timer(TimerId::Disk))) {}
     let tables = node.storage().engine().tables();
     assert!(tables < 4, "{tables} tables");
-    has_all(&node, KEYS);
-    has_all(&again(&mut node), KEYS);
+    assert_has_keys(&node, KEYS);
+    assert_has_keys(&reopen(&mut node), KEYS);
 }
 
 #[test]
-fn segments_of_the_log_end_at_their_new_size() {
-    let mut node = alone();
+fn log_uses_new_segment_size() {
+    let mut node = single_node();
     write(&mut node, 0..KEYS);
     assert_eq!(segments(&mut node), 1);
-    choose(&mut node, &[(Setting::LogSegmentBytes, 1 << 10)]);
+    configure(&mut node, &[(Setting::LogSegmentBytes, 1 << 10)]);
     write(&mut node, KEYS..2 * KEYS);
     let small = segments(&mut node);
     assert!(small > 5, "{small} segments");
-    choose(&mut node, &[(Setting::LogSegmentBytes, 1 << 20)]);
+    configure(&mut node, &[(Setting::LogSegmentBytes, 1 << 20)]);
     write(&mut node, 2 * KEYS..3 * KEYS);
-    assert_eq!(segments(&mut node), small, "the last one goes on");
-    has_all(&node, 3 * KEYS);
-    has_all(&again(&mut node), 3 * KEYS);
+    assert_eq!(segments(&mut node), small, "the last segment keeps growing");
+    assert_has_keys(&node, 3 * KEYS);
+    assert_has_keys(&reopen(&mut node), 3 * KEYS);
 }
 
 #[test]
-fn new_tables_take_the_new_rate_of_their_filters() {
-    let mut node = alone();
-    choose(&mut node, &[(Setting::MemtableBytes, 2 << 10)]);
+fn new_tables_use_new_filter_rate() {
+    let mut node = single_node();
+    configure(&mut node, &[(Setting::MemtableBytes, 2 << 10)]);
     write(&mut node, 0..KEYS);
-    work(&mut node);
+    run_deferred_work(&mut node);
     let before = node.storage().engine().filter_bits();
-    choose(&mut node, &[(Setting::FilterOneIn, 1_000_000)]);
+    configure(&mut node, &[(Setting::FilterOneIn, 1_000_000)]);
     assert_eq!(node.storage().engine().filter_bits(), before);
     write(&mut node, KEYS..2 * KEYS);
-    work(&mut node);
-    // 1.44 log2(rate) bits a token: 9.6 for one in a hundred, 28.8 for one in a million.
+    run_deferred_work(&mut node);
+    // A filter needs 1.44 log2(rate) bits per token: 9.6 for 1 in 100, 28.8 for 1 in a million.
     assert!(
         before.iter().all(|bits| (9..15).contains(bits)),
         "{before:?}"
     );
     let after = node.storage().engine().filter_bits();
     assert!((28..40).contains(after.last().unwrap()), "{after:?}");
-    has_all(&node, 2 * KEYS);
+    assert_has_keys(&node, 2 * KEYS);
 }
 
 #[test]
-fn a_store_opens_with_the_settings_that_its_node_remembers() {
-    let mut node = alone();
-    let chosen = [
+fn reopens_with_journaled_settings() {
+    let mut node = single_node();
+    let change = [
         (Setting::MemtableBytes, 2 << 10),
         (Setting::LogSegmentBytes, 3 << 10),
         (Setting::FilterOneIn, 7),
     ];
-    choose(&mut node, &chosen);
-    let (now, opened) = (node.storage().engine().settings(), again(&mut node));
-    assert_eq!(opened.storage().engine().settings(), now);
+    configure(&mut node, &change);
+    let (current, opened) = (node.storage().engine().settings(), reopen(&mut node));
+    assert_eq!(opened.storage().engine().settings(), current);
     assert_eq!(
-        (now.memtable_bytes, now.log_segment_bytes, now.filter_one_in),
+        (
+            current.memtable_bytes,
+            current.log_segment_bytes,
+            current.filter_one_in
+        ),
         (2 << 10, 3 << 10, 7)
     );
 }
 
 #[test]
-fn a_round_that_was_far_away_comes_closer() {
-    let mut node = alone();
+fn shorter_intervals_reschedule_timers() {
+    let mut node = single_node();
     let grace = 2_000;
-    let chosen = [
+    let change = [
         (Setting::HintLifetime, grace / 2),
         (Setting::TombstoneGrace, grace),
     ];
-    let effects = choose(&mut node, &chosen);
+    let effects = configure(&mut node, &change);
     let due = effects.iter().find_map(|effect| match effect {
         Effect::SetTimer {
             id: TimerId::Collection,
@@ -206,7 +213,7 @@ fn a_round_that_was_far_away_comes_closer() {
         _ => None,
     });
     assert!(due.is_some_and(|at| at < Instant(grace * 1_000)), "{due:?}");
-    let place = NodeId(4);
+    let intended = NodeId(4);
     let hint = Message::HandOver {
         hint: HintId(1),
         stage: Stage {
@@ -215,7 +222,7 @@ fn a_round_that_was_far_away_comes_closer() {
         },
         key: key(1),
         siblings: Siblings::loaded(Value::new(b"1").unwrap()),
-        place: Some(place),
+        place: Some(intended),
         age: Default::default(),
     };
     handle(
@@ -226,7 +233,7 @@ fn a_round_that_was_far_away_comes_closer() {
         },
     );
     assert_eq!(node.hints(), 1);
-    let hands_over = |effects: &[Effect]| {
+    let sets_hint_timer = |effects: &[Effect]| {
         effects.iter().any(|effect| {
             matches!(
                 effect,
@@ -237,41 +244,43 @@ fn a_round_that_was_far_away_comes_closer() {
             )
         })
     };
-    assert!(hands_over(&choose(
+    assert!(sets_hint_timer(&configure(
         &mut node,
         &[(Setting::HintInterval, 10)]
     )));
-    assert!(!hands_over(&choose(&mut node, &[(Setting::ClockPairs, 9)])));
+    assert!(!sets_hint_timer(&configure(
+        &mut node,
+        &[(Setting::ClockPairs, 9)]
+    )));
 }
 
-/// Hints that outlive tombstones would bring back what was deleted.
-fn impossible() -> (Settings, &'static str) {
+/// Returns invalid settings and their error message. Hints that outlive tombstones would resurrect
+/// deleted keys.
+fn invalid_settings() -> (Settings, String) {
     let mut settings = Settings::DEFAULT;
     settings.hints.lifetime = settings.tombstone_grace;
-    let told = "hint-lifetime is 86400000 ms; it is at most 86399999 ms, which is just below \
-                tombstone-grace";
-    (settings, told)
+    (settings, settings.check().unwrap_err().to_string())
 }
 
 #[test]
-fn a_node_is_not_made_with_settings_that_cannot_be() {
-    let (settings, told) = impossible();
-    let machine = || Machine::new(MemoryDisk::default());
-    let joining = Node::open(ID, settings, machine()).err().unwrap();
-    let layout = alone().layout().unwrap().clone();
-    let founded = Node::founded(ID, settings, layout, machine())
+fn open_rejects_invalid_settings() {
+    let (settings, expected) = invalid_settings();
+    let resources = || Machine::new(MemoryDisk::default());
+    let joining = Node::open(ID, settings, resources()).err().unwrap();
+    let layout = single_node().layout().unwrap().clone();
+    let bootstrapped = Node::founded(ID, settings, layout, resources())
         .err()
         .unwrap();
-    for error in [joining, founded] {
+    for error in [joining, bootstrapped] {
         assert!(matches!(error, OpenError::Settings(_)), "{error:?}");
-        assert_eq!(error.to_string(), told);
+        assert_eq!(error.to_string(), expected);
     }
 }
 
 #[test]
-fn a_node_does_not_go_by_settings_that_cannot_be_whoever_decided_them() {
-    let mut node = alone();
-    let (settings, told) = impossible();
+fn rejects_invalid_settings_from_peer() {
+    let mut node = single_node();
+    let (settings, expected) = invalid_settings();
     let (number, by) = (7, NodeId(3));
     let adopted = Adopted {
         epoch: Epoch {
@@ -287,45 +296,45 @@ fn a_node_does_not_go_by_settings_that_cannot_be_whoever_decided_them() {
         Effect::Observe(Event::ChangeRefused { reason }) => Some(reason.to_string()),
         _ => None,
     });
-    assert_eq!(refused.as_deref(), Some(told));
+    assert_eq!(refused, Some(expected));
     assert_eq!(node.epoch(), Epoch::default());
     assert_eq!(node.settings(), Settings::DEFAULT);
 }
 
-/// Nodes that know of different layouts may each take another one for the decider.
+/// Nodes with different layouts may each consider the other to be the decider.
 #[test]
-fn a_wish_that_was_passed_on_is_refused_and_not_passed_on_again() {
-    let named = |id: u32| NodeSpec {
+fn forwards_request_at_most_once() {
+    let spec = |id: u32| NodeSpec {
         id: NodeId(id),
         name: format!("node-{id}").parse().unwrap(),
         weight: Weight::ONE,
         zone: Default::default(),
     };
-    let ring = Arc::new(Ring::with_nodes(8, [named(0), named(1), named(2)]).unwrap());
+    let ring = Arc::new(Ring::with_nodes(8, [spec(0), spec(1), spec(2)]).unwrap());
     let settings = Settings::DEFAULT;
     let layout = Layout::settled(4, ring, settings.sizes());
     let node = Node::restored(NodeId(1), settings, layout, Storage::default());
-    let chosen = SettingsNews::Wanted([(Setting::GossipInterval, 700)].into());
-    let fewer = MembershipChange {
+    let change = SettingsNews::Wanted([(Setting::GossipInterval, 700)].into());
+    let removal = MembershipChange {
         remove: vec![NodeId(2)],
         ..MembershipChange::default()
     };
-    let wishes = [
-        Message::Settings(chosen),
-        Message::Membership(Membership::Wanted(fewer.into())),
+    let requests = [
+        Message::Settings(change),
+        Message::Membership(Membership::Wanted(removal.into())),
     ];
-    for wish in &wishes {
+    for request in &requests {
         for from in [NodeId(0), NodeId(2)] {
-            is_refused(&mut node.clone(), from, wish);
+            assert_refused(&mut node.clone(), from, request);
         }
     }
 }
 
-/// Whoever passed the wish on hears that it is refused, and which layout is in force.
-fn is_refused(node: &mut Node, from: NodeId, wish: &Message) {
-    let message = wish.clone();
+/// Asserts that a forwarded request is answered with the current layout and a refusal.
+fn assert_refused(node: &mut Node, from: NodeId, request: &Message) {
+    let message = request.clone();
     let effects = handle(node, Input::Message { from, message });
-    let said: Vec<&Membership> = effects
+    let sent: Vec<&Membership> = effects
         .iter()
         .filter_map(|effect| match effect {
             Effect::Send {
@@ -338,7 +347,7 @@ fn is_refused(node: &mut Node, from: NodeId, wish: &Message) {
         .collect();
     let refusal = ChangeError::DecidedElsewhere;
     assert!(
-        matches!(&said[..], [Membership::InForce { version: 4, .. }, Membership::Refused(reason)] if *reason == refusal),
-        "{said:?}"
+        matches!(&sent[..], [Membership::InForce { version: 4, .. }, Membership::Refused(reason)] if *reason == refusal),
+        "{sent:?}"
     );
 }

@@ -1,0 +1,191 @@
+//! Catches up with a settled layout received from a peer.
+//!
+//! A node falls behind if a change ended without it or its disk lost some steps. If the new layout
+//! excludes it, it stops serving requests, deletes its data and delivers its remaining hints.
+
+use crate::ring::NodeId;
+use crate::store::model::pair::Key;
+use crate::store::protocol::layout::{Layout, Placement, Stage, Step};
+use crate::store::protocol::message::{Membership, Message, NodeState};
+use crate::store::protocol::outbox::Outbox;
+use crate::store::replica::Replica;
+use crate::store::replica::journal::Entry;
+use crate::store::storage::RangeSet;
+use crate::store::storage::disk::Disk;
+
+use super::leader::Leader;
+use super::{Context, MembershipState};
+
+impl MembershipState {
+    /// Polls a random node of the last known ring, which replies with its layout if that is newer.
+    ///
+    /// A removed node does not gossip, so this is how it finds the current owners for its hints.
+    pub(crate) fn request_layout(&self, replica: &Replica<impl Disk>, out: &mut Outbox<'_>) {
+        let Some(layout) = &self.layout else {
+            return;
+        };
+        let ring = layout.reads();
+        let index = out.below(ring.len().max(1) as u64) as usize;
+        if let Some(node) = ring.nodes().nth(index) {
+            let (generation, stage) = (replica.life(), layout.stage());
+            let inquire = Membership::Inquire {
+                life: generation,
+                stage,
+            };
+            out.send(node.id, Message::Membership(inquire));
+        }
+    }
+
+    /// Sends the settled layout to `node`. Does nothing during a change.
+    pub(crate) fn send_layout(&self, node: NodeId, out: &mut Outbox<'_>) {
+        let settled = |layout: &&Layout| layout.change().is_none();
+        if let Some(layout) = self.layout.as_ref().filter(settled) {
+            let message = Membership::InForce {
+                version: layout.stage().version,
+                placement: layout.placement().clone(),
+                led_by: layout.ended_by(),
+            };
+            out.send(node, Message::Membership(message));
+        }
+    }
+
+    /// Adopts a settled layout received from a peer, if it is ahead of the local one.
+    pub(super) fn handle_layout(
+        &mut self,
+        from: NodeId,
+        version: u64,
+        placement: Placement,
+        led_by: Option<NodeId>,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        let step = Step::Released;
+        let Some(local) = self.layout.as_ref().map(Layout::stage) else {
+            return;
+        };
+        if local >= (Stage { version, step }) {
+            return;
+        }
+        let leads_version = |leader: &&mut Leader| leader.leads_to(version);
+        let leader = self.leader.as_mut().filter(leads_version);
+        if leader.is_some_and(|leader| leader.handle_settled(from, &placement, led_by, out)) {
+            return;
+        }
+        let followers = self.leader.as_ref().map(Leader::followers);
+        self.step_down(out);
+        let is_excluded = placement.ring.node(self.id).is_none();
+        let leaves = is_excluded && version > local.version;
+        if !leaves && self.finish_change_as(&placement, cx, out) {
+            self.skip_to_version(version, placement, cx, out);
+        } else if is_excluded {
+            self.leave(version, placement, cx, out);
+        } else {
+            self.adopt_lost_layout(version, placement, cx, out);
+        }
+        if let (Some(layout), Some(leader)) = (&mut self.layout, led_by) {
+            layout.was_ended_by(led_by);
+            cx.replica.remember(&Entry::EndedBy(leader), out);
+        }
+        // With gossip disabled, this node's followers would otherwise wait forever.
+        for node in followers.into_iter().flatten() {
+            self.send_layout(node, out);
+        }
+    }
+
+    /// Finishes a change that peers completed or aborted without this node, given its outcome.
+    /// Returns `false` if `placement` cannot be reached from the local stage.
+    pub(super) fn finish_change_as(
+        &mut self,
+        placement: &Placement,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) -> bool {
+        let Some(layout) = &mut self.layout else {
+            return false;
+        };
+        let Some(change) = layout.change().cloned() else {
+            return layout.placement() == placement;
+        };
+        let (was_committed, current) = (change.after == *placement, layout.stage().step);
+        let last = match was_committed {
+            true if current != Step::Withdrawn => Step::Retired,
+            false if change.before == *placement && current <= Step::Withdrawn => Step::Withdrawn,
+            _ => return false,
+        };
+        if current < last {
+            layout.take(last);
+            cx.replica.remember(&Entry::Step(last), out);
+        }
+        match last {
+            Step::Withdrawn => self.roll_back(out),
+            _ if self.state == NodeState::Joining => self.enter_state(NodeState::Live, out),
+            _ => {}
+        }
+        self.release(cx, out);
+        true
+    }
+
+    /// Skips to a later version of the same placement, past aborted changes.
+    fn skip_to_version(
+        &mut self,
+        version: u64,
+        placement: Placement,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        let Some(layout) = &mut self.layout else {
+            return;
+        };
+        if version > layout.stage().version {
+            layout.goes_on_as(version, placement.clone());
+            cx.replica.remember(&Entry::Layout(version, placement), out);
+            self.delete_unowned(cx.replica);
+            self.update_gossip_peers(cx, out);
+        }
+    }
+
+    /// Adopts a layout that needed this node's acknowledgement but is missing from its disk.
+    fn adopt_lost_layout(
+        &mut self,
+        version: u64,
+        placement: Placement,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        self.recover_from_lost_layout(&placement, cx.replica, out);
+        let step = Step::Released;
+        self.acknowledged = Some(Stage { version, step });
+        let layout = Layout::settled(version, placement.ring.clone(), placement.sizes);
+        self.layout = Some(layout);
+        cx.replica.renew(version);
+        cx.replica.remember(&Entry::Layout(version, placement), out);
+        self.update_gossip_peers(cx, out);
+    }
+
+    /// Leaves the cluster and deletes all replica data. From now on the node only delivers hints.
+    fn leave(
+        &mut self,
+        version: u64,
+        placement: Placement,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        let step = Step::Released;
+        self.step_down(out);
+        (self.transfer, self.step_append) = (None, None);
+        self.acknowledged = Some(Stage { version, step });
+        self.received = RangeSet::default();
+        let layout = Layout::settled(version, placement.ring.clone(), placement.sizes);
+        self.layout = Some(layout);
+        cx.replica
+            .remember(&Entry::Layout(version, placement.clone()), out);
+        if self.state != NodeState::Removed {
+            self.enter_state(NodeState::Removed, out);
+        }
+        self.update_gossip_peers(cx, out);
+        let owners = |key: &Key| placement.replicas(key.token()).to_vec();
+        cx.replica.retarget_hints(owners, out);
+        let everything = RangeSet::default().complement();
+        cx.replica.release(&everything, version, None, out);
+    }
+}

@@ -1,0 +1,117 @@
+//! Fences off peers that are no longer members or whose layout is too old to be safe.
+//!
+//! A node declared lost may still be running with an obsolete layout. Requests that it coordinates
+//! are declined, but its hints are accepted. Once the change has settled, any peer it contacts
+//! sends it the current layout.
+
+use crate::ring::NodeId;
+use crate::store::protocol::layout::{Layout, Stage, Step};
+use crate::store::protocol::message::{Event, Message};
+use crate::store::protocol::outbox::Outbox;
+use crate::store::replica::Replica;
+use crate::store::storage::disk::Disk;
+
+use super::MembershipState;
+use super::transfer::Transfer;
+
+impl MembershipState {
+    /// Returns whether `node` is outside the known layout. Always `false` without a layout.
+    pub(crate) fn is_non_member(&self, node: NodeId) -> bool {
+        let is_member = |layout: &Layout| node == self.id || layout.has(node);
+        !self.layout.as_ref().is_none_or(is_member)
+    }
+
+    /// Returns whether a replica message may be processed. If not, declines it and sends the
+    /// current layout to the sender.
+    pub(crate) fn admit(
+        &self,
+        from: NodeId,
+        message: &Message,
+        replica: &mut Replica<impl Disk>,
+        out: &mut Outbox<'_>,
+    ) -> bool {
+        let (Some(stage), Some(layout)) = (message.stage(), &self.layout) else {
+            return true;
+        };
+        let local = layout.stage();
+        // A non-member at the same version is following a conflicting change.
+        if stage >= local && (stage.version > local.version || !self.is_non_member(from)) {
+            return true;
+        }
+        let is_behind = is_two_behind(stage, layout) || self.has_streamed_since(stage);
+        let is_excluded = self.is_non_member(from) || is_behind;
+        if !is_excluded {
+            return true;
+        }
+        self.send_layout(from, out);
+        match *message {
+            Message::HandOver { .. } => return true,
+            // A duplicate write: the reply to the first copy stands.
+            Message::Write { request, .. } if !replica.is_first(from, request) => {}
+            Message::Read { request, .. }
+            | Message::Write { request, .. }
+            | Message::Replicate { request, .. } => {
+                out.observe(Event::Fenced { node: from });
+                out.send(from, Message::Declined { request });
+            }
+            _ => {}
+        }
+        false
+    }
+
+    /// Returns whether this node may have streamed data to new owners that a coordinator at `stage`
+    /// does not write to. Streaming starts only after every node has acknowledged the change, so
+    /// that coordinator must have lost the announcement from its disk.
+    fn has_streamed_since(&self, stage: Stage) -> bool {
+        let step = Step::Announced;
+        let copied = self.transfer.as_ref().map(Transfer::version);
+        let copied = copied.max(self.interrupted_version);
+        copied.is_some_and(|version| stage < Stage { version, step })
+    }
+
+    /// Returns whether gossip from a peer at layout `version` must be ignored as coming from a
+    /// former member.
+    ///
+    /// Sends the current layout to such a peer, to one with an older version, and to one still
+    /// waiting on a change that has ended here, whose leader may have lost track of it.
+    pub(crate) fn fence_gossip(
+        &self,
+        from: NodeId,
+        version: u64,
+        is_waiting: bool,
+        out: &mut Outbox<'_>,
+    ) -> bool {
+        let Some(layout) = &self.layout else {
+            return false;
+        };
+        let is_excluded = self.is_non_member(from);
+        let local = layout.stage().version;
+        // Version 0 means that the peer has no layout: it is joining or was wiped.
+        let is_behind =
+            version > 0 && (version < local || (is_excluded || is_waiting) && version == local);
+        if is_behind {
+            self.send_layout(from, out);
+        }
+        is_excluded && is_behind
+    }
+}
+
+/// Returns whether a request at `stage` is at least two steps behind `layout`, and so unsafe.
+///
+/// Unless a node is lost, the requests in flight span at most two adjacent steps.
+fn is_two_behind(stage: Stage, layout: &Layout) -> bool {
+    let local = layout.stage();
+    let version = local.version;
+    let at = |step| Stage { version, step };
+    let (settled, _) = layout.settled_in();
+    let is_final = matches!(stage.step, Step::Withdrawn | Step::Retired | Step::Released);
+    match local.step {
+        // A peer that has not seen the announcement uses the last settled layout.
+        Step::Announced | Step::Withdrawn => {
+            stage < at(Step::Announced) && !(is_final && stage.version >= settled)
+        }
+        Step::Committed => stage < at(Step::Announced),
+        Step::Retired => stage < at(Step::Committed),
+        Step::Released => stage < at(Step::Retired) && stage != at(Step::Withdrawn),
+    }
+}

@@ -1,0 +1,467 @@
+//! Takes the steps of a membership change on this node and acknowledges them to the leader.
+
+use std::sync::Arc;
+
+use crate::ring::NodeId;
+use crate::store::model::pair::Key;
+use crate::store::protocol::layout::{Change, ChangeError, Layout, Lead, Stage, Step};
+use crate::store::protocol::message::{Event, Membership, Message, NodeState};
+use crate::store::protocol::outbox::Outbox;
+use crate::store::replica::Replica;
+use crate::store::replica::journal::{Announced, Entry};
+use crate::store::storage::RangeSet;
+use crate::store::storage::disk::Disk;
+
+use super::claimant::refuse;
+use super::leader::Leader;
+use super::recovery::{resync_copies, resync_missing_copies, schedule_resync};
+use super::{Context, MembershipState};
+
+impl MembershipState {
+    /// Acknowledges the current step once it is durable and no request from an earlier stage is in
+    /// flight. Returns whether an acknowledgement was sent.
+    ///
+    /// Call this after every input, since any input may remove the last obstacle.
+    pub(crate) fn acknowledge_step(
+        &mut self,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) -> bool {
+        let Some(layout) = &self.layout else {
+            return false;
+        };
+        let stage = layout.stage();
+        let Some(leader) = layout.lead().map(|lead| lead.leader) else {
+            return false;
+        };
+        let is_stored = |append| cx.replica.is_stored(append);
+        if !self.step_append.is_none_or(is_stored) {
+            return false;
+        }
+        self.with_leader(out, |leader, out| leader.handle_step_synced(stage, out));
+        if self.acknowledged >= Some(stage) || !cx.coordinator.is_past(stage) {
+            return false;
+        }
+        if stage.step == Step::Announced && !cx.replica.damaged().is_empty() {
+            // Finish the resync first: after the acknowledgement, peers copy and rely on this data.
+            return false;
+        }
+        if self.has_blocking_hints(stage.step, cx.replica) {
+            return false;
+        }
+        self.acknowledged = Some(stage);
+        self.send_ack(leader, stage, out);
+        true
+    }
+
+    /// Acknowledges `stage`. The acknowledgement of an announcement also identifies the change.
+    fn send_ack(&self, to: NodeId, stage: Stage, out: &mut Outbox<'_>) {
+        let change = self.layout.as_ref().and_then(Layout::change);
+        let announced = change.filter(|change| {
+            let version = change.version;
+            let step = Step::Announced;
+            stage == Stage { version, step }
+        });
+        let ack = match announced {
+            Some(change) => Membership::TakenUp(change.clone()),
+            None => Membership::Taken(stage),
+        };
+        out.send(to, Message::Membership(ack));
+    }
+
+    /// Returns the layout that a crash would restore, if requests must use it instead of `layout`
+    /// until the latest step is durable.
+    ///
+    /// Otherwise a replica could hold a write for a change that no node remembers. Likewise, a
+    /// write sent only to the old owners during an abort would be missed if a crash undid the abort
+    /// and the change went ahead.
+    pub(crate) fn durable_layout(
+        &self,
+        layout: &Layout,
+        replica: &Replica<impl Disk>,
+    ) -> Option<Layout> {
+        let is_stored = |append| replica.is_stored(append);
+        if self.step_append.is_none_or(is_stored) {
+            return None;
+        }
+        let Stage { version, step } = layout.stage();
+        let announced = Stage {
+            version,
+            step: Step::Announced,
+        };
+        match step {
+            Step::Withdrawn if self.acknowledged >= Some(announced) => Some(layout.as_announced()),
+            Step::Announced | Step::Withdrawn => Some(layout.before()),
+            Step::Committed | Step::Retired | Step::Released => None,
+        }
+    }
+
+    /// Records that the `Released` step is durable. A leaving node becomes `Removed`, unless it
+    /// leaves in the next change, which may have been announced in the meantime.
+    pub(crate) fn handle_release_synced(&mut self, stage: Stage, out: &mut Outbox<'_>) {
+        self.acknowledged = self.acknowledged.max(Some(stage));
+        let is_last = self.layout.as_ref().map(Layout::stage) == Some(stage);
+        if self.state == NodeState::Leaving && is_last {
+            self.enter_state(NodeState::Removed, out);
+        }
+    }
+
+    /// Takes the `Announced` step of `change`, first catching up if this node is behind.
+    pub(super) fn handle_announce(
+        &mut self,
+        from: NodeId,
+        change: Arc<Change>,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        let stage = Stage {
+            version: change.version,
+            step: Step::Announced,
+        };
+        self.abandon_if_superseded(&change, cx, out);
+        if self.conflicts_with(&change) {
+            return;
+        }
+        if self.layout.as_ref().map(Layout::stage) >= Some(stage) {
+            return self.handle_repeated_announce(from, stage, cx.replica, out);
+        }
+        self.finish_previous_change(&change, cx, out);
+        if self.has_left() {
+            return refuse(from, ChangeError::WasRemoved(self.id), out);
+        }
+        // Records resurrected by corruption must not be mistaken for data from this change.
+        self.delete_unowned(cx.replica);
+        let needs_resync = !cx.replica.damaged().is_empty();
+        let mut announced = Announced::from(&*change);
+        let is_member = change.before.ring.node(self.id).is_some();
+        match &mut self.layout {
+            Some(layout) if layout.change().is_some() => {
+                if !is_member {
+                    // This node is stuck joining through an abandoned change that no peer knows.
+                    refuse(from, ChangeError::WasRemoved(self.id), out);
+                }
+                return;
+            }
+            Some(layout) if !is_member || layout.is_before(&change) => {
+                let before = change.version - 1;
+                if is_member && layout.stage().version < before {
+                    // This node missed some aborted changes and the node ids they allocated.
+                    layout.goes_on_as(before, change.before.clone());
+                    announced.before = Some(change.before.clone());
+                }
+                layout.announce(change.clone());
+            }
+            stale => {
+                let was_wiped = stale.is_none();
+                if is_member {
+                    if was_wiped {
+                        self.recover_from_wipe(&change.before, cx.replica, out);
+                    } else {
+                        self.recover_from_lost_layout(&change.before, cx.replica, out);
+                    }
+                    cx.replica.renew(change.version);
+                }
+                announced.before = Some(change.before.clone());
+                self.layout = Some(Layout::announced(change.clone()));
+            }
+        }
+        self.journal_step(&Entry::Announced(announced), stage, cx.replica, out);
+        if change.targets.contains(&self.id) {
+            cx.replica.renew(change.version);
+        }
+        out.observe(Event::StepTaken {
+            version: stage.version,
+            step: stage.step,
+        });
+        if change.after.ring.node(self.id).is_none() {
+            self.enter_state(NodeState::Leaving, out);
+        }
+        let missed = self
+            .missed_version
+            .take_if(|version| *version <= change.version);
+        if missed == Some(change.version) {
+            resync_copies(cx.replica, &change.copied_to(self.id), out);
+        } else if needs_resync {
+            schedule_resync(out);
+        }
+        self.update_gossip_peers(cx, out);
+    }
+
+    /// Handles an announcement that this node has already processed. If the change is over, the
+    /// leader may have lost its outcome, so it is sent the current layout.
+    fn handle_repeated_announce(
+        &self,
+        from: NodeId,
+        stage: Stage,
+        replica: &mut Replica<impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        let is_over =
+            |layout: &Layout| layout.change().is_none() && layout.stage().version == stage.version;
+        if self.layout.as_ref().is_some_and(is_over) {
+            self.send_layout(from, out);
+        } else {
+            self.repeat_ack(from, stage, replica, out);
+        }
+    }
+
+    /// Returns whether this node has left the cluster, even if that is not yet durable.
+    fn has_left(&self) -> bool {
+        let is_settled = |layout: &Layout| layout.change().is_none();
+        match self.state {
+            NodeState::Leaving => self.layout.as_ref().is_some_and(is_settled),
+            state => state == NodeState::Removed,
+        }
+    }
+
+    /// Returns whether this node knows a different change to the same version, either in progress
+    /// or finished with a different outcome. If so, it must not acknowledge `change`.
+    pub(super) fn conflicts_with(&self, change: &Change) -> bool {
+        self.layout.as_ref().is_some_and(|layout| {
+            let is_other = match layout.change() {
+                Some(local) => !local.is_same(change),
+                None => {
+                    let is_outcome = |outcome| layout.placement() == outcome;
+                    let same_leader = layout.ended_by() == Some(change.leader);
+                    same_leader && !is_outcome(&change.after) && !is_outcome(&change.before)
+                }
+            };
+            is_other && layout.stage().version == change.version
+        })
+    }
+
+    /// Abandons the uncommitted change in progress if `change` targets the same version and
+    /// declares its leader lost.
+    ///
+    /// The abandoned change can no longer commit. It needs an acknowledgement from the leader of
+    /// `change`, which never accepted it. The exception is when it declared that node lost too, and
+    /// then it is kept.
+    pub(super) fn abandon_if_superseded(
+        &mut self,
+        change: &Change,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        let Some(layout) = &self.layout else {
+            return;
+        };
+        let is_lost = |lead: &Lead| lead.leader != self.id && change.lost.contains(&lead.leader);
+        let is_committed = layout.stage().step > Step::Withdrawn;
+        if is_committed || !self.conflicts_with(change) || !layout.lead().is_some_and(is_lost) {
+            return;
+        }
+        if layout.has_lost(change.leader) {
+            return;
+        }
+        let before = layout.before();
+        let (stage, placement) = (before.stage(), before.placement().clone());
+        let was_member = placement.ring.node(self.id).is_some();
+        for step in [Step::Announced, Step::Withdrawn] {
+            let version = change.version;
+            cx.coordinator.give_up(Stage { version, step }, stage);
+        }
+        cx.replica
+            .remember(&Entry::Layout(stage.version, placement), out);
+        // This node may have accepted writes for ranges it would have gained.
+        cx.replica.remember(&Entry::Strays(change.version), out);
+        self.unowned_version = self.unowned_version.max(Some(change.version));
+        (self.layout, self.acknowledged) = (Some(before), Some(stage));
+        self.transfer = None;
+        if self.state == NodeState::Leaving {
+            let restored = if was_member {
+                NodeState::Live
+            } else {
+                NodeState::Joining
+            };
+            self.enter_state(restored, out);
+        }
+    }
+
+    /// Finishes the change in progress, since the announcement of `next` proves that it is over.
+    /// Either its last message is delayed or it ended without this node.
+    fn finish_previous_change(
+        &mut self,
+        next: &Change,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        let is_changing = |layout: &Layout| layout.change().is_some();
+        let followers = self.leader.as_ref().map(Leader::followers);
+        if self.layout.as_ref().is_some_and(is_changing)
+            && self.finish_change_as(&next.before, cx, out)
+        {
+            self.step_down(out);
+            // A node whose join was aborted will not receive the next announcement.
+            for node in followers.into_iter().flatten() {
+                self.send_layout(node, out);
+            }
+        }
+    }
+
+    /// Takes the step that `from` requests, if it is the next one and `from` is the leader.
+    pub(super) fn take_step(
+        &mut self,
+        from: NodeId,
+        stage: Stage,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        if self.state == NodeState::Removed {
+            // A removed node has nothing to do, and must not hold up the change.
+            return out.send(from, Message::Membership(Membership::Taken(stage)));
+        }
+        let Some(current) = self.layout.as_ref().map(Layout::stage) else {
+            return;
+        };
+        if current >= stage {
+            return self.repeat_ack(from, stage, cx.replica, out);
+        }
+        let is_next = current.version == stage.version && current.step.leads_to(stage.step);
+        if !is_next {
+            return self.report_lag(from, current, stage, out);
+        }
+        if !self.is_led_by(from) {
+            return self.remind_leader(from, cx.replica, out);
+        }
+        if stage.step == Step::Released {
+            return self.release(cx, out);
+        }
+        let is_behind = self.acknowledged < Some(current) && !cx.replica.damaged().is_empty();
+        if stage.step == Step::Committed && is_behind {
+            // This node lost the data it gained, and must resync before the old owners delete it.
+            return;
+        }
+        if let Some(layout) = &mut self.layout {
+            layout.take(stage.step);
+        }
+        self.journal_step(&Entry::Step(stage.step), stage, cx.replica, out);
+        out.observe(Event::StepTaken {
+            version: stage.version,
+            step: stage.step,
+        });
+        match stage.step {
+            Step::Committed if self.state == NodeState::Joining => {
+                self.enter_state(NodeState::Live, out);
+            }
+            Step::Withdrawn => self.roll_back(out),
+            _ => {}
+        }
+    }
+
+    /// Reports this node's stage to a peer whose request skips a step. This happens when disk
+    /// corruption has erased a step that the node had acknowledged.
+    pub(super) fn report_lag(
+        &mut self,
+        peer: NodeId,
+        local: Stage,
+        requested: Stage,
+        out: &mut Outbox<'_>,
+    ) {
+        let missed_announcement =
+            local.step == Step::Released && local.version + 1 == requested.version;
+        if missed_announcement {
+            self.missed_version = Some(requested.version);
+        }
+        let from_leader = local.version == requested.version && self.is_led_by(peer);
+        if (missed_announcement || from_leader) && self.acknowledged >= Some(local) {
+            self.send_ack(peer, local, out);
+        }
+    }
+
+    fn journal_step(
+        &mut self,
+        entry: &Entry,
+        stage: Stage,
+        replica: &mut Replica<impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        self.step_append = Some(replica.remember_step(entry, stage, out));
+    }
+
+    /// Acknowledges an earlier step again. If the sender is no longer the leader, tries to abort a
+    /// committed change or leads one that another node ended, it is corrected instead.
+    fn repeat_ack(
+        &self,
+        leader: NodeId,
+        stage: Stage,
+        replica: &mut Replica<impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        let Some(layout) = &self.layout else {
+            return;
+        };
+        let local = layout.stage();
+        let from_leader = match layout.lead() {
+            Some(lead) if local.version == stage.version => {
+                let is_committed = local.step > Step::Withdrawn;
+                lead.leader == leader && !(stage.step == Step::Withdrawn && is_committed)
+            }
+            None if local.version == stage.version && stage.step != Step::Released => {
+                layout.ended_by().is_none_or(|ended_by| ended_by == leader)
+            }
+            _ => stage.step == Step::Released || !self.is_non_member(leader),
+        };
+        if !from_leader {
+            self.send_layout(leader, out);
+            self.remind_leader(leader, replica, out);
+        } else if self.acknowledged >= Some(stage) {
+            self.send_ack(leader, stage, out);
+        }
+    }
+
+    /// Returns whether the change in progress is being aborted.
+    fn is_aborting(&self) -> bool {
+        let stage = self.layout.as_ref().map(Layout::stage);
+        stage.is_some_and(|stage| stage.step == Step::Withdrawn)
+    }
+
+    /// Takes the `Released` step: deletes the ranges this node does not own in the final layout.
+    ///
+    /// The acknowledgement is sent once the deletion is durable. If the deletion fails, the
+    /// leader's next retry attempts it again.
+    pub(super) fn release(&mut self, cx: &mut Context<'_, impl Disk>, out: &mut Outbox<'_>) {
+        let is_aborting = self.is_aborting();
+        let Some(layout) = &mut self.layout else {
+            return;
+        };
+        let (Some(change), Some(lead)) = (layout.change().cloned(), layout.lead()) else {
+            return;
+        };
+        let leader = lead.leader;
+        let (version, step) = (change.version, Step::Released);
+        let empty = RangeSet::default();
+        let dropped = if is_aborting {
+            &change.gains
+        } else {
+            &change.drops
+        };
+        let dropped = dropped.get(&self.id).unwrap_or(&empty);
+        let ack = Message::Membership(Membership::Taken(Stage { version, step }));
+        let reply = Some((leader, ack));
+        if !cx.replica.release(dropped, version, reply, out) {
+            return;
+        }
+        layout.take(step);
+        if is_aborting {
+            layout.keep_ids_of(&change);
+        }
+        let placement = layout.placement().clone();
+        if !is_aborting && change.targets.contains(&self.id) {
+            resync_missing_copies(cx.replica, &change.copied_to(self.id), out);
+        }
+        out.observe(Event::StepTaken { version, step });
+        self.update_gossip_peers(cx, out);
+        self.transfer = None;
+        self.received = RangeSet::default();
+        self.delete_unowned(cx.replica);
+        let owners = |key: &Key| placement.replicas(key.token()).to_vec();
+        cx.replica.retarget_hints(owners, out);
+        let is_member = |node| placement.ring.node(node).is_some();
+        cx.replica.forget_coordinators(is_member);
+        let led_abort = is_aborting && leader == self.id;
+        if led_abort || (!is_member(leader) && self.decider() == Ok(self.id)) {
+            // Some members may have missed the previous decider's broadcast.
+            self.broadcast_settings(cx, out);
+        }
+    }
+}

@@ -1,0 +1,176 @@
+//! Leader takeover: continues a change in a new term after its leader, or a node it was waiting
+//! for, has been declared lost.
+
+use std::sync::Arc;
+
+use crate::ring::NodeId;
+use crate::store::protocol::layout::{Change, ChangeError, Layout, Lead, Stage, Step};
+use crate::store::protocol::message::{Event, Membership, Message, NodeState, TimerId};
+use crate::store::protocol::outbox::Outbox;
+use crate::store::replica::Replica;
+use crate::store::replica::journal::Entry;
+use crate::store::storage::disk::Disk;
+
+use super::claimant::refuse;
+use super::leader::Leader;
+use super::{Context, MembershipState};
+
+impl MembershipState {
+    /// Takes over the change in progress at an operator's request, excluding the `lost` nodes.
+    pub(crate) fn take_over(&mut self, lost: &[NodeId], out: &mut Outbox<'_>) {
+        let is_member = self.state != NodeState::Removed && !lost.contains(&self.id);
+        let layout = self.layout.as_ref().filter(|_| is_member);
+        let Some(layout) = layout else {
+            return refuse(self.id, ChangeError::NotInCluster, out);
+        };
+        let (Some(change), Some(current)) = (layout.change().cloned(), layout.lead()) else {
+            return refuse(self.id, ChangeError::NothingUnderWay, out);
+        };
+        let mut lead = current.clone();
+        lead.lost.extend(lost);
+        self.start_term(change, lead, out);
+    }
+
+    /// Starts leading `change` in the term after that of `previous`.
+    fn start_term(&mut self, change: Arc<Change>, previous: Lead, out: &mut Outbox<'_>) {
+        let mut lead = Lead {
+            term: previous.term + 1,
+            leader: self.id,
+            lost: previous.lost,
+        };
+        lead.lost.remove(&self.id);
+        out.observe(Event::TookOver {
+            version: change.version,
+            term: lead.term,
+        });
+        self.leader = Some(Leader::take_over(change, &lead, out));
+    }
+
+    /// Handles a leadership claim by following the new leader and reporting this node's last step,
+    /// if it knows the change. If a higher-ranked leader is known, replies with that one instead.
+    ///
+    /// A claim for a conflicting change gets no reply, unless it supersedes the local change.
+    pub(super) fn handle_leader_claim(
+        &mut self,
+        from: NodeId,
+        change: Arc<Change>,
+        lead: &Lead,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        self.abandon_if_superseded(&change, cx, out);
+        let version = change.version;
+        let local = self.layout.as_ref().map(Layout::stage);
+        let at = |step| Some(Stage { version, step });
+        let step = if local >= at(Step::Released) {
+            // The change has already ended here.
+            return self.send_layout(from, out);
+        } else if self.conflicts_with(&change) {
+            return;
+        } else if local < at(Step::Announced) {
+            None
+        } else if from != lead.leader && self.must_outrank(lead) {
+            return self.bump_term(lead, out);
+        } else if self.accept_leader(version, lead, cx.replica, out) {
+            local.map(|local| local.step)
+        } else {
+            return self.send_newer_leader(from, change, lead, cx.replica, out);
+        };
+        let term = lead.term;
+        let follows = Membership::Follows { change, term, step };
+        cx.replica
+            .say_when_stored(lead.leader, Message::Membership(follows), out);
+    }
+
+    /// Returns whether this node must outrank `competitor`, which peers follow. It must if the
+    /// competitor is this node in a term lost from its disk, or a node it has declared lost.
+    fn must_outrank(&self, competitor: &Lead) -> bool {
+        let local = self.layout.as_ref().and_then(Layout::lead);
+        let declared_lost = |local: &Lead| {
+            local.leader == self.id
+                && self.leader.is_some()
+                && local.lost.contains(&competitor.leader)
+        };
+        let is_needed = |local: &Lead| competitor.leader == self.id || declared_lost(local);
+        local.is_some_and(|local| competitor.rank() > local.rank() && is_needed(local))
+    }
+
+    /// Starts leading in a later term than that of `competitor`.
+    fn bump_term(&mut self, competitor: &Lead, out: &mut Outbox<'_>) {
+        let layout = self.layout.as_ref();
+        let current = layout.and_then(|layout| Some((layout.change()?.clone(), layout.lead()?)));
+        if let Some((change, local)) = current {
+            let mut previous = competitor.clone();
+            previous.lost.extend(local.lost.iter().copied());
+            self.start_term(change, previous, out);
+        }
+    }
+
+    /// Notifies `node` of a leader that outranks `lead`. Waits for the journal to sync, because
+    /// that leader may be this node, which could otherwise lose its term in a crash.
+    fn send_newer_leader(
+        &self,
+        node: NodeId,
+        change: Arc<Change>,
+        lead: &Lead,
+        replica: &mut Replica<impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        let current = self.layout.as_ref().and_then(Layout::lead);
+        if let Some(current) = current.filter(|current| current.rank() > lead.rank()) {
+            let message = Message::Membership(Membership::Lead(change, current.clone()));
+            replica.say_when_stored(node, message, out);
+        }
+    }
+
+    /// Reminds the known leader of its term when a different node requests a step. The leader may
+    /// have lost that term from its disk, which would stall the change.
+    pub(super) fn remind_leader(
+        &self,
+        requester: NodeId,
+        replica: &mut Replica<impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        let layout = self.layout.as_ref();
+        let current = layout.and_then(|layout| Some((layout.change()?, layout.lead()?)));
+        if let Some((change, lead)) = current.filter(|(_, lead)| lead.leader != requester) {
+            let message = Message::Membership(Membership::Lead(change.clone(), lead.clone()));
+            replica.say_when_stored(lead.leader, message, out);
+        }
+    }
+
+    /// Follows `lead` unless it is stale. Returns whether it now leads the change to `version`.
+    pub(super) fn accept_leader(
+        &mut self,
+        version: u64,
+        lead: &Lead,
+        replica: &mut Replica<impl Disk>,
+        out: &mut Outbox<'_>,
+    ) -> bool {
+        let layout = self.layout.as_mut();
+        let Some(layout) = layout.filter(|layout| layout.stage().version == version) else {
+            return false;
+        };
+        if layout.follow(lead) {
+            replica.remember(&Entry::Lead(lead.clone()), out);
+            if lead.leader != self.id {
+                self.step_down(out);
+            }
+            return true;
+        }
+        layout.lead() == Some(lead)
+    }
+
+    /// Stops leading, because another node has taken over or the change has ended.
+    pub(super) fn step_down(&mut self, out: &mut Outbox<'_>) {
+        if self.leader.take().is_some() {
+            out.cancel_timer(TimerId::Step);
+        }
+    }
+
+    /// Returns whether `node` leads the change in progress.
+    pub(super) fn is_led_by(&self, node: NodeId) -> bool {
+        let lead = self.layout.as_ref().and_then(Layout::lead);
+        lead.is_some_and(|lead| lead.leader == node)
+    }
+}

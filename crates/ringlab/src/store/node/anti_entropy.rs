@@ -1,0 +1,42 @@
+//! Routes timers and messages to anti-entropy, and to resync, which shares its message type.
+
+use crate::ring::NodeId;
+use crate::store::anti_entropy::{Ground, Repair};
+use crate::store::protocol::message::Comparison;
+use crate::store::protocol::outbox::Outbox;
+use crate::store::storage::disk::Disk;
+
+use super::Node;
+
+impl<D: Disk> Node<D> {
+    pub(super) fn start_exchange(&mut self, out: &mut Outbox<'_>) {
+        let (anti_entropy, context) = self.repair_context();
+        anti_entropy.due(context, out);
+    }
+
+    pub(super) fn receive_anti_entropy(
+        &mut self,
+        from: NodeId,
+        message: Comparison,
+        out: &mut Outbox<'_>,
+    ) {
+        match message {
+            Comparison::Fetch { number, tokens } => {
+                return self.handle_fetch(from, number, &tokens, out);
+            }
+            Comparison::Fetched { .. } => return self.handle_fetch_reply(from, message, out),
+            _ => {}
+        }
+        let (anti_entropy, context) = self.repair_context();
+        anti_entropy.receive(from, message, context, out);
+    }
+
+    fn repair_context(&mut self) -> (&mut Repair, Ground<'_, D>) {
+        let layout = self.membership.stable_layout();
+        let context = Ground {
+            layout,
+            replica: &mut self.replica,
+        };
+        (&mut self.anti_entropy, context)
+    }
+}

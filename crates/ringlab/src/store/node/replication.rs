@@ -1,0 +1,227 @@
+//! Decides which reads and writes this node accepts as a replica or fallback, and passes them to
+//! its `Replica`.
+//!
+//! Throughout, `intended` is the replica that this node stands in for as a fallback, or `None` if
+//! the message addresses it as an owner of the key.
+
+use crate::ring::NodeId;
+use crate::store::model::pair::Key;
+use crate::store::model::settings::Epoch;
+use crate::store::model::version::Siblings;
+use crate::store::protocol::layout::{Layout, Stage, Step};
+use crate::store::protocol::message::{Event, Membership, Message, NodeState};
+use crate::store::protocol::outbox::Outbox;
+use crate::store::replica::handoff::Place;
+use crate::store::replica::journal::Entry;
+use crate::store::storage::disk::Disk;
+
+use super::Node;
+
+impl<D: Disk> Node<D> {
+    /// Handles a read, write, repair or hint message.
+    pub(super) fn receive_as_replica(
+        &mut self,
+        from: NodeId,
+        message: Message,
+        out: &mut Outbox<'_>,
+    ) {
+        if !self
+            .membership
+            .admit(from, &message, &mut self.replica, out)
+        {
+            return;
+        }
+        match message {
+            Message::Repair {
+                stage,
+                key,
+                siblings,
+            } if self.accepts_write(&key, None, stage) => {
+                self.membership
+                    .track_unowned(&key, None, stage, &mut self.replica, out);
+                self.replica.repair([(key, siblings)].into(), None, out);
+            }
+            Message::HandOver {
+                hint,
+                stage,
+                key,
+                siblings,
+                place: intended,
+                age,
+            } if match intended {
+                // Ignore the hint limits, or a node holding hints for a dead peer could never
+                // leave.
+                Some(replica) => {
+                    let is_available =
+                        self.is_responsible(&key, intended, stage) && self.replica.is_well();
+                    is_available && self.may_inherit_hint(&(key.clone(), replica), &siblings)
+                }
+                None => self.accepts_write(&key, None, stage) && self.stays_owner(&key, stage),
+            } =>
+            {
+                self.membership
+                    .track_unowned(&key, intended, stage, &mut self.replica, out);
+                let (target, contents) = ((&key, intended), (&siblings, age));
+                self.replica
+                    .handed_over((from, hint), target, contents, out);
+            }
+            Message::HandedOver { hint } => self.handle_hint_ack(from, hint, out),
+            // A rejected repair is dropped, and a rejected hint stays with its sender.
+            Message::Repair { .. } | Message::HandOver { .. } => {}
+            request => self.serve_request(from, request, out),
+        }
+    }
+
+    /// Serves a coordinator's request, or declines it so that the coordinator can try another node.
+    fn serve_request(&mut self, from: NodeId, message: Message, out: &mut Outbox<'_>) {
+        match message {
+            Message::Read {
+                request,
+                stage,
+                key,
+                place: intended,
+            } => {
+                if self.is_responsible(&key, intended, stage)
+                    && self.has_complete_data(&key, intended)
+                {
+                    self.replica.read(from, request, (&key, intended), out);
+                } else {
+                    out.send(from, Message::Declined { request });
+                }
+            }
+            Message::Write {
+                request,
+                stage,
+                key,
+                write,
+                place: intended,
+                life: generation,
+            } => {
+                let local = self.replica.life();
+                if generation != local {
+                    out.send(
+                        from,
+                        Message::OtherLife {
+                            request,
+                            life: local,
+                        },
+                    );
+                } else if !self.replica.is_first(from, request) {
+                    // A duplicate write: the reply to the first copy stands.
+                } else if self.accepts_write(&key, intended, stage)
+                    && self.has_complete_data(&key, intended)
+                {
+                    self.membership
+                        .track_unowned(&key, intended, stage, &mut self.replica, out);
+                    self.replica
+                        .write(from, request, (&key, intended), &write, out);
+                } else {
+                    out.send(from, Message::Declined { request });
+                }
+            }
+            Message::Replicate {
+                request,
+                stage,
+                key,
+                siblings,
+                place: intended,
+            } => {
+                if self.accepts_write(&key, intended, stage) {
+                    self.membership
+                        .track_unowned(&key, intended, stage, &mut self.replica, out);
+                    let target = (&key, intended);
+                    self.replica
+                        .replicate(from, request, target, &siblings, out);
+                } else {
+                    out.send(from, Message::Declined { request });
+                }
+            }
+            // The callers handle all other messages.
+            _ => {}
+        }
+    }
+
+    /// Returns whether this node acts as a replica of `key` for a sender at `stage`.
+    ///
+    /// A sender at a later stage is trusted. Ranges are released only after all requests from
+    /// earlier stages have ended, so a delayed message for a released range can be rejected.
+    ///
+    /// A node without a layout cannot recognize stale senders, but may be about to join. It accepts
+    /// only writes at the `Announced` step, which also need a quorum of the old owners, and those
+    /// can check the sender.
+    fn serves(&self, key: &Key, stage: Stage) -> bool {
+        match self.membership.layout() {
+            Some(layout) => {
+                let is_sender_ahead = stage > layout.stage();
+                let serves = is_sender_ahead || layout.serves(self.id, key.token());
+                serves && self.membership.state() != NodeState::Removed
+            }
+            None => stage.step == Step::Announced,
+        }
+    }
+
+    /// Returns whether this node owns `key` however the change in progress ends, so that a
+    /// delivered hint is safe here. An old owner may have streamed its data already, and a new
+    /// owner deletes its data on an abort. A sender at a later stage is trusted.
+    fn stays_owner(&self, key: &Key, stage: Stage) -> bool {
+        let keeps = |layout: &Layout| stage > layout.stage() || layout.keeps(self.id, key.token());
+        self.membership.layout().is_none_or(keeps)
+    }
+
+    /// Returns whether this node may take over a hint from another fallback. It refuses a second
+    /// copy of the same write as long as the sender can wait for the intended replica.
+    fn may_inherit_hint(&self, hint: &Place, siblings: &Siblings) -> bool {
+        let stays_replica = |layout: &Layout| layout.will_keep(hint.1, hint.0.token());
+        let can_wait = self.membership.layout().is_some_and(stays_replica);
+        !can_wait || !self.replica.hints().has_other_copy(hint, siblings)
+    }
+
+    /// Returns whether this node is responsible for `key`, as a replica or as a live fallback.
+    fn is_responsible(&self, key: &Key, intended: Option<NodeId>, stage: Stage) -> bool {
+        match intended {
+            Some(_) => self.membership.state() == NodeState::Live,
+            None => self.serves(key, stage),
+        }
+    }
+
+    /// Returns whether the local data for `key` is complete. It never is on a node without a
+    /// layout, which is joining or was wiped.
+    fn has_complete_data(&self, key: &Key, intended: Option<NodeId>) -> bool {
+        let is_readable = match intended {
+            Some(_) => self.replica.can_read(),
+            None => self.replica.speaks_for(key.token()),
+        };
+        self.membership.layout().is_some() && is_readable
+    }
+
+    /// Returns whether this node is responsible for `key` and has capacity for a write.
+    fn accepts_write(&self, key: &Key, intended: Option<NodeId>, stage: Stage) -> bool {
+        self.is_responsible(key, intended, stage) && self.replica.has_room(intended)
+    }
+
+    /// Syncs the disk, sends the replies that were waiting for it and compacts the journal if due.
+    pub(super) fn sync(&mut self, out: &mut Outbox<'_>) {
+        let Some(replies) = self.replica.sync(out) else {
+            return;
+        };
+        for (to, message) in replies {
+            match &message {
+                Message::Written { request, .. } | Message::Replicated { request } => {
+                    out.observe(Event::Stored { request: *request });
+                }
+                Message::Membership(Membership::Taken(stage)) => {
+                    self.membership.handle_release_synced(*stage, out)
+                }
+                _ => {}
+            }
+            out.send(to, message);
+        }
+        if self.replica.journal_is_due(out.now) {
+            let is_versioned = self.epoch > Epoch::default();
+            let settings = is_versioned.then(|| Entry::Settings(self.adopted()));
+            let mut entries = self.replica.entries(out.now);
+            entries.extend(self.membership.journal_entries(settings));
+            self.replica.renew_journal(&entries, out.now);
+        }
+    }
+}

@@ -1,0 +1,316 @@
+//! Creates a node on a new disk, or recovers one from its journal and storage engine.
+
+use std::sync::Arc;
+
+use crate::keyspace::Keyspace;
+use crate::ring::NodeId;
+use crate::store::membership::MembershipState;
+use crate::store::membership::ownership::{allowed_ranges, owned_ranges};
+use crate::store::membership::recovery::schedule_resync;
+use crate::store::model::pair::Key;
+use crate::store::model::settings::{Adopted, SettingError};
+use crate::store::model::version::{Actor, Siblings};
+use crate::store::protocol::layout::{ChangeError, Layout};
+use crate::store::protocol::message::Event;
+use crate::store::protocol::outbox::Outbox;
+use crate::store::replica::journal::{Entry, Journal, JournalError, Memory};
+use crate::store::replica::{Replica, only, since, store_settings};
+use crate::store::storage::disk::{Disk, DiskError, MemoryDisk};
+use crate::store::storage::{Cells, Lsm, LsmError, LsmSettings, RangeSet, Storage};
+use crate::store::tombstone_gc::Collector;
+
+use super::Node;
+
+/// The resources that a node runs on.
+#[derive(Clone, Debug)]
+pub struct Machine<D> {
+    /// The disk that holds the journal and the storage engine's files.
+    pub disk: D,
+    /// Storage engine options. The cluster settings override the memtable, log and filter options.
+    pub store: LsmSettings,
+    /// The preloaded dataset, if any. The disk records only which of its ranges the node holds.
+    pub keyspace: Option<Arc<Keyspace>>,
+}
+
+/// An error from creating or opening a node.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum OpenError {
+    /// The journal cannot be read or written. If it is corrupt, wipe the disk and replace the node.
+    #[error("{0}")]
+    Journal(#[from] JournalError),
+    /// The settings are invalid.
+    #[error("{0}")]
+    Settings(#[from] SettingError),
+    /// The storage engine failed.
+    #[error("{0}")]
+    Store(#[from] LsmError),
+    /// The membership change recorded in the journal is invalid.
+    #[error("cannot recover the membership change in the journal: {0}")]
+    Change(#[from] ChangeError),
+}
+
+impl<D: Disk> Machine<D> {
+    /// Uses `disk` with [`LsmSettings::SMALL`] and no preloaded dataset.
+    pub const fn new(disk: D) -> Self {
+        Self {
+            disk,
+            store: LsmSettings::SMALL,
+            keyspace: None,
+        }
+    }
+}
+
+/// Initializes an empty disk with a settled layout. The result contains no node id, so it can be
+/// copied to every node of the layout.
+///
+/// # Errors
+///
+/// Returns [`OpenError::Journal`] if the disk fails.
+pub fn format(disk: &mut impl Disk, layout: &Layout) -> Result<(), OpenError> {
+    let version = layout.stage().version;
+    let placement = layout.placement().clone();
+    Ok(Journal::format(
+        disk,
+        &[Entry::Life(0), Entry::Layout(version, placement)],
+    )?)
+}
+
+impl Node<MemoryDisk> {
+    /// Creates an in-memory member of a settled cluster, holding the contents of `storage`.
+    ///
+    /// # Panics
+    ///
+    /// Panics if the settings are invalid.
+    #[must_use]
+    pub fn restored(
+        id: NodeId,
+        settings: impl Into<Adopted>,
+        layout: Layout,
+        storage: Storage,
+    ) -> Self {
+        let mut resources = Machine::new(MemoryDisk::default());
+        let result = format(&mut resources.disk, &layout)
+            .and_then(|()| Self::founded(id, settings, layout, resources))
+            .and_then(|mut node| {
+                let rows = storage
+                    .keyspace()
+                    .map(|keyspace| (keyspace, storage.held()));
+                node.stock(rows, storage.cells())?;
+                Ok(node)
+            });
+        result.expect("an in-memory node needs valid settings")
+    }
+
+    /// Creates an in-memory node that has yet to join. It holds no data and refuses client requests
+    /// until a change that adds it is announced.
+    ///
+    /// # Panics
+    ///
+    /// Panics if the settings are invalid.
+    #[must_use]
+    pub fn joining(id: NodeId, settings: impl Into<Adopted>) -> Self {
+        let resources = Machine::new(MemoryDisk::default());
+        Self::open(id, settings, resources).expect("an in-memory node needs valid settings")
+    }
+}
+
+impl<D: Disk> Node<D> {
+    /// Creates an empty founding member of a cluster. The disk must have been prepared by
+    /// [`format`](fn@format) with the same layout. Use [`Node::open`] for every later start.
+    ///
+    /// # Errors
+    ///
+    /// - [`OpenError::Settings`] if the settings are invalid.
+    /// - [`OpenError::Journal`] if the disk fails or a node has already used it.
+    /// - [`OpenError::Store`] if the storage engine cannot be opened.
+    pub fn founded(
+        id: NodeId,
+        settings: impl Into<Adopted>,
+        layout: Layout,
+        resources: Machine<D>,
+    ) -> Result<Self, OpenError> {
+        let settings = settings.into();
+        settings.settings.check()?;
+        let mut disk = resources.disk;
+        let journal = Journal::first(&mut disk)?;
+        let store = store_settings(resources.store, &settings.settings);
+        let engine = Lsm::open(disk, store)?;
+        let version = layout.stage().version;
+        let storage = Storage::of(engine)?;
+        let actor = Actor {
+            node: id,
+            since: since(0, version),
+        };
+        let replica = Replica::new(actor, 0, storage, journal, RangeSet::default());
+        let membership = MembershipState::bootstrap(id, layout);
+        Ok(Self::new(id, settings, membership, replica))
+    }
+
+    /// Stores and syncs initial data without replicating it: ranges of the preloaded dataset and
+    /// individual records. O(ranges + records).
+    ///
+    /// # Errors
+    ///
+    /// Returns [`OpenError::Store`] if a write fails. Part of the data may have been stored.
+    pub fn stock<'a>(
+        &mut self,
+        rows: Option<(&Arc<Keyspace>, &RangeSet)>,
+        cells: impl IntoIterator<Item = (&'a Key, &'a Siblings)>,
+    ) -> Result<(), OpenError> {
+        let storage = self.replica.storage_mut();
+        if let Some((keyspace, held)) = rows {
+            storage.try_hold(keyspace, held)?;
+        }
+        for (key, cell) in cells {
+            storage.try_join(key, cell)?;
+        }
+        storage.engine_mut().sync()?;
+        Ok(())
+    }
+
+    /// Recovers a node from its disk. An empty disk yields a node that is waiting to join. Settings
+    /// found in the journal replace `settings` if their epoch is later.
+    ///
+    /// The node starts a new generation and issues dots as a new actor, because dots that the
+    /// previous generation had not synced are lost locally but may have been seen elsewhere.
+    ///
+    /// ```
+    /// use ringlab::{store::storage::disk::MemoryDisk, store::node::{Machine, Node, format}};
+    /// # use ringlab::{store::model::pair::{Key, Value}, store::model::version::Siblings};
+    /// # use ringlab::{HashRing, store::protocol::layout::Layout, ring::NodeId, store::model::settings::Settings};
+    /// # let ring = HashRing::builder().nodes(["amber"]).build()?.ring().clone();
+    /// # let layout = Layout::settled(1, ring.into(), Settings::DEFAULT.sizes());
+    /// # let (key, cell) = (Key::new(b"left-pad")?, Siblings::loaded(Value::new(b"42")?));
+    /// let disk = std::rc::Rc::new(std::cell::RefCell::new(MemoryDisk::default()));
+    /// format(&mut disk.clone(), &layout)?;
+    /// let machine = Machine::new(disk.clone());
+    /// let mut first = Node::founded(NodeId(0), Settings::DEFAULT, layout, machine)?;
+    /// first.stock(None, [(&key, &cell)])?;
+    /// drop(first);
+    /// let second = Node::open(NodeId(0), Settings::DEFAULT, Machine::new(disk))?;
+    /// assert_eq!(second.cell(&key), Some(cell));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// - [`OpenError::Journal`] if the disk fails, or the journal is corrupt or holds invalid
+    ///   settings.
+    /// - [`OpenError::Settings`] if `settings` is invalid.
+    /// - [`OpenError::Store`] if the storage engine cannot be opened. Corrupt data is resynced from
+    ///   other replicas instead, unless a log cannot be read at all or there is no space to rewrite
+    ///   the intact part of a file.
+    /// - [`OpenError::Change`] if the membership change in the journal is invalid.
+    pub fn open(
+        id: NodeId,
+        settings: impl Into<Adopted>,
+        resources: Machine<D>,
+    ) -> Result<Self, OpenError> {
+        let mut disk = resources.disk;
+        let (mut journal, mut recovered) = match Journal::open(&mut disk)? {
+            Some(existing) => existing,
+            None => {
+                Journal::format(&mut disk, &[Entry::Life(0)])?;
+                (Journal::first(&mut disk)?, Memory::default())
+            }
+        };
+        let settings = latest_settings(settings.into(), recovered.settings.take());
+        settings.settings.check()?;
+        let store = store_settings(resources.store, &settings.settings);
+        // Unreadable ranges are journaled so that they are resynced from other replicas.
+        let mut record_corruption = |corrupt: RangeSet, disk: &mut D| {
+            recovered.damaged = recovered.damaged.union(&corrupt);
+            journal.write(&Entry::Damaged(corrupt));
+            journal.sync(disk)
+        };
+        let engine = Lsm::salvage(disk, store, |corrupt, disk| {
+            record_corruption(
+                corrupt.iter().map(|corruption| corruption.range).collect(),
+                disk,
+            )
+        })?;
+        let mut storage = count_records(engine, record_corruption)?;
+        let layout = recovered.layout()?;
+        let held = preloaded_ranges(id, &recovered, layout.as_ref());
+        let is_over = |layout: &&Layout| recovered.strays_of <= Some(layout.stage().version);
+        if let Some(layout) = layout.as_ref().filter(is_over) {
+            // A crash may have interrupted the deletion of unowned ranges.
+            storage.try_release(&allowed_ranges(id, layout).complement())?;
+        }
+        if let Some(keyspace) = &resources.keyspace {
+            storage.try_hold(keyspace, &held)?;
+        }
+        let version = layout.as_ref().map_or(0, |layout| layout.stage().version);
+        let actor = Actor {
+            node: id,
+            since: since(recovered.life, version),
+        };
+        let membership = MembershipState::recover(id, layout, &recovered);
+        let mut replica = Replica::new(actor, recovered.life, storage, journal, recovered.damaged);
+        replica.hints_mut().restore(recovered.hints);
+        Ok(Self::new(id, settings, membership, replica))
+    }
+
+    /// Starts the background protocols and resumes work that a restart interrupted.
+    pub(super) fn start(&mut self, out: &mut Outbox<'_>) {
+        out.observe(Event::State(self.membership.state()));
+        self.with_membership(|membership, cx| membership.update_gossip_peers(cx, out));
+        self.apply_initial_settings(out);
+        Collector::set_timer(self.settings.tombstone_grace, out);
+        self.replica.hints_mut().begin(out);
+        // Every open flushes the log to a new table, so a compaction may be due.
+        self.replica.work_soon(out);
+        if !self.replica.damaged().is_empty() {
+            schedule_resync(out);
+        }
+        self.membership.resume_change(out);
+    }
+}
+
+/// Scans the engine to count its records. Corrupt ranges are passed to `record_corruption` before
+/// they are removed.
+fn count_records<D: Disk>(
+    engine: Lsm<D>,
+    mut record_corruption: impl FnMut(RangeSet, &mut D) -> Result<(), DiskError>,
+) -> Result<Storage<Lsm<D>>, LsmError> {
+    let (mut storage, mut lost) = (Storage::uncounted(engine), RangeSet::default());
+    loop {
+        match storage.recount() {
+            Ok(()) => return Ok(storage),
+            Err(LsmError::Damaged(corruption)) => {
+                let mut result = Err(LsmError::Damaged(corruption));
+                // The same file may contain more corrupt blocks.
+                while let Err(LsmError::Damaged(corruption)) = result {
+                    record_corruption(corruption.range.into(), storage.engine_mut().disk_mut())?;
+                    lost = lost.union(&corruption.range.into());
+                    result = storage.engine_mut().cut_out(&corruption.file, &lost);
+                }
+                result?;
+            }
+            Err(LsmError::Malformed(token)) => {
+                record_corruption(only(token), storage.engine_mut().disk_mut())?;
+                storage.engine_mut().erase_malformed(token)?;
+            }
+            Err(error) => return Err(error),
+        }
+    }
+}
+
+/// Returns the settings with the later epoch, preferring `given` on a tie.
+fn latest_settings(given: Adopted, journaled: Option<Adopted>) -> Adopted {
+    match journaled {
+        Some(journaled) if journaled.epoch > given.epoch => journaled,
+        _ => given,
+    }
+}
+
+/// Returns the ranges of the preloaded dataset that a recovered node holds: those it owns in the
+/// settled layout and those received since. During a change this includes every range it gains,
+/// because the disk may have lost batches that the node acknowledged.
+fn preloaded_ranges(id: NodeId, recovered: &Memory, layout: Option<&Layout>) -> RangeSet {
+    let owned = layout.map(|layout| owned_ranges(id, layout.settled_in().1));
+    let gains = layout.and_then(Layout::change);
+    let gains = gains.and_then(|change| change.gains.get(&id).cloned());
+    let held = owned.unwrap_or_default().union(&recovered.received);
+    held.union(&gains.unwrap_or_default())
+}

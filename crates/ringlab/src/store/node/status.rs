@@ -1,0 +1,82 @@
+//! Read-only views of a node's state, for drivers, dashboards and tests.
+
+use crate::keyspace::Load;
+use crate::ring::NodeId;
+use crate::store::model::pair::Key;
+use crate::store::model::version::Siblings;
+use crate::store::protocol::layout::{Layout, MembershipChange};
+use crate::store::protocol::message::NodeState;
+use crate::store::storage::disk::Disk;
+use crate::store::storage::{Lsm, Storage};
+
+use super::Node;
+
+impl<D: Disk> Node<D> {
+    /// Returns this node's id.
+    #[must_use]
+    pub const fn id(&self) -> NodeId {
+        self.id
+    }
+
+    /// Returns this node's lifecycle state.
+    #[must_use]
+    pub const fn state(&self) -> NodeState {
+        self.membership.state()
+    }
+
+    /// Returns this node's view of the membership, or `None` until a change adds it to the cluster.
+    #[must_use]
+    pub const fn layout(&self) -> Option<&Layout> {
+        self.membership.layout()
+    }
+
+    /// Returns the membership change that is on hold while this node, after a restart, polls its
+    /// peers for changes it may have lost.
+    #[must_use]
+    pub fn waiting_wish(&self) -> Option<&MembershipChange> {
+        self.membership.deferred_change()
+    }
+
+    /// Returns this node's local storage.
+    #[must_use]
+    pub const fn storage(&self) -> &Storage<Lsm<D>> {
+        self.replica.storage()
+    }
+
+    /// Reads the local record for `key`, excluding hints. A missing key yields an empty record, and
+    /// a storage error yields `None`.
+    #[must_use]
+    pub fn cell(&self, key: &Key) -> Option<Siblings> {
+        self.storage().try_get(key).ok()
+    }
+
+    /// Returns the versions of `key` held as hints for unreachable replicas.
+    #[must_use]
+    pub fn kept(&self, key: &Key) -> Siblings {
+        self.replica.hints().known(key)
+    }
+
+    /// Returns the amount of data stored. O(1).
+    #[must_use]
+    pub const fn load(&self) -> Load {
+        self.replica.storage().load()
+    }
+
+    /// Returns the number of hints held for unreachable replicas. O(1).
+    #[must_use]
+    pub fn hints(&self) -> usize {
+        self.replica.hints().len()
+    }
+
+    /// Returns `false` if the disk is full or has failed, or if any range is waiting for a resync.
+    #[must_use]
+    pub fn is_well(&self) -> bool {
+        self.replica.is_well() && self.replica.damaged().is_empty()
+    }
+
+    /// Returns the number of requests that this node is coordinating.
+    #[must_use]
+    pub fn requests_in_flight(&self) -> usize {
+        self.coordinator.len()
+    }
+}

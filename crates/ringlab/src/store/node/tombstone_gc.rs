@@ -1,0 +1,106 @@
+//! Drives tombstone GC, and confirms to peers which tombstones are safe to purge.
+
+use std::sync::Arc;
+
+use crate::ring::NodeId;
+use crate::store::model::pair::Key;
+use crate::store::model::version::Siblings;
+use crate::store::protocol::layout::{Layout, Stage};
+use crate::store::protocol::message::{Collection, Message};
+use crate::store::protocol::outbox::Outbox;
+use crate::store::replica::Replica;
+use crate::store::storage::disk::Disk;
+use crate::store::tombstone_gc::{CELLS_PER_ROUND, Collector, Field};
+
+use super::Node;
+
+impl<D: Disk> Node<D> {
+    pub(super) fn run_tombstone_gc(&mut self, out: &mut Outbox<'_>) {
+        let (collector, context, replica) = self.gc_context();
+        let scan = |from| replica.tombstones(from, CELLS_PER_ROUND);
+        collector.round(&context, scan, out);
+    }
+
+    pub(super) fn receive_tombstone_gc(
+        &mut self,
+        from: NodeId,
+        message: Collection,
+        out: &mut Outbox<'_>,
+    ) {
+        match message {
+            Collection::Ask {
+                number,
+                stage,
+                cells: tombstones,
+            } if self.is_settled_at(stage) => {
+                self.confirm_tombstones(from, number, &tombstones, out)
+            }
+            Collection::NothingElse {
+                number,
+                places: indices,
+            } => {
+                let (collector, context, _) = self.gc_context();
+                collector.nothing_else(from, (number, indices), &context, out);
+            }
+            Collection::Forget {
+                stage,
+                cells: tombstones,
+            } if self.is_settled_at(stage) => {
+                self.replica.forget(&tombstones, out);
+            }
+            // A node at a different stage may disagree with the sender about who owns the keys.
+            Collection::Ask { .. } | Collection::Forget { .. } => {}
+        }
+    }
+
+    fn gc_context(&mut self) -> (&mut Collector, Field<'_>, &mut Replica<D>) {
+        let context = Field {
+            layout: self.membership.stable_layout(),
+            grace: self.settings.tombstone_grace,
+        };
+        (&mut self.tombstone_gc, context, &mut self.replica)
+    }
+
+    /// Replies with the indices of the tombstones for which this node has no other version, no hint
+    /// and no request in flight.
+    fn confirm_tombstones(
+        &mut self,
+        from: NodeId,
+        number: u64,
+        tombstones: &Arc<[(Key, Siblings)]>,
+        out: &mut Outbox<'_>,
+    ) {
+        if !self.replica.has_room(None) {
+            // The reply would have to wait for a sync, and the disk has no capacity for it.
+            return;
+        }
+        let in_flight = self.coordinator.keys();
+        let mut indices = Vec::new();
+        for (index, (key, record)) in tombstones.iter().enumerate() {
+            if in_flight.binary_search(key).is_err() && self.has_only(key, record) {
+                indices.push(index as u32);
+            }
+        }
+        if !indices.is_empty() {
+            let reply = Collection::NothingElse {
+                number,
+                places: indices,
+            };
+            let reply = Message::Collection(reply);
+            self.replica.say_when_stored(from, reply, out);
+        }
+    }
+
+    /// Returns whether this node has no hint for `key` and, if it is a replica, exactly `record`.
+    fn has_only(&mut self, key: &Key, record: &Siblings) -> bool {
+        let owns = |layout: &Layout| layout.serves(self.id, key.token());
+        let is_replica = self.membership.layout().is_some_and(owns);
+        let is_identical = !is_replica || self.replica.has_exactly(key, record);
+        is_identical && self.replica.hints().known(key).is_empty()
+    }
+
+    fn is_settled_at(&self, stage: Stage) -> bool {
+        let layout = self.membership.layout();
+        layout.is_some_and(|layout| layout.change().is_none() && layout.stage() == stage)
+    }
+}
