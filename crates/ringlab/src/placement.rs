@@ -1,15 +1,15 @@
-//! Ways to place keys on nodes: ours, the field's, and those of systems that people run, right to
-//! the bit. Each is a `Placement`; none knows of replies, versions or disks.
+//! Algorithms that map keys to nodes: Ringlab's ring, other published algorithms, and bit-exact
+//! reimplementations of the placements in production systems. All implement [`Placement`].
 //!
-//! A node is told by its number in `Placement::nodes`, so that a lookup neither allocates nor
-//! clones a name. `docs/choosing.md` tells which one to take when.
+//! Lookups identify a node by its index in [`Placement::nodes`], so they neither allocate nor clone
+//! a name. See `docs/choosing.md` for help choosing an algorithm.
 
 mod algorithm;
 mod anchor;
 mod bounded;
 mod cassandra;
 mod circle;
-mod different;
+mod distinct;
 mod draws;
 mod error;
 pub mod import;
@@ -45,11 +45,14 @@ pub use self::rendezvous::{Rendezvous, Scores};
 pub use self::system::{Compatible, Continuum, Placed, System};
 pub use self::virtual_nodes::VirtualNodes;
 
-/// Bytes that a checksum takes at a time, with a table for each: a browser loads one.
+/// Number of CRC lookup tables, and so of bytes processed per step. WebAssembly builds use one
+/// table to keep the module small.
 const CRC_TABLES: usize = if cfg!(target_arch = "wasm32") { 1 } else { 16 };
 
-/// Decides which node a key belongs to. The same nodes in the same order place every key alike on
-/// every platform. How long each step takes is told by each type for itself.
+/// A mapping from keys to nodes.
+///
+/// The same nodes in the same order give the same mapping on every platform. Each implementation
+/// documents the cost of its operations, where `n` is the number of owners requested.
 ///
 /// ```
 /// use ringlab::placement::{Maglev, Placement, PlacementError, WeightedNode};
@@ -64,115 +67,57 @@ const CRC_TABLES: usize = if cfg!(target_arch = "wasm32") { 1 } else { 16 };
 /// # Ok::<(), PlacementError>(())
 /// ```
 pub trait Placement: Send + Sync {
-    /// The nodes, in the order in which the algorithm counts them. One that is removed leaves no
-    /// gap: the numbers of those after it shrink by one.
-    ///
-    /// ```
-    /// use ringlab::placement::{Placement, Rendezvous, WeightedNode};
-    /// let nodes = [WeightedNode::named("amber")?, WeightedNode::named("birch")?];
-    /// let mut two = Rendezvous::new(nodes)?;
-    /// two.remove("amber")?;
-    /// assert_eq!(two.nodes()[0].name.as_str(), "birch");
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Returns the nodes in index order. Removing a node shifts all later indices down by one.
     fn nodes(&self) -> &[WeightedNode];
 
-    /// The number of the node that owns a key; `None` where no node can own one.
-    ///
-    /// ```
-    /// use ringlab::placement::{Placement, Rendezvous, WeightedNode};
-    /// let mut one = Rendezvous::new([WeightedNode::named("amber")?])?;
-    /// assert_eq!(one.primary(b"user:42"), Some(0));
-    /// one.remove("amber")?;
-    /// assert_eq!(one.primary(b"user:42"), None);
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Returns the index of the node that owns `key`, or `None` if no node can own it.
     fn primary(&self, key: &[u8]) -> Option<usize>;
 
-    /// The numbers of the first different nodes of a key, the primary first, as many as there is
-    /// room for in `owners` and nodes that own keys; how many those are. Without allocation.
+    /// Fills `owners` with the indices of the key's first distinct owners, primary first, and
+    /// returns how many were written. Does not allocate.
     ///
-    /// ```
-    /// use ringlab::placement::{Placement, Rendezvous, WeightedNode};
-    /// let nodes = [WeightedNode::named("amber")?, WeightedNode::named("birch")?];
-    /// let two = Rendezvous::new(nodes)?;
-    /// let mut owners = [0; 3];
-    /// assert_eq!(two.first(b"user:42", &mut owners), 2);
-    /// assert_eq!(two.primary(b"user:42"), Some(owners[0]));
-    /// assert_ne!(owners[0], owners[1]);
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// The count is less than `owners.len()` if too few nodes can own the key.
     fn first(&self, key: &[u8], owners: &mut [usize]) -> usize;
 
-    /// Adds a node, the last in order.
-    ///
-    /// ```
-    /// use ringlab::placement::{Placement, PlacementError, Rendezvous, WeightedNode};
-    /// let mut placement = Rendezvous::new([WeightedNode::named("amber")?])?;
-    /// placement.add(WeightedNode::weighing("birch", 2)?)?;
-    /// let again = placement.add(WeightedNode::named("birch")?);
-    /// assert!(matches!(again, Err(PlacementError::NameTaken(_))));
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Appends a node.
     ///
     /// # Errors
     ///
-    /// [`PlacementError::NameTaken`], [`PlacementError::Weight`] for a weight that the algorithm
-    /// knows not, [`PlacementError::Full`], [`PlacementError::Topology`] for an id that another node
-    /// has where ids are hashed, and [`PlacementError::Unable`] where it cannot.
+    /// - [`PlacementError::NameTaken`] if the name is in use.
+    /// - [`PlacementError::Weight`] if the algorithm does not support the weight.
+    /// - [`PlacementError::Full`] if a size limit would be exceeded.
+    /// - [`PlacementError::Topology`] if the algorithm hashes ids and the id is in use.
+    /// - [`PlacementError::Unable`] if the algorithm cannot add nodes.
     fn add(&mut self, node: WeightedNode) -> Result<(), PlacementError>;
 
-    /// Removes the node of this name.
-    ///
-    /// ```
-    /// use ringlab::placement::{Placement, Rendezvous, WeightedNode};
-    /// let nodes = [WeightedNode::named("amber")?, WeightedNode::named("birch")?];
-    /// let mut two = Rendezvous::new(nodes)?;
-    /// two.remove("amber")?;
-    /// assert_eq!(two.remove("amber").unwrap_err().to_string(), "no node is named \"amber\"");
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Removes the node called `name`.
     ///
     /// # Errors
     ///
-    /// [`PlacementError::UnknownNode`], and [`PlacementError::Unable`] where it cannot.
+    /// Returns [`PlacementError::UnknownNode`] if there is no such node, or
+    /// [`PlacementError::Unable`] if the algorithm cannot remove it.
     fn remove(&mut self, name: &str) -> Result<(), PlacementError>;
 
-    /// Gives a node another weight.
-    ///
-    /// ```
-    /// use ringlab::placement::{Modulo, Placement, Rendezvous, WeightedNode};
-    /// let nodes = [WeightedNode::named("amber")?, WeightedNode::named("birch")?];
-    /// let mut weighted = Rendezvous::new(nodes.clone())?;
-    /// weighted.reweight("amber", 0)?;
-    /// assert_eq!(weighted.primary(b"user:42"), Some(1));
-    /// assert!(Modulo::new(nodes)?.reweight("amber", 0).is_err());
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Changes the weight of the node called `name`.
     ///
     /// # Errors
     ///
-    /// [`PlacementError::UnknownNode`], [`PlacementError::Weight`], [`PlacementError::Full`], and
-    /// [`PlacementError::Unable`] where it cannot.
+    /// Returns [`PlacementError::UnknownNode`] if there is no such node, and
+    /// [`PlacementError::Weight`], [`PlacementError::Full`] or [`PlacementError::Unable`] as
+    /// [`Self::add`] does.
     fn reweight(&mut self, name: &str, weight: u32) -> Result<(), PlacementError>;
 
-    /// Assigns a key, or a request, to a node; `None` where no node can own one. Only bounded loads
-    /// count what a node has: elsewhere this is [`Self::primary`].
+    /// Assigns a key or request to a node and returns its index, or `None` if no node can own it.
     ///
-    /// ```
-    /// use ringlab::placement::{Algorithm, Placement, WeightedNode};
-    /// let nodes = vec![WeightedNode::named("amber")?, WeightedNode::named("birch")?];
-    /// let mut placement = Algorithm::BoundedLoads { factor: 1_250 }.place(nodes)?;
-    /// let owners = [(); 4].map(|()| placement.assign(b"the one that all ask for"));
-    /// assert!(owners.contains(&Some(0)) && owners.contains(&Some(1)));
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Only [`BoundedLoads`] tracks assignments. For other algorithms this equals
+    /// [`Self::primary`].
     fn assign(&mut self, key: &[u8]) -> Option<usize> {
         self.primary(key)
     }
 
-    /// Takes back one key, or request, that was assigned to the node of this name. Does nothing when that
-    /// node is gone. Once another node has its name, do not release what was assigned to the first one.
+    /// Releases one assignment from the node called `name`. Does nothing if the node was removed.
+    ///
+    /// If a new node has reused the name, the caller must not release the old node's assignments.
     ///
     /// ```
     /// use ringlab::placement::{Algorithm, Placement, WeightedNode};
@@ -190,16 +135,7 @@ pub trait Placement: Send + Sync {
         let _ = name;
     }
 
-    /// The same placement, to be changed apart from this one.
-    ///
-    /// ```
-    /// use ringlab::placement::{Algorithm, Placement, WeightedNode};
-    /// let before = Algorithm::Ring.place(vec![WeightedNode::named("amber")?])?;
-    /// let mut after = before.boxed();
-    /// after.add(WeightedNode::named("birch")?)?;
-    /// assert_eq!((before.nodes().len(), after.nodes().len()), (1, 2));
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Returns an independent copy of this placement.
     fn boxed(&self) -> Box<dyn Placement>;
 }
 

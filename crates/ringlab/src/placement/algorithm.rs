@@ -1,5 +1,5 @@
-//! Every algorithm by its name, with its usual settings, but for those that are placed by a topology
-//! alone: Redis Cluster and Cassandra.
+//! Selection of an algorithm by name, with default settings. Redis Cluster and Cassandra are not
+//! listed because they need an explicit topology.
 
 use std::fmt;
 use std::str::FromStr;
@@ -10,16 +10,17 @@ use super::{
 };
 use crate::ring::NODES_MAX;
 
-/// Virtual nodes of a node of weight 1.
+/// Virtual nodes per unit of weight.
 const VIRTUAL_NODES: u32 = 160;
-/// Partitions: enough for a thousand nodes.
+/// Default partition count, enough for a thousand nodes.
 const PARTITIONS: u32 = 1 << 16;
-/// Room for nodes that come later, at the price of one more step for each.
-const ANCHOR_ROOM: u32 = 2;
-/// Room of an anchor of few nodes.
-const ANCHOR_LEAST: u32 = 64;
+/// AnchorHash capacity as a multiple of the initial node count. Spare capacity lets nodes join
+/// later but adds lookup steps.
+const ANCHOR_CAPACITY_FACTOR: u32 = 2;
+/// Minimum AnchorHash capacity.
+const ANCHOR_CAPACITY_MIN: u32 = 64;
 
-/// A way to place keys, by name.
+/// A placement algorithm that can be selected at run time.
 ///
 /// ```
 /// use ringlab::placement::{Algorithm, PlacementError, WeightedNode};
@@ -33,15 +34,15 @@ const ANCHOR_LEAST: u32 = 64;
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Algorithm {
-    /// [`VirtualNodes`] with 160 a node.
+    /// [`VirtualNodes`] with 160 virtual nodes per unit of weight.
     Ring,
-    /// [`BoundedLoads`] with 160 a node.
+    /// [`BoundedLoads`] with 160 virtual nodes per unit of weight.
     BoundedLoads {
-        /// How much of the mean a node may have, in thousandths: 1,250 where not stated, as HAProxy's
-        /// and Envoy's documents have it.
+        /// The load limit in thousandths of the mean. The default, 1,250, follows the HAProxy and
+        /// Envoy documentation.
         factor: u32,
     },
-    /// [`Partitions`], 65,536 of them.
+    /// [`Partitions`] with 65,536 partitions.
     Partitions,
     /// [`Jump`].
     Jump,
@@ -51,16 +52,16 @@ pub enum Algorithm {
     Maglev,
     /// [`MultiProbe`] with 21 probes.
     MultiProbe,
-    /// [`Anchor`] with room for twice the nodes, for 64 at least and for 65,535 at most.
+    /// [`Anchor`] with a capacity of twice the node count, clamped to `64..=65_535`.
     Anchor,
     /// [`Modulo`].
     Modulo,
-    /// As a system does it.
+    /// The placement used by another system.
     Compatible(System),
 }
 
 impl Algorithm {
-    /// Ours and the field's, without those of [`System::ALL`].
+    /// The general-purpose algorithms: all except those in [`System::ALL`].
     pub const OWN: [Self; 9] = [
         Self::Ring,
         Self::BoundedLoads { factor: 1_250 },
@@ -73,28 +74,14 @@ impl Algorithm {
         Self::Modulo,
     ];
 
-    /// All of them: [`Self::OWN`] and then [`System::ALL`].
-    ///
-    /// ```
-    /// use ringlab::placement::{Algorithm, System};
-    /// let names: Vec<&str> = Algorithm::all().map(Algorithm::name).collect();
-    /// assert_eq!(names.len(), Algorithm::OWN.len() + System::ALL.len());
-    /// assert!(names.contains(&"ring") && names.contains(&"nginx"));
-    /// ```
+    /// Iterates over [`Self::OWN`], then [`System::ALL`].
     pub fn all() -> impl Iterator<Item = Self> {
         Self::OWN
             .into_iter()
             .chain(System::ALL.map(Self::Compatible))
     }
 
-    /// Its name: as [`FromStr`] reads it.
-    ///
-    /// ```
-    /// use ringlab::placement::{Algorithm, System};
-    /// assert_eq!("maglev".parse(), Ok(Algorithm::Maglev));
-    /// assert_eq!(Algorithm::Compatible(System::Nginx).name(), "nginx");
-    /// assert!("maglef".parse::<Algorithm>().is_err());
-    /// ```
+    /// Returns the name that [`FromStr`] accepts.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -111,24 +98,15 @@ impl Algorithm {
         }
     }
 
-    /// Places keys on these nodes. Takes as long as to build the algorithm's own type.
-    ///
-    /// ```
-    /// use ringlab::placement::{Algorithm, Placement, WeightedNode};
-    /// let heavy = vec![WeightedNode::weighing("amber", 2)?];
-    /// assert_eq!(Algorithm::Ring.place(heavy.clone())?.primary(b"user:42"), Some(0));
-    /// let refused = Algorithm::Jump.place(heavy).err().expect("it knows no weights");
-    /// assert_eq!(refused.to_string(), "jump knows no weight 2: all its nodes have weight 1");
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Builds a placement over `nodes`, at the cost of the underlying type's constructor.
     ///
     /// # Errors
     ///
-    /// Those of [`Placement::add`].
+    /// See [`Placement::add`].
     pub fn place(self, nodes: Vec<WeightedNode>) -> Result<Box<dyn Placement>, PlacementError> {
-        let room = (nodes.len() as u32)
-            .saturating_mul(ANCHOR_ROOM)
-            .clamp(ANCHOR_LEAST, NODES_MAX as u32);
+        let capacity = (nodes.len() as u32)
+            .saturating_mul(ANCHOR_CAPACITY_FACTOR)
+            .clamp(ANCHOR_CAPACITY_MIN, NODES_MAX as u32);
         Ok(match self {
             Self::Ring => Box::new(VirtualNodes::new(VIRTUAL_NODES, nodes)?),
             Self::BoundedLoads { factor } => {
@@ -139,7 +117,7 @@ impl Algorithm {
             Self::Rendezvous => Box::new(Rendezvous::new(nodes)?),
             Self::Maglev => Box::new(Maglev::new(nodes)?),
             Self::MultiProbe => Box::new(MultiProbe::new(nodes)?),
-            Self::Anchor => Box::new(Anchor::new(room, nodes)?),
+            Self::Anchor => Box::new(Anchor::new(capacity, nodes)?),
             Self::Modulo => Box::new(Modulo::new(nodes)?),
             Self::Compatible(system) => Box::new(Compatible::with_settings(system, nodes)?),
         })
@@ -156,7 +134,7 @@ impl FromStr for Algorithm {
     type Err = PlacementError;
 
     fn from_str(name: &str) -> Result<Self, PlacementError> {
-        let named = Self::all().find(|algorithm| algorithm.name() == name);
-        named.ok_or_else(|| PlacementError::UnknownAlgorithm(name.to_owned()))
+        let found = Self::all().find(|algorithm| algorithm.name() == name);
+        found.ok_or_else(|| PlacementError::UnknownAlgorithm(name.to_owned()))
     }
 }

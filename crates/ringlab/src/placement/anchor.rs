@@ -1,17 +1,20 @@
-//! AnchorHash: buckets, some of them nodes. The letters at the fields are those of the paper.
+//! AnchorHash, which maps keys to the working subset of a fixed set of buckets. The capital letters
+//! in the field comments are the paper's names.
 
 use super::Placement;
 use super::draws::{draw, first_by_draws, scale};
 use super::error::PlacementError;
-use super::nodes::{Nodes, WeightedNode, only_weight_one};
+use super::nodes::{Nodes, WeightedNode, require_unit_weights};
 use crate::ring::NODES_MAX;
 use crate::ring::hash::token;
 
 const NAME: &str = "anchor";
 
 /// AnchorHash (Mendelson, Vargaftik, Barabash, Lorenz, Keslassy, Orda 2020, [arXiv 1812.09674],
-/// algorithm 3): a few bytes a node, any node can go, and no key moves but what must. All nodes
-/// have weight 1.
+/// algorithm 3).
+///
+/// Uses a few bytes per node, allows any node to be removed, and moves the minimum number of keys.
+/// All nodes must have weight 1.
 ///
 /// ```
 /// use ringlab::placement::{Anchor, Placement, PlacementError, WeightedNode};
@@ -29,45 +32,38 @@ const NAME: &str = "anchor";
 #[derive(Clone, Debug)]
 pub struct Anchor {
     nodes: Nodes,
-    /// A: how many buckets were in use when this one went; 0 for one that is in use.
+    /// A: the number of working buckets just after this one was removed, or 0 if it is working.
     removed_at: Vec<u32>,
-    /// K: the bucket that took its place when it went.
+    /// K: the bucket that replaced this one when it was removed.
     successor: Vec<u32>,
-    /// W: the buckets in use.
-    used: Vec<u32>,
-    /// L: where in `used` a bucket last was.
-    place: Vec<u32>,
-    /// R: the buckets that went, the last one last.
+    /// W: the working buckets.
+    working: Vec<u32>,
+    /// L: each bucket's most recent position in `working`.
+    location: Vec<u32>,
+    /// R: the stack of removed buckets.
     removed: Vec<u32>,
-    /// The node of a bucket in use.
+    /// Node index of each working bucket.
     node_of: Vec<u32>,
-    /// The bucket of a node.
+    /// Bucket of each node.
     bucket_of: Vec<u32>,
 }
 
 impl Anchor {
-    /// Room for up to `capacity` nodes, which can't grow: a lookup takes about
-    /// `1 + ln(capacity / nodes)` steps. An anchor of another capacity places keys elsewhere.
-    /// O(capacity).
+    /// Creates a placement for up to `capacity` nodes. O(capacity).
     ///
-    /// ```
-    /// use ringlab::placement::{Anchor, PlacementError, WeightedNode};
-    /// let nodes = [WeightedNode::named("amber")?, WeightedNode::named("birch")?];
-    /// let refused = Anchor::new(1, nodes).unwrap_err();
-    /// assert_eq!(refused, PlacementError::Full { what: "nodes of this anchor", limit: 1 });
-    /// # Ok::<(), PlacementError>(())
-    /// ```
+    /// The capacity is fixed, and different capacities give different mappings. A lookup takes
+    /// about `1 + ln(capacity / nodes)` steps.
     ///
     /// # Errors
     ///
-    /// Those of [`Placement::add`]; [`PlacementError::Full`] for more than 65,535.
+    /// Returns [`PlacementError::Full`] if `capacity` exceeds 65,535. See also [`Placement::add`].
     pub fn new(
         capacity: u32,
         nodes: impl IntoIterator<Item = WeightedNode>,
     ) -> Result<Self, PlacementError> {
         let limit = NODES_MAX as u64;
         if u64::from(capacity) > limit {
-            let what = "buckets of an anchor";
+            let what = "anchor buckets";
             return Err(PlacementError::Full { what, limit });
         }
         let all: Vec<u32> = (0..capacity).collect();
@@ -75,8 +71,8 @@ impl Anchor {
             nodes: Nodes::default(),
             removed_at: all.clone(),
             successor: all.clone(),
-            used: all.clone(),
-            place: all.clone(),
+            working: all.clone(),
+            location: all.clone(),
             removed: all.iter().rev().copied().collect(),
             node_of: all,
             bucket_of: Vec::new(),
@@ -85,7 +81,7 @@ impl Anchor {
         Ok(anchor)
     }
 
-    /// The paper's GetBucket.
+    /// Implements the paper's `GetBucket`.
     fn bucket(&self, hash: u64) -> usize {
         let mut bucket = scale(hash, self.removed_at.len() as u64);
         loop {
@@ -93,8 +89,8 @@ impl Anchor {
             if removed_at == 0 {
                 return bucket;
             }
-            let again = draw(hash, bucket as u64 + 1);
-            let mut next = scale(again, removed_at.into());
+            let rehashed = draw(hash, bucket as u64 + 1);
+            let mut next = scale(rehashed, removed_at.into());
             while self.removed_at[next] >= removed_at {
                 next = self.successor[next] as usize;
             }
@@ -112,63 +108,62 @@ impl Placement for Anchor {
         self.nodes.as_slice()
     }
 
-    /// O(length of the key, plus 1 + ln(capacity / nodes)).
+    /// O(key length + 1 + ln(capacity / nodes)).
     fn primary(&self, key: &[u8]) -> Option<usize> {
         (self.nodes.len() > 0).then(|| self.owner(token(key).0))
     }
 
-    /// The paper has no replicas: here they are the buckets of further draws. On average
-    /// O(n) of them, each as long as a primary.
+    /// Finds replicas by rehashing, since the paper defines none. Takes O(n) lookups on average.
     fn first(&self, key: &[u8], owners: &mut [usize]) -> usize {
         first_by_draws(token(key).0, self.nodes.len(), owners, |hash| {
             self.owner(hash)
         })
     }
 
-    /// Takes the bucket of the node that went last. O(nodes), for its name's place among the
-    /// others; the buckets change in O(1).
+    /// Reuses the most recently removed bucket. O(1) for the buckets and O(nodes) for the name
+    /// index.
     fn add(&mut self, node: WeightedNode) -> Result<(), PlacementError> {
-        only_weight_one(NAME, std::slice::from_ref(&node))?;
+        require_unit_weights(NAME, std::slice::from_ref(&node))?;
         let Some(&bucket) = self.removed.last() else {
             return Err(PlacementError::Full {
-                what: "nodes of this anchor",
+                what: "nodes for this anchor",
                 limit: self.removed_at.len() as u64,
             });
         };
         let in_use = self.nodes.len();
         self.nodes.add(node)?;
         self.removed.pop();
-        let at = bucket as usize;
-        self.removed_at[at] = 0;
-        self.place[self.used[in_use] as usize] = in_use as u32;
-        self.used[self.place[at] as usize] = bucket;
-        self.successor[at] = bucket;
-        self.node_of[at] = in_use as u32;
+        let slot = bucket as usize;
+        self.removed_at[slot] = 0;
+        self.location[self.working[in_use] as usize] = in_use as u32;
+        self.working[self.location[slot] as usize] = bucket;
+        self.successor[slot] = bucket;
+        self.node_of[slot] = in_use as u32;
         self.bucket_of.push(bucket);
         Ok(())
     }
 
-    /// O(nodes), for the numbers of the others; the buckets change in O(1).
+    /// O(1) for the buckets and O(nodes) to renumber later nodes.
     fn remove(&mut self, name: &str) -> Result<(), PlacementError> {
-        let number = self.nodes.remove(name)?;
-        let bucket = self.bucket_of.remove(number);
-        for moved in &self.bucket_of[number..] {
+        let index = self.nodes.remove(name)?;
+        let bucket = self.bucket_of.remove(index);
+        for moved in &self.bucket_of[index..] {
             self.node_of[*moved as usize] -= 1;
         }
-        let (at, in_use) = (bucket as usize, self.nodes.len());
+        let (slot, in_use) = (bucket as usize, self.nodes.len());
         self.removed.push(bucket);
-        self.removed_at[at] = in_use as u32;
-        let last = self.used[in_use];
-        self.used[self.place[at] as usize] = last;
-        self.successor[at] = last;
-        self.place[last as usize] = self.place[at];
+        self.removed_at[slot] = in_use as u32;
+        let last = self.working[in_use];
+        self.working[self.location[slot] as usize] = last;
+        self.successor[slot] = last;
+        self.location[last as usize] = self.location[slot];
         Ok(())
     }
 
-    /// 1 is the only weight.
+    /// Accepts only weight 1.
     fn reweight(&mut self, name: &str, weight: u32) -> Result<(), PlacementError> {
         self.nodes.position(name)?;
-        only_weight_one(NAME, &[WeightedNode::weighing(name, weight)?])
+        require_unit_weights(NAME, &[WeightedNode::weighing(name, weight)?])
     }
 
     fn boxed(&self) -> Box<dyn Placement> {

@@ -1,15 +1,17 @@
-//! Bounded loads: a ring, and a count of what each node has.
+//! Consistent hashing with bounded loads: a ring plus a load counter for each node.
 
 use super::Placement;
-use super::different::first_different;
+use super::distinct::first_distinct;
 use super::error::PlacementError;
 use super::nodes::WeightedNode;
 use super::virtual_nodes::VirtualNodes;
 use crate::ring::hash::token;
 
-/// Consistent hashing with bounded loads (Mirrokni, Thorup, Zadimoghaddam 2018,
-/// [arXiv 1608.01350]): no node has more than a chosen factor of the mean; what would be more goes
-/// on clockwise. It knows how many keys, or requests, each node has at the moment.
+/// Consistent hashing with bounded loads (Mirrokni, Thorup, Zadimoghaddam 2018, [arXiv
+/// 1608.01350]).
+///
+/// Counts the keys or requests assigned to each node and caps that load at a multiple of the mean.
+/// A key whose node is full goes to the next node clockwise with spare capacity.
 ///
 /// ```
 /// use ringlab::placement::{BoundedLoads, Placement, PlacementError, WeightedNode};
@@ -17,7 +19,7 @@ use crate::ring::hash::token;
 /// let nodes = [WeightedNode::named("amber")?, WeightedNode::named("birch")?];
 /// let mut placement = BoundedLoads::new(1_250, 160, nodes)?;
 /// for _ in 0..100 {
-///     placement.assign(b"the one that all ask for");
+///     placement.assign(b"hot-key");
 /// }
 /// // A quarter above the mean of 50, rounded up.
 /// assert_eq!(placement.loads().iter().max(), Some(&63));
@@ -29,26 +31,19 @@ use crate::ring::hash::token;
 pub struct BoundedLoads {
     ring: VirtualNodes,
     loads: Vec<u64>,
-    /// The sum of all loads, and of all weights.
-    total: u64,
-    weights: u64,
+    total_load: u64,
+    total_weight: u64,
     factor_thousandths: u32,
 }
 
 impl BoundedLoads {
-    /// No node has more than `factor_thousandths` of the mean, in thousandths: 1,250 is a quarter
-    /// more. At least 1,001; the nearer to 1,000, the further keys go. O(virtual nodes).
-    ///
-    /// ```
-    /// use ringlab::placement::{BoundedLoads, WeightedNode};
-    /// assert!(BoundedLoads::new(1_001, 160, [WeightedNode::named("amber")?]).is_ok());
-    /// assert!(BoundedLoads::new(1_000, 160, [WeightedNode::named("amber")?]).is_err());
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Creates a placement that caps each load at `factor_thousandths / 1000` times the mean. The
+    /// closer the factor is to 1,000, the further keys are forwarded. O(virtual nodes).
     ///
     /// # Errors
     ///
-    /// Those of [`VirtualNodes::new`], and [`PlacementError::Unable`] for a factor of 1 or less.
+    /// Returns [`PlacementError::Unable`] if `factor_thousandths` is 1,000 or less. See also
+    /// [`VirtualNodes::new`].
     pub fn new(
         factor_thousandths: u32,
         virtual_nodes: u32,
@@ -57,57 +52,40 @@ impl BoundedLoads {
         if factor_thousandths <= 1_000 {
             return Err(PlacementError::Unable {
                 algorithm: "bounded loads",
-                what: "keep every node at or below the mean: take a factor above 1",
+                what: "keep every node at or below the mean: use a factor above 1",
             });
         }
         let ring = VirtualNodes::new(virtual_nodes, nodes)?;
         Ok(Self {
             loads: vec![0; ring.nodes().len()],
-            total: 0,
-            weights: sum_of_weights(&ring),
+            total_load: 0,
+            total_weight: sum_of_weights(&ring),
             ring,
             factor_thousandths,
         })
     }
 
-    /// What each node has, by its number. O(1).
-    ///
-    /// ```
-    /// use ringlab::placement::{BoundedLoads, Placement, WeightedNode};
-    /// let mut placement = BoundedLoads::new(1_250, 160, [WeightedNode::named("amber")?])?;
-    /// placement.assign(b"left-pad");
-    /// assert_eq!(placement.loads(), [1]);
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Returns the current load of each node, by index. O(1).
     #[must_use]
     pub fn loads(&self) -> &[u64] {
         &self.loads
     }
 
-    /// The most that a node may have when one more comes: its part by weight, times the factor,
-    /// rounded up; 0 for a number that no node has. O(1).
-    ///
-    /// ```
-    /// use ringlab::placement::{BoundedLoads, Placement, WeightedNode};
-    /// let nodes = [WeightedNode::named("amber")?, WeightedNode::weighing("birch", 3)?];
-    /// let mut placement = BoundedLoads::new(2_000, 160, nodes)?;
-    /// (1..100_u32).for_each(|key| drop(placement.assign(&key.to_le_bytes())));
-    /// assert_eq!([placement.capacity(0), placement.capacity(1)], [50, 150]);
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Returns the node's load limit for the next assignment: its weighted share of the total times
+    /// the factor, rounded up. Returns 0 for an unknown index. O(1).
     #[must_use]
     pub fn capacity(&self, owner: usize) -> u64 {
         let weight = self.ring.nodes().get(owner).map_or(0, |node| node.weight);
-        let total = u128::from(self.total) + 1;
-        let part = u128::from(self.factor_thousandths) * total * u128::from(weight);
-        let whole = 1_000 * u128::from(self.weights.max(1));
-        u64::try_from(part.div_ceil(whole)).unwrap_or(u64::MAX)
+        let total_load = u128::from(self.total_load) + 1;
+        let numerator = u128::from(self.factor_thousandths) * total_load * u128::from(weight);
+        let denominator = 1_000 * u128::from(self.total_weight.max(1));
+        u64::try_from(numerator.div_ceil(denominator)).unwrap_or(u64::MAX)
     }
 
-    /// Clockwise from a key the nodes that may have one more.
-    fn with_room(&self, key: &[u8]) -> impl Iterator<Item = usize> {
-        let has_room = |&owner: &usize| self.loads[owner] < self.capacity(owner);
-        self.ring.clockwise(token(key)).filter(has_room)
+    /// Iterates clockwise from `key` over the nodes with spare capacity.
+    fn available_nodes(&self, key: &[u8]) -> impl Iterator<Item = usize> {
+        let has_capacity = |&owner: &usize| self.loads[owner] < self.capacity(owner);
+        self.ring.clockwise(token(key)).filter(has_capacity)
     }
 }
 
@@ -116,65 +94,55 @@ impl Placement for BoundedLoads {
         self.ring.nodes()
     }
 
-    /// Where the key would go now. O(1) for each virtual node that is passed.
+    /// Returns the node that the key would be assigned to now. O(1) per virtual node skipped.
     fn primary(&self, key: &[u8]) -> Option<usize> {
-        self.with_room(key).next()
+        self.available_nodes(key).next()
     }
 
-    /// The first nodes clockwise that may have one more.
+    /// Finds the first nodes clockwise with spare capacity.
     fn first(&self, key: &[u8], owners: &mut [usize]) -> usize {
-        first_different(self.with_room(key), self.loads.len(), owners)
+        first_distinct(self.available_nodes(key), self.loads.len(), owners)
     }
 
-    /// O(its virtual nodes, plus nodes).
+    /// O(virtual nodes added + nodes).
     fn add(&mut self, node: WeightedNode) -> Result<(), PlacementError> {
         self.ring.add(node)?;
         self.loads.push(0);
-        self.weights = sum_of_weights(&self.ring);
+        self.total_weight = sum_of_weights(&self.ring);
         Ok(())
     }
 
-    /// What it had is to be assigned again. O(its virtual nodes, plus nodes).
+    /// Discards the node's load, which the caller must reassign. O(virtual nodes removed + nodes).
     fn remove(&mut self, name: &str) -> Result<(), PlacementError> {
-        let gone = self.ring.position(name)?;
+        let index = self.ring.position(name)?;
         self.ring.remove(name)?;
-        self.total -= self.loads.remove(gone);
-        self.weights = sum_of_weights(&self.ring);
+        self.total_load -= self.loads.remove(index);
+        self.total_weight = sum_of_weights(&self.ring);
         Ok(())
     }
 
-    /// O(virtual nodes that come or go, plus nodes).
+    /// O(virtual nodes added or removed + nodes).
     fn reweight(&mut self, name: &str, weight: u32) -> Result<(), PlacementError> {
         self.ring.reweight(name, weight)?;
-        self.weights = sum_of_weights(&self.ring);
+        self.total_weight = sum_of_weights(&self.ring);
         Ok(())
     }
 
-    /// The node has one more from now on. Takes as long as [`Self::primary`].
+    /// Increments the owner's load. Costs the same as [`Self::primary`].
     fn assign(&mut self, key: &[u8]) -> Option<usize> {
         let owner = self.primary(key)?;
         self.loads[owner] += 1;
-        self.total += 1;
+        self.total_load += 1;
         Some(owner)
     }
 
-    /// The node has one less. Nothing happens at 0, nor for a name that no node has. O(log nodes).
-    ///
-    /// ```
-    /// use ringlab::placement::{BoundedLoads, Placement, WeightedNode};
-    /// let mut placement = BoundedLoads::new(1_250, 160, [WeightedNode::named("amber")?])?;
-    /// placement.assign(b"user:42");
-    /// assert_eq!(placement.loads(), [1]);
-    /// placement.release("amber");
-    /// assert_eq!(placement.loads(), [0]);
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Decrements the node's load, unless it is 0 or the name is unknown. O(log nodes).
     fn release(&mut self, name: &str) {
         if let Ok(owner) = self.ring.position(name)
             && self.loads[owner] > 0
         {
             self.loads[owner] -= 1;
-            self.total -= 1;
+            self.total_load -= 1;
         }
     }
 

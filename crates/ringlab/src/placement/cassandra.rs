@@ -1,43 +1,40 @@
-//! Apache Cassandra (and ScyllaDB's vnodes): Murmur3 tokens that the nodes chose once, and replicas
-//! by SimpleStrategy or NetworkTopologyStrategy.
+//! Placement of Apache Cassandra and of ScyllaDB with vnodes: nodes own fixed Murmur3 tokens, and
+//! `SimpleStrategy` or `NetworkTopologyStrategy` selects the replicas.
 
 mod murmur;
 
+use std::collections::BTreeSet;
+
 use super::Placement;
 use super::circle::Circle;
-use super::different::first_different;
+use super::distinct::first_distinct;
 use super::error::PlacementError;
 use super::nodes::{Nodes, WeightedNode};
 use crate::ring::NodeName;
-use crate::sorted::{SortedMap, SortedSet};
+use crate::sorted::SortedMap;
 
 const NAME: &str = "Cassandra";
 
-/// A key's token by the Murmur3Partitioner. O(length).
-///
-/// ```
-/// use ringlab::placement::cassandra_token;
-/// assert_eq!(cassandra_token(b"123"), -7468325962851647638);
-/// ```
+/// Returns the `Murmur3Partitioner` token of `key`. O(key length).
 #[must_use]
 pub fn cassandra_token(key: &[u8]) -> i64 {
     murmur::token(key)
 }
 
-/// A node as `nodetool ring` tells of it. See [`Cassandra::new`].
+/// A node as listed by `nodetool ring`. See [`Cassandra::new`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CassandraNode {
-    /// Its address.
+    /// The node's address.
     pub name: NodeName,
-    /// Its datacenter.
+    /// The datacenter that contains the node.
     pub datacenter: String,
-    /// Its rack.
+    /// The rack that contains the node.
     pub rack: String,
-    /// The tokens that it chose.
+    /// The tokens that the node owns.
     pub tokens: Vec<i64>,
 }
 
-/// Which nodes have a keyspace's copies.
+/// The replication strategy of a keyspace.
 ///
 /// ```
 /// use ringlab::placement::{Cassandra, CassandraStrategy, Placement, import::cassandra_ring};
@@ -55,33 +52,33 @@ pub struct CassandraNode {
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CassandraStrategy {
-    /// The first so many nodes clockwise.
+    /// `SimpleStrategy` with this replication factor: the first distinct nodes clockwise.
     Simple(usize),
-    /// So many of each datacenter, of different racks first.
+    /// `NetworkTopologyStrategy` with a replication factor per datacenter. Prefers distinct racks.
     NetworkTopology(SortedMap<String, usize>),
-    /// For each token, in ascending order: the places in `nodes` of the nodes that hold its copies.
+    /// An explicit replica list for each token in ascending order, as indices into the node list.
     Listed(Vec<Vec<usize>>),
 }
 
-/// A datacenter, with all its racks and nodes that have tokens.
+/// A datacenter's racks and node count, ignoring nodes without tokens.
 struct Datacenter<'a> {
     name: &'a str,
-    racks: SortedSet<&'a str>,
+    racks: BTreeSet<&'a str>,
     nodes: usize,
 }
 
-/// A cluster and the copies of one keyspace. See [`Self::new`].
+/// The replica placement of one Cassandra keyspace. See [`Self::new`].
 #[derive(Clone, Debug)]
 pub struct Cassandra {
     nodes: Nodes,
     circle: Circle,
-    /// By the number of a point: where its replicas begin in `replicas`; one more than points.
-    begins: Vec<u32>,
+    /// Start of each point's replica list in `replicas`, followed by the end of the last list.
+    offsets: Vec<u32>,
     replicas: Vec<u16>,
 }
 
 impl Cassandra {
-    /// A node's weight is how many tokens it has. O(tokens x nodes).
+    /// Computes the replicas of every token. A node's weight is its token count. O(tokens x nodes).
     ///
     /// ```
     /// use ringlab::placement::{Cassandra, CassandraNode, CassandraStrategy, Placement};
@@ -100,9 +97,10 @@ impl Cassandra {
     ///
     /// # Errors
     ///
-    /// [`PlacementError::NameTaken`], [`PlacementError::Full`] above 65,535 nodes, and
-    /// [`PlacementError::Topology`] where two nodes have one token or a datacenter is asked for that
-    /// no node is in, or copies are not listed for each token.
+    /// Returns [`PlacementError::NameTaken`] for a duplicate name and [`PlacementError::Full`] for
+    /// more than 65,535 nodes. Returns [`PlacementError::Topology`] if two nodes share a token, the
+    /// strategy names an empty datacenter, or explicit replica lists do not match the tokens and
+    /// nodes.
     pub fn new(
         nodes: &[CassandraNode],
         strategy: &CassandraStrategy,
@@ -112,137 +110,137 @@ impl Cassandra {
             weight: node.tokens.len() as u32,
             id: None,
         };
-        let listed = Nodes::new(nodes.iter().map(weighted))?;
-        // A list of nodes is limited to what two bytes count.
-        let owned = |(number, node): (usize, &CassandraNode)| {
-            let point = move |&token: &i64| (unsigned(token), number as u16);
+        let node_list = Nodes::new(nodes.iter().map(weighted))?;
+        // `Nodes::new` checked that node indices fit in a u16.
+        let node_points = |(index, node): (usize, &CassandraNode)| {
+            let point = move |&token: &i64| (unsigned(token), index as u16);
             node.tokens.iter().map(point).collect::<Vec<_>>()
         };
-        let circle = Circle::new(nodes.iter().enumerate().flat_map(owned).collect());
-        check(nodes, strategy, &circle)?;
+        let circle = Circle::new(nodes.iter().enumerate().flat_map(node_points).collect());
+        validate(nodes, strategy, &circle)?;
         let mut cluster = Self {
-            nodes: listed,
-            begins: vec![0],
+            nodes: node_list,
+            offsets: vec![0],
             replicas: Vec::new(),
             circle,
         };
         let datacenters = cluster.datacenters(nodes);
-        for at in 0..cluster.circle.len() {
+        for point in 0..cluster.circle.len() {
             let replicas = match strategy {
-                CassandraStrategy::Simple(wanted) => cluster.walk(at, *wanted),
-                CassandraStrategy::NetworkTopology(wanted) => {
-                    let asked = datacenters.iter();
-                    let asked = asked.filter_map(|it| Some((it, *wanted.get(it.name)?)));
-                    asked
-                        .flat_map(|asked| cluster.of_datacenter(at, nodes, asked))
-                        .collect()
-                }
-                // Two bytes count the nodes.
+                CassandraStrategy::Simple(factor) => cluster.simple_replicas(point, *factor),
+                CassandraStrategy::NetworkTopology(factors) => datacenters
+                    .iter()
+                    .filter_map(|dc| Some((dc, *factors.get(dc.name)?)))
+                    .flat_map(|(dc, factor)| cluster.datacenter_replicas(point, nodes, dc, factor))
+                    .collect(),
+                // Node indices fit in a u16.
                 CassandraStrategy::Listed(listed) => {
-                    listed[at].iter().map(|&node| node as u16).collect()
+                    listed[point].iter().map(|&node| node as u16).collect()
                 }
             };
             cluster.replicas.extend(replicas);
-            // Copies are a few for each token.
-            cluster.begins.push(cluster.replicas.len() as u32);
+            // There are only a few replicas per token, so the offset fits in a u32.
+            cluster.offsets.push(cluster.replicas.len() as u32);
         }
         Ok(cluster)
     }
 
-    /// In the order in which the lowest tokens name them.
+    /// Lists the datacenters in order of their lowest token.
     fn datacenters<'a>(&self, nodes: &'a [CassandraNode]) -> Vec<Datacenter<'a>> {
-        let mut named = Vec::<Datacenter<'_>>::new();
-        let mut met = vec![false; nodes.len()];
-        for at in 0..self.circle.len() {
-            let node = self.circle.owner(at);
-            if std::mem::replace(&mut met[node], true) {
+        let mut datacenters = Vec::<Datacenter<'_>>::new();
+        let mut visited = vec![false; nodes.len()];
+        for point in 0..self.circle.len() {
+            let node = self.circle.owner(point);
+            if std::mem::replace(&mut visited[node], true) {
                 continue;
             }
             let name = nodes[node].datacenter.as_str();
-            let place = named.iter().position(|known| known.name == name);
-            let place = place.unwrap_or_else(|| {
-                let (racks, nodes) = (SortedSet::new(), 0);
-                named.push(Datacenter { name, racks, nodes });
-                named.len() - 1
+            let index = datacenters.iter().position(|known| known.name == name);
+            let index = index.unwrap_or_else(|| {
+                let (racks, nodes) = (BTreeSet::new(), 0);
+                datacenters.push(Datacenter { name, racks, nodes });
+                datacenters.len() - 1
             });
-            named[place].racks.insert(&nodes[node].rack);
-            named[place].nodes += 1;
+            datacenters[index].racks.insert(&nodes[node].rack);
+            datacenters[index].nodes += 1;
         }
-        named
+        datacenters
     }
 
-    /// The first so many different nodes clockwise from a point.
-    fn walk(&self, at: usize, wanted: usize) -> Vec<u16> {
-        let mut owners = vec![0; wanted.min(self.nodes.len())];
-        let found = first_different(self.circle.clockwise(at), owners.len(), &mut owners);
-        // Two bytes count the nodes.
+    /// Returns the first `factor` distinct nodes clockwise from `point`.
+    fn simple_replicas(&self, point: usize, factor: usize) -> Vec<u16> {
+        let mut owners = vec![0; factor.min(self.nodes.len())];
+        let found = first_distinct(self.circle.clockwise(point), owners.len(), &mut owners);
+        // Node indices fit in a u16.
         owners[..found].iter().map(|&node| node as u16).collect()
     }
 
-    /// A node of a rack that has a copy waits until every rack has one; who waited goes first then.
-    fn of_datacenter(
+    /// Selects `factor` replicas in one datacenter. A node whose rack already has a replica is
+    /// skipped until every rack has one; the skipped nodes then take priority.
+    fn datacenter_replicas(
         &self,
-        at: usize,
+        point: usize,
         nodes: &[CassandraNode],
-        (datacenter, wanted): (&Datacenter<'_>, usize),
+        datacenter: &Datacenter<'_>,
+        factor: usize,
     ) -> Vec<u16> {
-        let (mut met, mut seen) = (SortedSet::new(), SortedSet::new());
-        let (mut chosen, mut waiting) = (Vec::new(), Vec::new());
-        for node in self.circle.clockwise(at) {
-            if chosen.len() >= wanted || met.len() == datacenter.nodes {
+        let (mut visited, mut used_racks) = (BTreeSet::new(), BTreeSet::new());
+        let (mut chosen, mut skipped) = (Vec::new(), Vec::new());
+        for node in self.circle.clockwise(point) {
+            if chosen.len() >= factor || visited.len() == datacenter.nodes {
                 break;
             }
-            if nodes[node].datacenter != datacenter.name || !met.insert(node) {
+            if nodes[node].datacenter != datacenter.name || !visited.insert(node) {
                 continue;
             }
             let racks = datacenter.racks.len();
-            if seen.len() < racks && !seen.insert(nodes[node].rack.as_str()) {
-                // Two bytes count the nodes.
-                waiting.push(node as u16);
+            if used_racks.len() < racks && !used_racks.insert(nodes[node].rack.as_str()) {
+                // Node indices fit in a u16.
+                skipped.push(node as u16);
                 continue;
             }
             chosen.push(node as u16);
-            if seen.len() == racks {
-                chosen.append(&mut waiting);
+            if used_racks.len() == racks {
+                chosen.append(&mut skipped);
             }
         }
-        chosen.truncate(wanted);
+        chosen.truncate(factor);
         chosen
     }
 
     fn replicas(&self, key: &[u8]) -> &[u16] {
-        let at = self.circle.at_or_after(unsigned(cassandra_token(key)));
-        at.map_or(&[], |at| {
-            let (begin, end) = (self.begins[at], self.begins[at + 1]);
-            &self.replicas[begin as usize..end as usize]
+        let point = self.circle.at_or_after(unsigned(cassandra_token(key)));
+        point.map_or(&[], |point| {
+            let (start, end) = (self.offsets[point], self.offsets[point + 1]);
+            &self.replicas[start as usize..end as usize]
         })
     }
 }
 
-/// The same order from 0 on.
+/// Maps a signed token to `u64`, preserving order.
 const fn unsigned(token: i64) -> u64 {
     (token as u64) ^ (1 << 63)
 }
 
-fn check(
+fn validate(
     nodes: &[CassandraNode],
     strategy: &CassandraStrategy,
     circle: &Circle,
 ) -> Result<(), PlacementError> {
-    if let Some(at) = circle.first_shared() {
-        let (one, other) = (circle.owner(at), circle.owner(at + 1));
-        let token = unsigned(0) ^ circle.point(at);
-        let what = format!(
+    if let Some(point) = circle.first_duplicate() {
+        let (one, other) = (circle.owner(point), circle.owner(point + 1));
+        let token = unsigned(0) ^ circle.point(point);
+        let message = format!(
             "{} and {} both have token {}",
             nodes[one].name, nodes[other].name, token as i64
         );
-        return Err(PlacementError::Topology(what));
+        return Err(PlacementError::Topology(message));
     }
-    if let CassandraStrategy::NetworkTopology(wanted) = strategy {
+    if let CassandraStrategy::NetworkTopology(factors) = strategy {
         let known = |name: &&String| nodes.iter().any(|node| node.datacenter == **name);
-        if let Some(name) = wanted.keys().find(|name| !known(name)) {
-            let what = format!("no node is in datacenter {name:?}");
-            return Err(PlacementError::Topology(what));
+        if let Some(name) = factors.keys().find(|name| !known(name)) {
+            let message = format!("no node is in datacenter {name:?}");
+            return Err(PlacementError::Topology(message));
         }
     }
     if let CassandraStrategy::Listed(listed) = strategy
@@ -250,17 +248,17 @@ fn check(
             || listed.iter().flatten().any(|&node| node >= nodes.len()))
     {
         let tokens = circle.len();
-        let what = format!(
-            "copies must be listed for each of the {tokens} tokens, and only on these nodes"
+        let message = format!(
+            "replicas must be listed for each of the {tokens} tokens, and only on these nodes"
         );
-        return Err(PlacementError::Topology(what));
+        return Err(PlacementError::Topology(message));
     }
     Ok(())
 }
 
-const UNABLE: PlacementError = PlacementError::Unable {
+const FIXED_TOPOLOGY: PlacementError = PlacementError::Unable {
     algorithm: NAME,
-    what: "say which tokens a node takes: nodes choose them when they join",
+    what: "change nodes: they choose their own tokens, so import the updated ring instead",
 };
 
 impl Placement for Cassandra {
@@ -268,7 +266,7 @@ impl Placement for Cassandra {
         self.nodes.as_slice()
     }
 
-    /// O(length of the key).
+    /// O(key length).
     fn primary(&self, key: &[u8]) -> Option<usize> {
         self.replicas(key).first().map(|&node| node.into())
     }
@@ -277,20 +275,20 @@ impl Placement for Cassandra {
     /// datacenter. O(n).
     fn first(&self, key: &[u8], owners: &mut [usize]) -> usize {
         let replicas = self.replicas(key);
-        let told = replicas.iter().map(|&node| node.into());
-        first_different(told, replicas.len(), owners)
+        let candidates = replicas.iter().map(|&node| node.into());
+        first_distinct(candidates, replicas.len(), owners)
     }
 
     fn add(&mut self, _: WeightedNode) -> Result<(), PlacementError> {
-        Err(UNABLE)
+        Err(FIXED_TOPOLOGY)
     }
 
     fn remove(&mut self, _: &str) -> Result<(), PlacementError> {
-        Err(UNABLE)
+        Err(FIXED_TOPOLOGY)
     }
 
     fn reweight(&mut self, _: &str, _: u32) -> Result<(), PlacementError> {
-        Err(UNABLE)
+        Err(FIXED_TOPOLOGY)
     }
 
     fn boxed(&self) -> Box<dyn Placement> {

@@ -1,30 +1,29 @@
-//! Points around a circle of 64-bit numbers, each a node's. It knows neither how points are made
-//! nor what a key hashes to.
+//! An immutable ring of 64-bit points, shared by the placements that generate their own points.
 
-use super::different::first_different;
-use crate::sorted::{sort, sort_by_key};
+use super::distinct::first_distinct;
 
-/// Points for each entry of the index, about.
+/// Approximate number of points per index entry.
 const POINTS_PER_ENTRY: usize = 2;
 
-/// Sorted points with an index by their leading bits, so that a search looks at a few only.
+/// Sorted points and their owners, indexed by leading bits so that a search scans only a few.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Circle {
     points: Vec<u64>,
     owners: Vec<u16>,
-    /// By leading bits: how many points come before.
+    /// For each prefix, the number of points with a smaller prefix.
     index: Vec<u32>,
     shift: u32,
-    /// How many different owners there are.
+    /// Number of distinct owners.
     nodes: usize,
 }
 
 impl Circle {
-    /// In order of points; of equal ones the first given comes first. O(points x log points).
+    /// Sorts and indexes `(point, owner)` pairs. Equal points keep their input order. O(points x
+    /// log points).
     pub(super) fn new(mut points: Vec<(u64, u16)>) -> Self {
-        sort_by_key(&mut points, |&(point, _)| point);
+        points.sort_by_key(|&(point, _)| point);
         let mut nodes: Vec<u16> = points.iter().map(|&(_, owner)| owner).collect();
-        sort(&mut nodes);
+        nodes.sort_unstable();
         nodes.dedup();
         let entries = (points.len() / POINTS_PER_ENTRY).next_power_of_two().max(2);
         let shift = u64::BITS - entries.trailing_zeros();
@@ -46,18 +45,19 @@ impl Circle {
         }
     }
 
-    /// The number of the first point at or after this one, clockwise; `None` without points.
+    /// Returns the position of the first point at or clockwise of `point`, or `None` if the circle
+    /// is empty.
     #[inline]
     pub(super) fn at_or_after(&self, point: u64) -> Option<usize> {
         let from = *self.index.get((point >> self.shift) as usize)? as usize;
-        let passed = self.points[from..]
+        let skipped = self.points[from..]
             .iter()
             .take_while(|&&other| other < point)
             .count();
-        self.wrapped(from + passed)
+        self.wrapped(from + skipped)
     }
 
-    /// The number of the first point after this one, clockwise.
+    /// Returns the position of the first point strictly clockwise of `point`.
     #[inline]
     pub(super) fn after(&self, point: u64) -> Option<usize> {
         match point.checked_add(1) {
@@ -66,50 +66,50 @@ impl Circle {
         }
     }
 
-    /// Whose point this is.
+    /// Returns the owner of the point at `position`.
     #[inline]
-    pub(super) fn owner(&self, at: usize) -> usize {
-        self.owners[at].into()
+    pub(super) fn owner(&self, position: usize) -> usize {
+        self.owners[position].into()
     }
 
-    /// How many points there are.
+    /// Returns the number of points.
     pub(super) fn len(&self) -> usize {
         self.points.len()
     }
 
-    /// The first of two neighbours that are equal.
-    pub(super) fn first_shared(&self) -> Option<usize> {
+    /// Returns the position of the first point that equals its successor.
+    pub(super) fn first_duplicate(&self) -> Option<usize> {
         self.points.windows(2).position(|pair| pair[0] == pair[1])
     }
 
-    /// The owners of all points from this one on, once around.
-    pub(super) fn clockwise(&self, at: usize) -> impl Iterator<Item = usize> {
-        let (before, from) = self.owners.split_at(at);
+    /// Iterates once around the circle from `position`, yielding each point's owner.
+    pub(super) fn clockwise(&self, position: usize) -> impl Iterator<Item = usize> {
+        let (before, from) = self.owners.split_at(position);
         from.iter().chain(before).map(|&owner| owner.into())
     }
 
-    pub(super) fn point(&self, at: usize) -> u64 {
-        self.points[at]
+    pub(super) fn point(&self, position: usize) -> u64 {
+        self.points[position]
     }
 
-    /// The number of the point before, counter-clockwise.
-    pub(super) fn before(&self, at: usize) -> usize {
-        at.checked_sub(1).unwrap_or(self.points.len() - 1)
+    /// Returns the previous position, wrapping around.
+    pub(super) fn before(&self, position: usize) -> usize {
+        position.checked_sub(1).unwrap_or(self.points.len() - 1)
     }
 
-    /// The different owners of the points clockwise from this one; how many were found. O(n) on
-    /// average.
-    pub(super) fn first_from(&self, at: Option<usize>, owners: &mut [usize]) -> usize {
-        let Some(at) = at else {
+    /// Fills `owners` with the distinct owners clockwise from `position` and returns the count.
+    /// O(n) on average.
+    pub(super) fn first_from(&self, position: Option<usize>, owners: &mut [usize]) -> usize {
+        let Some(position) = position else {
             return 0;
         };
-        first_different(self.clockwise(at), self.nodes, owners)
+        first_distinct(self.clockwise(position), self.nodes, owners)
     }
 
     #[inline]
-    fn wrapped(&self, at: usize) -> Option<usize> {
-        if at < self.points.len() {
-            Some(at)
+    fn wrapped(&self, position: usize) -> Option<usize> {
+        if position < self.points.len() {
+            Some(position)
         } else {
             (!self.points.is_empty()).then_some(0)
         }

@@ -1,33 +1,32 @@
-//! One 64-bit number after another that follow from a key's: for algorithms that draw again. It
-//! knows no nodes.
+//! Derives a sequence of hashes from a key's hash, for algorithms that probe more than once.
 
-use super::different::first_different;
+use super::distinct::first_distinct;
 use crate::ring::hash::mix;
 
-/// SplitMix64's step, an odd number.
+/// The SplitMix64 increment, an odd number.
 const GAMMA: u64 = 0x9e37_79b9_7f4a_7c15;
-/// Draws for each owner that is looked for, before they are taken in order: only when nearly all
-/// nodes are owners does that happen.
+/// Draws per requested owner before falling back to index order. The fallback is only reached when
+/// nearly all nodes are requested.
 const TRIES: usize = 64;
 
-/// The number in `0..below` that a hash falls on: its share of all hashes. `below` is not 0.
+/// Maps `hash` proportionally onto `0..bound`. Returns 0 if `bound` is 0.
 #[inline]
-pub(super) const fn scale(hash: u64, below: u64) -> usize {
-    ((hash as u128 * below as u128) >> 64) as usize
+pub(super) const fn scale(hash: u64, bound: u64) -> usize {
+    ((hash as u128 * bound as u128) >> 64) as usize
 }
 
-/// Draw `number` of a key: 0 is its hash itself.
+/// Returns the hash at `index` in the sequence. Index 0 is `hash` itself.
 #[inline]
-pub(super) const fn draw(hash: u64, number: u64) -> u64 {
-    if number == 0 {
+pub(super) const fn draw(hash: u64, index: u64) -> u64 {
+    if index == 0 {
         hash
     } else {
-        mix(hash.wrapping_add(number.wrapping_mul(GAMMA)))
+        mix(hash.wrapping_add(index.wrapping_mul(GAMMA)))
     }
 }
 
-/// Fills `owners` with different ones of `nodes` nodes, by `owner` of one draw after another. How
-/// replicas are found by algorithms that themselves define a primary only.
+/// Fills `owners` with distinct nodes by applying `owner` to successive draws, and returns the
+/// count. This provides replicas for algorithms that define only a primary.
 pub(super) fn first_by_draws(
     hash: u64,
     nodes: usize,
@@ -35,6 +34,6 @@ pub(super) fn first_by_draws(
     owner: impl Fn(u64) -> usize,
 ) -> usize {
     let tries = (TRIES * owners.len().min(nodes)) as u64;
-    let drawn = (0..tries).map(|number| owner(draw(hash, number)));
-    first_different(drawn.chain(0..nodes), nodes, owners)
+    let drawn = (0..tries).map(|index| owner(draw(hash, index)));
+    first_distinct(drawn.chain(0..nodes), nodes, owners)
 }

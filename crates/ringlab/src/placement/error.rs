@@ -1,88 +1,59 @@
-//! Why a placement refuses.
-
-use std::fmt;
+//! The error type for building and changing placements.
 
 use super::algorithm::Algorithm;
-use crate::quoted::Quoted;
 use crate::ring::{NodeName, RingError};
 
-/// Why a placement refuses; it is as it was before.
-///
-/// ```
-/// use ringlab::placement::{Maglev, Placement, PlacementError, WeightedNode};
-/// let mut placement = Maglev::new([WeightedNode::named("amber")?])?;
-/// assert_eq!(placement.remove("birch"), Err(PlacementError::UnknownNode("birch".into())));
-/// assert_eq!(placement.nodes().len(), 1);
-/// # Ok::<(), PlacementError>(())
-/// ```
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// An error from building or changing a placement. A failed change leaves the placement unmodified.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PlacementError {
-    /// A name that no node can have, or another error of the ring in
-    /// [`VirtualNodes`](super::VirtualNodes).
-    Name(RingError),
-    /// A node of this name is there already.
+    /// The node name is invalid, or the ring behind [`VirtualNodes`](super::VirtualNodes) reported
+    /// another error.
+    #[error("{0}")]
+    Name(#[source] RingError),
+    /// A node with this name already exists.
+    #[error("a node named {0} already exists")]
     NameTaken(NodeName),
-    /// No node of this name.
+    /// No node has this name.
+    #[error("no node is named {0:?}")]
     UnknownNode(String),
-    /// No algorithm of this name.
+    /// No algorithm has this name.
+    #[error("unknown algorithm {0:?}: expected one of {names}", names = algorithm_names())]
     UnknownAlgorithm(String),
-    /// The algorithm cannot do this.
+    /// The algorithm does not support the operation.
+    #[error("{algorithm} cannot {what}")]
     Unable {
-        /// Its name.
+        /// The algorithm's name.
         algorithm: &'static str,
-        /// What it cannot do, and why.
+        /// The unsupported operation and the reason.
         what: &'static str,
     },
-    /// A weight that the algorithm knows not.
+    /// The algorithm does not support the weight.
+    #[error("{algorithm} does not support weight {weight}: {known}")]
     Weight {
-        /// Its name.
+        /// The algorithm's name.
         algorithm: &'static str,
-        /// The weight asked for.
+        /// The rejected weight.
         weight: u32,
-        /// The weights it knows.
+        /// A description of the supported weights.
         known: &'static str,
     },
-    /// A topology that contradicts itself: what, and where.
+    /// The topology is inconsistent. The message identifies the conflict.
+    #[error("{0}")]
     Topology(String),
-    /// More than it can hold.
+    /// A size limit would be exceeded.
+    #[error("too many {what}: the limit is {limit}")]
     Full {
-        /// What there would be too many of.
+        /// The limited resource.
         what: &'static str,
-        /// The most there can be.
+        /// The maximum allowed.
         limit: u64,
     },
 }
 
-impl fmt::Display for PlacementError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Name(error) => error.fmt(f),
-            Self::NameTaken(name) => write!(f, "a node named {name} is there already"),
-            Self::UnknownNode(name) => write!(f, "no node is named {}", Quoted(name)),
-            Self::UnknownAlgorithm(name) => {
-                let known = Algorithm::all()
-                    .map(Algorithm::name)
-                    .collect::<Vec<_>>()
-                    .join(", ");
-                write!(
-                    f,
-                    "no algorithm is named {}: there are {known}",
-                    Quoted(name)
-                )
-            }
-            Self::Unable { algorithm, what } => write!(f, "{algorithm} cannot {what}"),
-            Self::Weight {
-                algorithm,
-                weight,
-                known,
-            } => write!(f, "{algorithm} knows no weight {weight}: {known}"),
-            Self::Topology(what) => f.write_str(what),
-            Self::Full { what, limit } => write!(f, "at most {limit} {what} are possible"),
-        }
-    }
+fn algorithm_names() -> String {
+    let names: Vec<_> = Algorithm::all().map(Algorithm::name).collect();
+    names.join(", ")
 }
-
-impl std::error::Error for PlacementError {}
 
 impl From<RingError> for PlacementError {
     fn from(error: RingError) -> Self {

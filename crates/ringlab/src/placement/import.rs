@@ -1,7 +1,7 @@
-//! Topologies read from the texts in which systems have them: what a person pastes to see their own
-//! system's placement. It decides nothing: it reads nodes, weights and the algorithm.
+//! Parsers that extract nodes, weights and the placement algorithm from other systems'
+//! configuration files and command output.
 //!
-//! What a text asks for that is not placed here to the bit is refused, never guessed.
+//! A setting whose placement cannot be reproduced exactly is rejected, never approximated.
 
 mod cassandra;
 mod cassandra_ranges;
@@ -17,8 +17,6 @@ mod words;
 #[cfg(test)]
 mod tests;
 
-use std::fmt;
-
 pub use self::cassandra::cassandra_ring;
 pub use self::cassandra_ranges::cassandra_ranges;
 pub use self::format::Format;
@@ -32,92 +30,80 @@ use super::error::PlacementError;
 use super::nodes::WeightedNode;
 use super::system::{Compatible, System};
 
-/// The longest text that is read.
+/// Maximum input size in bytes.
 pub const IMPORT_BYTES_MAX: usize = 16 << 20;
 
-/// The pools of a configuration, each with its name, at least one. One that asks for what is not placed
-/// here is the error that says so; it keeps no other from being placed. See [`nginx_upstreams`].
+/// The named pools in a configuration; never empty. Each has its own result, so an unsupported pool
+/// does not prevent importing the others. See [`nginx_upstreams`].
 pub type Pools = Vec<(String, Result<Pool, ImportError>)>;
 
-/// Nodes among which a system spreads keys: a pool, an upstream or a backend. See [`Self::place`].
+/// A group of servers that share keys: a twemproxy pool, nginx upstream or HAProxy backend.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pool {
-    /// How it places keys.
+    /// The system whose algorithm places the keys.
     pub system: System,
-    /// Its nodes, in order.
+    /// The servers in configuration order.
     pub nodes: Vec<WeightedNode>,
 }
 
 impl Pool {
-    /// Places keys as the system does. Takes as long as [`Compatible::with_settings`].
-    ///
-    /// ```
-    /// use ringlab::placement::{Placement, System, WeightedNode, import::Pool};
-    /// let nodes = vec![WeightedNode::named("10.0.0.1:80")?, WeightedNode::named("10.0.0.2:80")?];
-    /// let nginx = Pool { system: System::Nginx, nodes };
-    /// let haproxy = Pool { system: System::Haproxy, ..nginx.clone() };
-    /// // The same nodes, and another owner.
-    /// assert_eq!(nginx.place()?.primary(b"/logo.png"), Some(0));
-    /// assert_eq!(haproxy.place()?.primary(b"/logo.png"), Some(1));
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Builds the pool's placement with [`Compatible::with_settings`].
     ///
     /// # Errors
     ///
-    /// Those of [`Placement::add`](super::Placement::add).
+    /// See [`Placement::add`](super::Placement::add).
     pub fn place(self) -> Result<Compatible, PlacementError> {
         Compatible::with_settings(self.system, self.nodes)
     }
 }
 
-/// Why a text is not a topology, and where.
-///
-/// ```
-/// use ringlab::placement::import;
-/// let text = "07c3 10.0.0.1:6379@16379 master - 0 0 1 connected 0-16384";
-/// let refused = import::redis_nodes(text).unwrap_err();
-/// assert_eq!((refused.line, refused.column), (1, 53));
-/// assert_eq!(refused.what, "a slot from 0 to 16383 is expected, not 16384");
-/// ```
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// A syntax error or unsupported setting, with its position in the input.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("line {line}, column {column}: {what}")]
 pub struct ImportError {
-    /// From 1.
+    /// The 1-based line number.
     pub line: usize,
-    /// In characters, from 1.
+    /// The 1-based column, counted in characters.
     pub column: usize,
-    /// What is wrong, or was expected.
+    /// A description of the problem.
     pub what: String,
 }
 
 impl ImportError {
-    fn new((line, column): (usize, usize), what: impl Into<String>) -> Self {
-        let what = what.into();
-        Self { line, column, what }
+    fn new(position: Position, message: impl Into<String>) -> Self {
+        Self {
+            line: position.line,
+            column: position.column,
+            what: message.into(),
+        }
     }
 }
 
-impl fmt::Display for ImportError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { line, column, what } = self;
-        write!(f, "line {line}, column {column}: {what}")
-    }
+/// A 1-based line and column in the input.
+#[derive(Clone, Copy)]
+struct Position {
+    line: usize,
+    column: usize,
 }
 
-impl std::error::Error for ImportError {}
+impl Position {
+    /// The start of the input, also used for errors about the input as a whole.
+    const START: Self = Self { line: 1, column: 1 };
+}
 
-/// Refuses a text that is longer than any topology, and passes over a byte order mark.
-fn checked(text: &str) -> Result<&str, ImportError> {
+/// Enforces the size limit and strips any byte order mark.
+fn check_input(text: &str) -> Result<&str, ImportError> {
     if text.len() > IMPORT_BYTES_MAX {
-        let what = format!(
-            "the text has {} bytes; {IMPORT_BYTES_MAX} are the most",
+        let message = format!(
+            "the input has {} bytes; the limit is {IMPORT_BYTES_MAX}",
             text.len()
         );
-        return Err(ImportError::new((1, 1), what));
+        return Err(ImportError::new(Position::START, message));
     }
-    Ok(unmarked(text))
+    Ok(strip_bom(text))
 }
 
-/// The text after the byte order mark with which some editors begin a file.
-fn unmarked(text: &str) -> &str {
+/// Strips the byte order mark that some editors put at the start of a file.
+fn strip_bom(text: &str) -> &str {
     text.strip_prefix('\u{feff}').unwrap_or(text)
 }

@@ -1,12 +1,14 @@
-//! `hash mod n`: what the others are there to avoid.
+//! `hash mod n`, the baseline that consistent hashing improves on.
 
 use super::error::PlacementError;
-use super::nodes::{WeightedNode, only_weight_one};
+use super::nodes::{WeightedNode, require_unit_weights};
 use super::rebuilt::{Rebuilt, Table};
 use crate::ring::hash::token;
 
-/// The hash of a key modulo the number of nodes: as even as the hash, and nearly every key moves
-/// when the number changes. It is here to be compared with.
+/// Places a key at its hash modulo the node count.
+///
+/// Balance is as good as the hash, but nearly every key moves when the count changes. Intended only
+/// for comparison.
 ///
 /// ```
 /// use ringlab::ring::hash::token;
@@ -18,7 +20,7 @@ use crate::ring::hash::token;
 /// ```
 pub type Modulo = Rebuilt<Count>;
 
-/// The table of [`Modulo`]: how many nodes there are.
+/// The state behind [`Modulo`]: the node count.
 #[derive(Clone, Copy, Debug)]
 pub struct Count(usize);
 
@@ -27,22 +29,22 @@ impl Table for Count {
 
     /// O(nodes).
     fn build((): &(), nodes: &[WeightedNode]) -> Result<Self, PlacementError> {
-        only_weight_one("modulo", nodes)?;
+        require_unit_weights("modulo", nodes)?;
         Ok(Self(nodes.len()))
     }
 
-    /// O(length of the key).
+    /// O(key length).
     fn primary(&self, key: &[u8]) -> Option<usize> {
         let owner = token(key).0.checked_rem(self.0 as u64);
         owner.map(|owner| owner as usize)
     }
 
-    /// The primary and the nodes after it. O(n).
+    /// Selects the primary and the nodes that follow it. O(n).
     fn first(&self, key: &[u8], owners: &mut [usize]) -> usize {
         let found = owners.len().min(self.0);
         let primary = self.primary(key).unwrap_or_default();
-        for (after, owner) in owners[..found].iter_mut().enumerate() {
-            *owner = (primary + after) % self.0;
+        for (offset, owner) in owners[..found].iter_mut().enumerate() {
+            *owner = (primary + offset) % self.0;
         }
         found
     }

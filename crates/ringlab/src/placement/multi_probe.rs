@@ -1,40 +1,40 @@
-//! Multi-probe consistent hashing: few points, and many looks at them.
+//! Multi-probe consistent hashing, which replaces virtual nodes with several probes per key.
 
 use super::circle::Circle;
 use super::draws::draw;
 use super::error::PlacementError;
 use super::nodes::WeightedNode;
 use super::rebuilt::{Rebuilt, Table};
-use super::system::{numbered, room_for, total_weight};
+use super::system::{check_point_limit, numbered, total_weight};
 use crate::ring::NODE_POINTS_MAX;
 use crate::ring::hash::{token, virtual_token_of};
-use crate::sorted::sort_by;
 
-/// The paper's choice: the busiest node has about 5 % more than the mean.
+/// The default probe count. The paper chooses it for a peak load about 5% above the mean.
 pub const MULTI_PROBES: u32 = 21;
 
-/// Multi-probe consistent hashing (Appleton, O'Reilly 2015, [arXiv 1505.00062]): one point a node,
-/// and several probes a key, of which the one nearest to a point decides. A node of weight w has w
-/// points.
+/// Multi-probe consistent hashing (Appleton, O'Reilly 2015, [arXiv 1505.00062]).
+///
+/// A node has one point per unit of weight. Each key is hashed several times, and the probe closest
+/// to a point selects the owner.
 ///
 /// ```
 /// use ringlab::placement::{MultiProbe, Placement, PlacementError, ProbeCount, WeightedNode};
 ///
 /// let nodes = [WeightedNode::named("amber")?, WeightedNode::named("birch")?];
-/// let usual = MultiProbe::new(nodes.clone())?;
+/// let default = MultiProbe::new(nodes.clone())?;
 /// let same = MultiProbe::with_settings(ProbeCount(21), nodes)?;
-/// assert_eq!(usual.primary(b"user:42"), same.primary(b"user:42"));
+/// assert_eq!(default.primary(b"user:42"), same.primary(b"user:42"));
 /// # Ok::<(), PlacementError>(())
 /// ```
 ///
 /// [arXiv 1505.00062]: https://arxiv.org/abs/1505.00062
 pub type MultiProbe = Rebuilt<Probes>;
 
-/// How often a key is hashed. See [`MultiProbe`].
+/// The number of probes per key. See [`MultiProbe`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ProbeCount(pub u32);
 
-/// The table of [`MultiProbe`]: the nodes' points.
+/// The points and probe count behind [`MultiProbe`].
 #[derive(Clone, Debug)]
 pub struct Probes {
     circle: Circle,
@@ -52,20 +52,20 @@ impl Table for Probes {
 
     /// O(points x log points).
     fn build(settings: &ProbeCount, nodes: &[WeightedNode]) -> Result<Self, PlacementError> {
-        room_for(total_weight(nodes))?;
+        check_point_limit(total_weight(nodes))?;
         let mut points = Vec::with_capacity(nodes.len());
-        for (number, node) in numbered(nodes) {
+        for (owner, node) in numbered(nodes) {
             if node.weight > NODE_POINTS_MAX {
                 return Err(PlacementError::Full {
-                    what: "points of a node",
+                    what: "points for one node",
                     limit: NODE_POINTS_MAX.into(),
                 });
             }
             let name = node.token();
-            points.extend((0..node.weight).map(|index| (virtual_token_of(name, index).0, number)));
+            points.extend((0..node.weight).map(|index| (virtual_token_of(name, index).0, owner)));
         }
-        // On equal points the order of the nodes must not matter.
-        sort_by(&mut points, |a, b| {
+        // Break ties by name so that the order of `nodes` does not matter.
+        points.sort_by(|a, b| {
             a.0.cmp(&b.0)
                 .then_with(|| name(nodes, a.1).cmp(name(nodes, b.1)))
         });
@@ -75,12 +75,13 @@ impl Table for Probes {
         })
     }
 
-    /// O(length of the key, plus probes).
+    /// O(key length + probes).
     fn primary(&self, key: &[u8]) -> Option<usize> {
-        self.nearest(key).map(|at| self.circle.owner(at))
+        self.nearest(key)
+            .map(|position| self.circle.owner(position))
     }
 
-    /// The paper has no replicas: here they follow clockwise, as on a ring. O(probes, plus n) on
+    /// Takes replicas clockwise from the primary, since the paper defines none. O(probes + n) on
     /// average.
     fn first(&self, key: &[u8], owners: &mut [usize]) -> usize {
         self.circle.first_from(self.nearest(key), owners)
@@ -88,18 +89,18 @@ impl Table for Probes {
 }
 
 impl Probes {
-    /// The point that is nearest clockwise to any of the probes.
+    /// Returns the position of the point with the shortest clockwise distance from any probe.
     fn nearest(&self, key: &[u8]) -> Option<usize> {
         let hash = token(key).0;
-        let probed = (0..self.count).filter_map(|number| {
-            let probe = draw(hash, number);
-            let at = self.circle.at_or_after(probe)?;
-            Some((self.circle.point(at).wrapping_sub(probe), at))
+        let probed = (0..self.count).filter_map(|index| {
+            let probe = draw(hash, index);
+            let position = self.circle.at_or_after(probe)?;
+            Some((self.circle.point(position).wrapping_sub(probe), position))
         });
-        probed.min().map(|(_, at)| at)
+        probed.min().map(|(_, position)| position)
     }
 }
 
-fn name(nodes: &[WeightedNode], number: u16) -> &str {
-    nodes[usize::from(number)].name.as_str()
+fn name(nodes: &[WeightedNode], index: u16) -> &str {
+    nodes[usize::from(index)].name.as_str()
 }

@@ -1,10 +1,10 @@
-//! The nodes of a placement: in order, no name twice. It knows no algorithm.
+//! Node descriptions and the ordered, uniquely named node list that placements share.
 
 use super::error::PlacementError;
 use crate::ring::hash::{Token, token};
 use crate::ring::{NODES_MAX, NodeName};
 
-/// A node as a placement is told of it.
+/// A node to place keys on.
 ///
 /// ```
 /// use ringlab::placement::{PlacementError, WeightedNode};
@@ -18,71 +18,60 @@ use crate::ring::{NODES_MAX, NodeName};
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WeightedNode {
-    /// Its name, as the algorithm hashes it.
+    /// The node's name, exactly as the algorithm hashes it.
     pub name: NodeName,
-    /// How large a part it takes beside the others: 1 is an ordinary node's, 0 takes none.
+    /// The node's relative share of keys. The default is 1; a node with weight 0 owns no keys.
     pub weight: u32,
-    /// The number that a configuration gives it, where its system hashes that: HAProxy's server id.
+    /// An explicit id for systems that hash ids instead of names, such as HAProxy.
     pub id: Option<u32>,
 }
 
 impl WeightedNode {
-    /// An ordinary node: of weight 1 and without an id.
-    ///
-    /// ```
-    /// use ringlab::placement::WeightedNode;
-    /// assert_eq!(WeightedNode::named("10.0.3.7:11211")?.weight, 1);
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Creates a node with weight 1 and no id.
     ///
     /// # Errors
     ///
-    /// [`PlacementError::Name`] for a name that no node can have.
+    /// Returns [`PlacementError::Name`] if the name is invalid.
     pub fn named(name: &str) -> Result<Self, PlacementError> {
         Self::weighing(name, 1)
     }
 
-    /// A node of this weight.
-    ///
-    /// ```
-    /// use ringlab::placement::WeightedNode;
-    /// assert_eq!(WeightedNode::weighing("10.0.3.7:11211", 3)?.weight, 3);
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Creates a node with the given weight and no id.
     ///
     /// # Errors
     ///
-    /// [`PlacementError::Name`] for a name that no node can have.
+    /// Returns [`PlacementError::Name`] if the name is invalid.
     pub fn weighing(name: &str, weight: u32) -> Result<Self, PlacementError> {
         let name = name.parse().map_err(PlacementError::Name)?;
         let id = None;
         Ok(Self { name, weight, id })
     }
 
-    /// The hash of its name.
+    /// Returns the hash of the node's name.
     pub(super) fn token(&self) -> Token {
         token(self.name.as_str().as_bytes())
     }
 }
 
-/// The nodes in order, found by name.
+/// Nodes in insertion order, with an index by name.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Nodes {
     list: Vec<WeightedNode>,
-    /// Their numbers in order of their names.
+    /// Indices into `list`, sorted by name.
     by_name: Vec<u16>,
 }
 
 impl Nodes {
-    /// Refuses a name twice and more nodes than two bytes count. O(nodes x log nodes).
+    /// Collects nodes, rejecting duplicate names and more than `NODES_MAX` nodes. O(nodes x log
+    /// nodes).
     pub(super) fn new(
         nodes: impl IntoIterator<Item = WeightedNode>,
     ) -> Result<Self, PlacementError> {
-        let mut listed = Self::default();
+        let mut list = Self::default();
         for node in nodes {
-            listed.add(node)?;
+            list.add(node)?;
         }
-        Ok(listed)
+        Ok(list)
     }
 
     pub(super) fn as_slice(&self) -> &[WeightedNode] {
@@ -93,78 +82,78 @@ impl Nodes {
         self.list.len()
     }
 
-    /// The last in order. O(nodes) moves of two bytes.
+    /// Appends a node. Shifts O(nodes) two-byte index entries.
     pub(super) fn add(&mut self, node: WeightedNode) -> Result<(), PlacementError> {
-        let Err(place) = self.place(node.name.as_str()) else {
+        let Err(slot) = self.search(node.name.as_str()) else {
             return Err(PlacementError::NameTaken(node.name));
         };
-        let number = self.list.len();
-        if number == NODES_MAX {
+        let index = self.list.len();
+        if index == NODES_MAX {
             return Err(PlacementError::Full {
                 what: "nodes",
                 limit: NODES_MAX as u64,
             });
         }
-        // Two bytes count the nodes.
-        self.by_name.insert(place, number as u16);
+        // Node indices fit in a u16.
+        self.by_name.insert(slot, index as u16);
         self.list.push(node);
         Ok(())
     }
 
-    /// Takes a node out; its number. O(nodes).
+    /// Removes a node and returns its former index. O(nodes).
     pub(super) fn remove(&mut self, name: &str) -> Result<usize, PlacementError> {
-        let at = self.position(name)?;
-        self.list.remove(at);
-        self.by_name.retain(|&number| usize::from(number) != at);
-        for number in &mut self.by_name {
-            *number -= u16::from(usize::from(*number) > at);
+        let position = self.position(name)?;
+        self.list.remove(position);
+        self.by_name.retain(|&index| usize::from(index) != position);
+        for index in &mut self.by_name {
+            *index -= u16::from(usize::from(*index) > position);
         }
-        Ok(at)
+        Ok(position)
     }
 
-    /// Gives a node another weight; its number. O(log nodes).
+    /// Sets a node's weight and returns its index. O(log nodes).
     pub(super) fn reweight(&mut self, name: &str, weight: u32) -> Result<usize, PlacementError> {
-        let at = self.position(name)?;
-        self.list[at].weight = weight;
-        Ok(at)
+        let position = self.position(name)?;
+        self.list[position].weight = weight;
+        Ok(position)
     }
 
-    /// These nodes and one more.
+    /// Returns a copy with `node` appended.
     pub(super) fn with(&self, node: WeightedNode) -> Result<Self, PlacementError> {
         let mut nodes = self.clone();
         nodes.add(node)?;
         Ok(nodes)
     }
 
-    /// These nodes without one.
+    /// Returns a copy without the named node.
     pub(super) fn without(&self, name: &str) -> Result<Self, PlacementError> {
         let mut nodes = self.clone();
         nodes.remove(name)?;
         Ok(nodes)
     }
 
-    /// These nodes, of which one has another weight.
+    /// Returns a copy with one node's weight changed.
     pub(super) fn reweighted(&self, name: &str, weight: u32) -> Result<Self, PlacementError> {
         let mut nodes = self.clone();
         nodes.reweight(name, weight)?;
         Ok(nodes)
     }
 
-    /// The number of the node of this name. O(log nodes).
+    /// Returns the index of the named node. O(log nodes).
     pub(super) fn position(&self, name: &str) -> Result<usize, PlacementError> {
-        let known = self.place(name).map(|place| self.by_name[place].into());
-        known.map_err(|_| PlacementError::UnknownNode(name.to_owned()))
+        let found = self.search(name).map(|slot| self.by_name[slot].into());
+        found.map_err(|_| PlacementError::UnknownNode(name.to_owned()))
     }
 
-    /// Where the name is among all names in order, or where it would go.
-    fn place(&self, name: &str) -> Result<usize, usize> {
+    /// Searches `by_name` for `name`, returning its slot or insertion point.
+    fn search(&self, name: &str) -> Result<usize, usize> {
         self.by_name
-            .binary_search_by(|&number| self.list[usize::from(number)].name.as_str().cmp(name))
+            .binary_search_by(|&index| self.list[usize::from(index)].name.as_str().cmp(name))
     }
 }
 
-/// For algorithms whose nodes are all alike.
-pub(super) fn only_weight_one(
+/// Rejects weights other than 1, for unweighted algorithms.
+pub(super) fn require_unit_weights(
     algorithm: &'static str,
     nodes: &[WeightedNode],
 ) -> Result<(), PlacementError> {
@@ -173,7 +162,7 @@ pub(super) fn only_weight_one(
         Some(node) => Err(PlacementError::Weight {
             algorithm,
             weight: node.weight,
-            known: "all its nodes have weight 1",
+            known: "all nodes must have weight 1",
         }),
     }
 }

@@ -1,20 +1,20 @@
-//! Equal partitions: a table of who has which part of the circle.
+//! Fixed, equal-sized partitions with an explicit table of owners.
 
 use super::Placement;
-use super::different::first_different;
+use super::distinct::first_distinct;
 use super::draws::scale;
 use super::error::PlacementError;
 use super::nodes::{Nodes, WeightedNode};
 use crate::ring::hash::token;
-use crate::sorted::sort_by_key;
 
-/// The most partitions.
+/// Maximum number of partitions.
 const PARTITIONS_MAX: u32 = 1 << 20;
 
-/// Equal partitions (Dynamo, SOSP 2007, section 6.2, strategy 3): the circle in Q equal parts, and
-/// every node has its fair number of them, give or take one. Who comes takes from those that have
-/// most, who goes leaves to those that have least: among nodes of one weight nothing else moves. So which
-/// node has which partition depends on the order in which nodes came and went.
+/// Equal-sized partitions (Dynamo, SOSP 2007, section 6.2, strategy 3).
+///
+/// Each node owns its weighted share of the partitions, to within one. A new node takes partitions
+/// from nodes above their quota, and a removed node's partitions go to nodes below theirs. With
+/// equal weights nothing else moves. Ownership therefore depends on the order of past changes.
 ///
 /// ```
 /// use ringlab::placement::{Partitions, Placement, PlacementError, WeightedNode};
@@ -23,35 +23,27 @@ const PARTITIONS_MAX: u32 = 1 << 20;
 /// let mut placement = Partitions::new(12, nodes)?;
 /// let before = placement.owners().to_vec();
 /// placement.add(WeightedNode::named("cedar")?)?;
-/// let moved = before.iter().zip(placement.owners()).filter(|(was, is)| was != is);
+/// let moved = before.iter().zip(placement.owners()).filter(|(old, new)| old != new);
 /// assert_eq!(moved.count(), 4);
 /// # Ok::<(), PlacementError>(())
 /// ```
 #[derive(Clone, Debug)]
 pub struct Partitions {
     nodes: Nodes,
-    /// By partition; empty where no node stores.
+    /// Owner of each partition. Empty if no node has a nonzero weight.
     owners: Vec<u16>,
     count: u32,
-    /// Nodes that have any.
-    storing: usize,
+    /// Number of nodes that own at least one partition.
+    owner_count: usize,
 }
 
 impl Partitions {
-    /// A circle of `count` partitions: many more than there will ever be nodes. O(partitions).
-    ///
-    /// ```
-    /// use ringlab::placement::{Partitions, WeightedNode};
-    /// let nodes = [WeightedNode::named("amber")?, WeightedNode::weighing("birch", 3)?];
-    /// let placement = Partitions::new(1_000, nodes)?;
-    /// let of_birch = placement.owners().iter().filter(|&&owner| owner == 1);
-    /// assert_eq!(of_birch.count(), 750);
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Distributes `count` partitions over `nodes`. Choose a count far above the largest expected
+    /// number of nodes. O(partitions).
     ///
     /// # Errors
     ///
-    /// Those of [`Placement::add`], and [`PlacementError::Full`] for more than 2^20 partitions.
+    /// Returns [`PlacementError::Full`] for more than 2^20 partitions. See also [`Placement::add`].
     pub fn new(
         count: u32,
         nodes: impl IntoIterator<Item = WeightedNode>,
@@ -66,29 +58,22 @@ impl Partitions {
             nodes: Nodes::new(nodes)?,
             owners: Vec::new(),
             count: count.max(1),
-            storing: 0,
+            owner_count: 0,
         };
-        partitions.balance();
+        partitions.rebalance();
         Ok(partitions)
     }
 
-    /// The number of each partition's owner, clockwise; empty where no node stores. O(1). See
-    /// [`Partitions`].
-    ///
-    /// ```
-    /// use ringlab::placement::{Partitions, WeightedNode};
-    /// let placement = Partitions::new(4, [WeightedNode::named("amber")?])?;
-    /// assert_eq!(placement.owners(), [0, 0, 0, 0]);
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Returns the index of each partition's owner in ring order, or an empty slice if no node has
+    /// a nonzero weight. O(1).
     #[must_use]
     pub fn owners(&self) -> &[u16] {
         &self.owners
     }
 
-    /// How many partitions each node is to have: its part by weight, rounded down, and one more for
-    /// those that lose most by that; of those, the earlier nodes.
-    fn fair(&self) -> Vec<u32> {
+    /// Computes each node's partition quota by the largest remainder method. Ties favour earlier
+    /// nodes.
+    fn quotas(&self) -> Vec<u32> {
         let weights = || {
             self.nodes
                 .as_slice()
@@ -96,86 +81,86 @@ impl Partitions {
                 .map(|node| u64::from(node.weight))
         };
         let total: u64 = weights().sum();
-        let part = |weight: u64| u64::from(self.count) * weight;
-        let mut fair: Vec<u32> = weights()
-            .map(|weight| (part(weight) / total.max(1)) as u32)
+        let scaled = |weight: u64| u64::from(self.count) * weight;
+        let mut quotas: Vec<u32> = weights()
+            .map(|weight| (scaled(weight) / total.max(1)) as u32)
             .collect();
-        let mut by_rest: Vec<(u64, usize)> = weights()
-            .map(|weight| part(weight) % total.max(1))
+        let mut by_remainder: Vec<(u64, usize)> = weights()
+            .map(|weight| scaled(weight) % total.max(1))
             .zip(0..)
             .collect();
-        by_rest.retain(|&(rest, _)| rest > 0);
-        sort_by_key(&mut by_rest, |&(rest, node)| {
-            (std::cmp::Reverse(rest), node)
-        });
-        let left = self.count - fair.iter().sum::<u32>();
-        for &(_, node) in by_rest.iter().take(left as usize) {
-            fair[node] += 1;
+        by_remainder.retain(|&(remainder, _)| remainder > 0);
+        by_remainder.sort_by_key(|&(remainder, node)| (std::cmp::Reverse(remainder), node));
+        let unassigned = self.count - quotas.iter().sum::<u32>();
+        for &(_, node) in by_remainder.iter().take(unassigned as usize) {
+            quotas[node] += 1;
         }
-        fair
+        quotas
     }
 
-    /// Gives partitions without an owner, and those that nodes have above their fair number, to the
-    /// nodes that have less.
-    fn balance(&mut self) {
-        const NOBODY: u16 = u16::MAX;
+    /// Moves unowned and surplus partitions to the nodes that are below quota.
+    fn rebalance(&mut self) {
+        const UNOWNED: u16 = u16::MAX;
         if self.nodes.as_slice().iter().all(|node| node.weight == 0) {
             self.owners.clear();
             return;
         }
-        let mut wanting = self.fair();
-        self.storing = wanting.iter().filter(|&&fair| fair > 0).count();
-        self.owners.resize(self.count as usize, NOBODY);
-        let begin = |(node, &fair): (usize, &u32)| Kept {
-            fair: fair.into(),
-            had: 0,
+        let mut deficit = self.quotas();
+        self.owner_count = deficit.iter().filter(|&&quota| quota > 0).count();
+        self.owners.resize(self.count as usize, UNOWNED);
+        let new_retention = |(node, &quota): (usize, &u32)| Retention {
+            quota: quota.into(),
+            owned: 0,
             seen: node as u64,
         };
-        let mut kept: Vec<Kept> = wanting.iter().enumerate().map(begin).collect();
-        for &owner in self.owners.iter().filter(|&&owner| owner != NOBODY) {
-            kept[usize::from(owner)].had += 1;
+        let mut retention: Vec<Retention> = deficit.iter().enumerate().map(new_retention).collect();
+        for &owner in self.owners.iter().filter(|&&owner| owner != UNOWNED) {
+            retention[usize::from(owner)].owned += 1;
         }
         let mut free = Vec::new();
         for (partition, &owner) in self.owners.iter().enumerate() {
             let owner = usize::from(owner);
-            if kept.get_mut(owner).is_some_and(Kept::keeps_next) {
-                wanting[owner] -= 1;
+            if retention.get_mut(owner).is_some_and(Retention::keeps_next) {
+                deficit[owner] -= 1;
             } else {
                 free.push(partition);
             }
         }
-        // In turns, so that the partitions of a node lie apart and its neighbours differ.
+        // Assign round robin, so that a node's partitions are spread out and neighbours differ.
         let mut free = free.into_iter();
-        let mut takers: Vec<usize> = (0..self.nodes.len()).collect();
-        // Fair numbers add up to all partitions: who wants some is there as long as some are free.
+        let mut receivers: Vec<usize> = (0..self.nodes.len()).collect();
+        // Quotas sum to the partition count, so some node is below quota while any partition is
+        // free.
         while free.len() > 0 {
-            takers.retain(|&node| {
-                if wanting[node] > 0
+            receivers.retain(|&node| {
+                if deficit[node] > 0
                     && let Some(partition) = free.next()
                 {
-                    wanting[node] -= 1;
-                    // Two bytes count the nodes.
+                    deficit[node] -= 1;
+                    // Node indices fit in a u16.
                     self.owners[partition] = node as u16;
                 }
-                wanting[node] > 0
+                deficit[node] > 0
             });
         }
     }
 }
 
-/// Which of its partitions a node keeps.
-struct Kept {
-    fair: u64,
-    had: u64,
-    /// Those seen so far; it begins anywhere, so that nodes do not all let go side by side.
+/// Selects the partitions that a node keeps during rebalancing.
+struct Retention {
+    quota: u64,
+    owned: u64,
+    /// Counts visited partitions. Starts at a different value for each node, so that nodes do not
+    /// release adjacent partitions.
     seen: u64,
 }
 
-impl Kept {
-    /// Whether it keeps the next one it had: all up to the fair number, or so many, evenly spread.
+impl Retention {
+    /// Returns whether the node keeps its next partition. A node above its quota keeps an evenly
+    /// spaced subset.
     fn keeps_next(&mut self) -> bool {
-        let kept = |seen| seen * self.fair / self.had;
-        let keeps = self.had <= self.fair || kept(self.seen + 1) > kept(self.seen);
+        let kept = |seen| seen * self.quota / self.owned;
+        let keeps = self.owned <= self.quota || kept(self.seen + 1) > kept(self.seen);
         self.seen += 1;
         keeps
     }
@@ -186,45 +171,45 @@ impl Placement for Partitions {
         self.nodes.as_slice()
     }
 
-    /// O(length of the key).
+    /// O(key length).
     fn primary(&self, key: &[u8]) -> Option<usize> {
         let partition = scale(token(key).0, self.owners.len() as u64);
         self.owners.get(partition).map(|&owner| owner.into())
     }
 
-    /// The different owners of the partitions clockwise. O(n) on average.
+    /// Collects distinct owners clockwise from the key's partition. O(n) on average.
     fn first(&self, key: &[u8], owners: &mut [usize]) -> usize {
-        let at = scale(token(key).0, self.owners.len() as u64);
-        let (before, from) = self.owners.split_at(at);
+        let partition = scale(token(key).0, self.owners.len() as u64);
+        let (before, from) = self.owners.split_at(partition);
         let clockwise = from.iter().chain(before).map(|&owner| owner.into());
-        first_different(clockwise, self.storing, owners)
+        first_distinct(clockwise, self.owner_count, owners)
     }
 
     /// O(partitions).
     fn add(&mut self, node: WeightedNode) -> Result<(), PlacementError> {
         self.nodes.add(node)?;
-        self.balance();
+        self.rebalance();
         Ok(())
     }
 
     /// O(partitions).
     fn remove(&mut self, name: &str) -> Result<(), PlacementError> {
-        let gone = self.nodes.remove(name)?;
+        let removed = self.nodes.remove(name)?;
         for owner in &mut self.owners {
-            match usize::from(*owner).cmp(&gone) {
+            match usize::from(*owner).cmp(&removed) {
                 std::cmp::Ordering::Less => {}
                 std::cmp::Ordering::Equal => *owner = u16::MAX,
                 std::cmp::Ordering::Greater => *owner -= 1,
             }
         }
-        self.balance();
+        self.rebalance();
         Ok(())
     }
 
     /// O(partitions).
     fn reweight(&mut self, name: &str, weight: u32) -> Result<(), PlacementError> {
         self.nodes.reweight(name, weight)?;
-        self.balance();
+        self.rebalance();
         Ok(())
     }
 

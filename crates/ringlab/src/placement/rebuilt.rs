@@ -1,16 +1,17 @@
-//! Placements that are laid out anew on every change. It knows no algorithm: each is a [`Table`].
+//! An adapter that turns an immutable [`Table`] into a [`Placement`] by rebuilding it on every
+//! change.
 
 use super::Placement;
 use super::error::PlacementError;
 use super::nodes::{Nodes, WeightedNode};
 
-/// An algorithm that is laid out in full from its nodes: what is needed to have one of your own
-/// among the others.
+/// An immutable lookup structure built from a list of nodes. To add a custom placement, implement
+/// this trait and wrap the type in [`Rebuilt`].
 ///
 /// ```
 /// use ringlab::placement::{Placement, PlacementError, Rebuilt, Table, WeightedNode};
 ///
-/// /// By the length of the key.
+/// /// Places a key by its length.
 /// #[derive(Clone)]
 /// struct Lengths(usize);
 ///
@@ -40,26 +41,28 @@ use super::nodes::{Nodes, WeightedNode};
 /// # Ok::<(), PlacementError>(())
 /// ```
 pub trait Table: Clone + Send + Sync + 'static {
-    /// What can be chosen.
+    /// The algorithm's parameters.
     type Settings: Clone + Send + Sync;
 
-    /// Lays these nodes out.
+    /// Builds the table for `nodes`.
     ///
     /// # Errors
     ///
-    /// [`PlacementError::Weight`] or [`PlacementError::Full`] for nodes that it cannot hold.
+    /// Returns [`PlacementError::Weight`] for an unsupported weight, or [`PlacementError::Full`] if
+    /// the nodes exceed a size limit.
     fn build(settings: &Self::Settings, nodes: &[WeightedNode]) -> Result<Self, PlacementError>;
 
-    /// As [`Placement::primary`].
+    /// See [`Placement::primary`].
     fn primary(&self, key: &[u8]) -> Option<usize>;
 
-    /// As [`Placement::first`].
+    /// See [`Placement::first`].
     fn first(&self, key: &[u8], owners: &mut [usize]) -> usize;
 }
 
-/// Nodes and their table, which is laid out anew on every change: each takes as long as
-/// [`Table::build`]. [`Maglev`], [`MultiProbe`], [`Rendezvous`], [`Modulo`] and [`Compatible`] are
-/// such; [`Table`] has an example.
+/// A placement that calls [`Table::build`] on every change.
+///
+/// [`Maglev`], [`MultiProbe`], [`Rendezvous`], [`Modulo`] and [`Compatible`] are aliases of this
+/// type. See [`Table`] for an example.
 ///
 /// [`Maglev`]: super::Maglev
 /// [`MultiProbe`]: super::MultiProbe
@@ -74,20 +77,11 @@ pub struct Rebuilt<T: Table> {
 }
 
 impl<T: Table> Rebuilt<T> {
-    /// Lays these nodes out. O(nodes x log nodes), plus [`Table::build`].
-    ///
-    /// ```
-    /// use ringlab::placement::{Compatible, Placement, System, WeightedNode};
-    /// let nodes = [WeightedNode::named("10.0.3.7:80")?, WeightedNode::named("10.0.3.8:80")?];
-    /// let nginx = Compatible::with_settings(System::Nginx, nodes)?;
-    /// assert_eq!(nginx.primary(b"/index.html"), Some(1));
-    /// assert_eq!(nginx.primary(b"/logo.png"), Some(0));
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Creates a placement with the given settings. O(nodes x log nodes) plus [`Table::build`].
     ///
     /// # Errors
     ///
-    /// Those of [`Placement::add`].
+    /// See [`Placement::add`].
     pub fn with_settings(
         settings: T::Settings,
         nodes: impl IntoIterator<Item = WeightedNode>,
@@ -101,8 +95,8 @@ impl<T: Table> Rebuilt<T> {
         })
     }
 
-    /// Lays other nodes out, or leaves all as it was.
-    fn lay_out(&mut self, nodes: Nodes) -> Result<(), PlacementError> {
+    /// Replaces the nodes and the table. Changes nothing on error.
+    fn rebuild(&mut self, nodes: Nodes) -> Result<(), PlacementError> {
         self.table = T::build(&self.settings, nodes.as_slice())?;
         self.nodes = nodes;
         Ok(())
@@ -110,18 +104,11 @@ impl<T: Table> Rebuilt<T> {
 }
 
 impl<T: Table<Settings: Default>> Rebuilt<T> {
-    /// Lays these nodes out, with the usual settings. O(nodes x log nodes), plus [`Table::build`].
-    ///
-    /// ```
-    /// use ringlab::placement::{Maglev, PlacementError, WeightedNode};
-    /// let twice = Maglev::new([WeightedNode::named("amber")?, WeightedNode::named("amber")?]);
-    /// assert!(matches!(twice, Err(PlacementError::NameTaken(_))));
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Creates a placement with default settings. O(nodes x log nodes) plus [`Table::build`].
     ///
     /// # Errors
     ///
-    /// Those of [`Placement::add`].
+    /// See [`Placement::add`].
     pub fn new(nodes: impl IntoIterator<Item = WeightedNode>) -> Result<Self, PlacementError> {
         Self::with_settings(T::Settings::default(), nodes)
     }
@@ -143,15 +130,15 @@ impl<T: Table> Placement for Rebuilt<T> {
     }
 
     fn add(&mut self, node: WeightedNode) -> Result<(), PlacementError> {
-        self.lay_out(self.nodes.with(node)?)
+        self.rebuild(self.nodes.with(node)?)
     }
 
     fn remove(&mut self, name: &str) -> Result<(), PlacementError> {
-        self.lay_out(self.nodes.without(name)?)
+        self.rebuild(self.nodes.without(name)?)
     }
 
     fn reweight(&mut self, name: &str, weight: u32) -> Result<(), PlacementError> {
-        self.lay_out(self.nodes.reweighted(name, weight)?)
+        self.rebuild(self.nodes.reweighted(name, weight)?)
     }
 
     fn boxed(&self) -> Box<dyn Placement> {

@@ -1,27 +1,27 @@
-//! Redis Cluster: which slot a key is in, and who has it.
+//! Redis Cluster placement: keys hash to slots, and a table maps slots to nodes.
 
 use std::ops::RangeInclusive;
 
 use crc::{CRC_16_XMODEM, Crc, Table};
 
-use super::different::first_different;
+use super::distinct::first_distinct;
 use super::error::PlacementError;
 use super::nodes::{Nodes, WeightedNode};
 use super::{CRC_TABLES, Placement};
 use crate::ring::NodeName;
 
-/// How many slots a cluster has.
+/// The number of hash slots in a Redis cluster.
 pub const REDIS_SLOTS: u16 = 16_384;
 
 const NAME: &str = "Redis Cluster";
 static CRC16: Crc<u16, Table<CRC_TABLES>> = Crc::<u16, Table<CRC_TABLES>>::new(&CRC_16_XMODEM);
 
-/// The slot of a key: of what stands in its first pair of braces, if anything stands there (the
-/// Redis cluster specification, "Hash tags"). O(length).
+/// Returns the hash slot of `key`. If the first pair of braces is not empty, only its contents are
+/// hashed (see "Hash tags" in the Redis cluster specification). O(key length).
 ///
 /// ```
 /// use ringlab::placement::redis_slot;
-/// // As `CLUSTER KEYSLOT foo` answers.
+/// // Matches `CLUSTER KEYSLOT foo`.
 /// assert_eq!(redis_slot(b"foo"), 12_182);
 /// assert_eq!(redis_slot(b"{user1000}.following"), redis_slot(b"{user1000}.followers"));
 /// ```
@@ -37,18 +37,20 @@ fn hash_tag(key: &[u8]) -> Option<&[u8]> {
     (closing > 0).then(|| &after[..closing])
 }
 
-/// A master, the nodes that copy it, and its slots. See [`RedisCluster`].
+/// A shard: one master, its replicas and its slots. See [`RedisCluster`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RedisGroup {
-    /// The master first.
+    /// The master followed by its replicas.
     pub nodes: Vec<NodeName>,
-    /// Its slots.
+    /// The slot ranges that the shard owns.
     pub slots: Vec<RangeInclusive<u16>>,
 }
 
-/// Redis Cluster (and Valkey): 16,384 slots, and a table of who has which (the
-/// [Redis cluster specification], "Key distribution model"). Who has a slot is decided by
-/// operators: keys move when a new table is read.
+/// The slot table of a Redis or Valkey cluster (see "Key distribution model" in the [Redis cluster
+/// specification]).
+///
+/// Operators assign the 16,384 slots, so this placement cannot be changed. Build a new one after
+/// resharding.
 ///
 /// ```
 /// use ringlab::placement::{Placement, PlacementError, RedisCluster, RedisGroup};
@@ -69,75 +71,62 @@ pub struct RedisGroup {
 #[derive(Clone, Debug)]
 pub struct RedisCluster {
     nodes: Nodes,
-    /// The numbers of a group's nodes, the master first.
+    /// Node indices of each group, master first.
     groups: Vec<Vec<u16>>,
-    /// By slot: its group.
+    /// Group index of each slot.
     by_slot: Vec<Option<u16>>,
 }
 
 impl RedisCluster {
-    /// The nodes are told in the order of groups. O(slots).
-    ///
-    /// ```
-    /// use ringlab::placement::{RedisCluster, RedisGroup};
-    /// let amber = RedisGroup { nodes: vec!["amber".parse()?], slots: vec![0..=16_383] };
-    /// let birch = RedisGroup { nodes: vec!["birch".parse()?], slots: vec![7..=7] };
-    /// let refused = RedisCluster::new(&[amber, birch]);
-    /// assert_eq!(refused.unwrap_err().to_string(), "slot 7 has two masters");
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Builds the slot table. Nodes are indexed in group order. O(slots).
     ///
     /// # Errors
     ///
-    /// [`PlacementError::Topology`] where a slot is out of bounds, is told twice, or has no master;
-    /// [`PlacementError::NameTaken`].
+    /// Returns [`PlacementError::Topology`] if a slot is out of range, listed twice or in a group
+    /// without nodes, and [`PlacementError::NameTaken`] for a duplicate name.
     pub fn new(groups: &[RedisGroup]) -> Result<Self, PlacementError> {
         let mut cluster = Self {
             nodes: Nodes::default(),
             groups: Vec::new(),
             by_slot: vec![None; REDIS_SLOTS.into()],
         };
-        for (number, group) in groups.iter().enumerate() {
-            // Each has a node at least, and a list of them is limited to what two bytes count.
-            cluster.take(number as u16, group)?;
+        for (index, group) in groups.iter().enumerate() {
+            // Each group has at least one node, and node indices fit in a u16.
+            cluster.add_group(index as u16, group)?;
         }
         Ok(cluster)
     }
 
-    fn take(&mut self, number: u16, group: &RedisGroup) -> Result<(), PlacementError> {
-        let mut numbers = Vec::new();
+    fn add_group(&mut self, index: u16, group: &RedisGroup) -> Result<(), PlacementError> {
+        let mut members = Vec::new();
         for name in &group.nodes {
-            // A list of nodes is limited to what two bytes count.
-            numbers.push(self.nodes.len() as u16);
+            // `Nodes::add` ensures that node indices fit in a u16.
+            members.push(self.nodes.len() as u16);
             let (weight, id) = (1, None);
             let name = name.clone();
             self.nodes.add(WeightedNode { name, weight, id })?;
         }
-        let refused = |what: String| Err(PlacementError::Topology(what));
-        if numbers.is_empty() && !group.slots.is_empty() {
-            return refused(format!("slots {:?} have no master", group.slots[0]));
+        let invalid = |message: String| Err(PlacementError::Topology(message));
+        if members.is_empty() && !group.slots.is_empty() {
+            return invalid(format!("slots {:?} have no master", group.slots[0]));
         }
         for slot in group.slots.iter().cloned().flatten() {
             match self.by_slot.get_mut(usize::from(slot)) {
                 None => {
-                    return refused(format!("slot {slot}: the last one is {}", REDIS_SLOTS - 1));
+                    return invalid(format!(
+                        "slot {slot} is out of range: the maximum is {}",
+                        REDIS_SLOTS - 1
+                    ));
                 }
-                Some(Some(_)) => return refused(format!("slot {slot} has two masters")),
-                Some(free) => *free = Some(number),
+                Some(Some(_)) => return invalid(format!("slot {slot} has two masters")),
+                Some(free) => *free = Some(index),
             }
         }
-        self.groups.push(numbers);
+        self.groups.push(members);
         Ok(())
     }
 
-    /// How many slots nobody has: keys in them cannot be asked for. O(slots).
-    ///
-    /// ```
-    /// use ringlab::placement::{RedisCluster, RedisGroup};
-    /// let half = RedisGroup { nodes: vec!["amber".parse()?], slots: vec![0..=8_191] };
-    /// assert_eq!(RedisCluster::new(&[half])?.slots_without_master(), 8_192);
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Counts the unassigned slots. Keys in those slots have no owner. O(slots).
     #[must_use]
     pub fn slots_without_master(&self) -> usize {
         self.by_slot.iter().filter(|slot| slot.is_none()).count()
@@ -149,9 +138,9 @@ impl RedisCluster {
     }
 }
 
-const UNABLE: PlacementError = PlacementError::Unable {
+const FIXED_TOPOLOGY: PlacementError = PlacementError::Unable {
     algorithm: NAME,
-    what: "say which slots move: read the table after operators have moved them",
+    what: "change nodes: operators assign the slots, so import the updated table instead",
 };
 
 impl Placement for RedisCluster {
@@ -159,28 +148,28 @@ impl Placement for RedisCluster {
         self.nodes.as_slice()
     }
 
-    /// O(length of the key).
+    /// O(key length).
     fn primary(&self, key: &[u8]) -> Option<usize> {
         self.group(key)?.first().map(|&node| node.into())
     }
 
-    /// The master and the nodes that copy it, no others. O(n).
+    /// Selects only the master and its replicas. O(n).
     fn first(&self, key: &[u8], owners: &mut [usize]) -> usize {
         let group = self.group(key).unwrap_or_default();
-        let told = group.iter().map(|&node| node.into());
-        first_different(told, group.len(), owners)
+        let candidates = group.iter().map(|&node| node.into());
+        first_distinct(candidates, group.len(), owners)
     }
 
     fn add(&mut self, _: WeightedNode) -> Result<(), PlacementError> {
-        Err(UNABLE)
+        Err(FIXED_TOPOLOGY)
     }
 
     fn remove(&mut self, _: &str) -> Result<(), PlacementError> {
-        Err(UNABLE)
+        Err(FIXED_TOPOLOGY)
     }
 
     fn reweight(&mut self, _: &str, _: u32) -> Result<(), PlacementError> {
-        Err(UNABLE)
+        Err(FIXED_TOPOLOGY)
     }
 
     fn boxed(&self) -> Box<dyn Placement> {

@@ -1,4 +1,4 @@
-//! Rendezvous: nodes by weight, and the score of each beside a key.
+//! Weighted rendezvous hashing, which scores every node for each key.
 
 use std::cmp::Ordering;
 
@@ -6,12 +6,13 @@ use super::error::PlacementError;
 use super::nodes::WeightedNode;
 use super::rebuilt::{Rebuilt, Table};
 use crate::ring::hash::{mix, token};
-use crate::sorted::sort;
 
-/// Rendezvous, or highest random weight (Thaler, Ravishankar 1998, "Using Name-Based Mappings to
-/// Increase Hit Rates"), weighted as Schindelhauer and Schomaker 2005 do it ("Weighted Distributed
-/// Hash Tables"): a key's owner is the node with the highest score of the two together. Exactly
-/// even and least movement, for a step a node.
+/// Rendezvous, or highest random weight, hashing (Thaler, Ravishankar 1998, "Using Name-Based
+/// Mappings to Increase Hit Rates"), with the weighting of Schindelhauer and Schomaker 2005
+/// ("Weighted Distributed Hash Tables").
+///
+/// A key belongs to the node that scores highest for it. Balance and key movement are optimal, but
+/// a lookup is O(nodes).
 ///
 /// ```
 /// use ringlab::placement::{Placement, PlacementError, Rendezvous, WeightedNode};
@@ -20,61 +21,61 @@ use crate::sorted::sort;
 /// let mut placement = Rendezvous::new([amber, birch, WeightedNode::named("cedar")?])?;
 /// let mut owners = [0; 2];
 /// placement.first(b"user:42", &mut owners);
-/// // When its primary goes, a key is the next one's.
+/// // Removing the primary moves the key to its second owner.
 /// let [primary, next] = owners.map(|owner| placement.nodes()[owner].name.clone());
 /// placement.remove(primary.as_str())?;
-/// let heir = placement.primary(b"user:42").expect("two are left");
-/// assert_eq!(placement.nodes()[heir].name, next);
+/// let successor = placement.primary(b"user:42").expect("two are left");
+/// assert_eq!(placement.nodes()[successor].name, next);
 /// # Ok::<(), PlacementError>(())
 /// ```
 pub type Rendezvous = Rebuilt<Scores>;
 
-/// The table of [`Rendezvous`]: nodes of equal weight together, for among those the highest hash
-/// wins, without a logarithm.
+/// The state behind [`Rendezvous`]. Nodes are grouped by weight, because within a group the highest
+/// hash wins and no logarithm is needed.
 #[derive(Clone, Debug)]
 pub struct Scores {
-    classes: Vec<Class>,
+    classes: Vec<WeightClass>,
 }
 
-/// Nodes of one weight, not 0.
+/// The nodes that share one nonzero weight.
 #[derive(Clone, Debug)]
-struct Class {
+struct WeightClass {
     weight: f64,
-    nodes: Vec<Named>,
+    nodes: Vec<Member>,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Named {
-    name: u64,
-    number: u32,
+struct Member {
+    name_hash: u64,
+    index: u32,
 }
 
-/// A node beside a key. In a class the higher hash is the higher score.
+/// A node's hash for one key. Within a weight class, a higher hash means a higher score.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Drawn {
+struct Candidate {
     hash: u64,
-    name: u64,
-    number: u32,
+    name_hash: u64,
+    index: u32,
 }
 
 impl Table for Scores {
     type Settings = ();
 
-    /// O(nodes, times different weights).
+    /// O(nodes x distinct weights).
     fn build((): &(), nodes: &[WeightedNode]) -> Result<Self, PlacementError> {
         let mut weights: Vec<u32> = nodes.iter().map(|node| node.weight).collect();
         weights.retain(|&weight| weight > 0);
-        sort(&mut weights);
+        weights.sort_unstable();
         weights.dedup();
         let class = |&weight: &u32| {
             let numbered = (0..).zip(nodes);
-            let same = numbered.filter(|(_, node)| node.weight == weight);
-            Class {
+            let members = numbered.filter(|(_, node)| node.weight == weight);
+            WeightClass {
                 weight: weight.into(),
-                nodes: same
-                    .map(|(number, node)| Named {
-                        name: node.token().0,
-                        number,
+                nodes: members
+                    .map(|(index, node)| Member {
+                        name_hash: node.token().0,
+                        index,
                     })
                     .collect(),
             }
@@ -89,81 +90,84 @@ impl Table for Scores {
         (self.first(key, &mut owner) > 0).then_some(owner[0])
     }
 
-    /// The highest scores. O(nodes x n).
+    /// Selects the highest-scoring nodes. O(nodes x n).
     fn first(&self, key: &[u8], owners: &mut [usize]) -> usize {
         let key = token(key).0;
-        // The last owner that was found of each class is the lowest of it so far.
+        // Owners are found in descending order, so the latest one from a class is its lowest so
+        // far.
         let mut found = 0;
         while found < owners.len() {
-            let next = |class: &Class| {
+            let next = |class: &WeightClass| {
                 let taken = owners[..found].iter().rev();
                 let lowest = taken
-                    .filter_map(|&number| class.drawn_of(key, number))
+                    .filter_map(|&index| class.find_candidate(key, index))
                     .next();
                 let best = class.best_below(key, lowest)?;
                 Some((class.score(best), best))
             };
-            let best = self.classes.iter().filter_map(next).max_by(higher);
+            let best = self.classes.iter().filter_map(next).max_by(compare_scores);
             let Some((_, best)) = best else {
                 break;
             };
-            owners[found] = best.number as usize;
+            owners[found] = best.index as usize;
             found += 1;
         }
         found
     }
 }
 
-impl Class {
-    fn drawn_of(&self, key: u64, number: usize) -> Option<Drawn> {
-        let at = self
+impl WeightClass {
+    fn find_candidate(&self, key: u64, index: usize) -> Option<Candidate> {
+        let position = self
             .nodes
-            .binary_search_by_key(&number, |node| node.number as usize);
-        at.ok().map(|at| self.nodes[at].draw(key))
+            .binary_search_by_key(&index, |node| node.index as usize);
+        position
+            .ok()
+            .map(|position| self.nodes[position].candidate(key))
     }
 
-    /// The highest below one that was taken.
-    fn best_below(&self, key: u64, taken: Option<Drawn>) -> Option<Drawn> {
-        let drawn = self.nodes.iter().map(|node| node.draw(key));
+    /// Returns the best candidate that ranks below `taken`.
+    fn best_below(&self, key: u64, taken: Option<Candidate>) -> Option<Candidate> {
+        let candidates = self.nodes.iter().map(|node| node.candidate(key));
         match taken {
-            None => drawn.max(),
-            Some(taken) => drawn.filter(|&drawn| drawn < taken).max(),
+            None => candidates.max(),
+            Some(taken) => candidates.filter(|&candidate| candidate < taken).max(),
         }
     }
 
-    /// `-weight / ln(u)` with u the hash as a part of all hashes. The logarithm is libm's own, the
-    /// same on every platform.
-    fn score(&self, drawn: Drawn) -> f64 {
-        const PARTS: f64 = (1_u64 << 53) as f64;
-        let part = ((drawn.hash >> 11) as f64 + 0.5) / PARTS;
-        -self.weight / libm::log(part)
+    /// Computes `-weight / ln(u)`, where `u` is the hash scaled to the unit interval. Uses `libm`
+    /// so that the result is identical on every platform.
+    fn score(&self, candidate: Candidate) -> f64 {
+        const SCALE: f64 = (1_u64 << 53) as f64;
+        let uniform = ((candidate.hash >> 11) as f64 + 0.5) / SCALE;
+        -self.weight / libm::log(uniform)
     }
 }
 
-impl Named {
+impl Member {
     #[inline]
-    fn draw(self, key: u64) -> Drawn {
-        Drawn {
-            hash: mix(key ^ self.name),
-            name: self.name,
-            number: self.number,
+    fn candidate(self, key: u64) -> Candidate {
+        Candidate {
+            hash: mix(key ^ self.name_hash),
+            name_hash: self.name_hash,
+            index: self.index,
         }
     }
 }
 
-/// By score, and on equal ones as between nodes of one class.
-fn higher((score, drawn): &(f64, Drawn), (other, beside): &(f64, Drawn)) -> Ordering {
-    score.total_cmp(other).then_with(|| drawn.cmp(beside))
+/// Orders candidates by score, breaking ties as within a weight class.
+fn compare_scores(a: &(f64, Candidate), b: &(f64, Candidate)) -> Ordering {
+    a.0.total_cmp(&b.0).then_with(|| a.1.cmp(&b.1))
 }
 
-impl Ord for Drawn {
-    /// On equal hashes by the names' own, so that the order of the nodes does not matter.
+impl Ord for Candidate {
+    /// Breaks ties by name hash so that the order of the nodes does not matter.
     fn cmp(&self, other: &Self) -> Ordering {
-        (self.hash, self.name, self.number).cmp(&(other.hash, other.name, other.number))
+        (self.hash, self.name_hash, self.index).cmp(&(other.hash, other.name_hash, other.index))
     }
 }
 
-impl PartialOrd for Drawn {
+impl PartialOrd for Candidate {
     fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
         Some(self.cmp(other))
     }

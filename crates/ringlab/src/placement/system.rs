@@ -1,6 +1,6 @@
-//! The placements of systems that people run: each has the points, the hash of keys and the rule of
-//! search that the system has. `vectors/systems/README.md` tells each in words, and how the answers
-//! were made that hold it.
+//! Bit-exact reimplementations of other systems' placements. Each reproduces the system's points,
+//! key hash and search rule. `vectors/systems/README.md` describes the algorithms and how their
+//! test vectors were recorded.
 
 mod envoy;
 mod hashes;
@@ -14,10 +14,10 @@ use super::maglev::TableSize;
 use super::nodes::WeightedNode;
 use super::rebuilt::{Rebuilt, Table};
 
-use self::envoy::Permuted;
+use self::envoy::EnvoyMaglevTable;
 pub(super) use self::proxies::HAPROXY_WEIGHT_MAX;
 
-/// Nodes placed as a [`System`] does it.
+/// A placement that gives the same results as another [`System`].
 ///
 /// ```
 /// use ringlab::placement::{Compatible, Placement, PlacementError, System, WeightedNode};
@@ -25,66 +25,67 @@ pub(super) use self::proxies::HAPROXY_WEIGHT_MAX;
 /// let names = (19_001..=19_008).map(|port| format!("127.0.0.1:{port}"));
 /// let nodes: Result<Vec<_>, _> = names.map(|name| WeightedNode::named(&name)).collect();
 /// let nginx = Compatible::with_settings(System::Nginx, nodes?)?;
-/// // Where nginx 1.22.1 sends it.
+/// // nginx 1.22.1 picks the same server.
 /// let owner = nginx.primary(b"typescript").expect("there are nodes");
 /// assert_eq!(nginx.nodes()[owner].name.as_str(), "127.0.0.1:19007");
 /// # Ok::<(), PlacementError>(())
 /// ```
 pub type Compatible = Rebuilt<Placed>;
 
-/// A system whose placement is known by its nodes and their weights alone. Each is right to the
-/// bit: held by the answers of the version named here to 10,000 keys, stathat's by those in its own
-/// tests. See [`Compatible`].
+/// A system whose placement depends only on its nodes and their weights. See [`Compatible`].
+///
+/// Each is tested against the owners that the named version gave for 10,000 keys, except stathat,
+/// which is tested against the vectors in its own test suite.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum System {
-    /// libmemcached 1.1.4, `MEMCACHED_DISTRIBUTION_CONSISTENT_KETAMA`: without weights.
+    /// libmemcached 1.1.4, `MEMCACHED_DISTRIBUTION_CONSISTENT_KETAMA`. Unweighted.
     LibmemcachedKetama,
-    /// libmemcached 1.1.4, `MEMCACHED_BEHAVIOR_KETAMA_WEIGHTED` with MD5. No weight is weight 1 there.
+    /// libmemcached 1.1.4, `MEMCACHED_BEHAVIOR_KETAMA_WEIGHTED` with MD5. Treats weight 0 as 1.
     LibmemcachedWeighted,
-    /// twemproxy 0.5.0, `distribution: ketama` with its usual `hash: fnv1a_64`.
+    /// twemproxy 0.5.0, `distribution: ketama` with the default `hash: fnv1a_64`.
     Twemproxy,
-    /// The same with `hash: md5`.
+    /// twemproxy 0.5.0, `distribution: ketama` with `hash: md5`.
     TwemproxyMd5,
     /// nginx 1.22.1, `hash ... consistent`; names are `host:port`.
     Nginx,
     /// HAProxy 2.6.12, `hash-type consistent`: servers are hashed by their ids, not by their names.
     Haproxy,
-    /// The same with `djb2`.
+    /// HAProxy 2.6.12, `hash-type consistent djb2`.
     HaproxyDjb2,
-    /// The same with `djb2 avalanche`.
+    /// HAProxy 2.6.12, `hash-type consistent djb2 avalanche`.
     HaproxyDjb2Avalanche,
     /// Envoy 1.40.0, `RING_HASH` with `XX_HASH`.
     EnvoyRingHash {
-        /// `minimum_ring_size`: 1,024 where not stated.
+        /// Envoy's `minimum_ring_size`, 1,024 by default.
         minimum: u32,
     },
     /// Envoy 1.40.0, `MAGLEV`.
     EnvoyMaglev {
-        /// `table_size`: 65,537 where not stated.
+        /// Envoy's `table_size`, 65,537 by default.
         size: TableSize,
     },
     /// npm `hashring` 3.2.0.
     Hashring,
     /// PyPI `uhashring` 2.5.
     Uhashring,
-    /// The same with `hash_fn='ketama'`.
+    /// PyPI `uhashring` 2.5 with `hash_fn='ketama'`.
     UhashringKetama,
-    /// Go `groupcache/consistenthash` of 2020 with 50 points a node, without weights.
+    /// Go `groupcache/consistenthash` (2020) with 50 points per node. Unweighted.
     Groupcache,
-    /// Go `stathat.com/c/consistent` since 2014, without weights.
+    /// Go `stathat.com/c/consistent` (2014 and later). Unweighted.
     Stathat,
 }
 
-/// The table of [`Compatible`]: points and how they are searched, or entries.
+/// The lookup structure behind [`Compatible`].
 #[derive(Clone, Debug)]
 pub enum Placed {
-    /// Points around a circle.
+    /// A ring of points.
     Points(Continuum),
-    /// Envoy's Maglev.
-    Table(Permuted),
+    /// Envoy's Maglev table.
+    Table(EnvoyMaglevTable),
 }
 
-/// Points, the hash of keys, and which point a key belongs to.
+/// A ring of points with a system's key hash and search rule.
 #[derive(Clone, Debug)]
 pub struct Continuum {
     circle: Circle,
@@ -92,19 +93,19 @@ pub struct Continuum {
     rule: Rule,
 }
 
-/// Which point a key belongs to. Distances are clockwise.
+/// How a key's hash selects a point. Distances are measured clockwise.
 #[derive(Clone, Copy, Debug)]
 enum Rule {
-    /// The first at or after its hash.
+    /// The first point at or after the hash.
     AtOrAfter,
-    /// The first after its hash.
+    /// The first point strictly after the hash.
     After,
-    /// The nearer of the ones before and after; the one before where both are as far.
+    /// The closer of the two neighbouring points. The preceding point wins a tie.
     Nearer,
 }
 
 impl System {
-    /// All of them, with usual settings.
+    /// All systems, with default settings.
     pub const ALL: [Self; 15] = [
         Self::LibmemcachedKetama,
         Self::LibmemcachedWeighted,
@@ -125,13 +126,7 @@ impl System {
         Self::Stathat,
     ];
 
-    /// Its name.
-    ///
-    /// ```
-    /// use ringlab::placement::System;
-    /// assert_eq!(System::Haproxy.name(), "haproxy");
-    /// assert_eq!(System::EnvoyRingHash { minimum: 4_096 }.name(), "envoy-ring-hash");
-    /// ```
+    /// Returns the system's algorithm name, such as `"envoy-ring-hash"`.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -153,13 +148,7 @@ impl System {
         }
     }
 
-    /// Whether nodes can have other weights than 1.
-    ///
-    /// ```
-    /// use ringlab::placement::System;
-    /// let alike = System::ALL.into_iter().filter(|system| !system.is_weighted());
-    /// assert!(alike.map(System::name).eq(["libmemcached-ketama", "groupcache", "stathat"]));
-    /// ```
+    /// Returns whether the system supports weights other than 1.
     #[must_use]
     pub const fn is_weighted(self) -> bool {
         !matches!(
@@ -175,7 +164,7 @@ impl Table for Placed {
     /// O(points x log points).
     fn build(&system: &System, nodes: &[WeightedNode]) -> Result<Self, PlacementError> {
         if !system.is_weighted() {
-            super::nodes::only_weight_one(system.name(), nodes)?;
+            super::nodes::require_unit_weights(system.name(), nodes)?;
         }
         let continuum = match system {
             System::LibmemcachedKetama => ketama::plain(nodes)?,
@@ -195,7 +184,7 @@ impl Table for Placed {
             System::HaproxyDjb2Avalanche => proxies::haproxy(nodes, hashes::djb2_avalanche)?,
             System::EnvoyRingHash { minimum } => envoy::ring_hash(minimum, nodes)?,
             System::EnvoyMaglev { size } => {
-                return Ok(Self::Table(Permuted::build(size, nodes)?));
+                return Ok(Self::Table(EnvoyMaglevTable::build(size, nodes)?));
             }
             System::Hashring => libraries::hashring(nodes)?,
             System::Uhashring => libraries::uhashring(nodes)?,
@@ -206,34 +195,36 @@ impl Table for Placed {
         Ok(Self::Points(continuum))
     }
 
-    /// O(length of the key).
+    /// O(key length).
     #[inline]
     fn primary(&self, key: &[u8]) -> Option<usize> {
         match self {
-            Self::Points(continuum) => continuum.at(key).map(|at| continuum.circle.owner(at)),
+            Self::Points(continuum) => continuum
+                .locate(key)
+                .map(|position| continuum.circle.owner(position)),
             Self::Table(table) => table.primary(key),
         }
     }
 
-    /// The different owners of the points from the primary's on: what a client does that asks the
-    /// next node. O(n) on average.
+    /// Collects distinct owners from the primary's point onwards, like a client that fails over to
+    /// the next node. O(n) on average.
     fn first(&self, key: &[u8], owners: &mut [usize]) -> usize {
         match self {
-            Self::Points(continuum) => continuum.circle.first_from(continuum.at(key), owners),
+            Self::Points(continuum) => continuum.circle.first_from(continuum.locate(key), owners),
             Self::Table(table) => table.first(key, owners),
         }
     }
 }
 
 impl Continuum {
-    /// Of equal points the first given counts.
+    /// Creates a continuum. If points collide, the first in `points` wins.
     fn new(points: Vec<(u64, u16)>, hash: fn(&[u8]) -> u64, rule: Rule) -> Self {
         let circle = Circle::new(points);
         Self { circle, hash, rule }
     }
 
     #[inline]
-    fn at(&self, key: &[u8]) -> Option<usize> {
+    fn locate(&self, key: &[u8]) -> Option<usize> {
         let hash = (self.hash)(key);
         match self.rule {
             Rule::AtOrAfter => self.circle.at_or_after(hash),
@@ -249,28 +240,28 @@ impl Continuum {
     }
 }
 
-/// A point or hash of 32 bits on the circle of 64: the order is the same.
-const fn widened(point: u32) -> u64 {
+/// Maps a 32-bit point or hash onto the 64-bit ring, preserving order.
+const fn widen(point: u32) -> u64 {
     (point as u64) << 32
 }
 
-/// The nodes with their numbers. No list has more than two bytes count.
+/// Enumerates nodes with `u16` indices. `Nodes` ensures that they fit.
 pub(super) fn numbered(
     nodes: &[WeightedNode],
 ) -> impl DoubleEndedIterator<Item = (u16, &WeightedNode)> {
     nodes
         .iter()
         .enumerate()
-        .map(|(number, node)| (number as u16, node))
+        .map(|(index, node)| (index as u16, node))
 }
 
-/// The sum of all weights.
+/// Returns the sum of the weights.
 pub(super) fn total_weight(nodes: &[WeightedNode]) -> u64 {
     nodes.iter().map(|node| u64::from(node.weight)).sum()
 }
 
-/// Refuses more points than the ring of this crate may have.
-pub(super) fn room_for(points: u64) -> Result<(), PlacementError> {
+/// Rejects point counts above the limit of Ringlab's own ring.
+pub(super) fn check_point_limit(points: u64) -> Result<(), PlacementError> {
     let limit = crate::ring::POINTS_MAX as u64;
     if points > limit {
         let what = "points";

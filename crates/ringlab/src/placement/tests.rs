@@ -1,11 +1,11 @@
-//! What every algorithm promises, and what only some do.
+//! Tests of the [`Placement`] contract and of algorithm-specific guarantees.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use proptest::prelude::*;
 
-mod characters;
+mod non_ascii;
 mod systems;
 
 use super::*;
@@ -26,7 +26,7 @@ fn nodes(weights: &[u32]) -> Vec<WeightedNode> {
     weights.iter().enumerate().map(node).collect()
 }
 
-/// The name of the owner of each key.
+/// Returns the name of each test key's owner.
 fn owners(placement: &dyn Placement) -> Vec<String> {
     let owner = |number| {
         let owner = placement.primary(&key(number)).expect("a node owns keys");
@@ -42,8 +42,8 @@ fn takes_weights(algorithm: Algorithm) -> bool {
     )
 }
 
-/// Ours and the field's that move only what they must when a node comes or goes.
-fn that_move_least() -> impl Iterator<Item = Algorithm> {
+/// Returns the general-purpose algorithms that move the minimum number of keys on a change.
+fn minimal_movement_algorithms() -> impl Iterator<Item = Algorithm> {
     let moves_more =
         |algorithm: &Algorithm| matches!(algorithm, Algorithm::Modulo | Algorithm::Maglev);
     Algorithm::OWN
@@ -51,8 +51,8 @@ fn that_move_least() -> impl Iterator<Item = Algorithm> {
         .filter(move |algorithm| !moves_more(algorithm))
 }
 
-/// Whether a weight can be too large for it; by shares alone none is.
-fn has_largest_weight(algorithm: Algorithm) -> bool {
+/// Returns whether weights have an upper limit. Algorithms that use only relative shares have none.
+fn has_weight_limit(algorithm: Algorithm) -> bool {
     match algorithm {
         Algorithm::Partitions | Algorithm::Rendezvous | Algorithm::Maglev => false,
         Algorithm::Compatible(system) => {
@@ -69,16 +69,16 @@ fn has_largest_weight(algorithm: Algorithm) -> bool {
     }
 }
 
-/// How many keys may be at another node than before though neither came nor went, of all.
+/// Counts the keys that moved between two nodes other than `changed`.
 fn moved_between_others(before: &[String], after: &[String], changed: &str) -> usize {
     let pairs = before.iter().zip(after);
     pairs
-        .filter(|(was, is)| was != is && *was != changed && *is != changed)
+        .filter(|(from, to)| from != to && *from != changed && *to != changed)
         .count()
 }
 
 #[test]
-fn the_first_nodes_are_different_ones_and_begin_with_the_primary() {
+fn owners_are_distinct_and_start_with_primary() {
     for algorithm in Algorithm::all() {
         for count in [1, 2, 3, 17] {
             let placement = algorithm.place(nodes(&vec![1; count])).unwrap();
@@ -105,7 +105,7 @@ fn the_first_nodes_are_different_ones_and_begin_with_the_primary() {
 }
 
 #[test]
-fn without_nodes_nobody_owns_a_key() {
+fn empty_placement_has_no_owners() {
     for algorithm in Algorithm::all() {
         let placement = algorithm.place(Vec::new()).unwrap();
         assert_eq!(placement.primary(b"key"), None, "{algorithm}");
@@ -129,15 +129,15 @@ fn keys_are_spread_by_weight() {
         let total: u32 = weights.iter().sum();
         for (&weight, &count) in weights.iter().zip(&counts) {
             let fair = KEYS * weight / total;
-            // One point a node and 21 probes, or 160 virtual nodes, leave some unevenness.
+            // Allow for the imbalance of 21 probes or 160 virtual nodes.
             assert!(count.abs_diff(fair) <= fair / 3, "{algorithm}: {counts:?}");
         }
     }
 }
 
 #[test]
-fn a_node_that_comes_takes_keys_and_no_others_move() {
-    for algorithm in that_move_least() {
+fn add_moves_keys_only_to_new_node() {
+    for algorithm in minimal_movement_algorithms() {
         let mut placement = algorithm.place(nodes(&[1; 9])).unwrap();
         let before = owners(&*placement);
         placement.add(WeightedNode::named("new").unwrap()).unwrap();
@@ -152,29 +152,29 @@ fn a_node_that_comes_takes_keys_and_no_others_move() {
 }
 
 #[test]
-fn a_node_that_goes_leaves_its_keys_and_no_others_move() {
-    for algorithm in that_move_least() {
+fn remove_moves_only_keys_of_removed_node() {
+    for algorithm in minimal_movement_algorithms() {
         let mut placement = algorithm.place(nodes(&[1; 9])).unwrap();
         let before = owners(&*placement);
         let last = "node-8";
-        let gone = if algorithm == Algorithm::Jump {
+        let removed = if algorithm == Algorithm::Jump {
             last
         } else {
             "node-4"
         };
-        placement.remove(gone).unwrap();
+        placement.remove(removed).unwrap();
         let after = owners(&*placement);
         assert_eq!(
-            moved_between_others(&before, &after, gone),
+            moved_between_others(&before, &after, removed),
             0,
             "{algorithm}"
         );
-        assert!(after.iter().all(|owner| owner != gone), "{algorithm}");
+        assert!(after.iter().all(|owner| owner != removed), "{algorithm}");
     }
 }
 
 #[test]
-fn maglev_moves_few_keys_that_need_not() {
+fn maglev_moves_few_extra_keys() {
     let mut maglev = Maglev::new(nodes(&[1; 9])).unwrap();
     let before = owners(&maglev);
     maglev.remove("node-4").unwrap();
@@ -183,33 +183,33 @@ fn maglev_moves_few_keys_that_need_not() {
 }
 
 #[test]
-fn the_order_of_the_nodes_does_not_matter_where_names_decide() {
+fn name_based_placements_ignore_node_order() {
     for algorithm in [
         Algorithm::Ring,
         Algorithm::Rendezvous,
         Algorithm::Maglev,
         Algorithm::MultiProbe,
     ] {
-        let mut listed = nodes(&[1, 2, 3, 1, 2]);
-        let before = owners(&*algorithm.place(listed.clone()).unwrap());
-        listed.reverse();
+        let mut list = nodes(&[1, 2, 3, 1, 2]);
+        let before = owners(&*algorithm.place(list.clone()).unwrap());
+        list.reverse();
         assert_eq!(
             before,
-            owners(&*algorithm.place(listed).unwrap()),
+            owners(&*algorithm.place(list).unwrap()),
             "{algorithm}"
         );
     }
 }
 
 #[test]
-fn what_is_refused_leaves_all_as_it_was() {
+fn failed_change_leaves_placement_unmodified() {
     for algorithm in Algorithm::OWN {
         let mut placement = algorithm.place(nodes(&[1; 5])).unwrap();
         let before = owners(&*placement);
         let taken = WeightedNode::named("node-3").unwrap();
-        let refused = placement.add(taken.clone());
+        let result = placement.add(taken.clone());
         assert_eq!(
-            refused,
+            result,
             Err(PlacementError::NameTaken(taken.name)),
             "{algorithm}"
         );
@@ -217,7 +217,7 @@ fn what_is_refused_leaves_all_as_it_was() {
         assert_eq!(placement.remove("nobody"), unknown(), "{algorithm}");
         assert_eq!(placement.reweight("nobody", 1), unknown(), "{algorithm}");
         let heavy = WeightedNode::weighing("heavy", u32::MAX).unwrap();
-        if has_largest_weight(algorithm) {
+        if has_weight_limit(algorithm) {
             assert!(placement.add(heavy).is_err(), "{algorithm}");
             assert!(
                 placement.reweight("node-3", u32::MAX).is_err(),
@@ -229,10 +229,10 @@ fn what_is_refused_leaves_all_as_it_was() {
     }
 }
 
-/// Some nodes come and go: after each step, what a placement made of the nodes at once has, where
-/// names alone decide.
+/// For name-based algorithms, a sequence of changes must give the same mapping as building from the
+/// final node list.
 #[test]
-fn changes_in_place_end_where_a_new_placement_begins() {
+fn incremental_changes_match_rebuild() {
     let steps = prop::collection::vec((0_u8..12, 0_u32..4, any::<bool>()), 1..20);
     let property = |skip_removals: bool| {
         move |steps: Vec<(u8, u32, bool)>| {
@@ -242,13 +242,13 @@ fn changes_in_place_end_where_a_new_placement_begins() {
                 Algorithm::MultiProbe,
             ] {
                 let mut changed = algorithm.place(Vec::new()).unwrap();
-                for &(number, weight, comes) in &steps {
+                for &(number, weight, keep) in &steps {
                     let name = format!("node-{number}");
                     let known = changed
                         .nodes()
                         .iter()
                         .any(|node| node.name.as_str() == name);
-                    match (known, comes) {
+                    match (known, keep) {
                         (true, true) => changed.reweight(&name, weight).unwrap(),
                         (true, false) if skip_removals => {}
                         (true, false) => changed.remove(&name).unwrap(),
@@ -258,39 +258,39 @@ fn changes_in_place_end_where_a_new_placement_begins() {
                         }
                     }
                 }
-                let mut wanted: Vec<WeightedNode> = Vec::new();
-                for &(number, weight, comes) in &steps {
+                let mut expected: Vec<WeightedNode> = Vec::new();
+                for &(number, weight, keep) in &steps {
                     let node = WeightedNode::weighing(&format!("node-{number}"), weight).unwrap();
-                    match wanted.iter().position(|other| other.name == node.name) {
-                        Some(at) if comes => wanted[at].weight = weight,
-                        Some(at) => drop(wanted.remove(at)),
-                        None => wanted.push(node),
+                    match expected.iter().position(|other| other.name == node.name) {
+                        Some(index) if keep => expected[index].weight = weight,
+                        Some(index) => drop(expected.remove(index)),
+                        None => expected.push(node),
                     }
                 }
-                let anew = algorithm.place(wanted).unwrap();
+                let rebuilt = algorithm.place(expected).unwrap();
                 for number in 0..50 {
                     let name = |placement: &dyn Placement| {
                         let owner = placement.primary(&key(number))?;
                         Some(placement.nodes()[owner].name.clone())
                     };
-                    prop_assert_eq!(name(&*changed), name(&*anew), "{}", algorithm);
+                    prop_assert_eq!(name(&*changed), name(&*rebuilt), "{}", algorithm);
                 }
             }
             Ok(())
         }
     };
-    let test = "changes_in_place_end_where_a_new_placement_begins";
+    let test = "incremental_changes_match_rebuild";
     holds(test, 100, steps.clone(), property(false));
     assert!(
         is_broken(100, steps, property(true)),
-        "a removal that does nothing is found"
+        "the property must detect a skipped removal"
     );
 }
 
 #[test]
-fn jump_is_the_papers_right_to_the_bit() {
-    // Made with the authors' own code, from the tests of github.com/dgryski/go-jump; the bucket
-    // among 1, 2, 3 and so on.
+fn jump_matches_reference_vectors() {
+    // Generated by the paper's reference code, from the tests of github.com/dgryski/go-jump. Each
+    // row lists the results for 1 to 19 buckets.
     let rows: [(u64, [u32; 19]); 3] = [
         (
             1,
@@ -306,17 +306,18 @@ fn jump_is_the_papers_right_to_the_bit() {
         ),
     ];
     for (hash, buckets) in rows {
-        for (among, bucket) in (1..).zip(buckets) {
-            assert_eq!(jump_bucket(hash, among), bucket, "{hash:x} among {among}");
+        for (count, bucket) in (1..).zip(buckets) {
+            assert_eq!(jump_bucket(hash, count), bucket, "{hash:x} among {count}");
         }
     }
     assert_eq!(jump_bucket(256, 1_024), 520);
     assert_eq!(jump_bucket(42, 57), 43);
+    assert_eq!(jump_bucket(0xdead_10cc, 666), 361);
     assert_eq!(jump_bucket(7, 0), 0);
 }
 
 #[test]
-fn partitions_are_fair_to_one() {
+fn partition_counts_differ_by_at_most_one() {
     let mut partitions = Partitions::new(1_000, nodes(&[1; 7])).unwrap();
     let spread = |partitions: &Partitions| {
         let mut counts = vec![0; partitions.nodes().len()];
@@ -335,65 +336,105 @@ fn partitions_are_fair_to_one() {
         let moved = before
             .iter()
             .zip(partitions.owners())
-            .filter(|(was, is)| was != is);
+            .filter(|(from, to)| from != to);
         let new = partitions.nodes().len() - 1;
-        assert!(moved.clone().all(|(_, &is)| usize::from(is) == new));
+        assert!(moved.clone().all(|(_, &to)| usize::from(to) == new));
         assert!(moved.count() <= 1_000_usize.div_ceil(new + 1));
     }
-    // What it took does not lie in one piece.
+    // A node's partitions must be scattered rather than contiguous.
     let owners = partitions.owners();
     let pieces = owners.windows(2).filter(|pair| pair[0] != pair[1]).count();
     assert!(pieces > 700, "{pieces}");
 }
 
-/// In turns until each has its number, however few have most.
+/// Assignment is round robin until each node reaches its quota, even with skewed weights.
 #[test]
-fn partitions_of_uneven_weights_are_dealt_in_turns() {
+fn weighted_partitions_are_assigned_round_robin() {
     let partitions = Partitions::new(12, nodes(&[1, 4, 0, 1])).unwrap();
     assert_eq!(partitions.owners(), [0, 1, 3, 0, 1, 3, 1, 1, 1, 1, 1, 1]);
 }
 
 #[test]
-fn anchor_has_room_for_as_many_nodes_as_there_may_be() {
+fn anchor_capacity_is_clamped_to_node_limit() {
     let many = Algorithm::Anchor.place(nodes(&[1; 1 << 15])).unwrap();
     assert_eq!(many.nodes().len(), 1 << 15);
 }
 
 #[test]
-fn multi_probe_has_as_many_points_as_a_ring() {
+fn multi_probe_enforces_point_limit() {
     let heavy = MultiProbe::new(nodes(&[1 << 16; 257]));
     let (what, limit) = ("points", 1 << 24);
     assert_eq!(heavy.err(), Some(PlacementError::Full { what, limit }));
 }
 
 #[test]
-fn no_node_has_more_than_its_bound() {
+fn algorithm_names_round_trip() {
+    for algorithm in Algorithm::all() {
+        assert_eq!(algorithm.name().parse(), Ok(algorithm));
+    }
+    assert!("maglef".parse::<Algorithm>().is_err());
+}
+
+#[test]
+fn constructors_reject_invalid_input() {
+    assert!(Anchor::new(1, nodes(&[1, 1])).is_err());
+    assert!(BoundedLoads::new(1_000, 160, nodes(&[1])).is_err());
+    assert!(BoundedLoads::new(1_001, 160, nodes(&[1])).is_ok());
+    assert!(Jump::new(nodes(&[2])).is_err());
+    assert!(VirtualNodes::new(160, nodes(&[101])).is_err());
+    assert!(Maglev::new([nodes(&[1]), nodes(&[1])].concat()).is_err());
+    let unweighted = System::ALL
+        .into_iter()
+        .filter(|&system| Compatible::with_settings(system, nodes(&[2])).is_err());
+    let names: Vec<_> = unweighted.map(System::name).collect();
+    assert_eq!(names, ["libmemcached-ketama", "groupcache", "stathat"]);
+}
+
+#[test]
+fn boxed_copy_is_independent() {
+    let original = Algorithm::Ring.place(nodes(&[1])).unwrap();
+    let mut copy = original.boxed();
+    copy.add(WeightedNode::named("new").unwrap()).unwrap();
+    assert_eq!((original.nodes().len(), copy.nodes().len()), (1, 2));
+}
+
+#[test]
+fn bounded_capacity_is_proportional_to_weight() {
+    let mut bounded = BoundedLoads::new(2_000, 160, nodes(&[1, 3])).unwrap();
+    for number in 1..100 {
+        bounded.assign(&key(number));
+    }
+    assert_eq!([bounded.capacity(0), bounded.capacity(1)], [50, 150]);
+}
+
+#[test]
+fn bounded_loads_respect_capacity() {
     let mut bounded = BoundedLoads::new(1_100, 20, nodes(&[1, 2, 1, 4])).unwrap();
-    let home = VirtualNodes::new(20, nodes(&[1, 2, 1, 4])).unwrap();
-    let mut away = None;
+    let ring = VirtualNodes::new(20, nodes(&[1, 2, 1, 4])).unwrap();
+    let mut forwarded = None;
     for number in 0..KEYS {
         let owner = bounded.assign(&key(number)).unwrap();
         assert!(bounded.loads()[owner] <= bounded.capacity(owner));
-        if Some(owner) != home.primary(&key(number)) {
-            away = Some(key(number));
+        if Some(owner) != ring.primary(&key(number)) {
+            forwarded = Some(key(number));
         }
     }
     assert_eq!(bounded.loads().iter().sum::<u64>(), u64::from(KEYS));
     for (owner, &weight) in [1_u64, 2, 1, 4].iter().enumerate() {
-        let most = (1_100 * u64::from(KEYS) * weight).div_ceil(8_000) + 1;
-        assert!(bounded.loads()[owner] <= most);
+        let limit = (1_100 * u64::from(KEYS) * weight).div_ceil(8_000) + 1;
+        assert!(bounded.loads()[owner] <= limit);
     }
-    // A key that found its node full went on; when there is room again, it is at home.
-    let away = away.expect("a bound of 1.1 is met");
-    let owner = home.primary(&away).unwrap();
+    // A forwarded key returns to its ring owner once that node has spare capacity.
+    let forwarded = forwarded.expect("a factor of 1.1 forwards at least one key");
+    let owner = ring.primary(&forwarded).unwrap();
     let name = bounded.nodes()[owner].name.clone();
     (0..100).for_each(|_| bounded.release(name.as_str()));
-    assert_eq!(bounded.primary(&away), Some(owner));
+    assert_eq!(bounded.primary(&forwarded), Some(owner));
 }
 
-/// Numbers shift when a node goes: a request that it had may be done only after that.
+/// A request may finish after its node was removed and the indices have shifted.
 #[test]
-fn what_a_node_had_that_is_gone_is_released_by_no_other() {
+fn release_ignores_removed_node() {
     let mut bounded = BoundedLoads::new(1_250, 20, nodes(&[1, 1, 1])).unwrap();
     for number in 0..30 {
         bounded.assign(&key(number));

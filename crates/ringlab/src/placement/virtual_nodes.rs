@@ -1,8 +1,7 @@
-//! The ring of this crate as a placement among others. It adds numbers to a [`Ring`] and decides
-//! nothing itself.
+//! Adapts [`Ring`] to the [`Placement`] trait by translating node ids to indices.
 
 use super::Placement;
-use super::different::first_different;
+use super::distinct::first_distinct;
 use super::error::PlacementError;
 use super::nodes::{Nodes, WeightedNode};
 use crate::ring::hash::{Token, token};
@@ -11,8 +10,9 @@ use crate::ring::{NodeId, NodeSpec, REPLICAS_MAX, Replication, Ring, Spread, Wei
 const NAME: &str = "the ring";
 
 /// Consistent hashing with virtual nodes in proportion to weight (Karger et al. 1997; Dynamo,
-/// section 4.2): a [`Ring`] whose nodes are told by their numbers. Any node can go, and no key
-/// moves but what must.
+/// section 4.2), backed by a [`Ring`].
+///
+/// Any node can be removed, and a change moves the minimum number of keys.
 ///
 /// ```
 /// use ringlab::placement::{Placement, PlacementError, VirtualNodes, WeightedNode};
@@ -28,41 +28,36 @@ const NAME: &str = "the ring";
 pub struct VirtualNodes {
     nodes: Nodes,
     ring: Ring,
-    /// By a node's id on the ring: its number.
-    numbers: Vec<u32>,
+    /// Node index for each ring id.
+    indices: Vec<u32>,
 }
 
 impl VirtualNodes {
-    /// A ring with this many virtual nodes for a node of weight 1. O(virtual nodes).
-    ///
-    /// ```
-    /// use ringlab::placement::{VirtualNodes, WeightedNode};
-    /// let refused = VirtualNodes::new(160, [WeightedNode::weighing("amber", 101)?]).unwrap_err();
-    /// assert_eq!(refused.to_string(), "the ring knows no weight 101: 0 to 100");
-    /// # Ok::<(), ringlab::placement::PlacementError>(())
-    /// ```
+    /// Creates a ring with `virtual_nodes` points per unit of weight. O(virtual nodes).
     ///
     /// # Errors
     ///
-    /// Those of [`Placement::add`], and [`PlacementError::Name`] with an error of [`Ring::new`] or
-    /// [`Ring::add`].
+    /// See [`Placement::add`]. Errors from [`Ring::new`] and [`Ring::add`] are wrapped in
+    /// [`PlacementError::Name`].
     pub fn new(
         virtual_nodes: u32,
         nodes: impl IntoIterator<Item = WeightedNode>,
     ) -> Result<Self, PlacementError> {
         let nodes = Nodes::new(nodes)?;
-        let numbers: Vec<u32> = (0..nodes.len() as u32).collect();
-        let placed = numbers.iter().zip(nodes.as_slice());
-        let specs: Vec<NodeSpec> = placed.map(spec).collect::<Result<_, _>>()?;
+        let indices: Vec<u32> = (0..nodes.len() as u32).collect();
+        let specs = (0..)
+            .zip(nodes.as_slice())
+            .map(|(id, node)| node_spec(id, node));
+        let specs: Vec<NodeSpec> = specs.collect::<Result<_, _>>()?;
         let ring = Ring::with_nodes(virtual_nodes, specs)?;
         Ok(Self {
             nodes,
             ring,
-            numbers,
+            indices,
         })
     }
 
-    /// The ring itself: its ranges, and what moves from it to another. O(1).
+    /// Returns the underlying ring, for inspecting ranges or computing movement. O(1).
     ///
     /// ```
     /// use ringlab::{ring::hash::token, ring::NodeId};
@@ -70,7 +65,7 @@ impl VirtualNodes {
     /// let nodes = [WeightedNode::named("amber")?, WeightedNode::named("birch")?];
     /// let mut placement = VirtualNodes::new(160, nodes)?;
     /// placement.remove("amber")?;
-    /// // When a node goes, the numbers after it shift by one; ids on the ring stay.
+    /// // Removing a node shifts later indices down, but ring ids are stable.
     /// assert_eq!(placement.primary(b"user:42"), Some(0));
     /// assert_eq!(placement.ring().primary(token(b"user:42")), Some(NodeId(1)));
     /// # Ok::<(), ringlab::placement::PlacementError>(())
@@ -80,45 +75,45 @@ impl VirtualNodes {
         &self.ring
     }
 
-    /// The owners of all virtual nodes, from a token on, once around.
+    /// Iterates once around the ring from `token`, yielding each virtual node's owner.
     pub(super) fn clockwise(&self, token: Token) -> impl Iterator<Item = usize> {
         let ranges = self.ring.ranges_from(token);
-        ranges.map(|(_, id)| self.number(id))
+        ranges.map(|(_, id)| self.index(id))
     }
 
-    /// The number of the node of this name.
+    /// Returns the index of the named node.
     pub(super) fn position(&self, name: &str) -> Result<usize, PlacementError> {
         self.nodes.position(name)
     }
 
-    fn number(&self, id: NodeId) -> usize {
-        self.numbers[id.0 as usize] as usize
+    fn index(&self, id: NodeId) -> usize {
+        self.indices[id.0 as usize] as usize
     }
 
-    /// The id on the ring of the node of this name: ids and numbers come in one order.
+    /// Returns the ring id of the named node. Relies on ids and indices having the same order.
     fn id(&self, name: &str) -> Result<NodeId, PlacementError> {
-        let number = self.nodes.position(name)?;
+        let index = self.nodes.position(name)?;
         let mut ids = self.ring.nodes().map(|node| node.id);
-        ids.nth(number)
+        ids.nth(index)
             .ok_or_else(|| PlacementError::UnknownNode(name.to_owned()))
     }
 }
 
-fn spec((&number, node): (&u32, &WeightedNode)) -> Result<NodeSpec, PlacementError> {
+fn node_spec(id: u32, node: &WeightedNode) -> Result<NodeSpec, PlacementError> {
     Ok(NodeSpec {
-        id: NodeId(number),
+        id: NodeId(id),
         name: node.name.clone(),
-        weight: whole(node.weight)?,
+        weight: ring_weight(node.weight)?,
         zone: Zone::default(),
     })
 }
 
-fn whole(weight: u32) -> Result<Weight, PlacementError> {
-    let known = Weight::from_thousandths(weight.saturating_mul(1_000));
-    known.map_err(|_| PlacementError::Weight {
+fn ring_weight(weight: u32) -> Result<Weight, PlacementError> {
+    let converted = Weight::from_thousandths(weight.saturating_mul(1_000));
+    converted.map_err(|_| PlacementError::Weight {
         algorithm: NAME,
         weight,
-        known: "0 to 100",
+        known: "expected 0 to 100",
     })
 }
 
@@ -127,10 +122,10 @@ impl Placement for VirtualNodes {
         self.nodes.as_slice()
     }
 
-    /// O(length of the key).
+    /// O(key length).
     #[inline]
     fn primary(&self, key: &[u8]) -> Option<usize> {
-        self.ring.primary(token(key)).map(|id| self.number(id))
+        self.ring.primary(token(key)).map(|id| self.index(id))
     }
 
     /// O(n) on average.
@@ -138,24 +133,24 @@ impl Placement for VirtualNodes {
         let token = token(key);
         if owners.len() > REPLICAS_MAX {
             let clockwise = self.clockwise(token);
-            return first_different(clockwise, self.ring.storage_nodes(), owners);
+            return first_distinct(clockwise, self.ring.storage_nodes(), owners);
         }
         let (n, spread) = (owners.len() as u32, Spread::Any);
         let list = self.ring.preference_list(token, Replication { n, spread });
         let found = list.len().min(owners.len());
         for (owner, &id) in owners.iter_mut().zip(list.iter()) {
-            *owner = self.number(id);
+            *owner = self.index(id);
         }
         found
     }
 
-    /// O(its virtual nodes).
+    /// O(virtual nodes added).
     fn add(&mut self, node: WeightedNode) -> Result<(), PlacementError> {
-        let id = self.numbers.len() as u32;
-        let placed = spec((&id, &node))?;
-        let number = self.nodes.len() as u32;
+        let id = self.indices.len() as u32;
+        let spec = node_spec(id, &node)?;
+        let index = self.nodes.len() as u32;
         self.nodes.add(node)?;
-        if let Err(error) = self.ring.add(placed) {
+        if let Err(error) = self.ring.add(spec) {
             let last = self
                 .nodes
                 .as_slice()
@@ -164,25 +159,25 @@ impl Placement for VirtualNodes {
             last.map(|name| self.nodes.remove(&name)).transpose()?;
             return Err(error.into());
         }
-        self.numbers.push(number);
+        self.indices.push(index);
         Ok(())
     }
 
-    /// O(its virtual nodes, plus nodes ever given).
+    /// O(virtual nodes removed + nodes ever added).
     fn remove(&mut self, name: &str) -> Result<(), PlacementError> {
         let id = self.id(name)?;
         self.ring.remove(id)?;
         self.nodes.remove(name)?;
-        for number in &mut self.numbers[id.0 as usize..] {
-            *number = number.saturating_sub(1);
+        for index in &mut self.indices[id.0 as usize..] {
+            *index = index.saturating_sub(1);
         }
         Ok(())
     }
 
-    /// O(virtual nodes that come or go).
+    /// O(virtual nodes added or removed).
     fn reweight(&mut self, name: &str, weight: u32) -> Result<(), PlacementError> {
         let id = self.id(name)?;
-        self.ring.reweight(id, whole(weight)?)?;
+        self.ring.reweight(id, ring_weight(weight)?)?;
         self.nodes.reweight(name, weight).map(|_| ())
     }
 

@@ -1,15 +1,17 @@
-//! `nodetool ring` of Cassandra: a line a token, datacenter by datacenter.
+//! Parser for Cassandra's `nodetool ring` output, which has one line per token, grouped by
+//! datacenter.
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::words::{Word, lines};
-use super::{ImportError, checked};
+use super::{ImportError, Position, check_input};
 use crate::placement::cassandra::CassandraNode;
-use crate::sorted::{LongMap, LongSet};
 
-/// What a node is to the one that was asked; the last one where it does not know.
+/// Values of the Status column. `?` means that the queried node does not know.
 const STATUSES: [&str; 3] = ["Up", "Down", "?"];
 
-/// Nodes with their tokens, in the order in which the text first names them; without those that are
-/// joining, which answer no reads yet.
+/// Parses `nodetool ring` output into nodes, in order of first appearance. Joining nodes are
+/// omitted because they do not serve reads yet.
 ///
 /// ```
 /// use ringlab::placement::{Cassandra, CassandraStrategy, Placement, import};
@@ -25,105 +27,110 @@ const STATUSES: [&str; 3] = ["Up", "Down", "?"];
 ///
 /// # Errors
 ///
-/// Says where a line is not one of `nodetool ring`, two nodes have one token, or a node stands in
-/// two datacenters or racks.
+/// Fails if a line is malformed, two nodes share a token, or a node appears in two datacenters or
+/// racks.
 pub fn cassandra_ring(text: &str) -> Result<Vec<CassandraNode>, ImportError> {
-    let text = checked(text)?;
-    let mut read = NodesRead::default();
+    let text = check_input(text)?;
+    let mut collector = NodeCollector::default();
     let mut datacenter = None;
     for mut words in lines(text) {
-        part_status(&mut words);
+        split_status(&mut words);
         match words[..] {
             [first, name] if first.text == "Datacenter:" => datacenter = Some(name.text),
-            // Address, rack, status, state, load with its unit or without one, owns, token.
+            // Columns: address, rack, status, state, load (with optional unit), owns, token.
             [address, rack, status, state, _, .., token] if is_status(status) => {
                 if state.text == "Joining" {
                     continue;
                 }
                 let Some(datacenter) = datacenter else {
-                    return Err(address.error("a line \"Datacenter: name\" is expected before"));
+                    return Err(
+                        address.error("expected a \"Datacenter: name\" line before this node")
+                    );
                 };
-                let token = read.token(token)?;
-                let node = read.node(address, datacenter, rack.text)?;
-                read.nodes[node].tokens.push(token);
+                let token = collector.token(token)?;
+                let node = collector.node(address, datacenter, rack.text)?;
+                collector.nodes[node].tokens.push(token);
             }
             [address, _, status, ..] if is_address(address) => {
                 return Err(status.expected("Up, Down or ?"));
             }
-            // Headings, rules, and the last token, which stands alone above the first.
+            // Skip headings, separators, and the highest token, which is repeated above the first
+            // row.
             _ => {}
         }
     }
-    if read.nodes.is_empty() {
+    if collector.nodes.is_empty() {
         return Err(ImportError::new(
-            (1, 1),
-            "no line of `nodetool ring` is in this text",
+            Position::START,
+            "the input contains no `nodetool ring` rows",
         ));
     }
-    Ok(read.nodes)
+    Ok(collector.nodes)
 }
 
-/// What was read so far.
+/// Collects nodes and checks them for conflicts.
 #[derive(Default)]
-pub(super) struct NodesRead<'a> {
+pub(super) struct NodeCollector<'a> {
     pub(super) nodes: Vec<CassandraNode>,
-    /// By address: its number.
-    numbers: LongMap<&'a str, usize>,
-    tokens: LongSet<i64>,
+    /// Index into `nodes` by address.
+    indices: BTreeMap<&'a str, usize>,
+    tokens: BTreeSet<i64>,
 }
 
-impl<'a> NodesRead<'a> {
-    /// A token that was not told before.
+impl<'a> NodeCollector<'a> {
+    /// Parses a token, rejecting duplicates.
     pub(super) fn token(&mut self, word: Word<'a>) -> Result<i64, ImportError> {
-        let token = word.number("a token, a whole number of 64 bits,")?;
+        let token = word.number("a 64-bit integer token")?;
         if self.tokens.insert(token) {
             return Ok(token);
         }
-        Err(word.error(format!("token {token} is there already")))
+        Err(word.error(format!("token {token} already exists")))
     }
 
-    /// The number of the node with this address, which stands in one place only.
+    /// Returns the index of the node at `address`, adding it if it is new. Fails if the node was
+    /// already listed in another datacenter or rack.
     pub(super) fn node(
         &mut self,
         address: Word<'a>,
         datacenter: &str,
         rack: &str,
     ) -> Result<usize, ImportError> {
-        let Some(&number) = self.numbers.get(address.text) else {
-            let number = self.nodes.len();
+        let Some(&index) = self.indices.get(address.text) else {
+            let index = self.nodes.len();
             self.nodes.push(CassandraNode {
                 name: address.node(1)?.name,
                 datacenter: datacenter.to_owned(),
                 rack: rack.to_owned(),
                 tokens: Vec::new(),
             });
-            self.numbers.insert(address.text, number);
-            return Ok(number);
+            self.indices.insert(address.text, index);
+            return Ok(index);
         };
-        let node = &self.nodes[number];
+        let node = &self.nodes[index];
         if node.datacenter == datacenter && node.rack == rack {
-            return Ok(number);
+            return Ok(index);
         }
         let (datacenter, rack) = (&node.datacenter, &node.rack);
-        let what = format!("before, it stood in datacenter {datacenter}, rack {rack}");
-        Err(address.error(what))
+        let message =
+            format!("this node was already listed in datacenter {datacenter}, rack {rack}");
+        Err(address.error(message))
     }
 }
 
-/// Parts a rack from the status behind it: `nodetool` puts no space there when the rack has twelve
-/// characters or more.
-fn part_status(words: &mut Vec<Word<'_>>) {
-    let [_, both, state, ..] = words[..] else {
+/// Splits the rack from the status. `nodetool` prints no space between them when the rack name has
+/// twelve or more characters.
+fn split_status(words: &mut Vec<Word<'_>>) {
+    let [_, joined, state, ..] = words[..] else {
         return;
     };
     if !matches!(state.text, "Normal" | "Leaving" | "Joining" | "Moving") {
         return;
     }
     let mut statuses = STATUSES.iter();
-    if let Some(status) = statuses.find(|status| both.text.ends_with(**status)) {
-        let at = both.text.len() - status.len();
-        words[1] = both.with(&both.text[..at]);
-        words.insert(2, both.from(at));
+    if let Some(status) = statuses.find(|status| joined.text.ends_with(**status)) {
+        let split = joined.text.len() - status.len();
+        words[1] = joined.with_text(&joined.text[..split]);
+        words.insert(2, joined.slice_from(split));
     }
 }
 

@@ -1,13 +1,13 @@
-//! `nodetool describering` of Cassandra: the nodes that have a keyspace's copies, range by range.
+//! Parser for Cassandra's `nodetool describering` output, which lists the replicas of each token
+//! range in a keyspace.
 
-use super::cassandra::NodesRead;
+use super::cassandra::NodeCollector;
 use super::words::{Word, lines};
-use super::{ImportError, checked};
+use super::{ImportError, Position, check_input};
 use crate::placement::cassandra::{CassandraNode, CassandraStrategy};
-use crate::sorted::sort_by_key;
 
-/// Nodes in the order in which the text first names them, and who has which copies. A node's tokens
-/// are those that end the ranges of which it has the first copy.
+/// Parses `nodetool describering` output into nodes, in order of first appearance, and explicit
+/// replica lists. The end token of each range is attributed to its first replica.
 ///
 /// ```
 /// use ringlab::placement::{Cassandra, Placement, import};
@@ -26,88 +26,93 @@ use crate::sorted::sort_by_key;
 ///
 /// # Errors
 ///
-/// Says where a range is not one of `nodetool describering`, has no node, or does not begin where
-/// another one ends.
+/// Fails if a range is malformed, has no replica, or does not start where another ends.
 pub fn cassandra_ranges(
     text: &str,
 ) -> Result<(Vec<CassandraNode>, CassandraStrategy), ImportError> {
-    let text = checked(text)?;
-    let mut read = NodesRead::default();
+    let text = check_input(text)?;
+    let mut collector = NodeCollector::default();
     let mut ranges = Vec::new();
-    // Of all lines together: pages and terminals wrap these.
+    // Ignore line breaks, because web pages and terminals wrap these long lines.
     let mut words = lines(text).flatten();
-    while let Some(begin) = after(&mut words, "TokenRange(start_token:") {
-        let end = value(words.next(), begin, "end_token:")?;
-        let token = read.token(bare(end))?;
-        let replicas = replicas(&mut words, &mut read, end)?;
-        read.nodes[replicas[0]].tokens.push(token);
-        ranges.push((token, bare(begin), replicas));
+    while let Some(start) = find_field(&mut words, "TokenRange(start_token:") {
+        let end = expect_field(words.next(), start, "end_token:")?;
+        let token = collector.token(trim_delimiters(end))?;
+        let replicas = replicas(&mut words, &mut collector, end)?;
+        collector.nodes[replicas[0]].tokens.push(token);
+        ranges.push((token, trim_delimiters(start), replicas));
     }
-    let listed = in_order(ranges)?;
-    Ok((read.nodes, CassandraStrategy::Listed(listed)))
+    let lists = sorted_replica_lists(ranges)?;
+    Ok((collector.nodes, CassandraStrategy::Listed(lists)))
 }
 
-/// The numbers of the nodes that have a range's copies, at least one, by the words after its end.
+/// Parses the replicas that follow a range's end token and returns at least one node index.
 fn replicas<'a>(
     words: &mut impl Iterator<Item = Word<'a>>,
-    read: &mut NodesRead<'a>,
+    collector: &mut NodeCollector<'a>,
     end: Word<'a>,
 ) -> Result<Vec<usize>, ImportError> {
-    // Before these the addresses stand alone, twice.
-    let mut detail = after(words, "endpoint_details:[");
-    let mut before = end;
+    // Skip the two lists of bare addresses that precede the details.
+    let mut detail = find_field(words, "endpoint_details:[");
+    let mut previous = end;
     let mut replicas = Vec::new();
     loop {
-        let host = value(detail, before, "EndpointDetails(host:")?;
-        let datacenter = value(words.next(), host, "datacenter:")?;
-        let rack = value(words.next(), datacenter, "rack:")?;
-        replicas.push(read.node(bare(host), bare(datacenter).text, bare(rack).text)?);
+        let host = expect_field(detail, previous, "EndpointDetails(host:")?;
+        let datacenter = expect_field(words.next(), host, "datacenter:")?;
+        let rack = expect_field(words.next(), datacenter, "rack:")?;
+        replicas.push(collector.node(
+            trim_delimiters(host),
+            trim_delimiters(datacenter).text,
+            trim_delimiters(rack).text,
+        )?);
         if !rack.text.ends_with(',') {
             return Ok(replicas);
         }
-        (detail, before) = (words.next(), rack);
+        (detail, previous) = (words.next(), rack);
     }
 }
 
-/// The copies of all ranges in order of their tokens. A range is the token that ends it, where it begins
-/// and its copies: together they are the whole circle.
-fn in_order(mut ranges: Vec<(i64, Word<'_>, Vec<usize>)>) -> Result<Vec<Vec<usize>>, ImportError> {
-    sort_by_key(&mut ranges, |&(token, ..)| token);
-    let Some(&(mut before, ..)) = ranges.last() else {
-        let what = "no range of `nodetool describering` is in this text";
-        return Err(ImportError::new((1, 1), what));
+/// Sorts `(end token, start token, replicas)` entries, checks that they cover the whole ring, and
+/// returns the replica lists.
+fn sorted_replica_lists(
+    mut ranges: Vec<(i64, Word<'_>, Vec<usize>)>,
+) -> Result<Vec<Vec<usize>>, ImportError> {
+    ranges.sort_by_key(|&(token, ..)| token);
+    let Some(&(mut previous, ..)) = ranges.last() else {
+        let message = "the input contains no `nodetool describering` ranges";
+        return Err(ImportError::new(Position::START, message));
     };
-    let mut listed = Vec::new();
-    for (token, begin, replicas) in ranges {
-        if begin.text.parse() != Ok(before) {
-            return Err(begin.expected(&format!("{before}, where the range before it ends,")));
+    let mut lists = Vec::new();
+    for (token, start, replicas) in ranges {
+        if start.text.parse() != Ok(previous) {
+            return Err(start.expected(&format!("{previous} (the end of the previous range)")));
         }
-        before = token;
-        listed.push(replicas);
+        previous = token;
+        lists.push(replicas);
     }
-    Ok(listed)
+    Ok(lists)
 }
 
-/// What follows the next word that begins so.
-fn after<'a>(words: &mut impl Iterator<Item = Word<'a>>, name: &str) -> Option<Word<'a>> {
-    let word = words.find(|word| word.text.starts_with(name))?;
-    Some(word.from(name.len()))
+/// Skips to the next word that starts with `prefix` and returns the rest of that word.
+fn find_field<'a>(words: &mut impl Iterator<Item = Word<'a>>, prefix: &str) -> Option<Word<'a>> {
+    let word = words.find(|word| word.text.starts_with(prefix))?;
+    Some(word.slice_from(prefix.len()))
 }
 
-/// What a word says under a name that it must have.
-fn value<'a>(
+/// Strips the required `prefix` from `word`. A missing word is reported at `previous`.
+fn expect_field<'a>(
     word: Option<Word<'a>>,
-    before: Word<'a>,
-    name: &str,
+    previous: Word<'a>,
+    prefix: &str,
 ) -> Result<Word<'a>, ImportError> {
     match word {
-        Some(word) if word.text.starts_with(name) => Ok(word.from(name.len())),
-        Some(word) => Err(word.expected(name)),
-        None => Err(before.expected_after(name)),
+        Some(word) if word.text.starts_with(prefix) => Ok(word.slice_from(prefix.len())),
+        Some(word) => Err(word.expected(prefix)),
+        None => Err(previous.expected_after(prefix)),
     }
 }
 
-/// Without the marks that end it.
-fn bare(word: Word<'_>) -> Word<'_> {
-    word.with(word.text.trim_end_matches([',', ')', ']']))
+/// Strips trailing commas and closing brackets.
+fn trim_delimiters(word: Word<'_>) -> Word<'_> {
+    word.with_text(word.text.trim_end_matches([',', ')', ']']))
 }

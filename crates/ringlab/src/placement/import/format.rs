@@ -1,28 +1,28 @@
-//! Whose text it is, by words that only one system has in such a place. It reads nothing else.
+//! Detects the input format from keywords that are unique to one system.
 
-use super::unmarked;
+use super::strip_bom;
 
-/// A text that one of the readers takes. See [`Self::of`].
+/// A supported input format. See [`Self::of`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
-    /// [`twemproxy_pools`](super::twemproxy_pools) reads it.
+    /// twemproxy YAML, parsed by [`twemproxy_pools`](super::twemproxy_pools).
     Twemproxy,
-    /// [`nginx_upstreams`](super::nginx_upstreams) reads it.
+    /// nginx configuration, parsed by [`nginx_upstreams`](super::nginx_upstreams).
     Nginx,
-    /// [`haproxy_backends`](super::haproxy_backends) reads it.
+    /// HAProxy configuration, parsed by [`haproxy_backends`](super::haproxy_backends).
     Haproxy,
-    /// [`redis_nodes`](super::redis_nodes) reads it.
+    /// `CLUSTER NODES` output, parsed by [`redis_nodes`](super::redis_nodes).
     RedisNodes,
-    /// [`redis_groups`](super::redis_groups) reads it.
+    /// `CLUSTER SHARDS` output, parsed by [`redis_groups`](super::redis_groups).
     RedisGroups,
-    /// [`cassandra_ring`](super::cassandra_ring) reads it.
+    /// `nodetool ring` output, parsed by [`cassandra_ring`](super::cassandra_ring).
     Cassandra,
-    /// [`cassandra_ranges`](super::cassandra_ranges) reads it.
+    /// `nodetool describering` output, parsed by [`cassandra_ranges`](super::cassandra_ranges).
     CassandraRanges,
 }
 
 impl Format {
-    /// All of them.
+    /// All supported formats.
     pub const ALL: [Self; 7] = [
         Self::Twemproxy,
         Self::Nginx,
@@ -33,8 +33,8 @@ impl Format {
         Self::CassandraRanges,
     ];
 
-    /// The format that a text seems to have: what its reader refuses is for the reader to say. `None`
-    /// for one that looks like none of them. O(length).
+    /// Guesses the format of `text` without validating it. Returns `None` if no format matches.
+    /// O(length).
     ///
     /// ```
     /// use ringlab::placement::import::Format;
@@ -45,21 +45,21 @@ impl Format {
     /// ```
     #[must_use]
     pub fn of(text: &str) -> Option<Self> {
-        unmarked(text).lines().find_map(Self::of_line)
+        strip_bom(text).lines().find_map(Self::detect_line)
     }
 
-    /// What one line tells, if anything.
-    fn of_line(line: &str) -> Option<Self> {
+    /// Returns the format that this line identifies, if any.
+    fn detect_line(line: &str) -> Option<Self> {
         let mut words = line.split_whitespace();
         let first = words.next()?;
         let second = words.next().unwrap_or_default();
         let is_id = first.len() == 40 && first.bytes().all(|byte| byte.is_ascii_hexdigit());
-        // `ip:port@port`, not HAProxy's `quic4@:443`.
+        // Match Redis's `ip:port@port` but not HAProxy's `quic4@:443`.
         let is_node = |(address, _): (&str, &str)| address.contains(':');
         match first {
             "Datacenter:" => Some(Self::Cassandra),
             "upstream" if !second.is_empty() => Some(Self::Nginx),
-            // Of nginx, `listen` has its semicolon.
+            // nginx also has `listen`, but ends it with a semicolon.
             "backend" | "listen" if !second.is_empty() && !line.contains(';') => {
                 Some(Self::Haproxy)
             }

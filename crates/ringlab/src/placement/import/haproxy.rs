@@ -1,14 +1,15 @@
-//! `backend` and `listen` sections of HAProxy that hash consistently.
+//! Parser for the HAProxy `backend` and `listen` sections that use consistent hashing.
+
+use std::collections::BTreeSet;
 
 use super::words::{Names, Word, lines};
-use super::{ImportError, Pool, Pools, checked};
+use super::{ImportError, Pool, Pools, Position, check_input};
 use crate::placement::nodes::WeightedNode;
 use crate::placement::system::{HAPROXY_WEIGHT_MAX, System};
-use crate::sorted::LongSet;
 
 const WEIGHT: &str = "a weight from 0 to 256";
 
-/// Words that begin a section.
+/// Keywords that start a section.
 const SECTIONS: [&str; 13] = [
     "backend",
     "cache",
@@ -25,12 +26,14 @@ const SECTIONS: [&str; 13] = [
     "userlist",
 ];
 
-/// Each section of the text that hashes consistently, by its own settings or by those of the `defaults`
-/// that it begins with; others are left out. A `mode` that is not stated is `tcp`. Where the text has no
-/// `defaults` before a section, they may state it elsewhere: it is then taken for `http`.
+/// Parses the sections that use consistent hashing, directly or through inherited `defaults`. Other
+/// sections are ignored.
 ///
-/// A key is what HAProxy hashes. Of `balance uri` that is the URI up to its first `?`, unless the line says
-/// `whole`: whoever has more of it cuts it there.
+/// `mode` defaults to `tcp`. If no `defaults` section precedes a backend, the input may be an
+/// excerpt, so `http` is assumed.
+///
+/// Callers must look up the same bytes that HAProxy hashes. For `balance uri` without `whole`, that
+/// means cutting the URI at its first `?`.
 ///
 /// ```
 /// use ringlab::placement::{Placement, import};
@@ -45,15 +48,16 @@ const SECTIONS: [&str; 13] = [
 ///
 /// # Errors
 ///
-/// Says where a section begins with `defaults` that are not there, or that none hashes consistently; of a
-/// section, where a line is not HAProxy's or asks for what is not placed here: `balance` by clients'
-/// addresses or by a part of a key (`depth`, `len`, `use_domain_only`), other hash functions,
-/// `hash-balance-factor`, `hash-key`, `server-template`, servers that are `backup`, `disabled` or there
-/// already, an id that another one has.
+/// Fails if a section inherits from unknown `defaults`, or none uses consistent hashing.
+///
+/// An individual pool fails on a malformed line, a duplicate server name or id, or an unsupported
+/// setting: balancing by client address or partial key (`depth`, `len`, `use_domain_only`), other
+/// hash functions, `hash-balance-factor`, `hash-key`, `server-template`, and `backup` or `disabled`
+/// servers.
 pub fn haproxy_backends(text: &str) -> Result<Pools, ImportError> {
-    let text = checked(text)?;
+    let text = check_input(text)?;
     let mut sections = Sections::default();
-    // Those that hold where the text is read.
+    // One error for each enclosing `.if` block.
     let mut conditions = Vec::new();
     for mut words in lines(text) {
         let comment = words.iter().position(|word| word.text.starts_with('#'));
@@ -62,73 +66,75 @@ pub fn haproxy_backends(text: &str) -> Result<Pools, ImportError> {
             continue;
         };
         match first.text {
-            // Both branches would be taken.
+            // Conditions are not evaluated, so accepting the block would apply both branches.
             ".if" => {
-                let what = "conditions are not read here: leave what is not in force out";
-                conditions.push(first.error(what));
+                let message = "conditional blocks are not supported: keep only the active branch";
+                conditions.push(first.error(message));
             }
             ".elif" | ".else" => {}
             ".endif" => drop(conditions.pop()),
-            _ => sections.take(words, conditions.first())?,
+            _ => sections.parse_line(words, conditions.first())?,
         }
     }
-    sections.end();
+    sections.finish_section();
     if !sections.pools.is_empty() {
         return Ok(sections.pools);
     }
-    let what = "no backend in this text asks for consistent hashing, \"hash-type consistent\": \
-                other ways are not placed here";
-    let none = || ImportError::new((1, 1), what);
-    Err(sections.without_effect.unwrap_or_else(none))
+    let message = "no backend uses consistent hashing: only \"hash-type consistent\" is supported";
+    let not_found = || ImportError::new(Position::START, message);
+    Err(sections.unused_hash_type.unwrap_or_else(not_found))
 }
 
-/// What was read so far.
+/// Parser state across sections.
 #[derive(Default)]
 struct Sections<'a> {
-    /// `defaults` by their names, the last one last.
+    /// The `defaults` sections and their names, in input order.
     defaults: Vec<(&'a str, Settings<'a>)>,
-    open: Option<Section<'a>>,
+    current: Option<Section<'a>>,
     pools: Pools,
-    /// The first place that asks for consistent hashing where nothing is hashed.
-    without_effect: Option<ImportError>,
+    /// An error for the first `hash-type consistent` whose `balance` method does not hash.
+    unused_hash_type: Option<ImportError>,
 }
 
 impl<'a> Sections<'a> {
-    /// Takes a line, and a condition that it stands under.
-    fn take(
+    /// Processes a non-empty line. `condition` is the error for an enclosing `.if` block.
+    fn parse_line(
         &mut self,
         line: Vec<Word<'a>>,
         condition: Option<&ImportError>,
     ) -> Result<(), ImportError> {
-        let begins = SECTIONS.contains(&line[0].text);
-        if begins {
-            self.end();
-            self.begin(&line)?;
+        let starts_section = SECTIONS.contains(&line[0].text);
+        if starts_section {
+            self.finish_section();
+            self.start_section(&line)?;
         }
-        if let Some(section) = &mut self.open {
+        if let Some(section) = &mut self.current {
             let error = &mut section.settings.error;
             *error = error.take().or_else(|| condition.cloned());
-            if !begins {
-                section.take(line);
+            if !starts_section {
+                section.parse_line(line);
             }
         }
         Ok(())
     }
 
-    fn begin(&mut self, words: &[Word<'a>]) -> Result<(), ImportError> {
+    fn start_section(&mut self, words: &[Word<'a>]) -> Result<(), ImportError> {
         let is_defaults = words[0].text == "defaults";
         if !is_defaults && !matches!(words[0].text, "backend" | "listen") {
             return Ok(());
         }
         let settings = match words {
             [.., from, name] if from.text == "from" => {
-                let named = self.defaults.iter().rfind(|(of, _)| *of == name.text);
-                let missing = || name.error("no \"defaults\" before have this name");
-                Some(named.ok_or_else(missing)?)
+                let inherited = self
+                    .defaults
+                    .iter()
+                    .rfind(|(defaults_name, _)| *defaults_name == name.text);
+                let missing = || name.error("no earlier \"defaults\" section has this name");
+                Some(inherited.ok_or_else(missing)?)
             }
             _ => self.defaults.last().filter(|_| !is_defaults),
         };
-        self.open = Some(Section {
+        self.current = Some(Section {
             name: words.get(1).map_or("", |name| name.text),
             is_defaults,
             settings: settings.map_or_else(Settings::default, |(_, settings)| Settings {
@@ -140,8 +146,8 @@ impl<'a> Sections<'a> {
         Ok(())
     }
 
-    fn end(&mut self) {
-        let Some(section) = self.open.take() else {
+    fn finish_section(&mut self) {
+        let Some(section) = self.current.take() else {
             return;
         };
         if section.is_defaults {
@@ -158,61 +164,65 @@ impl<'a> Sections<'a> {
             let name = section.name.to_owned();
             self.pools.push((name, section.pool()));
         } else {
-            let what = "this has no effect without a \"balance\" that hashes, as \"balance uri\" does \
+            let message = "this has no effect without a \"balance\" that hashes, as \"balance uri\" does \
                         in \"mode http\"";
-            self.without_effect.get_or_insert(hash_type.error(what));
+            self.unused_hash_type
+                .get_or_insert(hash_type.error(message));
         }
     }
 }
 
-/// What a section has from its `defaults` until it says otherwise. It counts only where the section
-/// hashes consistently.
+/// Settings that a section inherits from `defaults` and may override. They are validated only if
+/// the section uses consistent hashing.
 #[derive(Clone, Default)]
 struct Settings<'a> {
     has_defaults: bool,
-    /// The last line of this keyword.
+    /// The last `mode` line.
     mode: Vec<Word<'a>>,
-    /// The last line of this keyword.
+    /// The last `balance` line.
     balance: Vec<Word<'a>>,
-    /// The last line of this keyword.
+    /// The last `hash-type` line.
     hash_type: Vec<Word<'a>>,
-    /// The last line of `hash-balance-factor`.
+    /// The last `hash-balance-factor` line.
     balance_factor: Vec<Word<'a>>,
-    /// Of servers that state none; 1 where this states none either.
+    /// The `default-server` weight. `None` means 1.
     weight: Option<u32>,
-    /// The first one in a line about servers.
+    /// The first error from a server line or conditional block.
     error: Option<ImportError>,
 }
 
 impl Settings<'_> {
-    /// Whether `balance` takes something that is hashed. What only HTTP has is not hashed in another mode:
-    /// HAProxy then takes the servers in turn.
+    /// Returns whether the `balance` method hashes. Outside HTTP mode, HAProxy replaces
+    /// HTTP-specific methods with round robin.
     fn hashes(&self) -> bool {
         let mode = self.mode.get(1).map(|mode| mode.text);
         let is_http = mode.map_or(!self.has_defaults, |mode| mode == "http");
-        let by = self.balance.get(1).and_then(|by| by.text.split('(').next());
-        match by {
+        let method = self
+            .balance
+            .get(1)
+            .and_then(|method| method.text.split('(').next());
+        match method {
             Some("hash" | "rdp-cookie" | "source") => true,
             Some("hdr" | "uri" | "url_param") => is_http,
             _ => false,
         }
     }
 
-    /// Refuses a `balance` that has something else hashed than a key as it stands.
+    /// Rejects `balance` methods that hash anything other than the whole key.
     fn check_balance(&self) -> Result<(), ImportError> {
-        let [_, by, options @ ..] = &self.balance[..] else {
+        let [_, method, options @ ..] = &self.balance[..] else {
             return Ok(());
         };
-        for option in [by].into_iter().chain(options) {
-            // Converters may follow what is fetched, and arguments its name.
+        for option in [method].into_iter().chain(options) {
+            // Strip the sample fetch's arguments and converters.
             let fetched = option.text.split([',', '(']).next();
             let is_address = fetched.is_some_and(|name| name == "src" || name.ends_with("_ip"));
-            let is_other = matches!(
-                (by.text, fetched),
+            let is_unsupported = matches!(
+                (method.text, fetched),
                 ("source", _) | ("uri", Some("depth" | "len")) | (_, Some("use_domain_only"))
             );
-            if is_other || by.text == "hash" && is_address {
-                return Err(option.error("this hashes no whole keys, and is not placed here"));
+            if is_unsupported || method.text == "hash" && is_address {
+                return Err(option.error("only hashing of whole keys is supported"));
             }
         }
         Ok(())
@@ -225,7 +235,7 @@ impl Settings<'_> {
     }
 }
 
-/// Who places by this hash function.
+/// Maps the hash function on a `hash-type` line to a [`System`].
 fn system(function: &[Word<'_>]) -> Result<System, ImportError> {
     let texts: Vec<&str> = function.iter().map(|word| word.text).collect();
     match texts[..] {
@@ -233,14 +243,14 @@ fn system(function: &[Word<'_>]) -> Result<System, ImportError> {
         ["djb2"] => Ok(System::HaproxyDjb2),
         ["djb2", "avalanche"] => Ok(System::HaproxyDjb2Avalanche),
         _ => Err(function[0].error(format!(
-            "hash function {:?} is not placed here: the usual one, \"sdbm avalanche\", \"djb2\" and \
-             \"djb2 avalanche\" are",
+            "hash function {:?} is not supported: use the default, \"sdbm avalanche\", \"djb2\" or \
+             \"djb2 avalanche\"",
             texts.join(" ")
         ))),
     }
 }
 
-/// A section that is being read.
+/// The section being parsed.
 #[derive(Default)]
 struct Section<'a> {
     name: &'a str,
@@ -248,74 +258,75 @@ struct Section<'a> {
     settings: Settings<'a>,
     nodes: Vec<WeightedNode>,
     names: Names,
-    /// The ids that servers state; as wide as tokens are, so that a browser loads one kind of set.
-    ids: LongSet<i64>,
+    /// The explicit server ids seen so far.
+    ids: BTreeSet<u32>,
 }
 
 impl<'a> Section<'a> {
-    fn take(&mut self, line: Vec<Word<'a>>) {
+    fn parse_line(&mut self, line: Vec<Word<'a>>) {
         let settings = &mut self.settings;
-        let kept = match line[0].text {
+        let setting = match line[0].text {
             "mode" => &mut settings.mode,
             "balance" => &mut settings.balance,
             "hash-type" => &mut settings.hash_type,
             "hash-balance-factor" => &mut settings.balance_factor,
-            _ => return self.take_servers(&line),
+            _ => return self.parse_server_line(&line),
         };
-        *kept = line;
+        *setting = line;
     }
 
-    fn take_servers(&mut self, line: &[Word<'a>]) {
-        let taken = match line[0].text {
+    fn parse_server_line(&mut self, line: &[Word<'a>]) {
+        let result = match line[0].text {
             "server" => self.server(line),
             "default-server" => self.settings.default_server(line),
             "server-template" => {
-                let what = "\"server-template\" is not placed here: write its servers out";
-                Err(line[0].error(what))
+                let message = "\"server-template\" is not supported: list the servers explicitly";
+                Err(line[0].error(message))
             }
             _ => Ok(()),
         };
-        if let Err(error) = taken {
+        if let Err(error) = result {
             self.settings.error.get_or_insert(error);
         }
     }
 
     fn server(&mut self, line: &[Word<'a>]) -> Result<(), ImportError> {
         let [_, name, _, rest @ ..] = line else {
-            return Err(line[0].expected_after("a name with an address"));
+            return Err(line[0].expected_after("a name and an address"));
         };
         let (weight, id) = options(rest, self.settings.weight)?;
         let node = self.names.node(*name, weight)?;
         if let Some((id, word)) = id
-            && !self.ids.insert(id.into())
+            && !self.ids.insert(id)
         {
-            return Err(word.error(format!("id {id} is another server's")));
+            return Err(word.error(format!("id {id} is already used by another server")));
         }
         let id = id.map(|(id, _)| id);
         self.nodes.push(WeightedNode { id, ..node });
         Ok(())
     }
 
-    /// Its nodes and who places them so, where all that it asks for is placed here.
+    /// Converts the section to a pool, or fails if it uses an unsupported setting.
     fn pool(self) -> Result<Pool, ImportError> {
         let (settings, nodes) = (self.settings, self.nodes);
         settings.check_balance()?;
         if let [bounded, factor, ..] = settings.balance_factor[..]
             && factor.text != "0"
         {
-            return Err(bounded.error("bounded loads of HAProxy are not placed here"));
+            return Err(bounded.error("\"hash-balance-factor\" is not supported"));
         }
         let system = system(&settings.hash_type[2..])?;
         settings.error.map_or(Ok(Pool { system, nodes }), Err)
     }
 }
 
-/// Weight and id among the options of a server; of an id also the word that states it.
+/// Parses server options into a weight and an optional id. The id keeps its word for error
+/// reporting.
 fn options<'a>(
     words: &[Word<'a>],
-    usual: Option<u32>,
+    default_weight: Option<u32>,
 ) -> Result<(u32, Option<(u32, Word<'a>)>), ImportError> {
-    let (mut weight, mut id) = (usual.unwrap_or(1), None);
+    let (mut weight, mut id) = (default_weight.unwrap_or(1), None);
     let mut words = words.iter();
     while let Some(option) = words.next() {
         let mut value = || {
@@ -327,21 +338,21 @@ fn options<'a>(
                 let word = value()?;
                 weight = word.number(WEIGHT)?;
                 if weight > HAPROXY_WEIGHT_MAX {
-                    return Err(word.error(format!("{WEIGHT} is expected, not {weight}")));
+                    return Err(word.error(format!("expected {WEIGHT}, found {weight}")));
                 }
             }
             "id" => {
                 let word = value()?;
-                match word.number("a whole number")? {
-                    0 => return Err(word.error("an id from 1 on is expected, not 0")),
+                match word.number("an integer")? {
+                    0 => return Err(word.error("expected an id of at least 1, found 0")),
                     number => id = Some((number, word)),
                 }
             }
             "backup" | "disabled" | "hash-key" => {
-                let what = format!("{:?} is not placed here", option.text);
-                return Err(option.error(what));
+                let message = format!("{:?} is not supported", option.text);
+                return Err(option.error(message));
             }
-            // What follows these may be any word.
+            // Skip the argument, which could look like another option.
             "agent-send" | "cookie" | "namespace" | "redir" | "sni" | "verifyhost" => {
                 words.next();
             }

@@ -1,11 +1,11 @@
-//! `upstream` blocks of nginx that hash consistently.
+//! Parser for the nginx `upstream` blocks that use consistent hashing.
 
 use super::words::{Names, Word};
-use super::{ImportError, Pool, Pools, checked};
+use super::{ImportError, Pool, Pools, Position, check_input};
 use crate::placement::nodes::WeightedNode;
 use crate::placement::system::System;
 
-/// Each upstream of the text with `hash ... consistent`; others are left out.
+/// Parses the upstreams that have a `hash ... consistent` directive. Others are ignored.
 ///
 /// ```
 /// use ringlab::placement::{Placement, import};
@@ -20,78 +20,80 @@ use crate::placement::system::System;
 ///
 /// # Errors
 ///
-/// Says where a text is not nginx's, or that no upstream hashes consistently; of an upstream, where a
-/// server is not placed here (`backup`, `down`, one that is there already).
+/// Fails if the input is malformed or no upstream uses consistent hashing. An individual pool fails
+/// if a server is duplicated or marked `backup` or `down`.
 pub fn nginx_upstreams(text: &str) -> Result<Pools, ImportError> {
-    let text = checked(text)?;
-    let words = tokens(text)?;
+    let text = check_input(text)?;
+    let words = tokenize(text)?;
     let mut pools = Vec::new();
-    let mut at = 0;
-    while at < words.len() {
-        if words[at].text == "upstream" && words.get(at + 2).is_some_and(|word| word.text == "{") {
-            at = upstream(words[at + 1], &words, at + 3, &mut pools)?;
+    let mut offset = 0;
+    while offset < words.len() {
+        if words[offset].text == "upstream"
+            && words.get(offset + 2).is_some_and(|word| word.text == "{")
+        {
+            offset = parse_upstream(words[offset + 1], &words, offset + 3, &mut pools)?;
         } else {
-            at += 1;
+            offset += 1;
         }
     }
     if pools.is_empty() {
-        let what = "no upstream in this text asks for consistent hashing, \"hash ... consistent\": \
-                    other ways are not placed here";
-        return Err(ImportError::new((1, 1), what));
+        let message =
+            "no upstream uses consistent hashing: only \"hash ... consistent\" is supported";
+        return Err(ImportError::new(Position::START, message));
     }
     Ok(pools)
 }
 
-/// Reads one block, from after its brace on; where it ends.
-fn upstream(
+/// Parses the block whose body begins at `start` and returns the index after its closing brace.
+fn parse_upstream(
     name: Word<'_>,
     words: &[Word<'_>],
-    begin: usize,
+    start: usize,
     pools: &mut Pools,
 ) -> Result<usize, ImportError> {
     let system = System::Nginx;
     let mut nodes = Vec::new();
     let mut names = Names::default();
     let mut is_consistent = false;
-    let mut refused = None;
-    let mut at = begin;
+    let mut first_error = None;
+    let mut offset = start;
     loop {
-        let rest = &words[at.min(words.len())..];
+        let rest = &words[offset.min(words.len())..];
         if rest.first().is_some_and(|word| word.text == "}") {
             break;
         }
         let Some(end) = rest.iter().position(|word| word.text == ";") else {
-            return Err(name.error(format!("upstream {:?} does not end", name.text)));
+            return Err(name.error(format!("upstream {:?} has no closing brace", name.text)));
         };
         match rest[..end] {
             // The last method wins.
-            [directive, ref how @ ..]
+            [directive, ref arguments @ ..]
                 if matches!(directive.text, "hash" | "ip_hash" | "least_conn" | "random") =>
             {
-                is_consistent = matches!(how, [_, last] if last.text == "consistent");
+                is_consistent = matches!(arguments, [_, last] if last.text == "consistent");
             }
             [directive, address, ref options @ ..] if directive.text == "server" => {
-                match server(address, options, &mut names) {
+                match parse_server(address, options, &mut names) {
                     Ok(node) => nodes.push(node),
-                    Err(error) => refused = refused.or(Some(error)),
+                    Err(error) => first_error = first_error.or(Some(error)),
                 }
             }
             [directive, ..] if directive.text == "include" => {
-                let what = "an included file is not read: write its servers out";
-                refused = refused.or_else(|| Some(directive.error(what)));
+                let message = "\"include\" is not supported: list the servers explicitly";
+                first_error = first_error.or_else(|| Some(directive.error(message)));
             }
             _ => {}
         }
-        at += end + 1;
+        offset += end + 1;
     }
     if is_consistent {
-        let pool = refused.map_or(Ok(Pool { system, nodes }), Err);
+        let pool = first_error.map_or(Ok(Pool { system, nodes }), Err);
         pools.push((name.text.to_owned(), pool));
     }
-    Ok(at + 1)
+    Ok(offset + 1)
 }
 
-fn server(
+fn parse_server(
     address: Word<'_>,
     options: &[Word<'_>],
     names: &mut Names,
@@ -99,21 +101,23 @@ fn server(
     let mut weight = 1;
     for option in options {
         if let Some(number) = option.text.strip_prefix("weight=") {
-            weight = option.from(option.text.len() - number.len()).weight()?;
+            weight = option
+                .slice_from(option.text.len() - number.len())
+                .weight()?;
         }
         if matches!(option.text, "backup" | "down") {
-            let what = format!(
-                "a server that is {:?} is not placed here: leave it out",
+            let message = format!(
+                "a server marked {:?} is not supported: remove it",
                 option.text
             );
-            return Err(option.error(what));
+            return Err(option.error(message));
         }
     }
     names.node(address, weight)
 }
 
-/// Words, braces and semicolons; comments are left out and quotes taken off.
-fn tokens(text: &str) -> Result<Vec<Word<'_>>, ImportError> {
+/// Splits the input into words, braces and semicolons, dropping comments and quotes.
+fn tokenize(text: &str) -> Result<Vec<Word<'_>>, ImportError> {
     let mut words = Vec::new();
     let (mut rest, mut line, mut column) = (text, 1, 1);
     while let Some(first) = rest.chars().next() {
@@ -122,7 +126,7 @@ fn tokens(text: &str) -> Result<Vec<Word<'_>>, ImportError> {
             '#' => rest.find(['\n', '\r']).unwrap_or(rest.len()),
             '"' | '\'' => {
                 let Some(end) = quote_end(rest, first) else {
-                    return Err(word(rest).error("this quote does not end"));
+                    return Err(word(rest).error("unterminated quote"));
                 };
                 words.push(word(&rest[1..end]));
                 end + 1
@@ -137,23 +141,23 @@ fn tokens(text: &str) -> Result<Vec<Word<'_>>, ImportError> {
                 end
             }
         };
-        let (read, after) = rest.split_at(length);
-        column = match read.rfind('\n') {
-            Some(end) => read[end..].chars().count(),
-            None => column + read.chars().count(),
+        let (consumed, after) = rest.split_at(length);
+        column = match consumed.rfind('\n') {
+            Some(end) => consumed[end..].chars().count(),
+            None => column + consumed.chars().count(),
         };
-        line += read.matches('\n').count();
+        line += consumed.matches('\n').count();
         rest = after;
     }
     Ok(words)
 }
 
-/// Where what begins with a quote has the next one, but for those behind a backslash.
+/// Returns the offset of the unescaped quote that closes the one at the start of `text`.
 fn quote_end(text: &str, quote: char) -> Option<usize> {
     let mut characters = text.char_indices().skip(1);
-    while let Some((at, character)) = characters.next() {
+    while let Some((offset, character)) = characters.next() {
         if character == quote {
-            return Some(at);
+            return Some(offset);
         }
         if character == '\\' {
             characters.next();
@@ -162,17 +166,17 @@ fn quote_end(text: &str, quote: char) -> Option<usize> {
     None
 }
 
-/// Where an unquoted word ends; a variable may be written `${name}`.
+/// Returns the length of an unquoted word. The brace in `${name}` does not end it.
 fn word_end(text: &str) -> usize {
     let mut last = ' ';
-    for (at, character) in text.char_indices() {
+    for (offset, character) in text.char_indices() {
         let ends = match character {
             '{' => last != '$',
             ';' => true,
             other => other.is_whitespace(),
         };
         if ends {
-            return at;
+            return offset;
         }
         last = character;
     }

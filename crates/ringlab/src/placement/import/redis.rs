@@ -1,23 +1,26 @@
-//! `CLUSTER NODES` of Redis Cluster and Valkey: a line a node.
+//! Parser for the `CLUSTER NODES` output of Redis Cluster and Valkey, which has one line per node.
 
+use std::collections::BTreeMap;
 use std::iter;
 use std::ops::RangeInclusive;
 
 use super::words::{Names, Word, lines};
-use super::{ImportError, checked};
+use super::{ImportError, Position, check_input};
 use crate::placement::redis::{REDIS_SLOTS, RedisGroup};
 use crate::ring::NodeName;
-use crate::sorted::LongMap;
 
-/// A node's name, and the word that gives it.
-type Named<'a> = (Word<'a>, NodeName);
+/// A node name with its source word, for error reporting.
+type LocatedName<'a> = (Word<'a>, NodeName);
 
-/// Words of a line before its slots: id, address, flags, master, two times, epoch, link.
-const BEFORE_SLOTS: usize = 8;
+/// Number of fields before the slots: id, address, flags, master, ping and pong times, epoch and
+/// link state.
+const FIXED_FIELDS: usize = 8;
 
-/// Masters with slots, each with the nodes that copy it, in the order of the text; nodes are named
-/// by their address, or by their id where it is not known. Slots on their way to or from a node are
-/// told by the node that has them.
+/// Parses `CLUSTER NODES` output into the masters that own slots and their replicas, in input
+/// order.
+///
+/// Nodes are named by address, or by id if the address is unknown. A migrating slot belongs to its
+/// current owner.
 ///
 /// ```
 /// use ringlab::placement::{Placement, RedisCluster, import};
@@ -30,52 +33,51 @@ const BEFORE_SLOTS: usize = 8;
 ///
 /// # Errors
 ///
-/// Says where a line is not one of `CLUSTER NODES`, a slot has two masters, or two nodes have one
-/// address.
+/// Fails if a line is malformed, a slot has two masters, or two nodes share an address.
 pub fn redis_nodes(text: &str) -> Result<Vec<RedisGroup>, ImportError> {
-    let text = checked(text)?;
-    let mut masters: Vec<(&str, Named<'_>, Vec<RangeInclusive<u16>>)> = Vec::new();
-    let mut copies: LongMap<&str, Vec<Named<'_>>> = LongMap::new();
+    let text = check_input(text)?;
+    let mut masters: Vec<(&str, LocatedName<'_>, Vec<RangeInclusive<u16>>)> = Vec::new();
+    let mut replicas: BTreeMap<&str, Vec<LocatedName<'_>>> = BTreeMap::new();
     let mut taken = [false; REDIS_SLOTS as usize];
     for words in lines(text).filter(|words| !words.is_empty()) {
-        let Some((before, slots)) = words.split_at_checked(BEFORE_SLOTS) else {
+        let Some((fields, slots)) = words.split_at_checked(FIXED_FIELDS) else {
             return Err(words[0].error(format!(
-                "{BEFORE_SLOTS} words are expected, id, address, flags, master, two times, epoch \
-                 and link state, and there are {}",
+                "expected {FIXED_FIELDS} fields (id, address, flags, master, ping time, pong time, \
+                 epoch and link state), found {}",
                 words.len()
             )));
         };
-        let is_master = before[3].text == "-";
-        let is_lost = before[2].text.split(',').any(|flag| flag == "noaddr");
-        let named = match is_lost {
-            false => (before[1], address(before[1])?),
-            // Nobody knows where it is: it has its slots by its id.
-            true if is_master => (before[0], named(before[0], before[0].text)?),
+        let is_master = fields[3].text == "-";
+        let has_no_address = fields[2].text.split(',').any(|flag| flag == "noaddr");
+        let named = match has_no_address {
+            false => (fields[1], address(fields[1])?),
+            // A master without an address still owns its slots, so name it by id.
+            true if is_master => (fields[0], parse_name(fields[0], fields[0].text)?),
             true => continue,
         };
-        match before[3].text {
+        match fields[3].text {
             "-" => {
                 let slots = slots.iter().filter(|word| !word.text.starts_with('['));
                 let slots = slots.map(|&word| range(word, &mut taken));
                 let slots = slots.collect::<Result<Vec<_>, _>>()?;
-                masters.push((before[0].text, named, slots));
+                masters.push((fields[0].text, named, slots));
             }
-            master => copies.get_or_insert_with(master, Vec::new).push(named),
+            master => replicas.entry(master).or_default().push(named),
         }
     }
     masters.retain(|(_, _, slots)| !slots.is_empty());
     if masters.is_empty() {
         return Err(ImportError::new(
-            (1, 1),
-            "no master with slots is in this text",
+            Position::START,
+            "the input contains no master with slots",
         ));
     }
     let mut names = Names::default();
     let mut groups = Vec::new();
     for (id, master, slots) in masters {
         let mut nodes = Vec::new();
-        for (word, name) in iter::once(master).chain(copies.remove(id).unwrap_or_default()) {
-            names.take(&name, word)?;
+        for (word, name) in iter::once(master).chain(replicas.remove(id).unwrap_or_default()) {
+            names.insert(&name, word)?;
             nodes.push(name);
         }
         groups.push(RedisGroup { nodes, slots });
@@ -83,38 +85,42 @@ pub fn redis_nodes(text: &str) -> Result<Vec<RedisGroup>, ImportError> {
     Ok(groups)
 }
 
-/// `ip:port@bus-port,hostname`: what stands before the bus.
+/// Extracts `ip:port` from `ip:port@bus-port,hostname`.
 fn address(word: Word<'_>) -> Result<NodeName, ImportError> {
     let text = word.text.split('@').next().unwrap_or_default();
     if !text.contains(':') {
         return Err(word.expected("an address ip:port"));
     }
-    named(word, text)
+    parse_name(word, text)
 }
 
-/// The name of a node, or an error at this word.
-pub(super) fn named(word: Word<'_>, text: &str) -> Result<NodeName, ImportError> {
+/// Parses `text` as a node name, reporting errors at `word`.
+pub(super) fn parse_name(word: Word<'_>, text: &str) -> Result<NodeName, ImportError> {
     text.parse()
         .map_err(|error: crate::ring::RingError| word.error(error.to_string()))
 }
 
-/// `first-last`, or one slot.
+/// Parses and claims `first-last` or a single slot.
 fn range(word: Word<'_>, taken: &mut [bool]) -> Result<RangeInclusive<u16>, ImportError> {
     match word.text.split_once('-') {
-        None => slots(word, word, taken),
-        Some((first, _)) => slots(word.with(first), word.from(first.len() + 1), taken),
+        None => claim_slots(word, word, taken),
+        Some((first, _)) => claim_slots(
+            word.with_text(first),
+            word.slice_from(first.len() + 1),
+            taken,
+        ),
     }
 }
 
-/// From one slot to another, of those that no other master has.
-pub(super) fn slots(
+/// Parses an inclusive slot range and marks it in `taken`. Fails if a slot is already taken.
+pub(super) fn claim_slots(
     first: Word<'_>,
     last: Word<'_>,
     taken: &mut [bool],
 ) -> Result<RangeInclusive<u16>, ImportError> {
     let (begin, end) = (slot(first)?, slot(last)?);
     if begin > end {
-        return Err(last.error(format!("a slot from {begin} on is expected, not {end}")));
+        return Err(last.error(format!("expected a slot of at least {begin}, found {end}")));
     }
     for slot in begin..=end {
         if std::mem::replace(&mut taken[usize::from(slot)], true) {
@@ -130,5 +136,5 @@ fn slot(word: Word<'_>) -> Result<u16, ImportError> {
     if slot < REDIS_SLOTS {
         return Ok(slot);
     }
-    Err(word.error(format!("{SLOT} is expected, not {slot}")))
+    Err(word.error(format!("expected {SLOT}, found {slot}")))
 }

@@ -1,18 +1,18 @@
-//! `CLUSTER SHARDS` of Redis Cluster and Valkey, in each form that `redis-cli` prints: into a file, on
-//! a terminal, and with `--json`. In all of them the same values stand in the same order.
+//! Parser for the `CLUSTER SHARDS` output of Redis Cluster and Valkey. Accepts the raw, terminal
+//! and `--json` formats of `redis-cli`, which all list the same values in the same order.
 
 use std::iter::Peekable;
 use std::vec::IntoIter;
 
-use super::redis::{named, slots};
+use super::redis::{claim_slots, parse_name};
 use super::values::values;
 use super::words::{Names, Word};
-use super::{ImportError, checked};
+use super::{ImportError, Position, check_input};
 use crate::placement::redis::{REDIS_SLOTS, RedisGroup};
 use crate::ring::NodeName;
 
-/// Groups that have slots, the master first, in the order of the text; nodes are named by their
-/// address, as [`redis_nodes`](super::redis_nodes) names them.
+/// Parses `CLUSTER SHARDS` output into the shards that own slots, in input order. Each lists its
+/// master first. Nodes are named by address, as in [`redis_nodes`](super::redis_nodes).
 ///
 /// ```
 /// use ringlab::placement::{Placement, RedisCluster, import};
@@ -25,32 +25,32 @@ use crate::ring::NodeName;
 ///
 /// # Errors
 ///
-/// Says where a value is not one of `CLUSTER SHARDS`, a slot has two masters, a group has none or
-/// two, or two nodes have one address.
+/// Fails if a value is malformed, a slot has two masters, a shard does not have exactly one master,
+/// or two nodes share an address.
 pub fn redis_groups(text: &str) -> Result<Vec<RedisGroup>, ImportError> {
-    let text = checked(text)?;
+    let text = check_input(text)?;
     let mut values = Values(values(text).into_iter().peekable());
     let mut taken = [false; REDIS_SLOTS as usize];
     let mut names = Names::default();
     let mut groups = Vec::new();
-    while let Some(begin) = values.name() {
-        if begin.text != "slots" {
-            return Err(begin.expected("\"slots\""));
+    while let Some(start) = values.next_non_empty() {
+        if start.text != "slots" {
+            return Err(start.expected("\"slots\""));
         }
         let mut ranges = Vec::new();
-        let mut word = values.after(begin)?;
+        let mut word = values.expect_next(start)?;
         while word.text != "nodes" {
-            let last = values.after(word)?;
-            ranges.push(slots(word, last, &mut taken)?);
-            word = values.after(last)?;
+            let last = values.expect_next(word)?;
+            ranges.push(claim_slots(word, last, &mut taken)?);
+            word = values.expect_next(last)?;
         }
         let nodes = values.nodes(word)?;
-        // Whoever has no slots has no keys, and may be told in a group of its own.
+        // A node without slots owns no keys, but may be listed as a shard of its own.
         if ranges.is_empty() {
             continue;
         }
         for (word, name) in &nodes {
-            names.take(name, *word)?;
+            names.insert(name, *word)?;
         }
         groups.push(RedisGroup {
             nodes: nodes.into_iter().map(|(_, name)| name).collect(),
@@ -58,29 +58,30 @@ pub fn redis_groups(text: &str) -> Result<Vec<RedisGroup>, ImportError> {
         });
     }
     if groups.is_empty() {
-        let what = "no group with slots is in this text";
-        return Err(ImportError::new((1, 1), what));
+        let message = "the input contains no shard with slots";
+        return Err(ImportError::new(Position::START, message));
     }
     Ok(groups)
 }
 
-/// What is left to read.
+/// A cursor over the remaining values.
 struct Values<'a>(Peekable<IntoIter<Word<'a>>>);
 
 impl<'a> Values<'a> {
-    /// The next one that says something, as names and slots do.
-    fn name(&mut self) -> Option<Word<'a>> {
+    /// Returns the next non-empty value.
+    fn next_non_empty(&mut self) -> Option<Word<'a>> {
         self.0.find(|word| !word.text.is_empty())
     }
 
-    /// The same where the text cannot end.
-    fn after(&mut self, before: Word<'a>) -> Result<Word<'a>, ImportError> {
-        self.name().ok_or_else(|| before.expected_after("more"))
+    /// Returns the next non-empty value, or an error at `previous` if the input ends.
+    fn expect_next(&mut self, previous: Word<'a>) -> Result<Word<'a>, ImportError> {
+        self.next_non_empty()
+            .ok_or_else(|| previous.expected_after("another value"))
     }
 
-    /// The nodes of a group, the master first, each with the word that gives its address.
-    fn nodes(&mut self, begin: Word<'a>) -> Result<Vec<(Word<'a>, NodeName)>, ImportError> {
-        let mut told: Vec<NodeFields<'a>> = Vec::new();
+    /// Parses a shard's nodes, master first. Each name is paired with its source word.
+    fn nodes(&mut self, start: Word<'a>) -> Result<Vec<(Word<'a>, NodeName)>, ImportError> {
+        let mut nodes: Vec<NodeFields<'a>> = Vec::new();
         while let Some(name) = self.0.next_if(|word| word.text != "slots") {
             if name.text.is_empty() {
                 continue;
@@ -90,9 +91,9 @@ impl<'a> Values<'a> {
                 .next()
                 .ok_or_else(|| name.expected_after("a value"))?;
             if name.text == "id" {
-                told.push(NodeFields::new(name));
+                nodes.push(NodeFields::new(name));
             }
-            let Some(node) = told.last_mut() else {
+            let Some(node) = nodes.last_mut() else {
                 return Err(name.expected("\"id\""));
             };
             match name.text {
@@ -104,29 +105,29 @@ impl<'a> Values<'a> {
                 _ => {}
             }
         }
-        let masters = told.iter().filter(|node| node.is_master()).count();
+        let masters = nodes.iter().filter(|node| node.is_master()).count();
         if masters > 1 {
-            // The master from before is still told beside the one that took its place.
-            told.retain(|node| !(node.is_master() && node.has_failed()));
+            // After a failover, the failed master is still listed next to its replacement.
+            nodes.retain(|node| !(node.is_master() && node.has_failed()));
         }
-        let (mut master, mut copies) = (None, Vec::new());
-        for node in told {
+        let (mut master, mut replicas) = (None, Vec::new());
+        for node in nodes {
             let (role, named) = node.finish()?;
             match role.text {
                 "master" if master.is_some() => {
-                    return Err(role.error("a second master of the same slots is not placed here"));
+                    return Err(role.error("this shard has more than one master"));
                 }
                 "master" => master = Some(named),
-                _ => copies.push(named),
+                _ => replicas.push(named),
             }
         }
-        let missing = || begin.error("a node whose \"role\" is \"master\" is expected among these");
-        copies.insert(0, master.ok_or_else(missing)?);
-        Ok(copies)
+        let missing = || start.error("this shard has no node with the role \"master\"");
+        replicas.insert(0, master.ok_or_else(missing)?);
+        Ok(replicas)
     }
 }
 
-/// What is said of a node.
+/// The fields parsed so far for one node.
 struct NodeFields<'a> {
     id: Word<'a>,
     ip: Option<Word<'a>>,
@@ -156,17 +157,17 @@ impl<'a> NodeFields<'a> {
         self.health.is_some_and(|health| health.text == "fail")
     }
 
-    /// Its role, and its name with the word that it begins with.
+    /// Returns the node's role, and its name paired with the `ip` word.
     fn finish(self) -> Result<(Word<'a>, (Word<'a>, NodeName)), ImportError> {
         let (Some(ip), Some(port), Some(role)) = (self.ip, self.port.or(self.tls_port), self.role)
         else {
-            let what = "\"ip\", \"port\" and \"role\" are expected after this \"id\"";
-            return Err(self.id.error(what));
+            let message = "expected \"ip\", \"port\" and \"role\" after this \"id\"";
+            return Err(self.id.error(message));
         };
         if ip.text.is_empty() {
-            return Err(ip.error("an ip is expected: ask a node that the others know"));
+            return Err(ip.error("missing ip: query a node that has joined the cluster"));
         }
-        let name = named(ip, &format!("{}:{}", ip.text, port.text))?;
+        let name = parse_name(ip, &format!("{}:{}", ip.text, port.text))?;
         Ok((role, (ip, name)))
     }
 }

@@ -1,7 +1,9 @@
-//! Texts that real systems print or take, and what is said of those that are none.
+//! Importer tests on real configurations and command output, and on malformed input.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
+
+use std::fmt;
 
 use proptest::prelude::*;
 
@@ -9,7 +11,7 @@ use super::*;
 use crate::placement::{Cassandra, CassandraStrategy, Placement, RedisCluster};
 use crate::property::holds;
 
-macro_rules! told {
+macro_rules! fixture {
     ($name:literal) => {
         include_str!(concat!(
             env!("CARGO_MANIFEST_DIR"),
@@ -23,28 +25,31 @@ mod cassandra;
 mod haproxy;
 mod redis;
 
-fn refused<T: fmt::Debug>(result: Result<T, ImportError>) -> String {
+fn error_message<T: fmt::Debug>(result: Result<T, ImportError>) -> String {
     result.unwrap_err().to_string()
 }
 
-/// The first pool of a text, or why there is none.
-fn first(pools: Result<Pools, ImportError>) -> Result<Pool, ImportError> {
+/// Returns the first pool or the error that prevented importing it.
+fn first_pool(pools: Result<Pools, ImportError>) -> Result<Pool, ImportError> {
     pools?.remove(0).1
 }
 
 #[test]
-fn the_format_of_each_text_is_told() {
+fn detects_format() {
     for (text, format) in [
-        (told!("redis-moving-nodes-giver.txt"), Format::RedisNodes),
-        (told!("redis-equal-shards.txt"), Format::RedisGroups),
+        (fixture!("redis-moving-nodes-giver.txt"), Format::RedisNodes),
+        (fixture!("redis-equal-shards.txt"), Format::RedisGroups),
         (
-            told!("redis-equal-shards-terminal.txt"),
+            fixture!("redis-equal-shards-terminal.txt"),
             Format::RedisGroups,
         ),
-        (told!("redis-equal-shards-json.txt"), Format::RedisGroups),
-        (told!("cassandra-network-two-ring.txt"), Format::Cassandra),
+        (fixture!("redis-equal-shards-json.txt"), Format::RedisGroups),
         (
-            told!("cassandra-network-two-describering.txt"),
+            fixture!("cassandra-network-two-ring.txt"),
+            Format::Cassandra,
+        ),
+        (
+            fixture!("cassandra-network-two-describering.txt"),
             Format::CassandraRanges,
         ),
         (
@@ -70,7 +75,7 @@ fn the_format_of_each_text_is_told() {
 }
 
 #[test]
-fn twemproxy_names_nodes_as_it_hashes_them() {
+fn twemproxy_node_names_match_hashed_names() {
     let text = "\
 # two pools
 alpha:
@@ -85,7 +90,7 @@ beta:
    - 10.0.0.1:6379:2 amber
    - /tmp/birch.sock:1
 ";
-    let told = |(name, pool): (String, Result<Pool, ImportError>)| {
+    let summarize = |(name, pool): (String, Result<Pool, ImportError>)| {
         let Pool { system, nodes } = pool.unwrap();
         let node = |node: &WeightedNode| format!("{} {}", node.name, node.weight);
         let nodes: Vec<String> = nodes.iter().map(node).collect();
@@ -94,7 +99,7 @@ beta:
     let pools: Vec<_> = twemproxy_pools(text)
         .unwrap()
         .into_iter()
-        .map(told)
+        .map(summarize)
         .collect();
     let pool = |name: &str, system, nodes: &str| (name.to_owned(), system, nodes.to_owned());
     assert_eq!(
@@ -107,39 +112,40 @@ beta:
 }
 
 #[test]
-fn twemproxy_s_mistakes_are_told_with_their_place() {
-    let pool = |settings: &str| refused(first(twemproxy_pools(&format!("alpha:\n{settings}"))));
+fn twemproxy_rejects_invalid_input() {
+    let pool =
+        |settings: &str| error_message(first_pool(twemproxy_pools(&format!("alpha:\n{settings}"))));
     assert_eq!(
-        refused(twemproxy_pools("")),
-        "line 1, column 1: the text is empty: a mapping of pools is expected"
+        error_message(twemproxy_pools("")),
+        "line 1, column 1: the input is empty: expected a mapping of pools"
     );
     assert_eq!(
         pool("  hash: crc32\n"),
-        "line 2, column 9: fnv1a_64 or md5 alone is placed here, not \"crc32\""
+        "line 2, column 9: only fnv1a_64 or md5 is supported, found \"crc32\""
     );
     assert_eq!(
         pool("  distribution: modula\n"),
-        "line 2, column 17: ketama alone is placed here, not \"modula\""
+        "line 2, column 17: only ketama is supported, found \"modula\""
     );
     assert_eq!(
         pool("  hash_tag: '{}'\n"),
-        "line 2, column 3: hash tags are not placed here"
+        "line 2, column 3: hash tags are not supported"
     );
     assert_eq!(
         pool("  servers:\n   - here:1:x\n"),
-        "line 3, column 13: a whole weight above 0 is expected, not \"x\""
+        "line 3, column 13: expected a positive integer weight, found \"x\""
     );
     assert_eq!(
         pool("  servers:\n   - here:1:0\n"),
-        "line 3, column 13: a whole weight above 0 is expected, not \"0\""
+        "line 3, column 13: expected a positive integer weight, found \"0\""
     );
     assert_eq!(
         pool("  servers:\n   - here:6379\n"),
-        "line 3, column 6: host:port:weight is expected, not \"here:6379\""
+        "line 3, column 6: expected host:port:weight, found \"here:6379\""
     );
     assert_eq!(
         pool("  servers:\n   - here\n"),
-        "line 3, column 6: host:port:weight is expected, not \"here\""
+        "line 3, column 6: expected host:port:weight, found \"here\""
     );
     assert_eq!(
         pool("  listen: x\n"),
@@ -148,35 +154,36 @@ fn twemproxy_s_mistakes_are_told_with_their_place() {
     assert!(pool("  servers: [x\n").starts_with("line "));
     assert_eq!(
         pool("  servers:\n   - a:1:1\n   - a:1:2\n"),
-        "line 4, column 6: a node named a:1 is there already"
+        "line 4, column 6: a node named a:1 already exists"
     );
     assert_eq!(
-        refused(twemproxy_pools("# none\n{}\n")),
-        "line 2, column 1: a pool is expected"
+        error_message(twemproxy_pools("# none\n{}\n")),
+        "line 2, column 1: expected a pool"
     );
     let deep = "[".repeat(100);
     assert!(pool(&format!("  servers: {deep}")).contains("too deep"));
 }
 
-/// YAML ends lines at a lone carriage return, too; quotes, escapes and folds take room of their own.
+/// YAML also treats a lone carriage return as a line break, and quotes, escapes and folding make a
+/// value differ from its source text.
 #[test]
-fn twemproxy_s_places_are_those_of_the_text() {
-    let place = |text: &str| {
-        let error = first(twemproxy_pools(text)).unwrap_err();
+fn twemproxy_error_positions_refer_to_source() {
+    let position = |text: &str| {
+        let error = first_pool(twemproxy_pools(text)).unwrap_err();
         (error.line, error.column)
     };
-    assert_eq!(place("a:\r  hash: é\r  servers: 1\r"), (1, 12));
-    assert_eq!(place("a:\r\n  hash: crc32\r\n"), (2, 9));
-    assert_eq!(place("a:\n  servers: [\"\\x68ere:1:x\"]\n"), (2, 13));
+    assert_eq!(position("a:\r  hash: é\r  servers: 1\r"), (1, 12));
+    assert_eq!(position("a:\r\n  hash: crc32\r\n"), (2, 9));
+    assert_eq!(position("a:\n  servers: [\"\\x68ere:1:x\"]\n"), (2, 13));
     assert_eq!(
-        place("a:\n  servers:\n   - >-\n     here:1:x\n     b\n"),
+        position("a:\n  servers:\n   - >-\n     here:1:x\n     b\n"),
         (4, 6)
     );
-    assert_eq!(place("a:\n  servers: [here:1:y\n:x]"), (2, 13));
+    assert_eq!(position("a:\n  servers: [here:1:y\n:x]"), (2, 13));
 }
 
 #[test]
-fn nginx_s_upstreams_are_read_among_all_else() {
+fn nginx_parses_upstreams_and_reports_errors() {
     let text = "\
 http {
     log_format json '{\"a\": \\'$uri\\',
@@ -194,51 +201,51 @@ http {
     let pools = nginx_upstreams(text).unwrap();
     assert_eq!(pools.len(), 1);
     assert_eq!(pools[0].0, "cache");
-    let nodes = first(Ok(pools)).unwrap().nodes;
+    let nodes = first_pool(Ok(pools)).unwrap().nodes;
     let weights: Vec<u32> = nodes.iter().map(|node| node.weight).collect();
     assert_eq!(weights, [5, 1]);
     let upstream = |block: &str| {
-        refused(first(nginx_upstreams(&format!(
+        error_message(first_pool(nginx_upstreams(&format!(
             "upstream a {{\n hash $uri consistent;\n {block}"
         ))))
     };
     assert_eq!(
         upstream("server x:80 down;\n}"),
-        "line 3, column 14: a server that is \"down\" is not placed here: leave it out"
+        "line 3, column 14: a server marked \"down\" is not supported: remove it"
     );
     assert_eq!(
         upstream("server x:80 weight=many;\n}"),
-        "line 3, column 21: a whole weight above 0 is expected, not \"many\""
+        "line 3, column 21: expected a positive integer weight, found \"many\""
     );
     assert_eq!(
         upstream("server x:80 weight=0;\n}"),
-        "line 3, column 21: a whole weight above 0 is expected, not \"0\""
+        "line 3, column 21: expected a positive integer weight, found \"0\""
     );
     assert_eq!(
         upstream("server x:80;\n include more;\n}"),
-        "line 4, column 2: an included file is not read: write its servers out"
+        "line 4, column 2: \"include\" is not supported: list the servers explicitly"
     );
     assert_eq!(
         upstream("server x:80;\n server x:80;\n}"),
-        "line 4, column 9: a node named x:80 is there already"
+        "line 4, column 9: a node named x:80 already exists"
     );
     assert_eq!(
         upstream("server x:80;"),
-        "line 1, column 10: upstream \"a\" does not end"
+        "line 1, column 10: upstream \"a\" has no closing brace"
     );
     assert_eq!(
         upstream("server \"x:80;"),
-        "line 3, column 9: this quote does not end"
+        "line 3, column 9: unterminated quote"
     );
     assert_eq!(
-        refused(nginx_upstreams("upstream a { server x; }")),
-        "line 1, column 1: no upstream in this text asks for consistent hashing, \"hash ... consistent\": other ways are not placed here"
+        error_message(nginx_upstreams("upstream a { server x; }")),
+        "line 1, column 1: no upstream uses consistent hashing: only \"hash ... consistent\" is supported"
     );
 }
 
-/// Which pool is meant is said later: what another one asks for does not matter then.
+/// The caller selects a pool after parsing, so errors in the other pools must not matter.
 #[test]
-fn a_pool_that_is_not_placed_here_keeps_no_other_from_it() {
+fn unsupported_pool_does_not_affect_others() {
     let nginx = "\
 upstream a { hash $uri consistent; server x:80 backup; }
 upstream b { hash $uri consistent; server x:80; }
@@ -264,73 +271,73 @@ b: { distribution: ketama, servers: [x:80:1] }
         twemproxy_pools(twemproxy),
     ] {
         let pools = pools.unwrap();
-        let told = |(name, pool): &(String, Result<Pool, _>)| (name.clone(), pool.is_ok());
-        let told: Vec<(String, bool)> = pools.iter().map(told).collect();
-        assert_eq!(told, [("a".to_owned(), false), ("b".to_owned(), true)]);
+        let summarize = |(name, pool): &(String, Result<Pool, _>)| (name.clone(), pool.is_ok());
+        let outcomes: Vec<(String, bool)> = pools.iter().map(summarize).collect();
+        assert_eq!(outcomes, [("a".to_owned(), false), ("b".to_owned(), true)]);
     }
 }
 
 #[test]
-fn what_clusters_do_not_print_is_told_with_its_place() {
+fn rejects_malformed_cluster_output() {
     let line = |rest: &str| format!("07c3 127.0.0.1:7001@17001 master - 0 0 1 connected {rest}\n");
     assert_eq!(
-        refused(redis_nodes(&line("0-x"))),
-        "line 1, column 54: a slot from 0 to 16383 is expected, not \"x\""
+        error_message(redis_nodes(&line("0-x"))),
+        "line 1, column 54: expected a slot from 0 to 16383, found \"x\""
     );
     assert_eq!(
-        refused(redis_nodes(&line("0-16384"))),
-        "line 1, column 54: a slot from 0 to 16383 is expected, not 16384"
+        error_message(redis_nodes(&line("0-16384"))),
+        "line 1, column 54: expected a slot from 0 to 16383, found 16384"
     );
     assert_eq!(
-        refused(redis_nodes(&line("5-4"))),
-        "line 1, column 54: a slot from 5 on is expected, not 4"
+        error_message(redis_nodes(&line("5-4"))),
+        "line 1, column 54: expected a slot of at least 5, found 4"
     );
     assert_eq!(
-        refused(redis_nodes(&line("0-5 5"))),
+        error_message(redis_nodes(&line("0-5 5"))),
         "line 1, column 56: slot 5 has two masters"
     );
     assert_eq!(
-        refused(redis_nodes(&(line("0") + &line("1")))),
-        "line 2, column 6: a node named 127.0.0.1:7001 is there already"
+        error_message(redis_nodes(&(line("0") + &line("1")))),
+        "line 2, column 6: a node named 127.0.0.1:7001 already exists"
     );
     assert_eq!(redis_nodes(&(line("") + &line("1"))).unwrap().len(), 1);
     assert_eq!(
-        refused(redis_nodes(&line(""))),
-        "line 1, column 1: no master with slots is in this text"
+        error_message(redis_nodes(&line(""))),
+        "line 1, column 1: the input contains no master with slots"
     );
     assert!(
-        refused(redis_nodes("\nhello\n")).starts_with("line 2, column 1: 8 words are expected")
+        error_message(redis_nodes("\nhello\n")).starts_with("line 2, column 1: expected 8 fields")
     );
-    let ring = |row: &str| refused(cassandra_ring(&format!("Datacenter: dc1\n{row}\n")));
+    let ring = |row: &str| error_message(cassandra_ring(&format!("Datacenter: dc1\n{row}\n")));
     assert_eq!(
         ring("10.0.0.1 r1 Up Normal 1 KiB ? x"),
-        "line 2, column 31: a token, a whole number of 64 bits, is expected, not \"x\""
+        "line 2, column 31: expected a 64-bit integer token, found \"x\""
     );
     assert_eq!(
         ring("10.0.0.1 r1 Gone Normal 1 KiB ? 5"),
-        "line 2, column 13: Up, Down or ? is expected, not \"Gone\""
+        "line 2, column 13: expected Up, Down or ?, found \"Gone\""
     );
     assert_eq!(
-        refused(cassandra_ring("10.0.0.1 r1 Up Normal 1 KiB ? 5")),
-        "line 1, column 1: a line \"Datacenter: name\" is expected before"
+        error_message(cassandra_ring("10.0.0.1 r1 Up Normal 1 KiB ? 5")),
+        "line 1, column 1: expected a \"Datacenter: name\" line before this node"
     );
     let up = |address: &str, rack: &str, token: i64| {
         format!("{address} {rack} Up Normal 1 KiB ? {token}\n")
     };
     assert_eq!(
         ring(&(up("10.0.0.1", "r1", 5) + &up("10.0.0.2", "r1", 5))),
-        "line 3, column 31: token 5 is there already"
+        "line 3, column 31: token 5 already exists"
     );
     assert_eq!(
         ring(&(up("10.0.0.1", "r1", 5) + &up("10.0.0.1", "r2", 6))),
-        "line 3, column 1: before, it stood in datacenter dc1, rack r1"
+        "line 3, column 1: this node was already listed in datacenter dc1, rack r1"
     );
     let long = "x".repeat(IMPORT_BYTES_MAX + 1);
-    assert!(refused(cassandra_ring(&long)).contains("16777216 are the most"));
+    assert!(error_message(cassandra_ring(&long)).contains("the limit is 16777216"));
 }
 
 #[test]
-fn no_text_breaks_an_importer() {
+fn importers_handle_arbitrary_input() {
     let word = prop_oneof![
         "[a-z0-9:.@-]{0,12}",
         Just("upstream a {".to_owned()),
@@ -350,7 +357,7 @@ fn no_text_breaks_an_importer() {
         Just("\"'#${}[]&*!|>%".to_owned()),
     ];
     let texts = prop::collection::vec(word, 0..12);
-    holds("no_text_breaks_an_importer", 500, texts, |words| {
+    holds("importers_handle_arbitrary_input", 500, texts, |words| {
         let text = words.join(" ");
         let pools = [
             twemproxy_pools(&text),
@@ -380,7 +387,7 @@ fn no_text_breaks_an_importer() {
 }
 
 #[test]
-fn the_last_method_of_nginx_wins() {
+fn nginx_uses_last_balancing_method() {
     let upstream =
         |methods: &str| nginx_upstreams(&format!("upstream a {{ {methods} server b:1; }}"));
     assert!(upstream("hash $uri; hash $uri consistent;").is_ok());

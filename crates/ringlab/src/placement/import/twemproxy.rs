@@ -1,18 +1,18 @@
-//! The configuration of twemproxy (nutcracker): YAML, a mapping of pools.
+//! Parser for twemproxy (nutcracker) configuration, a YAML mapping of pool names to settings.
 
 use saphyr_parser::{Event, Marker, Parser, ScanError, StrInput};
 
 use super::words::{Names, Word};
-use super::{ImportError, Pool, Pools, checked};
+use super::{ImportError, Pool, Pools, Position, check_input};
 use crate::placement::nodes::WeightedNode;
 use crate::placement::system::System;
 
-/// How deep values may stand in others: pools, settings, a list.
+/// Maximum YAML nesting depth. A valid file needs only pools, settings and a server list.
 const DEPTH_MAX: usize = 8;
-/// The port that names leave out.
+/// The default memcached port, which twemproxy omits from the names it hashes.
 const KETAMA_PORT: &str = "11211";
 
-/// Each pool of the text; those by ketama are placed here.
+/// Parses every pool in a twemproxy configuration. Only ketama distribution is supported.
 ///
 /// ```
 /// use ringlab::placement::{Placement, import};
@@ -27,24 +27,24 @@ const KETAMA_PORT: &str = "11211";
 ///
 /// # Errors
 ///
-/// Says where a text is not YAML or has no pools; of a pool, where it is not twemproxy's, or asks for
-/// what is not placed here: other distributions and hashes, hash tags, and two nodes of one name.
+/// Fails if the input is not YAML or has no pools. An individual pool fails if it is malformed, has
+/// duplicate node names, or uses hash tags or an unsupported distribution or hash.
 pub fn twemproxy_pools(text: &str) -> Result<Pools, ImportError> {
-    let text = checked(text)?;
+    let text = check_input(text)?;
     let mut events = Events::new(text);
     let Some(root) = events.document()? else {
-        let what = "the text is empty: a mapping of pools is expected";
-        return Err(ImportError::new((1, 1), what));
+        let message = "the input is empty: expected a mapping of pools";
+        return Err(ImportError::new(Position::START, message));
     };
     let pools = root.entries("a mapping of pools")?;
     if pools.is_empty() {
-        return root.wanted("a pool");
+        return root.expected("a pool");
     }
-    let named = |(name, settings): &(Yaml, Yaml)| {
+    let parse_entry = |(name, settings): &(Yaml, Yaml)| {
         let text = name.scalar("the name of a pool")?;
         Ok((text.to_owned(), pool(name, settings)))
     };
-    pools.iter().map(named).collect()
+    pools.iter().map(parse_entry).collect()
 }
 
 fn pool(name: &Yaml, settings: &Yaml) -> Result<Pool, ImportError> {
@@ -53,20 +53,25 @@ fn pool(name: &Yaml, settings: &Yaml) -> Result<Pool, ImportError> {
         nodes: Vec::new(),
     };
     for (key, value) in settings.entries("a mapping of settings")? {
-        let only = |known: &str| {
-            let what = format!("{known} alone is placed here, not {:?}", value.text());
-            ImportError::new(value.place, what)
+        let unsupported = |known: &str| {
+            let message = format!("only {known} is supported, found {:?}", value.text());
+            ImportError::new(value.position, message)
         };
         match key.scalar("the name of a setting")? {
-            "distribution" if value.text() != "ketama" => return Err(only("ketama")),
+            "distribution" if value.text() != "ketama" => return Err(unsupported("ketama")),
             "hash" => {
                 pool.system = match value.text() {
                     "fnv1a_64" => System::Twemproxy,
                     "md5" => System::TwemproxyMd5,
-                    _ => return Err(only("fnv1a_64 or md5")),
+                    _ => return Err(unsupported("fnv1a_64 or md5")),
                 }
             }
-            "hash_tag" => return Err(ImportError::new(key.place, "hash tags are not placed here")),
+            "hash_tag" => {
+                return Err(ImportError::new(
+                    key.position,
+                    "hash tags are not supported",
+                ));
+            }
             "servers" => {
                 let servers = value.items("a list of servers")?;
                 let mut names = Names::default();
@@ -77,20 +82,21 @@ fn pool(name: &Yaml, settings: &Yaml) -> Result<Pool, ImportError> {
         }
     }
     if pool.nodes.is_empty() {
-        let what = format!("pool {:?} has no servers", name.text());
-        return Err(ImportError::new(name.place, what));
+        let message = format!("pool {:?} has no servers", name.text());
+        return Err(ImportError::new(name.position, message));
     }
     Ok(pool)
 }
 
-/// `host:port:weight`, or a socket's `path:weight`, and a name that may follow.
+/// Parses `host:port:weight` or a Unix socket's `path:weight`, followed by an optional name.
 fn server(value: &Yaml, names: &mut Names) -> Result<WeightedNode, ImportError> {
     let text = value.scalar("host:port:weight")?;
-    let (line, column) = value.place;
+    let Position { line, column } = value.position;
     let whole = Word { text, line, column };
-    // Quotes, escapes and folded lines are not in the text: their parts have no column of their own.
+    // Offsets in a quoted, escaped or folded value do not match source columns, so errors point at
+    // the start of the value.
     let from = |byte| match value.is_verbatim {
-        true => whole.from(byte),
+        true => whole.slice_from(byte),
         false => whole,
     };
     let (address, name) = match text.split_once(char::is_whitespace) {
@@ -98,22 +104,22 @@ fn server(value: &Yaml, names: &mut Names) -> Result<WeightedNode, ImportError> 
         None => (text, None),
     };
     let malformed = || whole.expected("host:port:weight");
-    let (place, weight) = address.rsplit_once(':').ok_or_else(malformed)?;
-    let weight = from(place.len() + 1).with(weight).weight()?;
-    let usual = match place.rsplit_once(':') {
-        // With the colon after it.
-        _ if place.starts_with('/') => &address[..=place.len()],
+    let (endpoint, weight) = address.rsplit_once(':').ok_or_else(malformed)?;
+    let weight = from(endpoint.len() + 1).with_text(weight).weight()?;
+    let default_name = match endpoint.rsplit_once(':') {
+        // A socket's hashed name includes the trailing colon.
+        _ if endpoint.starts_with('/') => &address[..=endpoint.len()],
         Some((host, KETAMA_PORT)) => host,
-        Some(_) => place,
+        Some(_) => endpoint,
         None => return Err(malformed()),
     };
-    names.node(whole.with(name.unwrap_or(usual)), weight)
+    names.node(whole.with_text(name.unwrap_or(default_name)), weight)
 }
 
-/// A value and where it begins.
+/// A YAML value and its position in the input.
 struct Yaml {
-    place: (usize, usize),
-    /// Whether the source has at this place what the value says.
+    position: Position,
+    /// Whether the value appears literally at `position` in the source.
     is_verbatim: bool,
     value: Value,
 }
@@ -125,8 +131,8 @@ enum Value {
 }
 
 impl Yaml {
-    fn wanted<T>(&self, what: &str) -> Result<T, ImportError> {
-        Err(ImportError::new(self.place, format!("{what} is expected")))
+    fn expected<T>(&self, what: &str) -> Result<T, ImportError> {
+        Err(ImportError::new(self.position, format!("expected {what}")))
     }
 
     fn text(&self) -> &str {
@@ -140,26 +146,26 @@ impl Yaml {
     fn scalar(&self, what: &str) -> Result<&str, ImportError> {
         match &self.value {
             Value::Scalar(text) => Ok(text),
-            _ => self.wanted(what),
+            _ => self.expected(what),
         }
     }
 
     fn items(&self, what: &str) -> Result<&[Self], ImportError> {
         match &self.value {
             Value::List(items) => Ok(items),
-            _ => self.wanted(what),
+            _ => self.expected(what),
         }
     }
 
     fn entries(&self, what: &str) -> Result<&[(Self, Self)], ImportError> {
         match &self.value {
             Value::Mapping(entries) => Ok(entries),
-            _ => self.wanted(what),
+            _ => self.expected(what),
         }
     }
 }
 
-/// The parser's events, put together to values.
+/// Builds [`Yaml`] values from parser events.
 struct Events<'a> {
     parser: Parser<'a, StrInput<'a>>,
     source: Source<'a>,
@@ -173,43 +179,43 @@ impl<'a> Events<'a> {
         }
     }
 
-    /// The first document, if there is one.
+    /// Parses the first document, if there is one.
     fn document(&mut self) -> Result<Option<Yaml>, ImportError> {
         loop {
             match self.next()? {
                 (Event::StreamEnd, _) => return Ok(None),
                 (Event::StreamStart | Event::DocumentStart(_), _) => {}
-                (event, place) => return self.value(event, place, 0).map(Some),
+                (event, position) => return self.value(event, position, 0).map(Some),
             }
         }
     }
 
-    fn next(&mut self) -> Result<(Event<'a>, (usize, usize)), ImportError> {
+    fn next(&mut self) -> Result<(Event<'a>, Position), ImportError> {
         let source = &self.source;
-        let failed =
-            |error: ScanError| ImportError::new(source.place(*error.marker()), error.info());
+        let to_error =
+            |error: ScanError| ImportError::new(source.position(*error.marker()), error.info());
         match self.parser.next() {
             Some(event) => {
-                let (event, span) = event.map_err(failed)?;
-                Ok((event, source.place(span.start)))
+                let (event, span) = event.map_err(to_error)?;
+                Ok((event, source.position(span.start)))
             }
-            None => Ok((Event::StreamEnd, (1, 1))),
+            None => Ok((Event::StreamEnd, Position::START)),
         }
     }
 
     fn value(
         &mut self,
         event: Event<'a>,
-        place: (usize, usize),
+        position: Position,
         depth: usize,
     ) -> Result<Yaml, ImportError> {
         if depth > DEPTH_MAX {
-            return Err(ImportError::new(place, "values stand too deep in others"));
+            return Err(ImportError::new(position, "values are nested too deeply"));
         }
         let mut is_verbatim = false;
         let value = match event {
             Event::Scalar(text, ..) => {
-                is_verbatim = self.source.has(&text, place);
+                is_verbatim = self.source.matches_at(&text, position);
                 Value::Scalar(text.into_owned())
             }
             Event::SequenceStart(..) => {
@@ -217,7 +223,7 @@ impl<'a> Events<'a> {
                 loop {
                     match self.next()? {
                         (Event::SequenceEnd, _) => break Value::List(items),
-                        (event, place) => items.push(self.value(event, place, depth + 1)?),
+                        (event, position) => items.push(self.value(event, position, depth + 1)?),
                     }
                 }
             }
@@ -226,25 +232,26 @@ impl<'a> Events<'a> {
                 loop {
                     let key = match self.next()? {
                         (Event::MappingEnd, _) => break Value::Mapping(entries),
-                        (event, place) => self.value(event, place, depth + 1)?,
+                        (event, position) => self.value(event, position, depth + 1)?,
                     };
-                    let (event, place) = self.next()?;
-                    entries.push((key, self.value(event, place, depth + 1)?));
+                    let (event, position) = self.next()?;
+                    entries.push((key, self.value(event, position, depth + 1)?));
                 }
             }
-            _ => return Err(ImportError::new(place, "a value is expected here")),
+            _ => return Err(ImportError::new(position, "expected a value")),
         };
         Ok(Yaml {
-            place,
+            position,
             is_verbatim,
             value,
         })
     }
 }
 
-/// The lines of a text. YAML ends some where no other system does, so that places are counted anew.
+/// A line index of the input. YAML also breaks lines at a lone carriage return, so positions are
+/// recomputed to match the other importers.
 struct Source<'a> {
-    /// Each with the number of its first character, and how many it has.
+    /// Each line's starting character offset, length in characters and text.
     lines: Vec<(usize, usize, &'a str)>,
 }
 
@@ -252,40 +259,44 @@ impl<'a> Source<'a> {
     fn new(text: &'a str) -> Self {
         let mut first = 0;
         let line = |line: &'a str| {
-            let begin = first;
+            let start = first;
             first += line.chars().count();
             let line = line.trim_end_matches(['\r', '\n']);
-            (begin, line.chars().count(), line)
+            (start, line.chars().count(), line)
         };
         Self {
             lines: text.split_inclusive('\n').map(line).collect(),
         }
     }
 
-    /// Line and column, from 1.
-    fn place(&self, marker: Marker) -> (usize, usize) {
+    /// Converts a parser marker to a line and column.
+    fn position(&self, marker: Marker) -> Position {
         let line = self
             .lines
-            .partition_point(|(begin, ..)| *begin <= marker.index());
-        let Some((begin, length, _)) = line.checked_sub(1).and_then(|line| self.lines.get(line))
+            .partition_point(|(start, ..)| *start <= marker.index());
+        let Some((start, length, _)) = line.checked_sub(1).and_then(|line| self.lines.get(line))
         else {
-            return (1, 1);
+            return Position::START;
         };
-        let column = (marker.index() - begin).min(*length);
-        (line, column + 1)
+        let column = (marker.index() - start).min(*length);
+        Position {
+            line,
+            column: column + 1,
+        }
     }
 
-    /// Whether this stands there.
-    fn has(&self, text: &str, (line, column): (usize, usize)) -> bool {
+    /// Returns whether `text` appears literally at `position`.
+    fn matches_at(&self, text: &str, position: Position) -> bool {
+        let Position { line, column } = position;
         let Some((_, length, line)) = self.lines.get(line - 1) else {
             return false;
         };
-        // Where each character is a byte, none has to be passed.
-        let begin = match *length == line.len() {
+        // In an ASCII line the column gives the byte offset without a scan.
+        let start = match *length == line.len() {
             true => Some(column - 1),
-            false => line.char_indices().nth(column - 1).map(|(begin, _)| begin),
+            false => line.char_indices().nth(column - 1).map(|(start, _)| start),
         };
-        let rest = begin.and_then(|begin| line.get(begin..));
+        let rest = start.and_then(|start| line.get(start..));
         rest.is_some_and(|rest| rest.starts_with(text))
     }
 }

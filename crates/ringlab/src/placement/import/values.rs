@@ -1,76 +1,80 @@
-//! The values of a reply as `redis-cli` prints it, without what it draws around them. It knows no
-//! command.
+//! Flattens a reply printed by `redis-cli` into its scalar values, discarding the formatting.
 
 use super::words::Word;
 
-/// What stands between values in JSON.
-const JSON_MARKS: &str = "[]{},:";
+/// Characters that separate values in JSON.
+const JSON_DELIMITERS: &str = "[]{},:";
 
-/// Numbers, names and texts in their order; nothing where nothing was told: an empty value.
+/// Returns the reply's scalars in order. A null becomes an empty word.
 pub(super) fn values(text: &str) -> Vec<Word<'_>> {
     let mut values = Vec::new();
     let start = text.trim_start();
     let is_json = start.starts_with('[');
-    let is_drawn = start.starts_with("1)");
+    let is_terminal = start.starts_with("1)");
     let in_pairs = text.lines().any(|line| line.trim().contains(' '));
     for (line, text) in (1..).zip(text.lines()) {
         let column = 1;
-        let all = Word { text, line, column };
-        if is_json || is_drawn {
-            quoted(all, if is_json { JSON_MARKS } else { "" }, &mut values);
+        let whole_line = Word { text, line, column };
+        if is_json || is_terminal {
+            parse_formatted(
+                whole_line,
+                if is_json { JSON_DELIMITERS } else { "" },
+                &mut values,
+            );
         } else {
-            plain(all, in_pairs, &mut values);
+            parse_raw(whole_line, in_pairs, &mut values);
         }
     }
     values
 }
 
-/// Into a file: a value a line, or, in pairs, names before it.
-fn plain<'a>(line: Word<'a>, in_pairs: bool, values: &mut Vec<Word<'a>>) {
+/// Parses a line of raw output: one value or, if `in_pairs` is set, field names followed by a
+/// value.
+fn parse_raw<'a>(line: Word<'a>, in_pairs: bool, values: &mut Vec<Word<'a>>) {
     let mut rest = line;
     while let Some(end) = rest.text.find(' ').filter(|_| in_pairs) {
-        values.push(rest.with(&rest.text[..end]));
-        rest = rest.from(end + 1);
+        values.push(rest.with_text(&rest.text[..end]));
+        rest = rest.slice_from(end + 1);
     }
-    values.push(rest.with(rest.text.trim_end()));
+    values.push(rest.with_text(rest.text.trim_end()));
 }
 
-/// On a terminal: with its number before it, its type, and quotes around it; or as JSON, whose values
-/// are taken in their order, whatever holds them.
-fn quoted<'a>(line: Word<'a>, marks: &str, values: &mut Vec<Word<'a>>) {
-    let ends = |letter: char| letter.is_whitespace() || marks.contains(letter);
+/// Parses a line of terminal or JSON output, ignoring item numbers, type labels and nesting.
+fn parse_formatted<'a>(line: Word<'a>, delimiters: &str, values: &mut Vec<Word<'a>>) {
+    let is_delimiter =
+        |character: char| character.is_whitespace() || delimiters.contains(character);
     let mut rest = line;
     while !rest.text.is_empty() {
         if let Some(inside) = rest.text.strip_prefix('"') {
-            let length = closing(inside);
-            values.push(rest.from(1).with(&inside[..length]));
-            rest = rest.from((length + 2).min(rest.text.len()));
+            let length = closing_quote(inside);
+            values.push(rest.slice_from(1).with_text(&inside[..length]));
+            rest = rest.slice_from((length + 2).min(rest.text.len()));
             continue;
         }
-        let length = rest.text.find(ends).unwrap_or(rest.text.len());
+        let length = rest.text.find(is_delimiter).unwrap_or(rest.text.len());
         let (word, after) = rest.text.split_at(length);
         match word {
             "" => {}
-            "null" | "(nil)" => values.push(rest.with("")),
-            _ if is_drawn(word) => {}
-            _ => values.push(rest.with(word)),
+            "null" | "(nil)" => values.push(rest.with_text("")),
+            _ if is_decoration(word) => {}
+            _ => values.push(rest.with_text(word)),
         }
-        // Past what ends it, too.
-        rest = rest.from(length + after.chars().next().map_or(0, char::len_utf8));
+        // Skip the delimiter too.
+        rest = rest.slice_from(length + after.chars().next().map_or(0, char::len_utf8));
     }
 }
 
-/// What is drawn beside values.
-fn is_drawn(word: &str) -> bool {
+/// Returns whether `word` is terminal formatting, such as an item number or type label.
+fn is_decoration(word: &str) -> bool {
     matches!(word, "=>" | "(integer)" | "(empty" | "array)") || word.ends_with([')', '#'])
 }
 
-/// Where the quote is that closes, or the end of the line.
-fn closing(inside: &str) -> usize {
+/// Returns the offset of the closing quote, or the end of the line if there is none.
+fn closing_quote(inside: &str) -> usize {
     let mut is_escaped = false;
-    let closes = |letter: char| {
-        let closes = letter == '"' && !is_escaped;
-        is_escaped = letter == '\\' && !is_escaped;
+    let closes = |character: char| {
+        let closes = character == '"' && !is_escaped;
+        is_escaped = character == '\\' && !is_escaped;
         closes
     };
     inside.find(closes).unwrap_or(inside.len())

@@ -1,14 +1,15 @@
-//! A text cut into words that know where they stand. It knows no system.
+//! A whitespace tokenizer that tracks source positions, and parsing helpers shared by the
+//! importers.
 
+use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 
-use super::ImportError;
+use super::{ImportError, Position};
 use crate::placement::error::PlacementError;
 use crate::placement::nodes::WeightedNode;
 use crate::ring::NodeName;
-use crate::sorted::LongSet;
 
-/// What stands between spaces.
+/// A token and its 1-based position in the input.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Word<'a> {
     pub(super) text: &'a str,
@@ -17,23 +18,24 @@ pub(super) struct Word<'a> {
 }
 
 impl<'a> Word<'a> {
-    pub(super) fn error(self, what: impl Into<String>) -> ImportError {
-        ImportError::new((self.line, self.column), what)
+    pub(super) fn error(self, message: impl Into<String>) -> ImportError {
+        let Self { line, column, .. } = self;
+        ImportError::new(Position { line, column }, message)
     }
 
-    /// An error that says what is expected in its place.
-    pub(super) fn expected(self, what: &str) -> ImportError {
-        self.error(format!("{what} is expected, not {:?}", self.text))
+    /// Creates an "expected ..., found ..." error at this word.
+    pub(super) fn expected(self, description: &str) -> ImportError {
+        self.error(format!("expected {description}, found {:?}", self.text))
     }
 
-    /// An error that says what is expected after it.
-    pub(super) fn expected_after(self, what: &str) -> ImportError {
-        self.error(format!("{what} is expected after {:?}", self.text))
+    /// Creates an error for input that is missing after this word.
+    pub(super) fn expected_after(self, description: &str) -> ImportError {
+        self.error(format!("expected {description} after {:?}", self.text))
     }
 
-    /// A part of this word, from this byte of it on.
-    pub(super) fn from(self, byte: usize) -> Self {
-        let (before, text) = self.text.split_at(byte);
+    /// Returns the suffix that starts at byte `offset`, with its column adjusted.
+    pub(super) fn slice_from(self, offset: usize) -> Self {
+        let (before, text) = self.text.split_at(offset);
         Self {
             text,
             column: self.column + before.chars().count(),
@@ -41,53 +43,54 @@ impl<'a> Word<'a> {
         }
     }
 
-    /// The same place with less text.
-    pub(super) const fn with(self, text: &'a str) -> Self {
+    /// Returns a word with the same position and different text.
+    pub(super) const fn with_text(self, text: &'a str) -> Self {
         Self { text, ..self }
     }
 
-    /// A whole number, or an error that says what it should be.
-    pub(super) fn number<N: std::str::FromStr>(self, what: &str) -> Result<N, ImportError> {
-        self.text.parse().map_err(|_| self.expected(what))
+    /// Parses the word as a number. `description` names the expected value in the error.
+    pub(super) fn number<N: std::str::FromStr>(self, description: &str) -> Result<N, ImportError> {
+        self.text.parse().map_err(|_| self.expected(description))
     }
 
-    /// The weight of a server, which has some.
+    /// Parses the word as a positive server weight.
     pub(super) fn weight(self) -> Result<u32, ImportError> {
-        self.number("a whole weight above 0").map(NonZeroU32::get)
+        self.number("a positive integer weight")
+            .map(NonZeroU32::get)
     }
 
-    /// The node of this name.
+    /// Creates a node named by this word.
     pub(super) fn node(self, weight: u32) -> Result<WeightedNode, ImportError> {
         WeightedNode::weighing(self.text, weight).map_err(|error| self.error(error.to_string()))
     }
 }
 
-/// Names that nodes have.
+/// The node names seen so far, used to reject duplicates.
 #[derive(Default)]
-pub(super) struct Names(LongSet<NodeName>);
+pub(super) struct Names(BTreeSet<NodeName>);
 
 impl Names {
-    /// Takes the name that a word gives.
-    pub(super) fn take(&mut self, name: &NodeName, word: Word<'_>) -> Result<(), ImportError> {
+    /// Records `name`, reporting a duplicate at `word`.
+    pub(super) fn insert(&mut self, name: &NodeName, word: Word<'_>) -> Result<(), ImportError> {
         if self.0.insert(name.clone()) {
             return Ok(());
         }
         Err(word.error(PlacementError::NameTaken(name.clone()).to_string()))
     }
 
-    /// The node of a word's name, which no other has.
+    /// Creates a node named by `word`, rejecting a duplicate name.
     pub(super) fn node(
         &mut self,
         word: Word<'_>,
         weight: u32,
     ) -> Result<WeightedNode, ImportError> {
         let node = word.node(weight)?;
-        self.take(&node.name, word)?;
+        self.insert(&node.name, word)?;
         Ok(node)
     }
 }
 
-/// The words of each line.
+/// Splits each line of `text` into words.
 pub(super) fn lines(text: &str) -> impl Iterator<Item = Vec<Word<'_>>> {
     (1..).zip(text.lines()).map(|(line, text)| {
         let mut words = Vec::new();

@@ -1,31 +1,31 @@
-//! Envoy's two tables: a ring of 64-bit points, and Maglev's permutations with its own hashes.
+//! Envoy's `RING_HASH` and `MAGLEV` load balancers.
 
-use super::super::different::first_different;
+use super::super::distinct::first_distinct;
 use super::super::error::PlacementError;
 use super::super::maglev::{TableSize, Turn, fill};
 use super::super::nodes::WeightedNode;
 use super::hashes::xxh64;
-use super::{Continuum, Rule, numbered, room_for, total_weight};
-use crate::sorted::sort_by;
+use super::{Continuum, Rule, check_point_limit, numbered, total_weight};
 
-/// Envoy's `maximum_ring_size` where not stated.
+/// Envoy's default `maximum_ring_size`.
 const RING_MAX: f64 = 8_388_608.0;
 
-/// Nodes in the order of the configuration; what a share leaves over is the next node's.
+/// Builds Envoy's ring. Nodes get points in configuration order, and each node's rounding error
+/// carries over to the next.
 pub(super) fn ring_hash(minimum: u32, nodes: &[WeightedNode]) -> Result<Continuum, PlacementError> {
     let total = total_weight(nodes) as f64;
     let weighted = || numbered(nodes).filter(|(_, node)| node.weight > 0);
     let shares = weighted().map(|(_, node)| f64::from(node.weight) / total);
     let mut points = Vec::new();
-    if let Some(least) = shares.min_by(f64::total_cmp) {
-        let scale = ((least * f64::from(minimum)).ceil() / least).min(RING_MAX);
-        room_for(scale as u64)?;
-        let mut wanted = 0.0;
-        for (number, node) in weighted() {
-            wanted += scale * (f64::from(node.weight) / total);
+    if let Some(min_share) = shares.min_by(f64::total_cmp) {
+        let scale = ((min_share * f64::from(minimum)).ceil() / min_share).min(RING_MAX);
+        check_point_limit(scale as u64)?;
+        let mut target_points = 0.0;
+        for (owner, node) in weighted() {
+            target_points += scale * (f64::from(node.weight) / total);
             let mut index = 0_u32;
-            while (points.len() as f64) < wanted {
-                points.push((xxh64(format!("{}_{index}", node.name).as_bytes()), number));
+            while (points.len() as f64) < target_points {
+                points.push((xxh64(format!("{}_{index}", node.name).as_bytes()), owner));
                 index += 1;
             }
         }
@@ -33,31 +33,32 @@ pub(super) fn ring_hash(minimum: u32, nodes: &[WeightedNode]) -> Result<Continuu
     Ok(Continuum::new(points, xxh64, Rule::AtOrAfter))
 }
 
-/// The table of Maglev, and how many nodes are in it.
+/// Envoy's Maglev table and the number of nodes in it.
 #[derive(Clone, Debug)]
-pub struct Permuted {
+pub struct EnvoyMaglevTable {
     owners: Vec<u16>,
     nodes: usize,
 }
 
-impl Permuted {
-    /// Nodes in the order of their names, each with its turns by its share.
+impl EnvoyMaglevTable {
+    /// Fills the table in name order, with turns proportional to each node's share of the weight.
     pub(super) fn build(size: TableSize, nodes: &[WeightedNode]) -> Result<Self, PlacementError> {
         let entries = u64::from(size.entries());
         let total = total_weight(nodes) as f64;
         let mut weighted: Vec<(u16, &WeightedNode)> = numbered(nodes)
             .filter(|(_, node)| node.weight > 0)
             .collect();
-        sort_by(&mut weighted, |(_, a), (_, b)| a.name.cmp(&b.name));
-        let turn = |&(number, node): &(u16, &WeightedNode)| {
+        weighted.sort_by(|(_, a), (_, b)| a.name.cmp(&b.name));
+        let turn = |&(owner, node): &(u16, &WeightedNode)| {
             let name = node.name.as_str().as_bytes();
-            let first = xxh64(name) % entries;
+            let offset = xxh64(name) % entries;
             let skip = xxhash_rust::xxh64::xxh64(name, 1) % (entries - 1) + 1;
-            // Both are below the number of entries, which four bytes count.
+            // Both values are below the table size, which is a u32.
             Turn::new(
-                number,
+                owner,
                 f64::from(node.weight) / total,
-                (first as u32, skip as u32),
+                offset as u32,
+                skip as u32,
             )
         };
         let turns: Vec<Turn> = weighted.iter().map(turn).collect();
@@ -76,6 +77,6 @@ impl Permuted {
         let entry = xxh64(key).checked_rem(self.owners.len() as u64);
         let (before, from) = self.owners.split_at(entry.unwrap_or_default() as usize);
         let onward = from.iter().chain(before).map(|&owner| owner.into());
-        first_different(onward, self.nodes, owners)
+        first_distinct(onward, self.nodes, owners)
     }
 }

@@ -1,91 +1,92 @@
-//! The hashes of those systems, over bytes, as numbers on a circle of 64 bits. It knows no nodes.
+//! The hash functions used by other systems. Those that return `u64` give a position on the 64-bit
+//! ring.
 
 use crc::{CRC_32_ISO_HDLC, Crc, Table};
 use md5::{Digest, Md5};
 
 use super::super::CRC_TABLES;
-use super::widened;
+use super::widen;
 
 /// IEEE CRC-32.
 pub(super) static CRC32: Crc<u32, Table<CRC_TABLES>> =
     Crc::<u32, Table<CRC_TABLES>>::new(&CRC_32_ISO_HDLC);
 
-/// The four numbers of 32 bits in an MD5 digest, each little-endian.
+/// Splits the MD5 digest of `data` into four little-endian words.
 pub(super) fn md5_points(data: &[u8]) -> [u32; 4] {
     let digest: [u8; 16] = Md5::digest(data).into();
     let (words, _) = digest.as_chunks::<4>();
     [0, 1, 2, 3].map(|word| u32::from_le_bytes(words[word]))
 }
 
-/// The first of them.
+/// Returns the first word of [`md5_points`].
 pub(super) fn md5_low(data: &[u8]) -> u64 {
-    widened(md5_points(data)[0])
+    widen(md5_points(data)[0])
 }
 
-/// The leading 64 bits of an MD5 digest as one number of 128 bits: that two digests of nodes differ
-/// below those only is as good as impossible.
+/// Returns the top 64 bits of the MD5 digest read as a big-endian integer. Two points are very
+/// unlikely to differ only in the discarded bits.
 pub(super) fn md5_high(data: &[u8]) -> u64 {
     let digest: [u8; 16] = Md5::digest(data).into();
     let (words, _) = digest.as_chunks::<8>();
     u64::from_be_bytes(words[0])
 }
 
-/// IEEE CRC-32.
+/// Computes IEEE CRC-32.
 pub(super) fn crc32(data: &[u8]) -> u64 {
-    widened(CRC32.checksum(data))
+    widen(CRC32.checksum(data))
 }
 
-/// XXH64 with seed 0.
+/// Computes XXH64 with seed 0.
 pub(super) fn xxh64(data: &[u8]) -> u64 {
     xxhash_rust::xxh64::xxh64(data, 0)
 }
 
-/// A character of C, widened as on x86-64, where it has a sign: one above 127 sets all high bits.
-const fn signed(character: u8) -> u32 {
+/// Sign-extends a byte like a C `char` on x86-64.
+const fn sign_extend(character: u8) -> u32 {
     character.cast_signed() as u32
 }
 
-/// Jenkins' hash of one byte at a time.
+/// Computes Jenkins' one-at-a-time hash.
 pub(super) fn one_at_a_time(data: &[u8]) -> u64 {
     let step = |hash: u32, &byte: &u8| {
-        let hash = hash.wrapping_add(signed(byte));
+        let hash = hash.wrapping_add(sign_extend(byte));
         let hash = hash.wrapping_add(hash << 10);
         hash ^ (hash >> 6)
     };
     let hash = data.iter().fold(0, step);
     let hash = hash.wrapping_add(hash << 3);
     let hash = hash ^ (hash >> 11);
-    widened(hash.wrapping_add(hash << 15))
+    widen(hash.wrapping_add(hash << 15))
 }
 
-/// twemproxy's `fnv1a_64`: prime and start of the 64-bit hash, cut to 32 bits before they are used.
+/// Computes twemproxy's `fnv1a_64`, which truncates the 64-bit offset basis and prime to 32 bits.
 pub(super) fn fnv1a_64_low(data: &[u8]) -> u64 {
-    const START: u32 = 0xcbf2_9ce4_8422_2325_u64 as u32;
+    const OFFSET_BASIS: u32 = 0xcbf2_9ce4_8422_2325_u64 as u32;
     const PRIME: u32 = 0x0000_0100_0000_01b3_u64 as u32;
-    let step = |hash: u32, &byte: &u8| (hash ^ signed(byte)).wrapping_mul(PRIME);
-    widened(data.iter().fold(START, step))
+    let step = |hash: u32, &byte: &u8| (hash ^ sign_extend(byte)).wrapping_mul(PRIME);
+    widen(data.iter().fold(OFFSET_BASIS, step))
 }
 
-/// HAProxy's usual hash of keys: sdbm's, mixed.
+/// Computes HAProxy's default key hash: sdbm followed by [`avalanche`].
 pub(super) fn sdbm_avalanche(data: &[u8]) -> u64 {
     let step = |hash: u32, &byte: &u8| {
         let shifted = (hash << 6).wrapping_add(hash << 16);
         shifted.wrapping_add(byte.into()).wrapping_sub(hash)
     };
-    widened(avalanche(data.iter().fold(0, step)))
+    widen(avalanche(data.iter().fold(0, step)))
 }
 
-/// Bernstein's hash.
+/// Computes Bernstein's djb2 hash.
 pub(super) fn djb2(data: &[u8]) -> u64 {
-    widened(djb2_of(data))
+    widen(djb2_32(data))
 }
 
-/// The same, mixed.
+/// Computes djb2 followed by [`avalanche`].
 pub(super) fn djb2_avalanche(data: &[u8]) -> u64 {
-    widened(avalanche(djb2_of(data)))
+    widen(avalanche(djb2_32(data)))
 }
 
-/// HAProxy's mixing of one number: Jenkins' of 32 bits, times a prime.
+/// Applies HAProxy's integer mixer: Jenkins' 32-bit hash multiplied by a prime.
 pub(super) const fn avalanche(number: u32) -> u32 {
     let mixed = number.wrapping_add(0x7ed5_5d16).wrapping_add(number << 12);
     let mixed = (mixed ^ 0xc761_c23c) ^ (mixed >> 19);
@@ -96,7 +97,7 @@ pub(super) const fn avalanche(number: u32) -> u32 {
     mixed.wrapping_mul(3_221_225_473)
 }
 
-fn djb2_of(data: &[u8]) -> u32 {
+fn djb2_32(data: &[u8]) -> u32 {
     let step = |hash: u32, &byte: &u8| (hash << 5).wrapping_add(hash).wrapping_add(byte.into());
     data.iter().fold(5_381, step)
 }

@@ -1,53 +1,55 @@
-//! Ketama as libmemcached and twemproxy have it.
+//! The ketama variants of libmemcached and twemproxy.
 
 use super::super::error::PlacementError;
 use super::super::nodes::WeightedNode;
 use super::hashes::{md5_points, one_at_a_time};
-use super::{Continuum, Rule, numbered, room_for, total_weight, widened};
+use super::{Continuum, Rule, check_point_limit, numbered, total_weight, widen};
 
-/// Points of a node among equal ones, four a digest.
+/// Points per node when weights are equal. Each MD5 digest yields four.
 const POINTS: f32 = 160.0;
-/// Points of a node without weights.
+/// Points per node in the unweighted variant.
 const PLAIN_POINTS: u32 = 100;
 
-/// libmemcached without weights: one hash for points and keys alike.
+/// Builds libmemcached's unweighted ring, which uses one hash for both points and keys.
 pub(super) fn plain(nodes: &[WeightedNode]) -> Result<Continuum, PlacementError> {
-    room_for(nodes.len() as u64 * u64::from(PLAIN_POINTS))?;
+    check_point_limit(nodes.len() as u64 * u64::from(PLAIN_POINTS))?;
     let mut points = Vec::new();
-    for (number, node) in numbered(nodes) {
+    for (owner, node) in numbered(nodes) {
         let point = |index| one_at_a_time(format!("{}-{index}", node.name).as_bytes());
-        points.extend((0..PLAIN_POINTS).map(|index| (point(index), number)));
+        points.extend((0..PLAIN_POINTS).map(|index| (point(index), owner)));
     }
     Ok(Continuum::new(points, one_at_a_time, Rule::AtOrAfter))
 }
 
-/// Four points of each MD5 of `name-0`, `name-1` and so on, as many as the node's share has it.
+/// Builds a ketama ring with points proportional to each node's share of the weight.
 pub(super) fn weighted(
     nodes: &[WeightedNode],
     hash: fn(&[u8]) -> u64,
 ) -> Result<Continuum, PlacementError> {
     let total = total_weight(nodes) as f32;
     let digests = |node: &WeightedNode| {
-        // In C's order and width: single precision, but for the last addition.
+        // Match the C code's rounding: same order of operations, and f32 except for the last
+        // addition.
         let share = node.weight as f32 / total;
-        let wanted = share * POINTS / 4.0 * nodes.len() as f32;
-        ((f64::from(wanted) + 0.000_000_000_1) as f32).floor() as u64
+        let count = share * POINTS / 4.0 * nodes.len() as f32;
+        ((f64::from(count) + 0.000_000_000_1) as f32).floor() as u64
     };
-    points_of_digests(nodes, digests).map(|points| Continuum::new(points, hash, Rule::AtOrAfter))
+    digest_points(nodes, digests).map(|points| Continuum::new(points, hash, Rule::AtOrAfter))
 }
 
-/// Four points of each of so many digests of a node.
-pub(super) fn points_of_digests(
+/// Generates four points from the MD5 of each of `name-0`, `name-1`, and so on. `digests` gives the
+/// number of digests for a node.
+pub(super) fn digest_points(
     nodes: &[WeightedNode],
     digests: impl Fn(&WeightedNode) -> u64,
 ) -> Result<Vec<(u64, u16)>, PlacementError> {
     let weighted = || numbered(nodes).filter(|(_, node)| node.weight > 0);
-    room_for(4 * weighted().map(|(_, node)| digests(node)).sum::<u64>())?;
+    check_point_limit(4 * weighted().map(|(_, node)| digests(node)).sum::<u64>())?;
     let mut points = Vec::new();
-    for (number, node) in weighted() {
+    for (owner, node) in weighted() {
         for index in 0..digests(node) {
-            let of_digest = md5_points(format!("{}-{index}", node.name).as_bytes());
-            points.extend(of_digest.map(|point| (widened(point), number)));
+            let words = md5_points(format!("{}-{index}", node.name).as_bytes());
+            points.extend(words.map(|point| (widen(point), owner)));
         }
     }
     Ok(points)

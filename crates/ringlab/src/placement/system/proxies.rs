@@ -1,41 +1,40 @@
-//! HTTP proxies that hash a request to a server: nginx and HAProxy.
+//! The consistent hashing of nginx and HAProxy.
 
 use super::super::error::PlacementError;
 use super::super::nodes::WeightedNode;
 use super::hashes::{CRC32, avalanche, crc32};
-use super::{Continuum, Rule, numbered, room_for, total_weight, widened};
-use crate::sorted::sort;
+use super::{Continuum, Rule, check_point_limit, numbered, total_weight, widen};
 
 const NGINX_POINTS: u32 = 160;
 const HAPROXY_POINTS: u32 = 16;
-/// Numbers between one server's points and the next one's.
+/// Each server id reserves this many consecutive hash inputs for its points.
 const HAPROXY_STRIDE: u32 = 4_096;
 const HAPROXY: &str = "HAProxy";
-/// HAProxy's largest weight.
+/// HAProxy's maximum server weight.
 pub(in crate::placement) const HAPROXY_WEIGHT_MAX: u32 = 256;
 
-/// Each point is hashed into the next one.
+/// Builds nginx's ring. Each point is the CRC-32 of the host, the port and the previous point.
 pub(super) fn nginx(nodes: &[WeightedNode]) -> Result<Continuum, PlacementError> {
-    room_for(u64::from(NGINX_POINTS) * total_weight(nodes))?;
+    check_point_limit(u64::from(NGINX_POINTS) * total_weight(nodes))?;
     let mut points = Vec::new();
-    for (number, node) in numbered(nodes) {
+    for (owner, node) in numbered(nodes) {
         let (host, port) = host_and_port(node.name.as_str());
-        let mut begun = CRC32.digest();
+        let mut prefix = CRC32.digest();
         for part in [host.as_bytes(), b"\0", port.as_bytes()] {
-            begun.update(part);
+            prefix.update(part);
         }
         let mut point = 0_u32;
         for _ in 0..NGINX_POINTS * node.weight {
-            let mut hasher = begun.clone();
+            let mut hasher = prefix.clone();
             hasher.update(&point.to_le_bytes());
             point = hasher.finalize();
-            points.push((widened(point), number));
+            points.push((widen(point), owner));
         }
     }
     Ok(Continuum::new(points, crc32, Rule::AtOrAfter))
 }
 
-/// What stands before a colon that only digits follow, and those digits; a socket's path whole.
+/// Splits off a trailing numeric port. For a Unix socket, returns the path and an empty port.
 fn host_and_port(name: &str) -> (&str, &str) {
     if let Some((scheme, path)) = name.split_at_checked(5)
         && scheme.eq_ignore_ascii_case("unix:")
@@ -49,7 +48,7 @@ fn host_and_port(name: &str) -> (&str, &str) {
         .unwrap_or((name, ""))
 }
 
-/// Points of a server's id alone.
+/// Builds HAProxy's ring, whose points derive from server ids instead of names.
 pub(super) fn haproxy(
     nodes: &[WeightedNode],
     hash: fn(&[u8]) -> u64,
@@ -58,34 +57,34 @@ pub(super) fn haproxy(
         return Err(PlacementError::Weight {
             algorithm: HAPROXY,
             weight: node.weight,
-            known: "0 to 256",
+            known: "expected 0 to 256",
         });
     }
-    room_for(u64::from(HAPROXY_POINTS) * total_weight(nodes))?;
-    let stated = stated_ids(nodes)?;
-    let mut next = 0;
+    check_point_limit(u64::from(HAPROXY_POINTS) * total_weight(nodes))?;
+    let explicit = explicit_ids(nodes)?;
+    let mut next_id = 0;
     let mut points = Vec::new();
-    for (number, node) in numbered(nodes) {
-        // Who states no id gets its number from 1, and past ids that are stated the next that is free.
-        next += 1;
-        while node.id.is_none() && stated.binary_search(&next).is_ok() {
-            next += 1;
+    for (owner, node) in numbered(nodes) {
+        // Automatic ids count servers from 1, skipping ids that are assigned explicitly.
+        next_id += 1;
+        while node.id.is_none() && explicit.binary_search(&next_id).is_ok() {
+            next_id += 1;
         }
-        let first = node.id.unwrap_or(next).wrapping_mul(HAPROXY_STRIDE);
-        let point = |index| widened(avalanche(first.wrapping_add(index)));
-        points.extend((0..HAPROXY_POINTS * node.weight).map(|index| (point(index), number)));
+        let first = node.id.unwrap_or(next_id).wrapping_mul(HAPROXY_STRIDE);
+        let point = |index| widen(avalanche(first.wrapping_add(index)));
+        points.extend((0..HAPROXY_POINTS * node.weight).map(|index| (point(index), owner)));
     }
     Ok(Continuum::new(points, hash, Rule::Nearer))
 }
 
-/// The ids that a configuration states, in order, each once.
-fn stated_ids(nodes: &[WeightedNode]) -> Result<Vec<u32>, PlacementError> {
+/// Returns the explicit ids in sorted order, rejecting duplicates.
+fn explicit_ids(nodes: &[WeightedNode]) -> Result<Vec<u32>, PlacementError> {
     let mut ids: Vec<u32> = nodes.iter().filter_map(|node| node.id).collect();
-    sort(&mut ids);
+    ids.sort_unstable();
     match ids.windows(2).find(|pair| pair[0] == pair[1]) {
         Some(pair) => {
-            let what = format!("two nodes have id {}", pair[0]);
-            Err(PlacementError::Topology(what))
+            let message = format!("two nodes have id {}", pair[0]);
+            Err(PlacementError::Topology(message))
         }
         None => Ok(ids),
     }

@@ -1,4 +1,5 @@
-//! Placements held to what real software answered: `vectors/systems/README.md`.
+//! Checks placements against results recorded from the real systems. See
+//! `vectors/systems/README.md`.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -15,30 +16,30 @@ macro_rules! vectors {
     };
 }
 
-/// One file: a topology, and where a system put each key.
+/// A test vector file: a topology and the owners that the system chose for each key.
 struct Vector {
     file: &'static str,
-    about: &'static str,
-    /// The columns of each node: its name, its weight, and more where a system has more.
+    description: &'static str,
+    /// Each node's columns: name, weight and any system-specific fields.
     nodes: Vec<Vec<&'static str>>,
-    each: usize,
+    owners_per_key: usize,
     owners: Vec<usize>,
 }
 
 impl Vector {
     fn read(file: &'static str, text: &'static str) -> Self {
-        let (about, rest) = text.split_once('\n').unwrap();
+        let (description, rest) = text.split_once('\n').unwrap();
         let is_node = |line: &&str| line.starts_with("node ");
         let columns = |line: &'static str| line.split(' ').skip(1).collect();
         let nodes: Vec<Vec<&str>> = rest.lines().take_while(is_node).map(columns).collect();
         let mut lines = rest.lines().skip(nodes.len());
-        let each = lines.next().unwrap().strip_prefix("owners").unwrap().trim();
+        let owners_per_key = lines.next().unwrap().strip_prefix("owners").unwrap().trim();
         let digit = |letter| DIGITS.find(letter).unwrap();
         Self {
             file,
-            about,
+            description,
             nodes,
-            each: each.parse().unwrap_or(1),
+            owners_per_key: owners_per_key.parse().unwrap_or(1),
             owners: lines.flat_map(str::chars).map(digit).collect(),
         }
     }
@@ -53,45 +54,45 @@ impl Vector {
         self.nodes.iter().map(node).collect()
     }
 
-    /// How many keys a placement puts where the system did not.
-    fn differing(&self, placement: &dyn Placement) -> usize {
+    /// Counts the keys for which `placement` disagrees with the recorded owners.
+    fn mismatches(&self, placement: &dyn Placement) -> usize {
         assert_eq!(
             self.owners.len(),
-            self.each * KEYS.lines().count(),
+            self.owners_per_key * KEYS.lines().count(),
             "{}",
             self.file
         );
-        let mut owners = vec![usize::MAX; self.each];
-        let told = KEYS.lines().zip(self.owners.chunks(self.each));
+        let mut owners = vec![usize::MAX; self.owners_per_key];
+        let cases = KEYS.lines().zip(self.owners.chunks(self.owners_per_key));
         let differs = |(key, expected): &(&str, &[usize])| {
             let found = placement.first(key.as_bytes(), &mut owners);
             owners[..found] != **expected
                 || placement.primary(key.as_bytes()) != expected.first().copied()
         };
-        told.filter(differs).count()
+        cases.filter(differs).count()
     }
 }
 
-fn are_held(system: System, vectors: &[Vector]) {
+fn assert_matches_vectors(system: System, vectors: &[Vector]) {
     for vector in vectors {
         let mut placement = Compatible::with_settings(system, vector.weighted()).unwrap();
         assert_eq!(
-            vector.differing(&placement),
+            vector.mismatches(&placement),
             0,
             "{}: {}",
             vector.file,
-            vector.about
+            vector.description
         );
-        // Another weight, or one node less, is found by the same check.
+        // Confirm that the comparison can fail: removing a node must cause mismatches.
         let last = vector.weighted().pop().unwrap().name;
         placement.remove(last.as_str()).unwrap();
-        assert!(vector.differing(&placement) > 100, "{}", vector.file);
+        assert!(vector.mismatches(&placement) > 100, "{}", vector.file);
     }
 }
 
 #[test]
 fn libmemcached_and_twemproxy() {
-    are_held(
+    assert_matches_vectors(
         System::LibmemcachedKetama,
         &vectors![
             "libmemcached-ketama-equal",
@@ -99,7 +100,7 @@ fn libmemcached_and_twemproxy() {
             "libmemcached-ketama-removed"
         ],
     );
-    are_held(
+    assert_matches_vectors(
         System::LibmemcachedWeighted,
         &vectors![
             "libmemcached-weighted-equal",
@@ -109,7 +110,7 @@ fn libmemcached_and_twemproxy() {
             "libmemcached-weighted-weighted"
         ],
     );
-    are_held(
+    assert_matches_vectors(
         System::Twemproxy,
         &vectors![
             "twemproxy-fnv1a_64-equal",
@@ -120,7 +121,7 @@ fn libmemcached_and_twemproxy() {
             "twemproxy-fnv1a_64-weighted"
         ],
     );
-    are_held(
+    assert_matches_vectors(
         System::TwemproxyMd5,
         &vectors![
             "twemproxy-md5-equal",
@@ -135,11 +136,11 @@ fn libmemcached_and_twemproxy() {
 
 #[test]
 fn nginx_and_haproxy() {
-    are_held(
+    assert_matches_vectors(
         System::Nginx,
         &vectors!["nginx-equal", "nginx-removed", "nginx-weighted"],
     );
-    are_held(
+    assert_matches_vectors(
         System::Haproxy,
         &vectors![
             "haproxy-equal",
@@ -148,7 +149,7 @@ fn nginx_and_haproxy() {
             "haproxy-weighted"
         ],
     );
-    are_held(
+    assert_matches_vectors(
         System::HaproxyDjb2,
         &vectors![
             "haproxy-djb2-equal",
@@ -157,7 +158,7 @@ fn nginx_and_haproxy() {
             "haproxy-djb2-weighted"
         ],
     );
-    are_held(
+    assert_matches_vectors(
         System::HaproxyDjb2Avalanche,
         &vectors![
             "haproxy-djb2-avalanche-equal",
@@ -176,51 +177,51 @@ fn with_ids(ids: &[Option<u32>]) -> Vec<WeightedNode> {
     listed
 }
 
-/// The ids that HAProxy 2.6.12 gave such nodes, as `show servers state` told them.
+/// The expected ids come from `show servers state` on HAProxy 2.6.12.
 #[test]
-fn haproxy_s_own_ids_go_past_those_that_are_stated() {
+fn haproxy_automatic_ids_skip_explicit_ids() {
     let place =
         |ids: &[Option<u32>]| Compatible::with_settings(System::Haproxy, with_ids(ids)).unwrap();
-    let stated = [Some(2), None, None, Some(1), Some(9), None, Some(7), None];
-    let given = [2, 3, 4, 1, 9, 8, 7, 10].map(Some);
-    assert_eq!(owners(&place(&stated)), owners(&place(&given)));
-    // Who comes later is told apart from all, and ids that nobody stated are given out anew.
-    let mut changed = place(&stated[..3]);
+    let explicit = [Some(2), None, None, Some(1), Some(9), None, Some(7), None];
+    let assigned = [2, 3, 4, 1, 9, 8, 7, 10].map(Some);
+    assert_eq!(owners(&place(&explicit)), owners(&place(&assigned)));
+    // An added node gets an unused id, and automatic ids are reassigned after a removal.
+    let mut changed = place(&explicit[..3]);
     changed.add(with_ids(&[None; 4]).remove(3)).unwrap();
     assert_eq!(owners(&changed), owners(&place(&[2, 3, 4, 5].map(Some))));
     changed.remove("node-3").unwrap();
     changed.remove("node-0").unwrap();
     let numbered = ["node-1", "node-2"].map(|name| WeightedNode::named(name).unwrap());
-    let anew = Compatible::with_settings(System::Haproxy, numbered).unwrap();
-    assert_eq!(owners(&changed), owners(&anew));
-    let twice = Compatible::with_settings(System::Haproxy, with_ids(&[Some(3), None, Some(3)]));
-    let refused = twice.unwrap_err().to_string();
-    assert_eq!(refused, "two nodes have id 3");
+    let rebuilt = Compatible::with_settings(System::Haproxy, numbered).unwrap();
+    assert_eq!(owners(&changed), owners(&rebuilt));
+    let duplicate = Compatible::with_settings(System::Haproxy, with_ids(&[Some(3), None, Some(3)]));
+    let error_message = duplicate.unwrap_err().to_string();
+    assert_eq!(error_message, "two nodes have id 3");
 }
 
 #[test]
 fn envoy() {
-    let usual = ["envoy-ring-hash", "envoy-maglev"].map(|name| {
+    let defaults = ["envoy-ring-hash", "envoy-maglev"].map(|name| {
         let mut all = System::ALL.into_iter();
         all.find(|system| system.name() == name).unwrap()
     });
-    are_held(
-        usual[0],
+    assert_matches_vectors(
+        defaults[0],
         &vectors![
             "envoy-ring-hash-equal",
             "envoy-ring-hash-removed",
             "envoy-ring-hash-weighted"
         ],
     );
-    are_held(
+    assert_matches_vectors(
         System::EnvoyRingHash { minimum: 100 },
         &vectors![
             "envoy-ring-hash-small-weighted",
             "envoy-ring-hash-small-reversed"
         ],
     );
-    are_held(
-        usual[1],
+    assert_matches_vectors(
+        defaults[1],
         &vectors![
             "envoy-maglev-equal",
             "envoy-maglev-removed",
@@ -228,7 +229,7 @@ fn envoy() {
         ],
     );
     let size = TableSize::new(1_009).unwrap();
-    are_held(
+    assert_matches_vectors(
         System::EnvoyMaglev { size },
         &vectors!["envoy-maglev-small-weighted", "envoy-maglev-small-reversed"],
     );
@@ -236,7 +237,7 @@ fn envoy() {
 
 #[test]
 fn libraries() {
-    are_held(
+    assert_matches_vectors(
         System::Hashring,
         &vectors![
             "hashring-equal",
@@ -246,7 +247,7 @@ fn libraries() {
             "hashring-weighted"
         ],
     );
-    are_held(
+    assert_matches_vectors(
         System::Uhashring,
         &vectors![
             "uhashring-default-equal",
@@ -255,7 +256,7 @@ fn libraries() {
             "uhashring-default-weighted"
         ],
     );
-    are_held(
+    assert_matches_vectors(
         System::UhashringKetama,
         &vectors![
             "uhashring-ketama-equal",
@@ -264,24 +265,24 @@ fn libraries() {
             "uhashring-ketama-weighted"
         ],
     );
-    are_held(
+    assert_matches_vectors(
         System::Groupcache,
         &vectors!["groupcache-equal", "groupcache-few", "groupcache-removed"],
     );
 }
 
 #[test]
-fn stathat_as_its_own_tests_publish_it() {
+fn stathat_matches_published_vectors() {
     for text in [
         include_str!("../../../vectors/systems/stathat-all-published.txt"),
         include_str!("../../../vectors/systems/stathat-removed-published.txt"),
     ] {
-        let (nodes, told) = text.split_once("keys\n").unwrap();
+        let (nodes, cases) = text.split_once("keys\n").unwrap();
         let name = |line: &str| Some(line.strip_prefix("node ")?.split(' ').next()?.to_owned());
         let names: Vec<String> = nodes.lines().filter_map(name).collect();
         let nodes = names.iter().map(|name| WeightedNode::named(name).unwrap());
         let ring = Compatible::with_settings(System::Stathat, nodes).unwrap();
-        for (key, owner) in told.lines().map(|line| line.split_once(' ').unwrap()) {
+        for (key, owner) in cases.lines().map(|line| line.split_once(' ').unwrap()) {
             assert_eq!(ring.primary(key.as_bytes()), owner.parse().ok(), "{key}");
         }
     }
@@ -292,8 +293,8 @@ fn redis_cluster() {
     let text = include_str!("../../../vectors/systems/redis-slots.txt");
     let digits: String = text.lines().skip(2).collect();
     for (key, slot) in KEYS.lines().zip(digits.as_bytes().chunks(4)) {
-        let told = u16::from_str_radix(std::str::from_utf8(slot).unwrap(), 16);
-        assert_eq!(redis_slot(key.as_bytes()), told.unwrap(), "{key}");
+        let expected = u16::from_str_radix(std::str::from_utf8(slot).unwrap(), 16);
+        assert_eq!(redis_slot(key.as_bytes()), expected.unwrap(), "{key}");
     }
     for vector in vectors![
         "redis-equal",
@@ -307,10 +308,10 @@ fn redis_cluster() {
         };
         let groups: Vec<RedisGroup> = vector.nodes.iter().map(group).collect();
         let cluster = RedisCluster::new(&groups).unwrap();
-        assert_eq!(vector.differing(&cluster), 0, "{}", vector.file);
+        assert_eq!(vector.mismatches(&cluster), 0, "{}", vector.file);
         assert_eq!(cluster.slots_without_master(), 0);
         let fewer = RedisCluster::new(&groups[1..]).unwrap();
-        assert!(vector.differing(&fewer) > 100, "{}", vector.file);
+        assert!(vector.mismatches(&fewer) > 100, "{}", vector.file);
     }
 }
 
@@ -320,23 +321,26 @@ fn slots(text: &str) -> std::ops::RangeInclusive<u16> {
 }
 
 #[test]
-fn a_slot_has_one_master() {
+fn redis_validates_slots() {
     let group = |name: &str, slots| RedisGroup {
         nodes: vec![name.parse().unwrap()],
         slots: vec![slots],
     };
-    let refused = |groups: &[RedisGroup]| RedisCluster::new(groups).unwrap_err().to_string();
-    let twice = [group("one", 0..=99), group("two", 99..=200)];
-    assert_eq!(refused(&twice), "slot 99 has two masters");
-    let beyond = [group("one", 16_000..=16_384)];
-    assert_eq!(refused(&beyond), "slot 16384: the last one is 16383");
-    let mut cluster = RedisCluster::new(&twice[..1]).unwrap();
+    let error_message = |groups: &[RedisGroup]| RedisCluster::new(groups).unwrap_err().to_string();
+    let duplicate = [group("one", 0..=99), group("two", 99..=200)];
+    assert_eq!(error_message(&duplicate), "slot 99 has two masters");
+    let out_of_range = [group("one", 16_000..=16_384)];
+    assert_eq!(
+        error_message(&out_of_range),
+        "slot 16384 is out of range: the maximum is 16383"
+    );
+    let mut cluster = RedisCluster::new(&duplicate[..1]).unwrap();
     assert_eq!(cluster.slots_without_master(), 16_284);
     assert_eq!(redis_slot(b"{}{a}"), redis_slot(b"{}{a}"));
     assert_ne!(
         redis_slot(b"{}{a}"),
         redis_slot(b"a"),
-        "an empty tag is none"
+        "an empty hash tag is ignored"
     );
     assert!(matches!(
         cluster.remove("one"),
@@ -344,8 +348,8 @@ fn a_slot_has_one_master() {
     ));
 }
 
-/// A ring as `nodetool ring` prints it.
-fn told_nodes(vector: &Vector, ring: &str) -> Vec<CassandraNode> {
+/// Builds the vector's nodes with their tokens from `nodetool ring` output.
+fn parse_nodes(vector: &Vector, ring: &str) -> Vec<CassandraNode> {
     let rows: Vec<Vec<&str>> = ring
         .lines()
         .map(|line| line.split_whitespace().collect())
@@ -364,8 +368,8 @@ fn told_nodes(vector: &Vector, ring: &str) -> Vec<CassandraNode> {
     vector.nodes.iter().map(node).collect()
 }
 
-fn told_strategy(about: &str) -> CassandraStrategy {
-    let (name, factors) = about.split_once("Strategy ").unwrap();
+fn parse_strategy(description: &str) -> CassandraStrategy {
+    let (name, factors) = description.split_once("Strategy ").unwrap();
     let words: Vec<&str> = factors.split(';').next().unwrap().split(' ').collect();
     let (factors, _) = words.as_chunks::<2>();
     let factor = |[name, factor]: &[&str; 2]| ((*name).to_owned(), factor.parse().unwrap());
@@ -390,11 +394,11 @@ macro_rules! rings {
 fn cassandra() {
     let text = include_str!("../../../vectors/systems/cassandra-tokens.txt");
     let digits: String = text.lines().skip(2).collect();
-    for (key, told) in KEYS.lines().zip(digits.as_bytes().chunks(16)) {
-        let told = u64::from_str_radix(std::str::from_utf8(told).unwrap(), 16).unwrap();
-        assert_eq!(cassandra_token(key.as_bytes()), told as i64, "{key}");
+    for (key, expected) in KEYS.lines().zip(digits.as_bytes().chunks(16)) {
+        let expected = u64::from_str_radix(std::str::from_utf8(expected).unwrap(), 16).unwrap();
+        assert_eq!(cassandra_token(key.as_bytes()), expected as i64, "{key}");
     }
-    // From the tests of DataStax's driver: bytes above 127 count as negative.
+    // From the DataStax driver's tests: bytes above 127 are sign-extended.
     let all_high = [0xfe; 8];
     assert_eq!(cassandra_token(&all_high), -8_927_430_733_708_461_935);
     for (vector, ring) in rings![
@@ -405,25 +409,26 @@ fn cassandra() {
         "cassandra-network-six",
         "cassandra-network-two",
     ] {
-        let mut nodes = told_nodes(&vector, ring);
-        let strategy = told_strategy(vector.about);
+        let mut nodes = parse_nodes(&vector, ring);
+        let strategy = parse_strategy(vector.description);
         let cluster = Cassandra::new(&nodes, &strategy).unwrap();
         assert_eq!(
-            vector.differing(&cluster),
+            vector.mismatches(&cluster),
             0,
             "{}: {}",
             vector.file,
-            vector.about
+            vector.description
         );
         nodes[0].tokens.pop();
         let fewer = Cassandra::new(&nodes, &strategy).unwrap();
-        assert!(vector.differing(&fewer) > 50, "{}", vector.file);
+        assert!(vector.mismatches(&fewer) > 50, "{}", vector.file);
     }
 }
 
-/// `nodetool ring` with a strategy, and what `nodetool describering` lists.
+/// Applying the strategy to `nodetool ring` must give the replicas that `nodetool describering`
+/// lists.
 #[test]
-fn cassandra_s_ranges_have_the_replicas_that_its_ring_has() {
+fn cassandra_ranges_match_ring() {
     let texts = rings!["cassandra-simple-weighted", "cassandra-network-two"];
     let ranges = [
         include_str!("../../../vectors/systems/cassandra-simple-weighted-describering.txt"),
@@ -433,19 +438,20 @@ fn cassandra_s_ranges_have_the_replicas_that_its_ring_has() {
         let mut by_ring = import::cassandra_ring(ring).unwrap();
         let (mut by_ranges, listed) = import::cassandra_ranges(ranges).unwrap();
         let clusters = [
-            Cassandra::new(&by_ring, &told_strategy(vector.about)).unwrap(),
+            Cassandra::new(&by_ring, &parse_strategy(vector.description)).unwrap(),
             Cassandra::new(&by_ranges, &listed).unwrap(),
         ];
         for key in KEYS.lines() {
-            // Cassandra lists them along the ring, drivers datacenter by datacenter.
-            let [told, listed] = clusters.each_ref().map(|cluster| {
+            // Compare as sets: Cassandra lists replicas in ring order, while drivers group them by
+            // datacenter.
+            let [expected, listed] = clusters.each_ref().map(|cluster| {
                 let mut owners = [usize::MAX; 8];
                 let found = cluster.first(key.as_bytes(), &mut owners);
                 let name = |&node: &usize| cluster.nodes()[node].name.clone();
                 owners[..found].iter().map(name).collect::<SortedSet<_>>()
             });
-            assert_eq!(told.len(), vector.each);
-            assert_eq!(told, listed, "{}: {key}", vector.file);
+            assert_eq!(expected.len(), vector.owners_per_key);
+            assert_eq!(expected, listed, "{}: {key}", vector.file);
         }
         for nodes in [&mut by_ring, &mut by_ranges] {
             nodes.sort_by(|one, other| one.name.cmp(&other.name));
@@ -458,7 +464,7 @@ fn cassandra_s_ranges_have_the_replicas_that_its_ring_has() {
 }
 
 #[test]
-fn a_token_has_one_owner_and_a_datacenter_has_nodes() {
+fn cassandra_rejects_inconsistent_topology() {
     let node = |name: &str, tokens: &[i64]| CassandraNode {
         name: name.parse().unwrap(),
         datacenter: "dc1".to_owned(),
@@ -466,26 +472,29 @@ fn a_token_has_one_owner_and_a_datacenter_has_nodes() {
         tokens: tokens.to_vec(),
     };
     let nodes = [node("one", &[-5, 7]), node("two", &[9, -5])];
-    let refused = |nodes: &[CassandraNode], strategy| {
+    let error_message = |nodes: &[CassandraNode], strategy| {
         Cassandra::new(nodes, &strategy).unwrap_err().to_string()
     };
     let simple = CassandraStrategy::Simple(1);
-    assert_eq!(refused(&nodes, simple), "one and two both have token -5");
-    let elsewhere = CassandraStrategy::NetworkTopology([("dc2".to_owned(), 1)].into());
     assert_eq!(
-        refused(&nodes[..1], elsewhere),
+        error_message(&nodes, simple),
+        "one and two both have token -5"
+    );
+    let unknown_datacenter = CassandraStrategy::NetworkTopology([("dc2".to_owned(), 1)].into());
+    assert_eq!(
+        error_message(&nodes[..1], unknown_datacenter),
         "no node is in datacenter \"dc2\""
     );
     for listed in [vec![vec![0]], vec![vec![0], vec![1]]] {
         assert_eq!(
-            refused(&nodes[..1], CassandraStrategy::Listed(listed)),
-            "copies must be listed for each of the 2 tokens, and only on these nodes"
+            error_message(&nodes[..1], CassandraStrategy::Listed(listed)),
+            "replicas must be listed for each of the 2 tokens, and only on these nodes"
         );
     }
 }
 
 #[test]
-fn nginx_knows_a_socket_in_any_case() {
+fn nginx_unix_prefix_is_case_insensitive() {
     let socket = |scheme: &str| {
         let names = ["a", "b"].map(|name| format!("{scheme}:/tmp/{name}.sock"));
         let nodes = names.map(|name| WeightedNode::named(&name).unwrap());

@@ -1,4 +1,4 @@
-//! What `nodetool` says of a Cassandra.
+//! Tests for the `nodetool ring` and `nodetool describering` parsers.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -6,21 +6,21 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 
 #[test]
-fn a_real_cassandra_ring_is_read_with_its_racks() {
-    let nodes = cassandra_ring(told!("cassandra-network-two-ring.txt")).unwrap();
+fn parses_ring_with_two_datacenters() {
+    let nodes = cassandra_ring(fixture!("cassandra-network-two-ring.txt")).unwrap();
     assert_eq!(nodes.len(), 8);
     assert!(nodes.iter().all(|node| node.tokens.len() == 16));
     let datacenters: Vec<&str> = nodes.iter().map(|node| node.datacenter.as_str()).collect();
     assert_eq!(datacenters.iter().filter(|name| **name == "dc2").count(), 4);
-    let wanted = [("dc1".to_owned(), 2), ("dc2".to_owned(), 1)];
-    let strategy = CassandraStrategy::NetworkTopology(wanted.into());
+    let factors = [("dc1".to_owned(), 2), ("dc2".to_owned(), 1)];
+    let strategy = CassandraStrategy::NetworkTopology(factors.into());
     let cluster = Cassandra::new(&nodes, &strategy).unwrap();
     let mut owners = [usize::MAX; 8];
     assert_eq!(cluster.first(b"key", &mut owners), 3);
 }
 
 #[test]
-fn a_cassandra_node_that_is_joining_has_no_part_yet() {
+fn skips_joining_nodes() {
     let text = "\
 Datacenter: dc1
 10.0.0.1  r1  Up  Normal   1 KiB  ?  -42
@@ -32,9 +32,9 @@ Datacenter: dc1
     assert_eq!(names, ["10.0.0.1", "10.0.0.3"]);
 }
 
-/// `nodetool` writes `%-12s%-7s`: no space is between them.
+/// `nodetool` formats rack and status as `%-12s%-7s`, with no separator.
 #[test]
-fn a_long_rack_stands_at_its_status() {
+fn splits_long_rack_name_from_status() {
     let text = "\
 Datacenter: eu-central
 10.0.0.1  eu-central-1aUp     Normal  244 KiB  ?  -42
@@ -48,8 +48,8 @@ Datacenter: eu-central
 }
 
 #[test]
-fn cassandra_s_ranges_are_read_with_ports_and_wrapped() {
-    // Cassandra 6 cuts the range across the ends of the circle in two.
+fn parses_wrapped_ranges_with_ports() {
+    // Cassandra 6 splits the range that wraps around the ring.
     let text = "\
 TokenRange(start_token:7, end_token:-9223372036854775808,
     endpoints:[[::1]:7000],
@@ -66,39 +66,39 @@ endpoint_details:[EndpointDetails(host:[::1]:7000, datacenter:dc1, rack:r1)])
 }
 
 #[test]
-fn what_cassandra_s_ranges_lack_is_told_with_its_place() {
+fn rejects_malformed_ranges() {
     let range = |begin: &str, end: &str, details: &str| {
         format!("TokenRange(start_token:{begin}, end_token:{end}, endpoint_details:[{details}])\n")
     };
     let node = "EndpointDetails(host:a, datacenter:dc1, rack:r1)";
-    let ranges = |second: &str| refused(cassandra_ranges(&(range("9", "5", node) + second)));
+    let ranges = |second: &str| error_message(cassandra_ranges(&(range("9", "5", node) + second)));
     assert_eq!(
         ranges(&range("5", "x", node)),
-        "line 2, column 37: a token, a whole number of 64 bits, is expected, not \"x\""
+        "line 2, column 37: expected a 64-bit integer token, found \"x\""
     );
     assert_eq!(
         ranges(&range("5", "5", node)),
-        "line 2, column 37: token 5 is there already"
+        "line 2, column 37: token 5 already exists"
     );
     assert_eq!(
         ranges(&range("6", "9", node)),
-        "line 2, column 24: 5, where the range before it ends, is expected, not \"6\""
+        "line 2, column 24: expected 5 (the end of the previous range), found \"6\""
     );
     assert_eq!(
         ranges(&range("5", "9", "")),
-        "line 2, column 58: EndpointDetails(host: is expected, not \"])\""
+        "line 2, column 58: expected EndpointDetails(host:, found \"])\""
     );
     assert_eq!(
         ranges("TokenRange(start_token:5,"),
-        "line 2, column 24: end_token: is expected after \"5,\""
+        "line 2, column 24: expected end_token: after \"5,\""
     );
-    let cut = range("5", "9", &format!("{node},")).replace("])", "");
+    let truncated = range("5", "9", &format!("{node},")).replace("])", "");
     assert_eq!(
-        ranges(&cut),
-        "line 2, column 103: EndpointDetails(host: is expected after \"r1),\""
+        ranges(&truncated),
+        "line 2, column 103: expected EndpointDetails(host: after \"r1),\""
     );
     assert_eq!(
-        refused(cassandra_ranges("Datacenter: dc1")),
-        "line 1, column 1: no range of `nodetool describering` is in this text"
+        error_message(cassandra_ranges("Datacenter: dc1")),
+        "line 1, column 1: the input contains no `nodetool describering` ranges"
     );
 }

@@ -1,4 +1,4 @@
-//! Configurations of HAProxy.
+//! Tests for the HAProxy configuration parser.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -6,7 +6,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 
 #[test]
-fn haproxy_s_backends_are_read_among_all_else() {
+fn parses_backends_and_reports_errors() {
     let text = "\
 global
   maxconn 100
@@ -24,61 +24,62 @@ frontend in
 ";
     let pools = haproxy_backends(text).unwrap();
     assert_eq!(pools.len(), 1);
-    let pool = first(Ok(pools)).unwrap();
+    let pool = first_pool(Ok(pools)).unwrap();
     assert_eq!(pool.system, System::HaproxyDjb2Avalanche);
     let nodes = pool.nodes.iter().map(|node| (node.weight, node.id));
     assert_eq!(nodes.collect::<Vec<_>>(), [(10, Some(7)), (20, None)]);
     let backend = |lines: &str| {
-        refused(first(haproxy_backends(&format!(
+        error_message(first_pool(haproxy_backends(&format!(
             "backend a\n hash-type consistent\n{lines}\n balance uri\n"
         ))))
     };
     assert_eq!(
         backend(" server a b:1 backup"),
-        "line 3, column 15: \"backup\" is not placed here"
+        "line 3, column 15: \"backup\" is not supported"
     );
     assert_eq!(
         backend(" server a b:1 weight"),
-        "line 3, column 15: a number is expected after \"weight\""
+        "line 3, column 15: expected a number after \"weight\""
     );
     assert_eq!(
         backend(" server a b:1 weight x"),
-        "line 3, column 22: a weight from 0 to 256 is expected, not \"x\""
+        "line 3, column 22: expected a weight from 0 to 256, found \"x\""
     );
     assert_eq!(
         backend(" default-server weight 257"),
-        "line 3, column 24: a weight from 0 to 256 is expected, not 257"
+        "line 3, column 24: expected a weight from 0 to 256, found 257"
     );
     assert_eq!(
         backend(" server a b:1\n server-template b 3 b:1"),
-        "line 4, column 2: \"server-template\" is not placed here: write its servers out"
+        "line 4, column 2: \"server-template\" is not supported: list the servers explicitly"
     );
     assert_eq!(
         backend(" server a"),
-        "line 3, column 2: a name with an address is expected after \"server\""
+        "line 3, column 2: expected a name and an address after \"server\""
     );
     assert_eq!(
         backend(" server a b:1\n server a b:2"),
-        "line 4, column 9: a node named a is there already"
+        "line 4, column 9: a node named a already exists"
     );
     assert_eq!(
         backend(" server a b:1 id 3\n server b b:2 id 3"),
-        "line 4, column 18: id 3 is another server's"
+        "line 4, column 18: id 3 is already used by another server"
     );
     assert_eq!(
         backend(" server a b:1 id 0"),
-        "line 3, column 18: an id from 1 on is expected, not 0"
+        "line 3, column 18: expected an id of at least 1, found 0"
     );
     assert!(backend(" hash-type consistent crc32").starts_with("line 3, column 23: hash function"));
     assert_eq!(
-        refused(haproxy_backends("backend a\n server a b:1\n")),
-        "line 1, column 1: no backend in this text asks for consistent hashing, \"hash-type consistent\": other ways are not placed here"
+        error_message(haproxy_backends("backend a\n server a b:1\n")),
+        "line 1, column 1: no backend uses consistent hashing: only \"hash-type consistent\" is supported"
     );
 }
 
-/// HAProxy 2.6.12 placed 10,000 keys by what stands in its defaults, and by the last `hash-type`.
+/// Checked against HAProxy 2.6.12 with 10,000 keys: defaults are inherited and the last `hash-type`
+/// wins.
 #[test]
-fn haproxy_s_defaults_hold_until_a_section_says_otherwise() {
+fn sections_inherit_and_override_defaults() {
     let text = "\
 defaults hashed
   mode http
@@ -108,7 +109,7 @@ defaults further from hashed
 backend named from further
   server a h:1
 ";
-    let told = |(name, pool): (String, Result<Pool, ImportError>)| {
+    let summarize = |(name, pool): (String, Result<Pool, ImportError>)| {
         let Pool { system, nodes } = pool.unwrap();
         let weights: Vec<u32> = nodes.iter().map(|node| node.weight).collect();
         (name, system, weights)
@@ -116,7 +117,7 @@ backend named from further
     let pools: Vec<_> = haproxy_backends(text)
         .unwrap()
         .into_iter()
-        .map(told)
+        .map(summarize)
         .collect();
     assert_eq!(
         pools,
@@ -128,49 +129,54 @@ backend named from further
     );
     let defaults = |lines: &str| {
         let backend = "backend a\n balance uri\n server a h:1\n";
-        refused(first(haproxy_backends(&format!(
+        error_message(first_pool(haproxy_backends(&format!(
             "defaults\n hash-type consistent\n{lines}\n mode http\n{backend}"
         ))))
     };
     assert_eq!(
         defaults(" hash-balance-factor 150"),
-        "line 3, column 2: bounded loads of HAProxy are not placed here"
+        "line 3, column 2: \"hash-balance-factor\" is not supported"
     );
     assert_eq!(
         defaults(" default-server disabled\n default-server weight 2"),
-        "line 3, column 17: \"disabled\" is not placed here"
+        "line 3, column 17: \"disabled\" is not supported"
     );
     assert_eq!(
         defaults("backend b from nowhere"),
-        "line 3, column 16: no \"defaults\" before have this name"
+        "line 3, column 16: no earlier \"defaults\" section has this name"
     );
 }
 
-/// In another mode HAProxy 2.6.12 says "Layer 7 hash not possible" and takes the servers in turn.
+/// Outside HTTP mode, HAProxy 2.6.12 warns "Layer 7 hash not possible" and uses round robin.
 #[test]
-fn haproxy_hashes_what_balance_takes_alone() {
-    let balanced = |by: &str, mode: &str| {
-        first(haproxy_backends(&format!(
-            "backend a\n balance {by}\n hash-type consistent\n server a h:1\n{mode}"
+fn requires_balance_method_that_hashes_whole_key() {
+    let parse = |method: &str, mode: &str| {
+        first_pool(haproxy_backends(&format!(
+            "backend a\n balance {method}\n hash-type consistent\n server a h:1\n{mode}"
         )))
     };
-    let without = "line 3, column 2: this has no effect without a \"balance\" that hashes, as \"balance uri\" does in \"mode http\"";
-    for by in ["uri", "url_param id", "hdr(host)"] {
-        assert!(balanced(by, "").is_ok(), "{by}");
-        assert!(balanced(by, " mode http\n").is_ok(), "{by}");
-        assert_eq!(refused(balanced(by, " mode tcp\n")), without, "{by}");
+    let no_effect = "line 3, column 2: this has no effect without a \"balance\" that hashes, as \"balance uri\" does in \"mode http\"";
+    for method in ["uri", "url_param id", "hdr(host)"] {
+        assert!(parse(method, "").is_ok(), "{method}");
+        assert!(parse(method, " mode http\n").is_ok(), "{method}");
+        assert_eq!(
+            error_message(parse(method, " mode tcp\n")),
+            no_effect,
+            "{method}"
+        );
     }
-    let usual = "defaults\n timeout client 1m\nbackend a\n hash-type consistent\n balance uri\n";
-    let without_mode = without.replace("line 3", "line 4");
-    assert_eq!(refused(haproxy_backends(usual)), without_mode);
-    for by in ["rdp-cookie", "hash path"] {
-        assert!(balanced(by, " mode tcp\n").is_ok(), "{by}");
+    let default_mode =
+        "defaults\n timeout client 1m\nbackend a\n hash-type consistent\n balance uri\n";
+    let without_mode = no_effect.replace("line 3", "line 4");
+    assert_eq!(error_message(haproxy_backends(default_mode)), without_mode);
+    for method in ["rdp-cookie", "hash path"] {
+        assert!(parse(method, " mode tcp\n").is_ok(), "{method}");
     }
-    for by in ["roundrobin", "leastconn", "random(2)", ""] {
-        assert_eq!(refused(balanced(by, "")), without, "{by}");
+    for method in ["roundrobin", "leastconn", "random(2)", ""] {
+        assert_eq!(error_message(parse(method, "")), no_effect, "{method}");
     }
-    let what = "this hashes no whole keys, and is not placed here";
-    for (by, column) in [
+    let message = "only hashing of whole keys is supported";
+    for (method, column) in [
         ("source", 10),
         ("hash src", 15),
         ("hash src,ipmask(24)", 15),
@@ -179,15 +185,15 @@ fn haproxy_hashes_what_balance_takes_alone() {
         ("uri whole len 9", 20),
         ("hdr(host) use_domain_only", 20),
     ] {
-        let told = format!("line 2, column {column}: {what}");
-        assert_eq!(refused(balanced(by, "")), told, "{by}");
+        let expected = format!("line 2, column {column}: {message}");
+        assert_eq!(error_message(parse(method, "")), expected, "{method}");
     }
-    assert!(balanced("url_param len", "").is_ok());
+    assert!(parse("url_param len", "").is_ok());
 }
 
-/// Both branches would be taken.
+/// Conditions are not evaluated, so accepting the block would apply both branches.
 #[test]
-fn what_haproxy_takes_under_a_condition_is_refused() {
+fn rejects_conditional_blocks() {
     let text = "\
 backend a
  balance uri
@@ -198,12 +204,13 @@ backend a
  server a b:2
  .endif
 ";
-    let what = "line 4, column 2: conditions are not read here: leave what is not in force out";
-    assert_eq!(refused(first(haproxy_backends(text))), what);
+    let message =
+        "line 4, column 2: conditional blocks are not supported: keep only the active branch";
+    assert_eq!(error_message(first_pool(haproxy_backends(text))), message);
 }
 
 #[test]
-fn a_condition_around_a_backend_of_haproxy_is_about_that_one() {
+fn conditional_affects_only_enclosed_backends() {
     let backend = |name: &str| {
         format!("backend {name}\n balance uri\n hash-type consistent\n server a b:1\n")
     };
@@ -215,19 +222,22 @@ fn a_condition_around_a_backend_of_haproxy_is_about_that_one() {
         backend("d")
     );
     let pools = haproxy_backends(&text).unwrap();
-    let placed: Vec<_> = pools
+    let outcomes: Vec<_> = pools
         .iter()
         .map(|(name, pool)| (name.as_str(), pool.is_ok()))
         .collect();
     assert_eq!(
-        placed,
+        outcomes,
         [("a", true), ("b", false), ("c", false), ("d", true)]
     );
 }
 
 #[test]
-fn the_value_of_an_option_of_haproxy_is_no_option() {
+fn option_argument_is_not_parsed_as_option() {
     let text =
         "backend a\n balance uri\n hash-type consistent\n server a b:1 cookie backup weight 3\n";
-    assert_eq!(first(haproxy_backends(text)).unwrap().nodes[0].weight, 3);
+    assert_eq!(
+        first_pool(haproxy_backends(text)).unwrap().nodes[0].weight,
+        3
+    );
 }

@@ -1,4 +1,4 @@
-//! Redis Cluster, as it tells of itself in two commands.
+//! Tests for the `CLUSTER NODES` and `CLUSTER SHARDS` parsers.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -7,14 +7,14 @@ use super::*;
 use crate::placement::RedisGroup;
 
 #[test]
-fn a_real_redis_cluster_is_read_as_it_places_keys() {
+fn parses_real_cluster_nodes_output() {
     for (text, masters, nodes) in [
-        (told!("redis-equal-nodes.txt"), 3, 3),
-        (told!("redis-uneven-nodes.txt"), 3, 3),
-        (told!("redis-removed-nodes.txt"), 3, 3),
-        (told!("redis-replicated-nodes.txt"), 3, 6),
-        (told!("redis-moving-nodes-giver.txt"), 3, 3),
-        (told!("redis-moving-nodes-taker.txt"), 3, 3),
+        (fixture!("redis-equal-nodes.txt"), 3, 3),
+        (fixture!("redis-uneven-nodes.txt"), 3, 3),
+        (fixture!("redis-removed-nodes.txt"), 3, 3),
+        (fixture!("redis-replicated-nodes.txt"), 3, 6),
+        (fixture!("redis-moving-nodes-giver.txt"), 3, 3),
+        (fixture!("redis-moving-nodes-taker.txt"), 3, 3),
     ] {
         let groups = redis_nodes(text).unwrap();
         let cluster = RedisCluster::new(&groups).unwrap();
@@ -25,69 +25,69 @@ fn a_real_redis_cluster_is_read_as_it_places_keys() {
         );
         assert_eq!(cluster.slots_without_master(), 0, "{text}");
     }
-    let groups = redis_nodes(told!("redis-replicated-nodes.txt")).unwrap();
+    let groups = redis_nodes(fixture!("redis-replicated-nodes.txt")).unwrap();
     let cluster = RedisCluster::new(&groups).unwrap();
     let mut owners = [usize::MAX; 3];
     assert_eq!(
         cluster.first(b"key", &mut owners),
         2,
-        "a master and who copies it"
+        "expected a master and its replica"
     );
 }
 
 #[test]
-fn what_an_editor_adds_changes_nothing() {
-    let nodes = told!("redis-replicated-nodes.txt");
-    let marked = format!("\u{feff}{nodes}");
-    assert_eq!(redis_nodes(&marked), redis_nodes(nodes));
-    assert_eq!(Format::of(&marked), Some(Format::RedisNodes));
+fn ignores_bom_and_trailing_whitespace() {
+    let nodes = fixture!("redis-replicated-nodes.txt");
+    let with_bom = format!("\u{feff}{nodes}");
+    assert_eq!(redis_nodes(&with_bom), redis_nodes(nodes));
+    assert_eq!(Format::of(&with_bom), Some(Format::RedisNodes));
     for groups in [
-        told!("redis-equal-shards.txt"),
-        told!("redis-equal-shards-terminal.txt"),
-        told!("redis-equal-shards-json.txt"),
+        fixture!("redis-equal-shards.txt"),
+        fixture!("redis-equal-shards-terminal.txt"),
+        fixture!("redis-equal-shards-json.txt"),
     ] {
         let spaced = format!("\u{feff}{}  \n", groups.replace('\n', "  \r\n"));
         assert_eq!(redis_groups(&spaced), redis_groups(groups), "{spaced}");
     }
 }
 
-/// Each form tells the same groups as `CLUSTER NODES` does; in which order is the server's choice.
+/// The server lists shards in arbitrary order, so both sides are sorted first.
 #[test]
-fn every_form_of_groups_tells_what_the_nodes_tell() {
+fn all_shard_formats_match_cluster_nodes() {
     let sorted = |mut groups: Vec<RedisGroup>| {
         groups.sort_by_key(|group| *group.slots[0].start());
         groups
     };
     for (nodes, forms) in [
         (
-            told!("redis-equal-nodes.txt"),
+            fixture!("redis-equal-nodes.txt"),
             &[
-                told!("redis-equal-shards.txt"),
-                told!("redis-equal-shards-3.txt"),
-                told!("redis-equal-shards-terminal.txt"),
-                told!("redis-equal-shards-terminal-3.txt"),
-                told!("redis-equal-shards-json.txt"),
+                fixture!("redis-equal-shards.txt"),
+                fixture!("redis-equal-shards-3.txt"),
+                fixture!("redis-equal-shards-terminal.txt"),
+                fixture!("redis-equal-shards-terminal-3.txt"),
+                fixture!("redis-equal-shards-json.txt"),
             ][..],
         ),
         (
-            told!("redis-uneven-nodes.txt"),
+            fixture!("redis-uneven-nodes.txt"),
             &[
-                told!("redis-uneven-shards.txt"),
-                told!("redis-uneven-shards-json.txt"),
+                fixture!("redis-uneven-shards.txt"),
+                fixture!("redis-uneven-shards-json.txt"),
             ],
         ),
         (
-            told!("redis-replicated-nodes.txt"),
+            fixture!("redis-replicated-nodes.txt"),
             &[
-                told!("redis-replicated-shards.txt"),
-                told!("redis-replicated-shards-json.txt"),
+                fixture!("redis-replicated-shards.txt"),
+                fixture!("redis-replicated-shards-json.txt"),
             ],
         ),
         (
-            told!("redis-removed-nodes.txt"),
+            fixture!("redis-removed-nodes.txt"),
             &[
-                told!("redis-removed-shards.txt"),
-                told!("redis-removed-shards-json.txt"),
+                fixture!("redis-removed-shards.txt"),
+                fixture!("redis-removed-shards-json.txt"),
             ],
         ),
     ] {
@@ -98,9 +98,9 @@ fn every_form_of_groups_tells_what_the_nodes_tell() {
     }
 }
 
-/// After a failover the group tells both, until somebody forgets the old one.
+/// After a failover the shard lists both masters until `CLUSTER FORGET` removes the old one.
 #[test]
-fn a_master_that_failed_is_left_out_beside_the_new_one() {
+fn skips_failed_master_after_failover() {
     let node = |port: u16, health: &str| {
         format!("id\nn{port}\nport\n{port}\nip\n127.0.0.1\nrole\nmaster\nhealth\n{health}\n")
     };
@@ -110,12 +110,12 @@ fn a_master_that_failed_is_left_out_beside_the_new_one() {
     assert_eq!(
         groups(&node(7001, "fail"))[0].nodes.len(),
         1,
-        "nobody took over"
+        "a failed master without a replacement is kept"
     );
 }
 
 #[test]
-fn a_redis_node_without_an_address_goes_by_its_id() {
+fn master_without_address_is_named_by_id() {
     let text = "\
 07c3 :0@0 master,noaddr - 1 1 1 disconnected 0-99
 08d4 :0@0 master,noaddr - 1 1 2 disconnected 100-16383
@@ -132,7 +132,7 @@ fn a_redis_node_without_an_address_goes_by_its_id() {
 }
 
 #[test]
-fn what_groups_do_not_say_is_told_with_its_place() {
+fn rejects_malformed_shards() {
     let file = |slots: &str, rest: &str| {
         let node = "id\nab\nport\n7001\nip\n127.0.0.1\nrole\nmaster\n";
         redis_groups(&format!("slots\n{slots}\nnodes\n{node}{rest}"))
@@ -140,64 +140,64 @@ fn what_groups_do_not_say_is_told_with_its_place() {
     assert_eq!(file("0\n5\n7\n7", "").unwrap()[0].slots, [0..=5, 7..=7]);
     assert_eq!(file("0\n5", "\n\n").unwrap(), file("0\n5", "").unwrap());
     assert_eq!(
-        refused(file("0\nx", "")),
-        "line 3, column 1: a slot from 0 to 16383 is expected, not \"x\""
+        error_message(file("0\nx", "")),
+        "line 3, column 1: expected a slot from 0 to 16383, found \"x\""
     );
     assert_eq!(
-        refused(file("5\n4", "")),
-        "line 3, column 1: a slot from 5 on is expected, not 4"
+        error_message(file("5\n4", "")),
+        "line 3, column 1: expected a slot of at least 5, found 4"
     );
     assert_eq!(
-        refused(file("0\n5\n3\n3", "")),
+        error_message(file("0\n5\n3\n3", "")),
         "line 4, column 1: slot 3 has two masters"
     );
     assert_eq!(
-        refused(file("0\n5\n3", "")),
-        "line 5, column 1: a slot from 0 to 16383 is expected, not \"nodes\""
+        error_message(file("0\n5\n3", "")),
+        "line 5, column 1: expected a slot from 0 to 16383, found \"nodes\""
     );
     assert_eq!(
-        refused(file("", "")),
-        "line 1, column 1: no group with slots is in this text"
+        error_message(file("", "")),
+        "line 1, column 1: the input contains no shard with slots"
     );
     assert_eq!(
-        refused(file("0\n1", "id\ncd\nport\n7002\nip\n::1\nrole\nmaster\n")),
-        "line 20, column 1: a second master of the same slots is not placed here"
+        error_message(file("0\n1", "id\ncd\nport\n7002\nip\n::1\nrole\nmaster\n")),
+        "line 20, column 1: this shard has more than one master"
     );
     assert_eq!(
-        refused(file(
+        error_message(file(
             "0\n1",
             "id\ncd\nport\n7001\nip\n127.0.0.1\nrole\nreplica\n"
         )),
-        "line 18, column 1: a node named 127.0.0.1:7001 is there already"
+        "line 18, column 1: a node named 127.0.0.1:7001 already exists"
     );
     assert_eq!(
-        refused(file("0\n1", "id\ncd\nport\n7002\nip\n\nrole\nreplica\n")),
-        "line 18, column 1: an ip is expected: ask a node that the others know"
+        error_message(file("0\n1", "id\ncd\nport\n7002\nip\n\nrole\nreplica\n")),
+        "line 18, column 1: missing ip: query a node that has joined the cluster"
     );
     let terminal = "1) 1) \"slots\"\n   2) 1) (integer) 0\n      2) (integer) 9\n   3) \"nodes\"\n";
     assert_eq!(
-        refused(redis_groups(terminal)),
-        "line 4, column 8: a node whose \"role\" is \"master\" is expected among these"
+        error_message(redis_groups(terminal)),
+        "line 4, column 8: this shard has no node with the role \"master\""
     );
     let json = |nodes: &str| {
-        refused(redis_groups(&format!(
+        error_message(redis_groups(&format!(
             "[{{\"slots\":[0,1],\"nodes\":[{nodes}"
         )))
     };
     assert_eq!(
         json("{\"port\":1"),
-        "line 1, column 28: \"id\" is expected, not \"port\""
+        "line 1, column 28: expected \"id\", found \"port\""
     );
     assert_eq!(
         json("{\"id\":\"é\",\"ip\":null,\"port\""),
-        "line 1, column 47: a value is expected after \"port\""
+        "line 1, column 47: expected a value after \"port\""
     );
     assert_eq!(
         json("{\"id\":\"ab\",\"ip\":null}]}]"),
-        "line 1, column 28: \"ip\", \"port\" and \"role\" are expected after this \"id\""
+        "line 1, column 28: expected \"ip\", \"port\" and \"role\" after this \"id\""
     );
     assert_eq!(
-        refused(redis_groups("hello")),
-        "line 1, column 1: \"slots\" is expected, not \"hello\""
+        error_message(redis_groups("hello")),
+        "line 1, column 1: expected \"slots\", found \"hello\""
     );
 }

@@ -1,13 +1,13 @@
-//! Keys that are not ASCII, where a system hashes characters of C.
+//! Tests for non-ASCII keys in systems that hash signed C `char` values.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
 
-/// Where nutcracker 0.5.0 and libmemcached 1.1.4 put keys that are not ASCII, on x86-64.
+/// The expected owners were recorded from nutcracker 0.5.0 and libmemcached 1.1.4 on x86-64.
 #[test]
-fn characters_of_c_have_a_sign() {
+fn non_ascii_bytes_are_sign_extended() {
     let nodes = |weights: &[u32]| {
         let node = |(port, &weight): (u32, &u32)| {
             WeightedNode::weighing(&format!("127.0.0.1:{port}"), weight).unwrap()
@@ -15,10 +15,15 @@ fn characters_of_c_have_a_sign() {
         (19_001..).zip(weights).map(node).collect::<Vec<_>>()
     };
     let characters = ["é", "ß", "日本", "👍", "ÿ"];
-    let key = |at: usize| format!("user:{}{}", characters[at % 5], at / 5);
+    let key = |index: usize| format!("user:{}{}", characters[index % 5], index / 5);
     let owners = |system, weights: &[u32]| -> String {
         let placement = Compatible::with_settings(system, nodes(weights)).unwrap();
-        let owner = |at| placement.primary(key(at).as_bytes()).unwrap().to_string();
+        let owner = |index| {
+            placement
+                .primary(key(index).as_bytes())
+                .unwrap()
+                .to_string()
+        };
         (0..50).map(owner).collect()
     };
     assert_eq!(
@@ -32,6 +37,6 @@ fn characters_of_c_have_a_sign() {
     assert_eq!(
         owners(System::LibmemcachedWeighted, &[0, 1, 1]),
         "10202002112200002100102201202212111211100002000212",
-        "no weight is weight 1"
+        "weight 0 is treated as 1"
     );
 }
