@@ -1,9 +1,9 @@
-//! The published comparison (Coluzzi, Brocco, Leidi 2023, "Consistently Faster"; its tool is
-//! SUPSI-DTI-ISIN/java-consistent-hashing-algorithms), measured for every placement of Ringlab and every
-//! algorithm of that tool: memory, balance, balance after resizing, monotonicity, and the times to look up,
-//! to build and to resize.
+//! Repeats the survey of Coluzzi, Brocco and Leidi (2023, "Consistently Faster") for Ringlab's
+//! placements and for every algorithm in the survey's tool,
+//! SUPSI-DTI-ISIN/java-consistent-hashing-algorithms.
 //!
-//! What it finds is written as a page and its plots; it knows no rival.
+//! Measures memory, balance before and after resizing, monotonicity, and lookup, build and resize
+//! times. Writes the results to `docs/comparison.md`, with plots.
 
 mod contender;
 mod exact;
@@ -22,49 +22,49 @@ use std::fs;
 use cpu_time::ThreadTime;
 
 use crate::options::Options;
-use crate::ring::population::Population;
+use crate::ring::key_set::KeySet;
 use contender::Contender;
-use exact::Exact;
-use timed::Timed;
+use exact::ExactResults;
+use timed::Timings;
 
-/// The sizes of the page.
+/// The node counts to measure.
 const SIZES: [usize; 4] = [10, 100, 1_000, 10_000];
 
-/// One placement at one size.
+/// Results for one placement at one node count.
 struct Row {
-    exact: Exact,
-    timed: Timed,
+    exact: ExactResults,
+    timed: Timings,
 }
 
-/// All rows, by size and then in the order of [`Contender::all`].
+/// All results, ordered by node count and then as in [`Contender::all`].
 struct Comparison {
     rows: Vec<Row>,
-    /// What it was measured on.
+    /// The CPU model.
     machine: String,
-    /// Processor time of all of it.
+    /// Total CPU time of the run.
     seconds: f64,
 }
 
 impl Comparison {
     fn row(&self, contender: Contender, nodes: usize) -> Option<&Row> {
-        let is_it = |row: &&Row| row.exact.contender == contender && row.exact.nodes == nodes;
-        self.rows.iter().find(is_it)
+        let matches = |row: &&Row| row.exact.contender == contender && row.exact.nodes == nodes;
+        self.rows.iter().find(matches)
     }
 }
 
-/// Measures, prints the page, and writes it with its plots.
+/// Runs the comparison, prints the page, and writes it and its plots to the docs directory.
 pub(crate) fn run(options: &Options) -> Result<(), String> {
     let start = ThreadTime::now();
-    let population = Population::new();
+    let key_set = KeySet::new();
     let mut rows = Vec::new();
     for nodes in SIZES {
         let exact = Contender::all().map(|contender| {
             eprintln!("{nodes} nodes: {contender}");
-            exact::measure(contender, nodes, population.all())
+            exact::measure(contender, nodes, key_set.all())
         });
-        let exact: Vec<Exact> = exact.collect();
+        let exact: Vec<ExactResults> = exact.collect();
         eprintln!("{nodes} nodes: times");
-        let timed = timed::measure(nodes, &population);
+        let timed = timed::measure(nodes, &key_set);
         let both = exact.into_iter().zip(timed);
         rows.extend(both.map(|(exact, timed)| Row { exact, timed }));
     }
@@ -77,16 +77,16 @@ pub(crate) fn run(options: &Options) -> Result<(), String> {
     print!("{page}");
 
     let plots = options.docs.join(plot::FOLDER);
-    let failed = |error: std::io::Error| format!("{}: {error}", plots.display());
-    fs::create_dir_all(&plots).map_err(failed)?;
+    let with_path = |error: std::io::Error| format!("{}: {error}", plots.display());
+    fs::create_dir_all(&plots).map_err(with_path)?;
     plot::write(&comparison, &plots)?;
-    fs::write(options.docs.join("comparison.md"), page).map_err(failed)
+    fs::write(options.docs.join("comparison.md"), page).map_err(with_path)
 }
 
-/// The processor by its name where Linux tells it.
+/// Returns the CPU model on Linux, or the architecture elsewhere.
 fn machine() -> String {
-    let told = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
-    let name = told.lines().find_map(|line| {
+    let cpuinfo = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
+    let name = cpuinfo.lines().find_map(|line| {
         let (field, value) = line.split_once(':')?;
         (field.trim() == "model name").then(|| value.trim().to_owned())
     });

@@ -1,52 +1,67 @@
-//! Ringlab's benchmarks: `cargo run --release -- [ring | placement | comparison | ...] [--rounds N] [--nodes A,B] [--json PATH]`.
+//! Ringlab's benchmarks. Run with `--help` for usage.
 //!
-//! Thread CPU time (the clock's where disks are), everything interleaved in one process, medians
-//! of rounds: ratios are what counts. Each benchmark prints a table and the bars it has to clear,
-//! and writes both as JSON.
+//! Competitors are interleaved in one process and results are medians over rounds, so ratios are
+//! more reliable than absolute times. Times are thread CPU time, except for storage, which uses
+//! wall time. Results are printed as tables and written as JSON.
 
 mod comparison;
-mod draws;
 mod keyspace;
 mod options;
 mod placement;
 mod ring;
+mod split_mix;
 mod storage;
 mod time;
 
+use std::fs;
+use std::path::Path;
 use std::process::ExitCode;
 
 use options::{Benchmark, Options};
 
 fn main() -> ExitCode {
-    let options = match Options::read(std::env::args().skip(1)) {
-        Ok(options) => options,
+    let options = match Options::parse(lexopt::Parser::from_env()) {
+        Ok(Some(options)) => options,
+        Ok(None) => {
+            println!("{}", options::USAGE);
+            return ExitCode::SUCCESS;
+        }
         Err(message) => {
             eprintln!("{message}\n{}", options::USAGE);
             return ExitCode::FAILURE;
         }
     };
-    let wanted = |benchmark| [Benchmark::All, benchmark].contains(&options.benchmark);
-    let mut done = Ok(());
-    if wanted(Benchmark::Ring) {
-        done = ring::run(&options);
+    let selected = |benchmark| [Benchmark::All, benchmark].contains(&options.benchmark);
+    let mut result = Ok(());
+    if selected(Benchmark::Ring) {
+        result = ring::run(&options);
     }
-    if wanted(Benchmark::Placement) {
-        done = done.and_then(|()| placement::run(&options));
+    if selected(Benchmark::Placement) {
+        result = result.and_then(|()| placement::run(&options));
     }
     if options.benchmark == Benchmark::Comparison {
-        done = comparison::run(&options);
+        result = comparison::run(&options);
     }
-    if wanted(Benchmark::Keyspace) {
-        done = done.and_then(|()| keyspace::run(&options));
+    if selected(Benchmark::Keyspace) {
+        result = result.and_then(|()| keyspace::run(&options));
     }
-    if wanted(Benchmark::Storage) {
-        done = done.and_then(|()| storage::run(&options));
+    if selected(Benchmark::Storage) {
+        result = result.and_then(|()| storage::run(&options));
     }
-    match done {
+    match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(message) => {
             eprintln!("{message}");
             ExitCode::FAILURE
         }
     }
+}
+
+/// Writes `value` to `path`, creating the parent directory if needed.
+fn write_json(path: &Path, value: &serde_json::Value) -> Result<(), String> {
+    let with_path = |error| format!("{}: {error}", path.display());
+    if let Some(directory) = path.parent() {
+        fs::create_dir_all(directory).map_err(with_path)?;
+    }
+    fs::write(path, format!("{value:#}\n")).map_err(with_path)
 }

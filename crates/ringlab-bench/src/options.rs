@@ -1,80 +1,85 @@
-//! What was asked on the command line. It knows no benchmark.
+//! Command-line parsing.
 
-/// How to ask.
+use std::path::PathBuf;
+
+use lexopt::prelude::*;
+
 pub(crate) const USAGE: &str = "\
 usage: ringlab-bench [ring | placement | comparison | keyspace | storage] [options]
-  (nothing)       all benchmarks but the comparison
-  --rounds N      rounds of which the median is told (default 21)
-  --nodes A,B,C   sizes of the ring (default 10,100,1000)
-  --only A,B      rivals whose names have one of these in them (default all)
-  --json FOLDER   where the results go as JSON (default target/bench)
-  --docs FOLDER   where the comparison's page goes, with its plots (default docs); it takes no
-                  other option: its sizes and rounds are always the same";
 
-/// Which benchmarks run.
+With no name, runs every benchmark except comparison.
+
+  --rounds N      rounds to take the median of (default 21)
+  --nodes A,B,C   node counts to measure (default 10,100,1000)
+  --only A,B      measure only competitors whose name contains A or B (default all)
+  --keys FILE     key file for keyspace (default: generate 3.8 million keys)
+  --json FOLDER   where to write JSON results (default target/bench)
+  --docs FOLDER   where comparison writes its page and plots (default docs);
+                  comparison ignores the other options
+  -h, --help      print this help";
+
+/// The benchmark to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Benchmark {
-    /// All of them but the comparison.
+    /// Everything except [`Self::Comparison`].
     All,
-    /// The ring beside its rivals.
+    /// The ring against other crates.
     Ring,
-    /// Every placement beside its crate, and its qualities.
+    /// The speed and balance of every placement.
     Placement,
-    /// Every placement in the quantities of the published comparison, as a page.
+    /// The survey that generates `docs/comparison.md`.
     Comparison,
-    /// The population of keys.
+    /// Loading and counting millions of keys.
     Keyspace,
-    /// The log-structured store beside its rivals.
+    /// The LSM engine against redb and fjall.
     Storage,
 }
 
-/// All of it.
+/// Parsed arguments. See [`USAGE`].
 #[derive(Clone, Debug)]
 pub(crate) struct Options {
     pub(crate) benchmark: Benchmark,
     pub(crate) rounds: usize,
     pub(crate) nodes: Vec<usize>,
     pub(crate) only: Vec<String>,
-    pub(crate) json: std::path::PathBuf,
-    pub(crate) docs: std::path::PathBuf,
+    pub(crate) keys: Option<PathBuf>,
+    pub(crate) json: PathBuf,
+    pub(crate) docs: PathBuf,
 }
 
 impl Options {
-    /// Reads the arguments after the program's name.
-    pub(crate) fn read(mut arguments: impl Iterator<Item = String>) -> Result<Self, String> {
+    /// Parses the command line. Returns `None` if help was requested.
+    pub(crate) fn parse(mut parser: lexopt::Parser) -> Result<Option<Self>, lexopt::Error> {
         let mut options = Self {
             benchmark: Benchmark::All,
             rounds: 21,
             nodes: vec![10, 100, 1_000],
             only: Vec::new(),
+            keys: None,
             json: "target/bench".into(),
             docs: "docs".into(),
         };
-        while let Some(argument) = arguments.next() {
-            let mut value = || {
-                let value = arguments.next();
-                value.ok_or_else(|| format!("{argument} needs a value"))
-            };
-            match argument.as_str() {
-                "ring" => options.benchmark = Benchmark::Ring,
-                "placement" => options.benchmark = Benchmark::Placement,
-                "comparison" => options.benchmark = Benchmark::Comparison,
-                "keyspace" => options.benchmark = Benchmark::Keyspace,
-                "storage" => options.benchmark = Benchmark::Storage,
-                "--rounds" => options.rounds = number(&value()?)?.max(1),
-                "--nodes" => {
-                    options.nodes = value()?.split(',').map(number).collect::<Result<_, _>>()?;
-                }
-                "--only" => options.only = value()?.split(',').map(str::to_owned).collect(),
-                "--json" => options.json = value()?.into(),
-                "--docs" => options.docs = value()?.into(),
-                _ => return Err(format!("unknown argument {argument}")),
+        while let Some(argument) = parser.next()? {
+            match argument {
+                Value(name) if name == "ring" => options.benchmark = Benchmark::Ring,
+                Value(name) if name == "placement" => options.benchmark = Benchmark::Placement,
+                Value(name) if name == "comparison" => options.benchmark = Benchmark::Comparison,
+                Value(name) if name == "keyspace" => options.benchmark = Benchmark::Keyspace,
+                Value(name) if name == "storage" => options.benchmark = Benchmark::Storage,
+                Long("rounds") => options.rounds = parser.value()?.parse::<usize>()?.max(1),
+                Long("nodes") => options.nodes = parser.value()?.parse_with(parse_list)?,
+                Long("only") => options.only = parser.value()?.parse_with(parse_list)?,
+                Long("keys") => options.keys = Some(parser.value()?.into()),
+                Long("json") => options.json = parser.value()?.into(),
+                Long("docs") => options.docs = parser.value()?.into(),
+                Short('h') | Long("help") => return Ok(None),
+                _ => return Err(argument.unexpected()),
             }
         }
-        Ok(options)
+        Ok(Some(options))
     }
 }
 
-fn number(text: &str) -> Result<usize, String> {
-    text.parse().map_err(|_| format!("{text} is no number"))
+fn parse_list<T: std::str::FromStr>(text: &str) -> Result<Vec<T>, T::Err> {
+    text.split(',').map(str::parse).collect()
 }

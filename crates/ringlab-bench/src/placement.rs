@@ -1,4 +1,4 @@
-//! Every placement: beside the crate that does the same, and what each costs and how even it is.
+//! Measures the speed and balance of every placement, and compares lookups with equivalent crates.
 
 mod pairs;
 mod qualities;
@@ -8,19 +8,19 @@ use std::path::Path;
 use serde_json::json;
 
 use crate::options::Options;
-use crate::ring::population::Population;
+use crate::ring::key_set::KeySet;
 use pairs::Pair;
 use qualities::Qualities;
 
-/// Measures, prints, writes `placement.json`.
+/// Runs the benchmark, prints the results and writes `placement.json`.
 pub(crate) fn run(options: &Options) -> Result<(), String> {
-    let population = Population::new();
+    let key_set = KeySet::new();
     let mut pairs = Vec::new();
     let mut qualities = Vec::new();
     for &nodes in &options.nodes {
         eprintln!("placements of {nodes} nodes: {} rounds", options.rounds);
-        pairs.extend(pairs::measure(nodes, options, &population));
-        qualities.extend(qualities::measure(nodes, options, &population));
+        pairs.extend(pairs::measure(nodes, options, &key_set));
+        qualities.extend(qualities::measure(nodes, options, &key_set));
     }
     print_pairs(&pairs);
     print_qualities(&qualities);
@@ -29,23 +29,18 @@ pub(crate) fn run(options: &Options) -> Result<(), String> {
 
 fn print_pairs(pairs: &[Pair]) {
     println!(
-        "\nlookups, ns a key{:>38} {:>9} {:>9}",
-        "ours", "crate", "times"
+        "\n{:<41} {:>5} {:>8} {:>9} {:>9}",
+        "lookups, ns/key", "nodes", "ringlab", "crate", "speedup"
     );
     for pair in pairs {
-        let verdict = if pair.times() >= 1.0 {
-            "holds "
-        } else {
-            "MISSES"
-        };
         println!(
-            "{verdict} {:<24} {:<16} {:>5} {:>8.1} {:>9.1} {:>9.2}",
-            pair.ours,
-            pair.theirs,
+            "{:<24} {:<16} {:>5} {:>8.1} {:>9.1} {:>9.2}",
+            pair.algorithm,
+            pair.crate_name,
             pair.nodes,
             pair.our_median(),
-            pair.their_median(),
-            pair.times()
+            pair.crate_median(),
+            pair.speedup()
         );
     }
 }
@@ -53,7 +48,7 @@ fn print_pairs(pairs: &[Pair]) {
 fn print_qualities(qualities: &[Qualities]) {
     println!(
         "\n{:<24} {:>6} {:>9} {:>11} {:>11} {:>9} {:>9} {:>9}",
-        "", "nodes", "ns a key", "build us", "resize us", "max/mean", "cv", "moved/min"
+        "", "nodes", "ns/key", "build us", "resize us", "max/mean", "cv", "moved/min"
     );
     for row in qualities {
         println!(
@@ -65,21 +60,21 @@ fn print_qualities(qualities: &[Qualities]) {
             row.resize / 1_000.0,
             row.max_to_mean,
             row.variation,
-            row.moved_to_least
+            row.movement_ratio
         );
     }
 }
 
 fn write(pairs: &[Pair], qualities: &[Qualities], path: &Path) -> Result<(), String> {
-    let told = json!({
+    let json = json!({
         "benchmark": "placement",
         "pairs": pairs.iter().map(|pair| json!({
-            "ours": pair.ours,
-            "crate": pair.theirs,
+            "ours": pair.algorithm,
+            "crate": pair.crate_name,
             "nodes": pair.nodes,
             "our_ns": pair.our_median(),
-            "crate_ns": pair.their_median(),
-            "times_faster": pair.times(),
+            "crate_ns": pair.crate_median(),
+            "times_faster": pair.speedup(),
         })).collect::<Vec<_>>(),
         "qualities": qualities.iter().map(|row| json!({
             "name": row.name,
@@ -89,13 +84,9 @@ fn write(pairs: &[Pair], qualities: &[Qualities], path: &Path) -> Result<(), Str
             "resize_us": row.resize / 1_000.0,
             "max_to_mean": row.max_to_mean,
             "variation": row.variation,
-            "moved_to_least": row.moved_to_least,
+            "moved_to_least": row.movement_ratio,
             "keys": row.keys,
         })).collect::<Vec<_>>(),
     });
-    let failed = |error: std::io::Error| format!("{}: {error}", path.display());
-    if let Some(folder) = path.parent() {
-        std::fs::create_dir_all(folder).map_err(failed)?;
-    }
-    std::fs::write(path, format!("{told:#}\n")).map_err(failed)
+    crate::write_json(path, &json)
 }

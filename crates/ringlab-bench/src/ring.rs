@@ -1,33 +1,31 @@
-//! The ring beside its rivals: lookups, first three nodes, changes of membership, movement, and how evenly
-//! and how exactly it places.
+//! Compares Ringlab's ring with other crates on lookups, replica lists, membership changes,
+//! movement planning and balance.
 
-mod bars;
+pub(crate) mod competitors;
 mod exact;
 mod hot;
+pub(crate) mod key_set;
 pub(crate) mod measure;
+mod metric;
 mod owners;
-pub(crate) mod population;
-mod promises;
-mod quantity;
 mod report;
-pub(crate) mod rivals;
+mod targets;
 
 use crate::options::Options;
 
-/// Measures, prints, writes `ring.json`.
+/// Runs the benchmark, prints the results and writes `ring.json`.
 pub(crate) fn run(options: &Options) -> Result<(), String> {
-    let population = population::Population::new();
+    let key_set = key_set::KeySet::new();
     let mut results = measure::Results::new(options.rounds);
     for &nodes in &options.nodes {
         eprintln!(
             "ring of {nodes} nodes: building, then {} rounds",
             options.rounds
         );
-        results.measure(&population, nodes, &options.only);
+        results.measure(&key_set, nodes, &options.only);
     }
-    let mut bars = bars::bars(&results);
-    bars.extend(exact::bars(&population));
-    bars.sort_by_key(|bar| bar.target);
-    report::print(&results, &bars);
-    report::write(&results, &bars, &options.json.join("ring.json"))
+    let counts = exact::count(&key_set);
+    let checks = targets::evaluate(&results, &counts);
+    report::print(&results, &counts, &checks);
+    report::write(&results, &checks, &options.json.join("ring.json"))
 }

@@ -1,9 +1,9 @@
-//! Random numbers that follow from a key's hash: SplitMix64 (Steele, Lea, Flood 2014).
+//! The SplitMix64 generator (Steele, Lea, Flood 2014), for algorithms that rehash a key.
 
-/// The state; the first one is the hash.
-pub(crate) struct Draws(pub(crate) u64);
+/// Generator state, seeded with the key's hash.
+pub(crate) struct SplitMix64(pub(crate) u64);
 
-impl Draws {
+impl SplitMix64 {
     pub(crate) fn draw(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -11,14 +11,14 @@ impl Draws {
         mixed ^ (mixed >> 31)
     }
 
-    /// One below `end`, which is not 0.
+    /// Returns a number in `0..end`. `end` must be nonzero.
     pub(crate) fn below(&mut self, end: u32) -> u32 {
-        // The product's upper half: below `end`.
+        // The upper half of the product is below `end`, so it fits in a u32.
         ((u128::from(self.draw()) * u128::from(end)) >> 64) as u32
     }
 }
 
-impl rand_core::RngCore for Draws {
+impl rand_core::RngCore for SplitMix64 {
     fn next_u32(&mut self) -> u32 {
         self.draw() as u32
     }

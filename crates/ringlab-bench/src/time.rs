@@ -1,26 +1,29 @@
-//! Thread CPU time: what others do on the machine in between is not counted. And medians.
+//! Timing and medians. Uses thread CPU time, which excludes time spent preempted.
 
 use std::hint::black_box;
 
 use cpu_time::ThreadTime;
 
-/// Nanoseconds that some work takes this thread. What it returns counts as used, so that no
-/// compiler leaves it out.
+/// Returns the CPU time of `work` in nanoseconds. Its result is passed to `black_box` so that the
+/// work is not optimized away.
 pub(crate) fn nanoseconds<T>(work: impl FnOnce() -> T) -> f64 {
     let start = ThreadTime::now();
     black_box(work());
     start.elapsed().as_nanos() as f64
 }
 
-/// The middle one; the larger of two in the middle. Not a number when there are none.
+/// Returns the upper median, or NaN if `values` is empty.
 pub(crate) fn median(values: &[f64]) -> f64 {
     let mut sorted = values.to_vec();
     sorted.sort_by(f64::total_cmp);
     sorted.get(sorted.len() / 2).copied().unwrap_or(f64::NAN)
 }
 
-/// The median of how often `part` goes into `whole`, round by round: what slows both slows neither.
-pub(crate) fn median_ratio(whole: &[f64], part: &[f64]) -> f64 {
-    let ratios = whole.iter().zip(part).map(|(whole, part)| whole / part);
+/// Returns the median of the per-round ratios, which cancels noise that affects both sides.
+pub(crate) fn median_ratio(numerator: &[f64], denominator: &[f64]) -> f64 {
+    let ratios = numerator
+        .iter()
+        .zip(denominator)
+        .map(|(numerator, denominator)| numerator / denominator);
     median(&ratios.collect::<Vec<_>>())
 }

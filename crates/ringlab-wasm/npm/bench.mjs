@@ -1,7 +1,7 @@
 // Lookups beside other packages and beside the least that one can cost, all in one interleaved run.
 // Usage: node bench.mjs [--chromium] [--json=FILE] [ROUNDS], after `node build.mjs`: in Node, or ours on
 // a page in headless Chromium. Prints the median of the rounds, in nanoseconds a key and as a ratio to
-// ours, and in Node what was promised and whether it holds; the same as JSON where a file is named.
+// ours, and in Node whether each target is met; the same as JSON where a file is named.
 
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { VIRTUAL_NODES, lookups, median, timed } from './bench/lookups.mjs';
-import { promises } from './bench/promises.mjs';
 import { elsewhere } from './bench/published.mjs';
+import { targets } from './bench/targets.mjs';
 import { home } from './test/workspace.mjs';
 
 const COUNTS = [10, 100, 1000];
@@ -58,17 +58,15 @@ async function besideOthers() {
   // A ring of ten fits into what is there before.
   const memory = COUNTS.slice(1).map(takes);
   const results = { tables, building, memory, elsewhere: elsewhere(HashRing) };
-  const held = promises(results);
-  printPromises(held);
-  if (file) writeFileSync(file, `${JSON.stringify({ ...results, promises: held }, null, 2)}\n`);
+  const checks = targets(tables, results.elsewhere);
+  printTargets(checks);
+  if (file) writeFileSync(file, `${JSON.stringify({ ...results, targets: checks }, null, 2)}\n`);
 }
 
-function printPromises(held) {
-  console.log(`\n${'target'.padEnd(103)}  measured`);
-  for (const { target, what, unit, figure, limit, holds } of held) {
-    const [measured, most] = [figure, limit].map((number) => number.toPrecision(3));
-    const promised = `${what}: at most ${most} ${unit}`;
-    console.log(`${target}  ${promised.padEnd(99)} ${measured.padStart(9)}  ${holds ? 'holds' : 'MISSED'}`);
+function printTargets(checks) {
+  console.log('\n| Measurement | Target | Result | Met |\n|---|---|--:|---|');
+  for (const { what, figure, limit, met } of checks) {
+    console.log(`| ${what} | ${limit} | ${Number(figure.toPrecision(3))} | ${met ? 'yes' : '**no**'} |`);
   }
 }
 

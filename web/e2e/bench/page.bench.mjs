@@ -1,25 +1,23 @@
 // The page at its largest: frames while a node joins, the time and the memory that a large file
-// takes, the time the worker takes to count everything anew. Prints each figure beside its bar.
+// takes, the time the worker takes to count everything anew.
 
 import { execFileSync } from 'node:child_process';
-import { existsSync, openSync, closeSync, writeSync } from 'node:fs';
+import { openSync, closeSync, writeSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 import { fragment } from '../support/link.mjs';
 import { expect, test } from '../support/test.mjs';
 import { appears, clickOn, framesDuring } from './frames.mjs';
-import { bar, close, median, note } from './report.mjs';
+import { close, median, note } from './report.mjs';
 import { memoryOf, watchWorker } from './watch.mjs';
 
 const NODES = 1_000;
 const MADE_KEYS = 1_000_000;
 const FILE_KEYS = 3_771_841;
-// The keys of all of npm, which the benchmark of the core fetches.
-const FILE = fileURLToPath(new URL('../../../target/bench/npm-downloads-all.csv', import.meta.url));
 // Changes timed in the worker: the first ones of a page run before its code is compiled well.
 const CHANGES = 8;
 
-const about = { nodes: NODES, virtual_nodes: 256, keys: 'npm-downloads-all.csv' };
+const about = { nodes: NODES, virtual_nodes: 256, keys: `${FILE_KEYS} generated` };
 
 // Its own pictures and recordings would be measured too.
 test.use({ trace: 'off', screenshot: 'off', viewport: { width: 1440, height: 900 } });
@@ -44,15 +42,15 @@ test('frames while a node joins a thousand, with a million keys', async ({ page,
   await expect(ringlab.nodes).toContainText('1,000 nodes');
   expect(frames.length, 'a join takes seconds').toBeGreaterThan(20);
   const worst = (frames, of) => Math.max(...frames.map((frame) => frame[of]));
-  bar('a frame while a node joins, at the median', median(frames.map(({ wall }) => wall)), 16, 'ms');
-  bar('a frame while a node joins, at the worst', worst(frames, 'wall'), 50, 'ms');
+  note('a frame while a node joins, at the median', median(frames.map(({ wall }) => wall)), 'ms');
+  note('a frame while a node joins, at the worst', worst(frames, 'wall'), 'ms');
   note('the same in processor time', worst(frames, 'busy'), 'ms');
-  bar('a frame while the first one joins, at the worst', worst(first, 'wall'), 50, 'ms');
+  note('a frame while the first one joins, at the worst', worst(first, 'wall'), 'ms');
   note('the same in processor time', worst(first, 'busy'), 'ms');
   note('frames while a node joins', frames.length, 'frames');
 });
 
-test('all of npm is loaded, and counted anew after a change', async ({ page, ringlab }, info) => {
+test('a large file is loaded, and counted anew after a change', async ({ page, ringlab }, info) => {
   const worker = await watchWorker(page);
   await ringlab.open(fragment({ nodes: NODES - 1 - CHANGES }));
   await ringlab.source('Your file');
@@ -64,11 +62,11 @@ test('all of npm is loaded, and counted anew after a change', async ({ page, rin
   });
   const { fileAt, loadedAt, memory } = await worker.read();
   const resident = await memoryOf(page);
-  bar('loading 3,771,841 keys from a file', (loadedAt - fileAt) / 1_000, 12, 's');
+  note('loading 3,771,841 keys from a file', (loadedAt - fileAt) / 1_000, 's');
   const walls = frames.map(({ wall }) => wall);
-  bar('a frame while they are loaded, at the worst', Math.max(...walls), 50, 'ms');
+  note('a frame while they are loaded, at the worst', Math.max(...walls), 'ms');
   note('the same in processor time', Math.max(...frames.map(({ busy }) => busy)), 'ms');
-  bar("the worker's memory with them, at its highest", memory / 1e6, 600, 'MB');
+  note("the worker's memory with them, at its highest", memory / 1e6, 'MB');
   note("the page's whole process then, resident", resident.now / 1e6, 'MB');
   note("the page's whole process, at its highest", resident.highest / 1e6, 'MB');
 
@@ -79,8 +77,8 @@ test('all of npm is loaded, and counted anew after a change', async ({ page, rin
   }
   const { adds } = await worker.read();
   expect(adds).toHaveLength(CHANGES);
-  // More than the bar asks for: the plan of the transfer and `hash mod n` are counted too.
-  bar('one more node: all that the worker does at once', median(adds), 30, 'ms');
+  // Includes planning the transfer and counting what `hash mod n` would move.
+  note('one more node: all that the worker does at once', median(adds), 'ms');
   note('the same for the first node', adds[0], 'ms');
 });
 
@@ -89,13 +87,11 @@ test('what a first visit loads', () => {
   const folder = process.env.RINGLAB_DIST ?? 'dist';
   const sizes = execFileSync('node', ['web/e2e/support/sizes.mjs', folder], { cwd: root });
   const packed = Number(String(sizes).match(/app and worker wasm as brotli: (\d+)/)[1]);
-  bar('app and worker wasm as brotli', packed / 1e3, 700, 'kB');
+  note('app and worker wasm as brotli', packed / 1e3, 'kB');
 });
 
-// The keys of npm, or as many made ones where they were not fetched.
+// Generates the key file and returns its path.
 function file(info) {
-  if (existsSync(FILE)) return FILE;
-  about.keys = `${FILE_KEYS} made ones: ${FILE} is not there`;
   const path = info.outputPath('made.csv');
   const made = openSync(path, 'w');
   writeSync(made, 'key,requests\n');

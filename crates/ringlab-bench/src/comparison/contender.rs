@@ -1,5 +1,5 @@
-//! Who is compared: every placement of Ringlab that goes by nodes alone, and what the published comparison has
-//! beside them.
+//! The algorithms under comparison: Ringlab's placements that need only a node list, plus the
+//! remaining algorithms from the survey.
 
 use std::fmt;
 
@@ -9,53 +9,54 @@ use super::published::Published;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Contender {
-    Ours(Algorithm),
+    Ringlab(Algorithm),
     Published(Published),
 }
 
 impl Contender {
-    /// What the others are measured by.
-    pub(super) const RING: Self = Self::Ours(Algorithm::Ring);
+    /// The baseline for relative times.
+    pub(super) const RING: Self = Self::Ringlab(Algorithm::Ring);
 
-    /// All of them: ours and the field's, those of the publication, those of systems.
+    /// Iterates over the general-purpose algorithms, then the placements of other systems.
     pub(super) fn all() -> impl Iterator<Item = Self> {
         let is_own = |algorithm: &Algorithm| Algorithm::OWN.contains(algorithm);
         let systems = Algorithm::all().filter(move |algorithm| !is_own(algorithm));
-        Self::of_the_field().chain(systems.map(Self::Ours))
+        Self::general_purpose().chain(systems.map(Self::Ringlab))
     }
 
-    /// Those that are no system's.
-    pub(super) fn of_the_field() -> impl Iterator<Item = Self> {
-        let own = Algorithm::OWN.into_iter().map(Self::Ours);
+    /// Iterates over the algorithms that do not reproduce another system.
+    pub(super) fn general_purpose() -> impl Iterator<Item = Self> {
+        let own = Algorithm::OWN.into_iter().map(Self::Ringlab);
         own.chain(Published::ALL.map(Self::Published))
     }
 
     pub(super) const fn name(self) -> &'static str {
         match self {
-            Self::Ours(algorithm) => algorithm.name(),
+            Self::Ringlab(algorithm) => algorithm.name(),
             Self::Published(published) => published.name(),
         }
     }
 
-    /// Whether only its last node can go.
-    pub(super) fn shrinks_at_its_end(self) -> bool {
+    /// Returns whether only the last node can be removed.
+    pub(super) fn removes_last_only(self) -> bool {
         match self {
-            Self::Ours(algorithm) => algorithm == Algorithm::Jump,
-            Self::Published(published) => published.shrinks_at_its_end(),
+            Self::Ringlab(algorithm) => algorithm == Algorithm::Jump,
+            Self::Published(published) => published.removes_last_only(),
         }
     }
 
-    /// Whether its nodes in order are all it goes by: many changes are then one new layout, to the bit.
-    pub(super) const fn is_laid_out_anew(self) -> bool {
+    /// Returns whether the placement is rebuilt from its node list on every change. If so, one
+    /// rebuild gives the same result as a series of changes.
+    pub(super) const fn rebuilds_on_change(self) -> bool {
         match self {
-            Self::Ours(
+            Self::Ringlab(
                 Algorithm::Rendezvous
                 | Algorithm::Maglev
                 | Algorithm::MultiProbe
                 | Algorithm::Modulo
                 | Algorithm::Compatible(_),
             ) => true,
-            Self::Ours(
+            Self::Ringlab(
                 Algorithm::Ring
                 | Algorithm::BoundedLoads { .. }
                 | Algorithm::Partitions
@@ -68,7 +69,7 @@ impl Contender {
 
     pub(super) fn place(self, nodes: Vec<WeightedNode>) -> Box<dyn Placement> {
         match self {
-            Self::Ours(algorithm) => algorithm.place(nodes).expect("equal nodes can be placed"),
+            Self::Ringlab(algorithm) => algorithm.place(nodes).expect("equal nodes can be placed"),
             Self::Published(published) => published.place(nodes),
         }
     }

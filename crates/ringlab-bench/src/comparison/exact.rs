@@ -1,62 +1,62 @@
-//! What is the same in every run and on every machine of 64 bits: memory, balance, monotonicity.
+//! Memory, balance and monotonicity, which are identical in every run on a 64-bit machine.
 
 use super::contender::Contender;
-use super::measures::{Shares, elsewhere, misplaced, shares};
+use super::measures::{Shares, misplaced, relocated, shares};
 use super::subject::{Change, Subject, resizing};
 
-/// The parts of the nodes that go and come back.
-pub(super) const PARTS: [f64; 3] = [0.1, 0.3, 0.5];
-/// Keys that are followed while nodes come and go.
-pub(super) const FOLLOWED: usize = 100_000;
+/// Fractions of the nodes that are removed and then restored.
+pub(super) const REMOVED_FRACTIONS: [f64; 3] = [0.1, 0.3, 0.5];
+/// Number of keys tracked across membership changes.
+pub(super) const TRACKED_KEYS: usize = 100_000;
 
-/// One placement at one size.
+/// Deterministic results for one placement at one node count.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Exact {
+pub(super) struct ExactResults {
     pub(super) contender: Contender,
     pub(super) nodes: usize,
-    /// Bytes that it keeps, the names of its nodes among them.
+    /// Retained heap bytes, including node names.
     pub(super) bytes: i64,
     pub(super) balance: Shares,
-    /// The same after nodes came and went.
+    /// Balance after a series of membership changes.
     pub(super) resized: Shares,
-    /// By part that goes: keys that moved between nodes that stayed, of all.
+    /// For each of [`REMOVED_FRACTIONS`], the fraction of keys that moved between surviving nodes.
     pub(super) leaving: [f64; 3],
-    /// The same when they come back.
+    /// The fraction of keys that moved between surviving nodes when the others were restored.
     pub(super) returning: [f64; 3],
-    /// Keys that are then not where they were at first, of all.
-    pub(super) elsewhere: [f64; 3],
+    /// The fraction of keys that did not return to their original owner.
+    pub(super) relocated: [f64; 3],
 }
 
-/// Measures one placement with these keys; the first of them are followed.
-pub(super) fn measure(contender: Contender, nodes: usize, keys: &[&str]) -> Exact {
+/// Measures one placement. Movement is tracked for the first [`TRACKED_KEYS`] keys.
+pub(super) fn measure(contender: Contender, nodes: usize, keys: &[&str]) -> ExactResults {
     let subject = Subject::new(contender, nodes);
     let bytes = subject.bytes;
     let owners = subject.owners(keys);
     let balance = shares(&owners, nodes);
 
-    let followed = &keys[..keys.len().min(FOLLOWED)];
-    // Also where loads count: a key's owner depends on the keys before it, not on those after.
-    let at_first = &owners[..followed.len()];
-    let [mut leaving, mut returning, mut away] = [[0.0; 3]; 3];
-    for (at, part) in PARTS.into_iter().enumerate() {
-        // Each part from the beginning: where keys lie may depend on what happened before.
+    let tracked = &keys[..keys.len().min(TRACKED_KEYS)];
+    // Taking a prefix is valid even for bounded loads, where an owner depends only on earlier keys.
+    let original = &owners[..tracked.len()];
+    let [mut leaving, mut returning, mut not_restored] = [[0.0; 3]; 3];
+    for (case, fraction) in REMOVED_FRACTIONS.into_iter().enumerate() {
+        // Start afresh each time, because some placements depend on their history.
         let mut subject = Subject::new(contender, nodes);
-        let gone = (part * nodes as f64) as usize;
-        let staying = nodes - gone;
-        let goes = |place: usize| Change::Goes(place);
-        subject.change(&(staying..nodes).rev().map(goes).collect::<Vec<_>>());
-        let without = subject.owners(followed);
-        leaving[at] = misplaced(at_first, &without, staying);
-        subject.change(&(staying..nodes).map(Change::Comes).collect::<Vec<_>>());
-        let again = subject.owners(followed);
-        returning[at] = misplaced(&without, &again, staying);
-        away[at] = elsewhere(at_first, &again);
+        let removed = (fraction * nodes as f64) as usize;
+        let staying = nodes - removed;
+        let remove = |index: usize| Change::Remove(index);
+        subject.change(&(staying..nodes).rev().map(remove).collect::<Vec<_>>());
+        let without = subject.owners(tracked);
+        leaving[case] = misplaced(original, &without, staying);
+        subject.change(&(staying..nodes).map(Change::Add).collect::<Vec<_>>());
+        let restored = subject.owners(tracked);
+        returning[case] = misplaced(&without, &restored, staying);
+        not_restored[case] = relocated(original, &restored);
     }
 
     let mut subject = Subject::new(contender, nodes);
     subject.change(&resizing(contender, nodes));
     let resized = shares(&subject.owners(keys), subject.nodes());
-    Exact {
+    ExactResults {
         contender,
         nodes,
         bytes,
@@ -64,6 +64,6 @@ pub(super) fn measure(contender: Contender, nodes: usize, keys: &[&str]) -> Exac
         resized,
         leaving,
         returning,
-        elsewhere: away,
+        relocated: not_restored,
     }
 }

@@ -1,64 +1,64 @@
-//! The page: words around tables. No figure stands in the words but those that the tool is set to.
+//! Renders `docs/comparison.md`. The prose is fixed, so it must not quote measured results.
 
 use std::fmt::Write as _;
 
 use super::contender::Contender;
-use super::exact::{FOLLOWED, PARTS};
+use super::exact::{REMOVED_FRACTIONS, TRACKED_KEYS};
 use super::measures::Shares;
 use super::plot::{FOLDER, PLOTS};
 use super::{Comparison, Row, SIZES};
-use crate::ring::population::KEYS;
+use crate::ring::key_set::KEYS;
 use crate::time::{median, median_ratio};
 
-const OPENING: &str = "\
-# Placements in the quantities of the published comparison
+const INTRODUCTION: &str = "\
+# Comparison of placement algorithms
 
-Coluzzi, Brocco and Leidi compare consistent hashes by seven quantities (\"Consistently Faster: A Survey
-and Fair Comparison of Consistent Hashing Algorithms\", SEBD 2023, CEUR 3478, paper 3), with a tool
-that is open: [java-consistent-hashing-algorithms](https://github.com/SUPSI-DTI-ISIN/java-consistent-hashing-algorithms).
-Here are the same seven of all its algorithms and of every placement of Ringlab that goes by its nodes alone
-(those of Redis Cluster and Cassandra are told their ranges), each as the code of that tool defines it.
-`cargo xtask bench comparison` measures all of it and writes this page with its plots; by hand
-nothing is changed here. It uses one core, for less than five minutes.
+This page applies the seven metrics of Coluzzi, Brocco and Leidi (\"Consistently Faster: A Survey and Fair
+Comparison of Consistent Hashing Algorithms\", SEBD 2023, CEUR 3478, paper 3), as defined by their tool,
+[java-consistent-hashing-algorithms](https://github.com/SUPSI-DTI-ISIN/java-consistent-hashing-algorithms).
+It covers all of that tool's algorithms and every Ringlab placement except Redis Cluster and Cassandra, which
+need an explicit topology. For recommendations and a comparison with Rust crates, see [choosing.md](choosing.md).
 
-| quantity | the published tool | here |
+`cargo xtask bench comparison` generates this page and its plots in under five minutes on one core. To change
+the text, edit `crates/ringlab-bench/src/comparison/page.rs`.
+
+| Metric | The survey's tool | This page |
 |---|---|---|
-| balance | least and most keys of a node by the mean; ten keys a node | the same; a million keys for every size: with ten keys a node, chance alone is most of what is seen |
-| resize balance | the same after nodes came and went at random, four times, between half and half as many more | the same, with one fixed sequence of changes |
-| monotonicity | 10, 30 and 50 % of the nodes go, the last ones, and come back: keys moved from nodes that stayed | the same, as part of all keys |
-| memory | the size of the algorithm's own structure | bytes that stay allocated once it is built, with the names of its nodes |
-| init, lookup, resize time | averages of a Java harness | processor time, medians of rounds in which all placements take turns |
+| balance | minimum and maximum keys per node relative to the mean, with ten keys per node | a million keys at every size, because ten per node mostly measures sampling noise |
+| resize balance | balance after four rounds of random changes, between 50% and 150% of the initial size | the same, with a fixed seed |
+| monotonicity | keys moved from surviving nodes when the last 10%, 30% and 50% of nodes are removed and restored | the same, as a percentage of all keys |
+| memory | size of the algorithm's data structure | heap bytes retained after building, including node names |
+| init, lookup, resize time | averages from a Java harness | CPU time, median of interleaved rounds |
 
-Its ring has 1,000 virtual nodes a node by its own settings, ours here 160. Ringlab does not have its dx,
-memento, flip, jump-back and binomial: they are here for the comparison alone, with our hash, written after
-their papers or taken from crates, and, unlike ours, do not check that names are unique. Its anchor and dx
-have room for ten times the nodes, ours for twice, and for 64 at least. None of the tool's figures is
-repeated: they are of Java and of other machines. [choosing.md](choosing.md) says which placement to take, and
-compares them with crates of Rust.
+Other differences:
 
-## The same in every run
+- The tool's ring has 1,000 virtual nodes per node; this one has 160.
+- The tool gives anchor and dx a capacity of ten times the node count; here it is twice, and at least 64.
+- Dx, memento, flip, jump-back and binomial exist only in the benchmark, implemented from their papers or taken
+  from crates. They use Ringlab's hash, but unlike its placements do not check that names are unique.
+- The survey's own figures are not quoted, because they were measured in Java on other hardware.
 
-On any machine of 64 bits, to the last digit.
+## Deterministic results
+
+These are identical in every run on any 64-bit machine.
 ";
 
-const TIMED: &str = "
-## Times of one run
+const TIMING_INTRODUCTION: &str = "
+## Timings
 
-A time is to be read beside the others of its table only; in brackets stands by how much it is that
-of Ringlab's ring in the same run: the median of the rounds' ratios.
+Compare times only within a table. The figure in parentheses is the time relative to Ringlab's ring,
+taken as the median of the per-round ratios.
 ";
 
-/// All of it.
+/// Renders the whole page as Markdown.
 pub(super) fn page(comparison: &Comparison) -> String {
-    let mut page = OPENING.to_owned();
+    let mut page = INTRODUCTION.to_owned();
     exact(&mut page, comparison);
-    page.push_str(TIMED);
+    page.push_str(TIMING_INTRODUCTION);
     let (machine, seconds) = (&comparison.machine, comparison.seconds);
-    put(
+    append(
         &mut page,
-        format_args!(
-            "\nThis run: one core of {machine}, {seconds:.0} s of processor time for the whole page.\n"
-        ),
+        format_args!("\nMeasured on one core of {machine}, {seconds:.0} s of CPU time in total.\n"),
     );
     timed(&mut page, comparison);
     page
@@ -69,42 +69,46 @@ fn exact(page: &mut String, comparison: &Comparison) {
     section(
         page,
         "Balance",
-        &format!("Least and most keys of a node by the mean, of {keys} keys. 1 is even."),
+        &format!(
+            "Minimum and maximum keys per node relative to the mean, for {keys} keys. 1 is even."
+        ),
         &["balance"],
     );
     table(page, comparison, |row| spread(row.exact.balance));
     section(
         page,
         "Resize balance",
-        "The same after nodes came and went; of jump, flip, jump-back and binomial only the last ones can go.",
+        "Balance after random membership changes. Jump, flip, jump-back and binomial can remove \
+             only the last node.",
         &["resize-balance"],
     );
     table(page, comparison, |row| spread(row.exact.resized));
-    let followed = thousands(FOLLOWED as u64);
-    let parts = PARTS.map(|part| format!("{:.0}", part * 100.0)).join(", ");
+    let followed = thousands(TRACKED_KEYS as u64);
+    let fractions = REMOVED_FRACTIONS
+        .map(|fraction| format!("{:.0}", fraction * 100.0))
+        .join(", ");
     section(
         page,
         "Monotonicity",
         &format!(
-            "When {parts} % of the nodes go: keys that moved between nodes that stayed, in percent \
-             of {followed}. 0 is the least possible; `.` is an exact 0. Bounded loads assign every \
-             key again."
+            "When {fractions} % of the nodes are removed: keys moved between surviving nodes, as a \
+             percentage of {followed}. Lower is better, and `.` is exactly 0. With bounded loads, \
+             every key is reassigned."
         ),
         &["monotonicity"],
     );
     table(page, comparison, |row| percents(row.exact.leaving));
     page.push_str(
-        "\nWhen they have come back: keys moved between nodes that were there all the time, in \
-         percent. Placements that are not listed move none.\n",
+        "\nPercentage of keys moved between surviving nodes when the removed nodes are restored. \
+             Placements that move none are omitted.\n",
     );
-    table_of(page, comparison, |row| row.exact.returning);
-    page.push_str("\nAnd keys that are then not where they were at first, likewise.\n");
-    table_of(page, comparison, |row| row.exact.elsewhere);
+    nonzero_table(page, comparison, |row| row.exact.returning);
+    page.push_str("\nPercentage of keys that do not return to their original owner.\n");
+    nonzero_table(page, comparison, |row| row.exact.relocated);
     section(
         page,
         "Memory",
-        "Bytes a node. Modulo keeps the list of nodes and nothing else: what others have above it is \
-         their own.",
+        "Bytes per node. Modulo stores only the node list, so it serves as the baseline.",
         &["memory"],
     );
     table(page, comparison, |row| {
@@ -120,62 +124,65 @@ fn timed(page: &mut String, comparison: &Comparison) {
     section(
         page,
         "Lookup",
-        "Nanoseconds a key, and by the ring's. Bounded loads assign each key and count it.",
+        "Nanoseconds per key. For bounded loads this includes updating the load counter.",
         &["lookup"],
     );
     table(page, comparison, |row| {
         let nanoseconds = median(&row.timed.lookup);
-        beside(nanoseconds, ratio(row, |row| &row.timed.lookup))
+        time_and_ratio(nanoseconds, ratio(row, |row| &row.timed.lookup))
     });
     section(
         page,
         "Build",
-        "Microseconds, and by the ring's.",
+        "Microseconds to build the placement.",
         &["build"],
     );
     table(page, comparison, |row| {
         let microseconds = median(&row.timed.build) / 1_000.0;
-        beside(microseconds, ratio(row, |row| &row.timed.build))
+        time_and_ratio(microseconds, ratio(row, |row| &row.timed.build))
     });
     section(
         page,
         "Resize",
-        "Microseconds to add a node and to remove it, by two, and by the ring's.",
+        "Microseconds per change, as the mean of adding a node and removing it.",
         &["resize"],
     );
     table(page, comparison, |row| {
         let microseconds = median(&row.timed.resize) / 1_000.0;
-        beside(microseconds, ratio(row, |row| &row.timed.resize))
+        time_and_ratio(microseconds, ratio(row, |row| &row.timed.resize))
     });
 }
 
-fn section(page: &mut String, title: &str, words: &str, plots: &[&str]) {
-    put(page, format_args!("\n### {title}\n\n{words}\n"));
+fn section(page: &mut String, title: &str, text: &str, plots: &[&str]) {
+    append(page, format_args!("\n### {title}\n\n{text}\n"));
     for plot in PLOTS.iter().filter(|plot| plots.contains(&plot.name)) {
-        let (name, told) = (plot.name, plot.title);
-        put(
+        let (name, caption) = (plot.name, plot.title);
+        append(
             page,
-            format_args!("\n![{told}, by the number of nodes]({FOLDER}/{name}.svg)\n"),
+            format_args!("\n![{caption}, by the number of nodes]({FOLDER}/{name}.svg)\n"),
         );
     }
 }
 
-/// A row for each placement.
+/// Appends a table with a row for every placement.
 fn table(page: &mut String, comparison: &Comparison, cell: impl Fn(&Row) -> String) {
     rows(page, comparison, Contender::all(), cell);
 }
 
-/// A row for each placement that has more than 0 anywhere.
-fn table_of(page: &mut String, comparison: &Comparison, parts: fn(&Row) -> [f64; 3]) {
-    let is_told = |contender: &Contender| {
+/// Appends a table that omits placements whose values are all zero.
+fn nonzero_table(page: &mut String, comparison: &Comparison, fractions: fn(&Row) -> [f64; 3]) {
+    let is_nonzero = |contender: &Contender| {
         let rows = SIZES
             .iter()
             .filter_map(|&nodes| comparison.row(*contender, nodes));
-        rows.flat_map(parts).any(|part| part > 0.0)
+        rows.flat_map(fractions).any(|fraction| fraction > 0.0)
     };
-    rows(page, comparison, Contender::all().filter(is_told), |row| {
-        percents(parts(row))
-    });
+    rows(
+        page,
+        comparison,
+        Contender::all().filter(is_nonzero),
+        |row| percents(fractions(row)),
+    );
 }
 
 fn rows(
@@ -186,7 +193,7 @@ fn rows(
 ) {
     let sizes = SIZES.map(|nodes| thousands(nodes as u64)).join(" | ");
     let rules = SIZES.map(|_| "--:").join("|");
-    put(page, format_args!("\n| nodes | {sizes} |\n|---|{rules}|\n"));
+    append(page, format_args!("\n| nodes | {sizes} |\n|---|{rules}|\n"));
     for contender in contenders {
         let row = |&nodes| {
             comparison
@@ -194,34 +201,35 @@ fn rows(
                 .map_or_else(String::new, &cell)
         };
         let cells: Vec<String> = SIZES.iter().map(row).collect();
-        put(
+        append(
             page,
             format_args!("| {contender} | {} |\n", cells.join(" | ")),
         );
     }
 }
 
-fn put(page: &mut String, words: std::fmt::Arguments<'_>) {
-    page.write_fmt(words).expect("a String takes every write");
+fn append(page: &mut String, text: std::fmt::Arguments<'_>) {
+    page.write_fmt(text)
+        .expect("writing to a String cannot fail");
 }
 
-fn spread(Shares { least, most }: Shares) -> String {
-    format!("{least:.2} to {most:.2}")
+fn spread(Shares { min, max }: Shares) -> String {
+    format!("{min:.2} to {max:.2}")
 }
 
-fn percents(parts: [f64; 3]) -> String {
-    let percent = |part: f64| match part * 100.0 {
+fn percents(fractions: [f64; 3]) -> String {
+    let percent = |fraction: f64| match fraction * 100.0 {
         0.0 => ".".to_owned(),
         percent => significant(percent),
     };
-    parts.map(percent).join(" / ")
+    fractions.map(percent).join(" / ")
 }
 
-fn beside(time: f64, ratio: f64) -> String {
+fn time_and_ratio(time: f64, ratio: f64) -> String {
     format!("{} ({})", significant(time), significant(ratio))
 }
 
-/// Two or three digits that tell something.
+/// Formats a value with fewer decimals the larger it is.
 fn significant(value: f64) -> String {
     match value {
         100.0.. => thousands(value.round() as u64),
@@ -231,15 +239,15 @@ fn significant(value: f64) -> String {
     }
 }
 
-/// 1234567 as 1,234,567.
+/// Formats a number with thousands separators.
 pub(super) fn thousands(number: u64) -> String {
     let digits = number.to_string();
-    let mut told = String::new();
-    for (at, digit) in digits.chars().enumerate() {
-        if at > 0 && (digits.len() - at).is_multiple_of(3) {
-            told.push(',');
+    let mut formatted = String::new();
+    for (index, digit) in digits.chars().enumerate() {
+        if index > 0 && (digits.len() - index).is_multiple_of(3) {
+            formatted.push(',');
         }
-        told.push(digit);
+        formatted.push(digit);
     }
-    told
+    formatted
 }

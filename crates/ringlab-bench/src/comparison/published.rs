@@ -1,5 +1,5 @@
-//! The algorithms that the published comparison has and Ringlab has not, so that it is whole: written after
-//! their papers, or taken from a crate. All hash a key as Ringlab does, and all nodes have weight 1.
+//! The survey's algorithms that Ringlab does not ship, implemented from their papers or wrapped
+//! from crates. All are unweighted and use Ringlab's key hash.
 
 mod binomial;
 mod dx;
@@ -14,7 +14,7 @@ use self::binomial::Binomial;
 use self::dx::Dx;
 use self::memento::Memento;
 use self::numbered::{Flip, JumpBack, Numbered};
-use crate::draws::Draws;
+use crate::split_mix::SplitMix64;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::comparison) enum Published {
@@ -44,8 +44,8 @@ impl Published {
         }
     }
 
-    /// Whether its buckets are numbered in order, so that only the last one can go.
-    pub(super) const fn shrinks_at_its_end(self) -> bool {
+    /// Returns whether buckets are numbered consecutively, so that only the last can be removed.
+    pub(super) const fn removes_last_only(self) -> bool {
         match self {
             Self::Dx | Self::Memento => false,
             Self::Flip | Self::JumpBack | Self::Binomial => true,
@@ -54,53 +54,53 @@ impl Published {
 
     pub(super) fn place(self, nodes: Vec<WeightedNode>) -> Box<dyn Placement> {
         match self {
-            Self::Dx => Box::new(Placed::<Dx>::new(nodes)),
-            Self::Memento => Box::new(Placed::<Memento>::new(nodes)),
-            Self::Flip => Box::new(Placed::<Numbered<Flip>>::new(nodes)),
-            Self::JumpBack => Box::new(Placed::<Numbered<JumpBack>>::new(nodes)),
-            Self::Binomial => Box::new(Placed::<Numbered<Binomial>>::new(nodes)),
+            Self::Dx => Box::new(BucketPlacement::<Dx>::new(nodes)),
+            Self::Memento => Box::new(BucketPlacement::<Memento>::new(nodes)),
+            Self::Flip => Box::new(BucketPlacement::<Numbered<Flip>>::new(nodes)),
+            Self::JumpBack => Box::new(BucketPlacement::<Numbered<JumpBack>>::new(nodes)),
+            Self::Binomial => Box::new(BucketPlacement::<Numbered<Binomial>>::new(nodes)),
         }
     }
 }
 
-/// Buckets, each of them a node, which is told by its place among the nodes.
+/// A mapping from hashes to node indices.
 trait Buckets: Clone + Send + Sync + 'static {
     fn new(nodes: usize) -> Self;
 
-    /// The node of a hash. There is one.
+    /// Returns the node index for `hash`. There must be at least one node.
     fn node(&self, hash: u64) -> usize;
 
-    /// A node comes, the last in order.
+    /// Appends a node.
     fn add(&mut self);
 
-    /// The node at this place goes.
-    fn remove(&mut self, place: usize);
+    /// Removes the node at `index`.
+    fn remove(&mut self, index: usize);
 }
 
-/// Nodes in their buckets.
+/// Adapts [`Buckets`] to [`Placement`].
 #[derive(Clone)]
-struct Placed<B> {
+struct BucketPlacement<B> {
     nodes: Vec<WeightedNode>,
     buckets: B,
 }
 
-impl<B: Buckets> Placed<B> {
+impl<B: Buckets> BucketPlacement<B> {
     fn new(nodes: Vec<WeightedNode>) -> Self {
         let buckets = B::new(nodes.len());
         Self { nodes, buckets }
     }
 
-    /// The place of a node: whoever came last is found first.
-    fn place_of(&self, name: &str) -> Result<usize, PlacementError> {
-        let place = self
+    /// Finds a node's index, searching from the most recently added.
+    fn index_of(&self, name: &str) -> Result<usize, PlacementError> {
+        let index = self
             .nodes
             .iter()
             .rposition(|node| node.name.as_str() == name);
-        place.ok_or_else(|| PlacementError::UnknownNode(name.to_owned()))
+        index.ok_or_else(|| PlacementError::UnknownNode(name.to_owned()))
     }
 }
 
-impl<B: Buckets> Placement for Placed<B> {
+impl<B: Buckets> Placement for BucketPlacement<B> {
     fn nodes(&self) -> &[WeightedNode] {
         &self.nodes
     }
@@ -109,7 +109,7 @@ impl<B: Buckets> Placement for Placed<B> {
         (!self.nodes.is_empty()).then(|| self.buckets.node(token(key).0))
     }
 
-    /// The primary alone: the papers have no replicas, and the comparison asks for none.
+    /// Selects only the primary. The papers define no replicas and the comparison needs none.
     fn first(&self, key: &[u8], owners: &mut [usize]) -> usize {
         let first = owners.first_mut().zip(self.primary(key));
         first.map_or(0, |(first, primary)| {
@@ -125,17 +125,17 @@ impl<B: Buckets> Placement for Placed<B> {
     }
 
     fn remove(&mut self, name: &str) -> Result<(), PlacementError> {
-        let place = self.place_of(name)?;
-        self.nodes.remove(place);
-        self.buckets.remove(place);
+        let index = self.index_of(name)?;
+        self.nodes.remove(index);
+        self.buckets.remove(index);
         Ok(())
     }
 
     fn reweight(&mut self, name: &str, _: u32) -> Result<(), PlacementError> {
-        self.place_of(name)?;
+        self.index_of(name)?;
         Err(PlacementError::Unable {
             algorithm: "a published algorithm",
-            what: "weigh a node: all have weight 1",
+            what: "reweight a node: all nodes have weight 1",
         })
     }
 

@@ -1,48 +1,48 @@
-//! A placement that is compared: nodes come and go, and every key is asked for.
+//! Drives one placement through lookups and membership changes.
 
 use ringlab::placement::{Placement, WeightedNode};
 
 use super::contender::Contender;
 
-/// A contender with its nodes.
+/// A placement under test, with its current node list.
 pub(super) struct Subject {
     contender: Contender,
-    listed: Vec<WeightedNode>,
+    members: Vec<WeightedNode>,
     placement: Box<dyn Placement>,
-    /// Bytes that the placement keeps, the names of its nodes among them.
+    /// Retained heap bytes, including node names.
     pub(super) bytes: i64,
 }
 
-/// What may happen to the nodes.
+/// A membership change.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Change {
-    /// The node of this number comes, the last in order.
-    Comes(usize),
-    /// The node at this place goes.
-    Goes(usize),
+    /// Appends the node that [`node`] generates for this number.
+    Add(usize),
+    /// Removes the node at this index.
+    Remove(usize),
 }
 
 impl Subject {
-    /// The first `nodes` nodes.
+    /// Builds a placement over `nodes` generated nodes.
     pub(super) fn new(contender: Contender, nodes: usize) -> Self {
-        let listed: Vec<WeightedNode> = (0..nodes).map(node).collect();
+        let members: Vec<WeightedNode> = (0..nodes).map(node).collect();
         let mut placement = None;
         let memory = allocation_counter::measure(|| {
-            placement = Some(contender.place(listed.clone()));
+            placement = Some(contender.place(members.clone()));
         });
         Self {
             contender,
-            listed,
-            placement: placement.expect("it was placed just now"),
+            members,
+            placement: placement.expect("the closure built the placement"),
             bytes: memory.bytes_current,
         }
     }
 
     pub(super) fn nodes(&self) -> usize {
-        self.listed.len()
+        self.members.len()
     }
 
-    /// The owner of each key, by its place in order, when all are assigned to their nodes.
+    /// Assigns all keys on a copy of the placement and returns their owners' indices.
     pub(super) fn owners(&self, keys: &[&str]) -> Vec<usize> {
         let mut placement = self.placement.clone();
         let owners = keys.iter().map(|key| placement.assign(key.as_bytes()));
@@ -50,92 +50,92 @@ impl Subject {
         owners.expect("nodes of weight 1 own every key")
     }
 
-    /// Assigns each key to its node; the sum of the owners' places.
+    /// Assigns all keys and returns a checksum of the owners.
     pub(super) fn look_up(&mut self, keys: &[&str]) -> usize {
         let keys = keys.iter().map(|key| key.as_bytes());
         keys.filter_map(|key| self.placement.assign(key)).sum()
     }
 
-    /// Adds a node to the placement itself and removes it again.
+    /// Adds a node and removes it again.
     pub(super) fn resize(&mut self, added: WeightedNode) {
         let name = added.name.clone();
         let placement = &mut self.placement;
         let added = placement.add(added);
         added
             .and_then(|()| placement.remove(name.as_str()))
-            .expect("the last node can go");
+            .expect("a node can be appended and removed");
     }
 
-    /// Places its nodes anew; the time is that of placing and of copying their names.
-    pub(super) fn build_again(&mut self) {
-        self.placement = self.contender.place(self.listed.clone());
+    /// Rebuilds the placement, which includes cloning the node names.
+    pub(super) fn rebuild(&mut self) {
+        self.placement = self.contender.place(self.members.clone());
     }
 
-    /// Makes these changes one after the other.
+    /// Applies `changes` in order, with a single rebuild where that is equivalent.
     pub(super) fn change(&mut self, changes: &[Change]) {
-        if !self.contender.is_laid_out_anew() {
+        if !self.contender.rebuilds_on_change() {
             return changes
                 .iter()
                 .for_each(|&change| self.change_in_place(change));
         }
         for &change in changes {
             match change {
-                Change::Comes(number) => self.listed.push(node(number)),
-                Change::Goes(place) => drop(self.listed.remove(place)),
+                Change::Add(number) => self.members.push(node(number)),
+                Change::Remove(index) => drop(self.members.remove(index)),
             }
         }
-        self.build_again();
+        self.rebuild();
     }
 
-    /// Makes one change as the placement itself does it.
+    /// Applies one change through the [`Placement`] trait.
     pub(super) fn change_in_place(&mut self, change: Change) {
         let placement = &mut self.placement;
         let changed = match change {
-            Change::Comes(number) => {
-                self.listed.push(node(number));
+            Change::Add(number) => {
+                self.members.push(node(number));
                 placement.add(node(number))
             }
-            Change::Goes(place) => {
-                let gone = self.listed.remove(place);
-                placement.remove(gone.name.as_str())
+            Change::Remove(index) => {
+                let removed = self.members.remove(index);
+                placement.remove(removed.name.as_str())
             }
         };
-        changed.expect("equal nodes can come, and those that are there can go");
+        changed.expect("the change is valid");
     }
 }
 
-/// Changes that keep between half and half as many more nodes: four times some come and some go,
-/// how many and which by chance, always the same; of some only the last ones.
+/// Generates four deterministic rounds of random additions and removals, keeping the size between
+/// about 50% and 150% of `nodes`. Removes from the end if the algorithm requires it.
 pub(super) fn resizing(contender: Contender, nodes: usize) -> Vec<Change> {
-    let mut chance = Chance(1);
-    let mut waiting: Vec<usize> = (nodes..2 * nodes).collect();
-    let mut there: Vec<usize> = (0..nodes).collect();
+    let mut rng = Lcg(1);
+    let mut spare: Vec<usize> = (nodes..2 * nodes).collect();
+    let mut active: Vec<usize> = (0..nodes).collect();
     let mut changes = Vec::new();
     for _ in 0..4 {
-        for _ in 0..=chance.below(nodes * 3 / 2 - there.len()) {
-            let number = waiting.swap_remove(chance.below(waiting.len()));
-            there.push(number);
-            changes.push(Change::Comes(number));
+        for _ in 0..=rng.below(nodes * 3 / 2 - active.len()) {
+            let number = spare.swap_remove(rng.below(spare.len()));
+            active.push(number);
+            changes.push(Change::Add(number));
         }
-        for _ in 0..=chance.below(there.len() - nodes / 2) {
-            let last = there.len() - 1;
-            let place = if contender.shrinks_at_its_end() {
+        for _ in 0..=rng.below(active.len() - nodes / 2) {
+            let last = active.len() - 1;
+            let index = if contender.removes_last_only() {
                 last
             } else {
-                chance.below(last + 1)
+                rng.below(last + 1)
             };
-            waiting.push(there.remove(place));
-            changes.push(Change::Goes(place));
+            spare.push(active.remove(index));
+            changes.push(Change::Remove(index));
         }
     }
     changes
 }
 
-/// A linear congruential generator (Knuth, MMIX): the same numbers everywhere.
-struct Chance(u64);
+/// A portable linear congruential generator (Knuth, MMIX).
+struct Lcg(u64);
 
-impl Chance {
-    /// A number below `end`; 0 where there is none.
+impl Lcg {
+    /// Returns a number in `0..end`, or 0 if `end` is 0.
     fn below(&mut self, end: usize) -> usize {
         self.0 = self
             .0
@@ -145,7 +145,7 @@ impl Chance {
     }
 }
 
-/// The node of a number.
+/// Generates a node with a distinct address for each `number`.
 pub(super) fn node(number: usize) -> WeightedNode {
     WeightedNode::named(&format!("10.0.{}.{}:6379", number / 250, number % 250))
         .expect("the names are valid")

@@ -1,43 +1,43 @@
-//! The measures on owners and placements whose answers are known.
+//! Checks the comparison's statistics on inputs with known results.
 
 use ringlab::placement::Algorithm;
 
 use super::contender::Contender;
-use super::exact::{self, Exact};
-use super::measures::{Shares, elsewhere, misplaced, shares};
+use super::exact::{self, ExactResults};
+use super::measures::{Shares, misplaced, relocated, shares};
 use super::published::Published;
 use super::subject::{Change, Subject, node, resizing};
-use super::timed::Timed;
+use super::timed::Timings;
 use super::{Comparison, Row, SIZES, page, plot};
 
 fn keys(count: usize) -> Vec<String> {
     (0..count).map(|number| format!("key:{number}")).collect()
 }
 
-fn measured(contender: Contender, nodes: usize) -> Exact {
+fn measured(contender: Contender, nodes: usize) -> ExactResults {
     let keys = keys(5_000);
     let keys: Vec<&str> = keys.iter().map(String::as_str).collect();
     exact::measure(contender, nodes, &keys)
 }
 
 #[test]
-fn shares_are_those_counted_by_hand() {
-    let told = shares(&[0, 0, 0, 1, 1, 1, 1, 2], 4);
-    let (least, most) = (0.0, 2.0);
-    assert_eq!(told, Shares { least, most });
+fn shares_are_relative_to_mean() {
+    let actual = shares(&[0, 0, 0, 1, 1, 1, 1, 2], 4);
+    let (min, max) = (0.0, 2.0);
+    assert_eq!(actual, Shares { min, max });
 }
 
 #[test]
-fn only_moves_between_nodes_that_stay_are_needless() {
+fn misplaced_counts_moves_between_surviving_nodes() {
     let before = [0, 1, 2, 3];
-    // Of the three that stay: one stays where it was, one moves to another, one goes to the fourth.
+    // Nodes 0 to 2 survive, so only the move from 1 to 2 is unnecessary.
     assert_eq!(misplaced(&before, &[0, 2, 3, 0], 3), 0.25);
     assert_eq!(misplaced(&before, &before, 3), 0.0);
-    assert_eq!(elsewhere(&before, &[0, 2, 3, 0]), 0.75);
+    assert_eq!(relocated(&before, &[0, 2, 3, 0]), 0.75);
 }
 
 #[test]
-fn the_ring_moves_nothing_needlessly_and_modulo_nearly_all() {
+fn monotonicity_matches_theory() {
     let ours = [
         Algorithm::Ring,
         Algorithm::Jump,
@@ -45,87 +45,87 @@ fn the_ring_moves_nothing_needlessly_and_modulo_nearly_all() {
         Algorithm::Rendezvous,
     ];
     let published = Published::ALL.map(Contender::Published);
-    for contender in ours.map(Contender::Ours).into_iter().chain(published) {
+    for contender in ours.map(Contender::Ringlab).into_iter().chain(published) {
         let exact = measured(contender, 50);
         assert_eq!(exact.leaving, [0.0; 3], "{contender}");
         assert_eq!(exact.returning, [0.0; 3], "{contender}");
-        assert_eq!(exact.elsewhere, [0.0; 3], "{contender}");
+        assert_eq!(exact.relocated, [0.0; 3], "{contender}");
     }
-    // Partitions move as few as they can, but do not go back to where they were.
-    let partitions = measured(Contender::Ours(Algorithm::Partitions), 50);
+    // Partitions move the minimum, but do not return to their original owners.
+    let partitions = measured(Contender::Ringlab(Algorithm::Partitions), 50);
     assert_eq!(partitions.leaving, [0.0; 3]);
-    let [tenth, _, half] = measured(Contender::Ours(Algorithm::Modulo), 50).leaving;
-    // Of 50 nodes 45: a key stays where both rests agree, so in 45 cases of their 450 steps.
+    let [tenth, _, half] = measured(Contender::Ringlab(Algorithm::Modulo), 50).leaving;
+    // From 50 to 45 nodes, a key stays only if both remainders agree: 45 of every 450 hashes.
     assert!((0.78..0.82).contains(&tenth), "{tenth}");
-    // Of 50 nodes 25: whoever was below 25 is there again.
+    // From 50 to 25 nodes, every remainder below 25 is unchanged.
     assert_eq!(half, 0.0);
-    let maglev = measured(Contender::Ours(Algorithm::Maglev), 50).leaving[0];
+    let maglev = measured(Contender::Ringlab(Algorithm::Maglev), 50).leaving[0];
     assert!(maglev > 0.0 && maglev < tenth / 4.0, "{maglev}");
 }
 
 #[test]
-fn bounded_loads_keep_their_bound_where_the_ring_does_not() {
-    let ring = measured(Contender::Ours(Algorithm::Ring), 100);
+fn bounded_loads_cap_imbalance() {
+    let ring = measured(Contender::Ringlab(Algorithm::Ring), 100);
     let bounded = measured(
-        Contender::Ours(Algorithm::BoundedLoads { factor: 1_250 }),
+        Contender::Ringlab(Algorithm::BoundedLoads { factor: 1_250 }),
         100,
     );
-    // A quarter above the mean of 50 keys, rounded up to a whole one.
-    assert!(bounded.balance.most <= 63.0 / 50.0, "{bounded:?}");
-    // Of at most 151 nodes one has at most one key more than a quarter above the mean.
-    assert!(
-        bounded.resized.most <= 1.25 + 151.0 / 5_000.0,
-        "{bounded:?}"
-    );
-    assert!(ring.balance.most > bounded.balance.most, "{ring:?}");
+    // The cap is 1.25 times the mean of 50 keys, rounded up.
+    assert!(bounded.balance.max <= 63.0 / 50.0, "{bounded:?}");
+    // Rounding up adds at most one key, and there are at most 151 nodes.
+    assert!(bounded.resized.max <= 1.25 + 151.0 / 5_000.0, "{bounded:?}");
+    assert!(ring.balance.max > bounded.balance.max, "{ring:?}");
 }
 
 #[test]
-fn memory_is_what_a_placement_keeps() {
-    let a_node = |algorithm, nodes| {
-        let subject = Subject::new(Contender::Ours(algorithm), nodes);
+fn measures_retained_memory() {
+    let bytes_per_node = |algorithm, nodes| {
+        let subject = Subject::new(Contender::Ringlab(algorithm), nodes);
         subject.bytes / nodes as i64
     };
-    let names = a_node(Algorithm::Modulo, 1_000);
+    let names = bytes_per_node(Algorithm::Modulo, 1_000);
     assert!(names > node(0).name.as_str().len() as i64, "{names}");
-    // A few bytes apart for all nodes together.
-    assert!((a_node(Algorithm::Jump, 1_000) - names).abs() <= 1);
+    // Jump and modulo differ by only a few bytes in total.
+    assert!((bytes_per_node(Algorithm::Jump, 1_000) - names).abs() <= 1);
     // 160 points of at least eight bytes.
-    assert!(a_node(Algorithm::Ring, 1_000) > names + 160 * 8);
-    // Its node and its bucket, which are listed, and room for twice the nodes, a bit each.
+    assert!(bytes_per_node(Algorithm::Ring, 1_000) > names + 160 * 8);
+    // Dx adds two u32 map entries and two bitmap bits per node.
     let dx = Subject::new(Contender::Published(Published::Dx), 1_024).bytes / 1_024;
-    assert!(dx <= a_node(Algorithm::Modulo, 1_024) + 4 + 4, "{dx}");
+    assert!(
+        dx <= bytes_per_node(Algorithm::Modulo, 1_024) + 4 + 4,
+        "{dx}"
+    );
 }
 
-/// Every size up to a power of two and a little more: keys move to the new bucket alone, and it gets its part.
+/// Covers every size up to just past a power of two.
 #[test]
-fn published_buckets_are_even_and_move_only_to_the_new_one() {
+fn published_algorithms_are_balanced_and_monotone() {
     let keys = keys(20_000);
     let keys: Vec<&str> = keys.iter().map(String::as_str).collect();
     for published in Published::ALL.map(Contender::Published) {
         let mut subject = Subject::new(published, 1);
         let mut before = subject.owners(&keys);
         for nodes in 2..=34 {
-            subject.change_in_place(Change::Comes(nodes - 1));
+            subject.change_in_place(Change::Add(nodes - 1));
             let after = subject.owners(&keys);
-            let stays = |(was, is): (&usize, &usize)| was == is || *is == nodes - 1;
+            let stays = |(old, new): (&usize, &usize)| old == new || *new == nodes - 1;
             assert!(before.iter().zip(&after).all(stays), "{published}: {nodes}");
-            let Shares { least, most } = shares(&after, nodes);
+            let Shares { min, max } = shares(&after, nodes);
             assert!(
-                least > 0.8 && most < 1.2,
-                "{published}, {nodes}: {least} to {most}"
+                min > 0.8 && max < 1.2,
+                "{published}, {nodes}: {min} to {max}"
             );
             before = after;
         }
     }
 }
 
-/// What allows the tool to lay a placement out once after many changes.
+/// Justifies the single rebuild in `Subject::change`.
 #[test]
-fn laid_out_once_is_the_same_as_change_by_change() {
+fn single_rebuild_matches_incremental_changes() {
     let keys = keys(2_000);
     let keys: Vec<&str> = keys.iter().map(String::as_str).collect();
-    for contender in Contender::all().filter(|contender| contender.is_laid_out_anew()) {
+    for contender in Contender::all().filter(|contender| contender.rebuilds_on_change()) {
         let mut at_once = Subject::new(contender, 10);
         let mut one_by_one = Subject::new(contender, 10);
         let changes = resizing(contender, 10);
@@ -142,31 +142,31 @@ fn laid_out_once_is_the_same_as_change_by_change() {
 }
 
 #[test]
-fn resizing_stays_within_its_bounds_and_takes_the_last_from_a_jump() {
+fn resizing_stays_in_bounds_and_removes_from_end() {
     for nodes in SIZES {
-        let mut there = nodes;
-        for change in resizing(Contender::Ours(Algorithm::Jump), nodes) {
+        let mut count = nodes;
+        for change in resizing(Contender::Ringlab(Algorithm::Jump), nodes) {
             match change {
-                Change::Comes(_) => there += 1,
-                Change::Goes(place) => {
-                    assert_eq!(place, there - 1);
-                    there -= 1;
+                Change::Add(_) => count += 1,
+                Change::Remove(index) => {
+                    assert_eq!(index, count - 1);
+                    count -= 1;
                 }
             }
-            // One may come where there is room for none, as in the published tool one always comes.
+            // Each round adds at least one node even at the limit, as the survey's tool does.
             assert!(
-                (nodes / 2 - 1..=nodes * 3 / 2 + 1).contains(&there),
-                "{nodes}: {there}"
+                (nodes / 2 - 1..=nodes * 3 / 2 + 1).contains(&count),
+                "{nodes}: {count}"
             );
         }
     }
 }
 
 #[test]
-fn the_page_has_a_row_for_every_placement_and_every_plot_its_lines() {
+fn page_and_plots_cover_all_placements() {
     let sample = |contender| Row {
         exact: measured(contender, 10),
-        timed: Timed {
+        timed: Timings {
             lookup: vec![20.0],
             build: vec![3_000.0],
             resize: vec![1_500.0],
@@ -183,20 +183,20 @@ fn the_page_has_a_row_for_every_placement_and_every_plot_its_lines() {
         let rows = page
             .lines()
             .filter(|line| line.starts_with(&format!("| {contender} |")));
-        // Seven tables have all; those of the way back only whom a key did not follow.
-        let told = rows.count();
+        // Seven tables list every placement. The two about restoring nodes omit all-zero rows.
+        let actual = rows.count();
         match contender {
-            Contender::Ours(Algorithm::Ring | Algorithm::Jump) | Contender::Published(_) => {
-                assert_eq!(told, 7, "{contender}")
+            Contender::Ringlab(Algorithm::Ring | Algorithm::Jump) | Contender::Published(_) => {
+                assert_eq!(actual, 7, "{contender}")
             }
-            Contender::Ours(Algorithm::Modulo | Algorithm::Partitions) => {
-                assert_eq!(told, 8, "{contender}")
+            Contender::Ringlab(Algorithm::Modulo | Algorithm::Partitions) => {
+                assert_eq!(actual, 8, "{contender}")
             }
-            _ => assert!((7..=9).contains(&told), "{contender}"),
+            _ => assert!((7..=9).contains(&actual), "{contender}"),
         }
     }
     for plot in &plot::PLOTS {
-        let svg = plot::svg(plot, &comparison).expect("it can be drawn");
+        let svg = plot::svg(plot, &comparison).expect("the plot renders");
         assert!(
             svg.starts_with("<svg") && svg.contains(plot.title),
             "{}",

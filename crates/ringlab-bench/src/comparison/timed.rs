@@ -1,64 +1,64 @@
-//! What one run on one machine took: lookups, building, one node more and less. All placements of a
-//! size take turns, so that a slow moment meets all of them.
+//! Lookup, build and resize times. Placements are interleaved so that noise affects them equally.
 
 use std::hint::black_box;
 
 use super::contender::Contender;
 use super::subject::{Subject, node};
-use crate::ring::population::{Population, SLICE};
+use crate::ring::key_set::{KeySet, SLICE};
 use crate::time::{median, nanoseconds};
 
-/// Rounds of lookups; and of building and resizing, which take longer.
+/// Number of lookup rounds.
 const LOOKUPS: usize = 7;
+/// Number of build and resize rounds, which take longer.
 const BUILDS: usize = 3;
-/// What the keys of one round may take; a slower placement gets fewer.
+/// Time budget for one lookup round. Slower placements get fewer keys.
 const ROUND_NANOSECONDS: f64 = 15e6;
 const TRIAL_KEYS: usize = 100;
-/// Numbers of nodes that come for a moment.
-const GUESTS: usize = 60_000;
+/// First node number used for temporarily added nodes.
+const EXTRA_NODE_BASE: usize = 60_000;
 
-/// One placement at one size: nanoseconds, one a round.
+/// Times for one placement at one node count, in nanoseconds, with one sample per round.
 #[derive(Debug, Default)]
-pub(super) struct Timed {
-    /// A key.
+pub(super) struct Timings {
+    /// Time per key.
     pub(super) lookup: Vec<f64>,
     pub(super) build: Vec<f64>,
-    /// To add a node and to remove it, by two.
+    /// Mean of adding a node and removing it.
     pub(super) resize: Vec<f64>,
 }
 
-/// All placements at one size, in the order of [`Contender::all`].
-pub(super) fn measure(nodes: usize, population: &Population) -> Vec<Timed> {
-    let mut running: Vec<(Subject, usize, Timed)> = Contender::all()
+/// Times all placements at one node count, in the order of [`Contender::all`].
+pub(super) fn measure(nodes: usize, key_set: &KeySet) -> Vec<Timings> {
+    let mut running: Vec<(Subject, usize, Timings)> = Contender::all()
         .map(|contender| {
             let mut subject = Subject::new(contender, nodes);
-            let keys = affordable(&mut subject, population);
-            (subject, keys, Timed::default())
+            let keys = keys_per_round(&mut subject, key_set);
+            (subject, keys, Timings::default())
         })
         .collect();
     for round in 0..LOOKUPS {
         for (subject, keys, timed) in &mut running {
-            black_box(subject.look_up(population.slice(2 * round, *keys).text));
-            let slice = population.slice(2 * round + 1, *keys).text;
-            let spent = nanoseconds(|| subject.look_up(slice));
-            timed.lookup.push(spent / *keys as f64);
+            black_box(subject.look_up(key_set.slice(2 * round, *keys).text));
+            let slice = key_set.slice(2 * round + 1, *keys).text;
+            let elapsed = nanoseconds(|| subject.look_up(slice));
+            timed.lookup.push(elapsed / *keys as f64);
         }
     }
     for round in 0..BUILDS {
         for (subject, _, timed) in &mut running {
-            let guest = node(GUESTS + round);
+            let extra = node(EXTRA_NODE_BASE + round);
             timed
                 .resize
-                .push(nanoseconds(|| subject.resize(guest)) / 2.0);
-            timed.build.push(nanoseconds(|| subject.build_again()));
+                .push(nanoseconds(|| subject.resize(extra)) / 2.0);
+            timed.build.push(nanoseconds(|| subject.rebuild()));
         }
     }
     running.into_iter().map(|(_, _, timed)| timed).collect()
 }
 
-/// How many keys fit a round.
-fn affordable(subject: &mut Subject, population: &Population) -> usize {
-    let trial = population.slice(0, TRIAL_KEYS).text;
+/// Estimates how many keys fit in a round's time budget.
+fn keys_per_round(subject: &mut Subject, key_set: &KeySet) -> usize {
+    let trial = key_set.slice(0, TRIAL_KEYS).text;
     let trials: Vec<f64> = (0..3)
         .map(|_| nanoseconds(|| subject.look_up(trial)))
         .collect();

@@ -1,57 +1,18 @@
-//! All npm packages with their monthly downloads, fetched once: the npm package `download-counts`,
-//! MIT licence. It measures nothing.
+//! Generates the default input of the keyspace benchmark. The dashboard benchmark in
+//! `web/e2e/bench/page.bench.mjs` generates a file of the same shape.
 
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::fs;
-use std::path::{Path, PathBuf};
-use std::process::Command;
 
-const PACKAGE: &str = "download-counts@2.20260301.0";
-const ARCHIVE: &str = "download-counts-2.20260301.0.tgz";
-const COUNTS: &str = "package/counts.json";
-const CSV: &str = "npm-downloads-all.csv";
+const KEYS: u32 = 3_771_841;
 
-/// The table in this folder, made there when it is not; beside it the same, compressed.
-pub(super) fn csv(folder: &Path) -> Result<PathBuf, String> {
-    let csv = folder.join(CSV);
-    if csv.with_extension("csv.gz").is_file() {
-        return Ok(csv);
+/// Returns a deterministic `key,requests` table of distinct keys that resemble package names.
+pub(super) fn generate_csv() -> String {
+    let mut csv = String::from("key,requests\n");
+    for index in 0..KEYS {
+        let scrambled = (index + 1).wrapping_mul(0x9e37_79b1);
+        let (suffix, requests) = (scrambled >> 8, scrambled % 1_000);
+        writeln!(csv, "package-{index}-{suffix:x},{requests}")
+            .expect("writing to a String cannot fail");
     }
-    fs::create_dir_all(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
-    if !folder.join(ARCHIVE).is_file() {
-        eprintln!("fetching {PACKAGE} from npm");
-        run(folder, "npm", &["pack", "--silent", PACKAGE])?;
-    }
-    run(folder, "tar", &["-xzf", ARCHIVE, COUNTS])?;
-    let text = fs::read(folder.join(COUNTS)).map_err(|error| format!("{COUNTS}: {error}"))?;
-    let counts = serde_json::from_slice(&text).map_err(|error| format!("{COUNTS}: {error}"))?;
-    fs::write(&csv, table(&counts)).map_err(|error| format!("{}: {error}", csv.display()))?;
-    run(folder, "gzip", &["-kf", CSV])?;
-    Ok(csv)
-}
-
-fn table(counts: &BTreeMap<String, u64>) -> String {
-    let mut table = String::from("key,requests\n");
-    for (name, downloads) in counts {
-        let written = if name.contains([',', '"', '\n', '\r']) {
-            writeln!(table, "\"{}\",{downloads}", name.replace('"', "\"\""))
-        } else {
-            writeln!(table, "{name},{downloads}")
-        };
-        written.expect("memory takes what is written");
-    }
-    table
-}
-
-fn run(folder: &Path, program: &str, arguments: &[&str]) -> Result<(), String> {
-    let status = Command::new(program)
-        .args(arguments)
-        .current_dir(folder)
-        .status();
-    match status {
-        Ok(status) if status.success() => Ok(()),
-        Ok(status) => Err(format!("{program} {}: {status}", arguments.join(" "))),
-        Err(error) => Err(format!("{program}: {error}; is it installed?")),
-    }
+    csv
 }

@@ -1,15 +1,15 @@
-//! The most memory this process had, where Linux tells it; elsewhere 0.
+//! Peak resident memory of this process. Reports 0 on systems other than Linux.
 
 use std::fs;
 
-/// Begins to watch anew, and says how many bytes are in use now.
-pub(crate) fn forget_peak() -> u64 {
-    // Without the right to do so the peak is that of the whole run: too large, never too small.
+/// Resets the recorded peak and returns the current resident size in bytes.
+pub(crate) fn reset_peak() -> u64 {
+    // If the reset is not permitted, the peak covers the whole run and can only be overestimated.
     fs::write("/proc/self/clear_refs", "5").unwrap_or_default();
     field("VmRSS:")
 }
 
-/// The most bytes that were in use since.
+/// Returns the peak resident size in bytes since the last reset.
 pub(crate) fn peak() -> u64 {
     field("VmHWM:")
 }

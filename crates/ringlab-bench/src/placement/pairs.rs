@@ -1,4 +1,4 @@
-//! A placement of ours and the crate that does the same, in turn.
+//! Compares the lookup time of a Ringlab placement with a crate that implements the same algorithm.
 
 use std::collections::hash_map::RandomState;
 
@@ -7,18 +7,18 @@ use ringlab::placement::{
 };
 
 use crate::options::Options;
-use crate::ring::measure::affordable_keys;
-use crate::ring::population::{Keys, Population, node_name};
-use crate::ring::rivals::{Rival, ketama, maglev, ringless};
+use crate::ring::competitors::{Competitor, ketama, maglev, ringless};
+use crate::ring::key_set::{KeySet, Keys, node_name};
+use crate::ring::measure::keys_per_round;
 use crate::time::{median, median_ratio, nanoseconds};
 
-/// Ours and theirs at one size: nanoseconds a key, one a round.
+/// Lookup times of both implementations in nanoseconds per key, with one sample per round.
 pub(crate) struct Pair {
-    pub(crate) ours: &'static str,
-    pub(crate) theirs: &'static str,
+    pub(crate) algorithm: &'static str,
+    pub(crate) crate_name: &'static str,
     pub(crate) nodes: usize,
     our_times: Vec<f64>,
-    their_times: Vec<f64>,
+    crate_times: Vec<f64>,
 }
 
 impl Pair {
@@ -26,64 +26,69 @@ impl Pair {
         median(&self.our_times)
     }
 
-    pub(crate) fn their_median(&self) -> f64 {
-        median(&self.their_times)
+    pub(crate) fn crate_median(&self) -> f64 {
+        median(&self.crate_times)
     }
 
-    /// How many times faster ours is.
-    pub(crate) fn times(&self) -> f64 {
-        median_ratio(&self.their_times, &self.our_times)
+    /// Returns how many times faster Ringlab is.
+    pub(crate) fn speedup(&self) -> f64 {
+        median_ratio(&self.crate_times, &self.our_times)
     }
 }
 
-/// Two rivals that are measured beside each other.
-struct Beside {
+/// A Ringlab placement and the equivalent crate, in that order.
+struct Matchup {
     names: (&'static str, &'static str),
-    rivals: [Box<dyn Rival>; 2],
+    competitors: [Box<dyn Competitor>; 2],
 }
 
-/// All pairs at one size.
-pub(crate) fn measure(nodes: usize, options: &Options, population: &Population) -> Vec<Pair> {
+/// Measures the selected pairs at one node count.
+pub(crate) fn measure(nodes: usize, options: &Options, key_set: &KeySet) -> Vec<Pair> {
     let names: Vec<&'static str> = (0..nodes).map(node_name).collect();
-    let chosen = |beside: &Beside| {
-        let (ours, theirs) = beside.names;
-        let has = |part: &String| ours.contains(part.as_str()) || theirs.contains(part.as_str());
-        options.only.is_empty() || options.only.iter().any(has)
+    let is_selected = |matchup: &Matchup| {
+        let (algorithm, crate_name) = matchup.names;
+        let matches =
+            |part: &String| algorithm.contains(part.as_str()) || crate_name.contains(part.as_str());
+        options.only.is_empty() || options.only.iter().any(matches)
     };
-    let besides = beside(&names).into_iter().filter(chosen);
-    besides
-        .map(|beside| one(nodes, options.rounds, &beside, population))
+    let selected = matchups(&names).into_iter().filter(is_selected);
+    selected
+        .map(|matchup| measure_pair(nodes, options.rounds, &matchup, key_set))
         .collect()
 }
 
-fn one(nodes: usize, rounds: usize, beside: &Beside, population: &Population) -> Pair {
-    let (ours, theirs) = beside.names;
-    let keys = |rival: &dyn Rival| affordable_keys(|| rival.lookup(population.slice(0, 100)));
-    let keys = [keys(&*beside.rivals[0]), keys(&*beside.rivals[1])];
+fn measure_pair(nodes: usize, rounds: usize, matchup: &Matchup, key_set: &KeySet) -> Pair {
+    let (algorithm, crate_name) = matchup.names;
+    let keys =
+        |competitor: &dyn Competitor| keys_per_round(|| competitor.lookup(key_set.slice(0, 100)));
+    let keys = [
+        keys(&*matchup.competitors[0]),
+        keys(&*matchup.competitors[1]),
+    ];
     let mut pair = Pair {
-        ours,
-        theirs,
+        algorithm,
+        crate_name,
         nodes,
         our_times: Vec::new(),
-        their_times: Vec::new(),
+        crate_times: Vec::new(),
     };
     for round in 0..rounds {
-        let timed = |at: usize| {
-            let rival = &beside.rivals[at];
-            std::hint::black_box(rival.lookup(population.slice(2 * round, keys[at])));
-            let slice = population.slice(2 * round + 1, keys[at]);
-            nanoseconds(|| rival.lookup(slice)) / keys[at] as f64
+        let timed = |index: usize| {
+            let competitor = &matchup.competitors[index];
+            std::hint::black_box(competitor.lookup(key_set.slice(2 * round, keys[index])));
+            let slice = key_set.slice(2 * round + 1, keys[index]);
+            nanoseconds(|| competitor.lookup(slice)) / keys[index] as f64
         };
         pair.our_times.push(timed(0));
-        pair.their_times.push(timed(1));
+        pair.crate_times.push(timed(1));
     }
     pair
 }
 
-fn beside(names: &[&'static str]) -> Vec<Beside> {
+fn matchups(names: &[&'static str]) -> Vec<Matchup> {
     let nodes = || names.iter().map(|name| valid(WeightedNode::named(name)));
     let compatible = |system| valid(Compatible::with_settings(system, nodes()));
-    let room = ringless::anchor_room(names.len());
+    let capacity = ringless::anchor_capacity(names.len());
     vec![
         pair(
             ("nginx", "pingora-ketama"),
@@ -107,7 +112,7 @@ fn beside(names: &[&'static str]) -> Vec<Beside> {
         ),
         pair(
             ("anchor", "anchorhash"),
-            valid(Anchor::new(room.into(), nodes())),
+            valid(Anchor::new(capacity.into(), nodes())),
             ringless::Anchor::new(names, RandomState::new()),
         ),
         pair(
@@ -125,21 +130,22 @@ fn beside(names: &[&'static str]) -> Vec<Beside> {
 
 fn pair(
     names: (&'static str, &'static str),
-    ours: impl Placement + 'static,
-    theirs: impl Rival + 'static,
-) -> Beside {
-    let rivals: [Box<dyn Rival>; 2] = [Box::new(Placed(ours)), Box::new(theirs)];
-    Beside { names, rivals }
+    placement: impl Placement + 'static,
+    competitor: impl Competitor + 'static,
+) -> Matchup {
+    let competitors: [Box<dyn Competitor>; 2] =
+        [Box::new(Adapter(placement)), Box::new(competitor)];
+    Matchup { names, competitors }
 }
 
-fn valid<T, E: std::fmt::Debug>(made: Result<T, E>) -> T {
-    made.expect("the benchmark's nodes are valid")
+fn valid<T, E: std::fmt::Debug>(result: Result<T, E>) -> T {
+    result.expect("the benchmark's nodes are valid")
 }
 
-/// Ours.
-struct Placed<P>(P);
+/// Adapts a Ringlab placement to [`Competitor`].
+struct Adapter<P>(P);
 
-impl<P: Placement> Rival for Placed<P> {
+impl<P: Placement> Competitor for Adapter<P> {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         keys.text
             .iter()
@@ -148,10 +154,10 @@ impl<P: Placement> Rival for Placed<P> {
     }
 }
 
-/// The hash is the caller's: SeaHash, as ours.
+/// `jumpch` takes a precomputed hash. It gets SeaHash, which Ringlab also uses.
 struct Jumpch(u32);
 
-impl Rival for Jumpch {
+impl Competitor for Jumpch {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let bucket = |key: &&str| jumpch::hash(seahash::hash(key.as_bytes()), self.0) as usize;
         keys.text.iter().map(bucket).sum()

@@ -1,79 +1,78 @@
-//! What every placement costs and how even it is, in the quantities of the published comparison
-//! (Coluzzi, Brocco, Leidi 2023, "Consistently Faster"): lookup, build and resize time, balance, and
-//! how many keys move that need not.
+//! Measures each placement's lookup, build and resize times, balance and excess key movement. The
+//! metrics follow Coluzzi, Brocco and Leidi (2023, "Consistently Faster").
 
 use ringlab::placement::{Algorithm, Placement, WeightedNode};
 
 use crate::options::Options;
-use crate::ring::population::{KEYS, Population, node_name};
+use crate::ring::key_set::{KEYS, KeySet, node_name};
 use crate::time::{median, nanoseconds};
 
-/// What the balance of one placement may take; a slower one is asked for fewer keys.
+/// Time budget for measuring balance. Slower placements get fewer keys.
 const BALANCE_NANOSECONDS: f64 = 1e9;
 const TRIAL_KEYS: usize = 1_000;
 /// Rounds of building and resizing.
 const BUILDS: usize = 3;
 
-/// One placement at one size; times in nanoseconds.
+/// Results for one placement at one node count. Times are in nanoseconds.
 pub(crate) struct Qualities {
     pub(crate) name: &'static str,
     pub(crate) nodes: usize,
     pub(crate) lookup: f64,
     pub(crate) build: f64,
-    /// To add one node and to remove it, divided by two.
+    /// Mean of adding a node and removing it.
     pub(crate) resize: f64,
     pub(crate) max_to_mean: f64,
-    /// Standard deviation to mean.
+    /// Coefficient of variation of the key counts.
     pub(crate) variation: f64,
-    /// Keys that moved when the last node went, by keys that it had.
-    pub(crate) moved_to_least: f64,
+    /// Keys moved by removing the last node, divided by the keys it owned.
+    pub(crate) movement_ratio: f64,
     pub(crate) keys: usize,
 }
 
-/// All placements at one size.
-pub(crate) fn measure(nodes: usize, options: &Options, population: &Population) -> Vec<Qualities> {
-    let chosen = |algorithm: &Algorithm| {
-        let has = |part: &String| algorithm.name().contains(part.as_str());
-        options.only.is_empty() || options.only.iter().any(has)
+/// Measures the selected placements at one node count.
+pub(crate) fn measure(nodes: usize, options: &Options, key_set: &KeySet) -> Vec<Qualities> {
+    let is_selected = |algorithm: &Algorithm| {
+        let matches = |part: &String| algorithm.name().contains(part.as_str());
+        options.only.is_empty() || options.only.iter().any(matches)
     };
-    let algorithms = Algorithm::all().filter(chosen);
+    let algorithms = Algorithm::all().filter(is_selected);
     algorithms
-        .map(|algorithm| one(algorithm, nodes, population))
+        .map(|algorithm| measure_algorithm(algorithm, nodes, key_set))
         .collect()
 }
 
-fn one(algorithm: Algorithm, nodes: usize, population: &Population) -> Qualities {
+fn measure_algorithm(algorithm: Algorithm, nodes: usize, key_set: &KeySet) -> Qualities {
     let named = |number| WeightedNode::named(node_name(number)).expect("the names are valid");
-    let listed: Vec<WeightedNode> = (0..nodes).map(named).collect();
+    let members: Vec<WeightedNode> = (0..nodes).map(named).collect();
     let mut placement = None;
     let place = || {
         algorithm
-            .place(listed.clone())
+            .place(members.clone())
             .expect("equal nodes can be placed")
     };
     let builds = (0..BUILDS).map(|_| nanoseconds(|| placement = Some(place())));
     let build = median(&builds.collect::<Vec<_>>());
-    let mut placement = placement.expect("it was built just now");
+    let mut placement = placement.expect("at least one build ran");
 
     let mut copy = placement.clone();
-    let trial = nanoseconds(|| owners(&mut *copy, population, TRIAL_KEYS).len());
+    let trial = nanoseconds(|| owners(&mut *copy, key_set, TRIAL_KEYS).len());
     let affordable = BALANCE_NANOSECONDS / trial * TRIAL_KEYS as f64;
     let keys = (affordable as usize).clamp(TRIAL_KEYS, KEYS);
     let (mut before, mut copy) = (Vec::new(), placement.clone());
-    let lookup = nanoseconds(|| before = owners(&mut *copy, population, keys)) / keys as f64;
+    let lookup = nanoseconds(|| before = owners(&mut *copy, key_set, keys)) / keys as f64;
     let (max_to_mean, variation) = balance(&before, nodes);
 
-    let last = listed[nodes - 1].name.as_str();
+    let last = members[nodes - 1].name.as_str();
     placement
         .remove(last)
-        .expect("every placement lets its last node go");
-    let after = owners(&mut *placement.clone(), population, keys);
+        .expect("every placement can remove its last node");
+    let after = owners(&mut *placement.clone(), key_set, keys);
     let moved = before
         .iter()
         .zip(&after)
-        .filter(|(was, is)| was != is)
+        .filter(|(old, new)| old != new)
         .count();
-    let least = before.iter().filter(|&&owner| owner == nodes - 1).count();
+    let min = before.iter().filter(|&&owner| owner == nodes - 1).count();
 
     let resizes = (0..BUILDS).map(|round| {
         let added = named(60_000 + round);
@@ -94,24 +93,24 @@ fn one(algorithm: Algorithm, nodes: usize, population: &Population) -> Qualities
         resize,
         max_to_mean,
         variation,
-        moved_to_least: moved as f64 / least as f64,
+        movement_ratio: moved as f64 / min as f64,
         keys,
     }
 }
 
-/// Who gets which key, when each is assigned to its node.
-fn owners(placement: &mut dyn Placement, population: &Population, keys: usize) -> Vec<usize> {
+/// Assigns the first `keys` keys and returns their owners.
+fn owners(placement: &mut dyn Placement, key_set: &KeySet, keys: usize) -> Vec<usize> {
     let owner = |key: &&str| placement.assign(key.as_bytes()).unwrap_or(usize::MAX);
-    population.all()[..keys].iter().map(owner).collect()
+    key_set.all()[..keys].iter().map(owner).collect()
 }
 
-/// The most keys of a node by the mean, and the standard deviation by the mean.
+/// Returns the maximum and standard deviation of the key counts, both relative to the mean.
 fn balance(owners: &[usize], nodes: usize) -> (f64, f64) {
     let mut counts = vec![0_u64; nodes];
     owners.iter().for_each(|&owner| counts[owner] += 1);
     let mean = owners.len() as f64 / nodes as f64;
-    let most = counts.iter().max().copied().unwrap_or_default() as f64;
+    let max = counts.iter().max().copied().unwrap_or_default() as f64;
     let squares = counts.iter().map(|&count| (count as f64 - mean).powi(2));
     let deviation = (squares.sum::<f64>() / nodes as f64).sqrt();
-    (most / mean, deviation / mean)
+    (max / mean, deviation / mean)
 }

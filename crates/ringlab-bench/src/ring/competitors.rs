@@ -1,4 +1,4 @@
-//! Every ring under measurement behind one trait; one file a family.
+//! A common interface to every implementation under test. Adapters are grouped by data structure.
 
 mod baseline;
 pub(crate) mod ketama;
@@ -14,127 +14,123 @@ use std::collections::hash_map::RandomState;
 use hashring::DefaultHashBuilder;
 use ringlab::ring::hash::token;
 
-use super::population::Keys;
-use super::quantity::Quantity;
+use super::key_set::Keys;
+use super::metric::Metric;
 
-use ours::OursAtOnce;
-pub(crate) use ours::{Ours, THREE};
+use ours::RinglabBatched;
+pub(crate) use ours::{Ringlab, THREE_REPLICAS};
 
-/// Virtual nodes of each node, wherever there are any.
+/// Virtual nodes per node, for implementations that have them.
 pub(crate) const VIRTUAL_NODES: usize = 160;
 
-/// Computes what moves each time it is called; returns how many ranges.
+/// Computes a movement plan on each call and returns the number of ranges in it.
 pub(crate) type Plan<'a> = Box<dyn FnMut() -> usize + 'a>;
 
-/// A way from keys to nodes. The loops over keys are the rival's own, so that its lookup is
-/// inlined; what they return keeps the compiler from leaving the work out.
-pub(crate) trait Rival {
-    /// The primary of each key.
+/// An implementation under test.
+///
+/// Each adapter has its own loop over the keys so that the lookup is inlined. The loops return a
+/// checksum to keep the compiler from removing the work.
+pub(crate) trait Competitor {
+    /// Looks up the primary of each key.
     fn lookup(&self, keys: Keys<'_>) -> usize;
 
-    /// The same, where each answer decides which key comes next, so that no two lookups overlap. `None`
-    /// where that is not measured.
-    fn in_turn(&self, _keys: Keys<'_>) -> Option<usize> {
+    /// Looks up keys so that each result selects the next key, which keeps the CPU from overlapping
+    /// lookups. Returns `None` if this is not measured.
+    fn dependent_lookup(&self, _keys: Keys<'_>) -> Option<usize> {
         None
     }
 
-    /// The name of a key's primary; `None` where that is not measured.
+    /// Returns the name of the key's primary, or `None` if this is not measured.
     fn owner(&self, _key: &'static str) -> Option<&str> {
         None
     }
 
-    /// The first three different nodes of each key; `None` if it has no such thing.
+    /// Looks up the first three distinct owners of each key. Returns `None` if unsupported.
     fn first_three(&self, _keys: Keys<'_>) -> Option<usize> {
         None
     }
 
-    /// Puts a node on; false if it has to be built anew.
+    /// Adds a node in place. Returns `false` if that is unsupported.
     fn add(&mut self, _name: &'static str) -> bool {
         false
     }
 
-    /// Takes a node off that was put on by [`Self::add`].
+    /// Removes the node last added by [`Self::add`].
     fn remove(&mut self, _name: &'static str) {}
 
-    /// Its ways to compute the ranges that change hands when this node joins, and when one leaves.
-    fn plans(&self, _name: &'static str) -> Vec<(Quantity, Plan<'_>)> {
+    /// Returns the supported movement plans for the named node joining and for a node leaving.
+    fn plans(&self, _name: &'static str) -> Vec<(Metric, Plan<'_>)> {
         Vec::new()
     }
 }
 
-/// For [`Rival::in_turn`]: the last answer chooses between each key and its neighbour.
-fn in_turn(keys: Keys<'_>, node: impl Fn(&str) -> usize) -> usize {
-    (0..keys.text.len()).fold(0, |last, at| {
-        let key = keys.text.get(at ^ last & 1).unwrap_or(&keys.text[at]);
+/// Implements [`Competitor::dependent_lookup`]: the previous result selects between a key and its neighbour.
+fn dependent_lookup(keys: Keys<'_>, node: impl Fn(&str) -> usize) -> usize {
+    (0..keys.text.len()).fold(0, |last, index| {
+        let key = keys.text.get(index ^ last & 1).unwrap_or(&keys.text[index]);
         node(key)
     })
 }
 
-/// What a rival is.
+/// The role of an entry in the results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
-    /// Ours.
-    Ours,
-    /// The hash of the crate seahash and one load: the unit of several promises.
+    /// Ringlab's ring.
+    Ringlab,
+    /// One SeaHash plus one memory load, the baseline for the lookup target.
     Floor,
-    /// No crate: a variant of ours or a baseline.
+    /// A variant of Ringlab's ring or a simple baseline.
     Reference,
-    /// A ring of crates.io.
+    /// A hash ring from crates.io.
     Ring,
-    /// Another algorithm of crates.io.
+    /// A crate that implements a different algorithm.
     Other,
 }
 
-/// A rival and how to build it.
+/// A competitor's name, role and constructor.
 pub(crate) struct Entry {
     pub(crate) name: &'static str,
     pub(crate) kind: Kind,
-    pub(crate) build: fn(&[&'static str]) -> Box<dyn Rival>,
+    pub(crate) build: fn(&[&'static str]) -> Box<dyn Competitor>,
 }
 
-/// The rows that promises name and that are no crates of others.
-pub(crate) const OURS: &str = "ringlab";
-pub(crate) const MANY: &str = "ringlab, 32 keys at once";
-/// These three look up 32 keys at once, too.
-pub(crate) const OF_40: &str = "ringlab of 40 virtual nodes";
-pub(crate) const OF_512: &str = "ringlab of 512 virtual nodes";
-pub(crate) const OF_1024: &str = "ringlab of 1024 virtual nodes";
+/// The name of Ringlab's row.
+pub(crate) const RINGLAB: &str = "ringlab";
 pub(crate) const FLOOR: &str = "floor (seahash + one load)";
-pub(crate) const HASH: &str = "seahash alone";
-pub(crate) const OUR_HASH: &str = "our seahash alone";
-pub(crate) const SORTED: &str = "sorted Vec + binary search";
 
-/// All of them, with the versions of the lock file.
+/// All competitors. `Cargo.lock` pins their versions.
 pub(crate) const ENTRIES: &[Entry] = &[
-    entry(OURS, Kind::Ours, |nodes| Box::new(Ours::new(nodes))),
-    entry(MANY, Kind::Reference, |nodes| {
-        Box::new(OursAtOnce(Ours::new(nodes)))
+    entry(RINGLAB, Kind::Ringlab, |nodes| {
+        Box::new(Ringlab::new(nodes))
     }),
-    entry(OF_40, Kind::Reference, |nodes| {
-        Box::new(OursAtOnce(Ours::of(nodes, 40)))
+    entry("ringlab, batches of 32", Kind::Reference, |nodes| {
+        Box::new(RinglabBatched(Ringlab::new(nodes)))
     }),
-    entry(OF_512, Kind::Reference, |nodes| {
-        Box::new(OursAtOnce(Ours::of(nodes, 512)))
+    entry("ringlab, batched, 40 vnodes", Kind::Reference, |nodes| {
+        Box::new(RinglabBatched(Ringlab::with_virtual_nodes(nodes, 40)))
     }),
-    entry(OF_1024, Kind::Reference, |nodes| {
-        Box::new(OursAtOnce(Ours::of(nodes, 1_024)))
+    entry("ringlab, batched, 512 vnodes", Kind::Reference, |nodes| {
+        Box::new(RinglabBatched(Ringlab::with_virtual_nodes(nodes, 512)))
+    }),
+    entry("ringlab, batched, 1024 vnodes", Kind::Reference, |nodes| {
+        Box::new(RinglabBatched(Ringlab::with_virtual_nodes(nodes, 1_024)))
     }),
     entry(FLOOR, Kind::Floor, |nodes| {
         Box::new(baseline::Floor::new(nodes, seahash::hash))
     }),
-    entry("the same with our seahash", Kind::Reference, |nodes| {
+    entry("floor with ringlab's token()", Kind::Reference, |nodes| {
         Box::new(baseline::Floor::new(nodes, |key: &[u8]| token(key).0))
     }),
-    entry(HASH, Kind::Reference, |_| {
+    entry("seahash alone", Kind::Reference, |_| {
         Box::new(baseline::Hash(seahash::hash))
     }),
-    entry(OUR_HASH, Kind::Reference, |_| {
+    entry("ringlab's token() alone", Kind::Reference, |_| {
         Box::new(baseline::Hash(|key: &[u8]| token(key).0))
     }),
     entry("rapidhash alone", Kind::Reference, |_| {
         Box::new(baseline::Hash(rapidhash::v3::rapidhash_v3))
     }),
-    entry(SORTED, Kind::Reference, |nodes| {
+    entry("sorted Vec + binary search", Kind::Reference, |nodes| {
         Box::new(baseline::Sorted::new(nodes))
     }),
     entry("consistent_hash_ring", Kind::Ring, |nodes| {
@@ -146,7 +142,7 @@ pub(crate) const ENTRIES: &[Entry] = &[
     entry("hashring", Kind::Ring, |nodes| {
         Box::new(vectors::Hashring::new(nodes, DefaultHashBuilder))
     }),
-    entry("hashring with rapidhash", Kind::Reference, |nodes| {
+    entry("hashring with rapidhash", Kind::Ring, |nodes| {
         let hasher = rapidhash::fast::RandomState::new();
         Box::new(vectors::Hashring::new(nodes, hasher))
     }),
@@ -219,7 +215,7 @@ pub(crate) const ENTRIES: &[Entry] = &[
 const fn entry(
     name: &'static str,
     kind: Kind,
-    build: fn(&[&'static str]) -> Box<dyn Rival>,
+    build: fn(&[&'static str]) -> Box<dyn Competitor>,
 ) -> Entry {
     Entry { name, kind, build }
 }

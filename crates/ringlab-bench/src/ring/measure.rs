@@ -1,31 +1,31 @@
-//! The rounds: each rival in turn, again and again, so that a slow moment meets all of them.
+//! The measurement loop. Competitors are interleaved so that noise affects them equally.
 
 use std::collections::BTreeMap;
 use std::hint::black_box;
 
-use super::population::{Population, SLICE, node_name};
-use super::quantity::Quantity;
-use super::rivals::{ENTRIES, Entry, Kind, OURS, Rival};
+use super::competitors::{Competitor, ENTRIES, Entry, Kind, RINGLAB};
+use super::key_set::{KeySet, SLICE, node_name};
+use super::metric::Metric;
 use super::{hot, owners};
 use crate::time::{median, nanoseconds};
 
-/// What a slice may take; a slower rival gets fewer keys.
+/// Time budget for one slice of keys. Slower competitors get fewer keys.
 const SLICE_NANOSECONDS: f64 = 15e6;
-/// Keys that find out how slow a rival is.
+/// Number of keys used to estimate a competitor's speed.
 const TRIAL_KEYS: usize = 100;
-/// How often a ring is built, when that takes no longer than this.
+/// Number of builds to time. A build slower than `BUILD_NANOSECONDS` is timed only once.
 const BUILDS: usize = 15;
 const BUILD_NANOSECONDS: f64 = 20e6;
-/// Nodes at which changes of membership are measured.
+/// The node count at which additions and removals are measured.
 pub(crate) const CHANGE_NODES: usize = 1_000;
 
-/// Everything measured.
+/// The results of a whole run.
 pub(crate) struct Results {
     pub(crate) rounds: usize,
     pub(crate) sizes: Vec<Size>,
 }
 
-/// All rivals at one size.
+/// Results for all competitors at one node count.
 pub(crate) struct Size {
     pub(crate) nodes: usize,
     pub(crate) rows: Vec<Row>,
@@ -37,30 +37,30 @@ impl Size {
     }
 }
 
-/// One rival at one size.
+/// Results for one competitor at one node count.
 pub(crate) struct Row {
     pub(crate) name: &'static str,
     pub(crate) kind: Kind,
-    /// Keys a round.
+    /// Keys looked up per round.
     pub(crate) keys: usize,
     pub(crate) first_three_keys: usize,
-    figures: BTreeMap<Quantity, Vec<f64>>,
+    samples: BTreeMap<Metric, Vec<f64>>,
 }
 
 impl Row {
-    /// The figures of a quantity, one a round; none where it has no such thing.
-    pub(crate) fn of(&self, quantity: Quantity) -> &[f64] {
-        self.figures.get(&quantity).map_or(&[], Vec::as_slice)
+    /// Returns the samples of a metric, or an empty slice if it was not measured.
+    pub(crate) fn samples(&self, metric: Metric) -> &[f64] {
+        self.samples.get(&metric).map_or(&[], Vec::as_slice)
     }
 
-    fn push(&mut self, quantity: Quantity, figure: f64) {
-        self.figures.entry(quantity).or_default().push(figure);
+    fn push(&mut self, metric: Metric, value: f64) {
+        self.samples.entry(metric).or_default().push(value);
     }
 }
 
 struct Running {
     entry: &'static Entry,
-    rival: Box<dyn Rival>,
+    competitor: Box<dyn Competitor>,
     row: Row,
 }
 
@@ -72,22 +72,23 @@ impl Results {
         }
     }
 
-    /// Every rival at a size; nodes come and go at [`CHANGE_NODES`] alone.
-    pub(crate) fn measure(&mut self, population: &Population, nodes: usize, only: &[String]) {
-        let chosen = |entry: &&Entry| {
+    /// Measures the selected competitors at one node count. Additions and removals are timed only
+    /// at [`CHANGE_NODES`].
+    pub(crate) fn measure(&mut self, key_set: &KeySet, nodes: usize, only: &[String]) {
+        let is_selected = |entry: &&Entry| {
             only.is_empty() || only.iter().any(|part| entry.name.contains(part.as_str()))
         };
         let names: Vec<&'static str> = (0..nodes).map(node_name).collect();
         let mut running: Vec<Running> = ENTRIES
             .iter()
-            .filter(chosen)
-            .map(|entry| Running::new(entry, &names, population))
+            .filter(is_selected)
+            .map(|entry| Running::new(entry, &names, key_set))
             .collect();
         for round in 0..self.rounds {
             for running in &mut running {
-                running.look_up(population, round);
+                running.look_up(key_set, round);
             }
-            // Each is the first to read a slice of keys in its turn.
+            // Rotate, so that the same competitor is not always the first to read a slice of keys.
             running.rotate_left(1);
         }
         running.sort_by_key(|running| {
@@ -109,12 +110,12 @@ impl Results {
 }
 
 impl Running {
-    fn new(entry: &'static Entry, names: &[&'static str], population: &Population) -> Self {
-        let mut rival = None;
-        let memory = allocation_counter::measure(|| rival = Some((entry.build)(names)));
-        let rival = rival.expect("it was built just now");
+    fn new(entry: &'static Entry, names: &[&'static str], key_set: &KeySet) -> Self {
+        let mut competitor = None;
+        let memory = allocation_counter::measure(|| competitor = Some((entry.build)(names)));
+        let competitor = competitor.expect("the closure built the competitor");
         let build = || {
-            // It is kept until the clock has stopped: freeing it is no part of building.
+            // Keep the result alive so that dropping it is not timed.
             let mut built = None;
             nanoseconds(|| built = Some((entry.build)(names)))
         };
@@ -122,76 +123,85 @@ impl Running {
         while builds.len() < BUILDS && builds[0] < BUILD_NANOSECONDS {
             builds.push(build());
         }
-        let trial = population.slice(0, TRIAL_KEYS);
+        let trial = key_set.slice(0, TRIAL_KEYS);
         let mut row = Row {
             name: entry.name,
             kind: entry.kind,
-            keys: affordable_keys(|| rival.lookup(trial)),
-            first_three_keys: affordable_keys(|| rival.first_three(trial).unwrap_or(0)),
-            figures: BTreeMap::new(),
+            keys: keys_per_round(|| competitor.lookup(trial)),
+            first_three_keys: keys_per_round(|| competitor.first_three(trial).unwrap_or(0)),
+            samples: BTreeMap::new(),
         };
-        row.push(Quantity::Build, median(&builds));
-        row.push(Quantity::Bytes, memory.bytes_current as f64);
-        for (quantity, part) in owners::figures(entry, &*rival, names, population.all()) {
-            row.push(quantity, part);
+        row.push(Metric::Build, median(&builds));
+        row.push(Metric::Bytes, memory.bytes_current as f64);
+        for (metric, value) in owners::samples(entry, &*competitor, names, key_set.all()) {
+            row.push(metric, value);
         }
-        if entry.name == OURS
+        if entry.name == RINGLAB
             && let Some(bytes) = hot::bytes(names)
         {
-            row.push(Quantity::HotBytes, bytes);
+            row.push(Metric::HotBytes, bytes);
         }
-        Self { entry, rival, row }
+        Self {
+            entry,
+            competitor,
+            row,
+        }
     }
 
-    /// One slice to warm up, the next one counts.
-    fn look_up(&mut self, population: &Population, round: usize) {
-        let Self { rival, row, .. } = self;
+    /// Warms up on one slice of keys and times the next.
+    fn look_up(&mut self, key_set: &KeySet, round: usize) {
+        let Self {
+            competitor, row, ..
+        } = self;
         let keys = row.keys;
-        black_box(rival.lookup(population.slice(2 * round, keys)));
-        let slice = population.slice(2 * round + 1, keys);
-        let spent = nanoseconds(|| rival.lookup(slice));
-        row.push(Quantity::Lookup, spent / keys as f64);
-        let mut answered = None;
-        let spent = nanoseconds(|| answered = rival.in_turn(slice));
-        if answered.is_some() {
-            row.push(Quantity::InTurn, spent / keys as f64);
+        black_box(competitor.lookup(key_set.slice(2 * round, keys)));
+        let slice = key_set.slice(2 * round + 1, keys);
+        let elapsed = nanoseconds(|| competitor.lookup(slice));
+        row.push(Metric::Lookup, elapsed / keys as f64);
+        let mut checksum = None;
+        let elapsed = nanoseconds(|| checksum = competitor.dependent_lookup(slice));
+        if checksum.is_some() {
+            row.push(Metric::Latency, elapsed / keys as f64);
         }
 
         let keys = row.first_three_keys;
-        let warm_up = rival.first_three(population.slice(2 * round, keys));
+        let warm_up = competitor.first_three(key_set.slice(2 * round, keys));
         if black_box(warm_up).is_some() {
-            let slice = population.slice(2 * round + 1, keys);
-            let spent = nanoseconds(|| rival.first_three(slice));
-            row.push(Quantity::FirstThree, spent / keys as f64);
+            let slice = key_set.slice(2 * round + 1, keys);
+            let elapsed = nanoseconds(|| competitor.first_three(slice));
+            row.push(Metric::FirstThree, elapsed / keys as f64);
         }
     }
 
-    /// One node to warm up, the next one counts.
+    /// Warms up with one node, then times adding and removing another.
     fn change(&mut self, round: usize) {
-        let Self { rival, row, .. } = self;
+        let Self {
+            competitor, row, ..
+        } = self;
         let warm_up = node_name(60_000 + round);
-        if !rival.add(warm_up) {
+        if !competitor.add(warm_up) {
             return;
         }
-        rival.remove(warm_up);
+        competitor.remove(warm_up);
         let name = node_name(70_000 + round);
-        row.push(Quantity::Add, nanoseconds(|| rival.add(name)));
-        row.push(Quantity::Remove, nanoseconds(|| rival.remove(name)));
+        row.push(Metric::Add, nanoseconds(|| competitor.add(name)));
+        row.push(Metric::Remove, nanoseconds(|| competitor.remove(name)));
     }
 
-    /// Computes what moves, in each way that the rival has.
+    /// Times each kind of movement plan that the competitor supports.
     fn plan(&mut self, rounds: usize) {
-        for (quantity, mut plan) in self.rival.plans(node_name(65_000)) {
+        for (metric, mut plan) in self.competitor.plans(node_name(65_000)) {
             black_box(plan());
             for _ in 0..rounds {
-                self.row.push(quantity, nanoseconds(&mut plan));
+                self.row.push(metric, nanoseconds(&mut plan));
             }
         }
     }
 }
 
-/// How many keys fit the time of a slice: a whole one's where it nearly does.
-pub(crate) fn affordable_keys(trial: impl Fn() -> usize) -> usize {
+/// Estimates how many keys fit in the time budget. Half a slice or more is rounded up to a full
+/// one.
+pub(crate) fn keys_per_round(trial: impl Fn() -> usize) -> usize {
     let trials = (0..3).map(|_| nanoseconds(&trial));
     let per_key = median(&trials.collect::<Vec<_>>()) / TRIAL_KEYS as f64;
     let keys = (SLICE_NANOSECONDS / per_key) as usize;

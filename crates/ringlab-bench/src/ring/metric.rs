@@ -1,64 +1,64 @@
-//! What is measured, and its name in the results. It knows no ring and no figure.
+//! The metrics of the ring benchmark.
 
-/// In nanoseconds, those of lookups for each key, unless it says otherwise.
+/// A measured value. Times are in nanoseconds, and lookup times are per key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Quantity {
-    /// The primary of a key.
+pub(crate) enum Metric {
+    /// Time to find a key's primary.
     Lookup,
-    /// The same, where each lookup has to wait for the answer of the one before.
-    InTurn,
-    /// The first three different nodes of a key.
+    /// Lookup time when each lookup depends on the previous result.
+    Latency,
+    /// Time to find a key's first three distinct owners.
     FirstThree,
     Build,
-    /// Bytes that stay allocated once it is built.
+    /// Heap bytes retained after building.
     Bytes,
-    /// Bytes of these that lookups read.
+    /// Bytes that lookups read.
     HotBytes,
-    /// The standard deviation of the nodes' shares of the keys, over the mean share.
-    Unevenness,
-    /// The largest share of the keys that a node has, over the mean share.
+    /// Standard deviation of the nodes' key counts, relative to the mean.
+    Imbalance,
+    /// Largest key count of any node, relative to the mean.
     LargestShare,
-    /// The part of the keys that a second instance with the same nodes places elsewhere.
-    Elsewhere,
-    /// Adds a node, in place.
+    /// Fraction of keys that a second instance with the same nodes places differently.
+    Disagreement,
+    /// Time to add a node in place.
     Add,
-    /// Removes a node, in place.
+    /// Time to remove a node in place.
     Remove,
-    /// Computes which ranges get another primary when a node joins.
-    Joining,
-    /// The same for the first three nodes, with who sends what to whom.
-    JoiningOfThree,
-    /// Computes which ranges get another primary when a node leaves.
-    Leaving,
-    /// The same for the first three nodes, with who sends what to whom.
-    LeavingOfThree,
-    /// Copies the ring, adds a node to the copy, and computes which ranges get another primary.
-    TryingToAdd,
-    /// The same with a node removed.
-    TryingToRemove,
+    /// Time to find the ranges that change primary when a node joins.
+    PlanJoin,
+    /// Time to plan all transfers for three replicas when a node joins.
+    PlanJoinReplicas,
+    /// Time to find the ranges that change primary when a node leaves.
+    PlanLeave,
+    /// Time to plan all transfers for three replicas when a node leaves.
+    PlanLeaveReplicas,
+    /// Time to clone the ring, add a node and find the ranges that change primary.
+    PreviewAdd,
+    /// Time to clone the ring, remove a node and find the ranges that change primary.
+    PreviewRemove,
 }
 
-impl Quantity {
-    /// Its name in the results.
-    pub(crate) const fn words(self) -> &'static str {
+impl Metric {
+    /// Returns the label used in reports.
+    pub(crate) const fn label(self) -> &'static str {
         match self {
-            Self::Lookup => "a lookup",
-            Self::InTurn => "a lookup that waits for the one before",
-            Self::FirstThree => "the first three nodes",
-            Self::Build => "building",
+            Self::Lookup => "lookup",
+            Self::Latency => "dependent lookup",
+            Self::FirstThree => "first three owners",
+            Self::Build => "build",
             Self::Bytes => "memory",
-            Self::HotBytes => "memory that lookups read",
-            Self::Unevenness => "standard deviation of shares",
-            Self::LargestShare => "the largest share",
-            Self::Elsewhere => "part of the keys that a second instance places elsewhere",
-            Self::Add => "adding a node",
-            Self::Remove => "removing a node",
-            Self::Joining => "movement when a node joins, primaries",
-            Self::JoiningOfThree => "movement when a node joins, first three",
-            Self::Leaving => "movement when a node leaves, primaries",
-            Self::LeavingOfThree => "movement when a node leaves, first three",
-            Self::TryingToAdd => "adding a node to a copy, and the movement",
-            Self::TryingToRemove => "removing a node from a copy, and the movement",
+            Self::HotBytes => "lookup working set",
+            Self::Imbalance => "standard deviation of shares",
+            Self::LargestShare => "largest share",
+            Self::Disagreement => "disagreement between instances",
+            Self::Add => "add a node",
+            Self::Remove => "remove a node",
+            Self::PlanJoin => "plan a join, primaries",
+            Self::PlanJoinReplicas => "plan a join, three replicas",
+            Self::PlanLeave => "plan a leave, primaries",
+            Self::PlanLeaveReplicas => "plan a leave, three replicas",
+            Self::PreviewAdd => "clone, add a node and plan",
+            Self::PreviewRemove => "clone, remove a node and plan",
         }
     }
 }

@@ -1,42 +1,41 @@
-//! Which nodes the keys go to: how evenly, and whether a second instance with the same nodes agrees. It
-//! knows no clock.
+//! Measures balance, and whether two instances with the same nodes agree on owners.
 
 use std::collections::HashMap;
 
-use super::quantity::Quantity;
-use super::rivals::{Entry, Kind, Rival};
+use super::competitors::{Competitor, Entry, Kind};
+use super::metric::Metric;
 
-/// Keys that both instances look up: some crates take long.
+/// Number of keys compared between instances. Kept small because some crates are slow.
 const COMPARED: usize = 1_000;
 
-/// Nothing where [`Rival::owner`] names no node. Evenness is measured of rings only.
-pub(crate) fn figures(
+/// Returns no samples unless [`Competitor::owner`] is implemented. Balance is measured only for rings.
+pub(crate) fn samples(
     entry: &Entry,
-    rival: &dyn Rival,
+    competitor: &dyn Competitor,
     names: &[&'static str],
     keys: &[&'static str],
-) -> Vec<(Quantity, f64)> {
-    if rival.owner(keys[0]).is_none() {
+) -> Vec<(Metric, f64)> {
+    if competitor.owner(keys[0]).is_none() {
         return Vec::new();
     }
-    let elsewhere = elsewhere(rival, &*(entry.build)(names), &keys[..COMPARED]);
-    let mut figures = vec![(Quantity::Elsewhere, elsewhere)];
+    let disagreement = disagreement(competitor, &*(entry.build)(names), &keys[..COMPARED]);
+    let mut samples = vec![(Metric::Disagreement, disagreement)];
     if entry.kind != Kind::Other {
-        figures.extend(evenness(rival, names.len(), keys));
+        samples.extend(balance(competitor, names.len(), keys));
     }
-    figures
+    samples
 }
 
-/// The part of the keys that two instances place on different nodes.
-fn elsewhere(one: &dyn Rival, other: &dyn Rival, keys: &[&'static str]) -> f64 {
+/// Returns the fraction of keys that two instances place differently.
+fn disagreement(one: &dyn Competitor, other: &dyn Competitor, keys: &[&'static str]) -> f64 {
     let differs = |key: &&&'static str| one.owner(key) != other.owner(key);
     keys.iter().filter(differs).count() as f64 / keys.len() as f64
 }
 
-/// The standard deviation of the nodes' shares of the keys and the largest share, both over the mean.
-fn evenness(rival: &dyn Rival, nodes: usize, keys: &[&'static str]) -> [(Quantity, f64); 2] {
+/// Computes the standard deviation and maximum of the nodes' key counts, relative to the mean.
+fn balance(competitor: &dyn Competitor, nodes: usize, keys: &[&'static str]) -> [(Metric, f64); 2] {
     let mut counts = HashMap::new();
-    for owner in keys.iter().filter_map(|key| rival.owner(key)) {
+    for owner in keys.iter().filter_map(|key| competitor.owner(key)) {
         *counts.entry(owner).or_insert(0.0) += 1.0;
     }
     let mean = keys.len() as f64 / nodes as f64;
@@ -45,13 +44,14 @@ fn evenness(rival: &dyn Rival, nodes: usize, keys: &[&'static str]) -> [(Quantit
         .values()
         .map(|count| (count / mean - 1.0_f64).powi(2));
     let variance = (squares.sum::<f64>() + without_keys) / nodes as f64;
-    // Keys are a sample: counts would vary by this much even if all nodes owned equal parts of the ring.
-    let by_chance = 1.0 / mean;
-    let largest = counts
-        .values()
-        .fold(0.0, |most: f64, &count| most.max(count));
+    // Subtract sampling noise: counts would vary this much even on a perfectly even ring.
+    let sampling_variance = 1.0 / mean;
+    let largest = counts.values().fold(0.0, |max: f64, &count| max.max(count));
     [
-        (Quantity::Unevenness, (variance - by_chance).max(0.0).sqrt()),
-        (Quantity::LargestShare, largest / mean),
+        (
+            Metric::Imbalance,
+            (variance - sampling_variance).max(0.0).sqrt(),
+        ),
+        (Metric::LargestShare, largest / mean),
     ]
 }

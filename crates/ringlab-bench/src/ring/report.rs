@@ -1,137 +1,181 @@
-//! What was measured, as a table and as JSON.
+//! Formats the ring benchmark's results as tables and JSON.
 
 use std::path::Path;
 
 use serde_json::{Value, json};
 
-use super::bars::Bar;
+use super::competitors::Kind;
+use super::exact::ErrorCounts;
+use super::key_set::SLICE;
 use super::measure::{Results, Row, Size};
-use super::population::SLICE;
-use super::promises::Limit;
-use super::quantity::Quantity;
-use super::rivals::Kind;
+use super::metric::Metric;
+use super::targets::Check;
 use crate::time::{median, median_ratio};
 
-/// To standard output.
-pub(crate) fn print(results: &Results, bars: &[Bar]) {
+/// Prints the details for each node count, then the Markdown tables used in `docs/speed.md`.
+pub(crate) fn print(results: &Results, counts: &ErrorCounts, checks: &[Check]) {
     for size in &results.sizes {
         print_size(size);
         print_changes(size);
+        print_balance(size);
     }
-    println!("\n{:<111} {:>9}", "target", "measured");
-    bars.iter().for_each(print_bar);
-}
-
-fn print_bar(bar: &Bar) {
-    let Bar {
-        target, what, unit, ..
-    } = bar;
-    let (bound, limit) = in_words(bar.limit);
-    let what = format!("{what}: {bound} {} {unit}", cell(limit));
-    let verdict = if bar.holds() { "holds" } else { "MISSED" };
+    println!("\nkeys with a wrong movement plan: {}", counts.wrong_moves);
     println!(
-        "{target:>2}  {what:<107} {:>9}  {verdict}",
-        cell(bar.figure)
+        "keys whose token differs from seahash: {}",
+        counts.wrong_hashes
     );
-}
-
-/// Whether a limit is an upper or a lower one, and its figure.
-const fn in_words(limit: Limit) -> (&'static str, f64) {
-    match limit {
-        Limit::AtMost(most) => ("at most", most),
-        Limit::AtLeast(least) => ("at least", least),
+    print_lookup_summary(&results.sizes);
+    println!("\n| Measurement | Target | Result | Met |\n|---|---|--:|---|");
+    for check in checks {
+        let Check {
+            description,
+            limit,
+            value,
+        } = check;
+        let met = if check.is_met() { "yes" } else { "**no**" };
+        println!("| {description} | {limit} | {} | {met} |", cell(*value));
     }
 }
 
-/// The columns of the table of changes.
-const CHANGES: [(&str, Quantity); 8] = [
-    ("add", Quantity::Add),
-    ("remove", Quantity::Remove),
-    ("joining", Quantity::Joining),
-    ("of 3", Quantity::JoiningOfThree),
-    ("leaving", Quantity::Leaving),
-    ("of 3", Quantity::LeavingOfThree),
-    ("try add", Quantity::TryingToAdd),
-    ("try rem.", Quantity::TryingToRemove),
+fn print_lookup_summary(sizes: &[Size]) {
+    let Some(first) = sizes.first() else {
+        return;
+    };
+    let mut columns = Vec::new();
+    print!("\n| ns per key |");
+    for (label, metric) in [
+        ("primary", Metric::Lookup),
+        ("first three", Metric::FirstThree),
+    ] {
+        for size in sizes {
+            print!(" {label}, {} |", size.nodes);
+            columns.push((size, metric));
+        }
+    }
+    println!("\n|---|{}", "--:|".repeat(columns.len()));
+    for Row { name, .. } in &first.rows {
+        print!("| {name} |");
+        for &(size, metric) in &columns {
+            let time = size
+                .row(name)
+                .map_or(f64::NAN, |row| median(row.samples(metric)));
+            print!(" {} |", cell(time));
+        }
+        println!();
+    }
+}
+
+fn print_balance(size: &Size) {
+    let columns = [
+        ("sd/mean", Metric::Imbalance),
+        ("max/mean", Metric::LargestShare),
+        ("disagree", Metric::Disagreement),
+        ("hot bytes", Metric::HotBytes),
+    ];
+    print_table(size, "balance", &columns, 1.0);
+}
+
+/// Columns of the membership change table.
+const CHANGES: [(&str, Metric); 8] = [
+    ("add", Metric::Add),
+    ("remove", Metric::Remove),
+    ("joining", Metric::PlanJoin),
+    ("of 3", Metric::PlanJoinReplicas),
+    ("leaving", Metric::PlanLeave),
+    ("of 3", Metric::PlanLeaveReplicas),
+    ("try add", Metric::PreviewAdd),
+    ("try rem.", Metric::PreviewRemove),
 ];
 
 fn print_changes(size: &Size) {
-    print!("\n{:<32}", format!("{} nodes, changes, us", size.nodes));
-    CHANGES.iter().for_each(|(head, _)| print!(" {head:>9}"));
+    print_table(size, "changes, us", &CHANGES, 1_000.0);
     println!(
-        "  (add, remove: in place; joining, leaving: what would move, of primaries and of 3 replicas; \
-         try: the ring is copied and changed, too)"
+        "  (add, remove: in place; joining, leaving: movement plan for primaries and for 3 replicas; \
+         try: includes cloning and changing the ring)"
     );
+}
+
+/// Prints each column's median divided by `divisor`, skipping rows without any samples.
+fn print_table(size: &Size, title: &str, columns: &[(&str, Metric)], divisor: f64) {
+    print!("\n{:<32}", format!("{} nodes, {title}", size.nodes));
+    columns
+        .iter()
+        .for_each(|(heading, _)| print!(" {heading:>9}"));
+    println!();
     for row in &size.rows {
-        let figures = CHANGES.map(|(_, quantity)| median(row.of(quantity)) / 1_000.0);
-        if figures.iter().any(|figure| !figure.is_nan()) {
+        let values: Vec<f64> = columns
+            .iter()
+            .map(|&(_, metric)| median(row.samples(metric)) / divisor)
+            .collect();
+        if values.iter().any(|value| !value.is_nan()) {
             print!("  {:<30}", row.name);
-            figures
+            values
                 .iter()
-                .for_each(|&figure| print!(" {:>9}", cell(figure)));
+                .for_each(|&value| print!(" {:>9}", cell(value)));
             println!();
         }
     }
 }
 
 fn print_size(size: &Size) {
-    let head = [
+    let heading = [
         "lookup ns",
         "/floor",
         "/ours",
         "first 3",
         "/ours",
-        "in turn",
+        "latency",
         "build us",
         "kB",
     ];
     print!("\n{:<32}", format!("{} nodes", size.nodes));
-    head.iter().for_each(|head| print!(" {head:>9}"));
-    println!("  keys a round");
+    heading.iter().for_each(|heading| print!(" {heading:>9}"));
+    println!("  keys/round");
     for row in &size.rows {
         let ratios = ratios(size, row);
-        let figures = [
-            median(row.of(Quantity::Lookup)),
+        let values = [
+            median(row.samples(Metric::Lookup)),
             ratios.floor,
             ratios.ours,
-            median(row.of(Quantity::FirstThree)),
+            median(row.samples(Metric::FirstThree)),
             ratios.first_three,
-            median(row.of(Quantity::InTurn)),
-            median(row.of(Quantity::Build)) / 1_000.0,
-            median(row.of(Quantity::Bytes)) / 1_000.0,
+            median(row.samples(Metric::Latency)),
+            median(row.samples(Metric::Build)) / 1_000.0,
+            median(row.samples(Metric::Bytes)) / 1_000.0,
         ];
         print!("  {:<30}", row.name);
-        figures
+        values
             .iter()
-            .for_each(|&figure| print!(" {:>9}", cell(figure)));
-        println!("  {}", few_keys(row));
+            .for_each(|&value| print!(" {:>9}", cell(value)));
+        println!("  {}", key_count_note(row));
     }
-    println!("  (keys a round: only of slow ones, which get fewer than {SLICE})");
+    println!("  (keys/round is shown only for slow competitors, which get fewer than {SLICE})");
 }
 
-/// About three significant digits; a dash where nothing was measured.
-fn cell(figure: f64) -> String {
-    match figure {
-        figure if figure.is_nan() => "-".to_owned(),
-        figure if figure > 0.0 && figure < 0.01 => format!("{figure:.5}"),
-        figure if figure < 1.0 => format!("{figure:.3}"),
-        figure if figure < 10.0 => format!("{figure:.2}"),
-        figure if figure < 1_000.0 => format!("{figure:.1}"),
-        figure => format!("{figure:.0}"),
+/// Formats a value to about three significant digits, or a dash if it was not measured.
+fn cell(value: f64) -> String {
+    match value {
+        value if value.is_nan() => "-".to_owned(),
+        0.0 => "0".to_owned(),
+        value if value > 0.0 && value < 0.01 => format!("{value:.5}"),
+        value if value < 1.0 => format!("{value:.3}"),
+        value if value < 10.0 => format!("{value:.2}"),
+        value if value < 1_000.0 => format!("{value:.1}"),
+        value => format!("{value:.0}"),
     }
 }
 
-fn few_keys(row: &Row) -> String {
-    let told = |keys| {
+fn key_count_note(row: &Row) -> String {
+    let format_count = |keys| {
         if keys == SLICE {
             String::new()
         } else {
             format!("{keys}")
         }
     };
-    match (told(row.keys), told(row.first_three_keys)) {
+    match (format_count(row.keys), format_count(row.first_three_keys)) {
         (lookup, first_three)
-            if row.of(Quantity::FirstThree).is_empty() || lookup == first_three =>
+            if row.samples(Metric::FirstThree).is_empty() || lookup == first_three =>
         {
             lookup
         }
@@ -140,31 +184,23 @@ fn few_keys(row: &Row) -> String {
     }
 }
 
-/// Results as a file that other programs read.
-pub(crate) fn write(results: &Results, bars: &[Bar], path: &Path) -> Result<(), String> {
-    let told = json!({
+/// Writes the results to `path` as JSON.
+pub(crate) fn write(results: &Results, checks: &[Check], path: &Path) -> Result<(), String> {
+    let json = json!({
         "benchmark": "ring",
         "rounds": results.rounds,
         "sizes": results.sizes.iter().map(size_json).collect::<Vec<_>>(),
-        "bars": bars.iter().map(bar_json).collect::<Vec<_>>(),
+        "targets": checks.iter().map(check_json).collect::<Vec<_>>(),
     });
-    let failed = |error: std::io::Error| format!("{}: {error}", path.display());
-    if let Some(folder) = path.parent() {
-        std::fs::create_dir_all(folder).map_err(failed)?;
-    }
-    std::fs::write(path, format!("{told:#}\n")).map_err(failed)
+    crate::write_json(path, &json)
 }
 
-fn bar_json(bar: &Bar) -> Value {
-    let (bound, limit) = in_words(bar.limit);
+fn check_json(check: &Check) -> Value {
     json!({
-        "target": bar.target,
-        "what": bar.what,
-        "figure": bar.figure,
-        "bound": bound,
-        "limit": limit,
-        "unit": bar.unit,
-        "holds": bar.holds(),
+        "what": check.description,
+        "figure": check.value,
+        "limit": check.limit.to_string(),
+        "met": check.is_met(),
     })
 }
 
@@ -175,21 +211,21 @@ fn size_json(size: &Size) -> Value {
             ours,
             first_three,
         } = ratios(size, row);
-        let told = |quantity| median(row.of(quantity));
+        let median_of = |metric| median(row.samples(metric));
         json!({
             "name": row.name,
             "keys_per_round": row.keys,
             "first_three_keys_per_round": row.first_three_keys,
-            "build_us": told(Quantity::Build) / 1_000.0,
-            "bytes": told(Quantity::Bytes),
-            "in_turn_ns": told(Quantity::InTurn),
-            "lookup_ns": told(Quantity::Lookup),
+            "build_us": median_of(Metric::Build) / 1_000.0,
+            "bytes": median_of(Metric::Bytes),
+            "in_turn_ns": median_of(Metric::Latency),
+            "lookup_ns": median_of(Metric::Lookup),
             "lookup_over_floor": floor,
             "lookup_over_ours": ours,
-            "first_three_ns": told(Quantity::FirstThree),
+            "first_three_ns": median_of(Metric::FirstThree),
             "first_three_over_ours": first_three,
-            "changes_us": CHANGES.map(|(_, quantity)| {
-                json!({ "what": quantity.words(), "us": told(quantity) / 1_000.0 })
+            "changes_us": CHANGES.map(|(_, metric)| {
+                json!({ "what": metric.label(), "us": median_of(metric) / 1_000.0 })
             }),
         })
     });
@@ -203,15 +239,15 @@ struct Ratios {
 }
 
 fn ratios(size: &Size, row: &Row) -> Ratios {
-    let of = |kind| size.rows.iter().find(move |row| row.kind == kind);
-    let over = |other: Option<&Row>, quantity| {
+    let row_of_kind = |kind| size.rows.iter().find(move |row| row.kind == kind);
+    let over = |other: Option<&Row>, metric| {
         other.map_or(f64::NAN, |other| {
-            median_ratio(row.of(quantity), other.of(quantity))
+            median_ratio(row.samples(metric), other.samples(metric))
         })
     };
     Ratios {
-        floor: over(of(Kind::Floor), Quantity::Lookup),
-        ours: over(of(Kind::Ours), Quantity::Lookup),
-        first_three: over(of(Kind::Ours), Quantity::FirstThree),
+        floor: over(row_of_kind(Kind::Floor), Metric::Lookup),
+        ours: over(row_of_kind(Kind::Ringlab), Metric::Lookup),
+        first_three: over(row_of_kind(Kind::Ringlab), Metric::FirstThree),
     }
 }

@@ -1,4 +1,4 @@
-//! The engines, each as its authors say it is to be used. It knows nothing of time.
+//! Adapters for the storage engines, each used as its documentation recommends.
 
 use std::fmt::Display;
 use std::path::Path;
@@ -10,33 +10,33 @@ use ringlab::store::model::version::Siblings;
 use ringlab::store::storage::{Cells, Lsm, LsmSettings, Work};
 use ringlab_disk::directory::Directory;
 
-/// Memory that each may keep what it read in.
+/// Read cache size for every engine.
 const CACHE_BYTES: u64 = 256 << 20;
-/// Memory that becomes a table: what fjall takes by default.
+/// Memtable size, matching fjall's default.
 const MEMTABLE_BYTES: u64 = 64 << 20;
-/// Bytes of merging that our store does beside each group of writes: what keeps it even.
+/// Ringlab's compaction budget per write batch, enough to keep up with the writes.
 const WORK_BYTES: u64 = 512 << 10;
 const CELLS: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("cells");
 
-/// One that keeps cells.
+/// A storage engine under test.
 pub(crate) trait Engine {
-    /// Writes cells that survive a power cut when it returns.
-    fn write(&mut self, group: &[(Key, Siblings)]) -> Result<(), String>;
-    /// Does what was put off, as far as it can be told to.
+    /// Writes a batch and makes it durable before returning.
+    fn write(&mut self, records: &[(Key, Siblings)]) -> Result<(), String>;
+    /// Finishes deferred work, as far as the engine allows.
     fn settle(&mut self) -> Result<(), String>;
     fn read(&mut self, key: &Key) -> Result<Option<Siblings>, String>;
 }
 
-/// Seconds, round by round.
+/// Times in seconds, with one sample per round.
 #[derive(Clone, Default)]
-pub(crate) struct Figures {
+pub(crate) struct Samples {
     pub(crate) write: Vec<f64>,
     pub(crate) settle: Vec<f64>,
     pub(crate) first_read: Vec<f64>,
     pub(crate) read: Vec<f64>,
 }
 
-impl Figures {
+impl Samples {
     pub(crate) fn all(&self) -> [&[f64]; 4] {
         [&self.write, &self.settle, &self.first_read, &self.read]
     }
@@ -44,18 +44,18 @@ impl Figures {
 
 type Open = fn(&Path) -> Result<Box<dyn Engine>, String>;
 
-/// Ours first.
+/// Returns all engines, with Ringlab first.
 pub(crate) fn engines() -> [(&'static str, Open); 3] {
     [
-        ("ringlab", |folder| Ok(Box::new(Ours::open(folder)?))),
+        ("ringlab", |folder| Ok(Box::new(Ringlab::open(folder)?))),
         ("redb", |folder| Ok(Box::new(Redb::open(folder)?))),
         ("fjall", |folder| Ok(Box::new(Fjall::open(folder)?))),
     ]
 }
 
-struct Ours(Lsm<Directory>);
+struct Ringlab(Lsm<Directory>);
 
-impl Ours {
+impl Ringlab {
     fn open(folder: &Path) -> Result<Self, String> {
         let settings = LsmSettings {
             memtable_bytes: MEMTABLE_BYTES,
@@ -63,28 +63,28 @@ impl Ours {
             cache_bytes: CACHE_BYTES,
             ..LsmSettings::DEFAULT
         };
-        let disk = Directory::open(folder.join("ringlab")).map_err(told)?;
-        Lsm::open(disk, settings).map(Self).map_err(told)
+        let disk = Directory::open(folder.join("ringlab")).map_err(to_message)?;
+        Lsm::open(disk, settings).map(Self).map_err(to_message)
     }
 }
 
-impl Engine for Ours {
-    fn write(&mut self, group: &[(Key, Siblings)]) -> Result<(), String> {
-        for (key, cell) in group {
-            self.0.put(key, cell).map_err(told)?;
+impl Engine for Ringlab {
+    fn write(&mut self, records: &[(Key, Siblings)]) -> Result<(), String> {
+        for (key, record) in records {
+            self.0.put(key, record).map_err(to_message)?;
         }
-        self.0.sync().map_err(told)?;
-        self.0.work(WORK_BYTES).map(|_| ()).map_err(told)
+        self.0.sync().map_err(to_message)?;
+        self.0.work(WORK_BYTES).map(|_| ()).map_err(to_message)
     }
 
     fn settle(&mut self) -> Result<(), String> {
-        while self.0.work(u64::MAX).map_err(told)? == Work::More {}
+        while self.0.work(u64::MAX).map_err(to_message)? == Work::More {}
         Ok(())
     }
 
     fn read(&mut self, key: &Key) -> Result<Option<Siblings>, String> {
-        let cell = self.0.get(key).map_err(told)?;
-        Ok(cell.map(std::borrow::Cow::into_owned))
+        let record = self.0.get(key).map_err(to_message)?;
+        Ok(record.map(std::borrow::Cow::into_owned))
     }
 }
 
@@ -98,7 +98,7 @@ impl Redb {
     fn open(folder: &Path) -> Result<Self, String> {
         let mut builder = Database::builder();
         builder.set_cache_size(CACHE_BYTES as usize);
-        let database = builder.create(folder.join("redb")).map_err(told)?;
+        let database = builder.create(folder.join("redb")).map_err(to_message)?;
         Ok(Self {
             database,
             table: None,
@@ -108,32 +108,32 @@ impl Redb {
 }
 
 impl Engine for Redb {
-    fn write(&mut self, group: &[(Key, Siblings)]) -> Result<(), String> {
-        let transaction = self.database.begin_write().map_err(told)?;
-        let mut table = transaction.open_table(CELLS).map_err(told)?;
-        for (key, cell) in group {
+    fn write(&mut self, records: &[(Key, Siblings)]) -> Result<(), String> {
+        let transaction = self.database.begin_write().map_err(to_message)?;
+        let mut table = transaction.open_table(CELLS).map_err(to_message)?;
+        for (key, record) in records {
             self.encoded.clear();
-            cell.encode(&mut self.encoded);
+            record.encode(&mut self.encoded);
             table
                 .insert(key.bytes(), self.encoded.as_slice())
-                .map_err(told)?;
+                .map_err(to_message)?;
         }
         drop(table);
-        transaction.commit().map_err(told)
+        transaction.commit().map_err(to_message)
     }
 
     fn settle(&mut self) -> Result<(), String> {
-        let transaction = self.database.begin_read().map_err(told)?;
-        self.table = Some(transaction.open_table(CELLS).map_err(told)?);
+        let transaction = self.database.begin_read().map_err(to_message)?;
+        self.table = Some(transaction.open_table(CELLS).map_err(to_message)?);
         Ok(())
     }
 
     fn read(&mut self, key: &Key) -> Result<Option<Siblings>, String> {
-        let table = self.table.as_ref().ok_or("reads come after writes")?;
-        let row = table.get(key.bytes()).map_err(told)?;
+        let table = self.table.as_ref().ok_or("read called before settle")?;
+        let row = table.get(key.bytes()).map_err(to_message)?;
         row.map(|row| Siblings::decode(row.value()))
             .transpose()
-            .map_err(told)
+            .map_err(to_message)
     }
 }
 
@@ -146,10 +146,10 @@ struct Fjall {
 impl Fjall {
     fn open(folder: &Path) -> Result<Self, String> {
         let builder = fjall::Database::builder(folder.join("fjall")).cache_size(CACHE_BYTES);
-        let database = builder.open().map_err(told)?;
+        let database = builder.open().map_err(to_message)?;
         let cells = database
             .keyspace("cells", KeyspaceCreateOptions::default)
-            .map_err(told)?;
+            .map_err(to_message)?;
         Ok(Self {
             database,
             cells,
@@ -159,20 +159,20 @@ impl Fjall {
 }
 
 impl Engine for Fjall {
-    fn write(&mut self, group: &[(Key, Siblings)]) -> Result<(), String> {
+    fn write(&mut self, records: &[(Key, Siblings)]) -> Result<(), String> {
         let mut batch = self
             .database
             .batch()
             .durability(Some(PersistMode::SyncData));
-        for (key, cell) in group {
+        for (key, record) in records {
             self.encoded.clear();
-            cell.encode(&mut self.encoded);
+            record.encode(&mut self.encoded);
             batch.insert(&self.cells, key.bytes(), &self.encoded[..]);
         }
-        batch.commit().map_err(told)
+        batch.commit().map_err(to_message)
     }
 
-    /// Its own threads do.
+    /// Waits for fjall's background threads.
     fn settle(&mut self) -> Result<(), String> {
         while self.database.outstanding_flushes() > 0 || self.database.active_compactions() > 0 {
             std::thread::yield_now();
@@ -181,14 +181,14 @@ impl Engine for Fjall {
     }
 
     fn read(&mut self, key: &Key) -> Result<Option<Siblings>, String> {
-        let bytes = self.cells.get(key.bytes()).map_err(told)?;
+        let bytes = self.cells.get(key.bytes()).map_err(to_message)?;
         bytes
             .map(|bytes| Siblings::decode(&bytes))
             .transpose()
-            .map_err(told)
+            .map_err(to_message)
     }
 }
 
-fn told(error: impl Display) -> String {
+fn to_message(error: impl Display) -> String {
     error.to_string()
 }

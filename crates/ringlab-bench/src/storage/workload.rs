@@ -1,25 +1,25 @@
-//! What every engine writes and reads. It knows no engine.
+//! The records that every storage engine writes and reads.
 
 use ringlab::ring::hash::virtual_token;
 use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::version::Siblings;
 
-/// How many keys.
+/// Number of keys.
 pub(crate) const KEYS: usize = 1_000_000;
-/// Bytes of each key.
+/// Key size in bytes.
 pub(crate) const KEY_BYTES: usize = 16;
-/// Bytes of each value.
+/// Value size in bytes.
 pub(crate) const VALUE_BYTES: usize = 100;
-/// Writes that one sync makes durable.
-pub(crate) const GROUP: usize = 1_000;
+/// Writes per sync.
+pub(crate) const BATCH_SIZE: usize = 1_000;
 
-/// In which order keys are written.
+/// The order in which keys are written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Order {
-    /// That of their bytes: what a store that keeps keys in this order likes best. One that keeps
-    /// them by their hashes sees no order in it.
+    /// Byte order. This is the best case for an engine sorted by key, but looks random to one
+    /// sorted by hash.
     Ascending,
-    /// None that any store keeps them in.
+    /// An order unrelated to any engine's sort order.
     Random,
 }
 
@@ -34,42 +34,47 @@ impl Order {
     }
 }
 
-/// Keys and their cells, in the order in which they are written.
+/// The records in write order, and a permutation for reading them.
 pub(crate) struct Workload {
-    cells: Vec<(Key, Siblings)>,
+    records: Vec<(Key, Siblings)>,
     shuffled: Vec<u32>,
 }
 
 impl Workload {
-    /// The same every time. Values are not to be compressed.
+    /// Generates a deterministic workload with incompressible values.
     pub(crate) fn new(order: Order) -> Self {
         let mut numbers: Vec<u32> = (0..KEYS as u32).collect();
         if order == Order::Random {
             numbers.sort_by_key(|number| virtual_token(&number.to_be_bytes(), 1));
         }
-        let cells = numbers.into_iter().map(|number| {
+        let records = numbers.into_iter().map(|number| {
             let words =
                 (1..).flat_map(|word| virtual_token(&number.to_le_bytes(), word).0.to_le_bytes());
             let value: Vec<u8> = words.take(VALUE_BYTES).collect();
             let key = Key::new(format!("{number:0KEY_BYTES$}").as_bytes());
-            let value = Value::new(&value).expect("it is short");
-            (key.expect("it is short"), Siblings::loaded(value))
+            let value = Value::new(&value).expect("the value is within the size limit");
+            (
+                key.expect("the key is within the size limit"),
+                Siblings::loaded(value),
+            )
         });
         let mut shuffled: Vec<u32> = (0..KEYS as u32).collect();
         shuffled.sort_by_key(|number| virtual_token(&number.to_be_bytes(), 0));
         Self {
-            cells: cells.collect(),
+            records: records.collect(),
             shuffled,
         }
     }
 
-    /// What is written at a time.
-    pub(crate) fn groups(&self) -> impl Iterator<Item = &[(Key, Siblings)]> {
-        self.cells.chunks(GROUP)
+    /// Iterates over the write batches.
+    pub(crate) fn batches(&self) -> impl Iterator<Item = &[(Key, Siblings)]> {
+        self.records.chunks(BATCH_SIZE)
     }
 
-    /// Every cell once, in another order than that of writing and that of the ring.
+    /// Iterates over all records in an order unrelated to both write order and token order.
     pub(crate) fn shuffled(&self) -> impl Iterator<Item = &(Key, Siblings)> {
-        self.shuffled.iter().map(|&at| &self.cells[at as usize])
+        self.shuffled
+            .iter()
+            .map(|&index| &self.records[index as usize])
     }
 }

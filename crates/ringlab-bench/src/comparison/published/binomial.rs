@@ -1,40 +1,42 @@
-//! BinomialHash (Coluzzi and others 2024, arXiv 2406.19836): buckets are the places of a binary tree, level by
-//! level, and a hash that falls behind the last one draws again.
+//! BinomialHash (Coluzzi et al. 2024, arXiv 2406.19836). Buckets form a binary tree in level order,
+//! and a hash that lands past the last bucket is redrawn.
 
-use super::Draws;
-use super::numbered::Find;
+use super::SplitMix64;
+use super::numbered::BucketFn;
 
-/// How often it draws again before it takes the smaller tree: the more, the more even.
+/// Redraws before falling back to the smaller tree. More tries improve balance.
 const TRIES: usize = 4;
 
 #[derive(Clone)]
 pub(super) struct Binomial;
 
-impl Find for Binomial {
+impl BucketFn for Binomial {
     fn bucket(hash: u64, buckets: u32) -> u32 {
-        let whole = buckets.next_power_of_two();
-        let bucket = within_level(hash, whole);
+        let tree_size = buckets.next_power_of_two();
+        let bucket = within_level(hash, tree_size);
         if bucket < buckets {
             return bucket;
         }
-        // Whatever is below has its bucket in the smaller tree, which is full.
-        let smaller = whole / 2;
-        let mut draws = Draws(hash);
+        // A draw below `smaller` falls back to the smaller tree, which is complete.
+        let smaller = tree_size / 2;
+        let mut rng = SplitMix64(hash);
         (0..TRIES)
-            .map(|_| draws.draw() as u32 % whole)
+            .map(|_| rng.draw() as u32 % tree_size)
             .take_while(|&bucket| bucket >= smaller)
             .find(|&bucket| bucket < buckets)
             .unwrap_or_else(|| within_level(hash, smaller))
     }
 }
 
-/// The bucket of a hash in a full tree of so many, a power of two. The hash's last bits choose the level, and a
-/// draw of its own the place there: or buckets that follow each other would have the same keys before.
+/// Maps `hash` into a complete tree; `buckets` must be a power of two.
+///
+/// The low bits select the level. A separate draw selects the position within it, so that a new
+/// bucket does not take all its keys from one existing bucket.
 fn within_level(hash: u64, buckets: u32) -> u32 {
     let bucket = hash as u32 % buckets;
     if bucket < 2 {
         return bucket;
     }
     let level = 1 << bucket.ilog2();
-    level + Draws(hash ^ u64::from(level)).draw() as u32 % level
+    level + SplitMix64(hash ^ u64::from(level)).draw() as u32 % level
 }

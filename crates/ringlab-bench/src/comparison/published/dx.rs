@@ -1,28 +1,29 @@
-//! DxHash (Dong, Wang 2021, arXiv 2107.07930): a key draws one bucket after another until one has a node.
+//! DxHash (Dong, Wang 2021, arXiv 2107.07930), which draws buckets until it finds an occupied one.
 
 use super::slots::Slots;
-use super::{Buckets, Draws};
+use super::{Buckets, SplitMix64};
 
-/// Room for nodes that come later, as our anchor has it: the more, the longer a key draws.
-const ROOM: usize = 2;
-const ROOM_LEAST: usize = 64;
+/// Capacity as a multiple of the initial node count, matching Ringlab's anchor. Spare capacity
+/// makes lookups slower.
+const CAPACITY_FACTOR: usize = 2;
+const CAPACITY_MIN: usize = 64;
 
 #[derive(Clone)]
 pub(super) struct Dx {
-    room: u32,
-    /// A bit for each bucket.
+    capacity: u32,
+    /// Bitmap of occupied buckets.
     has_node: Vec<u64>,
-    /// Buckets that had a node, the next to be given last; those that had none follow in order.
+    /// Stack of vacated buckets, which are reused before fresh ones.
     removed: Vec<u32>,
     slots: Slots,
 }
 
 impl Buckets for Dx {
     fn new(nodes: usize) -> Self {
-        let room = (nodes * ROOM).max(ROOM_LEAST);
+        let capacity = (nodes * CAPACITY_FACTOR).max(CAPACITY_MIN);
         let mut dx = Self {
-            room: room as u32,
-            has_node: vec![0; room.div_ceil(64)],
+            capacity: capacity as u32,
+            has_node: vec![0; capacity.div_ceil(64)],
             removed: Vec::new(),
             slots: Slots::default(),
         };
@@ -31,9 +32,9 @@ impl Buckets for Dx {
     }
 
     fn node(&self, hash: u64) -> usize {
-        let mut draws = Draws(hash);
+        let mut rng = SplitMix64(hash);
         loop {
-            let bucket = draws.below(self.room);
+            let bucket = rng.below(self.capacity);
             if self.has_node[bucket as usize / 64] & bit(bucket) != 0 {
                 return self.slots.node(bucket);
             }
@@ -42,19 +43,19 @@ impl Buckets for Dx {
 
     fn add(&mut self) {
         let bucket = self.removed.pop().unwrap_or(self.slots.nodes());
-        assert!(bucket < self.room, "there is room for twice the nodes");
+        assert!(bucket < self.capacity, "capacity exceeded");
         self.has_node[bucket as usize / 64] |= bit(bucket);
         self.slots.add(bucket);
     }
 
-    fn remove(&mut self, place: usize) {
-        let bucket = self.slots.remove(place);
+    fn remove(&mut self, index: usize) {
+        let bucket = self.slots.remove(index);
         self.has_node[bucket as usize / 64] &= !bit(bucket);
         self.removed.push(bucket);
     }
 }
 
-/// The bit of a bucket among the 64 that it is one of.
+/// Returns the mask for `bucket` within its bitmap word.
 const fn bit(bucket: u32) -> u64 {
     1 << (bucket % 64)
 }

@@ -1,39 +1,40 @@
-//! MementoHash (Coluzzi and others 2023, arXiv 2306.09783): a jump hash that remembers which buckets went.
+//! MementoHash (Coluzzi et al. 2023, arXiv 2306.09783): jump hash plus a record of removed buckets.
 
 use std::collections::HashMap;
 
 use ringlab::placement::jump_bucket;
 
 use super::slots::Slots;
-use super::{Buckets, Draws};
+use super::{Buckets, SplitMix64};
 
 #[derive(Clone)]
 pub(super) struct Memento {
-    /// Buckets of the jump hash, those that went among them.
+    /// Number of jump hash buckets, including removed ones.
     length: u32,
-    gone: HashMap<u32, Gone>,
-    /// The bucket that the next node gets.
+    removed: HashMap<u32, Removal>,
+    /// The bucket for the next added node.
     next: u32,
     slots: Slots,
 }
 
-/// What is remembered of a bucket that went.
+/// The record of a removed bucket.
 #[derive(Clone, Copy)]
-struct Gone {
-    /// How many had a node after it.
-    left: u32,
-    /// The bucket that went before it.
-    before: u32,
+struct Removal {
+    /// Number of working buckets after the removal, which is also the replacement bucket.
+    remaining: u32,
+    /// The previously removed bucket.
+    previous: u32,
 }
 
 impl Memento {
     fn bucket(&self, hash: u64) -> u32 {
-        let left = |bucket| self.gone.get(&bucket).map(|gone| gone.left);
+        let remaining = |bucket| self.removed.get(&bucket).map(|removed| removed.remaining);
         let mut bucket = jump_bucket(hash, self.length);
-        while let Some(end) = left(bucket) {
-            bucket = Draws(hash ^ u64::from(bucket)).below(end);
-            // One that went earlier is among those that were left then; one that went later led to another.
-            while let Some(other) = left(bucket).filter(|&left| left >= end) {
+        while let Some(end) = remaining(bucket) {
+            bucket = SplitMix64(hash ^ u64::from(bucket)).below(end);
+            // Follow replacements for buckets removed no later than this one. The outer loop
+            // handles later removals.
+            while let Some(other) = remaining(bucket).filter(|&remaining| remaining >= end) {
                 bucket = other;
             }
         }
@@ -45,7 +46,7 @@ impl Buckets for Memento {
     fn new(nodes: usize) -> Self {
         let mut memento = Self {
             length: 0,
-            gone: HashMap::new(),
+            removed: HashMap::new(),
             next: 0,
             slots: Slots::default(),
         };
@@ -60,21 +61,27 @@ impl Buckets for Memento {
     fn add(&mut self) {
         let bucket = self.next;
         self.slots.add(bucket);
-        self.next = match self.gone.remove(&bucket) {
-            Some(gone) => gone.before,
+        self.next = match self.removed.remove(&bucket) {
+            Some(removed) => removed.previous,
             None => bucket + 1,
         };
         self.length = self.length.max(bucket + 1);
     }
 
-    fn remove(&mut self, place: usize) {
-        let bucket = self.slots.remove(place);
-        if self.gone.is_empty() && bucket + 1 == self.length {
+    fn remove(&mut self, index: usize) {
+        let bucket = self.slots.remove(index);
+        if self.removed.is_empty() && bucket + 1 == self.length {
             self.length = bucket;
         } else {
-            let left = self.length - self.gone.len() as u32 - 1;
-            let before = self.next;
-            self.gone.insert(bucket, Gone { left, before });
+            let remaining = self.length - self.removed.len() as u32 - 1;
+            let previous = self.next;
+            self.removed.insert(
+                bucket,
+                Removal {
+                    remaining,
+                    previous,
+                },
+            );
         }
         self.next = bucket;
     }

@@ -1,25 +1,25 @@
-//! Buckets that are numbered in order: nothing is kept but their number, and only the last one can go.
+//! Stateless algorithms over consecutively numbered buckets. Only the last bucket can be removed.
 
 use std::marker::PhantomData;
 
-use super::{Buckets, Draws};
+use super::{Buckets, SplitMix64};
 
-/// A function from a hash and the number of buckets to one of them.
-pub(super) trait Find: Clone + Send + Sync + 'static {
-    /// The bucket of a hash. There is one.
+/// A stateless bucket function.
+pub(super) trait BucketFn: Clone + Send + Sync + 'static {
+    /// Maps `hash` to `0..buckets`. `buckets` must be nonzero.
     fn bucket(hash: u64, buckets: u32) -> u32;
 }
 
 #[derive(Clone)]
 pub(super) struct Numbered<F> {
     buckets: u32,
-    by: PhantomData<F>,
+    function: PhantomData<F>,
 }
 
-impl<F: Find> Buckets for Numbered<F> {
+impl<F: BucketFn> Buckets for Numbered<F> {
     fn new(nodes: usize) -> Self {
-        let (buckets, by) = (nodes as u32, PhantomData);
-        Self { buckets, by }
+        let (buckets, function) = (nodes as u32, PhantomData);
+        Self { buckets, function }
     }
 
     fn node(&self, hash: u64) -> usize {
@@ -30,28 +30,32 @@ impl<F: Find> Buckets for Numbered<F> {
         self.buckets += 1;
     }
 
-    fn remove(&mut self, place: usize) {
-        assert_eq!(place + 1, self.buckets as usize, "only the last one can go");
+    fn remove(&mut self, index: usize) {
+        assert_eq!(
+            index + 1,
+            self.buckets as usize,
+            "only the last node can be removed"
+        );
         self.buckets -= 1;
     }
 }
 
-/// FlipHash (Masson, Lee 2024, arXiv 2402.17549), by its authors' crate.
+/// FlipHash (Masson, Lee 2024, arXiv 2402.17549), using the authors' crate.
 #[derive(Clone)]
 pub(super) struct Flip;
 
-impl Find for Flip {
+impl BucketFn for Flip {
     fn bucket(hash: u64, buckets: u32) -> u32 {
         fliphash::fliphash_64(hash, ..=u64::from(buckets - 1)) as u32
     }
 }
 
-/// JumpBackHash (Ertl 2024, arXiv 2403.18682), by a crate.
+/// JumpBackHash (Ertl 2024, arXiv 2403.18682), using the `jump-back-hash` crate.
 #[derive(Clone)]
 pub(super) struct JumpBack;
 
-impl Find for JumpBack {
+impl BucketFn for JumpBack {
     fn bucket(hash: u64, buckets: u32) -> u32 {
-        jump_back_hash::bucket(&mut Draws(hash), buckets)
+        jump_back_hash::bucket(&mut SplitMix64(hash), buckets)
     }
 }

@@ -1,4 +1,4 @@
-//! Which node is in which bucket, where any node can go and its bucket is given to the next that comes.
+//! A two-way map between node indices and buckets, for algorithms that can remove any node.
 
 #[derive(Clone, Default)]
 pub(super) struct Slots {
@@ -7,31 +7,31 @@ pub(super) struct Slots {
 }
 
 impl Slots {
-    /// How many nodes there are.
+    /// Returns the number of nodes.
     pub(super) fn nodes(&self) -> u32 {
         self.bucket_of.len() as u32
     }
 
-    /// The place of the node in a bucket.
+    /// Returns the index of the node in `bucket`.
     pub(super) fn node(&self, bucket: u32) -> usize {
         self.node_of[bucket as usize] as usize
     }
 
-    /// A node comes, the last in order, and gets this bucket.
+    /// Appends a node that occupies `bucket`.
     pub(super) fn add(&mut self, bucket: u32) {
-        let at = bucket as usize;
-        if at >= self.node_of.len() {
-            self.node_of.resize(at + 1, 0);
+        let slot = bucket as usize;
+        if slot >= self.node_of.len() {
+            self.node_of.resize(slot + 1, 0);
         }
-        self.node_of[at] = self.bucket_of.len() as u32;
+        self.node_of[slot] = self.bucket_of.len() as u32;
         self.bucket_of.push(bucket);
     }
 
-    /// The node at this place goes; the bucket that it had.
-    pub(super) fn remove(&mut self, place: usize) -> u32 {
-        let bucket = self.bucket_of.remove(place);
-        for after in &self.bucket_of[place..] {
-            self.node_of[*after as usize] -= 1;
+    /// Removes the node at `index` and returns its bucket.
+    pub(super) fn remove(&mut self, index: usize) -> u32 {
+        let bucket = self.bucket_of.remove(index);
+        for later in &self.bucket_of[index..] {
+            self.node_of[*later as usize] -= 1;
         }
         bucket
     }

@@ -1,11 +1,10 @@
-//! What frames the rivals: the least that any lookup costs, and what one would write first.
+//! Baselines: the minimum cost of a lookup, and the obvious implementation of a ring.
 
 use ringlab::ring::hash::token;
 
-use super::{Keys, Rival, VIRTUAL_NODES, in_turn};
+use super::{Competitor, Keys, VIRTUAL_NODES, dependent_lookup};
 
-/// SeaHash as its crate has it and one load from a table as large as our ring. The same with our
-/// own SeaHash, which is faster, is a row of its own.
+/// One hash and one load from a table the size of Ringlab's ring.
 pub(crate) struct Floor<H> {
     table: Vec<u64>,
     hash: H,
@@ -13,7 +12,7 @@ pub(crate) struct Floor<H> {
 
 impl<H: Fn(&[u8]) -> u64> Floor<H> {
     pub(crate) fn new(nodes: &[&'static str], hash: H) -> Self {
-        // 64 bytes for 8 points: the lines of our ring.
+        // Ringlab's ring uses a 64-byte line per 8 points, or one word per point.
         let words = nodes.len() * VIRTUAL_NODES;
         Self {
             table: (0..words as u64).collect(),
@@ -21,36 +20,36 @@ impl<H: Fn(&[u8]) -> u64> Floor<H> {
         }
     }
 
-    /// A part of the loops over keys, though there are two.
+    /// Forced inline, because the compiler may not inline it into both lookup loops.
     #[inline(always)]
     fn load(&self, key: &str) -> usize {
         let hash = (self.hash)(key.as_bytes());
-        let at = ((hash >> 32) * self.table.len() as u64) >> 32;
-        self.table[at as usize] as usize
+        let position = ((hash >> 32) * self.table.len() as u64) >> 32;
+        self.table[position as usize] as usize
     }
 }
 
-impl<H: Fn(&[u8]) -> u64> Rival for Floor<H> {
+impl<H: Fn(&[u8]) -> u64> Competitor for Floor<H> {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         keys.text.iter().map(|key| self.load(key)).sum()
     }
 
-    fn in_turn(&self, keys: Keys<'_>) -> Option<usize> {
-        Some(in_turn(keys, |key| self.load(key)))
+    fn dependent_lookup(&self, keys: Keys<'_>) -> Option<usize> {
+        Some(dependent_lookup(keys, |key| self.load(key)))
     }
 }
 
-/// A hash and nothing else.
+/// Hashes keys without looking them up.
 pub(crate) struct Hash<H>(pub(crate) H);
 
-impl<H: Fn(&[u8]) -> u64> Rival for Hash<H> {
+impl<H: Fn(&[u8]) -> u64> Competitor for Hash<H> {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let hashes = keys.text.iter().map(|key| (self.0)(key.as_bytes()));
         hashes.fold(0, u64::wrapping_add) as usize
     }
 }
 
-/// Points in order and a binary search.
+/// A sorted vector of points with binary search.
 pub(crate) struct Sorted {
     points: Vec<u64>,
     owners: Vec<u16>,
@@ -70,20 +69,24 @@ impl Sorted {
 
     fn start(&self, key: &str) -> usize {
         let hash = token(key.as_bytes()).0;
-        let at = self.points.partition_point(|&point| point < hash);
-        if at == self.points.len() { 0 } else { at }
+        let position = self.points.partition_point(|&point| point < hash);
+        if position == self.points.len() {
+            0
+        } else {
+            position
+        }
     }
 }
 
-impl Rival for Sorted {
+impl Competitor for Sorted {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let owners = keys.text.iter().map(|key| self.owners[self.start(key)]);
         owners.fold(0, |sum, owner| sum + usize::from(owner))
     }
 
-    fn in_turn(&self, keys: Keys<'_>) -> Option<usize> {
+    fn dependent_lookup(&self, keys: Keys<'_>) -> Option<usize> {
         let owner = |key: &str| usize::from(self.owners[self.start(key)]);
-        Some(in_turn(keys, owner))
+        Some(dependent_lookup(keys, owner))
     }
 
     fn first_three(&self, keys: Keys<'_>) -> Option<usize> {

@@ -1,8 +1,8 @@
-//! The ketama family: 32-bit points, built once.
+//! Adapters for ketama crates, which build an immutable ring of 32-bit points.
 
 use std::net::SocketAddr;
 
-use super::{Keys, Rival};
+use super::{Competitor, Keys};
 
 pub(crate) struct Pingora(pingora_ketama::Continuum);
 
@@ -17,14 +17,14 @@ impl Pingora {
     }
 }
 
-impl Rival for Pingora {
+impl Competitor for Pingora {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let node = |key: &&str| self.0.node(key.as_bytes());
         let ports = keys.text.iter().filter_map(node);
         ports.fold(0, |sum, address| sum + usize::from(address.port()))
     }
 
-    /// Its iterator repeats nodes: the caller leaves out what comes again.
+    /// Deduplicates the crate's iterator, which repeats nodes.
     fn first_three(&self, keys: Keys<'_>) -> Option<usize> {
         let sum = keys.text.iter().fold(0, |sum, key| {
             let mut list: [Option<&SocketAddr>; 3] = [None; 3];
@@ -56,7 +56,7 @@ impl Ketama {
     }
 }
 
-impl Rival for Ketama {
+impl Competitor for Ketama {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         keys.text
             .iter()

@@ -1,8 +1,8 @@
-//! Maglev: a table, no ring.
+//! Adapter for the `maglev-hash` crate.
 
 use maglev_hash::MaglevTable;
 
-use super::{Keys, Rival};
+use super::{Competitor, Keys};
 
 pub(crate) struct Maglev(MaglevTable<&'static str>);
 
@@ -12,7 +12,7 @@ impl Maglev {
     }
 }
 
-impl Rival for Maglev {
+impl Competitor for Maglev {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let owners = keys.text.iter().filter_map(|key| self.0.get(key));
         owners.fold(0, |sum, name| sum + name.len())

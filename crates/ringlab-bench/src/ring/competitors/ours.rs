@@ -1,31 +1,31 @@
-//! Ringlab's ring.
+//! Adapters for Ringlab's ring.
 
 use ringlab::ring::hash::{Token, token};
 use ringlab::ring::movement::{Movement, primary_moves};
 use ringlab::ring::{NodeId, NodeSpec, Replication, Ring, Spread, Weight, Zone};
 
-use super::{Keys, Plan, Quantity, Rival, VIRTUAL_NODES, in_turn};
+use super::{Competitor, Keys, Metric, Plan, VIRTUAL_NODES, dependent_lookup};
 
-pub(crate) const THREE: Replication = Replication {
+pub(crate) const THREE_REPLICAS: Replication = Replication {
     n: 3,
     spread: Spread::Any,
 };
 
-/// Keys that are hashed before they are looked up together.
-const AT_ONCE: usize = 32;
+/// Keys per batched lookup.
+const BATCH_SIZE: usize = 32;
 
-pub(crate) struct Ours {
+pub(crate) struct Ringlab {
     ring: Ring,
     next_id: u32,
 }
 
-impl Ours {
+impl Ringlab {
     pub(crate) fn new(nodes: &[&'static str]) -> Self {
-        Self::of(nodes, VIRTUAL_NODES)
+        Self::with_virtual_nodes(nodes, VIRTUAL_NODES)
     }
 
-    /// Of another number of virtual nodes.
-    pub(crate) fn of(nodes: &[&'static str], virtual_nodes: usize) -> Self {
+    /// Builds a ring with a custom number of virtual nodes per node.
+    pub(crate) fn with_virtual_nodes(nodes: &[&'static str], virtual_nodes: usize) -> Self {
         let specs = (1..).zip(nodes).map(|(id, name)| spec(id, name));
         let ring = Ring::with_nodes(virtual_nodes as u32, specs);
         Self {
@@ -34,7 +34,7 @@ impl Ours {
         }
     }
 
-    /// Two rings: this one, and the same with one more node.
+    /// Returns copies of the ring before and after adding a node.
     pub(crate) fn with_one_more(&self, name: &'static str) -> (Ring, Ring) {
         let mut after = self.ring.clone();
         let added = after.add(spec(self.next_id, name));
@@ -46,27 +46,27 @@ impl Ours {
         &self.ring
     }
 
-    /// A part of the loops over keys, though there are two.
+    /// Forced inline, because the compiler may not inline it into both lookup loops.
     #[inline(always)]
-    fn number(&self, key: &str) -> usize {
+    fn primary_id(&self, key: &str) -> usize {
         let id = self.ring.primary(token(key.as_bytes()));
         id.expect("the ring has nodes").0 as usize
     }
 }
 
-/// The number of ranges with another primary, and of copies to send, for the first three nodes.
+/// Plans movement for three replicas and returns the number of copies and primary changes.
 fn replica_moves(before: &Ring, after: &Ring) -> usize {
-    let movement = Movement::between((before, THREE), (after, THREE), |_| true);
+    let movement = Movement::between((before, THREE_REPLICAS), (after, THREE_REPLICAS), |_| true);
     movement.copies().len() + movement.primaries().len()
 }
 
-impl Rival for Ours {
+impl Competitor for Ringlab {
     fn lookup(&self, keys: Keys<'_>) -> usize {
-        keys.text.iter().map(|key| self.number(key)).sum()
+        keys.text.iter().map(|key| self.primary_id(key)).sum()
     }
 
-    fn in_turn(&self, keys: Keys<'_>) -> Option<usize> {
-        Some(in_turn(keys, |key| self.number(key)))
+    fn dependent_lookup(&self, keys: Keys<'_>) -> Option<usize> {
+        Some(dependent_lookup(keys, |key| self.primary_id(key)))
     }
 
     fn owner(&self, key: &'static str) -> Option<&str> {
@@ -76,7 +76,9 @@ impl Rival for Ours {
 
     fn first_three(&self, keys: Keys<'_>) -> Option<usize> {
         let sum = keys.text.iter().fold(0, |sum, key| {
-            let list = self.ring.preference_list(token(key.as_bytes()), THREE);
+            let list = self
+                .ring
+                .preference_list(token(key.as_bytes()), THREE_REPLICAS);
             sum + list.iter().map(|id| id.0 as usize).sum::<usize>()
         });
         Some(sum)
@@ -94,15 +96,15 @@ impl Rival for Ours {
         removed.expect("the node was added");
     }
 
-    fn plans(&self, name: &'static str) -> Vec<(Quantity, Plan<'_>)> {
+    fn plans(&self, name: &'static str) -> Vec<(Metric, Plan<'_>)> {
         let primaries = |before: &Ring, after: &Ring| primary_moves(before, after).len();
-        let joining = |tell: fn(&Ring, &Ring) -> usize| -> Plan<'_> {
+        let joining = |plan: fn(&Ring, &Ring) -> usize| -> Plan<'_> {
             let (without, with) = self.with_one_more(name);
-            Box::new(move || tell(&without, &with))
+            Box::new(move || plan(&without, &with))
         };
-        let leaving = |tell: fn(&Ring, &Ring) -> usize| -> Plan<'_> {
+        let leaving = |plan: fn(&Ring, &Ring) -> usize| -> Plan<'_> {
             let (without, with) = self.with_one_more(name);
-            Box::new(move || tell(&with, &without))
+            Box::new(move || plan(&with, &without))
         };
         let new = spec(self.next_id, name);
         let try_to_add = move || {
@@ -112,31 +114,31 @@ impl Rival for Ours {
         };
         let try_to_remove = move || {
             let mut after = self.ring.clone();
-            after.remove(NodeId(1)).expect("it is the first node");
+            after.remove(NodeId(1)).expect("node 1 exists");
             primaries(&self.ring, &after)
         };
         vec![
-            (Quantity::TryingToAdd, Box::new(try_to_add)),
-            (Quantity::TryingToRemove, Box::new(try_to_remove)),
-            (Quantity::Joining, joining(primaries)),
-            (Quantity::JoiningOfThree, joining(replica_moves)),
-            (Quantity::Leaving, leaving(primaries)),
-            (Quantity::LeavingOfThree, leaving(replica_moves)),
+            (Metric::PreviewAdd, Box::new(try_to_add)),
+            (Metric::PreviewRemove, Box::new(try_to_remove)),
+            (Metric::PlanJoin, joining(primaries)),
+            (Metric::PlanJoinReplicas, joining(replica_moves)),
+            (Metric::PlanLeave, leaving(primaries)),
+            (Metric::PlanLeaveReplicas, leaving(replica_moves)),
         ]
     }
 }
 
-/// Ours, with several keys looked up at once.
-pub(crate) struct OursAtOnce(pub(crate) Ours);
+/// Ringlab's ring with batched lookups.
+pub(crate) struct RinglabBatched(pub(crate) Ringlab);
 
-impl Rival for OursAtOnce {
+impl Competitor for RinglabBatched {
     fn lookup(&self, keys: Keys<'_>) -> usize {
-        let mut tokens = [Token(0); AT_ONCE];
-        let mut owners = [NodeId(0); AT_ONCE];
+        let mut tokens = [Token(0); BATCH_SIZE];
+        let mut owners = [NodeId(0); BATCH_SIZE];
         let mut sum = 0;
-        for keys in keys.text.chunks(AT_ONCE) {
-            for (token_of, key) in tokens.iter_mut().zip(keys) {
-                *token_of = token(key.as_bytes());
+        for keys in keys.text.chunks(BATCH_SIZE) {
+            for (slot, key) in tokens.iter_mut().zip(keys) {
+                *slot = token(key.as_bytes());
             }
             let found = self.0.ring.primaries(&tokens[..keys.len()], &mut owners);
             sum += owners[..found]

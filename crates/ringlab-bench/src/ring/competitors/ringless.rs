@@ -1,5 +1,4 @@
-//! Algorithms that need no virtual nodes: they number their nodes, hash each key several times, or compute a
-//! score of every node for each key.
+//! Adapters for algorithms without virtual nodes: numbered buckets, multi-probe and rendezvous.
 
 use std::collections::hash_map::RandomState;
 use std::hash::{BuildHasher, Hash};
@@ -10,11 +9,11 @@ use hrw_hash::HrwNodes;
 use jumphash::JumpHasher;
 use rapidhash::fast::RapidHasher;
 
-use super::{Keys, Rival};
-use crate::draws::Draws;
+use super::{Competitor, Keys};
+use crate::split_mix::SplitMix64;
 
-/// For how many nodes an anchor has room: twice as many as it has. More room makes lookups slower.
-pub(crate) fn anchor_room(nodes: usize) -> u16 {
+/// Returns an AnchorHash capacity of twice the node count. More capacity makes lookups slower.
+pub(crate) fn anchor_capacity(nodes: usize) -> u16 {
     (2 * nodes) as u16
 }
 
@@ -23,11 +22,11 @@ pub(crate) struct Anchor<H: BuildHasher = RandomState>(AnchorHash<&'static str, 
 impl<H: BuildHasher> Anchor<H> {
     pub(crate) fn new(names: &[&'static str], hasher: H) -> Self {
         let builder = anchorhash::Builder::with_hasher(hasher).with_resources(names.to_vec());
-        Self(builder.build(anchor_room(names.len())))
+        Self(builder.build(anchor_capacity(names.len())))
     }
 }
 
-impl<H: BuildHasher> Rival for Anchor<H> {
+impl<H: BuildHasher> Competitor for Anchor<H> {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let owners = keys.text.iter().filter_map(|key| self.0.get_resource(key));
         owners.map(|name| name.len()).sum()
@@ -38,43 +37,42 @@ impl<H: BuildHasher> Rival for Anchor<H> {
     }
 }
 
-/// Keeps only the number of nodes. The caller brings the hash, here SeaHash, and the random numbers that follow
-/// from it.
+/// Stores only the node count. The crate takes a random generator, seeded here with SeaHash.
 pub(crate) struct JumpBack(pub(crate) u32);
 
-impl Rival for JumpBack {
+impl Competitor for JumpBack {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let bucket = |key: &&str| {
-            let mut draws = Draws(seahash::hash(key.as_bytes()));
-            jump_back_hash::bucket(&mut draws, self.0) as usize
+            let mut rng = SplitMix64(seahash::hash(key.as_bytes()));
+            jump_back_hash::bucket(&mut rng, self.0) as usize
         };
         keys.text.iter().map(bucket).sum()
     }
 }
 
-/// Keeps only the number of nodes. The caller brings the hash, here rapidhash.
+/// Stores only the node count. The crate takes a hasher, here rapidhash.
 pub(crate) struct ChooseK(pub(crate) usize);
 
-fn begun(key: &str) -> RapidHasher<'static> {
+fn key_hasher(key: &str) -> RapidHasher<'static> {
     let mut hasher = RapidHasher::default();
     key.hash(&mut hasher);
     hasher
 }
 
-impl Rival for ChooseK {
+impl Competitor for ChooseK {
     fn lookup(&self, keys: Keys<'_>) -> usize {
-        let owner = |key: &&str| ConsistentHasher::new(begun(key)).into_prev(self.0);
+        let owner = |key: &&str| ConsistentHasher::new(key_hasher(key)).into_prev(self.0);
         keys.text.iter().filter_map(owner).sum()
     }
 
     fn first_three(&self, keys: Keys<'_>) -> Option<usize> {
-        let list = |key: &&str| ConsistentChooseKHasher::new_with_k(begun(key), self.0, 3);
+        let list = |key: &&str| ConsistentChooseKHasher::new_with_k(key_hasher(key), self.0, 3);
         let lists = keys.text.iter().map(list);
         Some(lists.map(|list| list.samples().iter().sum::<usize>()).sum())
     }
 }
 
-/// Each instance has a hash function of its own.
+/// The `jumphash` crate, which seeds its hash randomly for each instance.
 pub(crate) struct Jump {
     hasher: JumpHasher,
     names: Vec<&'static str>,
@@ -89,7 +87,7 @@ impl Jump {
     }
 }
 
-impl Rival for Jump {
+impl Competitor for Jump {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let slot = |key| self.hasher.slot(key, self.names.len() as u32) as usize;
         keys.text.iter().map(slot).sum()
@@ -111,13 +109,13 @@ impl Mpchash {
     }
 }
 
-impl Rival for Mpchash {
+impl Competitor for Mpchash {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let owners = keys.text.iter().filter_map(|key| self.0.node(key));
         owners.map(|token| token.node().len()).sum()
     }
 
-    /// By one probe instead of 23, so the primary may be missing.
+    /// The crate uses one probe here instead of 23, so the list may omit the primary.
     fn first_three(&self, keys: Keys<'_>) -> Option<usize> {
         let lists = keys.text.iter().flat_map(|key| self.0.replicas(key, 3));
         Some(lists.map(|token| token.node().len()).sum())
@@ -132,7 +130,7 @@ impl Hrw {
     }
 }
 
-impl Rival for Hrw {
+impl Competitor for Hrw {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let owners = keys.text.iter().filter_map(|key| self.0.sorted(key).next());
         owners.map(|name| name.len()).sum()
@@ -144,7 +142,7 @@ impl Rival for Hrw {
     }
 }
 
-/// Each instance has a hash function of its own.
+/// The `hrw` crate, which seeds its hash randomly for each instance.
 pub(crate) struct Rendezvous(hrw::Rendezvous<&'static str>);
 
 impl Rendezvous {
@@ -153,7 +151,7 @@ impl Rendezvous {
     }
 }
 
-impl Rival for Rendezvous {
+impl Competitor for Rendezvous {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let owners = keys.text.iter().filter_map(|key| self.0.pick_top(key));
         owners.map(|name| name.len()).sum()

@@ -1,9 +1,9 @@
-//! Rings behind a lock, or behind none, that several threads share.
+//! Adapters for concurrent rings, both locking and lock-free.
 
 use std::hint::black_box;
 use std::sync::Arc;
 
-use super::{Keys, Rival, VIRTUAL_NODES};
+use super::{Competitor, Keys, VIRTUAL_NODES};
 
 pub(crate) struct Ringhash(ringhash::Consistent);
 
@@ -17,7 +17,7 @@ impl Ringhash {
     }
 }
 
-impl Rival for Ringhash {
+impl Competitor for Ringhash {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let owners = keys.text.iter().filter_map(|key| self.0.get(key).ok());
         owners.map(|name| name.len()).sum()
@@ -50,7 +50,7 @@ impl Rustyhash {
     }
 }
 
-impl Rival for Rustyhash {
+impl Competitor for Rustyhash {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let owners = keys.text.iter().filter_map(|key| self.0.get(key));
         owners.map(|name| name.len()).sum()
@@ -67,7 +67,7 @@ impl Rival for Rustyhash {
 
 pub(crate) struct Lfchring(lfchring::HashRing<str, Seahash>);
 
-/// Its own standard hasher has no public name.
+/// Replaces lfchring's default hasher, whose type is not public.
 #[derive(Default)]
 struct Seahash;
 
@@ -86,12 +86,12 @@ impl Lfchring {
     }
 }
 
-/// It wants its keys hashed by the caller.
+/// Hashes a key, which lfchring leaves to the caller.
 fn digest(key: &str) -> [u8; 8] {
     seahash::hash(key.as_bytes()).to_be_bytes()
 }
 
-impl Rival for Lfchring {
+impl Competitor for Lfchring {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let owner = |key: &&str| self.0.virtual_node_for_key(&digest(key)).ok();
         let owners = keys.text.iter().filter_map(owner);

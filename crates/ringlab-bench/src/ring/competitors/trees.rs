@@ -1,9 +1,9 @@
-//! Rings in a balanced tree.
+//! Adapters for rings stored in a balanced tree.
 
 use std::cell::RefCell;
 use std::collections::hash_map::RandomState;
 
-use super::{Keys, Rival, VIRTUAL_NODES};
+use super::{Competitor, Keys, VIRTUAL_NODES};
 
 pub(crate) struct HashRings(hash_rings::consistent::Ring<'static, &'static str, RandomState>);
 
@@ -11,18 +11,18 @@ impl HashRings {
     pub(crate) fn new(nodes: &[&'static str]) -> Self {
         let mut ring = hash_rings::consistent::Ring::new();
         for &name in nodes {
-            ring.insert_node(kept(name), VIRTUAL_NODES);
+            ring.insert_node(leak(name), VIRTUAL_NODES);
         }
         Self(ring)
     }
 }
 
-/// It borrows its nodes: they are kept for ever.
-fn kept(name: &'static str) -> &'static &'static str {
+/// Leaks a name, because `hash-rings` borrows its nodes.
+fn leak(name: &'static str) -> &'static &'static str {
     Box::leak(Box::new(name))
 }
 
-impl Rival for HashRings {
+impl Competitor for HashRings {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         keys.text.iter().map(|key| self.0.get_node(key).len()).sum()
     }
@@ -32,7 +32,7 @@ impl Rival for HashRings {
     }
 
     fn add(&mut self, name: &'static str) -> bool {
-        self.0.insert_node(kept(name), VIRTUAL_NODES);
+        self.0.insert_node(leak(name), VIRTUAL_NODES);
         true
     }
 
@@ -48,19 +48,19 @@ impl Rsbalancer {
         let node = |name: &&str| rsbalancer::Node::new((*name).to_owned(), 1);
         let nodes = nodes.iter().map(node).collect();
         let balancer = rsbalancer::consistent_hashing(nodes, VIRTUAL_NODES);
-        // Its type has no public name.
+        // The balancer's type is not public, so capture it in a closure.
         let length = move |key: &String| balancer.get_matching_node_id(key).map_or(0, String::len);
         Self(Box::new(length))
     }
 }
 
-impl Rival for Rsbalancer {
+impl Competitor for Rsbalancer {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         keys.owned.iter().map(|key| (self.0)(key)).sum()
     }
 }
 
-/// A node that knows its own number.
+/// A node identified by its index.
 struct Numbered(usize);
 
 impl consistent_hasher::Identifier for Numbered {
@@ -69,7 +69,7 @@ impl consistent_hasher::Identifier for Numbered {
     }
 }
 
-/// In a cell: its lookups ask for the ring alone.
+/// Uses a `RefCell` because the crate's lookups take `&mut self`.
 pub(crate) struct ConsistentHasher(RefCell<consistent_hasher::LDB>);
 
 impl ConsistentHasher {
@@ -83,7 +83,7 @@ impl ConsistentHasher {
     }
 }
 
-impl Rival for ConsistentHasher {
+impl Competitor for ConsistentHasher {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let mut ring = self.0.borrow_mut();
         let owners = keys.text.iter().filter_map(|key| ring.key(key).ok());
@@ -112,7 +112,7 @@ impl Conhash {
     }
 }
 
-impl Rival for Conhash {
+impl Competitor for Conhash {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let owners = keys.text.iter().filter_map(|key| self.0.get_str(key));
         owners.map(|node| node.0.len()).sum()

@@ -1,11 +1,11 @@
-//! Rings in a sorted vector.
+//! Adapters for rings stored in a sorted vector.
 
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use hashring::DefaultHashBuilder;
 
-use super::{Keys, Plan, Quantity, Rival, VIRTUAL_NODES};
-use crate::ring::population::node_name;
+use super::{Competitor, Keys, Metric, Plan, VIRTUAL_NODES};
+use crate::ring::key_set::node_name;
 
 pub(crate) struct Hashring<H: BuildHasher = DefaultHashBuilder>(
     hashring::HashRing<(&'static str, u32), H>,
@@ -19,12 +19,12 @@ impl<H: BuildHasher> Hashring<H> {
     }
 }
 
-/// It has no virtual nodes: its documentation adds pairs.
+/// Emulates virtual nodes with `(name, index)` pairs, as the `hashring` documentation suggests.
 fn points(name: &'static str) -> impl Iterator<Item = (&'static str, u32)> {
     (0..VIRTUAL_NODES as u32).map(move |index| (name, index))
 }
 
-impl<H: BuildHasher> Rival for Hashring<H> {
+impl<H: BuildHasher> Competitor for Hashring<H> {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let owners = keys.text.iter().filter_map(|key| self.0.get(key));
         owners.map(|(name, _)| name.len()).sum()
@@ -34,7 +34,7 @@ impl<H: BuildHasher> Rival for Hashring<H> {
         self.0.get(&key).map(|(name, _)| *name)
     }
 
-    /// The next three points, which may belong to the same node.
+    /// Takes the next three points, which may belong to the same node.
     fn first_three(&self, keys: Keys<'_>) -> Option<usize> {
         let list = |key| self.0.get_with_replicas(key, 2);
         let lists = keys.text.iter().filter_map(list);
@@ -63,7 +63,7 @@ impl ConsistentHashRing {
     }
 }
 
-impl Rival for ConsistentHashRing {
+impl Competitor for ConsistentHashRing {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         keys.text.iter().map(|key| self.0.get(key).len()).sum()
     }
@@ -84,18 +84,18 @@ impl Rival for ConsistentHashRing {
         self.0.remove(name);
     }
 
-    fn plans(&self, name: &'static str) -> Vec<(Quantity, Plan<'_>)> {
-        let with_it = || {
-            let mut with_it = self.0.clone();
-            with_it.insert(name);
-            with_it
+    fn plans(&self, name: &'static str) -> Vec<(Metric, Plan<'_>)> {
+        let with_node = || {
+            let mut with_node = self.0.clone();
+            with_node.insert(name);
+            with_node
         };
-        let (after, before) = (with_it(), with_it());
+        let (after, before) = (with_node(), with_node());
         let joining = move || consistent_hash_ring::migrated_ranges(&self.0, &after).count();
         let leaving = move || consistent_hash_ring::migrated_ranges(&before, &self.0).count();
         vec![
-            (Quantity::Joining, Box::new(joining)),
-            (Quantity::Leaving, Box::new(leaving)),
+            (Metric::PlanJoin, Box::new(joining)),
+            (Metric::PlanLeave, Box::new(leaving)),
         ]
     }
 }
@@ -115,7 +115,7 @@ impl Static {
     }
 }
 
-impl Rival for Static {
+impl Competitor for Static {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let owner = |key| self.0.calc_candidates(key).next();
         keys.text
@@ -143,7 +143,7 @@ impl HashRing {
     }
 }
 
-impl Rival for HashRing {
+impl Competitor for HashRing {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let owners = keys
             .text
@@ -153,7 +153,7 @@ impl Rival for HashRing {
     }
 }
 
-/// What its documentation shows. Fixed within a run, which is all that a benchmark needs.
+/// The hasher from the crate's documentation. It is stable within a run, which is enough here.
 type Hasher = BuildHasherDefault<DefaultHasher>;
 
 pub(crate) struct Ringlet(ringlet_hash::ConsistentRing<'static, &'static str, Hasher>);
@@ -173,7 +173,7 @@ impl Ringlet {
     }
 }
 
-impl Rival for Ringlet {
+impl Competitor for Ringlet {
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let owners = keys.text.iter().filter_map(|key| self.0.get_node(key));
         owners.map(|name| name.len()).sum()
@@ -192,25 +192,25 @@ impl Rival for Ringlet {
         self.0.remove_node(name);
     }
 
-    /// It copies and changes its ring for each.
-    fn plans(&self, name: &'static str) -> Vec<(Quantity, Plan<'_>)> {
-        let kept: &'static &'static str = Box::leak(Box::new(name));
+    /// The crate clones and modifies its ring for each plan.
+    fn plans(&self, name: &'static str) -> Vec<(Metric, Plan<'_>)> {
+        let leaked: &'static &'static str = Box::leak(Box::new(name));
         let joining = move || {
-            let plan = self.0.calculate_migration_on_add(kept, name, 1);
+            let plan = self.0.calculate_migration_on_add(leaked, name, 1);
             plan.map_or(0, |plan| plan.len())
         };
         let leaving = || self.0.calculate_migration_on_remove(node_name(0)).len();
         vec![
-            (Quantity::TryingToAdd, Box::new(joining)),
-            (Quantity::TryingToRemove, Box::new(leaving)),
+            (Metric::PreviewAdd, Box::new(joining)),
+            (Metric::PreviewRemove, Box::new(leaving)),
         ]
     }
 }
 
 pub(crate) struct Coordinator(hashring_coordinator::HashRing<&'static str>);
 
-/// With more nodes it is not asked what moves: the time grows with their square.
-const COORDINATED_MAX: usize = 10;
+/// Largest ring for which movement is planned, because the time is quadratic in the node count.
+const PLAN_NODES_MAX: usize = 10;
 
 impl Coordinator {
     pub(crate) fn new(nodes: &[&'static str]) -> Self {
@@ -221,8 +221,8 @@ impl Coordinator {
     }
 }
 
-impl Rival for Coordinator {
-    /// It always looks for all three replicas.
+impl Competitor for Coordinator {
+    /// The crate always looks up all three replicas.
     fn lookup(&self, keys: Keys<'_>) -> usize {
         let owner = |key| self.0.get(key).first().map_or(0, |name| name.len());
         keys.text.iter().map(owner).sum()
@@ -242,14 +242,14 @@ impl Rival for Coordinator {
         self.0.remove(&name);
     }
 
-    fn plans(&self, name: &'static str) -> Vec<(Quantity, Plan<'_>)> {
-        if self.0.len() > COORDINATED_MAX {
+    fn plans(&self, name: &'static str) -> Vec<(Metric, Plan<'_>)> {
+        if self.0.len() > PLAN_NODES_MAX {
             return Vec::new();
         }
         let nodes = self.0.nodes();
         let mut after = self.0.clone();
         after.add(name);
         let joining = move || after.find_sources(&name, &self.0, &nodes).len();
-        vec![(Quantity::JoiningOfThree, Box::new(joining))]
+        vec![(Metric::PlanJoinReplicas, Box::new(joining))]
     }
 }
