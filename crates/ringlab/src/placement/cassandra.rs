@@ -271,8 +271,7 @@ impl Placement for Cassandra {
         self.replicas(key).first().map(|&node| node.into())
     }
 
-    /// The nodes that the keyspace's strategy names, in the order of the drivers: datacenter by
-    /// datacenter. O(n).
+    /// Selects the strategy's replicas, grouped by datacenter as the drivers order them. O(n).
     fn first(&self, key: &[u8], owners: &mut [usize]) -> usize {
         let replicas = self.replicas(key);
         let candidates = replicas.iter().map(|&node| node.into());
