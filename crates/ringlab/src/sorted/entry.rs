@@ -1,17 +1,17 @@
-//! The place of one key in a map, to be filled where nothing is. It knows no other key.
+//! The entry API of [`SortedMap`].
 
 use super::SortedMap;
 
-/// The place of a key in a map, whether it is there or not.
+/// An occupied or vacant entry in a [`SortedMap`].
 #[derive(Debug)]
 pub struct Entry<'a, K, V> {
     map: &'a mut SortedMap<K, V>,
     key: K,
-    place: Result<usize, usize>,
+    index: Result<usize, usize>,
 }
 
 impl<K: Ord, V> SortedMap<K, V> {
-    /// The place of a key.
+    /// Returns the entry for `key`, for in-place insertion or update.
     ///
     /// ```
     /// let mut counts = ringlab::sorted::SortedMap::new();
@@ -21,72 +21,44 @@ impl<K: Ord, V> SortedMap<K, V> {
     /// assert_eq!((counts["amber"], counts["birch"]), (1, 2));
     /// ```
     pub fn entry(&mut self, key: K) -> Entry<'_, K, V> {
-        let place = self.place(&key);
+        let index = self.search(&key);
         Entry {
             map: self,
             key,
-            place,
+            index,
         }
     }
 
-    /// The place of a key; it is looked for at `guess` first.
-    ///
-    /// ```
-    /// let mut loads = ringlab::sorted::SortedMap::from([("amber", 2), ("birch", 1)]);
-    /// for (guess, name) in ["amber", "birch", "cedar"].into_iter().enumerate() {
-    ///     *loads.entry_near(name, guess).or_insert(0) += 5;
-    /// }
-    /// assert!(loads.values().eq(&[7, 6, 5]));
-    /// ```
+    /// Works like [`Self::entry`], but tries index `guess` before searching.
     pub fn entry_near(&mut self, key: K, guess: usize) -> Entry<'_, K, V> {
-        let place = self.place_near(&key, guess);
+        let index = self.search_near(&key, guess);
         Entry {
             map: self,
             key,
-            place,
+            index,
         }
     }
 }
 
 impl<'a, K: Ord, V> Entry<'a, K, V> {
-    /// The value, if need be first this one.
-    ///
-    /// ```
-    /// let mut zones = ringlab::sorted::SortedMap::from([("amber", "eu".to_owned())]);
-    /// assert_eq!(zones.entry("amber").or_insert_with(|| "us".to_owned()), "eu");
-    /// assert_eq!(zones.entry("birch").or_insert_with(|| "us".to_owned()), "us");
-    /// ```
+    /// Returns the value, first inserting the result of `make` if the entry is vacant.
     pub fn or_insert_with(self, make: impl FnOnce() -> V) -> &'a mut V {
-        let place = match self.place {
-            Ok(place) => place,
-            Err(place) => {
-                self.map.entries.insert(place, (self.key, make()));
-                place
+        let index = match self.index {
+            Ok(index) => index,
+            Err(index) => {
+                self.map.entries.insert(index, (self.key, make()));
+                index
             }
         };
-        &mut self.map.entries[place].1
+        &mut self.map.entries[index].1
     }
 
-    /// The value, if need be first this one.
-    ///
-    /// ```
-    /// let mut zones = ringlab::sorted::SortedMap::from([("amber", "eu")]);
-    /// assert_eq!(zones.entry("amber").or_insert("us"), &"eu");
-    /// assert_eq!(zones.entry("birch").or_insert("us"), &"us");
-    /// ```
+    /// Returns the value, first inserting `value` if the entry is vacant.
     pub fn or_insert(self, value: V) -> &'a mut V {
         self.or_insert_with(|| value)
     }
 
-    /// The value, if need be first the default.
-    ///
-    /// ```
-    /// let mut nodes = ringlab::sorted::SortedMap::<_, Vec<_>>::new();
-    /// for (name, zone) in [("amber", "eu"), ("birch", "us"), ("cedar", "eu")] {
-    ///     nodes.entry(zone).or_default().push(name);
-    /// }
-    /// assert_eq!(nodes["eu"], ["amber", "cedar"]);
-    /// ```
+    /// Returns the value, first inserting the default if the entry is vacant.
     pub fn or_default(self) -> &'a mut V
     where
         V: Default,

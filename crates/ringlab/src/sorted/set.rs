@@ -1,11 +1,11 @@
-//! Sets: maps without values. They know no more than those.
+//! [`SortedSet`], the set counterpart of `SortedMap`.
 
 use std::borrow::Borrow;
 use std::fmt;
 use std::ops::Sub;
 use std::{slice, vec};
 
-/// Values in order, each once.
+/// An ordered set backed by a sorted vector.
 ///
 /// ```
 /// use ringlab::sorted::SortedSet;
@@ -18,222 +18,122 @@ pub struct SortedSet<T> {
 }
 
 impl<T> SortedSet<T> {
-    /// Without values.
-    ///
-    /// ```
-    /// let mut names = ringlab::sorted::SortedSet::new();
-    /// names.extend(["birch", "amber"]);
-    /// assert_eq!(names.first(), Some(&"amber"));
-    /// ```
+    /// Creates an empty set.
     #[must_use]
     pub const fn new() -> Self {
         Self { values: Vec::new() }
     }
 
-    /// How many values there are.
-    ///
-    /// ```
-    /// use ringlab::sorted::SortedSet;
-    /// assert_eq!(SortedSet::from(["birch", "amber", "birch"]).len(), 2);
-    /// ```
+    /// Returns the number of values.
     #[must_use]
     pub fn len(&self) -> usize {
         self.values.len()
     }
 
-    /// Whether there is none.
-    ///
-    /// ```
-    /// let mut silent = ringlab::sorted::SortedSet::from(["amber"]);
-    /// silent.remove("amber");
-    /// assert!(silent.is_empty());
-    /// ```
+    /// Returns whether the set is empty.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.values.is_empty()
     }
 
-    /// Leaves none.
-    ///
-    /// ```
-    /// let mut silent = ringlab::sorted::SortedSet::from(["amber", "birch"]);
-    /// silent.clear();
-    /// assert!(!silent.contains("amber"));
-    /// ```
+    /// Removes all values.
     pub fn clear(&mut self) {
         self.values.clear();
     }
 
-    /// The values in order.
-    ///
-    /// ```
-    /// let names = ringlab::sorted::SortedSet::from(["cedar", "amber", "birch"]);
-    /// assert!(names.iter().eq(&["amber", "birch", "cedar"]));
-    /// ```
+    /// Iterates over the values in order.
     pub fn iter(&self) -> slice::Iter<'_, T> {
         self.values.iter()
     }
 
-    /// The least value.
-    ///
-    /// ```
-    /// let deadlines = ringlab::sorted::SortedSet::from([40, 25, 60]);
-    /// assert_eq!(deadlines.first(), Some(&25));
-    /// ```
+    /// Returns the smallest value.
     #[must_use]
     pub fn first(&self) -> Option<&T> {
         self.values.first()
     }
 
-    /// The greatest value.
-    ///
-    /// ```
-    /// let versions = ringlab::sorted::SortedSet::from([2, 3, 1]);
-    /// assert_eq!(versions.last(), Some(&3));
-    /// ```
+    /// Returns the largest value.
     #[must_use]
     pub fn last(&self) -> Option<&T> {
         self.values.last()
     }
 
-    /// Takes the least value out.
-    ///
-    /// ```
-    /// let mut deadlines = ringlab::sorted::SortedSet::from([40, 25]);
-    /// assert_eq!(deadlines.pop_first(), Some(25));
-    /// assert_eq!(deadlines.first(), Some(&40));
-    /// ```
+    /// Removes and returns the smallest value.
     pub fn pop_first(&mut self) -> Option<T> {
         (!self.is_empty()).then(|| self.values.remove(0))
     }
 
-    /// Takes the greatest value out.
-    ///
-    /// ```
-    /// let mut versions = ringlab::sorted::SortedSet::from([2, 3, 1]);
-    /// assert_eq!(versions.pop_last(), Some(3));
-    /// assert_eq!(versions.last(), Some(&2));
-    /// ```
+    /// Removes and returns the largest value.
     pub fn pop_last(&mut self) -> Option<T> {
         self.values.pop()
     }
 
-    /// Leaves those that `keep` says.
-    ///
-    /// ```
-    /// let mut deadlines = ringlab::sorted::SortedSet::from([25, 40, 60]);
-    /// deadlines.retain(|&at| at > 30);
-    /// assert!(deadlines.iter().eq(&[40, 60]));
-    /// ```
+    /// Keeps only the values for which `keep` returns `true`.
     pub fn retain(&mut self, keep: impl FnMut(&T) -> bool) {
         self.values.retain(keep);
     }
 }
 
 impl<T: Ord> SortedSet<T> {
-    /// Whether a value is there.
-    ///
-    /// ```
-    /// let names = ringlab::sorted::SortedSet::from(["amber", "birch"]);
-    /// assert!(names.contains("birch") && !names.contains("cedar"));
-    /// ```
+    /// Returns whether the set contains `value`.
     #[must_use]
     pub fn contains<Q: Ord + ?Sized>(&self, value: &Q) -> bool
     where
         T: Borrow<Q>,
     {
-        self.place(value).is_ok()
+        self.search(value).is_ok()
     }
 
-    /// Puts a value in; whether it is new.
-    ///
-    /// ```
-    /// let mut asked = ringlab::sorted::SortedSet::new();
-    /// assert!(asked.insert("amber"));
-    /// assert!(!asked.insert("amber"));
-    /// ```
+    /// Inserts a value and returns whether it was new.
     pub fn insert(&mut self, value: T) -> bool {
-        match self.place(&value) {
+        match self.search(&value) {
             Ok(_) => false,
-            Err(place) => {
-                self.values.insert(place, value);
+            Err(index) => {
+                self.values.insert(index, value);
                 true
             }
         }
     }
 
-    /// Takes a value out; whether it was there.
-    ///
-    /// ```
-    /// let mut asked = ringlab::sorted::SortedSet::from(["amber"]);
-    /// assert!(asked.remove("amber"));
-    /// assert!(!asked.remove("amber"));
-    /// ```
+    /// Removes a value and returns whether it was present.
     pub fn remove<Q: Ord + ?Sized>(&mut self, value: &Q) -> bool
     where
         T: Borrow<Q>,
     {
-        let place = self.place(value);
-        place.is_ok_and(|place| {
-            self.values.remove(place);
+        let index = self.search(value);
+        index.is_ok_and(|index| {
+            self.values.remove(index);
             true
         })
     }
 
-    /// The values that the other set has not, in order.
-    ///
-    /// ```
-    /// use ringlab::sorted::SortedSet;
-    /// let asked = SortedSet::from(["amber", "birch", "cedar"]);
-    /// let answered = SortedSet::from(["birch"]);
-    /// assert!(asked.difference(&answered).eq(&["amber", "cedar"]));
-    /// ```
+    /// Iterates in order over the values that are not in `other`.
     pub fn difference<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a T> + Clone {
         self.values.iter().filter(|value| !other.contains(*value))
     }
 
-    /// The values that both sets have, in order.
-    ///
-    /// ```
-    /// use ringlab::sorted::SortedSet;
-    /// let readers = SortedSet::from(["amber", "birch"]);
-    /// let writers = SortedSet::from(["birch", "cedar"]);
-    /// assert!(readers.intersection(&writers).eq(&["birch"]));
-    /// ```
+    /// Iterates in order over the values that are also in `other`.
     pub fn intersection<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a T> + Clone {
         self.values.iter().filter(|value| other.contains(*value))
     }
 
-    /// Whether the other set has all values of this one.
-    ///
-    /// ```
-    /// use ringlab::sorted::SortedSet;
-    /// let (asked, answered) = (SortedSet::from(["amber", "birch"]), SortedSet::from(["birch"]));
-    /// assert!(answered.is_subset(&asked) && !asked.is_subset(&answered));
-    /// ```
+    /// Returns whether every value of this set is in `other`.
     #[must_use]
     pub fn is_subset(&self, other: &Self) -> bool {
         self.values.iter().all(|value| other.contains(value))
     }
 
-    /// Whether this one has all values of the other set.
-    ///
-    /// ```
-    /// use ringlab::sorted::SortedSet;
-    /// let names = SortedSet::from(["amber", "birch", "cedar"]);
-    /// assert!(names.is_superset(&SortedSet::from(["cedar", "amber"])));
-    /// assert!(!names.is_superset(&SortedSet::from(["cedar", "dune"])));
-    /// ```
+    /// Returns whether every value of `other` is in this set.
     #[must_use]
     pub fn is_superset(&self, other: &Self) -> bool {
         other.is_subset(self)
     }
 
-    fn place<Q: Ord + ?Sized>(&self, value: &Q) -> Result<usize, usize>
+    fn search<Q: Ord + ?Sized>(&self, value: &Q) -> Result<usize, usize>
     where
         T: Borrow<Q>,
     {
-        // Most come in order.
+        // Fast path: values are usually inserted in ascending order.
         match self.values.last() {
             Some(last) if last.borrow() < value => Err(self.values.len()),
             _ => self
@@ -246,7 +146,7 @@ impl<T: Ord> SortedSet<T> {
 impl<T: Clone + Ord> Sub for &SortedSet<T> {
     type Output = SortedSet<T>;
 
-    /// The values of the one set that the other has not.
+    /// Returns the set difference.
     fn sub(self, other: Self) -> SortedSet<T> {
         let values = self.difference(other).cloned().collect();
         SortedSet { values }

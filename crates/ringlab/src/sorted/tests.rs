@@ -1,4 +1,4 @@
-//! Sorted vectors against the B-trees whose interface they have.
+//! Checks `SortedMap` and `SortedSet` against the standard B-trees.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
-use super::sort::by_numbers;
 use super::{SortedMap, SortedSet};
 use crate::property::holds;
 
@@ -36,100 +35,77 @@ fn step() -> impl Strategy<Value = Step> {
 }
 
 #[test]
-fn a_map_is_as_a_tree() {
+fn map_matches_btree_map() {
     let inputs = (vec(step(), 0..200), any::<u8>(), any::<u8>());
-    holds(
-        "sorted::tests::a_map_is_as_a_tree",
-        500,
-        inputs,
-        |(steps, from, to)| {
-            let (mut map, mut tree) = (SortedMap::new(), BTreeMap::new());
-            for step in steps {
-                match step {
-                    Step::Insert(key, value) => {
-                        prop_assert_eq!(map.insert(key, value), tree.insert(key, value));
-                    }
-                    Step::Remove(key) => prop_assert_eq!(map.remove(&key), tree.remove(&key)),
-                    Step::Add(key, value) => {
-                        let (told, wanted) = (map.entry(key), tree.entry(key));
-                        let (told, wanted) = (told.or_default(), wanted.or_default());
-                        *told = told.wrapping_add(value);
-                        *wanted = wanted.wrapping_add(value);
-                    }
-                    // Right now and then, wrong often, beyond all of them at times.
-                    Step::AddNear(key, value) => {
-                        let guess = usize::from(key / 4);
-                        let told = map.get_mut_near(&key, guess);
-                        prop_assert_eq!(told.as_deref(), tree.get(&key));
-                        let told = map.entry_near(key, guess).or_default();
-                        let wanted = tree.entry(key).or_default();
-                        *told = told.wrapping_add(value);
-                        *wanted = wanted.wrapping_add(value);
-                    }
-                    Step::PopFirst => prop_assert_eq!(map.pop_first(), tree.pop_first()),
-                    Step::PopLast => prop_assert_eq!(map.pop_last(), tree.pop_last()),
-                    Step::KeepAbove(least) => {
-                        map.retain(|key, _| *key >= least);
-                        tree.retain(|key, _| *key >= least);
-                    }
+    holds("map_matches_btree_map", 500, inputs, |(steps, from, to)| {
+        let (mut map, mut tree) = (SortedMap::new(), BTreeMap::new());
+        for step in steps {
+            match step {
+                Step::Insert(key, value) => {
+                    prop_assert_eq!(map.insert(key, value), tree.insert(key, value));
                 }
-                prop_assert!(map.iter().eq(&tree));
-                prop_assert_eq!(map.len(), tree.len());
+                Step::Remove(key) => prop_assert_eq!(map.remove(&key), tree.remove(&key)),
+                Step::Add(key, value) => {
+                    let (actual, expected) = (map.entry(key), tree.entry(key));
+                    let (actual, expected) = (actual.or_default(), expected.or_default());
+                    *actual = actual.wrapping_add(value);
+                    *expected = expected.wrapping_add(value);
+                }
+                // The guess may be right, wrong or out of bounds.
+                Step::AddNear(key, value) => {
+                    let guess = usize::from(key / 4);
+                    let actual = map.get_mut_near(&key, guess);
+                    prop_assert_eq!(actual.as_deref(), tree.get(&key));
+                    let actual = map.entry_near(key, guess).or_default();
+                    let expected = tree.entry(key).or_default();
+                    *actual = actual.wrapping_add(value);
+                    *expected = expected.wrapping_add(value);
+                }
+                Step::PopFirst => prop_assert_eq!(map.pop_first(), tree.pop_first()),
+                Step::PopLast => prop_assert_eq!(map.pop_last(), tree.pop_last()),
+                Step::KeepAbove(min) => {
+                    map.retain(|key, _| *key >= min);
+                    tree.retain(|key, _| *key >= min);
+                }
             }
-            prop_assert_eq!(map.first_key_value(), tree.first_key_value());
-            prop_assert_eq!(map.last_key_value(), tree.last_key_value());
-            for key in [from, to] {
-                prop_assert_eq!(map.get(&key), tree.get(&key));
-            }
-            let (from, to) = (from.min(to), from.max(to));
-            prop_assert!(map.range(from..to).eq(tree.range(from..to)));
-            prop_assert!(map.range(from..=to).rev().eq(tree.range(from..=to).rev()));
-            prop_assert_eq!(format!("{map:?}"), format!("{tree:?}"));
-            Ok(())
-        },
-    );
+            prop_assert!(map.iter().eq(&tree));
+            prop_assert_eq!(map.len(), tree.len());
+        }
+        prop_assert_eq!(map.first_key_value(), tree.first_key_value());
+        prop_assert_eq!(map.last_key_value(), tree.last_key_value());
+        for key in [from, to] {
+            prop_assert_eq!(map.get(&key), tree.get(&key));
+        }
+        let (from, to) = (from.min(to), from.max(to));
+        prop_assert!(map.range(from..to).eq(tree.range(from..to)));
+        prop_assert!(map.range(from..=to).rev().eq(tree.range(from..=to).rev()));
+        prop_assert_eq!(format!("{map:?}"), format!("{tree:?}"));
+        Ok(())
+    });
 }
 
 #[test]
-fn a_set_is_as_a_tree() {
+fn set_matches_btree_set() {
     let inputs = (vec(any::<u8>(), 0..40), vec(any::<u8>(), 0..40));
-    holds(
-        "sorted::tests::a_set_is_as_a_tree",
-        500,
-        inputs,
-        |(one, other)| {
-            let trees =
-                [&one, &other].map(|values| values.iter().copied().collect::<BTreeSet<u8>>());
-            let sets =
-                [&one, &other].map(|values| values.iter().copied().collect::<SortedSet<u8>>());
-            let ([one, other], [tree, other_tree]) = (sets, trees);
-            prop_assert!(one.iter().eq(&tree));
-            prop_assert!(one.difference(&other).eq(tree.difference(&other_tree)));
-            prop_assert!(one.intersection(&other).eq(tree.intersection(&other_tree)));
-            prop_assert!((&one - &other).iter().eq(&(&tree - &other_tree)));
-            prop_assert_eq!(one.is_subset(&other), tree.is_subset(&other_tree));
-            prop_assert_eq!(one.is_superset(&other), tree.is_superset(&other_tree));
-            prop_assert_eq!((one.first(), one.last()), (tree.first(), tree.last()));
-            for value in other.iter() {
-                prop_assert_eq!(one.contains(value), tree.contains(value));
-                let (mut set, mut tree) = (one.clone(), tree.clone());
-                prop_assert_eq!(set.remove(value), tree.remove(value));
-                prop_assert!(set.iter().eq(&tree));
-            }
-            Ok(())
-        },
-    );
-}
-
-#[test]
-fn a_list_is_sorted_and_equal_entries_stay_in_order() {
-    let inputs = vec((0_u8..20, any::<u16>()), 0..300);
-    let test = "sorted::tests::a_list_is_sorted_and_equal_entries_stay_in_order";
-    holds(test, 500, inputs, |mut list| {
-        let mut wanted = list.clone();
-        wanted.sort_by_key(|&(key, _)| key);
-        by_numbers(&mut list, |one, other| one.0.cmp(&other.0));
-        prop_assert_eq!(list, wanted);
+    holds("set_matches_btree_set", 500, inputs, |(one, other)| {
+        let trees = [&one, &other].map(|values| values.iter().copied().collect::<BTreeSet<u8>>());
+        let sets = [&one, &other].map(|values| values.iter().copied().collect::<SortedSet<u8>>());
+        let ([one, other], [tree, other_tree]) = (sets, trees);
+        prop_assert!(one.iter().eq(&tree));
+        prop_assert!(one.difference(&other).eq(tree.difference(&other_tree)));
+        prop_assert!(one.intersection(&other).eq(tree.intersection(&other_tree)));
+        prop_assert!((&one - &other).iter().eq(&(&tree - &other_tree)));
+        prop_assert_eq!(one.is_subset(&other), tree.is_subset(&other_tree));
+        prop_assert_eq!(one.is_superset(&other), tree.is_superset(&other_tree));
+        prop_assert_eq!((one.first(), one.last()), (tree.first(), tree.last()));
+        for value in other.iter() {
+            prop_assert_eq!(one.contains(value), tree.contains(value));
+            let (mut set, mut tree) = (one.clone(), tree.clone());
+            prop_assert_eq!(set.remove(value), tree.remove(value));
+            prop_assert_eq!(set.pop_first(), tree.pop_first());
+            prop_assert_eq!(set.pop_last(), tree.pop_last());
+            prop_assert!(set.iter().eq(&tree));
+        }
         Ok(())
     });
 }

@@ -1,7 +1,7 @@
-//! The hash against its golden file: what is there stays so for ever.
+//! Golden-file tests for the token hash.
 //!
-//! `RINGLAB_WRITE_VECTORS=1 cargo test -p ringlab vectors` writes the files under `vectors/` anew;
-//! the difference must be additions.
+//! `RINGLAB_WRITE_VECTORS=1 cargo test -p ringlab vectors` regenerates the files under `vectors/`.
+//! Existing lines must never change.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -13,7 +13,7 @@ use crate::property::holds;
 use crate::ring::vectors::{check, from_hex, keys, to_hex};
 
 #[test]
-fn vectors_of_keys() {
+fn key_vectors() {
     let lines: Vec<String> = keys(10_000)
         .iter()
         .map(|key| format!("{} {:016x}", to_hex(key), token(key).0))
@@ -26,7 +26,7 @@ fn vectors_of_keys() {
 }
 
 #[test]
-fn vectors_of_virtual_nodes() {
+fn virtual_node_vectors() {
     let names = [
         "a",
         "node-1",
@@ -55,7 +55,7 @@ fn vectors_of_virtual_nodes() {
 }
 
 #[test]
-fn the_file_is_read_as_it_is_written() {
+fn golden_keys_are_distinct_and_varied() {
     let keys_read: Vec<Vec<u8>> = include_str!("../../../vectors/tokens.txt")
         .lines()
         .map(|line| from_hex(line.split(' ').next().unwrap()))
@@ -72,22 +72,23 @@ fn the_file_is_read_as_it_is_written() {
     assert!(keys_read.iter().any(|key| key.len() > 4_000));
 }
 
-/// A property of the function that the golden file alone would not tell.
 #[test]
-fn a_nodes_own_tokens_never_meet() {
+fn virtual_tokens_of_one_node_are_distinct() {
     let mut tokens: Vec<Token> = (0..65_536).map(|i| virtual_token(b"node-1", i)).collect();
     tokens.sort_unstable();
     assert!(tokens.is_sorted_by(|a, b| a < b));
 }
 
-/// The crate of SeaHash's authors is the model, for every length around its blocks.
+/// Covers every key length around SeaHash's block boundaries.
 #[test]
-fn tokens_are_seahash() {
+fn matches_seahash() {
     let inputs = prop::collection::vec(any::<u8>(), 0..200);
-    holds("tokens_are_seahash", 2_000, inputs, |key| {
+    holds("matches_seahash", 2_000, inputs, |key| {
         prop_assert_eq!(token(&key), Token(seahash::hash(&key)));
         Ok(())
     });
+    let [a, b, c, d] = SEEDS;
+    assert_eq!(token(b"key").0, seahash::hash_seeded(b"key", a, b, c, d));
     let key: Vec<u8> = (0..=255).collect();
     for length in 0..=key.len() {
         assert_eq!(token(&key[..length]), Token(seahash::hash(&key[..length])));

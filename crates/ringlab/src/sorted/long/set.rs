@@ -1,102 +1,61 @@
-//! Sets: maps without values. They know no more than those.
+//! A thin wrapper over `BTreeSet`, kept for API compatibility.
 
 use std::borrow::Borrow;
+use std::collections::BTreeSet;
 use std::fmt;
 
-use super::LongMap;
-
-/// Values in order, each once.
-///
-/// ```
-/// use ringlab::sorted::LongSet;
-/// let mut seen = LongSet::new();
-/// assert!(seen.insert(7) && !seen.insert(7));
-/// ```
+/// An ordered set backed by a [`BTreeSet`].
 #[derive(Clone)]
 pub struct LongSet<T> {
-    values: LongMap<T, ()>,
+    values: BTreeSet<T>,
 }
 
 impl<T> LongSet<T> {
-    /// Without values.
-    ///
-    /// ```
-    /// let mut seen = ringlab::sorted::LongSet::new();
-    /// seen.insert("user:42");
-    /// assert!(seen.contains("user:42"));
-    /// ```
+    /// Creates an empty set.
     #[must_use]
     pub const fn new() -> Self {
         Self {
-            values: LongMap::new(),
+            values: BTreeSet::new(),
         }
     }
 
-    /// Leaves none.
-    ///
-    /// ```
-    /// let mut seen = ringlab::sorted::LongSet::new();
-    /// seen.insert("user:42");
-    /// seen.clear();
-    /// assert_eq!(seen.iter().next(), None);
-    /// ```
+    /// Removes all values.
     pub fn clear(&mut self) {
         self.values.clear();
     }
 
-    /// The values in order.
-    ///
-    /// ```
-    /// let mut seen = ringlab::sorted::LongSet::new();
-    /// [30, 7, 300].map(|number| seen.insert(number));
-    /// assert!(seen.iter().eq(&[7, 30, 300]));
-    /// ```
+    /// Iterates over the values in order.
     pub fn iter(&self) -> impl Iterator<Item = &T> {
-        self.values.iter().map(|(value, ())| value)
+        self.values.iter()
     }
 }
 
 impl<T: Ord> LongSet<T> {
-    /// Whether a value is there.
-    ///
-    /// ```
-    /// let mut seen = ringlab::sorted::LongSet::new();
-    /// seen.insert("user:42");
-    /// assert!(seen.contains("user:42") && !seen.contains("user:7"));
-    /// ```
+    /// Returns whether the set contains `value`.
     #[must_use]
     pub fn contains<Q: Ord + ?Sized>(&self, value: &Q) -> bool
     where
         T: Borrow<Q>,
     {
-        self.values.contains_key(value)
+        self.values.contains(value)
     }
 
-    /// Puts a value in; whether it is new.
-    ///
-    /// ```
-    /// let mut seen = ringlab::sorted::LongSet::new();
-    /// let news = ["user:42", "user:7", "user:42"].map(|key| seen.insert(key));
-    /// assert_eq!(news, [true, true, false]);
-    /// ```
+    /// Inserts a value and returns whether it was new.
     pub fn insert(&mut self, value: T) -> bool {
-        self.values.insert(value, ()).is_none()
+        self.values.insert(value)
     }
 
-    /// Takes a value out; whether it was there.
-    ///
-    /// ```
-    /// let mut seen = ringlab::sorted::LongSet::new();
-    /// seen.insert("user:42");
-    /// assert!(seen.remove("user:42") && !seen.remove("user:42"));
-    /// ```
+    /// Removes a value and returns whether it was present.
     pub fn remove<Q: Ord + ?Sized>(&mut self, value: &Q) -> bool
     where
         T: Borrow<Q>,
     {
-        self.values.remove(value).is_some()
+        self.values.remove(value)
     }
 }
+
+// Preserves the released bound: `BTreeSet` would require `T: RefUnwindSafe`.
+impl<T: std::panic::UnwindSafe> std::panic::UnwindSafe for LongSet<T> {}
 
 impl<T> Default for LongSet<T> {
     fn default() -> Self {

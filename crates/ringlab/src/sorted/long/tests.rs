@@ -1,4 +1,4 @@
-//! Shelves against the B-trees whose interface they have.
+//! Checks `LongMap` and `LongSet` against the standard B-trees.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -9,13 +9,13 @@ use std::ops::Bound;
 use proptest::collection::vec;
 use proptest::prelude::*;
 
-use super::{LongMap, LongSet, SHELF_MAX};
+use super::{CHUNK_MAX, LongMap, LongSet};
 use crate::property::holds;
 
 #[derive(Clone, Debug)]
 enum Step {
     Insert(u16, u32),
-    /// So many keys in order, from one on.
+    /// Inserts a run of consecutive keys, given its start and length.
     InsertAll(u16, u16),
     Remove(u16),
     RemoveAll(u16, u16),
@@ -45,11 +45,12 @@ fn step() -> impl Strategy<Value = Step> {
 fn check(
     map: &LongMap<u16, u32>,
     tree: &BTreeMap<u16, u32>,
-    (from, to): (u16, u16),
+    from: u16,
+    to: u16,
 ) -> Result<(), TestCaseError> {
-    let is_empty = map.shelves.iter().any(Vec::is_empty);
-    prop_assert!(!is_empty || map.shelves.len() == 1);
-    prop_assert!(map.shelves.iter().all(|shelf| shelf.len() <= SHELF_MAX));
+    let is_empty = map.chunks.iter().any(Vec::is_empty);
+    prop_assert!(!is_empty || map.chunks.len() == 1);
+    prop_assert!(map.chunks.iter().all(|chunk| chunk.len() <= CHUNK_MAX));
     prop_assert_eq!(map.len(), tree.len());
     prop_assert_eq!(map.is_empty(), tree.is_empty());
     prop_assert!(map.iter().eq(tree));
@@ -68,16 +69,16 @@ fn check(
         map.range(from..=to.max(from))
             .eq(tree.range(from..=to.max(from)))
     );
-    let behind = (Bound::Excluded(&from), Bound::Unbounded);
-    prop_assert!(map.range(behind).eq(tree.range(behind)));
+    let after = (Bound::Excluded(&from), Bound::Unbounded);
+    prop_assert!(map.range(after).eq(tree.range(after)));
     prop_assert!(map.range(..).eq(tree));
     Ok(())
 }
 
 #[test]
-fn a_long_map_is_as_a_tree() {
+fn map_matches_btree_map() {
     holds(
-        "sorted::long::tests::a_long_map_is_as_a_tree",
+        "map_matches_btree_map",
         200,
         (vec(step(), 0..120), key(), key()),
         |(steps, from, to)| {
@@ -99,16 +100,16 @@ fn a_long_map_is_as_a_tree() {
                         }
                     }
                     Step::Add(key, value) => {
-                        let told = map.get_or_insert_with(key, || 7);
-                        let wanted = tree.entry(key).or_insert(7);
-                        *told = told.wrapping_add(value);
-                        *wanted = wanted.wrapping_add(value);
+                        let actual = map.get_or_insert_with(key, || 7);
+                        let expected = tree.entry(key).or_insert(7);
+                        *actual = actual.wrapping_add(value);
+                        *expected = expected.wrapping_add(value);
                         prop_assert_eq!(map.get_mut(&key), tree.get_mut(&key));
                     }
                     Step::PopFirst => prop_assert_eq!(map.pop_first(), tree.pop_first()),
-                    Step::KeepAbove(least) => {
-                        map.retain(|key, _| *key >= least);
-                        tree.retain(|key, _| *key >= least);
+                    Step::KeepAbove(min) => {
+                        map.retain(|key, _| *key >= min);
+                        tree.retain(|key, _| *key >= min);
                     }
                     Step::Clear => {
                         map.clear();
@@ -118,26 +119,26 @@ fn a_long_map_is_as_a_tree() {
                 map.values_mut().for_each(|value| *value ^= 1);
                 tree.values_mut().for_each(|value| *value ^= 1);
             }
-            check(&map, &tree, (from, to))
+            check(&map, &tree, from, to)
         },
     );
 }
 
 #[test]
-fn a_long_set_is_as_a_tree() {
+fn set_matches_btree_set() {
     holds(
-        "sorted::long::tests::a_long_set_is_as_a_tree",
+        "set_matches_btree_set",
         200,
         vec((any::<bool>(), key()), 0..300),
         |steps| {
             let (mut set, mut tree) = (LongSet::new(), BTreeSet::new());
-            for (comes, value) in steps {
-                if comes {
+            for (is_insert, value) in steps {
+                if is_insert {
                     prop_assert_eq!(set.insert(value), tree.insert(value));
                 } else {
                     prop_assert_eq!(set.remove(&value), tree.remove(&value));
                 }
-                prop_assert_eq!(set.contains(&value), comes);
+                prop_assert_eq!(set.contains(&value), is_insert);
             }
             prop_assert!(set.iter().eq(&tree));
             prop_assert_eq!(format!("{set:?}"), format!("{tree:?}"));
@@ -149,15 +150,15 @@ fn a_long_set_is_as_a_tree() {
 }
 
 #[test]
-fn what_comes_in_order_fills_the_shelves() {
+fn chunks_stay_dense() {
     let mut map = LongMap::new();
-    (0..10 * SHELF_MAX).for_each(|key| assert_eq!(map.insert(key, ()), None));
-    assert_eq!(map.shelves.len(), 10);
-    // What is left of them stands together again.
-    (0..10 * SHELF_MAX)
+    (0..10 * CHUNK_MAX).for_each(|key| assert_eq!(map.insert(key, ()), None));
+    assert_eq!(map.chunks.len(), 10);
+    // Removing most keys merges the sparse chunks.
+    (0..10 * CHUNK_MAX)
         .filter(|key| key % 8 > 0)
         .for_each(|key| {
             map.remove(&key);
         });
-    assert!(map.shelves.len() <= 5, "{}", map.shelves.len());
+    assert!(map.chunks.len() <= 5, "{}", map.chunks.len());
 }

@@ -1,4 +1,4 @@
-//! A sorted map as serde has a map.
+//! Serde support for [`SortedMap`].
 
 use std::collections::BTreeMap;
 
