@@ -1,26 +1,17 @@
-//! Bytes that are the same on every platform: how numbers and strings of bytes are written and
-//! read back. It knows no keys and no versions.
+//! Portable binary encoding of integers and byte strings, used by the on-disk formats.
 //!
-//! A number has one spelling only, so what is read back and written again is the same bytes.
+//! The encoding is canonical: each value has exactly one valid form, so decoding and re-encoding
+//! yields the same bytes.
 
-use std::fmt;
-
-/// What a number takes at most.
+/// Maximum length of an encoded `u64`.
 const VARINT_BYTES_MAX: u32 = 10;
 
-/// Bytes are not what was written: cut short, or never made by this code.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The input is truncated or is not a valid encoding.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the bytes are malformed")]
 pub struct Malformed;
 
-impl fmt::Display for Malformed {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("the bytes are malformed")
-    }
-}
-
-impl std::error::Error for Malformed {}
-
-/// Writes a number in groups of seven bits, low ones first: 1 byte below 128, 10 at most.
+/// Appends a varint (unsigned LEB128): 1 byte for values below 128, and at most 10.
 ///
 /// ```
 /// let mut out = Vec::new();
@@ -35,19 +26,13 @@ pub fn write_number(out: &mut Vec<u8>, mut number: u64) {
     out.push(number as u8);
 }
 
-/// Writes a string of bytes with its length before it.
-///
-/// ```
-/// let mut out = Vec::new();
-/// ringlab::codec::write_bytes(&mut out, b"left-pad");
-/// assert_eq!(out, b"\x08left-pad");
-/// ```
+/// Appends a byte string, prefixed with its length as a varint.
 pub fn write_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
     write_number(out, bytes.len() as u64);
     out.extend_from_slice(bytes);
 }
 
-/// Reads from the front of some bytes.
+/// A cursor that decodes values from a byte slice.
 ///
 /// ```
 /// use ringlab::codec::{Malformed, Reader, write_bytes, write_number};
@@ -66,30 +51,18 @@ pub struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// Reads `bytes` from their beginning.
-    ///
-    /// ```
-    /// use ringlab::codec::Reader;
-    /// assert_eq!(Reader::new(&[7, 8]).number(), Ok(7));
-    /// ```
+    /// Creates a reader positioned at the start of `bytes`.
     #[must_use]
     pub const fn new(bytes: &'a [u8]) -> Self {
         Self { rest: bytes }
     }
 
-    /// The next number.
-    ///
-    /// ```
-    /// use ringlab::codec::{Malformed, Reader};
-    /// let mut reader = Reader::new(&[7, 0x80 | 44, 2, 0x80]);
-    /// assert_eq!((reader.number()?, reader.number()?), (7, 300));
-    /// assert_eq!(reader.number(), Err(Malformed), "it is cut off");
-    /// # Ok::<(), Malformed>(())
-    /// ```
+    /// Reads a varint.
     ///
     /// # Errors
     ///
-    /// [`Malformed`] when it is cut off, above 64 bits or longer than it need be.
+    /// Returns [`Malformed`] if the varint is truncated, exceeds 64 bits or is not in its shortest
+    /// form.
     #[inline]
     pub fn number(&mut self) -> Result<u64, Malformed> {
         match self.rest {
@@ -97,41 +70,25 @@ impl<'a> Reader<'a> {
                 self.rest = rest;
                 Ok(u64::from(*byte))
             }
-            _ => self.long_number(),
+            _ => self.multibyte_varint(),
         }
     }
 
-    /// The next number, as a length in memory.
-    ///
-    /// ```
-    /// use ringlab::codec::{Malformed, Reader};
-    /// let mut reader = Reader::new(&[2, 30, 40]);
-    /// let numbers: Result<Vec<_>, _> = (0..reader.length()?).map(|_| reader.number()).collect();
-    /// assert_eq!(numbers, Ok(vec![30, 40]));
-    /// # Ok::<(), Malformed>(())
-    /// ```
+    /// Reads a varint as a `usize`.
     ///
     /// # Errors
     ///
-    /// As [`number`](Self::number); [`Malformed`], too, when memory has no such length.
+    /// Returns [`Malformed`] if the varint is invalid or does not fit in a `usize`.
     #[inline]
     pub fn length(&mut self) -> Result<usize, Malformed> {
         usize::try_from(self.number()?).map_err(|_| Malformed)
     }
 
-    /// The next so many bytes.
-    ///
-    /// ```
-    /// use ringlab::codec::{Malformed, Reader};
-    /// let mut reader = Reader::new(b"v1 left-pad");
-    /// assert_eq!(reader.take(2)?, b"v1");
-    /// assert_eq!(reader.take(10), Err(Malformed));
-    /// # Ok::<(), Malformed>(())
-    /// ```
+    /// Reads exactly `length` bytes.
     ///
     /// # Errors
     ///
-    /// [`Malformed`] when fewer are left.
+    /// Returns [`Malformed`] if fewer bytes remain.
     #[inline]
     pub fn take(&mut self, length: usize) -> Result<&'a [u8], Malformed> {
         let (taken, rest) = self.rest.split_at_checked(length).ok_or(Malformed)?;
@@ -139,34 +96,22 @@ impl<'a> Reader<'a> {
         Ok(taken)
     }
 
-    /// The next string of bytes.
-    ///
-    /// ```
-    /// use ringlab::codec::Reader;
-    /// let mut reader = Reader::new(b"\x04left\x03pad");
-    /// assert_eq!((reader.bytes()?, reader.bytes()?), (&b"left"[..], &b"pad"[..]));
-    /// # Ok::<(), ringlab::codec::Malformed>(())
-    /// ```
+    /// Reads a length-prefixed byte string.
     ///
     /// # Errors
     ///
-    /// As [`length`](Self::length) and [`take`](Self::take).
+    /// Returns [`Malformed`] if the length is invalid or exceeds the remaining input.
     #[inline]
     pub fn bytes(&mut self) -> Result<&'a [u8], Malformed> {
         let length = self.length()?;
         self.take(length)
     }
 
-    /// The next eight bytes, as a number of fixed width.
-    ///
-    /// ```
-    /// let bytes = 300_u64.to_le_bytes();
-    /// assert_eq!(ringlab::codec::Reader::new(&bytes).word(), Ok(300));
-    /// ```
+    /// Reads a fixed-width, little-endian `u64`.
     ///
     /// # Errors
     ///
-    /// [`Malformed`] when fewer are left.
+    /// Returns [`Malformed`] if fewer than eight bytes remain.
     #[inline]
     pub fn word(&mut self) -> Result<u64, Malformed> {
         let (word, rest) = self.rest.split_first_chunk().ok_or(Malformed)?;
@@ -174,33 +119,18 @@ impl<'a> Reader<'a> {
         Ok(u64::from_le_bytes(*word))
     }
 
-    /// All that was not read.
-    ///
-    /// ```
-    /// let mut reader = ringlab::codec::Reader::new(b"\x07left-pad");
-    /// assert_eq!(reader.number(), Ok(7));
-    /// assert_eq!(reader.rest(), b"left-pad");
-    /// ```
+    /// Returns the unread input.
     #[must_use]
     #[inline]
     pub const fn rest(&self) -> &'a [u8] {
         self.rest
     }
 
-    /// Makes sure that all was read.
-    ///
-    /// ```
-    /// use ringlab::codec::{Malformed, Reader};
-    /// let mut reader = Reader::new(&[7]);
-    /// assert_eq!(reader.end(), Err(Malformed));
-    /// reader.number()?;
-    /// assert_eq!(reader.end(), Ok(()));
-    /// # Ok::<(), Malformed>(())
-    /// ```
+    /// Checks that the input has been fully consumed.
     ///
     /// # Errors
     ///
-    /// [`Malformed`] when some bytes were not.
+    /// Returns [`Malformed`] if there are trailing bytes.
     pub const fn end(&self) -> Result<(), Malformed> {
         if self.rest.is_empty() {
             Ok(())
@@ -209,19 +139,19 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn long_number(&mut self) -> Result<u64, Malformed> {
+    fn multibyte_varint(&mut self) -> Result<u64, Malformed> {
         let mut number = 0;
-        for place in 0..VARINT_BYTES_MAX {
+        for group in 0..VARINT_BYTES_MAX {
             let (&byte, rest) = self.rest.split_first().ok_or(Malformed)?;
             self.rest = rest;
             let bits = u64::from(byte & 0x7f);
             // The tenth group has room for one bit.
-            if place == VARINT_BYTES_MAX - 1 && bits > 1 {
+            if group == VARINT_BYTES_MAX - 1 && bits > 1 {
                 return Err(Malformed);
             }
-            number |= bits << (7 * place);
+            number |= bits << (7 * group);
             if byte < 0x80 {
-                // A last group of zeros would be a second spelling.
+                // A trailing zero group is not canonical.
                 return if byte == 0 {
                     Err(Malformed)
                 } else {

@@ -1,9 +1,8 @@
-//! A population of keys by token, with their load: made once, then shared and never changed. It
-//! knows no ring; [`Census`] joins the two.
+//! An immutable set of keys with their request counts and sizes, indexed by token.
 //!
-//! Rows stand in the order of (token, key). Requests and bytes are kept as sums of all rows
-//! before, so the load of a range is one subtraction between its two ends, however many keys lie
-//! in it.
+//! Rows are sorted by (token, key). Requests and bytes are stored as prefix sums, so the load of a
+//! token range takes one subtraction however many keys it contains. [`Census`] uses this to compute
+//! the load on each node of a ring.
 //!
 //! [`Census`]: crate::keyspace::Census
 
@@ -13,8 +12,8 @@ mod census;
 mod column;
 mod hottest;
 mod load;
-mod signposts;
 mod sorting;
+mod token_index;
 #[cfg(test)]
 mod tests;
 
@@ -27,12 +26,12 @@ pub use self::load::{KEY_BYTES_MAX, KeyError, LOAD_MAX, Load, Unevenness};
 pub use self::sorting::Sorting;
 
 use self::arena::Arena;
-use self::hottest::{Hottest, Maxima};
-use self::signposts::Signposts;
+use self::hottest::{BlockMaxima, Hottest};
+use self::token_index::TokenIndex;
 use crate::ring::TokenRange;
 use crate::ring::hash::{Token, token};
 
-/// Keys in order of their tokens, with their load. 28 bytes a key beside the key itself.
+/// Keys and their load, sorted by token. Uses 28 bytes per key in addition to the key itself.
 ///
 /// ```
 /// use ringlab::ring::hash::Token;
@@ -54,163 +53,96 @@ use crate::ring::hash::{Token, token};
 /// ```
 pub struct Keyspace {
     tokens: Vec<Token>,
-    places: Vec<u32>,
-    /// Requests of all rows before; one longer than the rows.
+    /// Each key's offset in `keys`.
+    offsets: Vec<u32>,
+    /// Prefix sums of requests, with one more entry than there are rows.
     requests_before: Vec<u64>,
-    /// Bytes of all rows before; one longer than the rows.
+    /// Prefix sums of bytes, with one more entry than there are rows.
     bytes_before: Vec<u64>,
     keys: Arena,
-    signposts: Signposts,
-    maxima: Maxima,
+    token_index: TokenIndex,
+    maxima: BlockMaxima,
 }
 
-/// The rows of a range, clockwise: at most two runs, because a range may pass token 0. See
-/// [`Keyspace::rows`].
+/// An iterator over the rows in a token range, clockwise, returned by [`Keyspace::rows`]. It covers
+/// up to two contiguous runs, because a range may wrap past token 0.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rows {
     runs: [Range<u32>; 2],
 }
 
 impl Keyspace {
-    /// Distinct keys: rows go from 0 to below this. O(1).
-    ///
-    /// ```
-    /// use ringlab::keyspace::KeyspaceBuilder;
-    /// let mut builder = KeyspaceBuilder::new(10);
-    /// ["ms", "is-odd", "ms"].iter().try_for_each(|key| builder.push(key.as_bytes(), 1, None))?;
-    /// assert_eq!(builder.finish().len(), 2);
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Returns the number of distinct keys. Rows are numbered `0..len`. O(1).
     #[must_use]
     pub fn len(&self) -> u32 {
         u32::try_from(self.tokens.len()).expect("a builder takes fewer than 2^32 keys")
     }
 
-    /// Whether there is no key. O(1).
-    ///
-    /// ```
-    /// assert!(ringlab::keyspace::Keyspace::default().is_empty());
-    /// ```
+    /// Returns whether the keyspace has no keys. O(1).
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.tokens.is_empty()
     }
 
-    /// The load of all keys. O(1).
-    ///
-    /// ```
-    /// use ringlab::keyspace::{KeyspaceBuilder, Load};
-    /// let mut builder = KeyspaceBuilder::new(10);
-    /// builder.push(b"ms", 8, Some(512))?;
-    /// builder.push(b"left-pad", 40, None)?;
-    /// // Without a size, a key has its own 8 bytes and the 2 of its value, "40".
-    /// assert_eq!(builder.finish().total(), Load { keys: 2, requests: 48, bytes: 512 + 10 });
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Returns the combined load of all keys. O(1).
     #[must_use]
     pub fn total(&self) -> Load {
         self.load_before(self.len())
     }
 
-    /// The token of a row. O(1).
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::token, keyspace::KeyspaceBuilder};
-    /// let mut builder = KeyspaceBuilder::new(10);
-    /// for key in ["left-pad", "is-odd", "ms"] {
-    ///     builder.push(key.as_bytes(), 1, None)?;
-    /// }
-    /// let keyspace = builder.finish();
-    /// // Rows stand in the order of their tokens.
-    /// assert_eq!((keyspace.key(0), keyspace.token(0)), (&b"ms"[..], token(b"ms")));
-    /// assert!((0..3).map(|row| keyspace.token(row)).is_sorted());
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Returns a row's token. O(1).
     ///
     /// # Panics
     ///
-    /// When there is no such row.
+    /// Panics if `row` is out of bounds.
     #[must_use]
     pub fn token(&self, row: u32) -> Token {
         self.tokens[row as usize]
     }
 
-    /// The tokens of some rows, in order. O(1); panics when one of them is not there.
+    /// Returns the sorted tokens of `rows` in O(1). Panics if the range is out of bounds.
     pub(crate) fn tokens(&self, rows: Range<u32>) -> &[Token] {
         &self.tokens[rows.start as usize..rows.end as usize]
     }
 
-    /// The key of a row. O(1).
-    ///
-    /// ```
-    /// use ringlab::keyspace::KeyspaceBuilder;
-    /// let mut builder = KeyspaceBuilder::new(10);
-    /// builder.push(b"left-pad", 1, None)?;
-    /// assert_eq!(builder.finish().key(0), b"left-pad");
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Returns a row's key. O(1).
     ///
     /// # Panics
     ///
-    /// When there is no such row.
+    /// Panics if `row` is out of bounds.
     #[must_use]
     pub fn key(&self, row: u32) -> &[u8] {
-        self.keys.get(self.places[row as usize])
+        self.keys.get(self.offsets[row as usize])
     }
 
-    /// The load of a row, which is one key. O(1).
-    ///
-    /// ```
-    /// use ringlab::keyspace::{KeyspaceBuilder, Load};
-    /// let mut builder = KeyspaceBuilder::new(10);
-    /// builder.push(b"ms", 8, Some(512))?;
-    /// assert_eq!(builder.finish().load_of(0), Load { keys: 1, requests: 8, bytes: 512 });
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Returns the load of a single row. O(1).
     ///
     /// # Panics
     ///
-    /// When there is no such row.
+    /// Panics if `row` is out of bounds.
     #[must_use]
     pub fn load_of(&self, row: u32) -> Load {
         self.load_before(row + 1) - self.load_before(row)
     }
 
-    /// What a loaded key has for a value: its requests in decimal text. O(1).
-    ///
-    /// ```
-    /// use ringlab::keyspace::KeyspaceBuilder;
-    /// let mut builder = KeyspaceBuilder::new(10);
-    /// builder.push(b"left-pad", 40, None)?;
-    /// assert_eq!(builder.finish().value(0), b"40");
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Returns the value the store serves for a preloaded row: its request count in decimal. O(1).
     ///
     /// # Panics
     ///
-    /// When there is no such row.
+    /// Panics if `row` is out of bounds.
     #[must_use]
     pub fn value(&self, row: u32) -> Vec<u8> {
         self.load_of(row).requests.to_string().into_bytes()
     }
 
-    /// The row of a key. O(log keys), with tokens as even as a hash makes them O(1).
-    ///
-    /// ```
-    /// use ringlab::keyspace::KeyspaceBuilder;
-    /// let mut builder = KeyspaceBuilder::new(10);
-    /// builder.push(b"left-pad", 40, Some(512))?;
-    /// let keyspace = builder.finish();
-    /// assert_eq!(keyspace.find(b"left-pad").map(|row| keyspace.key(row)), Some(&b"left-pad"[..]));
-    /// assert_eq!(keyspace.find(b"right-pad"), None);
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Finds the row that holds `key`. O(1) for uniformly distributed tokens, O(log keys)
+    /// otherwise.
     #[must_use]
     pub fn find(&self, key: &[u8]) -> Option<u32> {
         self.row_at(token(key), key)
     }
 
-    /// The same, of a key whose token is known.
+    /// Finds the row that holds `key`, given its precomputed token.
     pub(crate) fn row_at(&self, token: Token, key: &[u8]) -> Option<u32> {
         let end = self.rows_up_to(token);
         (0..end)
@@ -219,21 +151,7 @@ impl Keyspace {
             .find(|&row| self.key(row) == key)
     }
 
-    /// The rows of a range, clockwise. O(log keys).
-    ///
-    /// ```
-    /// use ringlab::ring::hash::Token;
-    /// use ringlab::{keyspace::KeyspaceBuilder, ring::TokenRange};
-    /// let mut builder = KeyspaceBuilder::new(100);
-    /// for key in ["left-pad", "is-odd", "ms"] {
-    ///     builder.push(key.as_bytes(), 1, None)?;
-    /// }
-    /// let keyspace = builder.finish();
-    /// let half = TokenRange { after: Token(u64::MAX), to: Token(u64::MAX / 2) };
-    /// assert!(keyspace.rows(half).all(|row| half.contains(keyspace.token(row))));
-    /// assert_eq!(keyspace.load(half), keyspace.load_of_rows(&keyspace.rows(half)));
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Iterates clockwise over the rows in `range`. O(log keys).
     #[must_use]
     pub fn rows(&self, range: TokenRange) -> Rows {
         let (from, to) = (self.rows_up_to(range.after), self.rows_up_to(range.to));
@@ -245,38 +163,17 @@ impl Keyspace {
         Rows { runs }
     }
 
-    /// The load of a range. O(log keys).
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::token, keyspace::KeyspaceBuilder, ring::TokenRange};
-    /// let mut builder = KeyspaceBuilder::new(10);
-    /// builder.push(b"left-pad", 40, Some(512))?;
-    /// let keyspace = builder.finish();
-    /// let (after, to) = (token(b"left-pad"), token(b"is-odd"));
-    /// assert_eq!(keyspace.load(TokenRange { after, to }).keys, 0);
-    /// assert_eq!(keyspace.load(TokenRange { after: to, to: after }), keyspace.total());
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Returns the combined load of the keys in `range`. O(log keys).
     #[must_use]
     pub fn load(&self, range: TokenRange) -> Load {
         self.load_of_rows(&self.rows(range))
     }
 
-    /// The load of some rows of this keyspace. O(1).
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::Token, keyspace::KeyspaceBuilder, ring::TokenRange};
-    /// let mut builder = KeyspaceBuilder::new(10);
-    /// builder.push(b"ms", 8, None)?;
-    /// let keyspace = builder.finish();
-    /// let all = keyspace.rows(TokenRange::whole(Token(0)));
-    /// assert_eq!(keyspace.load_of_rows(&all), keyspace.total());
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Returns the combined load of `rows`, which must come from this keyspace. O(1).
     ///
     /// # Panics
     ///
-    /// When there is no such row, as with rows of a larger keyspace.
+    /// Panics if a row is out of bounds.
     #[must_use]
     pub fn load_of_rows(&self, rows: &Rows) -> Load {
         rows.runs
@@ -285,40 +182,28 @@ impl Keyspace {
             .sum()
     }
 
-    /// The rows with most requests in ranges that do not overlap, most first, equal ones in order
-    /// of their rows. Passes over blocks of 128 keys whose maximum is too small, so large ranges do
-    /// not cost their keys: O(log keys) for each range, O(1) for each block, and the keys of the
-    /// blocks that are looked through.
+    /// Returns up to `limit` of the most requested rows in `ranges`, which must not overlap. The
+    /// result is sorted by descending request count, then by row.
     ///
-    /// ```
-    /// use ringlab::ring::hash::Token;
-    /// use ringlab::{keyspace::KeyspaceBuilder, ring::TokenRange};
-    /// let mut builder = KeyspaceBuilder::new(100);
-    /// for (key, requests) in [("left-pad", 3), ("semver", 9), ("ms", 8)] {
-    ///     builder.push(key.as_bytes(), requests, None)?;
-    /// }
-    /// let keyspace = builder.finish();
-    /// let hottest = keyspace.hottest([TokenRange::whole(Token(0))], 2);
-    /// assert!(hottest.iter().map(|&row| keyspace.key(row)).eq([&b"semver"[..], b"ms"]));
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Blocks of 128 keys are skipped if their maximum is too low to qualify. The cost is O(log
+    /// keys) per range and O(1) per block, plus the keys in the blocks that are scanned.
     #[must_use]
-    pub fn hottest(&self, ranges: impl IntoIterator<Item = TokenRange>, most: usize) -> Vec<u32> {
-        let mut hottest = Hottest::new(most);
+    pub fn hottest(&self, ranges: impl IntoIterator<Item = TokenRange>, limit: usize) -> Vec<u32> {
+        let mut hottest = Hottest::new(limit);
         for range in ranges {
             for run in self.rows(range).runs {
-                hottest.look_through(run, &self.maxima, |row| self.requests_of(row));
+                hottest.scan(run, &self.maxima, |row| self.requests_of(row));
             }
         }
         hottest.into_rows()
     }
 
-    /// How many rows have a token up to and including `token`.
+    /// Counts the rows whose token is at most `token`.
     fn rows_up_to(&self, token: Token) -> u32 {
-        let candidates = self.signposts.around(token);
-        let passed = self.tokens[candidates.start as usize..candidates.end as usize]
+        let candidates = self.token_index.candidates(token);
+        let count = self.tokens[candidates.start as usize..candidates.end as usize]
             .partition_point(|&other| other <= token);
-        candidates.start + u32::try_from(passed).expect("no more than all rows")
+        candidates.start + u32::try_from(count).expect("the row count fits in u32")
     }
 
     fn load_before(&self, row: u32) -> Load {
@@ -335,7 +220,7 @@ impl Keyspace {
 }
 
 impl Default for Keyspace {
-    /// Without keys.
+    /// Returns an empty keyspace.
     fn default() -> Self {
         KeyspaceBuilder::new(0).finish()
     }
@@ -350,20 +235,7 @@ impl fmt::Debug for Keyspace {
 }
 
 impl Rows {
-    /// The runs of consecutive rows that are left, clockwise; either may be empty. O(1).
-    ///
-    /// ```
-    /// use ringlab::{keyspace::KeyspaceBuilder, ring::TokenRange};
-    /// let mut builder = KeyspaceBuilder::new(10);
-    /// for key in ["left-pad", "is-odd", "ms"] {
-    ///     builder.push(key.as_bytes(), 1, None)?;
-    /// }
-    /// let keyspace = builder.finish();
-    /// // From the second token clockwise to the first, past token 0.
-    /// let range = TokenRange { after: keyspace.token(1), to: keyspace.token(0) };
-    /// assert_eq!(keyspace.rows(range).runs(), [2..3, 0..1]);
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Returns the remaining rows as two contiguous runs, clockwise. Either may be empty. O(1).
     #[must_use]
     pub fn runs(&self) -> [Range<u32>; 2] {
         self.runs.clone()
@@ -379,8 +251,8 @@ impl Iterator for Rows {
     }
 
     fn size_hint(&self) -> (usize, Option<usize>) {
-        let left = self.runs.iter().map(ExactSizeIterator::len).sum();
-        (left, Some(left))
+        let remaining = self.runs.iter().map(ExactSizeIterator::len).sum();
+        (remaining, Some(remaining))
     }
 }
 

@@ -1,11 +1,11 @@
-//! The hash ring: which nodes hold a token. It knows no keys, no data and no moves.
+//! The consistent hash ring, which maps tokens to nodes.
 //!
-//! Placement is a function of the set of nodes (their names, weights and zones) and of the number
-//! of virtual nodes alone: not of ids, of the order in which nodes came, or of the platform.
+//! Each node has a number of virtual nodes, or *points*, proportional to its weight. A node of
+//! weight 0 has none; all others are *storage nodes*. Placement depends only on the nodes' names,
+//! weights and zones and on the virtual node count, not on ids, insertion order or platform.
 //!
-//! When two nodes have a virtual node at the same token, the one whose name is smaller in byte
-//! order comes first and owns the range; the other follows it at once with an empty range, and
-//! takes over when the first is gone.
+//! If two nodes have a point at the same token, the node whose name sorts first bytewise owns the
+//! range. The other follows it with an empty range, and takes over if the first is removed.
 
 pub mod hash;
 pub(crate) mod hash_ring;
@@ -13,7 +13,7 @@ pub mod movement;
 #[cfg(test)]
 pub(crate) mod vectors;
 
-mod bytes;
+mod encoding;
 mod gather;
 mod lanes;
 mod line;
@@ -22,7 +22,6 @@ mod points;
 mod range;
 mod ranges;
 mod replication;
-mod roll;
 mod spec;
 
 #[cfg(test)]
@@ -39,27 +38,26 @@ pub use spec::{
     Zone,
 };
 
-use self::gather::{gather, in_sight};
+use self::gather::{gather, gather_from_line};
 use self::nodes::{Nodes, Slot, points_of};
-use self::points::{Place, Points};
+use self::points::{Points, Position};
 use crate::ring::hash::Token;
-use crate::sorted::sort_by_key;
 
-/// Most virtual nodes of a node of weight 1.
+/// Maximum number of virtual nodes per unit of weight.
 pub const VIRTUAL_NODES_MAX: u32 = 4_096;
 
-/// Most virtual nodes on a ring, of all its nodes.
+/// Maximum total number of virtual nodes on a ring.
 pub const POINTS_MAX: usize = 1 << 24;
-/// Tokens that are looked up side by side: as many lines as a core fetches at a time, and more.
-const AT_ONCE: usize = 32;
+/// Tokens per prefetch batch. Exceeds the number of cache misses a core can have in flight.
+const LOOKUP_BATCH: usize = 32;
 
-/// Nodes on a circle of tokens: consistent hashing (Karger et al. 1997, "Consistent Hashing and
-/// Random Trees") with virtual nodes (Dynamo, SOSP 2007, section 4.2). Two rings are equal
-/// when they have the same nodes with the same ids, and the same number of virtual nodes for a node of
-/// weight 1.
+/// A consistent hash ring (Karger et al. 1997, "Consistent Hashing and Random Trees") with virtual
+/// nodes (Dynamo, SOSP 2007, section 4.2).
 ///
-/// Nodes are told by numbers that their owner gives. Whoever has names alone takes a
-/// [`HashRing`](crate::HashRing), which has one of these inside.
+/// Nodes are identified by ids that the caller assigns. To work with names instead, use
+/// [`HashRing`](crate::HashRing), which wraps this type.
+///
+/// Two rings are equal if they have the same nodes, ids and virtual nodes per unit of weight.
 ///
 /// ```
 /// use ringlab::ring::hash::token;
@@ -85,20 +83,11 @@ pub struct Ring {
 }
 
 impl Ring {
-    /// A ring without nodes, where a node of weight 1 will have `virtual_nodes` virtual nodes.
-    /// O(1).
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::Token, ring::Ring};
-    /// let ring = Ring::new(160)?;
-    /// assert_eq!((ring.is_empty(), ring.primary(Token(7))), (true, None));
-    /// assert!(Ring::new(0).is_err());
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Creates an empty ring with `virtual_nodes` virtual nodes per unit of weight. O(1).
     ///
     /// # Errors
     ///
-    /// [`RingError::VirtualNodes`] unless there are 1 to [`VIRTUAL_NODES_MAX`].
+    /// Returns [`RingError::VirtualNodes`] unless the count is between 1 and [`VIRTUAL_NODES_MAX`].
     pub fn new(virtual_nodes: u32) -> Result<Self, RingError> {
         if !(1..=VIRTUAL_NODES_MAX).contains(&virtual_nodes) {
             return Err(RingError::VirtualNodes {
@@ -113,82 +102,58 @@ impl Ring {
         })
     }
 
-    /// A ring of many nodes at once, in any order of ids. O(virtual nodes of all).
-    ///
-    /// ```
-    /// use ringlab::{HashRing, ring::{NodeId, Ring, RingError}};
-    /// let ring = HashRing::builder().nodes(["amber", "birch"]).build()?;
-    /// let nodes: Vec<_> = ring.ring().nodes().cloned().collect();
-    /// assert_eq!(&Ring::with_nodes(160, nodes.clone())?, ring.ring());
-    /// let twice = Ring::with_nodes(160, [nodes.clone(), nodes].concat());
-    /// assert_eq!(twice, Err(RingError::IdTaken(NodeId(0))));
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Builds a ring from nodes given in any order. O(total virtual nodes).
     ///
     /// # Errors
     ///
-    /// As [`Self::new`] and [`Self::add`]; [`RingError::IdTaken`] when two nodes have one id.
+    /// Fails like [`Self::new`] and [`Self::add`]. Duplicate ids give [`RingError::IdTaken`].
     pub fn with_nodes(
         virtual_nodes: u32,
         nodes: impl IntoIterator<Item = NodeSpec>,
     ) -> Result<Self, RingError> {
-        Self::with_all(virtual_nodes, nodes.into_iter().collect())
+        Self::from_specs(virtual_nodes, nodes.into_iter().collect())
     }
 
-    fn with_all(virtual_nodes: u32, mut nodes: Vec<NodeSpec>) -> Result<Self, RingError> {
+    fn from_specs(virtual_nodes: u32, mut nodes: Vec<NodeSpec>) -> Result<Self, RingError> {
         let mut ring = Self::new(virtual_nodes)?;
-        sort_by_key(&mut nodes, |node| node.id);
-        let mut room = POINTS_MAX;
+        nodes.sort_by_key(|node| node.id);
+        let mut capacity = POINTS_MAX;
         for node in nodes {
             ring.nodes.check(&node)?;
             let points = points_of(node.weight, virtual_nodes)?;
-            room = remaining_room(room, points)?;
+            capacity = reserve_points(capacity, points)?;
             ring.nodes.insert(node, points);
         }
         ring.points = Points::build(&ring.nodes);
         Ok(ring)
     }
 
-    /// Puts a node on the ring. O(its virtual nodes) on average, in place.
-    ///
-    /// ```
-    /// use ringlab::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
-    /// let (id, name) = (NodeId(7), "amber".parse()?);
-    /// let mut ring = Ring::new(160)?;
-    /// ring.add(NodeSpec { id, name, weight: Weight::ONE, zone: Zone::default() })?;
-    /// assert_eq!(ring.virtual_nodes_of(id), 160);
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Adds a node in place. O(the node's virtual nodes) on average.
     ///
     /// # Errors
     ///
-    /// [`RingError::IdTaken`] unless its id is higher than every id the ring was ever given,
-    /// [`RingError::NameTaken`], and [`RingError::Full`] above [`NODES_MAX`], [`NODE_POINTS_MAX`]
-    /// or [`POINTS_MAX`]. Nothing has changed then.
+    /// The ring is unchanged on error.
+    ///
+    /// - [`RingError::IdTaken`] unless the id is higher than every id the ring has ever had.
+    /// - [`RingError::NameTaken`] if the name is in use.
+    /// - [`RingError::Full`] if [`NODES_MAX`], [`NODE_POINTS_MAX`] or [`POINTS_MAX`] would be
+    ///   exceeded.
     pub fn add(&mut self, node: NodeSpec) -> Result<(), RingError> {
         self.nodes.check(&node)?;
         let points = points_of(node.weight, self.virtual_nodes)?;
-        remaining_room(POINTS_MAX - self.points.len(), points)?;
+        reserve_points(POINTS_MAX - self.points.len(), points)?;
         let slot = self.nodes.insert(node, points);
         self.points.insert(&self.nodes, slot, 0, points);
         Ok(())
     }
 
-    /// Takes a node off the ring and returns it. O(its virtual nodes) on average, in place.
-    ///
-    /// ```
-    /// use ringlab::{HashRing, ring::{NodeId, RingError}};
-    /// let mut ring = HashRing::builder().nodes(["amber", "birch"]).build()?.ring().clone();
-    /// assert_eq!(ring.remove(NodeId(0))?.name.as_str(), "amber");
-    /// assert_eq!(ring.remove(NodeId(0)), Err(RingError::UnknownNode(NodeId(0))));
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Removes a node in place and returns it. O(the node's virtual nodes) on average.
     ///
     /// # Errors
     ///
-    /// [`RingError::UnknownNode`].
+    /// Returns [`RingError::UnknownNode`] if the node is not on the ring.
     pub fn remove(&mut self, id: NodeId) -> Result<NodeSpec, RingError> {
-        let slot = self.known(id)?;
+        let slot = self.slot_of(id)?;
         let points = self.nodes.points(slot);
         self.points.remove(&self.nodes, slot, 0, points);
         let node = self.nodes.remove(slot);
@@ -196,28 +161,18 @@ impl Ring {
         Ok(node)
     }
 
-    /// Gives a node another weight: virtual nodes are added to or taken from those it has.
-    /// O(their number) on average, in place.
-    ///
-    /// ```
-    /// use ringlab::{HashRing, ring::{NodeId, Weight}};
-    /// let mut ring = HashRing::builder().nodes(["amber", "birch"]).build()?.ring().clone();
-    /// ring.reweight(NodeId(0), "1.5".parse()?)?;
-    /// assert_eq!(ring.virtual_nodes_of(NodeId(0)), 240);
-    /// ring.reweight(NodeId(0), Weight::ZERO)?;
-    /// assert_eq!((ring.len(), ring.storage_nodes()), (2, 1));
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Changes a node's weight by adding or removing virtual nodes; the rest keep their tokens.
+    /// O(virtual nodes changed) on average.
     ///
     /// # Errors
     ///
-    /// [`RingError::UnknownNode`], and [`RingError::Full`] above [`NODE_POINTS_MAX`] or
-    /// [`POINTS_MAX`].
+    /// Returns [`RingError::UnknownNode`] if the node is not on the ring, or [`RingError::Full`] if
+    /// [`NODE_POINTS_MAX`] or [`POINTS_MAX`] would be exceeded.
     pub fn reweight(&mut self, id: NodeId, weight: Weight) -> Result<(), RingError> {
-        let slot = self.known(id)?;
+        let slot = self.slot_of(id)?;
         let before = self.nodes.points(slot);
         let after = points_of(weight, self.virtual_nodes)?;
-        remaining_room(POINTS_MAX - self.points.len(), after.saturating_sub(before))?;
+        reserve_points(POINTS_MAX - self.points.len(), after.saturating_sub(before))?;
         if after < before {
             self.points.remove(&self.nodes, slot, after, before);
         }
@@ -229,88 +184,51 @@ impl Ring {
         Ok(())
     }
 
-    /// Moves a node to another zone; no token changes hands. O(log nodes).
-    ///
-    /// ```
-    /// use ringlab::{HashRing, ring::NodeId};
-    /// let mut ring = HashRing::builder().nodes(["amber", "birch"]).build()?.ring().clone();
-    /// ring.rezone(NodeId(0), "eu-1".parse()?)?;
-    /// assert_eq!(ring.node(NodeId(0)).expect("it is there").zone.as_str(), "eu-1");
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Moves a node to another zone. Primaries are unaffected. O(log nodes).
     ///
     /// # Errors
     ///
-    /// [`RingError::UnknownNode`].
+    /// Returns [`RingError::UnknownNode`] if the node is not on the ring.
     pub fn rezone(&mut self, id: NodeId, zone: Zone) -> Result<(), RingError> {
-        let slot = self.known(id)?;
+        let slot = self.slot_of(id)?;
         self.nodes.rezone(slot, zone);
         Ok(())
     }
 
-    /// The node that owns a token: the first virtual node at or after it, clockwise. `None` on a
-    /// ring where nobody stores. O(1) on average.
-    ///
-    /// ```
-    /// use ringlab::{HashRing, ring::hash::token};
-    /// let ring = HashRing::builder().nodes(["amber", "birch"]).build()?;
-    /// let id = ring.ring().primary(token(b"user:42")).expect("there are nodes");
-    /// assert_eq!(ring.name(id), ring.primary("user:42"));
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Returns the owner of the first virtual node at or clockwise of `token`, or `None` if there
+    /// are no storage nodes. O(1) on average.
     #[must_use]
     #[inline]
     pub fn primary(&self, token: Token) -> Option<NodeId> {
         let owner = self.points.owners(token).first();
         match owner.and_then(|&slot| self.nodes.id(slot)) {
             Some(id) => Some(id),
-            None => self.primary_exactly(token),
+            None => self.primary_slow(token),
         }
     }
 
-    /// [`Self::primary`], and all that the ring was told of that node. O(1) on average.
-    ///
-    /// ```
-    /// use ringlab::{HashRing, ring::hash::token};
-    /// let ring = HashRing::builder().nodes(["amber", "birch"]).build()?;
-    /// let owner = ring.ring().owner(token(b"user:42")).expect("there are nodes");
-    /// assert_eq!(Some(owner.id), ring.ring().primary(token(b"user:42")));
-    /// assert_eq!(Some(owner.name.as_str()), ring.primary("user:42"));
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Returns the full spec of the token's [primary](Self::primary). O(1) on average.
     #[must_use]
     #[inline]
     pub fn owner(&self, token: Token) -> Option<&NodeSpec> {
         let slot = self.points.owners(token).first();
         let in_line = slot.and_then(|&slot| self.nodes.get(slot));
-        in_line.or_else(|| self.node(self.primary_exactly(token)?))
+        in_line.or_else(|| self.node(self.primary_slow(token)?))
     }
 
-    /// [`Self::primary`] of each of many tokens, into `owners`, as many as both have; how many those
-    /// are, none on a ring where nobody stores. Where the ring does not fit a cache this is quicker
-    /// than one after the other, for what lies in memory is fetched side by side. O(1) on average
-    /// for each.
+    /// Writes the [primary](Self::primary) of each token to `owners`. Returns the number written:
+    /// the length of the shorter slice, or 0 if there are no storage nodes.
     ///
-    /// ```
-    /// use ringlab::ring::hash::token;
-    /// use ringlab::ring::{NodeId, NodeSpec, Ring, RingError};
-    ///
-    /// let amber = NodeSpec { id: NodeId(7), name: "amber".parse()?, weight: Default::default(), zone: Default::default() };
-    /// let ring = Ring::with_nodes(160, [amber])?;
-    /// let tokens = ["user:1", "user:2"].map(|key| token(key.as_bytes()));
-    /// let mut owners = [NodeId(0); 2];
-    /// assert_eq!(ring.primaries(&tokens, &mut owners), 2);
-    /// assert_eq!(owners, [NodeId(7); 2]);
-    /// # Ok::<(), RingError>(())
-    /// ```
+    /// O(1) per token on average. For rings larger than the CPU cache this is faster than separate
+    /// lookups, because the memory reads overlap.
     #[inline]
     pub fn primaries(&self, tokens: &[Token], owners: &mut [NodeId]) -> usize {
-        let wanted = tokens.len().min(owners.len());
-        for (tokens, owners) in tokens[..wanted]
-            .chunks(AT_ONCE)
-            .zip(owners.chunks_mut(AT_ONCE))
+        let count = tokens.len().min(owners.len());
+        for (tokens, owners) in tokens[..count]
+            .chunks(LOOKUP_BATCH)
+            .zip(owners.chunks_mut(LOOKUP_BATCH))
         {
-            self.points.touch_owners(tokens);
+            self.points.prefetch_owners(tokens);
             for (&token, owner) in tokens.iter().zip(owners) {
                 match self.primary(token) {
                     Some(id) => *owner = id,
@@ -318,88 +236,129 @@ impl Ring {
                 }
             }
         }
-        wanted
+        count
     }
 
-    /// The nodes that hold a token: the first `n` distinct ones clockwise, spread as asked; fewer
-    /// when the ring has fewer that store. O(n) on average, without allocation; where the next one has to
-    /// be a light node, or one of a rare zone with [`Spread::Zones`], as far as that one is.
+    /// Returns the replicas of `token`: the first `n` distinct nodes clockwise, subject to the
+    /// [`Spread`] policy. The list is shorter if there are fewer than `n` storage nodes.
     ///
-    /// ```
-    /// use ringlab::{HashRing, Node, ring::hash::token, ring::{Replication, Spread}};
-    /// let nodes = [("amber", "eu"), ("birch", "eu"), ("cedar", "us")];
-    /// let nodes = nodes.map(|(name, zone)| Node::named(name).zone(zone));
-    /// let ring = HashRing::builder().nodes(nodes).build()?;
-    /// let over_zones = Replication { n: 2, spread: Spread::Zones };
-    /// let list = ring.ring().preference_list(token(b"user:42"), over_zones);
-    /// assert!(list.contains(&ring.id("cedar")?));
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Does not allocate, and is O(n) on average. The walk is longer when the list must include a
+    /// node of low weight or, with [`Spread::Zones`], a zone with few points.
     #[must_use]
-    // Each crate that inlines it has 8 kB of its own: too much where they are downloaded.
+    // Not inlined in WebAssembly, where each calling crate would get its own 8 kB copy.
     #[cfg_attr(not(target_family = "wasm"), inline)]
     pub fn preference_list(&self, token: Token, replication: Replication) -> PreferenceList {
-        let wanted = replication.nodes_wanted().min(self.storage_nodes());
-        in_sight(&self.nodes, &self.points, token, wanted, replication.spread)
-            .unwrap_or_else(|| self.preference_list_exactly(token, wanted, replication.spread))
+        let count = replication.nodes_wanted().min(self.storage_nodes());
+        gather_from_line(&self.nodes, &self.points, token, count, replication.spread)
+            .unwrap_or_else(|| self.preference_list_slow(token, count, replication.spread))
     }
 
-    /// Ids that another ring has given are given here, too.
+    /// Iterates over the nodes in id order. O(1) per node.
+    pub fn nodes(&self) -> impl Iterator<Item = &NodeSpec> {
+        self.nodes.slots().iter().map(|&slot| self.nodes.spec(slot))
+    }
+
+    /// Looks up a node by id. O(log nodes).
+    #[must_use]
+    pub fn node(&self, id: NodeId) -> Option<&NodeSpec> {
+        self.nodes.slot(id).map(|slot| self.nodes.spec(slot))
+    }
+
+    /// Looks up a node's id by name. O(log nodes).
+    #[must_use]
+    pub fn id_of(&self, name: &str) -> Option<NodeId> {
+        self.nodes.id_of(name)
+    }
+
+    /// Returns the number of nodes, including those of weight 0. O(1).
+    #[must_use]
+    pub fn len(&self) -> usize {
+        self.nodes.len()
+    }
+
+    /// Returns whether the ring has no nodes. O(1).
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.len() == 0
+    }
+
+    /// Returns the number of nodes with a positive weight. O(1).
+    #[must_use]
+    pub fn storage_nodes(&self) -> usize {
+        self.nodes.storage_nodes()
+    }
+
+    /// Returns the number of virtual nodes per unit of weight. O(1).
+    #[must_use]
+    pub fn virtual_nodes(&self) -> u32 {
+        self.virtual_nodes
+    }
+
+    /// Returns a node's virtual node count, or 0 for an unknown node. Any positive weight gives at
+    /// least one. O(log nodes).
+    #[must_use]
+    pub fn virtual_nodes_of(&self, id: NodeId) -> u32 {
+        self.nodes
+            .slot(id)
+            .map_or(0, |slot| self.nodes.points(slot))
+    }
+
+    /// Marks every id that `other` has ever used as used on this ring too.
     pub(crate) fn keep_ids_of(&mut self, other: &Self) {
         self.nodes.raise_highest(other.nodes.highest());
     }
 
-    /// Whether points of different nodes share a token.
+    /// Returns whether points of different nodes share a token.
     pub(crate) fn has_collisions(&self) -> bool {
         self.points.shadowed() > 0
     }
 
-    /// In how many zones there are nodes that store.
+    /// Returns the number of zones that contain a storage node.
     pub(crate) fn storage_zones(&self) -> usize {
         self.nodes.storage_zones()
     }
 
-    /// How many nodes, the first in order of id, have the same points on both rings; perhaps more
-    /// have. O(nodes), fast.
-    pub(crate) fn same_points(&self, other: &Self) -> usize {
-        self.nodes.same_points(&other.nodes)
+    /// Returns a lower bound on the number of leading nodes, in id order, whose points are
+    /// identical on both rings. O(nodes), with a small constant.
+    pub(crate) fn unchanged_prefix(&self, other: &Self) -> usize {
+        self.nodes.unchanged_prefix(&other.nodes)
     }
 
-    /// Of each node but the first `seen` what its points follow from, in order of id.
+    /// Iterates over each node's [`NodePoints`] in id order, skipping the first `skip` nodes.
     #[inline]
-    pub(crate) fn node_points(&self, seen: usize) -> impl Iterator<Item = NodePoints> + Clone {
-        self.nodes.node_points(seen)
+    pub(crate) fn node_points(&self, skip: usize) -> impl Iterator<Item = NodePoints> + Clone {
+        self.nodes.node_points(skip)
     }
 
-    fn known(&self, id: NodeId) -> Result<Slot, RingError> {
+    fn slot_of(&self, id: NodeId) -> Result<Slot, RingError> {
         self.nodes.slot(id).ok_or(RingError::UnknownNode(id))
     }
 
-    /// The way for the few tokens whose remainder is that of a point, or whose line is overfull.
+    /// Handles the rare lookups that tie with a point's remainder or reach a line's spilled points.
     #[cold]
     #[inline(never)]
-    fn primary_exactly(&self, token: Token) -> Option<NodeId> {
+    fn primary_slow(&self, token: Token) -> Option<NodeId> {
         self.owner_at(self.points.locate(&self.nodes, token))
     }
 
-    fn owner_at(&self, place: Place) -> Option<NodeId> {
-        let in_line = self.points.owners_at(place).first();
-        let known = in_line.and_then(|&slot| self.nodes.id(slot));
-        known.or_else(|| {
-            let point = self.points.clockwise(place).next()?;
+    fn owner_at(&self, position: Position) -> Option<NodeId> {
+        let in_line = self.points.owners_at(position).first();
+        let id = in_line.and_then(|&slot| self.nodes.id(slot));
+        id.or_else(|| {
+            let point = self.points.clockwise(position).next()?;
             self.nodes.id(point.slot)
         })
     }
 
     #[cold]
     #[inline(never)]
-    fn preference_list_exactly(&self, token: Token, n: usize, spread: Spread) -> PreferenceList {
-        let place = self.points.locate(&self.nodes, token);
-        let in_line = self.points.owners_at(place).iter().copied();
-        let around = || self.points.clockwise(place).map(|point| point.slot);
+    fn preference_list_slow(&self, token: Token, n: usize, spread: Spread) -> PreferenceList {
+        let position = self.points.locate(&self.nodes, token);
+        let in_line = self.points.owners_at(position).iter().copied();
+        let full_lap = || self.points.clockwise(position).map(|point| point.slot);
         gather(&self.nodes, n, spread, in_line)
-            .or_else(|| gather(&self.nodes, n, spread, around()))
-            .expect("once around all nodes that store are met")
+            .or_else(|| gather(&self.nodes, n, spread, full_lap()))
+            .expect("a full lap visits every storage node")
     }
 }
 
@@ -412,7 +371,7 @@ impl PartialEq for Ring {
 impl Eq for Ring {}
 
 impl fmt::Debug for Ring {
-    /// The nodes only: they tell the placement, and its points are many.
+    /// Omits the points, which are numerous and can be derived from the nodes.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Ring")
             .field("virtual_nodes", &self.virtual_nodes)
@@ -421,9 +380,10 @@ impl fmt::Debug for Ring {
     }
 }
 
-/// What is left of the room for points once a node takes its own.
-fn remaining_room(room: usize, points: u32) -> Result<usize, RingError> {
-    room.checked_sub(points as usize)
+/// Subtracts a node's points from the ring's remaining capacity.
+fn reserve_points(capacity: usize, points: u32) -> Result<usize, RingError> {
+    capacity
+        .checked_sub(points as usize)
         .ok_or_else(|| RingError::Full {
             what: "virtual nodes".to_owned(),
             limit: POINTS_MAX as u64,

@@ -1,20 +1,21 @@
-//! Time as the core knows it: a number that the caller gives. It knows no clock.
+//! Time as a plain value supplied by the caller.
 //!
-//! Microseconds, because a round trip inside a data centre is shorter than a millisecond.
+//! The resolution is one microsecond, because a round trip within a data centre takes less than a
+//! millisecond.
 
 use std::ops::{Add, AddAssign, Sub};
 use std::time::Duration;
 
-/// A moment, in microseconds since the caller's own zero.
+/// A point in time, in microseconds since an origin chosen by the caller.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Instant(pub u64);
 
 impl Instant {
-    /// The caller's zero.
+    /// The origin of the caller's clock.
     pub const ZERO: Self = Self(0);
 
-    /// How long after `earlier` this moment is; nothing when it is not after it.
+    /// Returns the time elapsed since `earlier`, or zero if `earlier` is later than `self`.
     ///
     /// ```
     /// use ringlab::time::Instant;
@@ -28,43 +29,31 @@ impl Instant {
     }
 }
 
-/// A span in whole microseconds. Cheaper than `as_micros`, which counts beyond 64 bits.
-///
-/// ```
-/// use ringlab::time::micros;
-/// use std::time::Duration;
-/// assert_eq!(micros(Duration::from_nanos(2_500_999)), 2_500);
-/// assert_eq!(micros(Duration::MAX), u64::MAX);
-/// ```
+/// Converts a duration to whole microseconds, saturating at `u64::MAX`. Cheaper than
+/// [`Duration::as_micros`], which uses 128-bit arithmetic.
 #[must_use]
-pub fn micros(span: Duration) -> u64 {
-    let seconds = span.as_secs().saturating_mul(1_000_000);
-    seconds.saturating_add(span.subsec_micros().into())
+pub fn micros(duration: Duration) -> u64 {
+    let seconds = duration.as_secs().saturating_mul(1_000_000);
+    seconds.saturating_add(duration.subsec_micros().into())
 }
 
-/// A span, doubled so many times: how long to wait before one asks again.
-///
-/// ```
-/// use ringlab::time::doubled;
-/// use std::time::Duration;
-/// assert_eq!(doubled(Duration::from_secs(1), 3), Duration::from_secs(8));
-/// ```
+/// Doubles `duration` the given number of times, for exponential backoff. Saturates on overflow.
 #[must_use]
-pub fn doubled(span: Duration, times: u32) -> Duration {
-    span.saturating_mul(1_u32.checked_shl(times).unwrap_or(u32::MAX))
+pub fn doubled(duration: Duration, times: u32) -> Duration {
+    duration.saturating_mul(1_u32.checked_shl(times).unwrap_or(u32::MAX))
 }
 
 impl Add<Duration> for Instant {
     type Output = Self;
 
-    fn add(self, span: Duration) -> Self {
-        Self(self.0.saturating_add(micros(span)))
+    fn add(self, duration: Duration) -> Self {
+        Self(self.0.saturating_add(micros(duration)))
     }
 }
 
 impl AddAssign<Duration> for Instant {
-    fn add_assign(&mut self, span: Duration) {
-        *self = *self + span;
+    fn add_assign(&mut self, duration: Duration) {
+        *self = *self + duration;
     }
 }
 
@@ -73,5 +62,23 @@ impl Sub for Instant {
 
     fn sub(self, earlier: Self) -> Duration {
         self.since(earlier)
+    }
+}
+#[cfg(test)]
+mod tests {
+    #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+
+    #[test]
+    fn micros_truncates_and_saturates() {
+        assert_eq!(micros(Duration::from_nanos(2_500_999)), 2_500);
+        assert_eq!(micros(Duration::MAX), u64::MAX);
+    }
+
+    #[test]
+    fn backoff_doubles() {
+        assert_eq!(doubled(Duration::from_secs(1), 3), Duration::from_secs(8));
     }
 }

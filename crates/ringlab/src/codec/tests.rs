@@ -1,4 +1,4 @@
-//! Numbers and strings of bytes there and back, and bytes that nothing wrote.
+//! Round-trip and invalid-input tests for the binary encoding.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -10,9 +10,9 @@ use super::*;
 use crate::property::holds;
 
 #[test]
-fn what_is_written_is_read_back() {
+fn round_trips() {
     let inputs = (any::<u64>(), 0_u32..64, vec(any::<u8>(), 0..300));
-    let test = "codec::tests::what_is_written_is_read_back";
+    let test = "round_trips";
     holds(test, 2_000, inputs, |(number, shift, bytes)| {
         let mut out = Vec::new();
         write_number(&mut out, number >> shift);
@@ -21,29 +21,39 @@ fn what_is_written_is_read_back() {
         prop_assert_eq!(reader.number(), Ok(number >> shift));
         prop_assert_eq!(reader.bytes(), Ok(bytes.as_slice()));
         prop_assert_eq!(reader.end(), Ok(()));
-        let mut short = Reader::new(&out[..out.len() - 1]);
-        let cut = short.number().and_then(|_| short.bytes().map(<[u8]>::len));
-        prop_assert_eq!(cut, Err(Malformed));
+        let mut truncated = Reader::new(&out[..out.len() - 1]);
+        let result = truncated
+            .number()
+            .and_then(|_| truncated.bytes().map(<[u8]>::len));
+        prop_assert_eq!(result, Err(Malformed));
         Ok(())
     });
 }
 
 #[test]
-fn a_number_has_one_spelling() {
-    let test = "codec::tests::a_number_has_one_spelling";
+fn varints_are_canonical() {
+    let test = "varints_are_canonical";
     holds(test, 5_000, vec(any::<u8>(), 0..12), |bytes| {
         let mut reader = Reader::new(&bytes);
         if let Ok(number) = reader.number() {
-            let mut again = Vec::new();
-            write_number(&mut again, number);
-            prop_assert_eq!(&bytes[..bytes.len() - reader.rest().len()], again);
+            let mut reencoded = Vec::new();
+            write_number(&mut reencoded, number);
+            prop_assert_eq!(&bytes[..bytes.len() - reader.rest().len()], reencoded);
         }
         Ok(())
     });
 }
 
 #[test]
-fn what_no_number_is_written_as_is_refused() {
+fn checks_remaining_length() {
+    let mut reader = Reader::new(&[44, 1, 0, 0, 0, 0, 0, 0, 7]);
+    assert_eq!(reader.word(), Ok(300));
+    assert_eq!(reader.word(), Err(Malformed));
+    assert_eq!(reader.end(), Err(Malformed));
+}
+
+#[test]
+fn rejects_invalid_varints() {
     for bytes in [
         [].as_slice(),
         &[0x80],
@@ -54,6 +64,6 @@ fn what_no_number_is_written_as_is_refused() {
     ] {
         assert_eq!(Reader::new(bytes).number(), Err(Malformed), "{bytes:?}");
     }
-    let most = [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1];
-    assert_eq!(Reader::new(&most).number(), Ok(u64::MAX));
+    let max = [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1];
+    assert_eq!(Reader::new(&max).number(), Ok(u64::MAX));
 }

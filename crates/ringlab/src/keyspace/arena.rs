@@ -1,20 +1,20 @@
-//! Keys one behind the other in chunks, each after its length. It knows no tokens.
+//! Chunked, append-only storage for length-prefixed keys.
 
 #[cfg(test)]
 mod tests;
 
-/// Bytes of a chunk, as a power of two; the longest key fits.
+/// Base-2 logarithm of the chunk size. A chunk must fit the longest key.
 const CHUNK_BITS: u32 = 20;
 const CHUNK: usize = 1 << CHUNK_BITS;
-/// Most chunks: a place has 32 bits for both the chunk and the byte in it.
+/// Maximum number of chunks. A chunk index and a position within it must fit in a 32-bit offset.
 const CHUNKS_MAX: usize = 1 << 10;
-/// Most bytes that the keys of one population take together: 1 GiB.
+/// Capacity of an arena: 1 GiB.
 pub(super) const ARENA_BYTES_MAX: u64 = (CHUNKS_MAX * CHUNK) as u64;
 
-/// First byte of a key whose length needs four bytes more.
+/// Prefix byte indicating that a four-byte length follows.
 const LONG: u8 = u8::MAX;
 
-/// The bytes of all keys; a key is known by its place.
+/// The bytes of all keys, addressed by offset.
 pub(super) struct Arena {
     chunks: Vec<Vec<u8>>,
 }
@@ -24,21 +24,22 @@ impl Arena {
         Self { chunks: Vec::new() }
     }
 
-    /// Stores a key of at most [`super::KEY_BYTES_MAX`] bytes; `None` when it is full.
+    /// Stores a key of at most [`super::KEY_BYTES_MAX`] bytes and returns its offset, or `None` if
+    /// the arena is full.
     pub(super) fn push(&mut self, key: &[u8]) -> Option<u32> {
-        let head = if key.len() < LONG as usize { 1 } else { 5 };
-        let fits = |chunk: &Vec<u8>| chunk.len() + head + key.len() <= CHUNK;
+        let prefix_len = if key.len() < LONG as usize { 1 } else { 5 };
+        let fits = |chunk: &Vec<u8>| chunk.len() + prefix_len + key.len() <= CHUNK;
         if !self.chunks.last().is_some_and(fits) {
             if self.chunks.len() == CHUNKS_MAX {
                 return None;
             }
-            // The first chunk grows as it is used: most populations of a test are small.
+            // Grow the first chunk on demand, since many datasets, especially in tests, are small.
             let capacity = if self.chunks.is_empty() { 0 } else { CHUNK };
             self.chunks.push(Vec::with_capacity(capacity));
         }
-        let number = self.chunks.len() - 1;
-        let chunk = &mut self.chunks[number];
-        let place = number << CHUNK_BITS | chunk.len();
+        let chunk_index = self.chunks.len() - 1;
+        let chunk = &mut self.chunks[chunk_index];
+        let offset = chunk_index << CHUNK_BITS | chunk.len();
         match u8::try_from(key.len()) {
             Ok(length) if length < LONG => chunk.push(length),
             _ => {
@@ -48,16 +49,16 @@ impl Arena {
             }
         }
         chunk.extend_from_slice(key);
-        Some(u32::try_from(place).expect("chunks and their bytes fit 32 bits"))
+        Some(u32::try_from(offset).expect("offsets fit in u32"))
     }
 
-    /// The key at a place that `push` gave.
-    pub(super) fn get(&self, place: u32) -> &[u8] {
-        let from_place = &self.chunks[place as usize >> CHUNK_BITS][place as usize % CHUNK..];
-        match from_place {
+    /// Returns the key at an offset obtained from `push`.
+    pub(super) fn get(&self, offset: u32) -> &[u8] {
+        let entry = &self.chunks[offset as usize >> CHUNK_BITS][offset as usize % CHUNK..];
+        match entry {
             [LONG, a, b, c, d, rest @ ..] => &rest[..u32::from_le_bytes([*a, *b, *c, *d]) as usize],
             [length, rest @ ..] => &rest[..*length as usize],
-            [] => unreachable!("a place is where a key was stored"),
+            [] => unreachable!("offsets point at a stored key"),
         }
     }
 }

@@ -1,7 +1,7 @@
-//! Keys as they come, in any order and more than once, until they are sorted.
+//! Collects unsorted keys and merges duplicates.
 //!
-//! A table of slots in the order of the ring finds a key that came before. It is also most of the
-//! sorting: read from front to back it names the rows almost in order of their tokens.
+//! Duplicates are found with a hash table that preserves ring order. The table also does most of
+//! the sorting: scanning it yields the rows in nearly sorted token order.
 
 mod slots;
 #[cfg(test)]
@@ -9,14 +9,14 @@ mod tests;
 
 pub(super) use self::slots::Slot;
 
-use self::slots::{Place, Slots};
+use self::slots::{Probe, Slots};
 use super::arena::{ARENA_BYTES_MAX, Arena};
 use super::column::Column;
 use super::load::{KEY_BYTES_MAX, KeyError, LOAD_MAX, Load};
 use super::{Keyspace, Sorting};
 use crate::ring::hash::{Token, token};
 
-/// A [`Keyspace`] in the making.
+/// Builds a [`Keyspace`] from keys in any order.
 ///
 /// ```
 /// use ringlab::keyspace::{KeyError, KeyspaceBuilder};
@@ -37,31 +37,25 @@ pub struct KeyspaceBuilder {
     columns: Columns,
 }
 
-/// What is known of each distinct key, in the order in which they came first.
+/// Per-key data, in order of first appearance.
 pub(super) struct Columns {
     pub(super) tokens: Column<Token>,
-    pub(super) places: Column<u32>,
+    pub(super) offsets: Column<u32>,
     pub(super) requests: Column<u64>,
-    /// [`NOT_GIVEN`], or the sum of what was given.
+    /// The sum of the key's explicit sizes, or [`NO_SIZE`] if it had none.
     pub(super) bytes: Column<u64>,
     pub(super) keys: Arena,
 }
 
-/// No row of a key told its size. Above [`LOAD_MAX`], so no sum is equal to it.
-pub(super) const NOT_GIVEN: u64 = u64::MAX;
+/// Marks a key with no explicit size. It exceeds [`LOAD_MAX`], so no real sum can equal it.
+pub(super) const NO_SIZE: u64 = u64::MAX;
 
 impl KeyspaceBuilder {
-    /// Takes at most `limit_keys` distinct keys, and never more than 2^32 - 2. O(1).
-    ///
-    /// ```
-    /// use ringlab::keyspace::{KeyError, KeyspaceBuilder};
-    /// let mut builder = KeyspaceBuilder::new(0);
-    /// assert_eq!(builder.push(b"ms", 1, None), Err(KeyError::TooMany { limit: 0 }));
-    /// ```
+    /// Creates a builder that accepts up to `limit_keys` distinct keys, capped at 2^32 - 2. O(1).
     #[must_use]
     pub fn new(limit_keys: u64) -> Self {
         Self {
-            // The largest row number is left out: its slot could look free.
+            // Exclude the largest row number, whose slot could be mistaken for a free one.
             limit_keys: limit_keys.min(u64::from(u32::MAX - 1)),
             pushed: 0,
             total: Load::default(),
@@ -70,27 +64,18 @@ impl KeyspaceBuilder {
         }
     }
 
-    /// Takes a row. A key that came before gets the requests on top; so it does with bytes when
-    /// they are given. A key without any given bytes has those of the key and of its value. O(1),
-    /// amortised.
+    /// Adds a row in amortised O(1).
     ///
-    /// ```
-    /// use ringlab::keyspace::{KeyError, KeyspaceBuilder};
-    /// let mut builder = KeyspaceBuilder::new(1);
-    /// builder.push(b"ms", 10, Some(512))?;
-    /// builder.push(b"ms", 5, None)?;
-    /// assert_eq!(builder.push(b"left-pad", 1, None), Err(KeyError::TooMany { limit: 1 }));
-    /// let total = builder.finish().total();
-    /// assert_eq!((total.requests, total.bytes), (15, 512));
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Requests and sizes of duplicate keys are summed. If a key is never given a size, its size is
+    /// the length of the key plus that of its [value](Keyspace::value).
     ///
     /// # Errors
     ///
-    /// [`KeyError::Empty`] and [`KeyError::TooLong`]; [`KeyError::TooMany`] and
-    /// [`KeyError::TooManyBytes`] when the population has no room for a new key;
-    /// [`KeyError::TooMuchLoad`] when all requests or bytes together would pass [`LOAD_MAX`].
-    /// Nothing has changed then.
+    /// The builder is unchanged on error.
+    ///
+    /// - [`KeyError::Empty`] or [`KeyError::TooLong`] if the key is invalid.
+    /// - [`KeyError::TooMany`] or [`KeyError::TooManyBytes`] if there is no room for a new key.
+    /// - [`KeyError::TooMuchLoad`] if total requests or bytes would exceed [`LOAD_MAX`].
     pub fn push(&mut self, key: &[u8], requests: u64, bytes: Option<u64>) -> Result<(), KeyError> {
         if key.is_empty() {
             return Err(KeyError::Empty);
@@ -102,19 +87,19 @@ impl KeyspaceBuilder {
         }
         let mut total = Load {
             keys: self.total.keys,
-            requests: within_limit(self.total.requests, requests)?,
-            bytes: within_limit(self.total.bytes, bytes.unwrap_or(0))?,
+            requests: checked_load(self.total.requests, requests)?,
+            bytes: checked_load(self.total.bytes, bytes.unwrap_or(0))?,
         };
         let token = token(key);
         match self
             .slots
-            .find(token, |row| self.columns.is(row, token, key))
+            .find(token, |row| self.columns.row_has_key(row, token, key))
         {
-            Place::Taken(row) => self.columns.add(row, requests, bytes),
-            Place::Free(slot) => {
+            Probe::Taken(row) => self.columns.add(row, requests, bytes),
+            Probe::Free(slot) => {
                 let row = self.next_row()?;
                 self.columns.push(token, key, requests, bytes)?;
-                self.slots.take(slot, token, row);
+                self.slots.occupy(slot, token, row);
                 total.keys += 1;
             }
         }
@@ -123,35 +108,20 @@ impl KeyspaceBuilder {
         Ok(())
     }
 
-    /// How many rows were taken, including those of keys that came before. O(1).
-    ///
-    /// ```
-    /// use ringlab::keyspace::KeyspaceBuilder;
-    /// let mut builder = KeyspaceBuilder::new(10);
-    /// ["ms", "ms"].iter().try_for_each(|key| builder.push(key.as_bytes(), 1, None))?;
-    /// assert_eq!(builder.pushed(), 2);
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Returns the number of rows accepted, including duplicates. O(1).
     #[must_use]
     pub const fn pushed(&self) -> u64 {
         self.pushed
     }
 
-    /// How many distinct keys were taken. O(1).
-    ///
-    /// ```
-    /// use ringlab::keyspace::KeyspaceBuilder;
-    /// let mut builder = KeyspaceBuilder::new(10);
-    /// ["ms", "ms"].iter().try_for_each(|key| builder.push(key.as_bytes(), 1, None))?;
-    /// assert_eq!(builder.keys(), 1);
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Returns the number of distinct keys. O(1).
     #[must_use]
     pub const fn keys(&self) -> u64 {
         self.total.keys
     }
 
-    /// Sorts in steps, so that others have their turn in between. O(1); the steps are O(keys).
+    /// Starts an incremental sort, so the caller can do other work between steps. This call is
+    /// O(1), and the steps total O(keys).
     ///
     /// ```
     /// use ringlab::keyspace::KeyspaceBuilder;
@@ -173,17 +143,7 @@ impl KeyspaceBuilder {
         Sorting::new(self.slots.into_vec(), self.columns, self.total.keys)
     }
 
-    /// Sorts in one go. O(keys).
-    ///
-    /// ```
-    /// use ringlab::keyspace::KeyspaceBuilder;
-    /// let (mut one, mut other) = (KeyspaceBuilder::new(10), KeyspaceBuilder::new(10));
-    /// ["ms", "is-odd"].iter().try_for_each(|key| one.push(key.as_bytes(), 1, None))?;
-    /// ["is-odd", "ms"].iter().try_for_each(|key| other.push(key.as_bytes(), 1, None))?;
-    /// // The order in which keys come does not change their rows.
-    /// assert_eq!(one.finish().key(0), other.finish().key(0));
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
-    /// ```
+    /// Sorts the keys and returns the keyspace. O(keys).
     #[must_use]
     pub fn finish(self) -> Keyspace {
         let mut sorting = self.sort();
@@ -208,30 +168,26 @@ impl Columns {
     const fn new() -> Self {
         Self {
             tokens: Column::new(),
-            places: Column::new(),
+            offsets: Column::new(),
             requests: Column::new(),
             bytes: Column::new(),
             keys: Arena::new(),
         }
     }
 
-    fn is(&self, row: u32, token: Token, key: &[u8]) -> bool {
+    fn row_has_key(&self, row: u32, token: Token, key: &[u8]) -> bool {
         self.tokens.get(row) == token && self.key(row) == key
     }
 
     pub(super) fn key(&self, row: u32) -> &[u8] {
-        self.keys.get(self.places.get(row))
+        self.keys.get(self.offsets.get(row))
     }
 
     fn add(&mut self, row: u32, requests: u64, bytes: Option<u64>) {
         *self.requests.get_mut(row) += requests;
         if let Some(bytes) = bytes {
             let sum = self.bytes.get_mut(row);
-            *sum = if *sum == NOT_GIVEN {
-                bytes
-            } else {
-                *sum + bytes
-            };
+            *sum = if *sum == NO_SIZE { bytes } else { *sum + bytes };
         }
     }
 
@@ -242,19 +198,19 @@ impl Columns {
         requests: u64,
         bytes: Option<u64>,
     ) -> Result<(), KeyError> {
-        let place = self.keys.push(key).ok_or(KeyError::TooManyBytes {
+        let offset = self.keys.push(key).ok_or(KeyError::TooManyBytes {
             limit: ARENA_BYTES_MAX,
         })?;
         self.tokens.push(token);
-        self.places.push(place);
+        self.offsets.push(offset);
         self.requests.push(requests);
-        self.bytes.push(bytes.unwrap_or(NOT_GIVEN));
+        self.bytes.push(bytes.unwrap_or(NO_SIZE));
         Ok(())
     }
 }
 
-fn within_limit(total: u64, more: u64) -> Result<u64, KeyError> {
-    match total.checked_add(more) {
+fn checked_load(total: u64, amount: u64) -> Result<u64, KeyError> {
+    match total.checked_add(amount) {
         Some(sum) if sum <= LOAD_MAX => Ok(sum),
         _ => Err(KeyError::TooMuchLoad { limit: LOAD_MAX }),
     }

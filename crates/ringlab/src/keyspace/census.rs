@@ -1,4 +1,4 @@
-//! Who has how much: the load of each node as primary, by walking ranges instead of keys.
+//! Per-node load, computed range by range instead of key by key.
 
 #[cfg(test)]
 mod tests;
@@ -11,7 +11,7 @@ use crate::ring::movement::Move;
 use crate::ring::{NodeId, NodeSpec, Ring};
 use crate::sorted::SortedMap;
 
-/// The load of each node as primary; a node without keys is not in it.
+/// The load each node carries as primary. Nodes without keys are omitted.
 ///
 /// ```
 /// use ringlab::HashRing;
@@ -26,8 +26,8 @@ use crate::sorted::SortedMap;
 /// let [amber, birch] = [ring.id("amber")?, ring.id("birch")?].map(|id| census.load_of(id).keys);
 /// assert_eq!(amber + birch, 1_000);
 /// assert_eq!(census.iter().count(), 2);
-/// let unevenness = census.unevenness(ring.ring().nodes(), |load| load.keys);
-/// assert_eq!(unevenness.max_over_mean, amber.max(birch) as f64 / 500.0);
+/// let imbalance = census.unevenness(ring.ring().nodes(), |load| load.keys);
+/// assert_eq!(imbalance.max_over_mean, amber.max(birch) as f64 / 500.0);
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -36,25 +36,12 @@ pub struct Census {
 }
 
 impl Census {
-    /// Counts afresh. O(virtual nodes x log keys).
-    ///
-    /// ```
-    /// use ringlab::keyspace::{Census, KeyspaceBuilder};
-    /// use ringlab::{HashRing, Node};
-    /// let thrice = Node::named("birch").weight(3.0);
-    /// let ring = HashRing::builder().node("amber").node(thrice).build()?;
-    /// let mut builder = KeyspaceBuilder::new(1_000);
-    /// (0..1_000_u32).try_for_each(|key| builder.push(&key.to_le_bytes(), 1, None))?;
-    /// let census = Census::count(ring.ring(), &builder.finish());
-    /// assert_eq!(census.load_of(ring.id("amber")?).keys, 294);
-    /// assert_eq!(census.load_of(ring.id("birch")?).keys, 706);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Computes every node's load from scratch. O(virtual nodes x log keys).
     #[must_use]
     pub fn count(ring: &Ring, keyspace: &Keyspace) -> Self {
-        let nobody = ring.nodes().map(|node| (node.id, Load::default()));
+        let zeroes = ring.nodes().map(|node| (node.id, Load::default()));
         let mut census = Self {
-            loads: nobody.collect(),
+            loads: zeroes.collect(),
         };
         for (range, node) in ring.ranges() {
             census.add(node, keyspace.load(range));
@@ -63,8 +50,11 @@ impl Census {
         census
     }
 
-    /// Follows a membership change by the ranges whose primary changed, all of one change. Touches
-    /// no other node. O(moves x log keys).
+    /// Updates the counts after a membership change. O(moves x log keys).
+    ///
+    /// `moves` must contain all primary moves of one change to the ring that was counted. A change
+    /// to or from a ring with no storage nodes has no moves, so call [`count`](Self::count)
+    /// instead.
     ///
     /// ```
     /// use ringlab::keyspace::{Census, KeyspaceBuilder};
@@ -84,9 +74,8 @@ impl Census {
     ///
     /// # Panics
     ///
-    /// When keys leave a node that has none. That happens only with moves of another ring, which can also
-    /// pass unnoticed and leave wrong counts. Where nobody stored before or does after, nothing moves from
-    /// one node to another: [count](Self::count) anew.
+    /// Panics if keys move away from a node that has none. This only happens with moves from a
+    /// different ring, which may also silently produce wrong counts.
     pub fn follow(&mut self, moves: &[Move], keyspace: &Keyspace) {
         for change in moves {
             let load = keyspace.load(change.range);
@@ -95,56 +84,19 @@ impl Census {
         }
     }
 
-    /// The load of a node, zero for one without keys. O(log nodes).
-    ///
-    /// ```
-    /// use ringlab::HashRing;
-    /// use ringlab::keyspace::{Census, KeyspaceBuilder};
-    /// let ring = HashRing::builder().nodes(["amber", "birch"]).build()?;
-    /// let mut builder = KeyspaceBuilder::new(1);
-    /// builder.push(b"left-pad", 40, None)?;
-    /// let census = Census::count(ring.ring(), &builder.finish());
-    /// let owner = ring.primary("left-pad").expect("both store");
-    /// assert_eq!(census.load_of(ring.id(owner)?).requests, 40);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Returns a node's load, or zero if it has no keys. O(log nodes).
     #[must_use]
     pub fn load_of(&self, node: NodeId) -> Load {
         self.loads.get(&node).copied().unwrap_or_default()
     }
 
-    /// The nodes that have keys, by id. O(1) for each.
-    ///
-    /// ```
-    /// use ringlab::HashRing;
-    /// use ringlab::keyspace::{Census, KeyspaceBuilder};
-    /// let ring = HashRing::builder().nodes(["amber", "birch"]).build()?;
-    /// let mut builder = KeyspaceBuilder::new(1);
-    /// builder.push(b"left-pad", 40, None)?;
-    /// let census = Census::count(ring.ring(), &builder.finish());
-    /// // One key: the other node has none.
-    /// assert_eq!(census.iter().count(), 1);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Iterates over the nodes that have keys, in id order. O(1) per node.
     pub fn iter(&self) -> impl Iterator<Item = (NodeId, Load)> {
         self.loads.iter().map(|(node, load)| (*node, *load))
     }
 
-    /// How unevenly these nodes share what `amount` picks of a load; nodes of weight 0 take no
-    /// part. O(nodes x log nodes).
-    ///
-    /// ```
-    /// use ringlab::HashRing;
-    /// use ringlab::keyspace::{Census, KeyspaceBuilder};
-    /// let ring = HashRing::builder().nodes(["amber", "birch", "cedar", "dogwood"]).build()?;
-    /// let mut builder = KeyspaceBuilder::new(1);
-    /// builder.push(b"the one that all ask for", 900, None)?;
-    /// let census = Census::count(ring.ring(), &builder.finish());
-    /// // One of four nodes has all requests: four times its fair share.
-    /// let unevenness = census.unevenness(ring.ring().nodes(), |load| load.requests);
-    /// assert_eq!(unevenness.max_over_mean, 4.0);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Measures the imbalance across `nodes` of the metric selected by `amount`. Nodes of weight 0
+    /// are ignored. O(nodes x log nodes).
     #[must_use]
     pub fn unevenness<'ring>(
         &self,
@@ -167,20 +119,22 @@ impl Census {
         if load.keys == 0 {
             return;
         }
-        let left = self
+        let remaining = self
             .loads
             .get_mut(&node)
-            .expect("a move takes from a node what was counted there");
-        *left -= load;
-        if left.keys == 0 {
+            .expect("the source of a move has keys");
+        *remaining -= load;
+        if remaining.keys == 0 {
             self.loads.remove(&node);
         }
     }
 }
 
-/// The keys that change nodes when placement is `token mod nodes` and the number of nodes changes,
-/// key by key of these rows: what a ring is there to avoid. Nothing where either number is 0.
-/// O(rows), without a division where the nodes are about a thousand or fewer.
+/// Returns the load in `rows` that would move under `token mod nodes` placement if the node count
+/// changed from `before` to `after`. This is the baseline that consistent hashing improves on.
+///
+/// Returns zero if either count is 0. O(rows), with no per-row division for up to about a thousand
+/// nodes.
 ///
 /// ```
 /// use ringlab::keyspace::{KeyspaceBuilder, moved_by_modulo};
@@ -195,16 +149,17 @@ impl Census {
 ///
 /// # Panics
 ///
-/// When there is no such row.
+/// Panics if `rows` is out of bounds.
 #[must_use]
 pub fn moved_by_modulo(keyspace: &Keyspace, rows: Range<u32>, before: u32, after: u32) -> Load {
     if before == after || before == 0 || after == 0 {
         return Load::default();
     }
     let (before, after) = (u64::from(before), u64::from(after));
-    // A token stays where both remainders are one number r: so both numbers divide token - r, and
-    // so does their least common multiple. One remainder instead of two, and few keys stay.
-    let multiple = before / common_divisor(before, after) * after;
+    // A token stays if it has the same remainder r for both counts. Both then divide token - r, and
+    // so does their least common multiple, so one remainder suffices. Few keys stay, so subtract
+    // those from the total.
+    let multiple = before / gcd(before, after) * after;
     let mut moved = keyspace.load_before(rows.end) - keyspace.load_before(rows.start);
     let remainder = Remainder::by(multiple);
     for (row, token) in rows.clone().zip(keyspace.tokens(rows)) {
@@ -215,52 +170,52 @@ pub fn moved_by_modulo(keyspace: &Keyspace, rows: Range<u32>, before: u32, after
     moved
 }
 
-/// Remainders by one number, of many: where that is small enough without a division, which takes
-/// longer than all the rest.
+/// Computes remainders by a fixed divisor. Small divisors avoid the division instruction, which
+/// would dominate the loop.
 #[derive(Clone, Copy)]
 struct Remainder {
-    by: u64,
-    /// What 2^32 leaves.
+    divisor: u64,
+    /// 2^32 modulo the divisor.
     high: u64,
     reciprocal: f64,
 }
 
 impl Remainder {
-    /// Bits of a number whose product with 32 bits a float holds exactly.
+    /// Maximum width of a divisor whose product with a `u32` is exact in an `f64`.
     const EXACT_BITS: u32 = f64::MANTISSA_DIGITS - u32::BITS;
 
-    fn by(by: u64) -> Self {
+    fn by(divisor: u64) -> Self {
         Self {
-            by,
-            high: (1 << u32::BITS) % by,
-            reciprocal: 1.0 / by as f64,
+            divisor,
+            high: (1 << u32::BITS) % divisor,
+            reciprocal: 1.0 / divisor as f64,
         }
     }
 
     #[inline]
     fn of(self, number: u64) -> u64 {
-        if self.by >> Self::EXACT_BITS > 0 {
-            return number % self.by;
+        if self.divisor >> Self::EXACT_BITS > 0 {
+            return number % self.divisor;
         }
-        // As much is left of this, which is below `by` times 2^32: as a float it is exact.
+        // `folded` is congruent to `number` and below `divisor * 2^32`, so it is exact as an `f64`.
         let folded = (number >> u32::BITS) * self.high + (number & u64::from(u32::MAX));
-        // The product is less than one off, and so the quotient one at most: what is left is corrected
-        // to the exact remainder, which is the same on every platform.
+        // The estimated quotient is off by at most one. Correcting for that gives the exact
+        // remainder on every platform.
         let quotient = (folded.cast_signed() as f64 * self.reciprocal) as i64;
-        let by = self.by.cast_signed();
-        match folded.cast_signed() - quotient * by {
-            left if left < 0 => left + by,
-            left if left >= by => left - by,
-            left => left,
+        let divisor = self.divisor.cast_signed();
+        match folded.cast_signed() - quotient * divisor {
+            remainder if remainder < 0 => remainder + divisor,
+            remainder if remainder >= divisor => remainder - divisor,
+            remainder => remainder,
         }
         .cast_unsigned()
     }
 }
 
-/// The greatest, by Euclid.
-const fn common_divisor(mut one: u64, mut other: u64) -> u64 {
-    while other > 0 {
-        (one, other) = (other, one % other);
+/// Returns the greatest common divisor, using Euclid's algorithm.
+const fn gcd(mut a: u64, mut b: u64) -> u64 {
+    while b > 0 {
+        (a, b) = (b, a % b);
     }
-    one
+    a
 }

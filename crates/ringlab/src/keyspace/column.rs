@@ -1,10 +1,12 @@
-//! A growing column of numbers that never moves what it holds: doubling a `Vec` would need three
-//! times its size at once, and a browser's memory never shrinks again.
+//! An append-only column stored in chunks.
+//!
+//! Doubling a `Vec` briefly needs three times its size, and WebAssembly memory never shrinks.
+//! Chunks avoid that peak.
 
-/// Entries of a chunk.
+/// Entries per chunk.
 const CHUNK: usize = 1 << 16;
 
-/// Entries by number, in chunks.
+/// A growable array indexed by row.
 pub(super) struct Column<T> {
     chunks: Vec<Vec<T>>,
 }
@@ -22,16 +24,16 @@ impl<T: Copy> Column<T> {
                 chunk.push(entry);
                 self.chunks.push(chunk);
             }
-            // The first chunk grows as it is used: most populations of a test are small.
+            // Grow the first chunk on demand, since many datasets, especially in tests, are small.
             None => self.chunks.push(vec![entry]),
         }
     }
 
-    pub(super) fn get(&self, at: u32) -> T {
-        self.chunks[at as usize / CHUNK][at as usize % CHUNK]
+    pub(super) fn get(&self, row: u32) -> T {
+        self.chunks[row as usize / CHUNK][row as usize % CHUNK]
     }
 
-    pub(super) fn get_mut(&mut self, at: u32) -> &mut T {
-        &mut self.chunks[at as usize / CHUNK][at as usize % CHUNK]
+    pub(super) fn get_mut(&mut self, row: u32) -> &mut T {
+        &mut self.chunks[row as usize / CHUNK][row as usize % CHUNK]
     }
 }

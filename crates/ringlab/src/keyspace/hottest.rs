@@ -1,5 +1,5 @@
-//! The hottest rows of some runs, found without looking at each: a block of rows is passed over
-//! when its maximum cannot be among them. It knows neither keys nor tokens.
+//! Top-k selection of the most requested rows. Per-block maxima let the search skip blocks that
+//! cannot contribute.
 
 #[cfg(test)]
 mod tests;
@@ -8,58 +8,58 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::ops::Range;
 
-/// Rows of a block.
+/// Rows per block.
 const BLOCK: u32 = 128;
 
-/// The most requests of a row, block by block.
-pub(super) struct Maxima {
+/// The highest request count in each block.
+pub(super) struct BlockMaxima {
     blocks: Vec<u64>,
 }
 
-/// The rows with most requests among those looked at.
+/// The most requested rows seen so far.
 pub(super) struct Hottest {
-    most: usize,
-    /// The coolest of them on top: more requests are hotter, of equal ones the earlier row.
+    limit: usize,
+    /// A min-heap with the next row to evict on top. On equal counts the earlier row ranks higher.
     rows: BinaryHeap<Reverse<(u64, Reverse<u32>)>>,
 }
 
-impl Maxima {
+impl BlockMaxima {
     pub(super) const fn new() -> Self {
         Self { blocks: Vec::new() }
     }
 
-    /// Notes the requests of a row; rows come in order.
-    pub(super) fn note(&mut self, row: u32, requests: u64) {
+    /// Records a row's request count. Rows must be recorded in order.
+    pub(super) fn record(&mut self, row: u32, requests: u64) {
         match self.blocks.get_mut((row / BLOCK) as usize) {
             Some(maximum) => *maximum = requests.max(*maximum),
             None => self.blocks.push(requests),
         }
     }
 
-    fn of(&self, row: u32) -> u64 {
+    fn block_max(&self, row: u32) -> u64 {
         self.blocks[(row / BLOCK) as usize]
     }
 }
 
 impl Hottest {
-    pub(super) const fn new(most: usize) -> Self {
+    pub(super) const fn new(limit: usize) -> Self {
         Self {
-            most,
+            limit,
             rows: BinaryHeap::new(),
         }
     }
 
-    /// Looks through a run of rows.
-    pub(super) fn look_through(
+    /// Scans a contiguous run of rows for candidates.
+    pub(super) fn scan(
         &mut self,
         run: Range<u32>,
-        maxima: &Maxima,
+        maxima: &BlockMaxima,
         requests_of: impl Fn(u32) -> u64,
     ) {
         let mut row = run.start;
         while row < run.end {
             let block_end = (row / BLOCK + 1).saturating_mul(BLOCK).min(run.end);
-            if self.wants(maxima.of(row), row) {
+            if self.qualifies(maxima.block_max(row), row) {
                 for row in row..block_end {
                     self.offer(requests_of(row), row);
                 }
@@ -68,7 +68,7 @@ impl Hottest {
         }
     }
 
-    /// Hottest first.
+    /// Returns the selected rows, most requested first.
     pub(super) fn into_rows(self) -> Vec<u32> {
         let coolest_last = self.rows.into_sorted_vec();
         coolest_last
@@ -77,8 +77,8 @@ impl Hottest {
             .collect()
     }
 
-    fn wants(&self, requests: u64, row: u32) -> bool {
-        if self.rows.len() < self.most {
+    fn qualifies(&self, requests: u64, row: u32) -> bool {
+        if self.rows.len() < self.limit {
             return true;
         }
         self.rows
@@ -87,9 +87,9 @@ impl Hottest {
     }
 
     fn offer(&mut self, requests: u64, row: u32) {
-        if self.wants(requests, row) {
+        if self.qualifies(requests, row) {
             self.rows.push(Reverse((requests, Reverse(row))));
-            if self.rows.len() > self.most {
+            if self.rows.len() > self.limit {
                 self.rows.pop();
             }
         }

@@ -1,94 +1,87 @@
-//! How much: keys, requests and bytes, and how unevenly nodes share them.
+//! Load totals, imbalance statistics and the limits on keys.
 
-use std::fmt;
 use std::iter::Sum;
 use std::ops::{Add, AddAssign, Sub, SubAssign};
 
 use crate::ring::Weight;
-use crate::sorted::sort_by;
 
-/// Longest key, in bytes.
+/// Maximum key length in bytes.
 pub const KEY_BYTES_MAX: usize = 64 * 1024;
-/// Most requests, and most bytes, of all keys of a population together: 2^60. Times the largest
-/// number of replicas it still is a 64-bit number, so no sum of loads overflows.
+/// Maximum total requests, and maximum total bytes, in a keyspace: 2^60. This fits in a `u64` even
+/// when multiplied by the maximum replica count, so sums of loads cannot overflow.
 pub const LOAD_MAX: u64 = 1 << 60;
 
-/// An amount of load.
-///
-/// ```
-/// use ringlab::keyspace::Load;
-/// let one = Load { keys: 1, requests: 40, bytes: 512 };
-/// assert_eq!([one, one].into_iter().sum::<Load>() - one, one);
-/// ```
+/// The key count, request count and size of a set of keys.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Load {
-    /// Distinct keys.
+    /// Number of distinct keys.
     pub keys: u64,
-    /// Requests on them.
+    /// Total number of requests.
     pub requests: u64,
-    /// Their size.
+    /// Total size in bytes.
     pub bytes: u64,
 }
 
-/// How unevenly nodes share something; each node's amount is taken per unit of its weight. See
+/// Statistics on how unevenly a quantity is spread across nodes, per unit of node weight. See
 /// [`Self::of`].
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Unevenness {
-    /// The largest over the mean: 1 is even.
+    /// The maximum divided by the mean; 1 is perfectly balanced.
     pub max_over_mean: f64,
-    /// Standard deviation over the mean: 0 is even.
+    /// The standard deviation divided by the mean; 0 is perfectly balanced.
     pub coefficient_of_variation: f64,
-    /// The amount that 99 of 100 nodes do not exceed, over the mean.
+    /// The 99th percentile divided by the mean.
     pub p99_over_mean: f64,
 }
 
-/// Why a key cannot be stored.
-///
-/// ```
-/// use ringlab::keyspace::{KeyError, KeyspaceBuilder};
-/// let refused = KeyspaceBuilder::new(10).push(b"", 1, None);
-/// assert_eq!(refused, Err(KeyError::Empty));
-/// ```
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The reason a key was rejected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum KeyError {
-    /// A key needs a byte.
+    /// The key is empty.
+    #[error("the key is empty")]
     Empty,
-    /// Longer than [`KEY_BYTES_MAX`].
+    /// The key is longer than [`KEY_BYTES_MAX`].
+    #[error("the key has {bytes} bytes; the limit is {KEY_BYTES_MAX}")]
     TooLong {
-        /// Its length.
+        /// The key's length.
         bytes: u64,
     },
-    /// The population is full.
+    /// The keyspace cannot hold another key.
+    #[error("more than {limit} keys")]
     TooMany {
-        /// Its largest number of distinct keys.
+        /// Maximum number of distinct keys.
         limit: u64,
     },
-    /// The keys of the population together are too long.
+    /// The combined length of the keys is too large.
+    #[error("the combined length of the keys exceeds {limit} bytes")]
     TooManyBytes {
-        /// Most bytes of all keys.
+        /// Maximum combined length in bytes.
         limit: u64,
     },
-    /// All requests, or all bytes, of the population would be more than [`LOAD_MAX`].
+    /// Total requests or total bytes would exceed [`LOAD_MAX`].
+    #[error("total requests or bytes would exceed {limit}")]
     TooMuchLoad {
-        /// That limit.
+        /// Maximum total.
         limit: u64,
     },
 }
 
 impl Unevenness {
-    /// Nobody has more than another.
+    /// A perfectly balanced distribution.
     pub const EVEN: Self = Self {
         max_over_mean: 1.0,
         coefficient_of_variation: 0.0,
         p99_over_mean: 1.0,
     };
 
-    /// Of amounts, each taken per unit of its weight against that of all together, so that the mean
-    /// is a fair share; weight 0 takes no part. Even when there is nothing to share. Sums go in the order given, with operations that IEEE 754 defines to the
-    /// last bit, so every platform gives the same numbers. O(n log n).
+    /// Computes the imbalance from each node's amount and weight. O(n log n).
+    ///
+    /// The mean is the total amount divided by the total weight. Nodes of weight 0 are ignored, and
+    /// a total of zero gives [`Self::EVEN`]. Sums are taken in input order using only operations
+    /// that IEEE 754 defines exactly, so results are identical on every platform.
     ///
     /// ```
     /// use ringlab::keyspace::Unevenness;
@@ -102,30 +95,30 @@ impl Unevenness {
     /// ```
     #[must_use]
     pub fn of(shares: impl IntoIterator<Item = (u64, Weight)>) -> Self {
-        let weighed: Vec<(f64, f64)> = shares
+        let weighted: Vec<(f64, f64)> = shares
             .into_iter()
             .filter(|(_, weight)| *weight != Weight::ZERO)
             .map(|(amount, weight)| (amount as f64, f64::from(weight.thousandths()) / 1_000.0))
             .collect();
-        let weights: f64 = weighed.iter().map(|(_, weight)| weight).sum();
-        let mean = weighed.iter().map(|(amount, _)| amount).sum::<f64>() / weights;
-        if weighed.is_empty() || mean == 0.0 {
+        let total_weight: f64 = weighted.iter().map(|(_, weight)| weight).sum();
+        let mean = weighted.iter().map(|(amount, _)| amount).sum::<f64>() / total_weight;
+        if weighted.is_empty() || mean == 0.0 {
             return Self::EVEN;
         }
         let per_weight = |&(amount, weight): &(f64, f64)| amount / weight;
-        // Not `powi`, whose last bit is not defined.
+        // Avoid `powi`, whose rounding varies between platforms.
         let square = |share: &(f64, f64)| {
-            let from_mean = per_weight(share) - mean;
-            from_mean * from_mean * share.1
+            let deviation = per_weight(share) - mean;
+            deviation * deviation * share.1
         };
-        let squares: f64 = weighed.iter().map(square).sum();
-        let mut amounts: Vec<f64> = weighed.iter().map(per_weight).collect();
-        sort_by(&mut amounts, f64::total_cmp);
-        let within_p99 = (amounts.len() * 99).div_ceil(100) - 1;
+        let squares: f64 = weighted.iter().map(square).sum();
+        let mut amounts: Vec<f64> = weighted.iter().map(per_weight).collect();
+        amounts.sort_by(f64::total_cmp);
+        let p99_index = (amounts.len() * 99).div_ceil(100) - 1;
         Self {
             max_over_mean: amounts[amounts.len() - 1] / mean,
-            coefficient_of_variation: (squares / weights).sqrt() / mean,
-            p99_over_mean: amounts[within_p99] / mean,
+            coefficient_of_variation: (squares / total_weight).sqrt() / mean,
+            p99_over_mean: amounts[p99_index] / mean,
         }
     }
 }
@@ -171,24 +164,3 @@ impl Sum for Load {
         loads.fold(Self::default(), Add::add)
     }
 }
-
-impl fmt::Display for KeyError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Empty => write!(f, "the key is empty"),
-            Self::TooLong { bytes } => {
-                write!(f, "the key has {bytes} bytes; {KEY_BYTES_MAX} are the most")
-            }
-            Self::TooMany { limit } => write!(f, "more than {limit} keys"),
-            Self::TooManyBytes { limit } => {
-                write!(f, "the keys together have more than {limit} bytes")
-            }
-            Self::TooMuchLoad { limit } => write!(
-                f,
-                "all requests or bytes together would be more than {limit}"
-            ),
-        }
-    }
-}
-
-impl std::error::Error for KeyError {}

@@ -1,46 +1,46 @@
-//! From keys as they came to a [`Keyspace`], in steps, so that a worker can answer and show
-//! progress in between, and stop by dropping it.
+//! Incremental sorting of a builder's rows into a [`Keyspace`]. Between steps the caller can handle
+//! messages, report progress, or cancel by dropping the sort.
 //!
-//! The builder's slots give the order. Then one column after another is laid out in that order and
-//! its old form freed at once, so no more than one column exists twice.
+//! The order comes from the builder's hash table. Columns are then copied in that order one at a
+//! time and each original is freed, so at most one column is duplicated in memory.
 
 use super::Keyspace;
 use super::arena::Arena;
-use super::builder::{Columns, NOT_GIVEN, Slot};
+use super::builder::{Columns, NO_SIZE, Slot};
 use super::column::Column;
-use super::hottest::Maxima;
-use super::signposts::Signposts;
+use super::hottest::BlockMaxima;
+use super::token_index::TokenIndex;
 
-/// Rows, or slots, that a step works through: a few milliseconds.
-const ROWS_A_STEP: usize = 1 << 17;
+/// Rows or slots processed per step, which takes a few milliseconds.
+const ROWS_PER_STEP: usize = 1 << 17;
 
-/// A [`Keyspace`] that is being sorted. See [`KeyspaceBuilder::sort`], which begins it.
+/// A sort in progress, started by [`KeyspaceBuilder::sort`].
 ///
 /// [`KeyspaceBuilder::sort`]: super::KeyspaceBuilder::sort
 pub struct Sorting {
     stage: Stage,
-    /// Slots or rows of this stage that are behind.
-    at: usize,
-    /// Slots and rows of all stages that are behind.
+    /// Slots or rows processed in the current stage.
+    cursor: usize,
+    /// Slots and rows processed across all stages.
     done: u64,
     total: u64,
     keys: usize,
-    /// In order up to `ordered`.
+    /// The builder's hash table. The first `ordered` slots are sorted.
     slots: Vec<Slot>,
     ordered: usize,
     columns: Columns,
     keyspace: Keyspace,
 }
 
-/// What a step works on.
+/// The stages of the sort: order the slots, then copy each column.
 #[derive(Clone, Copy)]
 enum Stage {
     Order,
     Tokens,
-    Places,
+    Offsets,
     Requests,
     Bytes,
-    Over,
+    Done,
 }
 
 impl Sorting {
@@ -48,69 +48,49 @@ impl Sorting {
         let keys = usize::try_from(keys).expect("every key is in memory");
         Self {
             stage: Stage::Order,
-            at: 0,
+            cursor: 0,
             done: 0,
             total: (slots.len() + 4 * keys) as u64,
             keys,
             slots,
             ordered: 0,
             columns,
-            keyspace: room_for(keys),
+            keyspace: empty_keyspace(keys),
         }
     }
 
-    /// How much is done, and how much there is to do in all. Only the ratio has a meaning. O(1). See
-    /// [`KeyspaceBuilder::sort`](super::KeyspaceBuilder::sort).
-    ///
-    /// ```
-    /// use ringlab::keyspace::KeyspaceBuilder;
-    /// let mut sorting = KeyspaceBuilder::new(10).sort();
-    /// while sorting.step().is_none() {
-    ///     let (done, total) = sorting.progress();
-    ///     println!("{} %", 100 * done / total);
-    /// }
-    /// ```
+    /// Returns the completed and the total amount of work. Only their ratio is meaningful. O(1).
     #[must_use]
     pub const fn progress(&self) -> (u64, u64) {
         (self.done, self.total)
     }
 
-    /// Works for a few milliseconds, however many keys there are. The last step returns the keyspace.
-    ///
-    /// ```
-    /// use ringlab::keyspace::KeyspaceBuilder;
-    /// let mut sorting = KeyspaceBuilder::new(10).sort();
-    /// let keyspace = loop {
-    ///     if let Some(keyspace) = sorting.step() {
-    ///         break keyspace;
-    ///     }
-    /// };
-    /// assert!(keyspace.is_empty());
-    /// ```
+    /// Does a few milliseconds of work, regardless of the key count. The final step returns the
+    /// keyspace; all earlier and later calls return `None`.
     pub fn step(&mut self) -> Option<Keyspace> {
         let total = match self.stage {
             Stage::Order => self.slots.len(),
             _ => self.keys,
         };
-        let end = total.min(self.at + ROWS_A_STEP);
+        let end = total.min(self.cursor + ROWS_PER_STEP);
         match self.stage {
             Stage::Order => self.order(end),
-            Stage::Tokens => self.lay_out_tokens(end),
-            Stage::Places => self.lay_out_places(end),
-            Stage::Requests => self.lay_out_requests(end),
-            Stage::Bytes => self.lay_out_bytes(end),
-            Stage::Over => return None,
+            Stage::Tokens => self.copy_tokens(end),
+            Stage::Offsets => self.copy_offsets(end),
+            Stage::Requests => self.copy_requests(end),
+            Stage::Bytes => self.copy_bytes(end),
+            Stage::Done => return None,
         }
-        self.done += (end - self.at) as u64;
-        self.at = end;
+        self.done += (end - self.cursor) as u64;
+        self.cursor = end;
         if end < total {
             return None;
         }
-        self.at = 0;
+        self.cursor = 0;
         self.next_stage()
     }
 
-    /// Frees what the stage has used up and makes room for the next one.
+    /// Frees the column that was just copied and allocates the next.
     fn next_stage(&mut self) -> Option<Keyspace> {
         let keys = self.keys;
         self.stage = match self.stage {
@@ -120,11 +100,11 @@ impl Sorting {
             }
             Stage::Tokens => {
                 self.columns.tokens = Column::new();
-                self.keyspace.places.reserve_exact(keys);
-                Stage::Places
+                self.keyspace.offsets.reserve_exact(keys);
+                Stage::Offsets
             }
-            Stage::Places => {
-                self.columns.places = Column::new();
+            Stage::Offsets => {
+                self.columns.offsets = Column::new();
                 self.keyspace.requests_before.reserve_exact(keys + 1);
                 self.keyspace.requests_before.push(0);
                 Stage::Requests
@@ -135,109 +115,118 @@ impl Sorting {
                 self.keyspace.bytes_before.push(0);
                 Stage::Bytes
             }
-            Stage::Bytes | Stage::Over => {
-                self.stage = Stage::Over;
-                return Some(self.end());
+            Stage::Bytes | Stage::Done => {
+                self.stage = Stage::Done;
+                return Some(self.finish());
             }
         };
         None
     }
 
-    /// Moves taken slots to the front, each behind those that come before it in the order. It is
-    /// almost there already: no farther than a cluster.
+    /// Insertion-sorts occupied slots into the front of the table. This is fast because slots are
+    /// only out of order within a probe cluster.
     fn order(&mut self, end: usize) {
-        for at in self.at..end {
-            let slot = self.slots[at];
+        for source in self.cursor..end {
+            let slot = self.slots[source];
             if slot.is_free() {
                 continue;
             }
-            let mut place = self.ordered;
-            while place > 0 && self.is_after(self.slots[place - 1], slot) {
-                self.slots[place] = self.slots[place - 1];
-                place -= 1;
+            let mut target = self.ordered;
+            while target > 0 && self.is_after(self.slots[target - 1], slot) {
+                self.slots[target] = self.slots[target - 1];
+                target -= 1;
             }
-            self.slots[place] = slot;
+            self.slots[target] = slot;
             self.ordered += 1;
         }
     }
 
-    fn is_after(&self, one: Slot, other: Slot) -> bool {
-        if !one.ties_with(other) {
-            return one > other;
+    fn is_after(&self, a: Slot, b: Slot) -> bool {
+        if !a.ties_with(b) {
+            return a > b;
         }
         let columns = &self.columns;
         let rank = |row| (columns.tokens.get(row), columns.key(row));
-        rank(one.row()) > rank(other.row())
+        rank(a.row()) > rank(b.row())
     }
 
-    fn lay_out_tokens(&mut self, end: usize) {
-        for (slot, row) in self.slots[self.at..end].iter().zip(row_number(self.at)..) {
+    fn copy_tokens(&mut self, end: usize) {
+        for (slot, row) in self.slots[self.cursor..end]
+            .iter()
+            .zip(row_number(self.cursor)..)
+        {
             let token = self.columns.tokens.get(slot.row());
             self.keyspace.tokens.push(token);
-            self.keyspace.signposts.note(token, row);
+            self.keyspace.token_index.record(token, row);
         }
     }
 
-    fn lay_out_places(&mut self, end: usize) {
-        for slot in &self.slots[self.at..end] {
-            let place = self.columns.places.get(slot.row());
-            self.keyspace.places.push(place);
+    fn copy_offsets(&mut self, end: usize) {
+        for slot in &self.slots[self.cursor..end] {
+            let offset = self.columns.offsets.get(slot.row());
+            self.keyspace.offsets.push(offset);
         }
     }
 
-    fn lay_out_requests(&mut self, end: usize) {
-        let mut sum = self.keyspace.requests_before[self.at];
-        for (slot, row) in self.slots[self.at..end].iter().zip(row_number(self.at)..) {
+    fn copy_requests(&mut self, end: usize) {
+        let mut sum = self.keyspace.requests_before[self.cursor];
+        for (slot, row) in self.slots[self.cursor..end]
+            .iter()
+            .zip(row_number(self.cursor)..)
+        {
             let requests = self.columns.requests.get(slot.row());
             sum += requests;
             self.keyspace.requests_before.push(sum);
-            self.keyspace.maxima.note(row, requests);
+            self.keyspace.maxima.record(row, requests);
         }
     }
 
-    fn lay_out_bytes(&mut self, end: usize) {
-        let mut sum = self.keyspace.bytes_before[self.at];
-        for (slot, row) in self.slots[self.at..end].iter().zip(row_number(self.at)..) {
-            let given = self.columns.bytes.get(slot.row());
-            sum += match given {
-                NOT_GIVEN => {
-                    let place = self.keyspace.places[row as usize];
-                    let key = self.columns.keys.get(place).len() as u64;
+    fn copy_bytes(&mut self, end: usize) {
+        let mut sum = self.keyspace.bytes_before[self.cursor];
+        for (slot, row) in self.slots[self.cursor..end]
+            .iter()
+            .zip(row_number(self.cursor)..)
+        {
+            let size = self.columns.bytes.get(slot.row());
+            sum += match size {
+                NO_SIZE => {
+                    let offset = self.keyspace.offsets[row as usize];
+                    let key = self.columns.keys.get(offset).len() as u64;
                     key + decimal_digits(self.keyspace.requests_of(row))
                 }
-                given => given,
+                size => size,
             };
             self.keyspace.bytes_before.push(sum);
         }
     }
 
-    /// The keyspace, which leaves nothing here.
-    fn end(&mut self) -> Keyspace {
+    /// Takes the finished keyspace out of `self`.
+    fn finish(&mut self) -> Keyspace {
         self.slots = Vec::new();
-        let mut keyspace = std::mem::replace(&mut self.keyspace, room_for(0));
+        let mut keyspace = std::mem::replace(&mut self.keyspace, empty_keyspace(0));
         keyspace.keys = std::mem::replace(&mut self.columns.keys, Arena::new());
-        keyspace.signposts.end(row_number(self.keys));
+        keyspace.token_index.finish(row_number(self.keys));
         keyspace
     }
 }
 
-fn room_for(keys: usize) -> Keyspace {
+fn empty_keyspace(keys: usize) -> Keyspace {
     Keyspace {
         tokens: Vec::new(),
-        places: Vec::new(),
+        offsets: Vec::new(),
         requests_before: Vec::new(),
         bytes_before: Vec::new(),
         keys: Arena::new(),
-        signposts: Signposts::new(keys),
-        maxima: Maxima::new(),
+        token_index: TokenIndex::new(keys),
+        maxima: BlockMaxima::new(),
     }
 }
 
-fn row_number(at: usize) -> u32 {
-    u32::try_from(at).expect("a builder takes fewer than 2^32 keys")
+fn row_number(index: usize) -> u32 {
+    u32::try_from(index).expect("a builder takes fewer than 2^32 keys")
 }
 
-/// Length of a number's decimal text.
+/// Returns the number of decimal digits in `number`.
 fn decimal_digits(number: u64) -> u64 {
     u64::from(number.checked_ilog10().unwrap_or(0)) + 1
 }

@@ -1,4 +1,4 @@
-//! The keyspace against a map that is asked key by key.
+//! Checks `Keyspace` against a `BTreeMap` model.
 
 use std::collections::BTreeMap;
 
@@ -9,18 +9,18 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 use crate::property::{holds, is_broken};
 
-/// A row as it is pushed.
+/// The arguments of `KeyspaceBuilder::push`.
 pub(super) type Row = (Vec<u8>, u64, Option<u64>);
 
-/// Rows over few keys, so that many come more than once; keys of any bytes.
-pub(super) fn rows(most: usize) -> impl Strategy<Value = Vec<Row>> {
+/// Generates rows with many duplicates, including binary and long keys.
+pub(super) fn rows(limit: usize) -> impl Strategy<Value = Vec<Row>> {
     let key = prop_oneof![
         3 => (0_u32..300).prop_map(|number| format!("key-{number}").into_bytes()),
         1 => prop::collection::vec(any::<u8>(), 1..4),
         1 => (250_usize..260).prop_map(|length| vec![b'k'; length]),
     ];
     let bytes = prop_oneof![Just(None), (0_u64..10_000).prop_map(Some)];
-    prop::collection::vec((key, 0_u64..50, bytes), 0..=most)
+    prop::collection::vec((key, 0_u64..50, bytes), 0..=limit)
 }
 
 pub(super) fn keyspace_of(rows: &[Row]) -> Keyspace {
@@ -32,7 +32,7 @@ pub(super) fn keyspace_of(rows: &[Row]) -> Keyspace {
     builder.finish()
 }
 
-/// The same rows in order of (token, key), each with its load, by the simplest means.
+/// Naively merges the rows and sorts them by (token, key).
 fn model_of(rows: &[Row]) -> Vec<(Token, Vec<u8>, Load)> {
     let mut sums: BTreeMap<Vec<u8>, (u64, Option<u64>)> = BTreeMap::new();
     for (key, requests, bytes) in rows {
@@ -41,20 +41,20 @@ fn model_of(rows: &[Row]) -> Vec<(Token, Vec<u8>, Load)> {
         sum.1 = bytes.map_or(sum.1, |bytes| Some(sum.1.unwrap_or(0) + bytes));
     }
     let row = |(key, (requests, bytes)): (Vec<u8>, (u64, Option<u64>))| {
-        let own = (key.len() + requests.to_string().len()) as u64;
+        let default_size = (key.len() + requests.to_string().len()) as u64;
         let load = Load {
             keys: 1,
             requests,
-            bytes: bytes.unwrap_or(own),
+            bytes: bytes.unwrap_or(default_size),
         };
         (token(&key), key, load)
     };
     let mut model: Vec<_> = sums.into_iter().map(row).collect();
-    model.sort_by(|one, other| (one.0, &one.1).cmp(&(other.0, &other.1)));
+    model.sort_by(|a, b| (a.0, &a.1).cmp(&(b.0, &b.1)));
     model
 }
 
-/// Ranges whose ends lie on tokens of the model, beside them, or anywhere.
+/// Builds ranges whose bounds are on a key's token, next to one, or random.
 fn ranges(picks: &[(u64, u64)], model: &[(Token, Vec<u8>, Load)]) -> Vec<TokenRange> {
     let end = |pick: u64| match model.get(pick as usize % (2 * model.len().max(1))) {
         Some((token, ..)) => Token(token.0.wrapping_add(pick >> 62).wrapping_sub(1)),
@@ -72,8 +72,8 @@ fn picks() -> impl Strategy<Value = Vec<(u64, u64)>> {
 }
 
 #[test]
-fn rows_and_their_loads_are_those_of_a_map() {
-    let test = "rows_and_their_loads_are_those_of_a_map";
+fn rows_match_model() {
+    let test = "rows_match_model";
     holds(test, 200, rows(400), |rows| {
         let (keyspace, model) = (keyspace_of(&rows), model_of(&rows));
         prop_assert_eq!(keyspace.len() as usize, model.len());
@@ -90,7 +90,7 @@ fn rows_and_their_loads_are_those_of_a_map() {
     });
 }
 
-/// What `rows` and `load` say of ranges, against asking every key whether it is `in_range`.
+/// Checks `rows` and `load` against filtering every key with `in_range`.
 fn ranges_agree(
     rows: &[Row],
     picks: &[(u64, u64)],
@@ -115,15 +115,15 @@ fn ranges_agree(
 }
 
 #[test]
-fn ranges_hold_what_asking_every_key_says() {
-    let test = "ranges_hold_what_asking_every_key_says";
+fn ranges_match_linear_scan() {
+    let test = "ranges_match_linear_scan";
     holds(test, 200, (rows(200), picks()), |(rows, picks)| {
         ranges_agree(&rows, &picks, TokenRange::contains)
     });
 }
 
 #[test]
-fn a_range_that_holds_its_lower_end_is_found() {
+fn detects_inclusive_lower_bound() {
     let with_lower_end = |range: TokenRange, token| range.contains(token) || token == range.after;
     assert!(is_broken(200, (rows(200), picks()), |(rows, picks)| {
         ranges_agree(&rows, &picks, with_lower_end)
@@ -131,12 +131,12 @@ fn a_range_that_holds_its_lower_end_is_found() {
 }
 
 #[test]
-fn the_hottest_rows_are_those_of_a_sort() {
-    let test = "the_hottest_rows_are_those_of_a_sort";
+fn hottest_matches_full_sort() {
+    let test = "hottest_matches_full_sort";
     let inputs = (rows(600), picks(), 0_usize..20);
-    holds(test, 200, inputs, |(rows, picks, most)| {
+    holds(test, 200, inputs, |(rows, picks, limit)| {
         let keyspace = keyspace_of(&rows);
-        // Neighbouring ends make ranges that do not overlap.
+        // Pair adjacent bounds so that the ranges do not overlap.
         let mut ends: Vec<Token> = picks.iter().map(|pick| Token(pick.0)).collect();
         ends.sort_unstable();
         let ranges: Vec<TokenRange> = ends
@@ -153,15 +153,15 @@ fn the_hottest_rows_are_those_of_a_sort() {
             .flat_map(|&range| keyspace.rows(range))
             .collect();
         all.sort_by_key(|&row| (u64::MAX - keyspace.load_of(row).requests, row));
-        all.truncate(most);
-        prop_assert_eq!(keyspace.hottest(ranges, most), all);
+        all.truncate(limit);
+        prop_assert_eq!(keyspace.hottest(ranges, limit), all);
         Ok(())
     });
 }
 
 #[test]
-fn many_keys_are_sorted_in_steps_that_show_progress() {
-    // Among so many tokens some agree in their upper halves: the slots alone cannot order those.
+fn incremental_sort_reports_progress() {
+    // With this many keys some tokens share their upper 32 bits, which exercises tie-breaking.
     let keys = 300_000;
     let mut builder = KeyspaceBuilder::new(u64::from(keys));
     for number in 0..keys {
@@ -175,10 +175,10 @@ fn many_keys_are_sorted_in_steps_that_show_progress() {
     let (mut before, total) = sorting.progress();
     let keyspace = loop {
         let done = sorting.step();
-        let (now, still) = sorting.progress();
+        let (now, current_total) = sorting.progress();
         assert!(
-            now > before && still == total,
-            "{before} {now} {total} {still}"
+            now > before && current_total == total,
+            "{before} {now} {total} {current_total}"
         );
         before = now;
         steps += 1;
@@ -203,7 +203,7 @@ fn many_keys_are_sorted_in_steps_that_show_progress() {
 }
 
 #[test]
-fn nothing_is_a_keyspace_too() {
+fn empty_keyspace() {
     let keyspace = Keyspace::default();
     assert!(keyspace.is_empty());
     assert_eq!(keyspace.total(), Load::default());
@@ -216,7 +216,7 @@ fn nothing_is_a_keyspace_too() {
     );
 }
 
-/// A browser's memory never shrinks, so its size afterwards is its peak.
+/// WebAssembly memory never shrinks, so its final size is the peak usage.
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 #[test]
 fn five_million_keys_fit_a_browser() {
@@ -232,6 +232,6 @@ fn five_million_keys_fit_a_browser() {
     let peak = core::arch::wasm32::memory_size(0) * 64 * 1_024;
     assert!(
         peak < 500_000_000,
-        "{peak} bytes: the file's chunks and the page need some too"
+        "peak of {peak} bytes leaves too little for file chunks and the dashboard"
     );
 }

@@ -1,37 +1,35 @@
-//! Preference lists out of owners met clockwise. It knows no order of points: that comes with the
-//! owners.
+//! Builds a preference list from a clockwise sequence of point owners.
 
 use super::nodes::{Nodes, Slot};
 use super::points::Points;
 use super::replication::{PreferenceList, REPLICAS_MAX, Spread};
 use crate::ring::hash::Token;
 
-/// The first `wanted` nodes from a token on, as far as one line tells; `None` if that does not
-/// suffice.
+/// Picks `count` replicas using only the token's line. Returns `None` if the line is not enough.
 #[inline]
-pub(super) fn in_sight(
+pub(super) fn gather_from_line(
     nodes: &Nodes,
     points: &Points,
     token: Token,
-    wanted: usize,
+    count: usize,
     spread: Spread,
 ) -> Option<PreferenceList> {
-    match (spread, wanted) {
-        // One copy of the code for each length: the nodes chosen stay in registers.
-        (Spread::Any, 1) => listed(nodes, points.first_different::<1>(token)?),
-        (Spread::Any, 2) => listed(nodes, points.first_different::<2>(token)?),
-        (Spread::Any, 3) => listed(nodes, points.first_different::<3>(token)?),
-        (Spread::Any, 4) => listed(nodes, points.first_different::<4>(token)?),
-        (Spread::Any, 5) => listed(nodes, points.first_different::<5>(token)?),
-        (Spread::Any, 6) => listed(nodes, points.first_different::<6>(token)?),
-        (Spread::Any, 7) => listed(nodes, points.first_different::<7>(token)?),
-        (Spread::Any, REPLICAS_MAX) => listed(nodes, points.first_different::<8>(token)?),
-        _ => gather(nodes, wanted, spread, points.owners(token).iter().copied()),
+    match (spread, count) {
+        // Monomorphise on the length so that the chosen nodes stay in registers.
+        (Spread::Any, 1) => to_list(nodes, points.first_distinct::<1>(token)?),
+        (Spread::Any, 2) => to_list(nodes, points.first_distinct::<2>(token)?),
+        (Spread::Any, 3) => to_list(nodes, points.first_distinct::<3>(token)?),
+        (Spread::Any, 4) => to_list(nodes, points.first_distinct::<4>(token)?),
+        (Spread::Any, 5) => to_list(nodes, points.first_distinct::<5>(token)?),
+        (Spread::Any, 6) => to_list(nodes, points.first_distinct::<6>(token)?),
+        (Spread::Any, 7) => to_list(nodes, points.first_distinct::<7>(token)?),
+        (Spread::Any, REPLICAS_MAX) => to_list(nodes, points.first_distinct::<8>(token)?),
+        _ => gather(nodes, count, spread, points.owners(token).iter().copied()),
     }
 }
 
 #[inline]
-fn listed<const N: usize>(nodes: &Nodes, slots: [Slot; N]) -> Option<PreferenceList> {
+fn to_list<const N: usize>(nodes: &Nodes, slots: [Slot; N]) -> Option<PreferenceList> {
     let mut list = PreferenceList::EMPTY;
     for slot in slots {
         list.push(nodes.id(slot)?);
@@ -39,26 +37,26 @@ fn listed<const N: usize>(nodes: &Nodes, slots: [Slot; N]) -> Option<PreferenceL
     Some(list)
 }
 
-/// The first `wanted` nodes among the owners met clockwise; `None` if those do not suffice.
+/// Picks `count` replicas from `owners`. Returns `None` if the sequence ends too early.
 pub(super) fn gather(
     nodes: &Nodes,
-    wanted: usize,
+    count: usize,
     spread: Spread,
     owners: impl Iterator<Item = Slot>,
 ) -> Option<PreferenceList> {
     match spread {
-        Spread::Any => any(nodes, wanted, owners),
-        Spread::Zones => first_of_each_zone(nodes, wanted, owners),
+        Spread::Any => distinct_nodes(nodes, count, owners),
+        Spread::Zones => first_of_each_zone(nodes, count, owners),
     }
 }
 
-fn any(
+fn distinct_nodes(
     nodes: &Nodes,
-    wanted: usize,
+    count: usize,
     mut owners: impl Iterator<Item = Slot>,
 ) -> Option<PreferenceList> {
     let mut list = PreferenceList::EMPTY;
-    while list.len() < wanted {
+    while list.len() < count {
         let id = nodes.id(owners.next()?)?;
         if !list.contains(&id) {
             list.push(id);
@@ -69,13 +67,13 @@ fn any(
 
 fn first_of_each_zone(
     nodes: &Nodes,
-    wanted: usize,
+    count: usize,
     mut owners: impl Iterator<Item = Slot>,
 ) -> Option<PreferenceList> {
-    let zones_wanted = wanted.min(nodes.storage_zones());
+    let zone_count = count.min(nodes.storage_zones());
     let mut zones = [0; REPLICAS_MAX];
     let (mut first, mut rest) = (PreferenceList::EMPTY, PreferenceList::EMPTY);
-    while first.len() < zones_wanted || first.len() + rest.len() < wanted {
+    while first.len() < zone_count || first.len() + rest.len() < count {
         let slot = owners.next()?;
         let id = nodes.id(slot)?;
         if first.contains(&id) || rest.contains(&id) {
@@ -85,7 +83,7 @@ fn first_of_each_zone(
         if !zones[..first.len()].contains(&zone) {
             zones[first.len()] = zone;
             first.push(id);
-        } else if rest.len() < wanted - zones_wanted {
+        } else if rest.len() < count - zone_count {
             rest.push(id);
         }
     }

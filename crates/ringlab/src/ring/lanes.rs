@@ -1,65 +1,70 @@
-//! Sixteen numbers of 16 bits side by side, searched and moved all at once: no loop over a length
-//! that the processor has to guess. It knows no ring.
+//! Data-parallel operations on sixteen 16-bit lanes.
+//!
+//! Searches and shifts process all lanes at once, avoiding variable-length loops and their branch
+//! mispredictions. Comparisons use SSE2 on x86-64 and SWAR (SIMD within a register) elsewhere.
 
-/// Half a line of 64 bytes.
+/// Half of a 64-byte cache line.
 pub(super) type Lanes = [u16; LANES];
 
 pub(super) const LANES: usize = 16;
 
-/// Bits of the numbers that [`smaller`] compares; the four above are its room for work.
+/// Width of the values that [`count_less`] compares. The four upper bits are scratch space.
 pub(super) const COMPARED_BITS: u32 = 12;
 
-/// A bit above all numbers that are compared: a lane with it is smaller than none of them.
+/// A flag above all compared values. A lane with this bit set never counts as less.
 pub(super) const NOT_COMPARED: u16 = 1 << 14;
 
-/// Lanes and as many more as a vector has: what is one lane off is then read at once.
-const WIDE: usize = LANES + 8;
+/// Buffer length with one vector of padding, so that a shift by one lane is an unaligned load.
+const PADDED_LANES: usize = LANES + 8;
 
-/// By place: all ones in the lanes before it.
-static BEFORE: [Lanes; LANES] = {
+/// Entry `i` has all bits set in lanes `0..i`.
+static PREFIX_MASKS: [Lanes; LANES] = {
     let mut masks = [[0; LANES]; LANES];
-    let mut at = 0;
-    while at < LANES {
+    let mut index = 0;
+    while index < LANES {
         let mut lane = 0;
-        while lane < at {
-            masks[at][lane] = u16::MAX;
+        while lane < index {
+            masks[index][lane] = u16::MAX;
             lane += 1;
         }
-        at += 1;
+        index += 1;
     }
     masks
 };
 
-/// How many of the lanes but the last are smaller than `than`. They are in order, and they and
-/// `than` have [`COMPARED_BITS`]; the last has [`NOT_COMPARED`].
+/// Counts the lanes that are less than `bound`, ignoring the last lane.
+///
+/// The compared lanes must be sorted and, like `bound`, fit in [`COMPARED_BITS`]. The last lane
+/// must have [`NOT_COMPARED`] set.
 #[inline]
-pub(super) fn smaller(lanes: &Lanes, than: u16) -> usize {
+pub(super) fn count_less(lanes: &Lanes, bound: u16) -> usize {
     #[cfg(target_arch = "x86_64")]
-    return smaller_by_vectors(lanes, than);
+    return count_less_sse2(lanes, bound);
     #[cfg(not(target_arch = "x86_64"))]
-    smaller_by_words(lanes, than)
+    count_less_swar(lanes, bound)
 }
 
-/// Eight lanes a vector of SSE2, which every x86-64 has. The marks of the smaller lanes are a run
-/// of ones, as the lanes are in order: one more is the bit behind it.
+/// Compares eight lanes at a time with SSE2, which every x86-64 CPU has. The lanes are sorted, so
+/// the mask is a run of low ones, and adding 1 sets the bit just past that run.
 #[cfg(target_arch = "x86_64")]
 #[inline]
-fn smaller_by_vectors(lanes: &Lanes, than: u16) -> usize {
+fn count_less_sse2(lanes: &Lanes, bound: u16) -> usize {
     use safe_arch::{
         cmp_lt_mask_i16_m128i, m128i, move_mask_i8_m128i, pack_i16_to_i8_m128i, set_splat_i16_m128i,
     };
     let (halves, _) = lanes.as_chunks::<8>();
-    let than = set_splat_i16_m128i(than.cast_signed());
-    let marks = |half: usize| cmp_lt_mask_i16_m128i(m128i::from(halves[half]), than);
-    let marks = move_mask_i8_m128i(pack_i16_to_i8_m128i(marks(0), marks(1)));
-    (marks + 1).trailing_zeros() as usize
+    let bound = set_splat_i16_m128i(bound.cast_signed());
+    let flags = |half: usize| cmp_lt_mask_i16_m128i(m128i::from(halves[half]), bound);
+    let flags = move_mask_i8_m128i(pack_i16_to_i8_m128i(flags(0), flags(1)));
+    (flags + 1).trailing_zeros() as usize
 }
 
-/// Times this, a number stands in each lane of a word, and its highest lane has the sum of all.
+/// Multiplying by this broadcasts a value to all four lanes, or sums a word's lanes into the top
+/// one.
 #[cfg(any(test, not(target_arch = "x86_64")))]
 const EACH_LANE: u64 = 0x0001_0001_0001_0001;
 
-/// Four lanes as one word, the first the lowest.
+/// Packs four lanes into a `u64`, with the first lane lowest.
 #[cfg(any(test, not(target_arch = "x86_64")))]
 #[inline]
 fn word(lanes: &Lanes, number: usize) -> u64 {
@@ -68,95 +73,94 @@ fn word(lanes: &Lanes, number: usize) -> u64 {
     lanes.fold(0, |word, &lane| word << u16::BITS | u64::from(lane))
 }
 
-/// Four lanes a word: in the difference of each lane the bit above a number tells that it is
-/// smaller.
+/// Compares four lanes per word. After a biased subtraction, the bit above the value is set in each
+/// lane that is less than `bound`.
 #[cfg(any(test, not(target_arch = "x86_64")))]
 #[inline]
-fn smaller_by_words(lanes: &Lanes, than: u16) -> usize {
+fn count_less_swar(lanes: &Lanes, bound: u16) -> usize {
     const ABOVE: u16 = 1 << COMPARED_BITS;
-    const MARKS: u64 = ABOVE as u64 * EACH_LANE;
-    const MARKS_BUT_LAST: u64 = MARKS & (u64::MAX >> u16::BITS);
-    let than = u64::from(than + ABOVE - 1) * EACH_LANE;
-    let marks = |number| than.wrapping_sub(word(lanes, number));
+    const FLAGS: u64 = ABOVE as u64 * EACH_LANE;
+    const FLAGS_BUT_LAST: u64 = FLAGS & (u64::MAX >> u16::BITS);
+    let bound = u64::from(bound + ABOVE - 1) * EACH_LANE;
+    let flags = |number| bound.wrapping_sub(word(lanes, number));
     let counts =
-        (marks(0) & MARKS) + (marks(1) & MARKS) + (marks(2) & MARKS) + (marks(3) & MARKS_BUT_LAST);
+        (flags(0) & FLAGS) + (flags(1) & FLAGS) + (flags(2) & FLAGS) + (flags(3) & FLAGS_BUT_LAST);
     (counts.wrapping_mul(EACH_LANE) >> (3 * u16::BITS + COMPARED_BITS)) as usize
 }
 
-/// For each lane how many of the first `len` are smaller. They may be in any order; none has the highest
-/// bit.
+/// Counts, for each lane, how many of the first `len` lanes are less. The lanes may be unsorted but
+/// must not have their top bit set.
 #[inline]
 pub(super) fn ranks(lanes: &Lanes, len: usize) -> Lanes {
     let mut ranks = [0; LANES];
     for before in &lanes[..len % LANES] {
         for (rank, lane) in ranks.iter_mut().zip(lanes) {
-            // Vectors of SSE2 compare with a sign only.
+            // SSE2 only has signed comparisons.
             *rank += u16::from(before.cast_signed() < lane.cast_signed());
         }
     }
     ranks
 }
 
-/// Which of the lanes are `value`: bit i tells of lane i.
+/// Returns a mask in which bit `i` is set if lane `i` equals `value`.
 #[inline]
-pub(super) fn equal(lanes: &Lanes, value: u16) -> u16 {
+pub(super) fn equal_mask(lanes: &Lanes, value: u16) -> u16 {
     #[cfg(target_arch = "x86_64")]
-    return equal_by_vectors(lanes, value);
+    return equal_mask_sse2(lanes, value);
     #[cfg(not(target_arch = "x86_64"))]
-    equal_by_words(lanes, value)
+    equal_mask_swar(lanes, value)
 }
 
 #[cfg(target_arch = "x86_64")]
 #[inline]
-fn equal_by_vectors(lanes: &Lanes, value: u16) -> u16 {
+fn equal_mask_sse2(lanes: &Lanes, value: u16) -> u16 {
     use safe_arch::{
         cmp_eq_mask_i16_m128i, m128i, move_mask_i8_m128i, pack_i16_to_i8_m128i, set_splat_i16_m128i,
     };
     let (halves, _) = lanes.as_chunks::<8>();
     let value = set_splat_i16_m128i(value.cast_signed());
-    let marks = |half: usize| cmp_eq_mask_i16_m128i(m128i::from(halves[half]), value);
-    move_mask_i8_m128i(pack_i16_to_i8_m128i(marks(0), marks(1))) as u16
+    let flags = |half: usize| cmp_eq_mask_i16_m128i(m128i::from(halves[half]), value);
+    move_mask_i8_m128i(pack_i16_to_i8_m128i(flags(0), flags(1))) as u16
 }
 
-/// Four lanes a word: a lane is zero where it differs in no bit. The marks of a word then move side
-/// by side, each by as much as it stands too low.
+/// Compares four lanes per word. XOR zeroes the matching lanes, and a multiplication packs their
+/// flags into adjacent bits.
 #[cfg(any(test, not(target_arch = "x86_64")))]
 #[inline]
-fn equal_by_words(lanes: &Lanes, value: u16) -> u16 {
+fn equal_mask_swar(lanes: &Lanes, value: u16) -> u16 {
     const LOW: u64 = 0x7fff * EACH_LANE;
-    const SIDE_BY_SIDE: u64 = 1 << 48 | 1 << 33 | 1 << 18 | 1 << 3;
+    const PACK_FLAGS: u64 = 1 << 48 | 1 << 33 | 1 << 18 | 1 << 3;
     let value = u64::from(value) * EACH_LANE;
-    let marks = |number| {
+    let flags = |number| {
         let difference = word(lanes, number) ^ value;
         let zeros = !(((difference & LOW) + LOW) | difference | LOW);
-        ((zeros >> 15).wrapping_mul(SIDE_BY_SIDE) >> 48) as u16 & 0xf
+        ((zeros >> 15).wrapping_mul(PACK_FLAGS) >> 48) as u16 & 0xf
     };
-    marks(0) | marks(1) << 4 | marks(2) << 8 | marks(3) << 12
+    flags(0) | flags(1) << 4 | flags(2) << 8 | flags(3) << 12
 }
 
-/// The lanes with `value` at `at`: what was there and after it stands one lane later, and the last
-/// is gone.
+/// Inserts `value` at `index`, shifting later lanes up and dropping the last.
 #[inline]
-pub(super) fn with(lanes: &Lanes, at: usize, value: u16) -> Lanes {
-    let mut wide = [0; WIDE];
-    wide[WIDE - LANES..].copy_from_slice(lanes);
-    let mut lanes = joined(lanes, at, &wide[WIDE - LANES - 1..]);
-    lanes[at % LANES] = value;
+pub(super) fn insert_lane(lanes: &Lanes, index: usize, value: u16) -> Lanes {
+    let mut padded = [0; PADDED_LANES];
+    padded[PADDED_LANES - LANES..].copy_from_slice(lanes);
+    let mut lanes = blend(lanes, index, &padded[PADDED_LANES - LANES - 1..]);
+    lanes[index % LANES] = value;
     lanes
 }
 
-/// The lanes without that at `at`: what was after it stands one lane earlier, and `last` at the end.
+/// Removes the lane at `index`, shifting later lanes down and appending `last`.
 #[inline]
-pub(super) fn without(lanes: &Lanes, at: usize, last: u16) -> Lanes {
-    let mut wide = [last; WIDE];
-    wide[..LANES].copy_from_slice(lanes);
-    joined(lanes, at, &wide[1..])
+pub(super) fn remove_lane(lanes: &Lanes, index: usize, last: u16) -> Lanes {
+    let mut padded = [last; PADDED_LANES];
+    padded[..LANES].copy_from_slice(lanes);
+    blend(lanes, index, &padded[1..])
 }
 
-/// The first `len` lanes of one, and then the other from its first lane on, as far as there is room.
+/// Concatenates `lanes[..len]` and `following`, truncated to [`LANES`] entries.
 #[inline]
-pub(super) fn followed(lanes: &Lanes, len: usize, following: &Lanes) -> Lanes {
-    // Room for all of both, whatever the length.
+pub(super) fn concat_lanes(lanes: &Lanes, len: usize, following: &Lanes) -> Lanes {
+    // The buffer fits both inputs, so each copy has a fixed size.
     let mut both = [0; 2 * LANES];
     both[..LANES].copy_from_slice(lanes);
     both[len % (LANES + 1)..][..LANES].copy_from_slice(following);
@@ -164,11 +168,11 @@ pub(super) fn followed(lanes: &Lanes, len: usize, following: &Lanes) -> Lanes {
     parts[0]
 }
 
-/// The lanes before `at` of one, the others of the other.
+/// Takes lanes `0..index` from `before` and the rest from `others`.
 #[inline]
-fn joined(before: &Lanes, at: usize, others: &[u16]) -> Lanes {
+fn blend(before: &Lanes, index: usize, others: &[u16]) -> Lanes {
     let mut lanes = *before;
-    let masks = &BEFORE[at % LANES];
+    let masks = &PREFIX_MASKS[index % LANES];
     for ((lane, other), mask) in lanes.iter_mut().zip(others).zip(masks) {
         *lane = *lane & mask | other & !mask;
     }
@@ -195,41 +199,51 @@ mod tests {
     }
 
     #[test]
-    fn smaller_lanes_are_counted() {
-        let than = prop_oneof![Just(0_u16), Just((1 << COMPARED_BITS) - 1), 0_u16..1 << 12];
-        holds("smaller_lanes", 500, (lanes(), than), |(lanes, than)| {
-            // Also where it equals one of them.
-            for than in [than, lanes[usize::from(than) % (LANES - 1)]] {
-                let one_by_one = lanes[..LANES - 1].iter().filter(|&&lane| lane < than);
-                let one_by_one = one_by_one.count();
-                prop_assert_eq!(smaller_by_words(&lanes, than), one_by_one);
-                prop_assert_eq!(smaller(&lanes, than), one_by_one);
-            }
-            Ok(())
-        });
+    fn count_less_matches_scalar() {
+        let bound = prop_oneof![Just(0_u16), Just((1 << COMPARED_BITS) - 1), 0_u16..1 << 12];
+        holds(
+            "count_less_matches_scalar",
+            500,
+            (lanes(), bound),
+            |(lanes, bound)| {
+                // Also test a bound equal to one of the lanes.
+                for bound in [bound, lanes[usize::from(bound) % (LANES - 1)]] {
+                    let expected = lanes[..LANES - 1].iter().filter(|&&lane| lane < bound);
+                    let expected = expected.count();
+                    prop_assert_eq!(count_less_swar(&lanes, bound), expected);
+                    prop_assert_eq!(count_less(&lanes, bound), expected);
+                }
+                Ok(())
+            },
+        );
     }
 
     #[test]
-    fn ranks_tell_the_order() {
-        let few = prop::array::uniform16(prop_oneof![0_u16..4, 0_u16..1 << 15]);
-        holds("lanes_ranks", 500, (few, 0..LANES), |(lanes, len)| {
-            for (rank, lane) in ranks(&lanes, len).into_iter().zip(lanes) {
-                let before = lanes[..len].iter().filter(|&&other| other < lane);
-                prop_assert_eq!(usize::from(rank), before.count());
-            }
-            Ok(())
-        });
+    fn ranks_match_scalar() {
+        let inputs = prop::array::uniform16(prop_oneof![0_u16..4, 0_u16..1 << 15]);
+        holds(
+            "ranks_match_scalar",
+            500,
+            (inputs, 0..LANES),
+            |(lanes, len)| {
+                for (rank, lane) in ranks(&lanes, len).into_iter().zip(lanes) {
+                    let before = lanes[..len].iter().filter(|&&other| other < lane);
+                    prop_assert_eq!(usize::from(rank), before.count());
+                }
+                Ok(())
+            },
+        );
     }
 
     #[test]
-    fn equal_lanes_are_marked() {
-        let few = prop::array::uniform16(prop_oneof![0_u16..4, Just(u16::MAX)]);
-        holds("equal_lanes", 500, few, |lanes| {
+    fn equal_mask_matches_scalar() {
+        let inputs = prop::array::uniform16(prop_oneof![0_u16..4, Just(u16::MAX)]);
+        holds("equal_mask_matches_scalar", 500, inputs, |lanes| {
             for value in [0, 1, 2, 3, 4, u16::MAX] {
-                let marks = equal(&lanes, value);
-                prop_assert_eq!(marks, equal_by_words(&lanes, value));
-                for (at, &lane) in lanes.iter().enumerate() {
-                    prop_assert_eq!(marks >> at & 1 == 1, lane == value);
+                let flags = equal_mask(&lanes, value);
+                prop_assert_eq!(flags, equal_mask_swar(&lanes, value));
+                for (index, &lane) in lanes.iter().enumerate() {
+                    prop_assert_eq!(flags >> index & 1 == 1, lane == value);
                 }
             }
             Ok(())
@@ -237,21 +251,26 @@ mod tests {
     }
 
     #[test]
-    fn lanes_move_as_a_list_does() {
+    fn shifts_match_vec() {
         let inputs = (lanes(), lanes(), 0..LANES, 0_u16..1 << 12);
-        holds("lanes_move", 500, inputs, |(lanes, others, at, value)| {
-            let mut list = lanes.to_vec();
-            list.insert(at, value);
-            prop_assert_eq!(&with(&lanes, at, value)[..], &list[..LANES]);
+        holds(
+            "shifts_match_vec",
+            500,
+            inputs,
+            |(lanes, others, index, value)| {
+                let mut list = lanes.to_vec();
+                list.insert(index, value);
+                prop_assert_eq!(&insert_lane(&lanes, index, value)[..], &list[..LANES]);
 
-            let mut list = lanes.to_vec();
-            list.remove(at);
-            list.push(value);
-            prop_assert_eq!(&without(&lanes, at, value)[..], &list[..]);
+                let mut list = lanes.to_vec();
+                list.remove(index);
+                list.push(value);
+                prop_assert_eq!(&remove_lane(&lanes, index, value)[..], &list[..]);
 
-            let list = [&lanes[..at], &others[..]].concat();
-            prop_assert_eq!(&followed(&lanes, at, &others)[..], &list[..LANES]);
-            Ok(())
-        });
+                let list = [&lanes[..index], &others[..]].concat();
+                prop_assert_eq!(&concat_lanes(&lanes, index, &others)[..], &list[..LANES]);
+                Ok(())
+            },
+        );
     }
 }

@@ -1,24 +1,26 @@
-//! One line: the points of a small part of the ring, in the 64 bytes that a processor fetches at
-//! once. It knows remainders and slots; it knows neither tokens nor its neighbours.
+//! One bucket of the point index, packed into a 64-byte cache line.
 
 use super::lanes::{
-    COMPARED_BITS, LANES, Lanes, NOT_COMPARED, equal, followed, ranks, smaller, with, without,
+    COMPARED_BITS, LANES, Lanes, NOT_COMPARED, concat_lanes, count_less, equal_mask, insert_lane,
+    ranks, remove_lane,
 };
 use super::nodes::{NO_SLOT, Slot};
 
-/// Most points in one line.
+/// Maximum number of points stored in a line.
 pub(super) const LINE_POINTS_MAX: usize = LANES - 1;
 
-/// Bits of a remainder: where in its line a token stands.
+/// Width of a remainder, which is a token's approximate offset within its line.
 pub(super) const REMAINDER_BITS: u32 = COMPARED_BITS;
 
-/// In a lane without a point: no remainder is above it.
+/// Filler for unused lanes. It is the largest remainder, so it never compares as less.
 const UNUSED: u16 = (1 << REMAINDER_BITS) - 1;
 
-/// Point i is at remainder `lanes[i]` and owns what is after point i - 1 up to it; the last lane
-/// is the number of points, not compared. What is after the last point belongs to the points that follow in
-/// other lines: their owners go on behind, so that the owner of a token is `owners[rank]` without
-/// a condition, and a preference list is read from there on.
+/// The points in one small arc of the ring.
+///
+/// Point `i` has remainder `lanes[i]` and belongs to `owners[i]`. The last lane holds the point
+/// count. The spare entries of `owners` are the *lookahead*: the owners of the next points
+/// clockwise, copied from later lines. A token's owner is therefore `owners[rank]` with no branch,
+/// and its preference list can usually be read from the entries that follow.
 #[repr(align(64))]
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Line {
@@ -36,147 +38,148 @@ impl Line {
         }
     };
 
-    /// How many points it has.
+    /// Returns the number of points in the line.
     #[inline]
     pub(super) fn len(&self) -> usize {
         usize::from(self.lanes[LINE_POINTS_MAX] & !NOT_COMPARED)
     }
 
-    /// How many of its points are before `remainder`, without a branch.
+    /// Counts the points before `remainder`, without branching.
     #[inline]
     pub(super) fn rank(&self, remainder: u16) -> usize {
-        smaller(&self.lanes, remainder)
+        count_less(&self.lanes, remainder)
     }
 
-    /// Whether point `at` stands at this very remainder, so that whole tokens have to be compared.
+    /// Returns whether point `index` has exactly this remainder, in which case full tokens must be
+    /// compared.
     #[inline]
-    pub(super) fn ties(&self, at: usize, remainder: u16) -> bool {
-        self.lanes[at % LANES] == remainder
+    pub(super) fn ties(&self, index: usize, remainder: u16) -> bool {
+        self.lanes[index % LANES] == remainder
     }
 
-    /// The owner of point `at`, or of one that follows; [`NO_SLOT`] when the line cannot tell.
+    /// Returns the owner at `index`, which may be in the lookahead, or [`NO_SLOT`] if it is
+    /// unknown.
     #[inline]
-    pub(super) fn owner(&self, at: usize) -> Slot {
-        self.owners[at % LANES]
+    pub(super) fn owner(&self, index: usize) -> Slot {
+        self.owners[index % LANES]
     }
 
-    /// The owners from point `at` on, clockwise.
+    /// Returns the owners from `index` onwards, clockwise.
     #[inline]
-    pub(super) fn owners_from(&self, at: usize) -> &[Slot] {
-        &self.owners[at % LANES..]
+    pub(super) fn owners_from(&self, index: usize) -> &[Slot] {
+        &self.owners[index % LANES..]
     }
 
-    /// The first different owners from point `at` on, clockwise; `None`, or [`NO_SLOT`] among them,
-    /// if the line sees fewer.
+    /// Returns the first `N` distinct owners from `index` onwards. If the line has too few, the
+    /// result is `None` or contains [`NO_SLOT`].
     ///
-    /// Where there are many nodes the next ones mostly differ: that is looked at first, with one
-    /// branch. Where there are few the processor could not guess which comes again: all that equal
-    /// one already met are struck out at once, with none.
+    /// On a ring with many nodes the next `N` owners are usually distinct, so that is checked first
+    /// with a single branch. With few nodes, repeats are unpredictable and are masked out without
+    /// branching on each.
     #[inline]
-    pub(super) fn first_different<const N: usize>(&self, at: usize) -> Option<[Slot; N]> {
-        if let Some(next) = self.owners_from(at).first_chunk()
-            && all_differ(next)
+    pub(super) fn first_distinct<const N: usize>(&self, index: usize) -> Option<[Slot; N]> {
+        if let Some(next) = self.owners_from(index).first_chunk()
+            && all_distinct(next)
         {
             return Some(*next);
         }
-        let mut left = u16::MAX << (at % LANES);
-        let mut different = [NO_SLOT; N];
-        for owner in &mut different {
-            if left == 0 {
+        let mut candidates = u16::MAX << (index % LANES);
+        let mut distinct = [NO_SLOT; N];
+        for owner in &mut distinct {
+            if candidates == 0 {
                 return None;
             }
-            *owner = self.owner(left.trailing_zeros() as usize);
-            left &= !equal(&self.owners, *owner);
+            *owner = self.owner(candidates.trailing_zeros() as usize);
+            candidates &= !equal_mask(&self.owners, *owner);
         }
-        Some(different)
+        Some(distinct)
     }
 
-    /// All of [`Self::owners_from`] the first.
+    /// Returns all owners, including the lookahead.
     pub(super) fn owners(&self) -> &[Slot; LANES] {
         &self.owners
     }
 
-    /// Puts a point in, for which there must be room, and moves what follows back by one.
+    /// Inserts a point at `index`. The line must not be full.
     #[inline]
-    pub(super) fn insert(&mut self, at: usize, remainder: u16, owner: Slot) {
+    pub(super) fn insert(&mut self, index: usize, remainder: u16, owner: Slot) {
         let points = self.lanes[LINE_POINTS_MAX] + 1;
-        self.lanes = with(&self.lanes, at, remainder);
+        self.lanes = insert_lane(&self.lanes, index, remainder);
         self.lanes[LINE_POINTS_MAX] = points;
-        self.owners = with(&self.owners, at, owner);
+        self.owners = insert_lane(&self.owners, index, owner);
     }
 
-    /// Puts a point behind the others, for which there must be room; in order they are after
-    /// [`Self::sort`].
+    /// Appends a point. The line must not be full, and needs [`Self::sort`] before any lookup.
     #[inline]
     pub(super) fn push(&mut self, remainder: u16, owner: Slot) {
-        let at = self.len() % LANES;
-        self.lanes[at] = remainder;
-        self.owners[at] = owner;
+        let index = self.len() % LANES;
+        self.lanes[index] = remainder;
+        self.owners[index] = owner;
         self.lanes[LINE_POINTS_MAX] += 1;
     }
 
-    /// Puts its points in order, and so what `indices` tells of them. Not where two stand at one
-    /// remainder; whether it did.
+    /// Sorts the points and applies the same permutation to `indices`. If two points share a
+    /// remainder, changes nothing and returns `false`.
     #[inline]
     pub(super) fn sort(&mut self, indices: &mut Lanes) -> bool {
-        let (line, moved) = (*self, *indices);
+        let (line, old_indices) = (*self, *indices);
         let len = self.len() % LANES;
-        let places = ranks(&line.lanes, len);
+        let targets = ranks(&line.lanes, len);
         let mut taken = 0;
-        for at in 0..len {
-            let place = usize::from(places[at]) % LANES;
-            self.lanes[place] = line.lanes[at];
-            self.owners[place] = line.owners[at];
-            indices[place] = moved[at];
-            taken |= 1 << place;
+        for index in 0..len {
+            let target = usize::from(targets[index]) % LANES;
+            self.lanes[target] = line.lanes[index];
+            self.owners[target] = line.owners[index];
+            indices[target] = old_indices[index];
+            taken |= 1 << target;
         }
         let is_sorted = taken + 1 == 1 << len;
         if !is_sorted {
-            (*self, *indices) = (line, moved);
+            (*self, *indices) = (line, old_indices);
         }
         is_sorted
     }
 
-    /// Takes a point out and moves what follows up by one; `last` is the owner that comes in sight.
+    /// Removes the point at `index`. `last` is the owner that enters the end of the lookahead.
     #[inline]
-    pub(super) fn remove(&mut self, at: usize, last: Slot) {
+    pub(super) fn remove(&mut self, index: usize, last: Slot) {
         let points = self.lanes[LINE_POINTS_MAX] - 1;
-        self.lanes = without(&self.lanes, at, points);
+        self.lanes = remove_lane(&self.lanes, index, points);
         self.lanes[LINE_POINTS_MAX - 1] = UNUSED;
-        self.owners = without(&self.owners, at, last);
+        self.owners = remove_lane(&self.owners, index, last);
     }
 
-    /// Puts an owner in behind its own points.
+    /// Inserts an owner into the lookahead.
     #[inline]
-    pub(super) fn insert_seen(&mut self, at: usize, owner: Slot) {
-        self.owners = with(&self.owners, at, owner);
+    pub(super) fn insert_lookahead(&mut self, index: usize, owner: Slot) {
+        self.owners = insert_lane(&self.owners, index, owner);
     }
 
-    /// Takes an owner out behind its own points.
+    /// Removes an owner from the lookahead and appends `last`.
     #[inline]
-    pub(super) fn remove_seen(&mut self, at: usize, last: Slot) {
-        self.owners = without(&self.owners, at, last);
+    pub(super) fn remove_lookahead(&mut self, index: usize, last: Slot) {
+        self.owners = remove_lane(&self.owners, index, last);
     }
 
-    /// Tells the owners that follow after its own points.
+    /// Refills the lookahead from the next line's owners.
     #[inline]
-    pub(super) fn follow_with(&mut self, following: &[Slot; LANES]) {
-        self.owners = followed(&self.owners, self.len(), following);
+    pub(super) fn set_lookahead(&mut self, following: &[Slot; LANES]) {
+        self.owners = concat_lanes(&self.owners, self.len(), following);
     }
 
-    /// Marks that more of its points stand elsewhere: what is after the last must be asked there.
-    pub(super) fn follow_with_spilled(&mut self) {
+    /// Marks the line as having spilled points, so lookups past its last point take the slow path.
+    pub(super) fn mark_spilled(&mut self) {
         self.owners[LINE_POINTS_MAX] = NO_SLOT;
     }
 }
 
 #[inline]
-fn all_differ<const N: usize>(slots: &[Slot; N]) -> bool {
-    let mut again = false;
-    for (at, one) in slots.iter().enumerate() {
-        for other in &slots[..at] {
-            again |= one == other;
+fn all_distinct<const N: usize>(slots: &[Slot; N]) -> bool {
+    let mut has_duplicate = false;
+    for (index, slot) in slots.iter().enumerate() {
+        for other in &slots[..index] {
+            has_duplicate |= slot == other;
         }
     }
-    !again
+    !has_duplicate
 }

@@ -1,57 +1,57 @@
-//! Every virtual node of a ring, for lookups that touch one line of 64 bytes. It knows nodes by
-//! their slots only.
+//! The index of a ring's points (virtual nodes), laid out so that a lookup reads one cache line.
 //!
-//! The circle of tokens is cut into equal parts, one a [`Line`]; a multiplication tells the line
-//! of a token and the remainder that says where in the line. A line is full with 15 points: with
-//! eight or nine on average, few are. The rest of a full line's points stand in `spilled`.
+//! The token space is split into equal arcs, each stored in a [`Line`]. One multiplication gives a
+//! token's line and its *remainder*, the approximate offset within that line. A line holds up to 15
+//! points and averages eight or nine, so few overflow; their excess points go to `spilled`.
 //!
-//! No token is kept. A line has its owners, `indices` has which virtual node of its owner a point
-//! is, and from both the token is made anew where remainders are equal.
+//! Tokens are not stored. When remainders tie, a point's token is recomputed from its owner and its
+//! entry in `indices`.
 
-mod around;
+mod iter;
 #[cfg(test)]
 mod tests;
 
 use std::hint::black_box;
 use std::ops::Range;
 
-use self::around::{Clockwise, CounterClockwise};
-use super::lanes::{LANES, Lanes, with, without};
+use self::iter::{Clockwise, CounterClockwise};
+use super::lanes::{LANES, Lanes, insert_lane, remove_lane};
 use super::line::{LINE_POINTS_MAX, Line, REMAINDER_BITS};
 use super::nodes::{Nodes, Point, Slot};
 use crate::ring::hash::Token;
-use crate::sorted::{SortedMap, sort_by};
+use crate::sorted::SortedMap;
 
-/// Lines whose spilled points stand together: a few of them have any.
-const LINES_TOGETHER: usize = 256;
-/// Points per line when they are laid out: about half full, so that few lines spill.
+/// Number of lines that share one map of spilled points. Only a few of them overflow.
+const LINES_PER_SPILL_MAP: usize = 256;
+/// Mean points per line after a rebuild: about half full, so that few lines spill.
 const LINE_MEAN: usize = 8;
-/// Points per line above which there are to be more lines.
+/// The index grows when the mean number of points per line exceeds this.
 const LINE_MEAN_MAX: usize = 9;
-/// Points per line below which there are to be fewer.
+/// The index shrinks when the mean number of points per line falls below this.
 const LINE_MEAN_MIN: usize = 3;
 
-/// In order of tokens; on equal tokens of the names of the nodes, so that the smaller is first.
+/// All points of a ring, sorted by token and then by node name.
 #[derive(Clone, Debug)]
 pub(super) struct Points {
     lines: Vec<Line>,
+    /// Each point's index among its owner's virtual nodes, parallel to `lines`.
     indices: Vec<Lanes>,
-    /// By line, of so many lines each: its points after the fifteenth.
+    /// Points beyond the fifteenth of a line, keyed by line and sharded by [`LINES_PER_SPILL_MAP`].
     spilled: Vec<SortedMap<usize, Vec<Point>>>,
     len: usize,
-    /// How many points are not the first at their token.
+    /// Number of points that share their token with an earlier point.
     shadowed: usize,
 }
 
-/// Between two points: before point `at` of a line, or after its last.
+/// A cursor just before point `at` of a line, or after the line's last point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Place {
+pub(super) struct Position {
     line: usize,
     at: usize,
 }
 
 impl Points {
-    /// The points of all nodes. O(points).
+    /// Builds the index for all nodes. O(points).
     pub(super) fn build(nodes: &Nodes) -> Self {
         let len: usize = nodes
             .slots()
@@ -62,148 +62,154 @@ impl Points {
         let mut points = Self {
             lines: vec![Line::EMPTY; lines],
             indices: vec![[0; LANES]; lines],
-            spilled: vec![SortedMap::new(); lines.div_ceil(LINES_TOGETHER)],
+            spilled: vec![SortedMap::new(); lines.div_ceil(LINES_PER_SPILL_MAP)],
             len,
             shadowed: 0,
         };
-        let left = points.lay_out(nodes);
+        let overflow = points.distribute(nodes);
         for line in 0..lines {
             if !points.lines[line].sort(&mut points.indices[line]) {
-                points.sort_carefully(nodes, line);
+                points.sort_slow(nodes, line);
             }
         }
-        for point in left {
-            points.insert_carefully(nodes, point);
+        for point in overflow {
+            points.insert_slow(nodes, point);
         }
-        points.follow_all();
+        points.fill_lookahead();
         points
     }
 
-    /// Gives each line its points, in any order. Returns those for which their line has no room.
-    fn lay_out(&mut self, nodes: &Nodes) -> Vec<Point> {
-        let mut left = Vec::new();
+    /// Appends each point to its line, unsorted. Returns the points that did not fit.
+    fn distribute(&mut self, nodes: &Nodes) -> Vec<Point> {
+        let mut overflow = Vec::new();
         for &slot in nodes.slots() {
             for point in Point::of(slot, 0..nodes.points(slot)) {
-                let (line, remainder) = self.locate_roughly(nodes.token(point));
+                let (line, remainder) = self.split_token(nodes.token(point));
                 let at = self.lines[line].len();
                 if at == LINE_POINTS_MAX {
-                    left.push(point);
+                    overflow.push(point);
                 } else {
                     self.lines[line].push(remainder, slot);
                     self.indices[line][at] = point.index;
                 }
             }
         }
-        left
+        overflow
     }
 
-    /// Adds points of a node in place, or lays all out anew when they would be too many.
+    /// Inserts a node's points `from..to`, or rebuilds the index if the lines would become too
+    /// full.
     pub(super) fn insert(&mut self, nodes: &Nodes, slot: Slot, from: u32, to: u32) {
         self.len += (to - from) as usize;
         if self.len > LINE_MEAN_MAX * self.lines.len() {
             *self = Self::build(nodes);
             return;
         }
-        self.touch(nodes, slot, from..to);
+        self.prefetch(nodes, slot, from..to);
         for point in Point::of(slot, from..to) {
-            match self.insert_plainly(nodes, point) {
-                Some(place) => self.follow_insert(place, slot),
+            match self.insert_fast(nodes, point) {
+                Some(position) => self.propagate_insert(position, slot),
                 None => {
-                    let place = self.insert_carefully(nodes, point);
-                    self.follow(place);
+                    let position = self.insert_slow(nodes, point);
+                    self.refresh_before(position);
                 }
             }
         }
     }
 
-    /// Reads the lines of some points, the two before each, which mostly see it, and the one after,
-    /// so that they come from memory side by side and not, each waited for, one after the other.
-    fn touch(&self, nodes: &Nodes, slot: Slot, indices: Range<u32>) {
+    /// Reads the lines that updating these points will need, so that the cache misses overlap: each
+    /// point's own line, the next one, and the previous two, whose lookahead usually includes it.
+    fn prefetch(&self, nodes: &Nodes, slot: Slot, indices: Range<u32>) {
         let line_len = |point| {
-            let (line, _) = self.locate_roughly(nodes.token(point));
-            let before = self.before_line(line);
-            let near = [self.after(line), line, before, self.before_line(before)];
+            let (line, _) = self.split_token(nodes.token(point));
+            let before = self.previous_line(line);
+            let near = [
+                self.next_line(line),
+                line,
+                before,
+                self.previous_line(before),
+            ];
             let lens = near.map(|line| self.lines[line].len());
             lens.iter().sum::<usize>() + usize::from(self.indices[line][0])
         };
         black_box(Point::of(slot, indices).map(line_len).sum::<usize>());
     }
 
-    /// Takes points of a node out in place; `nodes` still has them. When few are left `shrink` is
-    /// due.
+    /// Removes a node's points `from..to`, which must still be in `nodes`. Call `shrink` after
+    /// updating `nodes`.
     pub(super) fn remove(&mut self, nodes: &Nodes, slot: Slot, from: u32, to: u32) {
         self.len -= (to - from) as usize;
         if self.len == 0 {
             *self = Self::default();
             return;
         }
-        self.touch(nodes, slot, from..to);
+        self.prefetch(nodes, slot, from..to);
         for point in Point::of(slot, from..to) {
-            match self.remove_plainly(nodes, point) {
-                Some(place) => self.follow_remove(place),
+            match self.remove_fast(nodes, point) {
+                Some(position) => self.propagate_remove(position),
                 None => {
-                    let place = self.remove_carefully(nodes, point);
-                    self.follow(place);
+                    let position = self.remove_slow(nodes, point);
+                    self.refresh_before(position);
                 }
             }
         }
     }
 
-    /// Lays all out anew in fewer lines if there are far too many.
+    /// Rebuilds the index with fewer lines if it has become sparse.
     pub(super) fn shrink(&mut self, nodes: &Nodes) {
         if self.len < LINE_MEAN_MIN * self.lines.len() && self.lines.len() > 1 {
             *self = Self::build(nodes);
         }
     }
 
-    /// The owners of a token and of the points after it, as far as one line tells; none where a
-    /// remainder ties. One multiplication, one line.
+    /// Returns the token's owner and the following owners stored in the same line. The slice is
+    /// empty if the remainder ties with a point.
     #[inline]
     pub(super) fn owners(&self, token: Token) -> &[Slot] {
-        let sight = self.sight(token);
-        sight.map_or(&[], |(line, at)| line.owners_from(at))
+        let probe = self.probe(token);
+        probe.map_or(&[], |(line, at)| line.owners_from(at))
     }
 
-    /// Reads the lines of some tokens, so that they come from memory side by side.
+    /// Reads each token's line ahead of the lookups, so that the cache misses overlap.
     #[inline]
-    pub(super) fn touch_owners(&self, tokens: &[Token]) {
+    pub(super) fn prefetch_owners(&self, tokens: &[Token]) {
         let first = |&token: &Token| {
-            let (line, _) = self.locate_roughly(token);
+            let (line, _) = self.split_token(token);
             u32::from(self.lines[line].owner(0))
         };
         black_box(tokens.iter().map(first).fold(0, u32::wrapping_add));
     }
 
-    /// The first different of them; `None`, or [`NO_SLOT`](super::nodes::NO_SLOT) among them, where
-    /// those do not suffice.
+    /// Returns the first `N` distinct entries of [`Self::owners`]. If there are too few, the result
+    /// is `None` or contains [`NO_SLOT`](super::nodes::NO_SLOT).
     #[inline]
-    pub(super) fn first_different<const N: usize>(&self, token: Token) -> Option<[Slot; N]> {
-        let (line, at) = self.sight(token)?;
-        line.first_different(at)
+    pub(super) fn first_distinct<const N: usize>(&self, token: Token) -> Option<[Slot; N]> {
+        let (line, at) = self.probe(token)?;
+        line.first_distinct(at)
     }
 
-    /// The line of a token and how many of its points come before; `None` where a remainder ties.
+    /// Returns a token's line and its rank there, or `None` if the remainder ties with a point.
     #[inline]
-    fn sight(&self, token: Token) -> Option<(&Line, usize)> {
-        let (line, remainder) = self.locate_roughly(token);
+    fn probe(&self, token: Token) -> Option<(&Line, usize)> {
+        let (line, remainder) = self.split_token(token);
         let line = &self.lines[line];
         let at = line.rank(remainder);
         (!line.ties(at, remainder)).then_some((line, at))
     }
 
-    /// How many points there are, also those that share a token with another.
+    /// Returns the number of points, including shadowed ones.
     pub(super) fn len(&self) -> usize {
         self.len
     }
 
-    /// How many points are not the first at their token.
+    /// Returns the number of points that share their token with an earlier point.
     pub(super) fn shadowed(&self) -> usize {
         self.shadowed
     }
 
-    /// The place before the first point at or after a token.
-    pub(super) fn locate(&self, nodes: &Nodes, token: Token) -> Place {
-        let (line, remainder) = self.locate_roughly(token);
+    /// Returns the position just before the first point at or after `token`.
+    pub(super) fn locate(&self, nodes: &Nodes, token: Token) -> Position {
+        let (line, remainder) = self.split_token(token);
         let mut at = self.lines[line].rank(remainder);
         let maybe_before = |at| at >= LINE_POINTS_MAX || self.lines[line].ties(at, remainder);
         while at < self.line_len(line)
@@ -212,57 +218,58 @@ impl Points {
         {
             at += 1;
         }
-        Place { line, at }
+        Position { line, at }
     }
 
-    /// The owners from a place on, as far as one line tells.
-    pub(super) fn owners_at(&self, place: Place) -> &[Slot] {
-        if place.at > LINE_POINTS_MAX {
+    /// Returns the owners from `position` onwards that are stored in its line.
+    pub(super) fn owners_at(&self, position: Position) -> &[Slot] {
+        if position.at > LINE_POINTS_MAX {
             return &[];
         }
-        self.lines[place.line].owners_from(place.at)
+        self.lines[position.line].owners_from(position.at)
     }
 
-    /// The last point before a place.
-    pub(super) fn before(&self, place: Place) -> Option<Point> {
-        if let Some(at) = place.at.checked_sub(1) {
-            return Some(self.point(place.line, at));
+    /// Returns the last point before `position`.
+    pub(super) fn before(&self, position: Position) -> Option<Point> {
+        if let Some(at) = position.at.checked_sub(1) {
+            return Some(self.point(position.line, at));
         }
-        let line = self.before_line(place.line);
+        let line = self.previous_line(position.line);
         match self.line_len(line).checked_sub(1) {
             Some(at) => Some(self.point(line, at)),
-            None => self.counter_clockwise(place).next(),
+            None => self.counter_clockwise(position).next(),
         }
     }
 
-    /// All points once around, clockwise.
-    pub(super) fn clockwise(&self, from: Place) -> Clockwise<'_> {
+    /// Iterates over all points, clockwise.
+    pub(super) fn clockwise(&self, from: Position) -> Clockwise<'_> {
         Clockwise::new(self, from)
     }
 
-    /// All points once around, counter-clockwise.
-    pub(super) fn counter_clockwise(&self, from: Place) -> CounterClockwise<'_> {
+    /// Iterates over all points, counter-clockwise.
+    pub(super) fn counter_clockwise(&self, from: Position) -> CounterClockwise<'_> {
         CounterClockwise::new(self, from)
     }
 
-    /// Line and remainder: the whole and the broken part of the token times the number of lines.
+    /// Scales a token to the line count. The integer part is its line and the fraction its
+    /// remainder.
     #[inline]
-    fn locate_roughly(&self, token: Token) -> (usize, u16) {
+    fn split_token(&self, token: Token) -> (usize, u16) {
         let product = (token.0 >> 32) * self.lines.len() as u64;
         let remainder = product as u32 >> (u32::BITS - REMAINDER_BITS);
         ((product >> 32) as usize, remainder as u16)
     }
 
-    /// The line clockwise of a line. Without a division: those take longer than all the rest.
+    /// Returns the next line clockwise. Avoids `%`, because a division would dominate the cost.
     #[inline]
-    fn after(&self, line: usize) -> usize {
+    fn next_line(&self, line: usize) -> usize {
         let next = line + 1;
         if next == self.lines.len() { 0 } else { next }
     }
 
-    /// The line counter-clockwise of a line.
+    /// Returns the next line counter-clockwise.
     #[inline]
-    fn before_line(&self, line: usize) -> usize {
+    fn previous_line(&self, line: usize) -> usize {
         line.checked_sub(1).unwrap_or(self.lines.len() - 1)
     }
 
@@ -284,167 +291,170 @@ impl Points {
     }
 
     fn spilled_of(&self, line: usize) -> &[Point] {
-        let together = &self.spilled[line / LINES_TOGETHER];
-        together.get(&line).map_or(&[], Vec::as_slice)
+        let spill_map = &self.spilled[line / LINES_PER_SPILL_MAP];
+        spill_map.get(&line).map_or(&[], Vec::as_slice)
     }
 
-    /// All points of a line.
+    /// Collects a line's points, including spilled ones.
     fn points_of(&self, line: usize) -> Vec<Point> {
-        let places = 0..self.line_len(line);
-        places.map(|at| self.point(line, at)).collect()
+        let indices = 0..self.line_len(line);
+        indices.map(|at| self.point(line, at)).collect()
     }
 
-    /// Puts a point where it belongs; `None` where its line is full or its remainder ties. What
-    /// other lines tell of it is left to the caller, here and below.
+    /// Inserts a point, or returns `None` if its line is full or its remainder ties.
+    ///
+    /// As with the other single-point updates below, the caller must fix the lookahead of earlier
+    /// lines.
     #[inline]
-    fn insert_plainly(&mut self, nodes: &Nodes, point: Point) -> Option<Place> {
-        let (line, remainder) = self.locate_roughly(nodes.token(point));
+    fn insert_fast(&mut self, nodes: &Nodes, point: Point) -> Option<Position> {
+        let (line, remainder) = self.split_token(nodes.token(point));
         let at = self.lines[line].rank(remainder);
-        let room = self.lines[line].len() < LINE_POINTS_MAX;
-        if !room || self.lines[line].ties(at, remainder) {
+        let has_room = self.lines[line].len() < LINE_POINTS_MAX;
+        if !has_room || self.lines[line].ties(at, remainder) {
             return None;
         }
         self.lines[line].insert(at, remainder, point.slot);
-        self.indices[line] = with(&self.indices[line], at, point.index);
-        Some(Place { line, at })
+        self.indices[line] = insert_lane(&self.indices[line], at, point.index);
+        Some(Position { line, at })
     }
 
     #[inline]
-    fn remove_plainly(&mut self, nodes: &Nodes, point: Point) -> Option<Place> {
-        let (line, remainder) = self.locate_roughly(nodes.token(point));
+    fn remove_fast(&mut self, nodes: &Nodes, point: Point) -> Option<Position> {
+        let (line, remainder) = self.split_token(nodes.token(point));
         let at = self.lines[line].rank(remainder);
         let full = self.lines[line].len() == LINE_POINTS_MAX;
         if full || self.lines[line].ties(at + 1, remainder) {
             return None;
         }
-        let seen_of_next = LANES - self.lines[line].len();
-        let last = self.lines[self.after(line)].owner(seen_of_next);
+        let lookahead_len = LANES - self.lines[line].len();
+        let last = self.lines[self.next_line(line)].owner(lookahead_len);
         self.lines[line].remove(at, last);
-        self.indices[line] = without(&self.indices[line], at, 0);
-        Some(Place { line, at })
+        self.indices[line] = remove_lane(&self.indices[line], at, 0);
+        Some(Position { line, at })
     }
 
-    /// The way for lines with equal remainders: by whole tokens.
+    /// Sorts a line that has tied remainders by comparing full tokens.
     #[cold]
-    fn sort_carefully(&mut self, nodes: &Nodes, line: usize) {
+    fn sort_slow(&mut self, nodes: &Nodes, line: usize) {
         let mut all = self.points_of(line);
-        sort_by(&mut all, |&one, &other| nodes.order(one, other));
+        all.sort_by(|&one, &other| nodes.order(one, other));
         let share = |pair: &&[Point]| nodes.token(pair[0]) == nodes.token(pair[1]);
         self.shadowed += all.windows(2).filter(share).count();
         self.rewrite(nodes, line, &all);
     }
 
-    /// The way for full lines and equal remainders: by whole tokens, the whole line anew.
+    /// Inserts a point by comparing full tokens and rewriting the line. Handles full lines and
+    /// ties.
     #[cold]
-    fn insert_carefully(&mut self, nodes: &Nodes, point: Point) -> Place {
-        let (line, _) = self.locate_roughly(nodes.token(point));
+    fn insert_slow(&mut self, nodes: &Nodes, point: Point) -> Position {
+        let (line, _) = self.split_token(nodes.token(point));
         let mut all = self.points_of(line);
         let at = all.partition_point(|&other| nodes.order(other, point).is_lt());
         all.insert(at, point);
         self.shadowed += usize::from(shares_token(nodes, &all, at));
         self.rewrite(nodes, line, &all);
-        Place { line, at }
+        Position { line, at }
     }
 
     #[cold]
-    fn remove_carefully(&mut self, nodes: &Nodes, point: Point) -> Place {
-        let (line, _) = self.locate_roughly(nodes.token(point));
+    fn remove_slow(&mut self, nodes: &Nodes, point: Point) -> Position {
+        let (line, _) = self.split_token(nodes.token(point));
         let mut all = self.points_of(line);
         let found = all.iter().position(|&other| other == point);
         let at = found.expect("a node's points are in their lines");
         self.shadowed -= usize::from(shares_token(nodes, &all, at));
         all.remove(at);
         self.rewrite(nodes, line, &all);
-        Place { line, at }
+        Position { line, at }
     }
 
     fn rewrite(&mut self, nodes: &Nodes, line: usize, points: &[Point]) {
         let (kept, spilled) = points.split_at(points.len().min(LINE_POINTS_MAX));
         let following = *self.lines[line].owners();
         self.lines[line] = Line::EMPTY;
-        self.lines[line].follow_with(&following);
+        self.lines[line].set_lookahead(&following);
         for (at, &point) in kept.iter().enumerate() {
-            let (_, remainder) = self.locate_roughly(nodes.token(point));
+            let (_, remainder) = self.split_token(nodes.token(point));
             self.lines[line].insert(at, remainder, point.slot);
             self.indices[line][at] = point.index;
         }
-        let together = &mut self.spilled[line / LINES_TOGETHER];
+        let spill_map = &mut self.spilled[line / LINES_PER_SPILL_MAP];
         if spilled.is_empty() {
-            together.remove(&line);
+            spill_map.remove(&line);
         } else {
-            together.insert(line, spilled.to_vec());
+            spill_map.insert(line, spilled.to_vec());
         }
-        self.follow_line(line);
+        self.refresh_line(line);
     }
 
-    /// Tells one line which owners follow it, from what the next line tells.
-    fn follow_line(&mut self, line: usize) {
-        let following = *self.lines[self.after(line)].owners();
-        self.lines[line].follow_with(&following);
+    /// Refills one line's lookahead from the next line.
+    fn refresh_line(&mut self, line: usize) {
+        let following = *self.lines[self.next_line(line)].owners();
+        self.lines[line].set_lookahead(&following);
         if self.lines[line].len() == LINE_POINTS_MAX && !self.spilled_of(line).is_empty() {
-            self.lines[line].follow_with_spilled();
+            self.lines[line].mark_spilled();
         }
     }
 
-    /// After a point of `slot` went in at `place`: so it does in what the lines before it see.
-    fn follow_insert(&mut self, place: Place, slot: Slot) {
-        let Place { mut line, mut at } = place;
+    /// Adds a newly inserted point to the lookahead of earlier lines.
+    fn propagate_insert(&mut self, position: Position, slot: Slot) {
+        let Position { mut line, mut at } = position;
         loop {
-            line = self.before_line(line);
+            line = self.previous_line(line);
             at += self.lines[line].len();
             if at > LINE_POINTS_MAX {
                 return;
             }
             if self.lines[line].len() == LINE_POINTS_MAX {
-                return self.follow(place);
+                return self.refresh_before(position);
             }
-            self.lines[line].insert_seen(at, slot);
+            self.lines[line].insert_lookahead(at, slot);
         }
     }
 
-    /// After a point was taken out at `place`: so it is from what the lines before it see.
-    fn follow_remove(&mut self, place: Place) {
-        let Place { mut line, mut at } = place;
+    /// Drops a removed point from the lookahead of earlier lines.
+    fn propagate_remove(&mut self, position: Position) {
+        let Position { mut line, mut at } = position;
         loop {
-            let after = line;
-            line = self.before_line(line);
+            let next_line = line;
+            line = self.previous_line(line);
             let len = self.lines[line].len();
             at += len;
             if at > LINE_POINTS_MAX {
                 return;
             }
             if len == LINE_POINTS_MAX {
-                return self.follow(place);
+                return self.refresh_before(position);
             }
-            let last = self.lines[after].owner(LINE_POINTS_MAX - len);
-            self.lines[line].remove_seen(at, last);
+            let last = self.lines[next_line].owner(LINE_POINTS_MAX - len);
+            self.lines[line].remove_lookahead(at, last);
         }
     }
 
-    /// After a change at `place`: tells the lines before it, as far back as they see it.
-    fn follow(&mut self, place: Place) {
-        let Place {
+    /// Refills every earlier line whose lookahead reaches `position`.
+    fn refresh_before(&mut self, position: Position) {
+        let Position {
             mut line,
-            at: mut seen_at,
-        } = place;
+            at: mut distance,
+        } = position;
         loop {
-            line = self.before_line(line);
-            seen_at += self.lines[line].len();
-            if seen_at > LINE_POINTS_MAX {
+            line = self.previous_line(line);
+            distance += self.lines[line].len();
+            if distance > LINE_POINTS_MAX {
                 return;
             }
-            self.follow_line(line);
+            self.refresh_line(line);
         }
     }
 
-    /// Tells every line which owners follow it.
-    fn follow_all(&mut self) {
+    /// Fills the lookahead of every line.
+    fn fill_lookahead(&mut self) {
         for line in (0..self.lines.len()).rev() {
-            self.follow_line(line);
+            self.refresh_line(line);
         }
-        // The last line saw of the first one only the first one's own points.
+        // The last lines were filled before line 0 had its own lookahead, so refill them.
         if self.len > 0 {
-            self.follow(Place {
+            self.refresh_before(Position {
                 line: 0,
                 at: self.lines[0].len(),
             });
@@ -453,7 +463,7 @@ impl Points {
 }
 
 impl Default for Points {
-    /// One empty line.
+    /// Returns an index with one empty line.
     fn default() -> Self {
         Self::build(&Nodes::default())
     }

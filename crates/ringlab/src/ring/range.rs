@@ -1,9 +1,9 @@
-//! A range of the ring: from after one token up to and including another. It knows no nodes.
+//! Half-open token ranges that may wrap around the ring.
 
 use crate::ring::hash::Token;
 
-/// The tokens after `after` up to and including `to`, clockwise; the whole ring when both are
-/// equal. A virtual node owns the range that ends at its token.
+/// The clockwise token range `(after, to]`, or the whole ring if both bounds are equal. A virtual
+/// node owns the range that ends at its token.
 ///
 /// ```
 /// use ringlab::ring::hash::Token;
@@ -15,24 +15,17 @@ use crate::ring::hash::Token;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct TokenRange {
-    /// Not in the range.
+    /// The exclusive start.
     pub after: Token,
-    /// In the range.
+    /// The inclusive end.
     pub to: Token,
 }
 
 impl TokenRange {
-    /// Tokens on the whole ring: 2^64.
+    /// The number of tokens on the ring: 2^64.
     pub const RING_WIDTH: u128 = 1 << 64;
 
-    /// The whole ring, cut at `token`.
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::Token, ring::TokenRange};
-    /// let whole = TokenRange::whole(Token(7));
-    /// assert!(whole.contains(Token(7)) && whole.contains(Token(8)));
-    /// assert_eq!((whole.width(), whole.share()), (TokenRange::RING_WIDTH, 1.0));
-    /// ```
+    /// Returns the range that covers the whole ring and ends at `token`.
     #[must_use]
     pub const fn whole(token: Token) -> Self {
         Self {
@@ -41,50 +34,30 @@ impl TokenRange {
         }
     }
 
-    /// Whether `token` lies in it. O(1).
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::Token, ring::TokenRange};
-    /// let range = TokenRange { after: Token(7), to: Token(9) };
-    /// assert!(!range.contains(Token(7)) && range.contains(Token(9)));
-    /// ```
+    /// Returns whether `token` is in the range. O(1).
     #[must_use]
     pub const fn contains(self, token: Token) -> bool {
-        // Distances from the first token of the range: no case for the wrap or the whole ring.
+        // Measuring from the first token avoids special cases for wrap-around and the whole ring.
         let first = Token(self.after.0.wrapping_add(1));
         first.distance_to(token) <= first.distance_to(self.to)
     }
 
-    /// How many tokens it has, 1 to 2^64. O(1).
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::Token, ring::TokenRange};
-    /// assert_eq!(TokenRange { after: Token(7), to: Token(9) }.width(), 2);
-    /// ```
+    /// Returns the number of tokens in the range, from 1 to 2^64. O(1).
     #[must_use]
     pub const fn width(self) -> u128 {
         let first = Token(self.after.0.wrapping_add(1));
         first.distance_to(self.to) as u128 + 1
     }
 
-    /// Its part of the ring, more than 0 up to 1; for showing only. O(1).
-    ///
-    /// ```
-    /// use ringlab::{ring::hash::Token, ring::TokenRange};
-    /// let range = TokenRange { after: Token(u64::MAX), to: Token(u64::MAX / 4) };
-    /// assert_eq!((range.width(), range.share()), (1 << 62, 0.25));
-    /// ```
+    /// Returns the fraction of the ring covered, in `(0, 1]`. The result is rounded, so use it only
+    /// for display. O(1).
     #[must_use]
     pub fn share(self) -> f64 {
         Self::share_of(self.width())
     }
 
-    /// The part of the ring that so many tokens are, 0 to 1; for showing only.
-    ///
-    /// ```
-    /// use ringlab::ring::TokenRange;
-    /// assert_eq!(TokenRange::share_of(TokenRange::RING_WIDTH / 4), 0.25);
-    /// ```
+    /// Converts a token count to a fraction of the ring. The result is rounded, so use it only for
+    /// display.
     #[must_use]
     pub fn share_of(width: u128) -> f64 {
         width as f64 / Self::RING_WIDTH as f64

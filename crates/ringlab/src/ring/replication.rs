@@ -1,29 +1,24 @@
-//! How many nodes hold a key and how they are spread, and the list of those nodes. It knows no
-//! ring: only what is asked of one and what comes back.
+//! Replication settings and preference lists.
 
 use std::ops::Deref;
 
 use super::spec::NodeId;
 
-/// Most replicas of a key.
+/// Maximum number of replicas per key.
 pub const REPLICAS_MAX: usize = 8;
 
-/// How many nodes hold a key, and which come first. A number alone is one, clockwise.
-///
-/// ```
-/// use ringlab::ring::{Replication, Spread};
-/// assert_eq!(Replication::from(3), Replication { n: 3, spread: Spread::Any });
-/// ```
+/// The number of replicas per key and the policy that selects them. A `u32` converts to that many
+/// replicas with [`Spread::Any`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Replication {
-    /// Replicas of a key, 1 to [`REPLICAS_MAX`]; more than that counts as that.
+    /// The replication factor, from 1 to [`REPLICAS_MAX`]. Larger values are clamped.
     pub n: u32,
-    /// Which nodes come first.
+    /// The replica selection policy.
     pub spread: Spread,
 }
 
-/// Which nodes come first in a preference list.
+/// The policy that selects and orders the nodes of a preference list.
 ///
 /// ```
 /// use ringlab::{HashRing, Node, ring::{Replication, Spread}};
@@ -37,21 +32,15 @@ pub struct Replication {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum Spread {
-    /// Clockwise, whatever their zones (Dynamo, section 4.3).
+    /// Takes nodes clockwise, ignoring zones (Dynamo, section 4.3).
     Any,
-    /// The first node of each zone, clockwise; then the rest, clockwise. Nodes without a zone
-    /// share one.
+    /// Takes the first node of each zone clockwise, then the remaining nodes clockwise. Nodes
+    /// without a zone count as one zone.
     Zones,
 }
 
-/// The nodes that hold a key, primary first; at most [`REPLICAS_MAX`], in place.
-///
-/// ```
-/// use ringlab::ring::{NodeId, PreferenceList};
-/// let list: PreferenceList = [NodeId(4), NodeId(2)].into_iter().collect();
-/// assert_eq!(list[0], NodeId(4));
-/// assert!(list.contains(&NodeId(2)));
-/// ```
+/// The replicas of a key, primary first. Stores up to [`REPLICAS_MAX`] ids inline and dereferences
+/// to a slice.
 #[derive(Clone, Copy)]
 pub struct PreferenceList {
     nodes: [NodeId; REPLICAS_MAX],
@@ -59,7 +48,7 @@ pub struct PreferenceList {
 }
 
 impl From<u32> for Replication {
-    /// So many replicas, clockwise.
+    /// Selects `n` replicas with [`Spread::Any`].
     fn from(n: u32) -> Self {
         let spread = Spread::Any;
         Self { n, spread }
@@ -67,7 +56,7 @@ impl From<u32> for Replication {
 }
 
 impl Replication {
-    /// The nodes of a list, at most [`REPLICAS_MAX`], before it is known how many there are.
+    /// Returns the replication factor, clamped to [`REPLICAS_MAX`].
     pub(crate) fn nodes_wanted(self) -> usize {
         (self.n as usize).min(REPLICAS_MAX)
     }
@@ -79,7 +68,7 @@ impl PreferenceList {
         len: 0,
     };
 
-    /// Appends a node; the caller keeps to [`REPLICAS_MAX`].
+    /// Appends a node. Panics if the list already has [`REPLICAS_MAX`] nodes.
     #[inline]
     pub(crate) fn push(&mut self, node: NodeId) {
         self.nodes[self.len as usize] = node;

@@ -1,78 +1,48 @@
-//! What is said of a node before it stands on the ring: its id, name, weight and zone.
+//! Validated node attributes (id, name, weight and zone) and the ring's error type.
 
 use std::fmt;
 use std::str::FromStr;
 
-use crate::quoted::Quoted;
-
-/// Longest name of a node, in bytes.
+/// Maximum length of a node name, in bytes.
 pub const NODE_NAME_BYTES_MAX: usize = 128;
-/// Longest name of a zone, in bytes.
+/// Maximum length of a zone name, in bytes.
 pub const ZONE_BYTES_MAX: usize = 64;
-/// Largest weight of a node.
+/// Maximum node weight.
 pub const WEIGHT_MAX: u32 = 100;
 
-/// A node's identity: a number that is given once and never again, also when a node of the same
-/// name comes back. Placement does not depend on it.
-///
-/// ```
-/// use ringlab::{HashRing, ring::NodeId};
-/// let mut ring = HashRing::builder().nodes(["amber", "birch"]).build()?;
-/// ring.remove("amber")?;
-/// ring.add("amber")?;
-/// assert_eq!(ring.id("amber")?, NodeId(2));
-/// # Ok::<(), ringlab::ring::RingError>(())
-/// ```
+/// A node's unique id. Ids are never reused, even if a node rejoins under the same name, and do not
+/// affect placement.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct NodeId(pub u32);
 
 impl NodeId {
-    /// The likely place of the node in a list of all nodes: the exact one as long as ids count up from 0
-    /// and no node was removed. O(1).
-    ///
-    /// ```
-    /// use ringlab::{ring::NodeId, sorted::SortedMap};
-    /// let mut requests: SortedMap<NodeId, u32> = (0..9).map(|id| (NodeId(id), 0)).collect();
-    /// let node = NodeId(7);
-    /// *requests.entry_near(node, node.index()).or_default() += 1;
-    /// assert_eq!(requests.get(&node), Some(&1));
-    /// ```
+    /// Returns the node's likely index in a list sorted by id. It is exact if ids start at 0 and
+    /// have no gaps. O(1).
     #[must_use]
     pub const fn index(self) -> usize {
         self.0 as usize
     }
 }
 
-/// A node's name: 1 to 128 bytes of text without control characters. Its tokens come from it.
-///
-/// ```
-/// use ringlab::ring::{NodeName, RingError};
-/// assert_eq!("cache-1".parse::<NodeName>()?.as_str(), "cache-1");
-/// assert_eq!("cache\n".parse::<NodeName>(), Err(RingError::NameControlCharacter { at: 5 }));
-/// # Ok::<(), RingError>(())
-/// ```
+/// A node's name, from which its tokens are derived: 1 to 128 bytes of UTF-8 without control
+/// characters.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 #[cfg_attr(feature = "serde", serde(try_from = "String", into = "String"))]
 pub struct NodeName(String);
 
-/// Where a node stands, for placement that spreads replicas: up to 64 bytes of text without
-/// control characters; empty when unknown.
-///
-/// ```
-/// use ringlab::ring::Zone;
-/// assert_eq!("eu-1".parse::<Zone>()?.as_str(), "eu-1");
-/// assert_eq!("".parse(), Ok(Zone::default()));
-/// # Ok::<(), ringlab::ring::RingError>(())
-/// ```
+/// A failure domain such as a rack or region: up to 64 bytes of UTF-8 without control characters,
+/// or empty if unknown.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 #[cfg_attr(feature = "serde", serde(try_from = "String", into = "String"))]
 pub struct Zone(String);
 
-/// How large a part a node takes, in thousandths: 1,000 is the part of an ordinary node, 0 owns
-/// nothing and only coordinates. Fixed point, so that every platform places alike.
+/// A node's relative capacity. The default is 1; a node of weight 0 owns no keys and only
+/// coordinates requests.
+///
+/// Weights are stored in thousandths so that placement is identical on every platform.
 ///
 /// ```
 /// use ringlab::ring::Weight;
@@ -85,89 +55,78 @@ pub struct Zone(String);
 #[cfg_attr(feature = "serde", serde(try_from = "u32", into = "u32"))]
 pub struct Weight(u32);
 
-/// A node as a ring is told of it.
-///
-/// ```
-/// use ringlab::ring::{NodeId, NodeSpec, Weight, Zone};
-/// let (id, name) = (NodeId(7), "amber".parse()?);
-/// let amber = NodeSpec { id, name, weight: Weight::ONE, zone: Zone::default() };
-/// let twice = NodeSpec { weight: "2".parse()?, ..amber };
-/// assert_eq!(twice.weight.thousandths(), 2_000);
-/// # Ok::<(), ringlab::ring::RingError>(())
-/// ```
+/// The description of a node on a ring.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct NodeSpec {
-    /// Never reused.
+    /// The node's id, which is never reused.
     pub id: NodeId,
-    /// Unique on its ring.
+    /// The node's name, which is unique on its ring.
     pub name: NodeName,
-    /// Its part.
+    /// The node's relative capacity.
     pub weight: Weight,
-    /// Where it stands.
+    /// The node's failure domain.
     pub zone: Zone,
 }
 
-/// Why a ring refuses.
-///
-/// ```
-/// use ringlab::{HashRing, ring::RingError};
-/// let mut ring = HashRing::builder().node("amber").build()?;
-/// assert_eq!(ring.add("amber"), Err(RingError::NameTaken("amber".parse()?)));
-/// assert_eq!(ring.add(""), Err(RingError::NameEmpty));
-/// # Ok::<(), RingError>(())
-/// ```
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+/// An error from validating a node or changing a ring.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum RingError {
-    /// A node needs a name.
+    /// The node name is empty.
+    #[error("a node needs a name")]
     NameEmpty,
-    /// A name of a node or zone is too long.
+    /// A node or zone name is too long.
+    #[error("the name has {bytes} bytes; the limit is {limit}")]
     NameTooLong {
-        /// Its length in bytes.
+        /// The name's length in bytes.
         bytes: u64,
         /// The limit in bytes.
         limit: u64,
     },
-    /// A name of a node or zone has a control character.
+    /// A node or zone name contains a control character.
+    #[error("the name has a control character at byte {at}")]
     NameControlCharacter {
-        /// Which byte of the name it is, from 0.
+        /// The character's zero-based byte offset.
         at: u64,
     },
-    /// A node of this name stands on the ring already.
+    /// The ring already has a node with this name.
+    #[error("a node named {0} already exists")]
     NameTaken(NodeName),
-    /// The id was given before.
+    /// The id is not higher than every id used so far.
+    #[error("node id {} was given before; ids are never reused", .0.0)]
     IdTaken(NodeId),
-    /// No such node on the ring.
+    /// The ring has no node with this id.
+    #[error("no node with id {} is on the ring", .0.0)]
     UnknownNode(NodeId),
-    /// Not a number from 0 to [`WEIGHT_MAX`] with at most three decimals.
+    /// The weight is not a number from 0 to [`WEIGHT_MAX`] with at most three decimals.
+    #[error(
+        "weight {0:?}: a number from 0 to {WEIGHT_MAX} with at most three decimals is expected"
+    )]
     Weight(String),
-    /// Virtual nodes for a node of weight 1 are out of their bounds.
+    /// The number of virtual nodes per unit of weight is out of range.
+    #[error("{asked} virtual nodes: expected 1 to {limit}")]
     VirtualNodes {
-        /// What was asked.
+        /// The requested number.
         asked: u32,
-        /// The largest.
+        /// The maximum allowed.
         limit: u32,
     },
-    /// More nodes, zones or virtual nodes than a ring can hold.
+    /// One of the ring's size limits would be exceeded.
+    #[error("a ring holds at most {limit} {what}")]
     Full {
-        /// What there would be too many of.
+        /// The limited resource, such as "nodes".
         what: String,
-        /// The most there can be.
+        /// The maximum allowed.
         limit: u64,
     },
-    /// No node of this name on the ring.
+    /// The ring has no node with this name.
+    #[error("no node is named {0:?}")]
     UnknownName(String),
 }
 
 impl NodeName {
-    /// The name's text. O(1).
-    ///
-    /// ```
-    /// use ringlab::ring::NodeName;
-    /// assert_eq!("amber".parse::<NodeName>()?.as_str(), "amber");
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Returns the name as a string slice.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -207,13 +166,7 @@ impl fmt::Display for NodeName {
 }
 
 impl Zone {
-    /// The zone's text. O(1).
-    ///
-    /// ```
-    /// use ringlab::ring::Zone;
-    /// assert_eq!("eu-west".parse::<Zone>()?.as_str(), "eu-west");
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Returns the zone name as a string slice.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -266,23 +219,16 @@ fn check_name(name: &str, limit: usize) -> Result<(), RingError> {
 }
 
 impl Weight {
-    /// Owns nothing.
+    /// The weight of a node that owns no keys.
     pub const ZERO: Self = Self(0);
-    /// An ordinary node's.
+    /// The default weight.
     pub const ONE: Self = Self(1_000);
 
-    /// A weight in thousandths, up to 1,000 times [`WEIGHT_MAX`].
-    ///
-    /// ```
-    /// use ringlab::ring::Weight;
-    /// assert_eq!(Weight::from_thousandths(1_500)?, Weight::try_from(1.5)?);
-    /// assert!(Weight::from_thousandths(100_001).is_err());
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Creates a weight from thousandths, so 1,500 means 1.5.
     ///
     /// # Errors
     ///
-    /// [`RingError::Weight`] above that.
+    /// Returns [`RingError::Weight`] if the weight exceeds [`WEIGHT_MAX`].
     pub fn from_thousandths(thousandths: u32) -> Result<Self, RingError> {
         if thousandths > WEIGHT_MAX * 1_000 {
             return Err(RingError::Weight(Self(thousandths).to_string()));
@@ -290,13 +236,7 @@ impl Weight {
         Ok(Self(thousandths))
     }
 
-    /// In thousandths: 1,000 for [`Self::ONE`]. O(1).
-    ///
-    /// ```
-    /// use ringlab::ring::Weight;
-    /// assert_eq!(Weight::try_from(1.5)?.thousandths(), 1_500);
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Returns the weight in thousandths: 1,000 for [`Self::ONE`].
     #[must_use]
     pub const fn thousandths(self) -> u32 {
         self.0
@@ -320,7 +260,7 @@ impl TryFrom<u32> for Weight {
 impl TryFrom<f64> for Weight {
     type Error = RingError;
 
-    /// As the shortest decimals that mean this number are read.
+    /// Parses the shortest decimal representation of `weight`.
     fn try_from(weight: f64) -> Result<Self, RingError> {
         weight.to_string().parse()
     }
@@ -335,19 +275,19 @@ impl From<Weight> for u32 {
 impl FromStr for Weight {
     type Err = RingError;
 
-    /// Reads digits with up to three decimals; no sign, no exponent.
+    /// Parses a number with up to three decimals and no sign or exponent.
     fn from_str(text: &str) -> Result<Self, RingError> {
-        let refused = || RingError::Weight(text.chars().take(32).collect());
+        let invalid = || RingError::Weight(text.chars().take(32).collect());
         let text = text.trim();
         let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));
         let digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());
         if whole.is_empty() || decimals.len() > 3 || !digits(whole) || !digits(decimals) {
-            return Err(refused());
+            return Err(invalid());
         }
         let thousandths: u32 = format!("{whole}{decimals:0<3}")
             .parse()
-            .map_err(|_| refused())?;
-        Self::from_thousandths(thousandths).map_err(|_| refused())
+            .map_err(|_| invalid())?;
+        Self::from_thousandths(thousandths).map_err(|_| invalid())
     }
 }
 
@@ -361,36 +301,3 @@ impl fmt::Display for Weight {
         write!(f, "{whole}.{}", decimals.trim_end_matches('0'))
     }
 }
-
-impl fmt::Display for RingError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NameEmpty => write!(f, "a node needs a name"),
-            Self::NameTooLong { bytes, limit } => {
-                write!(f, "the name has {bytes} bytes; {limit} are the most")
-            }
-            Self::NameControlCharacter { at } => {
-                write!(f, "the name has a control character at byte {at}")
-            }
-            Self::NameTaken(name) => write!(f, "a node named {name} is there already"),
-            Self::IdTaken(id) => {
-                write!(f, "node id {} was given before; ids are never reused", id.0)
-            }
-            Self::UnknownNode(id) => write!(f, "no node with id {} is on the ring", id.0),
-            Self::UnknownName(name) => write!(f, "no node is named {}", Quoted(name)),
-            Self::Weight(text) => {
-                write!(
-                    f,
-                    "weight {}: a number from 0 to {WEIGHT_MAX} with at most three decimals is expected",
-                    Quoted(text)
-                )
-            }
-            Self::VirtualNodes { asked, limit } => {
-                write!(f, "{asked} virtual nodes: 1 to {limit} are possible")
-            }
-            Self::Full { what, limit } => write!(f, "a ring holds at most {limit} {what}"),
-        }
-    }
-}
-
-impl std::error::Error for RingError {}

@@ -1,9 +1,8 @@
-//! Golden files under `vectors/`: how their keys are made, how they are read and written. For
-//! tests alone; it knows no hash and no ring.
+//! Test helpers that generate, check and update the golden files under `vectors/`.
 
 use crate::ring::hash::virtual_token;
 
-/// Compares what was computed with a golden file, line by line, or writes the file when
+/// Compares `computed` with a golden file line by line, or overwrites the file if
 /// `RINGLAB_WRITE_VECTORS` is set.
 pub(crate) fn check(file: &str, golden: &str, computed: &[String]) {
     if std::env::var_os("RINGLAB_WRITE_VECTORS").is_some() {
@@ -21,7 +20,7 @@ pub(crate) fn check(file: &str, golden: &str, computed: &[String]) {
     );
 }
 
-/// The first `count` keys: words, numbers, other alphabets, any bytes, and lengths from 0 to 5,000.
+/// Generates `count` deterministic keys of up to 5,000 bytes: ASCII, non-ASCII text and binary.
 pub(crate) fn keys(count: u32) -> Vec<Vec<u8>> {
     (0..count).map(key).collect()
 }
@@ -38,8 +37,8 @@ fn key(number: u32) -> Vec<u8> {
     }
 }
 
-/// Bytes of any value, from the mix that virtual nodes are made with. The first four are the
-/// number itself where there is room, so that no key comes twice.
+/// Generates a pseudorandom key. Apart from the four shortest, keys start with `number`, which
+/// makes them unique.
 fn bytes(number: u32, length: usize) -> Vec<u8> {
     let words = (0..).flat_map(|index| virtual_token(&number.to_le_bytes(), index).0.to_le_bytes());
     if number < 4 {

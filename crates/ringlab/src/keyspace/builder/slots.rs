@@ -1,48 +1,48 @@
-//! Which row has a key: a hash table whose slots lie in the order of the ring.
+//! An order-preserving hash table from token to row, with linear probing.
 //!
-//! A key's slot is the first free one at or after its token's place, so slots read from front to
-//! back are out of order only within a cluster. There is no wrap at the end: the last cluster may
-//! run over it. A slot holds the upper half of its token, so growing touches no key.
+//! A token's high bits select its home slot, so entries are out of order only within a probe
+//! cluster. Probing does not wrap: the last cluster may extend past the nominal end. Each slot
+//! stores the upper half of its token, so the table can grow without rehashing keys.
 
 use crate::ring::hash::Token;
 
-/// The upper half of a token, then a row.
+/// The upper 32 bits of a token, followed by a 32-bit row number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::keyspace) struct Slot(u64);
 
-/// A slot without a row.
+/// An empty slot.
 const FREE: Slot = Slot(u64::MAX);
 
-/// Slots of the smallest table, as a power of two.
+/// Base-2 logarithm of the initial table size.
 const BITS_MIN: u32 = 10;
-/// Slots beyond the end, for the last cluster.
+/// Extra slots past the nominal end, for the last cluster.
 const OVERRUN: usize = 64;
 
-/// The table. At most five of eight slots are taken.
+/// The hash table. Its load factor is at most 5/8.
 pub(super) struct Slots {
     bits: u32,
     taken: usize,
     slots: Vec<Slot>,
 }
 
-/// Where a key belongs.
-pub(super) enum Place {
-    /// This row has it.
+/// The result of probing for a key.
+pub(super) enum Probe {
+    /// The key is in this row.
     Taken(u32),
-    /// No row has it; it belongs here.
+    /// The key is absent and can be inserted at this slot.
     Free(usize),
 }
 
 impl Slot {
     pub(in crate::keyspace) fn row(self) -> u32 {
-        u32::try_from(self.0 & u64::from(u32::MAX)).expect("32 bits")
+        u32::try_from(self.0 & u64::from(u32::MAX)).expect("masked to 32 bits")
     }
 
     pub(in crate::keyspace) fn is_free(self) -> bool {
         self == FREE
     }
 
-    /// Whether both have the same upper half of a token: then the order needs the rows.
+    /// Returns whether the token prefixes are equal, in which case the full rows must be compared.
     pub(in crate::keyspace) fn ties_with(self, other: Self) -> bool {
         self.0 >> 32 == other.0 >> 32
     }
@@ -52,7 +52,7 @@ impl Slot {
     }
 
     fn home(self, bits: u32) -> usize {
-        usize::try_from(self.0 >> (u64::BITS - bits)).expect("fewer slots than memory")
+        usize::try_from(self.0 >> (u64::BITS - bits)).expect("slot indices fit in usize")
     }
 }
 
@@ -61,32 +61,33 @@ impl Slots {
         Self::with_bits(BITS_MIN)
     }
 
-    /// Where the key of this token belongs; `is_same` tells whether a row has the key.
-    pub(super) fn find(&mut self, token: Token, is_same: impl Fn(u32) -> bool) -> Place {
+    /// Probes for a key, growing the table first if needed. `is_same` checks whether a row holds
+    /// the key.
+    pub(super) fn find(&mut self, token: Token, is_same: impl Fn(u32) -> bool) -> Probe {
         if self.taken >= (1 << self.bits) / 8 * 5 {
             self.grow();
         }
-        let sought = Slot::new(token, 0);
-        let home = sought.home(self.bits);
+        let target = Slot::new(token, 0);
+        let home = target.home(self.bits);
         let cluster = self.slots[home..].iter().enumerate();
-        for (passed, slot) in cluster {
+        for (distance, slot) in cluster {
             if slot.is_free() {
-                return Place::Free(home + passed);
+                return Probe::Free(home + distance);
             }
-            if slot.ties_with(sought) && is_same(slot.row()) {
-                return Place::Taken(slot.row());
+            if slot.ties_with(target) && is_same(slot.row()) {
+                return Probe::Taken(slot.row());
             }
         }
-        Place::Free(self.slots.len())
+        Probe::Free(self.slots.len())
     }
 
-    /// Gives a free slot to a row.
-    pub(super) fn take(&mut self, slot: usize, token: Token, row: u32) {
+    /// Assigns a free slot returned by `find` to `row`.
+    pub(super) fn occupy(&mut self, slot: usize, token: Token, row: u32) {
         self.put(slot, Slot::new(token, row));
         self.taken += 1;
     }
 
-    /// From front to back, free ones too.
+    /// Returns all slots in order, including free ones.
     pub(super) fn into_vec(self) -> Vec<Slot> {
         self.slots
     }
@@ -108,7 +109,8 @@ impl Slots {
     }
 
     fn grow(&mut self) {
-        // More bits than a slot holds of a token cannot be: rows have 32 bits too.
+        // Row numbers are 32 bits too, so the stored token prefix is enough to find the new home
+        // slot.
         let mut wider = Self::with_bits(self.bits + 1);
         for slot in self.slots.iter().filter(|slot| !slot.is_free()) {
             let mut at = slot.home(wider.bits);

@@ -1,4 +1,4 @@
-//! What a builder refuses, and its table of slots at its edges.
+//! Tests for the builder's limits and hash table edge cases.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -6,13 +6,13 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 
 #[test]
-fn refused_rows_change_nothing() {
+fn rejected_rows_leave_builder_unchanged() {
     let mut builder = KeyspaceBuilder::new(2);
     builder.push(b"a", LOAD_MAX - 1, Some(7)).unwrap();
     builder.push(b"b", 1, Some(LOAD_MAX - 7)).unwrap();
     let long = vec![b'x'; KEY_BYTES_MAX + 1];
     let too_much = KeyError::TooMuchLoad { limit: LOAD_MAX };
-    let refusals = [
+    let cases = [
         (&b""[..], 0, None, KeyError::Empty),
         (&long[..], 0, None, KeyError::TooLong { bytes: 65_537 }),
         (&b"c"[..], 0, None, KeyError::TooMany { limit: 2 }),
@@ -21,7 +21,7 @@ fn refused_rows_change_nothing() {
         (&b"b"[..], 0, Some(1), too_much),
         (&b"b"[..], 0, Some(u64::MAX), too_much),
     ];
-    for (key, requests, bytes, error) in refusals {
+    for (key, requests, bytes, error) in cases {
         assert_eq!(builder.push(key, requests, bytes), Err(error));
     }
     assert_eq!((builder.pushed(), builder.keys()), (2, 2));
@@ -33,7 +33,7 @@ fn refused_rows_change_nothing() {
 }
 
 #[test]
-fn the_longest_key_is_taken() {
+fn accepts_longest_key() {
     let longest = vec![b'x'; KEY_BYTES_MAX];
     let mut builder = KeyspaceBuilder::new(1);
     builder.push(&longest, 1, None).unwrap();
@@ -44,7 +44,7 @@ fn the_longest_key_is_taken() {
 }
 
 #[test]
-fn a_key_without_given_bytes_has_its_own_once() {
+fn default_size_is_counted_once() {
     let mut builder = KeyspaceBuilder::new(2);
     for _ in 0..10 {
         builder.push(b"page", 1, None).unwrap();
@@ -54,24 +54,24 @@ fn a_key_without_given_bytes_has_its_own_once() {
     let keyspace = builder.finish();
     let bytes = |key| keyspace.load_of(keyspace.find(key).unwrap()).bytes;
     assert_eq!(bytes(b"page"), 4 + 2, "the key and its value, 10");
-    assert_eq!(bytes(b"other"), 0, "as given");
+    assert_eq!(bytes(b"other"), 0, "an explicit size overrides the default");
 }
 
 #[test]
-fn tokens_at_the_end_of_the_ring_run_over_the_table() {
+fn last_cluster_overruns_table() {
     let mut slots = Slots::new();
     let count = 5_000;
     let token = |row: u32| Token(u64::MAX - (u64::from(row % 3) << 40));
     for row in 0..count {
         match slots.find(token(row), |_| false) {
-            Place::Free(slot) => slots.take(slot, token(row), row),
-            Place::Taken(row) => panic!("row {row} is another key"),
+            Probe::Free(slot) => slots.occupy(slot, token(row), row),
+            Probe::Taken(row) => panic!("unexpected match with row {row}"),
         }
     }
     for row in 0..count {
         let found = slots.find(token(row), |other| other == row);
-        assert!(matches!(found, Place::Taken(found) if found == row));
-        assert!(matches!(slots.find(token(row), |_| false), Place::Free(_)));
+        assert!(matches!(found, Probe::Taken(found) if found == row));
+        assert!(matches!(slots.find(token(row), |_| false), Probe::Free(_)));
     }
     let mut rows: Vec<u32> = slots
         .into_vec()

@@ -1,4 +1,4 @@
-//! The census against asking the ring for every key.
+//! Checks per-node loads against a key-by-key count.
 
 use proptest::prelude::*;
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
@@ -8,7 +8,7 @@ use super::super::tests::{keyspace_of, rows};
 use super::*;
 use crate::property::{holds, is_broken};
 use crate::ring::movement::Movement;
-use crate::ring::tests::{ANY, Sketch, named, sketches, specs};
+use crate::ring::tests::{ANY, NodeParams, named, node_params, specs};
 use crate::ring::{Replication, Weight};
 
 fn one_replica() -> Replication {
@@ -26,9 +26,9 @@ fn by_key(ring: &Ring, keyspace: &Keyspace) -> Census {
 }
 
 #[test]
-fn counting_ranges_is_counting_keys() {
-    let test = "counting_ranges_is_counting_keys";
-    let inputs = (sketches(12), 1_u32..40, rows(300));
+fn matches_per_key_count() {
+    let test = "matches_per_key_count";
+    let inputs = (node_params(12), 1_u32..40, rows(300));
     holds(test, 200, inputs, |(nodes, virtual_nodes, rows)| {
         let ring = Ring::with_nodes(virtual_nodes, specs(1, &nodes)).unwrap();
         let keyspace = keyspace_of(&rows);
@@ -37,23 +37,23 @@ fn counting_ranges_is_counting_keys() {
     });
 }
 
-/// A change a step: a node of these sketches joins, leaves or gets another weight.
+/// A node index and a weight, which select a join, a leave or a reweight.
 type Change = (usize, u32);
 
-/// Follows changes one by one; `seen` says which moves reach the census.
-fn followed(
-    sketches: &[Sketch],
+/// Checks the incremental counts after each change. `filter_moves` lets a test drop moves.
+fn check_incremental(
+    node_params: &[NodeParams],
     changes: &[Change],
     keyspace: &Keyspace,
-    seen: impl Fn(&[Move]) -> Vec<Move>,
+    filter_moves: impl Fn(&[Move]) -> Vec<Move>,
 ) -> Result<(), TestCaseError> {
-    let mut nodes = specs(2, sketches);
+    let mut nodes = specs(2, node_params);
     let mut ring = Ring::with_nodes(16, named(["first"])).unwrap();
     let mut census = Census::count(&ring, keyspace);
     let mut next_id = 1_000;
-    for &(pick, weight) in changes.iter().filter(|_| !sketches.is_empty()) {
+    for &(pick, weight) in changes.iter().filter(|_| !node_params.is_empty()) {
         let before = ring.clone();
-        let node = &mut nodes[pick % sketches.len()];
+        let node = &mut nodes[pick % node_params.len()];
         if ring.node(node.id).is_none() {
             node.id = NodeId(next_id);
             next_id += 1;
@@ -66,52 +66,64 @@ fn followed(
         }
         let movement =
             Movement::between((&before, one_replica()), (&ring, one_replica()), |_| true);
-        census.follow(&seen(movement.primaries()), keyspace);
+        census.follow(&filter_moves(movement.primaries()), keyspace);
         prop_assert_eq!(&census, &Census::count(&ring, keyspace));
     }
     Ok(())
 }
 
-fn changes() -> impl Strategy<Value = (Vec<Sketch>, Vec<Change>, Vec<super::super::tests::Row>)> {
+fn changes() -> impl Strategy<Value = (Vec<NodeParams>, Vec<Change>, Vec<super::super::tests::Row>)>
+{
     let change = (0_usize..20, 0_u32..3_000);
-    (sketches(6), prop::collection::vec(change, 1..20), rows(200))
+    (
+        node_params(6),
+        prop::collection::vec(change, 1..20),
+        rows(200),
+    )
 }
 
 #[test]
-fn following_is_counting_afresh() {
+fn incremental_update_matches_recount() {
     holds(
-        "following_is_counting_afresh",
+        "incremental_update_matches_recount",
         100,
         changes(),
-        |(nodes, changes, rows)| followed(&nodes, &changes, &keyspace_of(&rows), <[Move]>::to_vec),
+        |(nodes, changes, rows)| {
+            check_incremental(&nodes, &changes, &keyspace_of(&rows), <[Move]>::to_vec)
+        },
     );
 }
 
 #[test]
-fn a_forgotten_move_is_found() {
+fn detects_dropped_move() {
     let all_but_last = |moves: &[Move]| moves[..moves.len().saturating_sub(1)].to_vec();
     assert!(is_broken(100, changes(), |(nodes, changes, rows)| {
-        followed(&nodes, &changes, &keyspace_of(&rows), all_but_last)
+        check_incremental(&nodes, &changes, &keyspace_of(&rows), all_but_last)
     }));
 }
 
 #[test]
-fn remainders_are_those_of_a_division() {
+fn remainder_matches_division() {
     let by = prop_oneof![1_u64..2_000, 1_u64..1 << 22, 1_u64..=u64::from(u32::MAX)];
-    // Also next to a multiple, where a quotient is most easily one off.
+    // Include values next to a multiple, where the quotient is most likely to be off by one.
     let numbers = (any::<u64>(), by, any::<u64>(), 0_u64..3);
-    holds("remainders", 5_000, numbers, |(number, by, times, off)| {
-        let multiple = times % (u64::MAX / by) * by;
-        let remainder = Remainder::by(by);
-        for number in [number, multiple, multiple + off, multiple.wrapping_sub(off)] {
-            prop_assert_eq!(remainder.of(number), number % by);
-        }
-        Ok(())
-    });
+    holds(
+        "remainder_matches_division",
+        5_000,
+        numbers,
+        |(number, by, times, off)| {
+            let multiple = times % (u64::MAX / by) * by;
+            let remainder = Remainder::by(by);
+            for number in [number, multiple, multiple + off, multiple.wrapping_sub(off)] {
+                prop_assert_eq!(remainder.of(number), number % by);
+            }
+            Ok(())
+        },
+    );
 }
 
 #[test]
-fn modulo_moves_what_counting_says() {
+fn modulo_movement_matches_per_key_count() {
     let rows: Vec<_> = (0..1_000_u32)
         .map(|n| (n.to_le_bytes().to_vec(), 3, Some(5)))
         .collect();
@@ -135,7 +147,7 @@ fn modulo_moves_what_counting_says() {
 }
 
 #[test]
-fn unevenness_is_that_of_the_definition() {
+fn imbalance_matches_definition() {
     let share = |amount| (amount, Weight::ONE);
     let four = Unevenness::of([2, 4, 4, 6].map(share));
     assert_eq!((four.max_over_mean, four.p99_over_mean), (1.5, 1.5));

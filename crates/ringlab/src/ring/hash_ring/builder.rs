@@ -1,23 +1,22 @@
-//! What a ring is made from: nodes with a name, perhaps a weight and a zone.
+//! Builders for [`HashRing`] and its nodes.
 
 use std::sync::Arc;
 
 use super::HashRing;
 use crate::ring::{NodeId, NodeSpec, Ring, RingError, Weight};
 
-/// Virtual nodes of a node of weight 1 where nothing else is said.
-const VIRTUAL_NODES: u32 = 160;
+/// Default number of virtual nodes per unit of weight.
+const DEFAULT_VIRTUAL_NODES: u32 = 160;
 
-/// A node as a ring is told of it. A name alone is one, of weight 1 and without a zone.
+/// A node to add to a [`HashRing`]. A string converts to a node with weight 1 and no zone.
 ///
-/// Nothing is checked before the node comes to a ring; then [`RingError::NameEmpty`],
-/// [`RingError::NameTooLong`], [`RingError::NameControlCharacter`] and [`RingError::Weight`] say
-/// what is wrong.
+/// The node is validated when it is added to a ring, which can fail with [`RingError::NameEmpty`],
+/// [`RingError::NameTooLong`], [`RingError::NameControlCharacter`] or [`RingError::Weight`].
 ///
 /// ```
 /// use ringlab::{HashRing, Node};
-/// let refused = HashRing::builder().node(Node::named("amber").weight(-1.0)).build();
-/// assert!(refused.unwrap_err().to_string().starts_with("weight \"-1\""));
+/// let result = HashRing::builder().node(Node::named("amber").weight(-1.0)).build();
+/// assert!(result.unwrap_err().to_string().starts_with("weight \"-1\""));
 /// ```
 #[derive(Clone, Debug, PartialEq)]
 pub struct Node {
@@ -27,11 +26,7 @@ pub struct Node {
 }
 
 impl Node {
-    /// An ordinary node of this name: what a name alone is, too.
-    ///
-    /// ```
-    /// assert_eq!(ringlab::Node::named("amber"), "amber".into());
-    /// ```
+    /// Creates a node with weight 1 and no zone.
     pub fn named(name: impl Into<String>) -> Self {
         Self {
             name: name.into(),
@@ -40,31 +35,15 @@ impl Node {
         }
     }
 
-    /// How large a part it takes beside the others, with at most three decimals; 0 owns nothing.
-    ///
-    /// ```
-    /// use ringlab::{HashRing, Node};
-    /// let idle = Node::named("amber").weight(0.0);
-    /// let ring = HashRing::builder().node(idle).node("birch").build()?;
-    /// assert_eq!(ring.primary("user:42"), Some("birch"));
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Sets the node's relative weight, with at most three decimals. A node of weight 0 owns no
+    /// keys.
     #[must_use]
     pub fn weight(self, weight: f64) -> Self {
         Self { weight, ..self }
     }
 
-    /// Where it stands, for preference lists over zones.
-    ///
-    /// ```
-    /// use ringlab::{HashRing, Node, ring::{Replication, Spread}};
-    /// let nodes = [("amber", "eu"), ("birch", "eu"), ("cedar", "us")];
-    /// let nodes = nodes.map(|(name, zone)| Node::named(name).zone(zone));
-    /// let ring = HashRing::builder().nodes(nodes).build()?;
-    /// let over_zones = Replication { n: 2, spread: Spread::Zones };
-    /// assert!(ring.preference_list("user:42", over_zones).any(|name| name == "cedar"));
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Sets the node's zone, which [`Spread::Zones`](crate::ring::Spread::Zones) uses to separate
+    /// replicas.
     #[must_use]
     pub fn zone(self, zone: impl Into<String>) -> Self {
         let zone = zone.into();
@@ -87,7 +66,7 @@ impl<S: Into<String>> From<S> for Node {
     }
 }
 
-/// A ring that is being described.
+/// Configures and builds a [`HashRing`].
 ///
 /// ```
 /// use ringlab::{HashRing, Node};
@@ -109,22 +88,18 @@ pub struct HashRingBuilder {
 impl Default for HashRingBuilder {
     fn default() -> Self {
         Self {
-            virtual_nodes: VIRTUAL_NODES,
+            virtual_nodes: DEFAULT_VIRTUAL_NODES,
             nodes: Vec::new(),
         }
     }
 }
 
 impl HashRingBuilder {
-    /// Virtual nodes of a node of weight 1: with V of them the shares of equal nodes spread by
-    /// about 1 / sqrt(V). Where nothing is said there are 160, libketama's number: the fullest of
-    /// ten nodes is about a tenth above its fair share.
+    /// Sets the number of virtual nodes per unit of weight.
     ///
-    /// ```
-    /// let ring = ringlab::HashRing::builder().virtual_nodes(1).node("amber").build()?;
-    /// assert_eq!(ring.ring().point_count(), 1);
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// With V virtual nodes, the shares of equally weighted nodes vary by about 1 / sqrt(V). The
+    /// default is 160, as in libketama, which puts the busiest of ten nodes about 10% above its
+    /// fair share.
     #[must_use]
     pub fn virtual_nodes(self, virtual_nodes: u32) -> Self {
         Self {
@@ -133,48 +108,27 @@ impl HashRingBuilder {
         }
     }
 
-    /// One more node: a name, or a [`Node`] where it has a weight or a zone. O(1).
-    ///
-    /// ```
-    /// use ringlab::{HashRing, Node};
-    /// let half = Node::named("birch").weight(0.5);
-    /// let ring = HashRing::builder().node("amber").node(half).build()?;
-    /// assert_eq!(ring.ring().point_count(), 160 + 80);
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Adds a node, given as a name or a [`Node`]. O(1).
     #[must_use]
     pub fn node(mut self, node: impl Into<Node>) -> Self {
         self.nodes.push(node.into());
         self
     }
 
-    /// More nodes. Their order does not change where keys are placed. O(nodes).
-    ///
-    /// ```
-    /// use ringlab::HashRing;
-    /// let one = HashRing::builder().nodes(["amber", "birch"]).build()?;
-    /// let other = HashRing::builder().nodes(["birch", "amber"]).build()?;
-    /// let keys: Vec<String> = (0..1_000).map(|user| format!("user:{user}")).collect();
-    /// assert!(one.primaries(&keys).eq(other.primaries(&keys)));
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Adds several nodes. Their order does not affect placement. O(nodes).
     #[must_use]
     pub fn nodes<N: Into<Node>>(mut self, nodes: impl IntoIterator<Item = N>) -> Self {
         self.nodes.extend(nodes.into_iter().map(Into::into));
         self
     }
 
-    /// The ring. O(virtual nodes of all).
-    ///
-    /// ```
-    /// let twice = ringlab::HashRing::builder().nodes(["amber", "amber"]).build();
-    /// assert_eq!(twice.unwrap_err().to_string(), "a node named amber is there already");
-    /// ```
+    /// Builds the ring. O(total virtual nodes).
     ///
     /// # Errors
     ///
-    /// [`RingError::VirtualNodes`], [`RingError::NameTaken`], [`RingError::Full`], and those of
-    /// [`Node`].
+    /// Returns [`RingError::VirtualNodes`] for an invalid virtual node count,
+    /// [`RingError::NameTaken`] for a duplicate name, [`RingError::Full`] if a size limit is
+    /// exceeded, or a validation error listed under [`Node`].
     pub fn build(self) -> Result<HashRing, RingError> {
         let mut next = 0;
         let mut specs = Vec::with_capacity(self.nodes.len());

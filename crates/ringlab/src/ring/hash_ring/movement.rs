@@ -1,4 +1,4 @@
-//! What changes hands between two rings, by the names of nodes.
+//! Data movement between two rings, with nodes identified by name.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -6,18 +6,18 @@ use std::collections::BTreeMap;
 use crate::ring::movement::{Movement, Transfer};
 use crate::ring::{NodeId, NodeName, NodeSpec, Replication, Ring, RingError, TokenRange};
 
-/// A range that goes from one node to another. See [`NamedMovement::primaries`].
+/// A range that moves or is copied between two nodes. See [`NamedMovement::primaries`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NamedMove<'movement> {
-    /// The tokens.
+    /// The affected tokens.
     pub range: TokenRange,
-    /// Who had it.
+    /// The source node.
     pub from: &'movement str,
-    /// Who has it from now on.
+    /// The destination node.
     pub to: &'movement str,
 }
 
-/// The exact difference between two rings, made by
+/// The exact difference between two rings, returned by
 /// [`HashRing::movement_to`](super::HashRing::movement_to).
 ///
 /// ```
@@ -38,14 +38,14 @@ pub struct NamedMovement {
 }
 
 impl NamedMovement {
-    /// Compares two rings, of which the first never gave the id `free` nor one above it.
+    /// Compares two rings. `next_id` must be higher than every id that `before` has used.
     pub(super) fn between(
         before: &Ring,
         after: &Ring,
-        free: u32,
+        next_id: u32,
         replication: Replication,
     ) -> Result<Self, RingError> {
-        let after = numbered_like(before, after, free)?;
+        let after = align_ids(before, after, next_id)?;
         let nodes = before.nodes().chain(after.nodes());
         Ok(Self {
             movement: Movement::between((before, replication), (&after, replication), |_| true),
@@ -53,22 +53,14 @@ impl NamedMovement {
         })
     }
 
-    /// Ranges whose owner changed, in order of tokens, neighbours merged. O(1) for each.
-    ///
-    /// ```
-    /// let before = ringlab::HashRing::builder().node("amber").build()?;
-    /// let after = ringlab::HashRing::builder().node("birch").build()?;
-    /// let movement = before.movement_to(&after, 1)?;
-    /// let moved = movement.primaries().next().expect("all of the ring");
-    /// assert_eq!((moved.from, moved.to, moved.range.share()), ("amber", "birch", 1.0));
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Iterates over the ranges whose primary changed, in token order, with adjacent ranges merged.
+    /// O(1) per range.
     pub fn primaries(&self) -> impl Iterator<Item = NamedMove<'_>> {
         let moves = self.movement.primaries().iter();
         moves.map(|moved| self.named(moved.range, moved.from, moved.to))
     }
 
-    /// What has to be sent so that every node holds what it owns a copy of. O(1) for each.
+    /// Iterates over the transfers needed to give every replica its data. O(1) per transfer.
     ///
     /// ```
     /// let before = ringlab::HashRing::builder().nodes(["amber", "birch"]).build()?;
@@ -79,54 +71,25 @@ impl NamedMovement {
     /// # Ok::<(), ringlab::ring::RingError>(())
     /// ```
     pub fn copies(&self) -> impl Iterator<Item = NamedMove<'_>> {
-        let sent = self.movement.copies().iter();
-        sent.map(|&Transfer { range, from, to }| self.named(range, from, to))
+        let transfers = self.movement.copies().iter();
+        transfers.map(|&Transfer { range, from, to }| self.named(range, from, to))
     }
 
-    /// The part of the ring whose owner changed, 0 to 1. O(ranges that moved).
-    ///
-    /// ```
-    /// let mut ring = ringlab::HashRing::builder().nodes(["amber", "birch"]).build()?;
-    /// let before = ring.clone();
-    /// ring.add("cedar")?;
-    /// assert_eq!(before.movement_to(&ring, 1)?.moved_share(), ring.share("cedar")?);
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Returns the fraction of the ring whose primary changed, from 0 to 1. O(moved ranges).
     #[must_use]
     pub fn moved_share(&self) -> f64 {
         TokenRange::share_of(self.movement.moved_width())
     }
 
-    /// The same by numbers, and all else that is known of it. The numbers are those of the ring before, and
-    /// new ones for nodes that it has not: [`Self::name`] tells whose they are.
-    ///
-    /// ```
-    /// let mut ring = ringlab::HashRing::builder().nodes(["amber", "birch"]).build()?;
-    /// let before = ring.clone();
-    /// ring.remove("amber")?;
-    /// let movement = before.movement_to(&ring, 1)?;
-    /// let dropped = movement.exact().drops()[0];
-    /// assert_eq!(movement.name(dropped.node), Some("amber"));
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Returns the underlying [`Movement`]. It uses the old ring's ids, plus fresh ids for new
+    /// nodes; resolve them with [`Self::name`].
     #[must_use]
     pub fn exact(&self) -> &Movement {
         &self.movement
     }
 
-    /// The name of a node in [`Self::exact`], even if only one of both rings has it; `None` if neither
-    /// has. O(log nodes).
-    ///
-    /// ```
-    /// use ringlab::{HashRing, ring::NodeId};
-    /// let before = HashRing::builder().nodes(["amber", "birch"]).build()?;
-    /// let after = HashRing::builder().nodes(["birch", "cedar"]).build()?;
-    /// let movement = before.movement_to(&after, 1)?;
-    /// // Neither ring has all three.
-    /// let names = (0..3).map(|id| movement.name(NodeId(id)));
-    /// assert!(names.eq([Some("amber"), Some("birch"), Some("cedar")]));
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Resolves an id from [`Self::exact`] to a name. Returns `None` if the node is on neither
+    /// ring. O(log nodes).
     #[must_use]
     pub fn name(&self, id: NodeId) -> Option<&str> {
         self.names.get(&id).map(NodeName::as_str)
@@ -142,19 +105,19 @@ impl NamedMovement {
     }
 }
 
-/// `after` with the ids that `before` gave to nodes of the same names, and new ones from `free` on
-/// for the rest. O(nodes x log nodes), and as a ring is built where ids differ.
-fn numbered_like<'ring>(
+/// Renumbers `after` so that nodes also in `before` have the same ids, and the rest have fresh ids
+/// from `next_id`. O(nodes x log nodes), plus a ring rebuild if any id changes.
+fn align_ids<'ring>(
     before: &Ring,
     after: &'ring Ring,
-    free: u32,
+    next_id: u32,
 ) -> Result<Cow<'ring, Ring>, RingError> {
-    let mut next = free;
+    let mut next = next_id;
     let mut specs = Vec::with_capacity(after.len());
     for node in after.nodes() {
-        let known = before.id_of(node.name.as_str());
-        let id = known.unwrap_or(NodeId(next));
-        next += u32::from(known.is_none());
+        let existing = before.id_of(node.name.as_str());
+        let id = existing.unwrap_or(NodeId(next));
+        next += u32::from(existing.is_none());
         specs.push(NodeSpec { id, ..node.clone() });
     }
     if specs

@@ -1,4 +1,4 @@
-//! The ring by names against the ring by numbers, and its movements key by key.
+//! Checks `HashRing` against the underlying `Ring`, and its movements against per-key lookups.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +16,7 @@ fn key(number: u32) -> String {
     format!("user:{number}")
 }
 
-/// A ring of nodes of these numbers, in their order.
+/// Builds a ring with one node per number, in the given order.
 fn ring_of(numbers: &[u8]) -> HashRing {
     let node = |number: &u8| {
         let weight = f64::from(number % 4 + 1) / 2.0;
@@ -26,60 +26,68 @@ fn ring_of(numbers: &[u8]) -> HashRing {
     builder.nodes(numbers.iter().map(node)).build().unwrap()
 }
 
-/// Different numbers in some order.
+/// Generates distinct node numbers in random order.
 fn numbers() -> impl Strategy<Value = Vec<u8>> {
-    let some = prop::collection::btree_set(any::<u8>(), 1..12);
-    let listed = some.prop_map(|set: BTreeSet<u8>| set.into_iter().collect::<Vec<u8>>());
+    let distinct = prop::collection::btree_set(any::<u8>(), 1..12);
+    let listed = distinct.prop_map(|set: BTreeSet<u8>| set.into_iter().collect::<Vec<u8>>());
     listed.prop_shuffle()
 }
 
-/// Who has a token after these moves, when `owner` had it before.
-fn followed<'a>(movement: &'a NamedMovement, token: Token, owner: &'a str) -> &'a str {
+/// Returns the owner of `token` after `movement`, given its previous `owner`.
+fn owner_after<'a>(movement: &'a NamedMovement, token: Token, owner: &'a str) -> &'a str {
     let moved = movement
         .primaries()
         .find(|moved| moved.range.contains(token));
     moved.map_or(owner, |moved| {
-        assert_eq!(moved.from, owner, "a range goes from the one who had it");
+        assert_eq!(
+            moved.from, owner,
+            "a range must move from its previous owner"
+        );
         moved.to
     })
 }
 
 #[test]
-fn every_question_is_answered_as_by_the_ring_of_numbers() {
-    holds("hash_ring", 64, numbers(), |numbers| {
+fn lookups_match_inner_ring() {
+    holds("lookups_match_inner_ring", 64, numbers(), |numbers| {
         let ring = ring_of(&numbers);
         let keys: Vec<String> = (0..KEYS).map(key).collect();
-        let together: Vec<&str> = ring.primaries(&keys).collect();
-        prop_assert_eq!(together.len(), keys.len());
-        for (key, &of_many) in keys.iter().zip(&together) {
+        let batch: Vec<&str> = ring.primaries(&keys).collect();
+        prop_assert_eq!(batch.len(), keys.len());
+        for (key, &batch_owner) in keys.iter().zip(&batch) {
             let list = ring.ring().preference_list(token(key.as_bytes()), 3.into());
             let names: Vec<&str> = ring.preference_list(key, 3).collect();
             let expected: Vec<&str> = list.iter().map(|&id| ring.name(id).unwrap()).collect();
             prop_assert_eq!(&names, &expected);
             prop_assert_eq!(ring.primary(key), names.first().copied());
-            prop_assert_eq!(of_many, names[0]);
+            prop_assert_eq!(batch_owner, names[0]);
         }
         Ok(())
     });
 }
 
 #[test]
-fn a_movement_leads_each_key_from_its_old_node_to_its_new_one() {
-    holds("hash_ring", 64, (numbers(), numbers()), |(some, others)| {
-        let (before, after) = (ring_of(&some), ring_of(&others));
-        let movement = before.movement_to(&after, 2).unwrap();
-        for number in 0..KEYS {
-            let key = key(number);
-            let owner = before.primary(&key).unwrap();
-            let found = followed(&movement, token(key.as_bytes()), owner);
-            prop_assert_eq!(Some(found), after.primary(&key));
-        }
-        Ok(())
-    });
+fn movement_matches_lookups() {
+    holds(
+        "movement_matches_lookups",
+        64,
+        (numbers(), numbers()),
+        |(old, new)| {
+            let (before, after) = (ring_of(&old), ring_of(&new));
+            let movement = before.movement_to(&after, 2).unwrap();
+            for number in 0..KEYS {
+                let key = key(number);
+                let owner = before.primary(&key).unwrap();
+                let found = owner_after(&movement, token(key.as_bytes()), owner);
+                prop_assert_eq!(Some(found), after.primary(&key));
+            }
+            Ok(())
+        },
+    );
 }
 
 #[test]
-fn a_node_that_comes_back_is_the_same_to_a_movement() {
+fn readded_node_causes_no_movement() {
     let before = ring_of(&[1, 2, 3]);
     let mut after = before.clone();
     after.remove("node-2").unwrap();
@@ -91,7 +99,17 @@ fn a_node_that_comes_back_is_the_same_to_a_movement() {
 }
 
 #[test]
-fn a_clone_changes_alone() {
+fn movement_names_nodes_of_both_rings() {
+    let movement = ring_of(&[1, 2]).movement_to(&ring_of(&[2, 3]), 1).unwrap();
+    let names = [0, 1, 2, 3].map(|id| movement.name(NodeId(id)));
+    assert_eq!(
+        names,
+        [Some("node-1"), Some("node-2"), Some("node-3"), None]
+    );
+}
+
+#[test]
+fn clones_are_independent() {
     let before = ring_of(&[1, 2]);
     let mut after = before.clone();
     after.reweight("node-1", Weight::ZERO).unwrap();
@@ -101,11 +119,11 @@ fn a_clone_changes_alone() {
 }
 
 #[test]
-fn what_is_wrong_is_named_and_nothing_changes() {
+fn errors_leave_ring_unchanged() {
     let mut ring = ring_of(&[1, 2]);
-    let same = ring.clone();
+    let original = ring.clone();
     let taken = ring.add("node-1").unwrap_err();
-    assert_eq!(taken.to_string(), "a node named node-1 is there already");
+    assert_eq!(taken.to_string(), "a node named node-1 already exists");
     let empty = ring.add("").unwrap_err();
     assert_eq!(empty.to_string(), "a node needs a name");
     let weight = ring
@@ -114,11 +132,11 @@ fn what_is_wrong_is_named_and_nothing_changes() {
     assert!(weight.to_string().starts_with("weight \"NaN\""), "{weight}");
     let unknown = ring.reweight("node-9", Weight::ONE).unwrap_err();
     assert_eq!(unknown, RingError::UnknownName("node-9".to_owned()));
-    assert_eq!(ring, same);
+    assert_eq!(ring, original);
 }
 
 #[test]
-fn an_empty_ring_has_no_owner() {
+fn empty_ring_has_no_owner() {
     let ring = HashRing::builder().build().unwrap();
     assert!(ring.is_empty());
     assert_eq!(ring.primary("a"), None);
@@ -129,15 +147,15 @@ fn an_empty_ring_has_no_owner() {
 }
 
 #[test]
-fn it_goes_from_thread_to_thread() {
-    fn is_shared<T: Send + Sync + 'static>() {}
-    is_shared::<HashRing>();
-    is_shared::<NamedMovement>();
+fn is_send_and_sync() {
+    fn assert_send_sync<T: Send + Sync + 'static>() {}
+    assert_send_sync::<HashRing>();
+    assert_send_sync::<NamedMovement>();
 }
 
 #[cfg(feature = "serde")]
 #[test]
-fn what_is_written_down_is_the_same_ring() {
+fn serde_round_trip() {
     let mut ring = ring_of(&[1, 2, 3]);
     ring.remove("node-3").unwrap();
     let text = serde_json::to_string(&ring).unwrap();
@@ -147,12 +165,9 @@ fn what_is_written_down_is_the_same_ring() {
     assert_eq!(
         read.id("node-3").unwrap(),
         NodeId(3),
-        "no id is given twice"
+        "ids must not be reused"
     );
     let broken = text.replace("\"next\":3", "\"next\":1");
-    let refused = serde_json::from_str::<HashRing>(&broken).unwrap_err();
-    assert!(
-        refused.to_string().contains("was given before"),
-        "{refused}"
-    );
+    let error = serde_json::from_str::<HashRing>(&broken).unwrap_err();
+    assert!(error.to_string().contains("was given before"), "{error}");
 }

@@ -1,67 +1,70 @@
-//! The tokens at which two rings differ, found node by node. It knows nothing of lists.
+//! Finds the points that differ between two rings by comparing their node lists.
 
 use std::cmp::Ordering;
 use std::ops::Range;
 
 use crate::ring::hash::{Token, virtual_token_of};
 use crate::ring::{NodePoints, Ring, Spread, Zone};
-use crate::sorted::sort;
 
-/// Every token at which a point stands in one ring only, or in both with another meaning: of a
-/// node that came, went, was reweighted or, where zones count, stands in another. In order.
-/// `None` where points share a token: then a node's points tell only half of its placement.
-/// O(nodes, plus the changed points times their logarithm).
+/// Returns the sorted tokens of all points that were added, removed or reassigned. With
+/// [`Spread::Zones`], this includes the points of nodes that changed zone.
+///
+/// Returns `None` if either ring has colliding points, because a node's own points then do not
+/// determine what it owns. O(nodes + c log c) for c changed points.
 pub(super) fn changed_tokens(before: &Ring, after: &Ring, spread: Spread) -> Option<Vec<Token>> {
     if before.has_collisions() || after.has_collisions() {
         return None;
     }
-    let stands = |was, is| spread == Spread::Any || zone(before, was) == zone(after, is);
+    let zone_matches = |old, new| spread == Spread::Any || zone(before, old) == zone(after, new);
     let mut changed = Vec::new();
     let skipped = match spread {
-        Spread::Any => before.same_points(after),
+        Spread::Any => before.unchanged_prefix(after),
         Spread::Zones => 0,
     };
-    let (mut seen_old, mut seen_new) = (skipped, skipped);
+    let (mut old_cursor, mut new_cursor) = (skipped, skipped);
     loop {
-        let (mut old, mut new) = (before.node_points(seen_old), after.node_points(seen_new));
-        // Nearly all nodes are the same, one beside the other: over those in one go.
-        let pairs = old.clone().zip(new.clone());
-        let same = pairs
-            .take_while(|&(was, is)| was == is && stands(was, is))
+        let (mut old_nodes, mut new_nodes) = (
+            before.node_points(old_cursor),
+            after.node_points(new_cursor),
+        );
+        // Most nodes are unchanged, so skip a whole run of them at once.
+        let pairs = old_nodes.clone().zip(new_nodes.clone());
+        let unchanged = pairs
+            .take_while(|&(old, new)| old == new && zone_matches(old, new))
             .count();
-        let (was, is) = match (old.nth(same), new.nth(same)) {
+        let (old, new) = match (old_nodes.nth(unchanged), new_nodes.nth(unchanged)) {
             (None, None) => break,
-            // Ids come in order: the smaller of two has no partner in the other ring.
-            (Some(was), Some(is)) => match was.id.cmp(&is.id) {
-                Ordering::Less => (Some(was), None),
-                Ordering::Equal => (Some(was), Some(is)),
-                Ordering::Greater => (None, Some(is)),
+            // Both lists are sorted by id, so the smaller id is missing from the other ring.
+            (Some(old), Some(new)) => match old.id.cmp(&new.id) {
+                Ordering::Less => (Some(old), None),
+                Ordering::Equal => (Some(old), Some(new)),
+                Ordering::Greater => (None, Some(new)),
             },
             only => only,
         };
-        let kept = was.zip(is).filter(|&(was, is)| stands(was, is));
-        let common = kept.map_or(0, |(was, is)| common_points(was, is));
-        for node in [was, is].into_iter().flatten() {
-            add(&mut changed, node, common..node.points);
+        let kept = old.zip(new).filter(|&(old, new)| zone_matches(old, new));
+        let common = kept.map_or(0, |(old, new)| common_points(old, new));
+        for node in [old, new].into_iter().flatten() {
+            push_tokens(&mut changed, node, common..node.points);
         }
-        seen_old += same + usize::from(was.is_some());
-        seen_new += same + usize::from(is.is_some());
+        old_cursor += unchanged + usize::from(old.is_some());
+        new_cursor += unchanged + usize::from(new.is_some());
     }
-    sort(&mut changed);
+    changed.sort_unstable();
     changed.dedup();
     Some(changed)
 }
 
-/// How many points a node of this id has in both rings: a weight only adds or takes the last.
-fn common_points(was: NodePoints, is: NodePoints) -> u32 {
-    if was.name == is.name {
-        was.points.min(is.points)
+/// Counts the points a node keeps. Reweighting only adds or removes its highest-numbered points.
+fn common_points(old: NodePoints, new: NodePoints) -> u32 {
+    if old.name == new.name {
+        old.points.min(new.points)
     } else {
         0
     }
 }
 
-fn add(changed: &mut Vec<Token>, node: NodePoints, indices: Range<u32>) {
+fn push_tokens(changed: &mut Vec<Token>, node: NodePoints, indices: Range<u32>) {
     changed.extend(indices.map(|index| virtual_token_of(node.name, index)));
 }
 

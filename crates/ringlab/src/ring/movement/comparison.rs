@@ -1,12 +1,12 @@
-//! The preference lists of one segment before and after: what moves, and who sends it to whom.
+//! Derives moves and transfers from each segment's old and new preference lists.
 
 use super::merge::{Chain, Merger};
 use super::{Dropped, Gained, Movement, Transfer, moves_of};
 use crate::ring::{NodeId, PreferenceList, TokenRange};
 
-/// A movement in the making, segment by segment in token order.
+/// Accumulates a [`Movement`] from segments given in token order.
 #[derive(Default)]
-pub(super) struct Found {
+pub(super) struct MovementBuilder {
     primaries: Chain<(NodeId, NodeId)>,
     copies: Merger<(NodeId, NodeId)>,
     gains: Merger<NodeId>,
@@ -16,7 +16,7 @@ pub(super) struct Found {
     lost: Chain<()>,
 }
 
-impl Found {
+impl MovementBuilder {
     pub(super) fn compare(
         &mut self,
         range: TokenRange,
@@ -29,13 +29,13 @@ impl Found {
         }
         let gained = difference(&after, &before);
         let lost = difference(&before, &after);
-        let living: PreferenceList = before.iter().copied().filter(|&node| alive(node)).collect();
-        self.gains.next(range, gained.iter().copied());
-        self.drops.next(range, lost.iter().copied());
-        let sent = transfers(&before, &after, &gained, &lost, &living);
-        self.copies.next(range, sent);
-        if living.is_empty() || after.is_empty() {
-            self.lost.next(range, ());
+        let live: PreferenceList = before.iter().copied().filter(|&node| alive(node)).collect();
+        self.gains.push(range, gained.iter().copied());
+        self.drops.push(range, lost.iter().copied());
+        let pairs = transfers(&before, &after, &gained, &lost, &live);
+        self.copies.push(range, pairs);
+        if live.is_empty() || after.is_empty() {
+            self.lost.push(range, ());
         }
         let (Some(&from), Some(&to)) = (before.first(), after.first()) else {
             return;
@@ -43,11 +43,11 @@ impl Found {
         if from == to {
             return;
         }
-        self.primaries.next(range, (from, to));
+        self.primaries.push(range, (from, to));
         if before.contains(&to) {
-            self.rerouted.next(range, ());
-        } else if !living.is_empty() {
-            self.to_copy.next(range, ());
+            self.rerouted.push(range, ());
+        } else if !live.is_empty() {
+            self.to_copy.push(range, ());
         }
     }
 
@@ -74,24 +74,25 @@ impl Found {
     }
 }
 
-/// Who sends to whom in one segment: the rule of [`Movement`].
+/// Returns the (sender, receiver) pairs for one segment, following the rule documented on
+/// [`Movement`].
 fn transfers(
     before: &PreferenceList,
     after: &PreferenceList,
     gained: &PreferenceList,
     lost: &PreferenceList,
-    living: &PreferenceList,
+    live: &PreferenceList,
 ) -> Vec<(NodeId, NodeId)> {
-    let mut sent = Vec::new();
+    let mut pairs = Vec::new();
     let mut send = |from: NodeId, to: NodeId| {
-        let senders = if living.contains(&from) {
+        let senders = if live.contains(&from) {
             std::slice::from_ref(&from)
         } else {
-            living
+            live
         };
         for &sender in senders {
-            if sender != to && !sent.contains(&(sender, to)) {
-                sent.push((sender, to));
+            if sender != to && !pairs.contains(&(sender, to)) {
+                pairs.push((sender, to));
             }
         }
     };
@@ -104,10 +105,10 @@ fn transfers(
     for &from in lost.iter().skip(gained.len()) {
         after.iter().for_each(|&to| send(from, to));
     }
-    sent
+    pairs
 }
 
-/// The nodes of `list` that are not in `other`, in their order.
+/// Returns the nodes of `list` that are not in `other`, preserving order.
 fn difference(list: &PreferenceList, other: &PreferenceList) -> PreferenceList {
     let missing = |node: &NodeId| !other.contains(node);
     list.iter().copied().filter(missing).collect()

@@ -1,14 +1,13 @@
-//! Segments that arrive in token order, joined where one goes on with what its neighbour has. It
-//! knows no rings: what is joined is any label, one a segment ([`Chain`]) or several ([`Merger`]).
+//! Coalesces adjacent segments that have the same label. [`Chain`] takes one label per segment, and
+//! [`Merger`] takes several.
 
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
-use crate::sorted::sort_by_key;
 
-/// Joins touching ranges of one label, where no segment has two.
+/// Merges adjacent ranges with equal labels, given at most one label per segment.
 pub(super) struct Chain<L> {
     ranges: Vec<(TokenRange, L)>,
-    /// Where the first segment began.
+    /// The start of the first segment, where the ring wraps around.
     seam: Option<Token>,
 }
 
@@ -22,11 +21,11 @@ impl<L> Default for Chain<L> {
 }
 
 impl<L: Copy + Ord> Chain<L> {
-    /// Takes the label of the next segment, clockwise of all before it.
+    /// Adds a segment. Segments must be added in clockwise order.
     #[inline]
-    pub(super) fn next(&mut self, segment: TokenRange, label: L) {
+    pub(super) fn push(&mut self, segment: TokenRange, label: L) {
         match self.ranges.last_mut() {
-            Some((last, same)) if last.to == segment.after && *same == label => {
+            Some((last, last_label)) if last.to == segment.after && *last_label == label => {
                 last.to = segment.to;
             }
             _ => {
@@ -36,7 +35,7 @@ impl<L: Copy + Ord> Chain<L> {
         }
     }
 
-    /// All ranges, in order of their ends, the circle closed.
+    /// Merges across the wrap-around and returns the ranges, sorted by end token.
     pub(super) fn finish(mut self) -> impl Iterator<Item = (TokenRange, L)> {
         if let Some(seam) = self.seam {
             close_circle(&mut self.ranges, seam);
@@ -45,15 +44,15 @@ impl<L: Copy + Ord> Chain<L> {
     }
 }
 
-/// Joins touching ranges of one label.
+/// Merges adjacent ranges with equal labels, given any number of labels per segment.
 pub(super) struct Merger<L> {
-    /// Ended for good.
+    /// Ranges that can no longer be extended.
     closed: Vec<(TokenRange, L)>,
-    /// End where the last segment ended: the next one may go on with them.
+    /// Ranges that end with the latest segment and may be extended by the next.
     open: Vec<(TokenRange, L)>,
-    /// Room for the next `open`, kept so that a segment allocates nothing.
+    /// Scratch buffer for the next `open`, reused to avoid an allocation per segment.
     spare: Vec<(TokenRange, L)>,
-    /// Where the first segment began.
+    /// The start of the first segment, where the ring wraps around.
     seam: Option<Token>,
 }
 
@@ -69,17 +68,18 @@ impl<L> Default for Merger<L> {
 }
 
 impl<L: Copy + Ord> Merger<L> {
-    /// Takes the labels of the next segment, clockwise of all before it; no label comes twice.
-    pub(super) fn next(&mut self, segment: TokenRange, labels: impl IntoIterator<Item = L>) {
+    /// Adds a segment with its labels, which must be distinct. Segments must be added in clockwise
+    /// order.
+    pub(super) fn push(&mut self, segment: TokenRange, labels: impl IntoIterator<Item = L>) {
         self.seam.get_or_insert(segment.after);
-        let gone_on = |open: &(TokenRange, L)| open.0.to == segment.after;
+        let is_adjacent = |open: &(TokenRange, L)| open.0.to == segment.after;
         for label in labels {
-            let before = self
+            let previous = self
                 .open
                 .iter()
-                .position(|open| gone_on(open) && open.1 == label)
-                .map(|at| self.open.swap_remove(at));
-            let after = before.map_or(segment.after, |(range, _)| range.after);
+                .position(|open| is_adjacent(open) && open.1 == label)
+                .map(|index| self.open.swap_remove(index));
+            let after = previous.map_or(segment.after, |(range, _)| range.after);
             let to = segment.to;
             self.spare.push((TokenRange { after, to }, label));
         }
@@ -87,20 +87,20 @@ impl<L: Copy + Ord> Merger<L> {
         std::mem::swap(&mut self.open, &mut self.spare);
     }
 
-    /// All ranges, in order of their ends and then of their labels. The circle is closed here:
-    /// what ends where the first segment began is joined with what began there.
+    /// Merges across the wrap-around and returns the ranges, sorted by end token and then by label.
     pub(super) fn finish(mut self) -> impl Iterator<Item = (TokenRange, L)> {
         self.closed.append(&mut self.open);
         let mut merged = self.closed;
         if let Some(seam) = self.seam {
             close_circle(&mut merged, seam);
         }
-        sort_by_key(&mut merged, |&(range, label)| (range.to, label));
+        merged.sort_by_key(|&(range, label)| (range.to, label));
         merged.into_iter()
     }
 }
 
-/// Joins what ends at the seam with what begins there; a range that is both is the whole ring.
+/// Joins ranges that end at `seam` with those that start there. A range that does both already
+/// covers the whole ring.
 fn close_circle<L: Copy + Ord>(merged: &mut Vec<(TokenRange, L)>, seam: Token) {
     let is_tail = |(range, _): &mut (TokenRange, L)| range.to == seam && range.after != seam;
     let tails: Vec<_> = merged.extract_if(.., is_tail).collect();

@@ -1,40 +1,42 @@
-//! Where two rings may differ: ranges in which every token has one preference list before and
-//! one after. It knows nothing of who sends what.
+//! Selects the segments in which two rings may differ, so that a small change does not require a
+//! scan of the whole ring.
 
+use super::ReplicatedRing;
 use super::changes::changed_tokens;
 use crate::ring::hash::Token;
 use crate::ring::{NodeId, Replication, Ring, Spread, TokenRange};
-use crate::sorted::sort;
 
-/// Above this many steps for a point of either ring it is quicker to go everywhere.
-const STEPS_PER_POINT_MAX: usize = 4;
+/// A full scan is faster once a local search would visit more than one in this many points.
+const FULL_SCAN_RATIO: usize = 4;
 
-/// Ranges that between them have every token whose list may have changed, in order of their
-/// ends; no point of either ring stands in one but at its end. Only near the points that changed
-/// when those are few; all around when they are many, or keys are replicated otherwise.
-pub(super) fn segments(
-    (before, was): (&Ring, Replication),
-    (after, is): (&Ring, Replication),
-) -> Vec<TokenRange> {
-    let changed = (was == is).then(|| changed_tokens(before, after, is.spread));
-    changed
+/// Returns segments, sorted by end token, that cover every token whose preference list may have
+/// changed. No segment has a point of either ring in its interior.
+///
+/// Covers the whole ring if many points changed or the replication settings differ, and otherwise
+/// only the neighbourhood of the changed points.
+pub(super) fn segments(before: ReplicatedRing<'_>, after: ReplicatedRing<'_>) -> Vec<TokenRange> {
+    let replication = after.replication;
+    (before.replication == replication)
+        .then(|| changed_tokens(before.ring, after.ring, replication.spread))
         .flatten()
-        .and_then(|changed| near(&changed, before, after, is))
-        .unwrap_or_else(|| everywhere(before, after))
+        .and_then(|changed| local_segments(&changed, before.ring, after.ring, replication))
+        .unwrap_or_else(|| all_segments(before.ring, after.ring))
 }
 
-/// The same for primaries alone, each told with the primary after: the range that ends at each
-/// changed point.
+/// Calls `visit` with each segment whose primary may have changed, and with its new primary. Only
+/// segments that end at a changed point can be affected.
 pub(super) fn primary_segments(
     before: &Ring,
     after: &Ring,
-    mut tell: impl FnMut(TokenRange, NodeId),
+    mut visit: impl FnMut(TokenRange, NodeId),
 ) {
     let changed = changed_tokens(before, after, Spread::Any);
-    let Some(changed) = changed.filter(|changed| are_few(changed.len(), before, after)) else {
-        for range in everywhere(before, after) {
+    let Some(changed) =
+        changed.filter(|changed| is_cheaper_than_scan(changed.len(), before, after))
+    else {
+        for range in all_segments(before, after) {
             if let Some(owner) = after.primary(range.to) {
-                tell(range, owner);
+                visit(range, owner);
             }
         }
         return;
@@ -44,18 +46,23 @@ pub(super) fn primary_segments(
     };
     for &to in &changed {
         if let Some((point, owner)) = after.token_before_and_owner(to) {
-            // Points that went are changed ones; all others are points of the ring after.
-            let way = |from: Token| from.distance_to(to).wrapping_sub(1);
-            let after = if way(last) < way(point) { last } else { point };
-            tell(TokenRange { after, to }, owner);
+            // The segment starts at the nearest earlier point, which is either changed or on the
+            // new ring.
+            let distance = |from: Token| from.distance_to(to).wrapping_sub(1);
+            let after = if distance(last) < distance(point) {
+                last
+            } else {
+                point
+            };
+            visit(TokenRange { after, to }, owner);
         }
         last = to;
     }
 }
 
-/// The whole circle, cut at every point of both rings.
-pub(super) fn everywhere(before: &Ring, after: &Ring) -> Vec<TokenRange> {
-    let ends = merged(before.points(), after.points());
+/// Splits the whole ring at every point of either ring.
+pub(super) fn all_segments(before: &Ring, after: &Ring) -> Vec<TokenRange> {
+    let ends = merge_tokens(before.points(), after.points());
     let mut last = ends.last().copied();
     let ending = |to| TokenRange {
         after: last.replace(to).unwrap_or(to),
@@ -64,28 +71,31 @@ pub(super) fn everywhere(before: &Ring, after: &Ring) -> Vec<TokenRange> {
     ends.into_iter().map(ending).collect()
 }
 
-/// The tokens of both rings, each told in order, each once and in order.
-fn merged(
+/// Merges two sorted sequences of points into sorted, distinct tokens.
+fn merge_tokens(
     mut before: impl Iterator<Item = (Token, NodeId)>,
     mut after: impl Iterator<Item = (Token, NodeId)>,
 ) -> Vec<Token> {
     let mut tokens = Vec::new();
-    let (mut one, mut other) = (before.next(), after.next());
-    while let Some((token, _)) = one.into_iter().chain(other).min() {
+    let (mut old, mut new) = (before.next(), after.next());
+    while let Some((token, _)) = old.into_iter().chain(new).min() {
         tokens.push(token);
-        if one.is_some_and(|(one, _)| one == token) {
-            one = before.next();
+        if old.is_some_and(|(old, _)| old == token) {
+            old = before.next();
         }
-        if other.is_some_and(|(other, _)| other == token) {
-            other = after.next();
+        if new.is_some_and(|(new, _)| new == token) {
+            new = after.next();
         }
     }
     tokens
 }
 
-/// A list reaches a changed point only from so near that the points in between do not fill it.
-/// So from each changed point back to where unchanged ones do.
-fn near(
+/// Returns the segments whose preference lists can reach a changed point, or `None` if a full scan
+/// is needed.
+///
+/// Walks counter-clockwise from each changed point until the unchanged points passed would fill a
+/// preference list on their own. Tokens further back cannot be affected.
+fn local_segments(
     changed: &[Token],
     before: &Ring,
     after: &Ring,
@@ -94,44 +104,44 @@ fn near(
     if changed.is_empty() {
         return Some(Vec::new());
     }
-    let enough = Enough::of(before, after, replication);
-    // Where a range begins or ends, and whether one ends there.
+    let quota = Quota::new(before, after, replication);
+    // Segment boundaries, each flagged if an affected segment ends there.
     let mut cuts: Vec<(Token, bool)> = changed.iter().map(|&token| (token, true)).collect();
-    let mut met = Met::default();
-    for (at, &token) in changed.iter().enumerate() {
-        met.clear();
-        let (lower, higher) = (&changed[..at], &changed[at + 1..]);
-        // The changed points that the way passes, too, as it meets them.
-        let mut passed = lower.iter().rev().chain(higher.iter().rev()).peekable();
+    let mut visited = Visited::default();
+    for (index, &token) in changed.iter().enumerate() {
+        visited.clear();
+        let (lower, higher) = (&changed[..index], &changed[index + 1..]);
+        // The other changed points, in the order the walk reaches them.
+        let mut other_changes = lower.iter().rev().chain(higher.iter().rev()).peekable();
         for (point, slot, zone) in after.counter_clockwise(token) {
-            if !are_few(cuts.len(), before, after) {
+            if !is_cheaper_than_scan(cuts.len(), before, after) {
                 return None;
             }
-            let way = point.distance_to(token);
-            while passed
-                .next_if(|other| other.distance_to(token) < way)
+            let distance = point.distance_to(token);
+            while other_changes
+                .next_if(|other| other.distance_to(token) < distance)
                 .is_some()
             {}
-            if passed.next_if(|&&other| other == point).is_some() {
+            if other_changes.next_if(|&&other| other == point).is_some() {
                 continue;
             }
-            met.add(slot, zone);
-            let full = met.is(&enough);
+            visited.add(slot, zone);
+            let full = visited.meets(&quota);
             cuts.push((point, !full));
             if full {
                 break;
             }
         }
-        if !met.is(&enough) {
+        if !visited.meets(&quota) {
             return None;
         }
     }
-    sort(&mut cuts);
-    // Of equal tokens the one at which a range ends comes last, and counts.
+    cuts.sort_unstable();
+    // Among equal tokens a flagged boundary sorts last and takes precedence.
     let mut last = cuts.last()?.0;
     let mut segments = Vec::with_capacity(cuts.len());
-    for (at, &(to, ends)) in cuts.iter().enumerate() {
-        if cuts.get(at + 1).is_some_and(|next| next.0 == to) {
+    for (index, &(to, ends)) in cuts.iter().enumerate() {
+        if cuts.get(index + 1).is_some_and(|next| next.0 == to) {
             continue;
         }
         if ends {
@@ -142,38 +152,38 @@ fn near(
     Some(segments)
 }
 
-fn are_few(steps: usize, before: &Ring, after: &Ring) -> bool {
-    steps * STEPS_PER_POINT_MAX < before.point_count() + after.point_count()
+fn is_cheaper_than_scan(steps: usize, before: &Ring, after: &Ring) -> bool {
+    steps * FULL_SCAN_RATIO < before.point_count() + after.point_count()
 }
 
-/// How many nodes and zones fill every list of either ring.
-struct Enough {
+/// The numbers of distinct nodes and zones that fill any preference list on either ring.
+struct Quota {
     nodes: usize,
     zones: usize,
 }
 
-impl Enough {
-    fn of(before: &Ring, after: &Ring, replication: Replication) -> Self {
-        let wanted = replication.nodes_wanted();
-        let most = |of: fn(&Ring) -> usize| wanted.min(of(before).max(of(after)));
+impl Quota {
+    fn new(before: &Ring, after: &Ring, replication: Replication) -> Self {
+        let replicas = replication.nodes_wanted();
+        let needed = |count: fn(&Ring) -> usize| replicas.min(count(before).max(count(after)));
         Self {
-            nodes: most(Ring::storage_nodes),
+            nodes: needed(Ring::storage_nodes),
             zones: match replication.spread {
                 Spread::Any => 0,
-                Spread::Zones => most(Ring::storage_zones),
+                Spread::Zones => needed(Ring::storage_zones),
             },
         }
     }
 }
 
-/// Different nodes and zones among some points.
+/// The distinct nodes and zones visited by a walk.
 #[derive(Default)]
-struct Met {
+struct Visited {
     slots: Vec<u16>,
     zones: Vec<u16>,
 }
 
-impl Met {
+impl Visited {
     fn clear(&mut self) {
         self.slots.clear();
         self.zones.clear();
@@ -188,7 +198,7 @@ impl Met {
         }
     }
 
-    fn is(&self, enough: &Enough) -> bool {
-        self.slots.len() >= enough.nodes && self.zones.len() >= enough.zones
+    fn meets(&self, quota: &Quota) -> bool {
+        self.slots.len() >= quota.nodes && self.zones.len() >= quota.zones
     }
 }

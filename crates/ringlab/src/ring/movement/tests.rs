@@ -1,4 +1,4 @@
-//! The movement between two rings against asking both for every token.
+//! Generators of random ring changes, shared by the movement tests.
 
 mod amounts;
 mod exact;
@@ -7,51 +7,51 @@ mod near;
 use proptest::prelude::*;
 
 use super::*;
-use crate::ring::tests::{Sketch, named, sketches, specs};
+use crate::ring::tests::{NodeParams, named, node_params, specs};
 use crate::ring::{NodeSpec, Spread, Weight, Zone};
 
 const ANY: Spread = Spread::Any;
 
-/// Everyone lives.
-fn living(_: NodeId) -> bool {
+/// A liveness predicate under which no node is dead.
+fn all_alive(_: NodeId) -> bool {
     true
 }
 
-/// What happens to a node of the ring before.
+/// A change to one node of the old ring.
 #[derive(Clone, Copy, Debug)]
-enum Fate {
-    Stays,
-    Leaves,
-    Weighs(u32),
-    StandsIn(u8),
-    /// Leaves and comes back: the same name under another id.
-    Returns,
+enum NodeChange {
+    Keep,
+    Remove,
+    Reweight(u32),
+    Rezone(u8),
+    /// The node leaves and rejoins with the same name and a new id.
+    Rejoin,
 }
 
-/// Two rings: the nodes before, what happens to each, who joins, and the virtual nodes.
+/// An initial set of nodes and the changes that produce a second ring.
 #[derive(Clone, Debug)]
 struct Change {
-    before: Vec<Sketch>,
-    fates: Vec<Fate>,
-    joining: Vec<Sketch>,
+    before: Vec<NodeParams>,
+    node_changes: Vec<NodeChange>,
+    joining: Vec<NodeParams>,
     virtual_nodes: u32,
 }
 
-/// Of `stays` + 5 nodes 5 change.
-fn changes(nodes: usize, virtual_nodes: u32, stays: u32) -> impl Strategy<Value = Change> {
-    let fate = prop_oneof![
-        stays => Just(Fate::Stays),
-        2 => Just(Fate::Leaves),
-        1 => (0_u32..3_000).prop_map(Fate::Weighs),
-        1 => (0_u8..4).prop_map(Fate::StandsIn),
-        1 => Just(Fate::Returns),
+/// Generates changes that affect each node with probability 5 / (`keep_weight` + 5).
+fn changes(nodes: usize, virtual_nodes: u32, keep_weight: u32) -> impl Strategy<Value = Change> {
+    let node_change = prop_oneof![
+        keep_weight => Just(NodeChange::Keep),
+        2 => Just(NodeChange::Remove),
+        1 => (0_u32..3_000).prop_map(NodeChange::Reweight),
+        1 => (0_u8..4).prop_map(NodeChange::Rezone),
+        1 => Just(NodeChange::Rejoin),
     ];
     let joining = prop::collection::btree_map(200_u32..400, (1_u32..3_000, 0_u8..4), 0..3);
-    let fates = prop::collection::vec(fate, nodes);
-    (sketches(nodes), fates, joining, 1..=virtual_nodes).prop_map(
-        |(before, fates, joining, virtual_nodes)| Change {
+    let node_changes = prop::collection::vec(node_change, nodes);
+    (node_params(nodes), node_changes, joining, 1..=virtual_nodes).prop_map(
+        |(before, node_changes, joining, virtual_nodes)| Change {
             before,
-            fates,
+            node_changes,
             joining: joining
                 .into_iter()
                 .map(|(name, (weight, zone))| (name, weight, zone))
@@ -65,14 +65,16 @@ impl Change {
     fn rings(&self) -> (Ring, Ring) {
         let before = specs(1, &self.before);
         let mut after: Vec<NodeSpec> = specs(500, &self.joining);
-        for (node, fate) in before.iter().zip(&self.fates) {
+        for (node, node_change) in before.iter().zip(&self.node_changes) {
             let mut node = node.clone();
-            match *fate {
-                Fate::Stays => {}
-                Fate::Leaves => continue,
-                Fate::Weighs(weight) => node.weight = Weight::from_thousandths(weight).unwrap(),
-                Fate::StandsIn(zone) => node.zone = zone.to_string().parse::<Zone>().unwrap(),
-                Fate::Returns => node.id = NodeId(node.id.0 + 1_000),
+            match *node_change {
+                NodeChange::Keep => {}
+                NodeChange::Remove => continue,
+                NodeChange::Reweight(weight) => {
+                    node.weight = Weight::from_thousandths(weight).unwrap()
+                }
+                NodeChange::Rezone(zone) => node.zone = zone.to_string().parse::<Zone>().unwrap(),
+                NodeChange::Rejoin => node.id = NodeId(node.id.0 + 1_000),
             }
             after.push(node);
         }

@@ -1,5 +1,5 @@
-//! Two virtual nodes at one token: the smaller name owns it. The names below were computed by
-//! running the hash backwards.
+//! Tests for virtual nodes that share a token, where the smaller name wins. The colliding names
+//! were found by inverting the hash.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -9,15 +9,15 @@ use super::*;
 use crate::ring::hash::{token, virtual_token};
 
 pub(crate) const NAME: &str = "node-one";
-/// Its hash is that of [`NAME`], and so are all its tokens.
+/// A name with the same hash, and therefore the same tokens, as [`NAME`].
 pub(crate) const TWIN: &str = "rqsbmkq0g93-9ac1";
-/// Its virtual node i stands where virtual node i + 1 of [`NAME`] does.
+/// A name whose virtual node `i` collides with virtual node `i + 1` of [`NAME`].
 pub(crate) const SHIFTED: &str = "cff6hb39asae3wty";
 
 const TWO: Replication = Replication { n: 2, spread: ANY };
 
 #[test]
-fn the_names_do_collide() {
+fn names_collide() {
     assert_eq!(token(NAME.as_bytes()), token(TWIN.as_bytes()));
     for index in 0..100 {
         let shifted = virtual_token(SHIFTED.as_bytes(), index);
@@ -26,43 +26,46 @@ fn the_names_do_collide() {
 }
 
 #[test]
-fn the_smaller_name_owns_whoever_came_first() {
-    let one_way = Ring::with_nodes(50, named([NAME, SHIFTED, "third"])).unwrap();
-    let nodes: Vec<NodeSpec> = one_way.nodes().cloned().collect();
-    let mut other_way = Ring::new(50).unwrap();
+fn smaller_name_wins_in_any_order() {
+    let forward = Ring::with_nodes(50, named([NAME, SHIFTED, "third"])).unwrap();
+    let nodes: Vec<NodeSpec> = forward.nodes().cloned().collect();
+    let mut reversed = Ring::new(50).unwrap();
     let mut renumbered = nodes.clone();
     renumbered.reverse();
     for (id, node) in (1..).zip(&mut renumbered) {
         node.id = NodeId(id);
-        other_way.add(node.clone()).unwrap();
+        reversed.add(node.clone()).unwrap();
     }
     let name = |ring: &Ring, id| ring.node(id).unwrap().name.to_string();
     let models = [Model::new(50, &nodes), Model::new(50, &renumbered)];
-    for (at, _) in one_way.points() {
-        let owners = [one_way.primary(at).unwrap(), other_way.primary(at).unwrap()];
-        assert_eq!(name(&one_way, owners[0]), name(&other_way, owners[1]));
-        for (ring, model) in [&one_way, &other_way].into_iter().zip(&models) {
-            assert_eq!(&*ring.preference_list(at, TWO), model.list(at, TWO));
+    for (point, _) in forward.points() {
+        let owners = [
+            forward.primary(point).unwrap(),
+            reversed.primary(point).unwrap(),
+        ];
+        assert_eq!(name(&forward, owners[0]), name(&reversed, owners[1]));
+        for (ring, model) in [&forward, &reversed].into_iter().zip(&models) {
+            assert_eq!(&*ring.preference_list(point, TWO), model.list(point, TWO));
         }
     }
-    // "cff..." comes before "node-one": of the 50 tokens of the latter one is left.
-    assert_eq!(one_way.tokens_of(NodeId(1)).len(), 1);
-    assert_eq!(one_way.tokens_of(NodeId(2)).len(), 50);
-    assert_eq!(one_way.point_count(), 101);
-    assert_eq!(one_way.points().count(), 101);
-    assert_eq!(one_way.ranges().count(), 101);
+    // SHIFTED sorts before NAME, so NAME keeps only one of its 50 tokens.
+    assert_eq!(forward.tokens_of(NodeId(1)).len(), 1);
+    assert_eq!(forward.tokens_of(NodeId(2)).len(), 50);
+    assert_eq!(forward.point_count(), 101);
+    assert_eq!(forward.points().count(), 101);
+    assert_eq!(forward.ranges().count(), 101);
 }
 
 #[test]
-fn the_other_takes_over_when_the_owner_goes() {
+fn shadowed_point_takes_over_after_removal() {
     let alone = Ring::with_nodes(50, named([NAME])).unwrap();
-    for hidden_by in [TWIN, SHIFTED] {
+    for colliding in [TWIN, SHIFTED] {
         let mut ring = alone.clone();
-        ring.add(named(["first", hidden_by]).remove(1)).unwrap();
+        ring.add(named(["first", colliding]).remove(1)).unwrap();
         assert_eq!(ring.nodes().count(), 2);
-        for (at, owner) in ring.points() {
-            assert_eq!(ring.preference_list(at, TWO).len(), 2);
-            assert_eq!(ring.primary(at), Some(owner));
+        for (point, owner) in ring.points() {
+            assert_eq!(ring.preference_list(point, TWO).len(), 2);
+            assert_eq!(ring.primary(point), Some(owner));
         }
         ring.remove(NodeId(2)).unwrap();
         assert_eq!(ring, alone);
@@ -72,7 +75,7 @@ fn the_other_takes_over_when_the_owner_goes() {
 }
 
 #[test]
-fn a_ring_with_its_twin_has_its_points_once() {
+fn colliding_points_count_once() {
     let mut ring = Ring::with_nodes(30, named([NAME, TWIN])).unwrap();
     assert_eq!(ring.point_count(), 30);
     assert_eq!(ring.width_of(NodeId(1)), TokenRange::RING_WIDTH);

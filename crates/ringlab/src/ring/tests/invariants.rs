@@ -1,4 +1,5 @@
-//! R1 to R6: what must hold of any ring, asked through names so that ids cannot help.
+//! Placement invariants, labelled R1 to R6 as in `docs/tests.md`. Nodes are compared by name, so
+//! that any dependence on ids is caught.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -6,14 +7,14 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 use crate::property::holds;
 
-/// A way to place keys on nodes: the real ring, or one with a planted bug.
-pub(super) trait Places {
+/// A placement under test: the real ring or one with an injected bug.
+pub(super) trait TestPlacement {
     fn with(virtual_nodes: u32, nodes: &[NodeSpec]) -> Self;
-    /// The names of the first `n` nodes for a token.
+    /// Returns the names of the first `n` nodes for `token`.
     fn list(&self, token: Token, n: u32) -> Vec<String>;
 }
 
-impl Places for Ring {
+impl TestPlacement for Ring {
     fn with(virtual_nodes: u32, nodes: &[NodeSpec]) -> Self {
         let mut ring = Self::new(virtual_nodes).unwrap();
         for node in nodes {
@@ -35,29 +36,35 @@ impl Places for Ring {
     }
 }
 
-pub(super) type Inputs = (Vec<Sketch>, u32, Vec<u64>, Sketch);
+pub(super) type Inputs = (Vec<NodeParams>, u32, Vec<u64>, NodeParams);
 
-/// Nodes, virtual nodes, tokens, and one node more.
+/// Generates the nodes, the virtual node count, tokens to look up and a joining node.
 pub(super) fn inputs() -> impl Strategy<Value = Inputs> {
     (
-        sketches(9).prop_shuffle(),
+        node_params(9).prop_shuffle(),
         1_u32..30,
         prop::collection::vec(any::<u64>(), 40),
         (200_u32..400, 1_u32..3_000, 0_u8..4),
     )
 }
 
-/// R1 and R5: length, distinct nodes, and the same list whatever the order and the ids.
-pub(super) fn is_a_function_of_the_set<P: Places>(inputs: Inputs) -> Result<(), TestCaseError> {
-    let (sketches, virtual_nodes, tokens, _) = inputs;
-    let stored = sketches.iter().filter(|(_, weight, _)| *weight > 0).count();
-    let mut sorted = sketches.clone();
+/// Checks that lists have the right length and distinct nodes, and do not depend on insertion order
+/// or ids (R1, R5).
+pub(super) fn is_a_function_of_the_set<P: TestPlacement>(
+    inputs: Inputs,
+) -> Result<(), TestCaseError> {
+    let (node_params, virtual_nodes, tokens, _) = inputs;
+    let storage_nodes = node_params
+        .iter()
+        .filter(|(_, weight, _)| *weight > 0)
+        .count();
+    let mut sorted = node_params.clone();
     sorted.sort_unstable();
-    let one = P::with(virtual_nodes, &specs(1, &sketches));
+    let one = P::with(virtual_nodes, &specs(1, &node_params));
     let other = P::with(virtual_nodes, &specs(77, &sorted));
     for (token, n) in tokens.into_iter().map(Token).zip((1..=5).cycle()) {
         let list = one.list(token, n);
-        prop_assert_eq!(list.len(), stored.min(n as usize));
+        prop_assert_eq!(list.len(), storage_nodes.min(n as usize));
         prop_assert_eq!(&list, &other.list(token, n));
         let distinct: std::collections::BTreeSet<&String> = list.iter().collect();
         prop_assert_eq!(distinct.len(), list.len());
@@ -65,19 +72,19 @@ pub(super) fn is_a_function_of_the_set<P: Places>(inputs: Inputs) -> Result<(), 
     Ok(())
 }
 
-/// R2: a node more changes a list only by standing in it.
-pub(super) fn keeps_the_order<P: Places>(inputs: Inputs) -> Result<(), TestCaseError> {
-    let (mut sketches, virtual_nodes, tokens, joining) = inputs;
+/// Checks that a join preserves the relative order of the other nodes in every list (R2).
+pub(super) fn keeps_the_order<P: TestPlacement>(inputs: Inputs) -> Result<(), TestCaseError> {
+    let (mut node_params, virtual_nodes, tokens, joining) = inputs;
     let n = 8;
-    let before = P::with(virtual_nodes, &specs(1, &sketches));
-    sketches.push(joining);
-    let after = P::with(virtual_nodes, &specs(1, &sketches));
+    let before = P::with(virtual_nodes, &specs(1, &node_params));
+    node_params.push(joining);
+    let after = P::with(virtual_nodes, &specs(1, &node_params));
     let joined = format!("node-{}", joining.0);
     for token in tokens.into_iter().map(Token) {
         let mut with = after.list(token, n);
         with.retain(|name| *name != joined);
         let mut without = before.list(token, n);
-        // The list may be full: then the one that was displaced is missing at its end.
+        // If the list was full, the new node may have displaced its last entry.
         without.truncate(with.len().max(n as usize - 1));
         with.truncate(without.len());
         prop_assert_eq!(with, without);
@@ -86,15 +93,20 @@ pub(super) fn keeps_the_order<P: Places>(inputs: Inputs) -> Result<(), TestCaseE
 }
 
 #[test]
-fn r1_r5_placement_is_a_function_of_the_set_of_nodes() {
+fn r1_r5_placement_depends_only_on_node_set() {
     let property = is_a_function_of_the_set::<Ring>;
-    holds("r1_r5_placement", 200, inputs(), property);
+    holds(
+        "r1_r5_placement_depends_only_on_node_set",
+        200,
+        inputs(),
+        property,
+    );
 }
 
 #[test]
-fn r2_the_order_is_kept() {
+fn r2_join_preserves_order() {
     holds(
-        "r2_the_order_is_kept",
+        "r2_join_preserves_order",
         200,
         inputs(),
         keeps_the_order::<Ring>,
@@ -102,13 +114,13 @@ fn r2_the_order_is_kept() {
 }
 
 #[test]
-fn r5_add_then_remove_is_nothing() {
+fn r5_remove_undoes_add() {
     holds(
-        "r5_add_then_remove",
+        "r5_remove_undoes_add",
         100,
         inputs(),
-        |(sketches, virtual_nodes, tokens, joining)| {
-            let before = Ring::with_nodes(virtual_nodes, specs(1, &sketches)).unwrap();
+        |(node_params, virtual_nodes, tokens, joining)| {
+            let before = Ring::with_nodes(virtual_nodes, specs(1, &node_params)).unwrap();
             let mut ring = before.clone();
             let node = specs(500, &[joining]).remove(0);
             ring.add(node.clone()).unwrap();
@@ -116,7 +128,7 @@ fn r5_add_then_remove_is_nothing() {
             prop_assert_eq!(ring.remove(NodeId(500)), Ok(node));
             prop_assert_eq!(&ring, &before);
             prop_assert!(ring.points().eq(before.points()));
-            for token in telling_tokens(&before, &tokens) {
+            for token in boundary_tokens(&before, &tokens) {
                 prop_assert_eq!(ring.primary(token), before.primary(token));
             }
             Ok(())
@@ -124,20 +136,20 @@ fn r5_add_then_remove_is_nothing() {
     );
 }
 
-/// R4 and R6: each node is the primary of its part of these tokens, by weight, and as closely as the number of
-/// its points allows.
-pub(super) fn shares_follow_weights<P: Places>(weights: [u32; 6]) -> bool {
+/// Checks that each node's share is proportional to its weight, within the variance expected for
+/// its point count (R4, R6).
+pub(super) fn shares_follow_weights<P: TestPlacement>(weights: [u32; 6]) -> bool {
     const TOKENS: u32 = 20_000;
     const VIRTUAL_NODES: u32 = 1_000;
-    let sketches: Vec<Sketch> = (0..)
+    let node_params: Vec<NodeParams> = (0..)
         .zip(weights)
         .map(|(name, weight)| (name, weight, 0))
         .collect();
-    let specs = specs(1, &sketches);
-    let places = P::with(VIRTUAL_NODES, &specs);
+    let specs = specs(1, &node_params);
+    let placement = P::with(VIRTUAL_NODES, &specs);
     let step = u64::MAX / u64::from(TOKENS);
     let tokens = (0..u64::from(TOKENS)).map(|index| Token(index * step));
-    let primaries: Vec<String> = tokens.flat_map(|token| places.list(token, 1)).collect();
+    let primaries: Vec<String> = tokens.flat_map(|token| placement.list(token, 1)).collect();
     let sum: u32 = weights.iter().sum();
     specs.iter().zip(weights).all(|(node, weight)| {
         let owned = primaries
@@ -145,7 +157,7 @@ pub(super) fn shares_follow_weights<P: Places>(weights: [u32; 6]) -> bool {
             .filter(|name| **name == *node.name.as_str());
         let share = owned.count() as f64 / f64::from(TOKENS);
         let fair = f64::from(weight) / f64::from(sum);
-        // A node of v points has a share of relative deviation 1 / sqrt(v).
+        // With v points, a node's share has a relative standard deviation of 1 / sqrt(v).
         let points = f64::from(VIRTUAL_NODES) * f64::from(weight) / 1_000.0;
         (share - fair).abs() < 4.0 * fair / points.sqrt()
     })
@@ -172,7 +184,7 @@ fn r6_more_weight_only_adds_tokens() {
     assert_eq!(
         ring.tokens_of(NodeId(1)).len(),
         1,
-        "a little weight is one virtual node"
+        "any positive weight gives at least one virtual node"
     );
     ring.reweight(NodeId(1), Weight::ZERO).unwrap();
     assert_eq!(ring.tokens_of(NodeId(1)), []);

@@ -1,5 +1,4 @@
-//! A ring as the definition has it: a list of points that is searched from end to end. Slow, and
-//! too simple to be wrong.
+//! A slow but simple reference ring that scans all points on every lookup.
 
 use super::*;
 use crate::ring::hash::virtual_token;
@@ -12,11 +11,11 @@ pub(crate) struct Model {
 
 impl Model {
     pub(crate) fn new(virtual_nodes: u32, nodes: &[NodeSpec]) -> Self {
-        let points = nodes.iter().enumerate().flat_map(|(at, node)| {
+        let points = nodes.iter().enumerate().flat_map(|(index, node)| {
             let exact = f64::from(node.weight.thousandths() * virtual_nodes) / 1_000.0;
-            let least = u32::from(node.weight != Weight::ZERO);
+            let min = u32::from(node.weight != Weight::ZERO);
             let name = node.name.as_str().as_bytes();
-            (0..(exact.round() as u32).max(least)).map(move |i| (virtual_token(name, i), at))
+            (0..(exact.round() as u32).max(min)).map(move |i| (virtual_token(name, i), index))
         });
         Self {
             points: points.collect(),
@@ -24,27 +23,33 @@ impl Model {
         }
     }
 
-    /// All nodes that store, in the order in which they are met clockwise.
+    /// Returns all storage nodes in clockwise order from `token`.
     pub(crate) fn order(&self, token: Token) -> Vec<&NodeSpec> {
         let mut nearest: Vec<Option<u64>> = vec![None; self.nodes.len()];
-        for &(point, at) in &self.points {
+        for &(point, index) in &self.points {
             let distance = token.distance_to(point);
-            nearest[at] = Some(nearest[at].map_or(distance, |least| least.min(distance)));
+            nearest[index] = Some(nearest[index].map_or(distance, |min| min.min(distance)));
         }
-        let met = self.nodes.iter().zip(nearest);
-        let mut order: Vec<_> = met.filter_map(|(node, at)| Some((at?, node))).collect();
+        let distances = self.nodes.iter().zip(nearest);
+        let mut order: Vec<_> = distances
+            .filter_map(|(node, distance)| Some((distance?, node)))
+            .collect();
         order.sort_by_key(|&(distance, node)| (distance, &node.name));
         order.into_iter().map(|(_, node)| node).collect()
     }
 
     pub(crate) fn list(&self, token: Token, replication: Replication) -> Vec<NodeId> {
         let order = self.order(token);
-        let first_there = |at: usize| order[..at].iter().all(|node| node.zone != order[at].zone);
+        let is_first_in_zone = |index: usize| {
+            order[..index]
+                .iter()
+                .all(|node| node.zone != order[index].zone)
+        };
         let mut ranked: Vec<usize> = (0..order.len()).collect();
         if replication.spread == Spread::Zones {
-            ranked.sort_by_key(|&at| !first_there(at));
+            ranked.sort_by_key(|&index| !is_first_in_zone(index));
         }
-        let ids = ranked.into_iter().map(|at| order[at].id);
+        let ids = ranked.into_iter().map(|index| order[index].id);
         ids.take(replication.n as usize).collect()
     }
 }

@@ -1,34 +1,34 @@
-//! Wrong rings on purpose: the invariants must notice each of them.
+//! Rings with injected bugs, which the invariant checks must detect.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::invariants::{
-    Places, inputs, is_a_function_of_the_set, keeps_the_order, shares_follow_weights,
+    TestPlacement, inputs, is_a_function_of_the_set, keeps_the_order, shares_follow_weights,
 };
 use super::*;
 use crate::property::is_broken;
 use crate::ring::hash::virtual_token;
 
-/// Points that some rule made, walked in the order in which they stand.
-struct Wrong<const BUG: u8> {
+/// A simple ring with the bug selected by `BUG`.
+struct BuggyRing<const BUG: u8> {
     points: Vec<(Token, String)>,
 }
 
-/// Tokens come from the id.
+/// Tokens derive from the node's id instead of its name.
 const FROM_ID: u8 = 0;
-/// The next points count, whether or not their nodes are different.
+/// Preference lists may repeat a node.
 const NOT_DISTINCT: u8 = 1;
-/// On equal tokens the node that came first owns; tokens are cut short so that some are equal.
+/// Collisions are resolved by insertion order. Tokens are truncated to force collisions.
 const FIRST_COME: u8 = 2;
-/// Tokens depend on how many nodes there are.
+/// Tokens depend on the cluster size.
 const FROM_COUNT: u8 = 3;
-/// A node of any weight has as many virtual nodes.
+/// Weights are ignored.
 const WEIGHTLESS: u8 = 4;
-/// A node has a virtual node where it should have 100.
+/// Nodes get only 1% of their virtual nodes.
 const FEW_POINTS: u8 = 5;
 
-impl<const BUG: u8> Places for Wrong<BUG> {
+impl<const BUG: u8> TestPlacement for BuggyRing<BUG> {
     fn with(virtual_nodes: u32, nodes: &[NodeSpec]) -> Self {
         let points = nodes.iter().flat_map(|node| {
             let points = match BUG {
@@ -43,8 +43,8 @@ impl<const BUG: u8> Places for Wrong<BUG> {
                     _ => node.name.to_string(),
                 };
                 let Token(token) = virtual_token(name.as_bytes(), index);
-                let cut = if BUG == FIRST_COME { !0 << 56 } else { !0 };
-                (Token(token & cut), node.name.to_string())
+                let mask = if BUG == FIRST_COME { !0 << 56 } else { !0 };
+                (Token(token & mask), node.name.to_string())
             })
         });
         let mut points: Vec<_> = points.collect();
@@ -67,49 +67,49 @@ impl<const BUG: u8> Places for Wrong<BUG> {
 }
 
 #[test]
-fn tokens_from_the_id_are_noticed() {
+fn detects_id_based_tokens() {
     assert!(is_broken(
         100,
         inputs(),
-        is_a_function_of_the_set::<Wrong<FROM_ID>>
+        is_a_function_of_the_set::<BuggyRing<FROM_ID>>
     ));
 }
 
 #[test]
-fn repeated_nodes_are_noticed() {
+fn detects_repeated_nodes() {
     assert!(is_broken(
         100,
         inputs(),
-        is_a_function_of_the_set::<Wrong<NOT_DISTINCT>>
+        is_a_function_of_the_set::<BuggyRing<NOT_DISTINCT>>
     ));
 }
 
 #[test]
-fn collisions_by_order_of_arrival_are_noticed() {
+fn detects_order_dependent_collisions() {
     assert!(is_broken(
         100,
         inputs(),
-        is_a_function_of_the_set::<Wrong<FIRST_COME>>
+        is_a_function_of_the_set::<BuggyRing<FIRST_COME>>
     ));
 }
 
 #[test]
-fn tokens_from_the_number_of_nodes_are_noticed() {
+fn detects_size_dependent_tokens() {
     assert!(is_broken(
         100,
         inputs(),
-        keeps_the_order::<Wrong<FROM_COUNT>>
+        keeps_the_order::<BuggyRing<FROM_COUNT>>
     ));
 }
 
 #[test]
-fn shares_without_weights_are_noticed() {
-    assert!(!shares_follow_weights::<Wrong<WEIGHTLESS>>([
+fn detects_ignored_weights() {
+    assert!(!shares_follow_weights::<BuggyRing<WEIGHTLESS>>([
         250, 500, 1_000, 1_000, 2_000, 4_000
     ]));
 }
 
 #[test]
-fn uneven_shares_are_noticed() {
-    assert!(!shares_follow_weights::<Wrong<FEW_POINTS>>([1_000; 6]));
+fn detects_uneven_shares() {
+    assert!(!shares_follow_weights::<BuggyRing<FEW_POINTS>>([1_000; 6]));
 }

@@ -1,4 +1,4 @@
-//! Placement against a golden file, so that every platform and every release places alike.
+//! Golden-file test that keeps placement identical across platforms and releases.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -7,10 +7,11 @@ use super::*;
 use crate::ring::hash::token;
 use crate::ring::vectors::{check, keys, to_hex};
 
-/// 40 nodes of different weights in 4 zones; for 1,000 keys the first 3 of each spread.
+/// Records three replicas of 1,000 keys under each spread policy, on 40 weighted nodes in four
+/// zones.
 #[test]
-fn vectors_of_placement() {
-    let sketches: Vec<Sketch> = (0..40)
+fn placement_vectors() {
+    let node_params: Vec<NodeParams> = (0..40)
         .map(|name| {
             (
                 name,
@@ -19,15 +20,18 @@ fn vectors_of_placement() {
             )
         })
         .collect();
-    let ring = Ring::with_nodes(160, specs(1, &sketches)).unwrap();
-    let told = |token, spread| {
+    let ring = Ring::with_nodes(160, specs(1, &node_params)).unwrap();
+    let replica_names = |token, spread| {
         let list = ring.preference_list(token, Replication { n: 3, spread });
         let names = list.iter().map(|&id| ring.node(id).unwrap().name.as_str());
         names.collect::<Vec<_>>().join(",")
     };
     let line = |key: &Vec<u8>| {
         let token = token(key);
-        let (any, zones) = (told(token, Spread::Any), told(token, Spread::Zones));
+        let (any, zones) = (
+            replica_names(token, Spread::Any),
+            replica_names(token, Spread::Zones),
+        );
         format!("{} {any} {zones}", to_hex(key))
     };
     let lines: Vec<String> = keys(10_000).iter().step_by(10).map(line).collect();

@@ -1,4 +1,5 @@
-//! How much moves (R3), and that quorums go on intersecting.
+//! Checks that a join moves only the node's fair share (R3), and that quorums still intersect after
+//! a change.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -6,8 +7,8 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 use crate::property::holds;
 
-/// Copies received per key when one node joins `nodes` others. `named` makes a node's name from its number and
-/// that of all nodes.
+/// Returns the mean number of copies sent per key when one node joins `nodes` others. `named`
+/// derives a node's name from its index and the cluster size.
 fn copies_per_key(
     named: impl Fn(usize, usize) -> String,
     nodes: usize,
@@ -24,7 +25,7 @@ fn copies_per_key(
     };
     let (before, after) = (ring(nodes), ring(nodes + 1));
     let replication = Replication { n, spread: ANY };
-    let movement = Movement::between((&before, replication), (&after, replication), living);
+    let movement = Movement::between((&before, replication), (&after, replication), all_alive);
     let sent: u128 = movement
         .copies()
         .iter()
@@ -35,7 +36,8 @@ fn copies_per_key(
 
 const TRIALS: usize = 12;
 
-/// Whether a node that joins as many others gets its fair share of 3 copies, in the mean of some rings.
+/// Returns whether a joining node receives its fair share of three replicas, averaged over several
+/// rings.
 fn moves_the_fair_share(
     named: impl Fn(usize, usize, usize) -> String,
     nodes: usize,
@@ -46,9 +48,10 @@ fn moves_the_fair_share(
     (mean - fair).abs() < 0.02
 }
 
-/// R3, within the deviations that were measured from 3 nodes to 4 with 3 replicas.
+/// The tolerances are deviations measured when growing from three nodes to four with three
+/// replicas.
 #[test]
-fn r3_one_node_more_moves_its_fair_share() {
+fn r3_join_moves_fair_share() {
     let named = |trial, node, _| format!("trial-{trial}-node-{node}");
     for (virtual_nodes, deviation) in [(1, 0.207), (16, 0.096), (128, 0.041), (1_000, 0.018)] {
         for trial in 0..TRIALS {
@@ -65,20 +68,20 @@ fn r3_one_node_more_moves_its_fair_share() {
     }
 }
 
-/// Tokens that depend on how many nodes there are: all is laid out anew.
+/// Injects tokens that depend on the cluster size, so that a join reshuffles the whole ring.
 #[test]
-fn a_ring_that_moves_too_much_is_noticed() {
+fn detects_excess_movement() {
     let named = |trial, node, nodes| format!("trial-{trial}-node-{node}-of-{nodes}");
     assert!(!moves_the_fair_share(named, 10, 0.273));
 }
 
-/// The reason for pairing who goes with who comes: whatever W of the owners before acknowledged,
-/// any R of the owners after hold it, once the copies are made.
+/// After the transfers, any R new replicas must include one that holds a write acknowledged by any
+/// W old replicas. This is why each added replica copies from the one it replaces.
 #[test]
-fn quorums_go_on_intersecting() {
+fn quorums_still_intersect() {
     let (n, w, r) = (3_usize, 2, 2);
     holds(
-        "quorums_go_on_intersecting",
+        "quorums_still_intersect",
         150,
         changes(8, 8, 12),
         |change| {
@@ -87,7 +90,8 @@ fn quorums_go_on_intersecting() {
                 n: n as u32,
                 spread: ANY,
             };
-            let movement = Movement::between((&before, replication), (&after, replication), living);
+            let movement =
+                Movement::between((&before, replication), (&after, replication), all_alive);
             for (token, _) in before.points().chain(after.points()) {
                 let old = before.preference_list(token, replication);
                 let new = after.preference_list(token, replication);
@@ -104,7 +108,10 @@ fn quorums_go_on_intersecting() {
                     let wrote = |node: NodeId| old.contains(&node) && old[absent] != node;
                     let received = |node| copies().any(|copy| copy.to == node && wrote(copy.from));
                     let holding = new.iter().filter(|&&node| wrote(node) || received(node));
-                    prop_assert!(holding.count() > n - r, "{w} wrote, {r} are asked");
+                    prop_assert!(
+                        holding.count() > n - r,
+                        "quorums do not intersect with W={w}, R={r}"
+                    );
                 }
             }
             Ok(())

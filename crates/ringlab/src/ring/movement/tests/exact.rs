@@ -1,4 +1,4 @@
-//! Every token of every kind of change, one by one; and that a wrong movement is noticed.
+//! Checks movements against per-token lookups on both rings.
 
 use std::collections::BTreeSet;
 
@@ -8,22 +8,22 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 use crate::property::holds;
 use crate::ring::hash::Token;
+use crate::ring::tests::boundary_tokens;
 use crate::ring::tests::collision::{NAME, SHIFTED, TWIN};
-use crate::ring::tests::telling_tokens;
 
-/// Labels of the ranges that hold a token.
-fn at<L: Ord>(token: Token, ranges: impl Iterator<Item = (TokenRange, L)>) -> BTreeSet<L> {
+/// Returns the labels of the ranges that contain `token`.
+fn labels_at<L: Ord>(token: Token, ranges: impl Iterator<Item = (TokenRange, L)>) -> BTreeSet<L> {
     let holding = ranges.filter(|(range, _)| range.contains(token));
     holding.map(|(_, label)| label).collect()
 }
 
-/// The documented rule of who sends to whom, for one token.
+/// Applies the sender rule documented on `Movement` to one token.
 fn senders(before: &[NodeId], after: &[NodeId], alive: &[NodeId]) -> BTreeSet<(NodeId, NodeId)> {
     let gained: Vec<_> = after.iter().filter(|node| !before.contains(node)).collect();
     let lost: Vec<_> = before.iter().filter(|node| !after.contains(node)).collect();
     let mut pairs: Vec<(NodeId, NodeId)> = Vec::new();
-    for place in 0..gained.len().max(lost.len()) {
-        match (lost.get(place), gained.get(place)) {
+    for index in 0..gained.len().max(lost.len()) {
+        match (lost.get(index), gained.get(index)) {
             (Some(from), Some(to)) => pairs.push((**from, **to)),
             (None, Some(to)) => pairs.extend(before.iter().map(|from| (*from, **to))),
             (Some(from), None) => pairs.extend(after.iter().map(|to| (**from, *to))),
@@ -31,9 +31,9 @@ fn senders(before: &[NodeId], after: &[NodeId], alive: &[NodeId]) -> BTreeSet<(N
         }
     }
     let replaced = |(from, to): (NodeId, NodeId)| {
-        let standing_in = alive.iter().filter(move |_| !alive.contains(&from));
+        let substitutes = alive.iter().filter(move |_| !alive.contains(&from));
         let itself = alive.iter().filter(move |node| **node == from);
-        itself.chain(standing_in).map(move |sender| (*sender, to))
+        itself.chain(substitutes).map(move |sender| (*sender, to))
     };
     let sent = pairs.into_iter().flat_map(replaced);
     sent.filter(|(from, to)| from != to).collect()
@@ -41,46 +41,50 @@ fn senders(before: &[NodeId], after: &[NodeId], alive: &[NodeId]) -> BTreeSet<(N
 
 fn is_exact(
     movement: &Movement,
-    (before, was): (&Ring, Replication),
-    (after, is): (&Ring, Replication),
+    before: ReplicatedRing<'_>,
+    after: ReplicatedRing<'_>,
     alive: impl Fn(NodeId) -> bool,
-    anywhere: &[u64],
+    random_tokens: &[u64],
 ) -> Result<(), TestCaseError> {
-    let tokens = telling_tokens(before, anywhere).into_iter();
-    for token in tokens.chain(telling_tokens(after, &[])) {
-        let old = before.preference_list(token, was);
-        let new = after.preference_list(token, is);
-        let living: Vec<NodeId> = old.iter().copied().filter(|&node| alive(node)).collect();
+    let tokens = boundary_tokens(before.ring, random_tokens).into_iter();
+    for token in tokens.chain(boundary_tokens(after.ring, &[])) {
+        let old = before.replicas(token);
+        let new = after.replicas(token);
+        let live: Vec<NodeId> = old.iter().copied().filter(|&node| alive(node)).collect();
         let primaries = old.first().copied().zip(new.first().copied());
         let moved = primaries.filter(|(from, to)| from != to);
 
         let moves = movement.primaries.iter().map(|m| (m.range, (m.from, m.to)));
-        prop_assert_eq!(at(token, moves), moved.into_iter().collect());
+        prop_assert_eq!(labels_at(token, moves), moved.into_iter().collect());
         let copies = movement.copies.iter().map(|m| (m.range, (m.from, m.to)));
         prop_assert_eq!(
-            at(token, copies),
-            senders(&old, &new, &living),
+            labels_at(token, copies),
+            senders(&old, &new, &live),
             "{:?} {:?}",
             old,
             new
         );
         let gains = movement.gains.iter().map(|m| (m.range, m.node));
         let gained = new.iter().copied().filter(|node| !old.contains(node));
-        let was_there = !old.is_empty();
-        prop_assert_eq!(at(token, gains), gained.filter(|_| was_there).collect());
+        let had_replicas = !old.is_empty();
+        prop_assert_eq!(
+            labels_at(token, gains),
+            gained.filter(|_| had_replicas).collect()
+        );
         let drops = movement.drops.iter().map(|m| (m.range, m.node));
         let dropped = old.iter().copied().filter(|node| !new.contains(node));
-        prop_assert_eq!(at(token, drops), dropped.collect());
+        prop_assert_eq!(labels_at(token, drops), dropped.collect());
 
-        let told = |ranges: &[TokenRange]| !at(token, ranges.iter().map(|&r| (r, ()))).is_empty();
+        let covers =
+            |ranges: &[TokenRange]| !labels_at(token, ranges.iter().map(|&r| (r, ()))).is_empty();
         let held = moved.is_some_and(|(_, to)| old.contains(&to));
-        prop_assert_eq!(told(&movement.rerouted), held);
+        prop_assert_eq!(covers(&movement.rerouted), held);
         prop_assert_eq!(
-            told(&movement.to_copy),
-            moved.is_some() && !held && !living.is_empty()
+            covers(&movement.to_copy),
+            moved.is_some() && !held && !live.is_empty()
         );
-        let gone = old != new && !old.is_empty() && (living.is_empty() || new.is_empty());
-        prop_assert_eq!(told(&movement.lost), gone);
+        let gone = old != new && !old.is_empty() && (live.is_empty() || new.is_empty());
+        prop_assert_eq!(covers(&movement.lost), gone);
     }
     let copies = movement.copies.iter().map(|m| (m.range, (m.from, m.to)));
     is_merged(copies)?;
@@ -93,7 +97,7 @@ fn is_exact(
     Ok(())
 }
 
-/// In order, and nothing goes on where its neighbour ends.
+/// Checks that the ranges are sorted and that no adjacent ones share a label.
 fn is_merged<L: Ord + Clone>(
     ranges: impl Iterator<Item = (TokenRange, L)>,
 ) -> Result<(), TestCaseError> {
@@ -120,15 +124,25 @@ fn movements_are_exact() {
         "movements_are_exact",
         250,
         inputs,
-        |(change, (was, other, alike), dead, anywhere)| {
+        |(change, (old_replication, other, same_replication), dead, random_tokens)| {
             let (before, after) = change.rings();
-            let is = if alike { was } else { other };
-            let (before, after) = ((&before, was), (&after, is));
+            let new_replication = if same_replication {
+                old_replication
+            } else {
+                other
+            };
+            let (before, after) = ((&before, old_replication), (&after, new_replication));
             // One in eight of the nodes is dead, or none.
             let alive = |node: NodeId| dead > 127 || node.0 % 8 != u32::from(dead % 8);
             let movement = Movement::between(before, after, alive);
-            is_exact(&movement, before, after, alive, &anywhere)?;
-            if was.spread == is.spread {
+            is_exact(
+                &movement,
+                before.into(),
+                after.into(),
+                alive,
+                &random_tokens,
+            )?;
+            if old_replication.spread == new_replication.spread {
                 prop_assert_eq!(primary_moves(before.0, after.0), movement.primaries);
             }
             Ok(())
@@ -142,29 +156,34 @@ fn replications() -> impl Strategy<Value = Replication> {
 }
 
 #[test]
-fn an_exchange_goes_from_every_owner_before_to_every_owner_after() {
+fn exchanges_connect_all_old_and_new_replicas() {
     let inputs = (changes(7, 8, 12), replications(), replications());
-    let test = "an_exchange_goes_from_every_owner_before_to_every_owner_after";
-    holds(test, 100, inputs, |(change, was, is)| {
-        let (before, after) = change.rings();
-        let sent = exchanges((&before, was), (&after, is));
-        let sent = || sent.iter().map(|copy| (copy.range, (copy.from, copy.to)));
-        for token in telling_tokens(&before, &[]) {
-            let old = before.preference_list(token, was);
-            let new = after.preference_list(token, is);
-            let pairs = old
-                .iter()
-                .flat_map(|&from| new.iter().map(move |&to| (from, to)));
-            let expected: BTreeSet<_> = pairs.filter(|(from, to)| from != to).collect();
-            prop_assert_eq!(at(token, sent()), expected);
-        }
-        is_merged(sent())
-    });
+    let test = "exchanges_connect_all_old_and_new_replicas";
+    holds(
+        test,
+        100,
+        inputs,
+        |(change, old_replication, new_replication)| {
+            let (before, after) = change.rings();
+            let sent = exchanges((&before, old_replication), (&after, new_replication));
+            let sent = || sent.iter().map(|copy| (copy.range, (copy.from, copy.to)));
+            for token in boundary_tokens(&before, &[]) {
+                let old = before.preference_list(token, old_replication);
+                let new = after.preference_list(token, new_replication);
+                let pairs = old
+                    .iter()
+                    .flat_map(|&from| new.iter().map(move |&to| (from, to)));
+                let expected: BTreeSet<_> = pairs.filter(|(from, to)| from != to).collect();
+                prop_assert_eq!(labels_at(token, sent()), expected);
+            }
+            is_merged(sent())
+        },
+    );
 }
 
-/// A name that hides another's points, or lets them show again.
+/// Covers adding and removing a node whose points shadow another's.
 #[test]
-fn movements_between_colliding_names_are_exact() {
+fn exact_with_colliding_names() {
     let nodes = named([NAME, SHIFTED, "amber", "birch", TWIN]);
     let ring = |ids: &[usize]| {
         let chosen = ids.iter().map(|&at| nodes[at].clone());
@@ -184,12 +203,13 @@ fn movements_between_colliding_names_are_exact() {
     {
         for n in 1..=3 {
             let replication = Replication { n, spread: ANY };
-            let movement = Movement::between((before, replication), (after, replication), living);
+            let movement =
+                Movement::between((before, replication), (after, replication), all_alive);
             is_exact(
                 &movement,
-                (before, replication),
-                (after, replication),
-                living,
+                (before, replication).into(),
+                (after, replication).into(),
+                all_alive,
                 &[],
             )
             .unwrap();
@@ -199,16 +219,23 @@ fn movements_between_colliding_names_are_exact() {
 }
 
 #[test]
-fn the_dead_do_not_send() {
+fn dead_nodes_do_not_send() {
     let before = Ring::with_nodes(16, named(["amber", "birch", "cedar", "delta"])).unwrap();
     let mut after = before.clone();
     after.remove(NodeId(1)).unwrap();
     let two = Replication { n: 2, spread: ANY };
     let alive = |node| node != NodeId(1);
     let movement = Movement::between((&before, two), (&after, two), alive);
-    is_exact(&movement, (&before, two), (&after, two), alive, &[]).unwrap();
+    is_exact(
+        &movement,
+        (&before, two).into(),
+        (&after, two).into(),
+        alive,
+        &[],
+    )
+    .unwrap();
     assert!(movement.copies().iter().all(|copy| copy.from != NodeId(1)));
-    assert_eq!(movement.lost(), [], "the other replica lives");
+    assert_eq!(movement.lost(), [], "the other replica is alive");
     assert_eq!(movement.rerouted_width(), movement.moved_width());
 
     let one = Replication { n: 1, spread: ANY };
@@ -218,27 +245,31 @@ fn the_dead_do_not_send() {
 }
 
 #[test]
-fn a_ring_that_changes_hands_is_one_range() {
+fn full_replacement_is_one_range() {
     let [amber, birch] = ["amber", "birch"].map(|name| named([name]));
     let mut birch = birch;
     birch[0].id = NodeId(2);
     let before = Ring::with_nodes(32, amber).unwrap();
     let after = Ring::with_nodes(32, birch).unwrap();
     let three = Replication { n: 3, spread: ANY };
-    let movement = Movement::between((&before, three), (&after, three), living);
+    let movement = Movement::between((&before, three), (&after, three), all_alive);
     assert_eq!(movement.primaries().len(), 1);
     assert_eq!(movement.moved_width(), TokenRange::RING_WIDTH);
     assert_eq!(movement.to_copy_width(), TokenRange::RING_WIDTH);
     let empty = Ring::new(32).unwrap();
-    let gone = Movement::between((&after, three), (&empty, three), living);
+    let gone = Movement::between((&after, three), (&empty, three), all_alive);
     assert_eq!(gone.lost_width(), TokenRange::RING_WIDTH);
-    let nothing = Movement::between((&empty, three), (&after, three), living);
-    assert_eq!(nothing, Movement::default(), "nobody held anything");
+    let nothing = Movement::between((&empty, three), (&after, three), all_alive);
+    assert_eq!(
+        nothing,
+        Movement::default(),
+        "an empty ring has no data to move"
+    );
 }
 
-/// Every way to spoil a movement must be noticed, or `is_exact` holds nothing.
+/// Verifies that `is_exact` rejects each kind of incorrect movement.
 #[test]
-fn a_wrong_movement_is_noticed() {
+fn detects_incorrect_movement() {
     let names = ["amber", "birch", "cedar", "delta", "elder", "fir"];
     let before = Ring::with_nodes(8, named(names)).unwrap();
     let mut after = before.clone();
@@ -247,24 +278,31 @@ fn a_wrong_movement_is_noticed() {
     joining.id = NodeId(7);
     after.add(joining).unwrap();
     let three = Replication { n: 3, spread: ANY };
-    let right = Movement::between((&before, three), (&after, three), living);
-    let check =
-        |movement: &Movement| is_exact(movement, (&before, three), (&after, three), living, &[]);
+    let right = Movement::between((&before, three), (&after, three), all_alive);
+    let check = |movement: &Movement| {
+        is_exact(
+            movement,
+            (&before, three).into(),
+            (&after, three).into(),
+            all_alive,
+            &[],
+        )
+    };
     check(&right).unwrap();
-    let spoil = |change: fn(&mut Movement)| {
+    let assert_detected = |change: fn(&mut Movement)| {
         let mut wrong = right.clone();
         change(&mut wrong);
         assert_ne!(wrong, right);
         assert!(check(&wrong).is_err());
     };
-    spoil(|wrong| wrong.primaries.truncate(1));
-    spoil(|wrong| wrong.copies.truncate(2));
-    spoil(|wrong| wrong.drops.truncate(1));
-    spoil(|wrong| wrong.to_copy.truncate(1));
-    spoil(|wrong| wrong.rerouted.truncate(1));
-    spoil(|wrong| wrong.lost.push(TokenRange::whole(Token(0))));
-    spoil(|wrong| wrong.copies[0].to = wrong.copies[0].from);
-    spoil(|wrong| wrong.primaries[0].range.after.0 -= 1);
-    spoil(|wrong| wrong.primaries[0].range.to.0 -= 1);
-    spoil(|wrong| wrong.copies.swap(0, 1));
+    assert_detected(|wrong| wrong.primaries.truncate(1));
+    assert_detected(|wrong| wrong.copies.truncate(2));
+    assert_detected(|wrong| wrong.drops.truncate(1));
+    assert_detected(|wrong| wrong.to_copy.truncate(1));
+    assert_detected(|wrong| wrong.rerouted.truncate(1));
+    assert_detected(|wrong| wrong.lost.push(TokenRange::whole(Token(0))));
+    assert_detected(|wrong| wrong.copies[0].to = wrong.copies[0].from);
+    assert_detected(|wrong| wrong.primaries[0].range.after.0 -= 1);
+    assert_detected(|wrong| wrong.primaries[0].range.to.0 -= 1);
+    assert_detected(|wrong| wrong.copies.swap(0, 1));
 }

@@ -1,4 +1,4 @@
-//! Going only near the changed points finds what going everywhere finds.
+//! Checks that searching near the changed points gives the same result as a full scan.
 
 use std::cell::Cell;
 
@@ -7,7 +7,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
 use crate::property::{holds, is_broken};
-use crate::ring::movement::segments::everywhere;
+use crate::ring::movement::segments::all_segments;
 
 type Inputs = (Change, u32, bool);
 
@@ -15,50 +15,51 @@ fn inputs() -> impl Strategy<Value = Inputs> {
     (changes(24, 60, 150), 1_u32..=5, any::<bool>())
 }
 
-/// Both ways on one change; `cut` may spoil the segments. Says whether it was the near way.
-fn agree(inputs: Inputs, cut: fn(&mut Vec<TokenRange>)) -> Result<bool, TestCaseError> {
+/// Compares both methods on one change, and returns whether the local search was used. `tamper`
+/// lets a test corrupt the segments.
+fn agree(inputs: Inputs, tamper: fn(&mut Vec<TokenRange>)) -> Result<bool, TestCaseError> {
     let (change, n, zones) = inputs;
     let (before, after) = change.rings();
     let spread = if zones { Spread::Zones } else { ANY };
     let replication = Replication { n, spread };
-    let all = everywhere(&before, &after);
-    let mut some = segments((&before, replication), (&after, replication));
-    let near = some.len() < all.len();
-    cut(&mut some);
+    let all = all_segments(&before, &after);
+    let mut selected = segments((&before, replication).into(), (&after, replication).into());
+    let local = selected.len() < all.len();
+    tamper(&mut selected);
     let over = |segments| {
         let (before, after) = ((&before, replication), (&after, replication));
-        Movement::over(segments, before, after, living)
+        Movement::from_segments(segments, before.into(), after.into(), all_alive)
     };
     let expected = over(all);
-    prop_assert_eq!(&over(some), &expected);
+    prop_assert_eq!(&over(selected), &expected);
     prop_assert_eq!(primary_moves(&before, &after), expected.primaries);
-    Ok(near)
+    Ok(local)
 }
 
 #[test]
-fn near_is_enough() {
-    let near = Cell::new(0);
-    holds("near_is_enough", 600, inputs(), |inputs| {
-        near.set(near.get() + u32::from(agree(inputs, |_| ())?));
+fn local_search_matches_full_scan() {
+    let local = Cell::new(0);
+    holds("local_search_matches_full_scan", 600, inputs(), |inputs| {
+        local.set(local.get() + u32::from(agree(inputs, |_| ())?));
         Ok(())
     });
     assert!(
-        near.get() > 60,
-        "{} of 600 changes were near ones",
-        near.get()
+        local.get() > 60,
+        "only {} of 600 changes used the local search",
+        local.get()
     );
 }
 
-/// A planted bug: a segment that was not gone to is missed.
 #[test]
-fn a_segment_left_out_is_noticed() {
-    let cut = |segments: &mut Vec<TokenRange>| segments.truncate(segments.len().saturating_sub(1));
-    assert!(is_broken(100, inputs(), |inputs| agree(inputs, cut).map(drop)));
+fn detects_missing_segment() {
+    let tamper =
+        |segments: &mut Vec<TokenRange>| segments.truncate(segments.len().saturating_sub(1));
+    assert!(is_broken(100, inputs(), |inputs| agree(inputs, tamper).map(drop)));
 }
 
-/// One node more on a large ring: the rest of the ring is not looked at.
+/// Adding one node to a large ring must not scan the rest of the ring.
 #[test]
-fn one_node_more_is_few_segments() {
+fn single_join_visits_few_segments() {
     let names: Vec<String> = (0..400).map(|node| format!("node-{node}")).collect();
     let before = Ring::with_nodes(64, named(names.iter().map(String::as_str))).unwrap();
     let mut after = before.clone();
@@ -66,15 +67,15 @@ fn one_node_more_is_few_segments() {
     joining.id = NodeId(1_000);
     after.add(joining).unwrap();
     let three = Replication { n: 3, spread: ANY };
-    assert!(segments((&before, three), (&after, three)).len() < 64 * 5);
-    let movement = Movement::between((&before, three), (&after, three), living);
+    assert!(segments((&before, three).into(), (&after, three).into()).len() < 64 * 5);
+    let movement = Movement::between((&before, three), (&after, three), all_alive);
     assert_eq!(
         movement,
-        Movement::over(
-            everywhere(&before, &after),
-            (&before, three),
-            (&after, three),
-            living
+        Movement::from_segments(
+            all_segments(&before, &after),
+            (&before, three).into(),
+            (&after, three).into(),
+            all_alive
         )
     );
     assert_eq!(movement.moved_width(), after.width_of(NodeId(1_000)));

@@ -1,4 +1,4 @@
-//! What a ring refuses, and that nothing has changed then.
+//! Checks that invalid input is rejected and leaves the ring unchanged.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -7,19 +7,22 @@ use super::*;
 use crate::codec::Reader;
 
 #[test]
-fn virtual_nodes_have_bounds() {
-    for asked in [0, VIRTUAL_NODES_MAX + 1] {
+fn rejects_invalid_virtual_node_count() {
+    for count in [0, VIRTUAL_NODES_MAX + 1] {
         let limit = VIRTUAL_NODES_MAX;
         assert_eq!(
-            Ring::new(asked),
-            Err(RingError::VirtualNodes { asked, limit })
+            Ring::new(count),
+            Err(RingError::VirtualNodes {
+                asked: count,
+                limit
+            })
         );
     }
     assert!(Ring::new(VIRTUAL_NODES_MAX).is_ok());
 }
 
 #[test]
-fn names_and_ids_are_taken_once() {
+fn rejects_duplicate_names_and_ids() {
     let mut ring = Ring::with_nodes(8, named(["amber", "birch"])).unwrap();
     let before = ring.clone();
     let mut node = named(["amber"]).remove(0);
@@ -36,27 +39,30 @@ fn names_and_ids_are_taken_once() {
 }
 
 #[test]
-fn an_id_does_not_come_back_but_a_name_does() {
+fn names_are_reusable_but_ids_are_not() {
     let mut ring = Ring::with_nodes(8, named(["amber", "birch"])).unwrap();
-    let mut gone = ring.remove(NodeId(2)).unwrap();
-    assert_eq!(ring.add(gone.clone()), Err(RingError::IdTaken(NodeId(2))));
-    gone.id = NodeId(3);
-    assert_eq!(ring.add(gone), Ok(()));
+    let mut removed = ring.remove(NodeId(2)).unwrap();
+    assert_eq!(
+        ring.add(removed.clone()),
+        Err(RingError::IdTaken(NodeId(2)))
+    );
+    removed.id = NodeId(3);
+    assert_eq!(ring.add(removed), Ok(()));
 }
 
 #[test]
-fn an_id_does_not_come_back_after_a_restart_either() {
+fn used_ids_survive_encoding() {
     let mut ring = Ring::with_nodes(8, named(["amber", "birch"])).unwrap();
-    let gone = ring.remove(NodeId(2)).unwrap();
+    let removed = ring.remove(NodeId(2)).unwrap();
     let mut out = Vec::new();
     ring.encode(&mut out);
-    let mut back = Ring::decode(&mut Reader::new(&out)).unwrap();
-    assert_eq!(back, ring);
-    assert_eq!(back.add(gone), Err(RingError::IdTaken(NodeId(2))));
+    let mut decoded = Ring::decode(&mut Reader::new(&out)).unwrap();
+    assert_eq!(decoded, ring);
+    assert_eq!(decoded.add(removed), Err(RingError::IdTaken(NodeId(2))));
 }
 
 #[test]
-fn unknown_nodes_are_told() {
+fn rejects_unknown_nodes() {
     let mut ring = Ring::new(8).unwrap();
     let (id, unknown) = (NodeId(9), RingError::UnknownNode(NodeId(9)));
     assert_eq!(ring.remove(id), Err(unknown.clone()));
@@ -67,23 +73,23 @@ fn unknown_nodes_are_told() {
 }
 
 #[test]
-fn a_node_of_too_many_virtual_nodes_is_refused() {
+fn rejects_too_many_points_per_node() {
     let mut ring = Ring::with_nodes(4_096, named(["amber"])).unwrap();
     let before = ring.clone();
-    let most = Weight::from_thousandths(16_000).unwrap();
-    let more = Weight::from_thousandths(16_001).unwrap();
+    let max = Weight::from_thousandths(16_000).unwrap();
+    let too_heavy = Weight::from_thousandths(16_001).unwrap();
     let full = RingError::Full {
         what: "virtual nodes of one node".to_owned(),
         limit: 65_536,
     };
-    assert_eq!(ring.reweight(NodeId(1), more), Err(full));
+    assert_eq!(ring.reweight(NodeId(1), too_heavy), Err(full));
     assert_eq!(ring, before);
-    ring.reweight(NodeId(1), most).unwrap();
+    ring.reweight(NodeId(1), max).unwrap();
     assert_eq!(ring.point_count(), 65_536);
 }
 
 #[test]
-fn an_empty_ring_answers_with_nothing() {
+fn empty_ring_has_no_owners() {
     let three = Replication {
         n: 3,
         spread: Spread::Zones,
@@ -99,7 +105,14 @@ fn an_empty_ring_answers_with_nothing() {
 }
 
 #[test]
-fn names_and_zones_are_text_within_bounds() {
+fn validates_weights() {
+    assert_eq!(Weight::try_from(1.5).unwrap().thousandths(), 1_500);
+    assert!(Weight::from_thousandths(100_000).is_ok());
+    assert!(Weight::from_thousandths(100_001).is_err());
+}
+
+#[test]
+fn validates_names_and_zones() {
     let name = |text: &str| text.parse::<NodeName>();
     assert_eq!(name(""), Err(RingError::NameEmpty));
     assert!(name(&"n".repeat(NODE_NAME_BYTES_MAX)).is_ok());

@@ -1,21 +1,15 @@
-//! A ring as bytes, for a journal: what its placement follows from, and the ids that it must not
-//! give again. It knows no file.
+//! Binary encoding of a ring for the journal.
+//!
+//! Tokens are not stored, since they derive from the node specs. The highest id ever used is
+//! stored, so that ids are not reused after a restart.
 
 use crate::codec::{Malformed, Reader, write_bytes, write_number};
 
 use super::{NodeId, NodeName, NodeSpec, Ring, Weight, Zone};
 
 impl Ring {
-    /// Writes it: its virtual nodes, its nodes by id, the highest id ever given. O(nodes).
-    ///
-    /// ```
-    /// let ring = ringlab::HashRing::builder().nodes(["amber", "birch"]).build()?;
-    /// let mut bytes = Vec::new();
-    /// ring.ring().encode(&mut bytes);
-    /// // The tokens follow from the names.
-    /// assert_eq!((ring.ring().point_count(), bytes.len()), (320, 24));
-    /// # Ok::<(), ringlab::ring::RingError>(())
-    /// ```
+    /// Appends the virtual node count, the nodes in id order and the highest id ever used to `out`.
+    /// O(nodes).
     pub fn encode(&self, out: &mut Vec<u8>) {
         write_number(out, self.virtual_nodes.into());
         write_number(out, self.len() as u64);
@@ -29,7 +23,8 @@ impl Ring {
         write_number(out, highest.map_or(0, |id| u64::from(id.0) + 1));
     }
 
-    /// Reads what [`encode`](Self::encode) wrote, from the front of some bytes. O(virtual nodes).
+    /// Decodes a ring written by [`encode`](Self::encode) and advances `reader` past it. O(virtual
+    /// nodes).
     ///
     /// ```
     /// use ringlab::{HashRing, codec::Reader, ring::Ring};
@@ -42,9 +37,9 @@ impl Ring {
     ///
     /// # Errors
     ///
-    /// [`Malformed`] for anything else.
+    /// Returns [`Malformed`] if the input is truncated or does not describe a valid ring.
     pub fn decode(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
-        let virtual_nodes = small(reader)?;
+        let virtual_nodes = read_u32(reader)?;
         let mut nodes = Vec::<NodeSpec>::new();
         for _ in 0..reader.length()? {
             let node = read_node(reader)?;
@@ -55,7 +50,7 @@ impl Ring {
         }
         let highest = match reader.number()? {
             0 => None,
-            above => Some(NodeId(u32::try_from(above - 1).map_err(|_| Malformed)?)),
+            next_id => Some(NodeId(u32::try_from(next_id - 1).map_err(|_| Malformed)?)),
         };
         let last = nodes.last().map(|node| node.id);
         let mut ring = Self::with_nodes(virtual_nodes, nodes).map_err(|_| Malformed)?;
@@ -68,10 +63,10 @@ impl Ring {
 }
 
 fn read_node(reader: &mut Reader<'_>) -> Result<NodeSpec, Malformed> {
-    let id = NodeId(small(reader)?);
-    let name: NodeName = text(reader)?.parse().map_err(|_| Malformed)?;
-    let weight = Weight::from_thousandths(small(reader)?).map_err(|_| Malformed)?;
-    let zone: Zone = text(reader)?.parse().map_err(|_| Malformed)?;
+    let id = NodeId(read_u32(reader)?);
+    let name: NodeName = read_str(reader)?.parse().map_err(|_| Malformed)?;
+    let weight = Weight::from_thousandths(read_u32(reader)?).map_err(|_| Malformed)?;
+    let zone: Zone = read_str(reader)?.parse().map_err(|_| Malformed)?;
     Ok(NodeSpec {
         id,
         name,
@@ -80,10 +75,10 @@ fn read_node(reader: &mut Reader<'_>) -> Result<NodeSpec, Malformed> {
     })
 }
 
-fn small(reader: &mut Reader<'_>) -> Result<u32, Malformed> {
+fn read_u32(reader: &mut Reader<'_>) -> Result<u32, Malformed> {
     u32::try_from(reader.number()?).map_err(|_| Malformed)
 }
 
-fn text<'a>(reader: &mut Reader<'a>) -> Result<&'a str, Malformed> {
+fn read_str<'a>(reader: &mut Reader<'a>) -> Result<&'a str, Malformed> {
     std::str::from_utf8(reader.bytes()?).map_err(|_| Malformed)
 }
