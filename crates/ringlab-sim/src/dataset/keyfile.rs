@@ -1,24 +1,39 @@
-//! Reads a person's file of keys as it comes, a chunk at a time: plain or gzip; plain lines, CSV,
-//! TSV or JSON lines. It reads no disk and sorts nothing.
+//! A streaming parser for key files: plain lines, CSV, TSV or JSON Lines, optionally gzipped.
 //!
-//! **Format.** Told from the first [`HEAD_BYTES`]: JSON lines when the first line opens an object, or
-//! names no column of keys and is an object or a string as the next ones are; a table when its first row
-//! names a column of keys, begins with a quote or has a number beside a key, with tabs, commas or
-//! semicolons between its columns; else every line is a key. A byte order mark is passed over, CR LF ends a
-//! line too, and so does CR where no LF is among the first; blank lines and blank rows are none.
+//! The caller supplies the file in chunks of any size. Memory use is bounded for any input, because
+//! an overlong row is reported as bad instead of being buffered.
 //!
-//! **Columns.** Without a header: key, then requests, then bytes, the latter two when they are
-//! there. With one, which has no numbers, in any order; `name` stands for `key` where there is none;
-//! `count`, `downloads` and `hits` for `requests`; `size` for `bytes`; other columns are passed over.
-//! The same words name the fields of a JSON object. Numbers may end in `.0`, and be text in JSON.
-//! Requests left out are 1; bytes left out are those of the key and its value.
+//! # Format detection
 //!
-//! **Quotes.** A quoted field may span lines. A quote that stays open for longer than a row can be, or
-//! closes on a later line in the middle of a field, makes its line a bad row, and the lines after it are
-//! read on their own. One around a key may stay open for 16 lines, and so may any once more had to be read
-//! again than the file has had so far. One that closes on its own line in the middle of a field is left out.
+//! The format is detected from the first [`HEAD_BYTES`] bytes:
 //!
-//! Memory stays bounded whatever the file: what is longer than a row can be is a bad row.
+//! - JSON Lines, if the first line opens an object, or if there is no header and the first few
+//!   lines are all objects or strings.
+//! - A table separated by tabs, commas or semicolons, if the first row is a header or starts with a
+//!   quote, or if an early row has a number after its key.
+//! - Otherwise, one key per line.
+//!
+//! A byte order mark, blank lines and blank rows are skipped. Lines end with LF or CRLF, or with CR
+//! if those first bytes contain no LF.
+//!
+//! # Columns
+//!
+//! Without a header, the columns are the key and, optionally, requests and bytes. A header contains
+//! no numbers and may list these columns in any order; others are ignored:
+//!
+//! - `key`, or `name` if there is no `key`.
+//! - `requests`, `count`, `downloads` or `hits`. The default is 1.
+//! - `bytes` or `size`. The default is the length of the key plus that of its value.
+//!
+//! JSON objects use the same names. Numbers may end in `.0`, and in JSON they may be strings.
+//!
+//! # Quotes
+//!
+//! A quoted field may span lines. If a quote stays open past the row size limit, or closes in the
+//! middle of a field on a later line, its line is reported as bad and the following lines are
+//! parsed again as separate rows. A quoted key may span at most 16 lines. That limit applies to all
+//! fields once more bytes have been reparsed than read. A quote that closes mid-field on the line
+//! where it opened is dropped.
 //!
 //! [`HEAD_BYTES`]: crate::dataset::keyfile::HEAD_BYTES
 
@@ -36,13 +51,14 @@ pub use self::gzip::GZIP_SLICE_BYTES;
 pub use self::text::HEAD_BYTES;
 
 use self::gzip::Gunzip;
-use self::text::Text;
+use self::text::TextParser;
 use crate::dataset::loading::{ImportError, ImportReport, Loader, Loading, Stage};
 
-/// Most bytes of a file, as it is and unpacked.
+/// Maximum file size in bytes, both before and after decompression.
 pub const FILE_BYTES_MAX: u64 = 500_000_000;
 
-/// A file of keys that is being read.
+/// An incremental key file parser. Call [`push`](Self::push) with each chunk in order, then
+/// [`finish`](Self::finish).
 ///
 /// ```
 /// use ringlab_sim::dataset::keyfile::KeyFile;
@@ -60,40 +76,45 @@ pub struct KeyFile {
     label: String,
     bytes_total: Option<u64>,
     bytes_read: u64,
-    packing: Packing,
-    text: Text,
+    encoding: Encoding,
+    text: TextParser,
 }
 
-enum Packing {
-    /// Not known yet: fewer bytes than the magic number has.
+enum Encoding {
+    /// Too few bytes have arrived to check for the gzip magic number.
     Unknown(Vec<u8>),
     Plain,
     Gzip(Box<Gunzip>),
 }
 
-/// What a gzip file begins with.
+/// The first two bytes of every gzip file.
 const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
 
 impl KeyFile {
-    /// A file of this name, and of so many bytes where that is known.
+    /// Creates a parser. `label` names the file in the report, and `bytes_total` is its size, if
+    /// known.
     #[must_use]
     pub fn new(label: impl Into<String>, bytes_total: Option<u64>) -> Self {
         Self {
             label: label.into(),
             bytes_total,
             bytes_read: 0,
-            packing: Packing::Unknown(Vec::new()),
-            text: Text::new(),
+            encoding: Encoding::Unknown(Vec::new()),
+            text: TextParser::new(),
         }
     }
 
-    /// Reads the next bytes.
+    /// Parses the next chunk. Bad rows are recorded in the report and do not cause an error.
     ///
     /// # Errors
     ///
-    /// [`ImportError::TooLarge`], before or after unpacking; [`ImportError::GzipCorrupt`];
-    /// [`ImportError::Utf16`], [`ImportError::NotText`] and [`ImportError::JsonArray`] for what is no
-    /// text of ours; [`ImportError::Full`] when the population is. The file is done with then.
+    /// The parser must be discarded after any error.
+    ///
+    /// - [`ImportError::TooLarge`] if the file exceeds [`FILE_BYTES_MAX`].
+    /// - [`ImportError::GzipCorrupt`] if decompression fails.
+    /// - [`ImportError::Utf16`], [`ImportError::NotText`] or [`ImportError::JsonArray`] if the
+    ///   format is unsupported.
+    /// - [`ImportError::Full`] if the keyspace is full.
     pub fn push(&mut self, bytes: &[u8]) -> Result<(), ImportError> {
         self.bytes_read += bytes.len() as u64;
         let expected = self.bytes_total.unwrap_or(0).max(self.bytes_read);
@@ -102,34 +123,34 @@ impl KeyFile {
                 limit: FILE_BYTES_MAX,
             });
         }
-        match &mut self.packing {
-            Packing::Plain => self.text.push(bytes),
-            Packing::Gzip(gunzip) => gunzip.push(bytes, &mut self.text),
-            Packing::Unknown(start) => {
+        match &mut self.encoding {
+            Encoding::Plain => self.text.push(bytes),
+            Encoding::Gzip(gunzip) => gunzip.push(bytes, &mut self.text),
+            Encoding::Unknown(start) => {
                 start.extend_from_slice(bytes);
                 if start.len() < GZIP_MAGIC.len() {
                     return Ok(());
                 }
                 let start = std::mem::take(start);
-                self.begin(&start)
+                self.detect_encoding(&start)
             }
         }
     }
 
-    /// The file is over: what is left is to sort.
+    /// Parses any buffered input and returns a loader that sorts the keys.
     ///
     /// # Errors
     ///
-    /// As [`push`](Self::push), for what was not read yet; [`ImportError::GzipEnd`] when it ends
-    /// too early; [`ImportError::Empty`] without rows, [`ImportError::EveryRowBad`] when none is
-    /// good.
+    /// Fails like [`push`](Self::push). Also returns [`ImportError::GzipEnd`] if gzip data is
+    /// truncated, [`ImportError::Empty`] if there are no rows, or [`ImportError::EveryRowBad`] if
+    /// no row is valid.
     pub fn finish(mut self) -> Result<Loader, ImportError> {
-        match &mut self.packing {
-            Packing::Plain => {}
-            Packing::Gzip(gunzip) => gunzip.finish()?,
-            Packing::Unknown(start) => {
+        match &mut self.encoding {
+            Encoding::Plain => {}
+            Encoding::Gzip(gunzip) => gunzip.finish()?,
+            Encoding::Unknown(start) => {
                 let start = std::mem::take(start);
-                self.begin(&start)?;
+                self.detect_encoding(&start)?;
             }
         }
         let (format, rows) = self.text.finish()?;
@@ -137,16 +158,16 @@ impl KeyFile {
         let report = ImportReport {
             label: self.label,
             format: Some(format),
-            gzip: matches!(self.packing, Packing::Gzip(_)),
+            gzip: matches!(self.encoding, Encoding::Gzip(_)),
             ..counted
         };
         Ok(Loader::sorting(builder, report))
     }
 
-    /// How far it is.
+    /// Returns the number of bytes and rows read so far.
     #[must_use]
     pub fn progress(&self) -> Loading {
-        let (rows, bad_rows) = self.text.counted();
+        let (rows, bad_rows) = self.text.row_counts();
         Loading {
             stage: Stage::Reading,
             done: self.bytes_read,
@@ -156,15 +177,15 @@ impl KeyFile {
         }
     }
 
-    /// The first bytes tell whether it is compressed.
-    fn begin(&mut self, start: &[u8]) -> Result<(), ImportError> {
+    /// Detects compression from the first bytes and parses them.
+    fn detect_encoding(&mut self, start: &[u8]) -> Result<(), ImportError> {
         if start.starts_with(&GZIP_MAGIC) {
             let mut gunzip = Gunzip::new();
-            let pushed = gunzip.push(start, &mut self.text);
-            self.packing = Packing::Gzip(Box::new(gunzip));
-            return pushed;
+            let result = gunzip.push(start, &mut self.text);
+            self.encoding = Encoding::Gzip(Box::new(gunzip));
+            return result;
         }
-        self.packing = Packing::Plain;
+        self.encoding = Encoding::Plain;
         self.text.push(start)
     }
 }

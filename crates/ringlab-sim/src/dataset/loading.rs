@@ -1,5 +1,5 @@
-//! From a file or a generator to a keyspace, in steps that a worker can stop between: how far it
-//! is, and what came of it. It knows no file format; see [`crate::dataset::keyfile`].
+//! Builds a keyspace from a parsed file or a generator in short steps, so that a worker can report
+//! progress or cancel. Parsing is in [`crate::dataset::keyfile`].
 
 mod report;
 #[cfg(test)]
@@ -14,91 +14,85 @@ pub use self::report::{
     BAD_ROWS_KEPT_MAX, BadRow, BadRowReason, Format, ImportError, ImportReport,
 };
 
-use crate::dataset::population::Making;
+use crate::dataset::population::Generator;
 use crate::engine::spec::{KEYS_MAX, Population, SituationError};
 
-/// The sample: 50,000 npm packages with their monthly downloads, a key file in itself. A program
-/// that does not name it does not carry it.
+/// A sample key file: 50,000 npm packages and their monthly downloads. It is linked only into
+/// programs that use it.
 pub static SAMPLE: &[u8] = include_bytes!("../../data/npm-downloads-50k.csv");
 
-/// How far loading is.
+/// The progress of loading a dataset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Loading {
-    /// What is done now.
+    /// The current stage.
     pub stage: Stage,
-    /// So much of it: bytes of the file while reading, keys while making, rows while sorting.
+    /// Work completed in this stage: bytes while reading, keys while generating, rows while
+    /// sorting.
     pub done: u64,
-    /// Of so much, where that is known.
+    /// Total work in this stage, if known.
     pub total: Option<u64>,
-    /// Rows so far, good and bad.
+    /// Rows seen so far, including bad ones.
     pub rows: u64,
-    /// Bad rows among them.
+    /// Rows rejected so far.
     pub bad_rows: u64,
 }
 
-/// The steps of loading.
+/// A stage of loading.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Stage {
     /// Reading a file.
     Reading,
-    /// Making keys from a seed.
+    /// Generating keys from a seed.
     Making,
-    /// Putting keys in the order of their tokens.
+    /// Sorting keys by token.
     Sorting,
 }
 
-/// What is left to do once a file is read, or when keys are made. Dropping it stops.
+/// Incrementally generates keys, if needed, and sorts them. Drop the loader to cancel.
 pub struct Loader {
-    work: Work,
+    state: State,
     report: ImportReport,
 }
 
-/// What makes keys, some at a time.
-trait Maker {
-    /// The keys, with the last step.
-    fn step(&mut self) -> Option<KeyspaceBuilder>;
-    /// How many are made, and of how many.
-    fn progress(&self) -> (u64, u64);
-}
-
-/// Keys, ready for a ring.
+/// A loaded dataset.
 #[derive(Clone, Debug)]
 pub struct Loaded {
-    /// The keys.
+    /// The sorted keys.
     pub keyspace: Arc<Keyspace>,
-    /// How it went.
+    /// Row counts and errors from loading.
     pub report: ImportReport,
 }
 
-enum Work {
-    /// A program that only reads files does not carry what is behind this.
-    Making(Box<dyn Maker + Send>),
+enum State {
+    Generating(Box<Generator>),
     Sorting(Box<Sorting>),
-    Over,
+    Done,
 }
 
 impl Loader {
-    /// Makes a population.
+    /// Creates a loader that generates a synthetic dataset.
     ///
     /// # Errors
     ///
-    /// [`SituationError::OutOfBounds`] when it asks for what is.
-    pub fn making(population: Population) -> Result<Self, SituationError> {
+    /// Returns [`SituationError::OutOfBounds`] if the key count or a shape parameter is out of
+    /// range.
+    pub fn making(spec: Population) -> Result<Self, SituationError> {
         Ok(Self {
-            work: Work::Making(Box::new(Making::new(population)?)),
+            state: State::Generating(Box::new(Generator::new(spec)?)),
             report: ImportReport::default(),
         })
     }
 
-    /// Sorts what was read.
+    /// Creates a loader that sorts keys read from a file.
     pub(crate) fn sorting(builder: KeyspaceBuilder, report: ImportReport) -> Self {
         Self {
-            work: Work::Sorting(Box::new(builder.sort())),
+            state: State::Sorting(Box::new(builder.sort())),
             report,
         }
     }
 
-    /// Works for some milliseconds; gives the keys with the last step, once.
+    /// Does a few milliseconds of work. The final step returns the dataset; all other calls return
+    /// `None`.
     ///
     /// ```
     /// use ringlab_sim::dataset::loading::Loader;
@@ -114,24 +108,25 @@ impl Loader {
     /// # Ok::<(), ringlab_sim::engine::spec::SituationError>(())
     /// ```
     pub fn step(&mut self) -> Option<Loaded> {
-        match &mut self.work {
-            Work::Making(making) => {
-                if let Some(builder) = making.step() {
+        match &mut self.state {
+            State::Generating(generator) => {
+                if let Some(builder) = generator.step() {
                     self.report.rows = builder.pushed();
-                    self.work = Work::Sorting(Box::new(builder.sort()));
+                    self.state = State::Sorting(Box::new(builder.sort()));
                 }
                 None
             }
-            Work::Sorting(sorting) => {
+            State::Sorting(sorting) => {
                 let keyspace = sorting.step()?;
-                self.work = Work::Over;
+                self.state = State::Done;
                 Some(self.loaded(keyspace))
             }
-            Work::Over => None,
+            State::Done => None,
         }
     }
 
-    /// All steps at once.
+    /// Runs all remaining steps. Must not be called after [`step`](Self::step) has returned the
+    /// dataset.
     #[must_use]
     pub fn finish(mut self) -> Loaded {
         loop {
@@ -141,13 +136,13 @@ impl Loader {
         }
     }
 
-    /// How far it is.
+    /// Returns the progress of the current stage.
     #[must_use]
     pub fn progress(&self) -> Loading {
-        let (stage, (done, total)) = match &self.work {
-            Work::Making(making) => (Stage::Making, making.progress()),
-            Work::Sorting(sorting) => (Stage::Sorting, sorting.progress()),
-            Work::Over => (Stage::Sorting, (1, 1)),
+        let (stage, (done, total)) = match &self.state {
+            State::Generating(generator) => (Stage::Making, generator.progress()),
+            State::Sorting(sorting) => (Stage::Sorting, sorting.progress()),
+            State::Done => (Stage::Sorting, (1, 1)),
         };
         Loading {
             stage,
@@ -169,17 +164,7 @@ impl Loader {
     }
 }
 
-impl Maker for Making {
-    fn step(&mut self) -> Option<KeyspaceBuilder> {
-        Self::step(self)
-    }
-
-    fn progress(&self) -> (u64, u64) {
-        Self::progress(self)
-    }
-}
-
-/// A builder with the limit that all populations have.
+/// Creates a keyspace builder limited to [`KEYS_MAX`] keys.
 pub(crate) fn builder() -> KeyspaceBuilder {
     KeyspaceBuilder::new(u64::from(KEYS_MAX))
 }

@@ -1,19 +1,19 @@
-//! Tells a text's format from its first lines. It reads no row.
+//! Detects a key file's format from its first lines.
 
 use super::json;
 use super::table::Columns;
 use crate::dataset::loading::Format;
 
-/// Lines, other than blank ones, that are looked at.
-const LINES_LOOKED_AT: usize = 5;
+/// Number of non-blank lines to inspect.
+const SAMPLE_LINES: usize = 5;
 
-/// The format of a text that begins so, and whose lines end so.
-pub(super) fn detect(head: &[u8], end: u8) -> Format {
+/// Detects the format of a file that starts with `head` and uses the given line terminator.
+pub(super) fn detect(head: &[u8], terminator: u8) -> Format {
     let lines: Vec<&[u8]> = head
-        .split(|byte| *byte == end)
+        .split(|byte| *byte == terminator)
         .map(<[u8]>::trim_ascii)
         .filter(|line| !line.is_empty())
-        .take(LINES_LOOKED_AT)
+        .take(SAMPLE_LINES)
         .collect();
     let Some(first) = lines.first() else {
         return Format::Lines;
@@ -35,7 +35,7 @@ pub(super) fn detect(head: &[u8], end: u8) -> Format {
     }
 }
 
-/// What separates the columns of a table.
+/// Returns the column delimiter of a table format.
 pub(super) const fn delimiter(table: Format) -> u8 {
     match table {
         Format::Tsv => b'\t',
@@ -44,7 +44,7 @@ pub(super) const fn delimiter(table: Format) -> u8 {
     }
 }
 
-/// Whether a text is one JSON array, rather than lines that begin so.
+/// Returns whether the text looks like a single JSON array, as opposed to keys that start with `[`.
 pub(super) fn is_json_array(text: &[u8]) -> bool {
     let rest = text.trim_ascii_start().strip_prefix(b"[");
     let next = rest.and_then(|rest| rest.iter().find(|byte| **byte != b' '));
@@ -55,20 +55,21 @@ fn is_json(line: &[u8]) -> bool {
     is_object(line) || json::is_string(line)
 }
 
-/// Whether a line begins as an object does, and not as a key with a hash tag: `{user:1}.cart`.
+/// Returns whether a line starts a JSON object, as opposed to a Redis hash tag like
+/// `{user:1}.cart`.
 fn is_object(line: &[u8]) -> bool {
-    let mut told = line.iter().filter(|byte| !byte.is_ascii_whitespace());
-    told.next() == Some(&b'{') && matches!(told.next(), None | Some(b'"' | b'}'))
+    let mut bytes = line.iter().filter(|byte| !byte.is_ascii_whitespace());
+    bytes.next() == Some(&b'{') && matches!(bytes.next(), None | Some(b'"' | b'}'))
 }
 
 fn is_header(line: &[u8], table: Format) -> bool {
     let fields: Vec<_> = fields(line, table).collect();
-    // A lone word would be a header of all kinds of table.
+    // A single-column header matches every delimiter, so treat it as CSV.
     let may_be_header = table == Format::Csv || fields.len() > 1;
-    may_be_header && Columns::named(fields.iter().map(Vec::as_slice)).is_some()
+    may_be_header && Columns::from_header(fields.iter().map(Vec::as_slice)).is_some()
 }
 
-/// Whether a number stands beside the line's key.
+/// Returns whether any field after the first looks like a number.
 fn has_number(line: &[u8], table: Format) -> bool {
     fields(line, table).skip(1).any(|field| {
         let first = field.first();
@@ -77,9 +78,10 @@ fn has_number(line: &[u8], table: Format) -> bool {
 }
 
 fn fields(line: &[u8], table: Format) -> impl Iterator<Item = Vec<u8>> {
-    let bare = |field: &[u8]| {
+    let unquote = |field: &[u8]| {
         let field = field.trim_ascii().iter().copied();
         field.filter(|byte| *byte != b'"').collect()
     };
-    line.split(move |byte| *byte == delimiter(table)).map(bare)
+    line.split(move |byte| *byte == delimiter(table))
+        .map(unquote)
 }

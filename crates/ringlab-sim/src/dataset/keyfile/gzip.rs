@@ -1,55 +1,69 @@
-//! Unpacks gzip as it comes, one member or several. It knows no rows.
+//! Streaming decompression of gzip files with one or more members.
 
-mod unpacker;
+#[cfg(test)]
+mod tests;
 
-use self::unpacker::Unpacker;
-use super::text::Text;
+use std::io::Write;
+
+use flate2::write::MultiGzDecoder;
+
+use super::text::TextParser;
 use crate::dataset::loading::ImportError;
 
-/// Bytes that are unpacked at a time: they become at most about a thousand times as many, so what
-/// waits to be read stays small even when a file is made to burst.
+/// Number of compressed bytes decoded at a time. Deflate expands data by at most about 1,000 times,
+/// so the output buffer stays small even for a decompression bomb.
 pub const GZIP_SLICE_BYTES: usize = 4 * 1024;
 
-/// What unpacks, and how many bytes went in.
+/// A gzip decoder that tracks its input offset for error reporting.
 pub(super) struct Gunzip {
-    unpacker: Unpacker,
-    read: u64,
+    decoder: MultiGzDecoder<Vec<u8>>,
+    bytes_read: u64,
 }
 
 impl Gunzip {
     pub(super) fn new() -> Self {
         Self {
-            unpacker: Unpacker::new(),
-            read: 0,
+            decoder: MultiGzDecoder::new(Vec::new()),
+            bytes_read: 0,
         }
     }
 
-    /// Unpacks into the text.
-    pub(super) fn push(&mut self, bytes: &[u8], text: &mut Text) -> Result<(), ImportError> {
-        let mut rest = bytes;
-        let mut unpacked = Vec::new();
-        while !rest.is_empty() {
-            // Slices lie alike however the file is cut, so that damage is told alike.
-            let inside = self.read % GZIP_SLICE_BYTES as u64;
-            let missing = GZIP_SLICE_BYTES - inside as usize;
-            let (slice, after) = rest.split_at(rest.len().min(missing));
-            let taken = self.unpacker.take(slice, &mut unpacked);
-            // What was unpacked before the damage may tell better what is wrong with the file.
-            text.push(&unpacked)?;
-            unpacked.clear();
-            let at = self.read - inside;
-            taken.map_err(|_| ImportError::GzipCorrupt { at })?;
-            self.read += slice.len() as u64;
-            rest = after;
+    /// Decompresses `bytes` and passes the output to `text`.
+    pub(super) fn push(
+        &mut self,
+        mut bytes: &[u8],
+        text: &mut TextParser,
+    ) -> Result<(), ImportError> {
+        while !bytes.is_empty() {
+            // Align slices to file offsets, so that errors do not depend on the caller's chunking.
+            let offset = self.bytes_read % GZIP_SLICE_BYTES as u64;
+            let len = bytes.len().min(GZIP_SLICE_BYTES - offset as usize);
+            let (slice, rest) = bytes.split_at(len);
+            let result = self
+                .decoder
+                .write_all(slice)
+                .and_then(|()| self.decoder.flush());
+            if result.is_err() {
+                // Drain the output that precedes the corruption. Parsing it may give a more useful
+                // error, such as the file not being text.
+                let _ = self.decoder.try_finish();
+            }
+            let output = self.decoder.get_mut();
+            text.push(output)?;
+            output.clear();
+            let at = self.bytes_read - offset;
+            result.map_err(|_| ImportError::GzipCorrupt { at })?;
+            self.bytes_read += len as u64;
+            bytes = rest;
         }
         Ok(())
     }
 
-    /// The file is over.
-    pub(super) fn finish(&self) -> Result<(), ImportError> {
-        let is_whole = self.unpacker.is_whole();
-        is_whole
-            .then_some(())
-            .ok_or(ImportError::GzipEnd { at: self.read })
+    /// Checks that the last member is complete and its checksum matches.
+    pub(super) fn finish(&mut self) -> Result<(), ImportError> {
+        let at = self.bytes_read;
+        self.decoder
+            .try_finish()
+            .map_err(|_| ImportError::GzipEnd { at })
     }
 }

@@ -1,37 +1,49 @@
-//! A row of JSON lines: an object with a key, or a bare string; or what an object would have, in
-//! order, as a list.
+//! Parses a JSON Lines row: an object, a bare string key, or a `[key, requests, bytes]` array.
 //!
-//! Every kind of value is taken here. What serde says by itself of a value that is out of place tells a
-//! fraction as it is, and a browser would load how to write one for that.
+//! Rows need a custom visitor because an object may repeat a field or use several of its aliases,
+//! which a derived struct rejects. An untagged enum would also lose the column of an error.
 
 use std::borrow::Cow;
 use std::fmt;
 
+use serde::Deserialize;
 use serde::de::{DeserializeSeed, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
 
-use super::rows::{Row, Rows, whole_number};
+use super::rows::{Row, Rows, parse_count};
 use crate::dataset::loading::{BadRowReason, ImportError};
 
-/// Where a value stands: what it is to be.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Place {
-    Line,
+/// The recognised fields of a row object.
+#[derive(Deserialize)]
+#[serde(field_identifier, rename_all = "lowercase")]
+enum Field {
+    Key,
     Name,
+    #[serde(alias = "count", alias = "downloads", alias = "hits")]
+    Requests,
+    #[serde(alias = "size")]
+    Bytes,
+    #[serde(other)]
+    Other,
+}
+
+/// The role of the next JSON value, which determines the types it may have.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Role {
+    Line,
     Key,
     Requests,
     Bytes,
 }
 
-/// What a value is.
-enum Told<'text> {
+/// A parsed JSON value.
+enum Parsed<'text> {
     Text(Cow<'text, str>),
-    Whole(u64),
-    /// Null.
-    Nothing,
+    Integer(u64),
+    Null,
     Object(Object<'text>),
 }
 
-/// What is known of a row.
+/// The fields of a row.
 #[derive(Default)]
 struct Object<'text> {
     key: Option<Cow<'text, str>>,
@@ -39,8 +51,8 @@ struct Object<'text> {
     bytes: Option<u64>,
 }
 
-/// Hands the row of a line over.
-pub(super) fn take(
+/// Parses a line and adds the row, or the reason it is invalid, to `rows`.
+pub(super) fn push_row(
     rows: &mut Rows,
     line: u64,
     text: Result<&[u8], BadRowReason>,
@@ -51,207 +63,185 @@ pub(super) fn take(
         requests: object.requests.unwrap_or(1),
         bytes: object.bytes,
     });
-    rows.take(line, row.map_err(Clone::clone))
+    rows.add(line, row.map_err(Clone::clone))
 }
 
-/// Whether a line is a string.
+/// Returns whether the line is a single JSON string.
 pub(super) fn is_string(line: &[u8]) -> bool {
-    read(line, Place::Key).is_ok()
+    read(line, Role::Key).is_ok()
 }
 
-/// A row, which has a key.
+/// Parses a row. On success, its key is always set.
 fn parse(line: &[u8]) -> Result<Object<'_>, BadRowReason> {
     let mut object = Object::default();
-    let told = read(line, Place::Line).map_err(|error| reason(line, &error))?;
-    object.take(Place::Line, told);
+    let value = read(line, Role::Line).map_err(|error| reason(line, &error))?;
+    object.set_if_absent(Role::Line, value);
     Ok(object)
 }
 
-fn read(line: &[u8], place: Place) -> Result<Told<'_>, serde_json::Error> {
+fn read(line: &[u8], role: Role) -> Result<Parsed<'_>, serde_json::Error> {
     let mut text = serde_json::Deserializer::from_slice(line);
-    let told = text.deserialize_any(place)?;
+    let value = text.deserialize_any(role)?;
     text.end()?;
-    Ok(told)
+    Ok(value)
 }
 
 fn reason(line: &[u8], error: &serde_json::Error) -> BadRowReason {
-    // The parser counts bytes. All but the first one of a character begin with these bits.
-    let read = &line[..error.column().min(line.len())];
-    let column = read.iter().filter(|byte| **byte & 0xc0 != 0x80).count();
-    // The parser counts lines in what it is given: always the first.
-    let place = format!(" at line {} column {}", error.line(), error.column());
+    // serde_json reports a byte column. Convert it to characters by skipping UTF-8 continuation
+    // bytes.
+    let prefix = &line[..error.column().min(line.len())];
+    let column = prefix.iter().filter(|byte| **byte & 0xc0 != 0x80).count();
+    // Strip serde_json's position: it sees one line at a time, so its line number is always 1.
+    let suffix = format!(" at line {} column {}", error.line(), error.column());
     let text = error.to_string();
-    let text = text.strip_suffix(&place).unwrap_or(&text).to_owned();
+    let text = text.strip_suffix(&suffix).unwrap_or(&text).to_owned();
     BadRowReason::Json {
         column: column as u64,
         text,
     }
 }
 
-impl Place {
-    /// What an object has, in the order of a list.
+impl Role {
+    /// The order of the elements in an array row.
     const FIELDS: [Self; 3] = [Self::Key, Self::Requests, Self::Bytes];
 
-    /// What is named so.
-    fn named(name: &str) -> Option<Self> {
-        match name {
-            "key" | "name" => Some(Self::Key),
-            "requests" | "count" | "downloads" | "hits" => Some(Self::Requests),
-            "bytes" | "size" => Some(Self::Bytes),
-            _ => None,
-        }
+    /// Parses a quoted integer. Databases often export large numbers as strings.
+    fn parse_integer<'text, E: Error>(self, text: &str) -> Result<Parsed<'text>, E> {
+        let number = parse_count(text.as_bytes()).map(Parsed::Integer);
+        number.map_or_else(|| self.type_error("text"), Ok)
     }
 
-    const fn name(self) -> &'static str {
-        match self {
-            Self::Line => "line",
-            Self::Name => "name",
-            Self::Key => "key",
-            Self::Requests => "requests",
-            Self::Bytes => "bytes",
-        }
-    }
-
-    /// Databases write large numbers as text.
-    fn number_in<'text, E: Error>(self, text: &str) -> Result<Told<'text>, E> {
-        let number = whole_number(text.as_bytes()).map(Told::Whole);
-        number.map_or_else(|| self.wrong("text"), Ok)
-    }
-
-    fn wrong<T, E: Error>(self, found: &str) -> Result<T, E> {
-        let expected = match self {
-            Self::Line => "an object or text",
-            Self::Name | Self::Key => "text",
-            Self::Requests | Self::Bytes => "a whole number",
-        };
+    fn type_error<T, E: Error>(self, found: &str) -> Result<T, E> {
+        let expected: &dyn serde::de::Expected = &self;
         Err(E::custom(format_args!(
             "expected {expected}, found {found}"
         )))
     }
 }
 
-impl<'text> DeserializeSeed<'text> for Place {
-    type Value = Told<'text>;
+impl<'text> DeserializeSeed<'text> for Role {
+    type Value = Parsed<'text>;
 
-    fn deserialize<D: Deserializer<'text>>(self, value: D) -> Result<Told<'text>, D::Error> {
+    fn deserialize<D: Deserializer<'text>>(self, value: D) -> Result<Parsed<'text>, D::Error> {
         value.deserialize_any(self)
     }
 }
 
-/// One that leaves nothing to what serde says by itself.
-impl<'text> Visitor<'text> for Place {
-    type Value = Told<'text>;
+impl<'text> Visitor<'text> for Role {
+    type Value = Parsed<'text>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
+        f.write_str(match self {
+            Self::Line => "an object or text",
+            Self::Key => "text",
+            Self::Requests | Self::Bytes => "a whole number",
+        })
     }
 
-    fn visit_borrowed_str<E: Error>(self, text: &'text str) -> Result<Told<'text>, E> {
+    fn visit_borrowed_str<E: Error>(self, text: &'text str) -> Result<Parsed<'text>, E> {
         match self {
-            Self::Line | Self::Name | Self::Key => Ok(Told::Text(text.into())),
-            Self::Requests | Self::Bytes => self.number_in(text),
+            Self::Line | Self::Key => Ok(Parsed::Text(text.into())),
+            Self::Requests | Self::Bytes => self.parse_integer(text),
         }
     }
 
-    fn visit_str<E: Error>(self, text: &str) -> Result<Told<'text>, E> {
+    fn visit_str<E: Error>(self, text: &str) -> Result<Parsed<'text>, E> {
         match self {
-            Self::Line | Self::Name | Self::Key => Ok(Told::Text(text.to_owned().into())),
-            Self::Requests | Self::Bytes => self.number_in(text),
+            Self::Line | Self::Key => Ok(Parsed::Text(text.to_owned().into())),
+            Self::Requests | Self::Bytes => self.parse_integer(text),
         }
     }
 
-    fn visit_u64<E: Error>(self, number: u64) -> Result<Told<'text>, E> {
+    fn visit_u64<E: Error>(self, number: u64) -> Result<Parsed<'text>, E> {
         match self {
-            Self::Requests | Self::Bytes => Ok(Told::Whole(number)),
-            Self::Line | Self::Name | Self::Key => self.wrong("a number"),
+            Self::Requests | Self::Bytes => Ok(Parsed::Integer(number)),
+            Self::Line | Self::Key => self.type_error("a number"),
         }
     }
 
-    fn visit_i64<E: Error>(self, number: i64) -> Result<Told<'text>, E> {
-        self.wrong(&format!("{number}"))
+    fn visit_i64<E: Error>(self, number: i64) -> Result<Parsed<'text>, E> {
+        self.type_error(&format!("{number}"))
     }
 
-    fn visit_f64<E: Error>(self, number: f64) -> Result<Told<'text>, E> {
+    fn visit_f64<E: Error>(self, number: f64) -> Result<Parsed<'text>, E> {
         let whole = number as u64;
         if whole as f64 == number {
             return self.visit_u64(whole);
         }
-        self.wrong("another number")
+        self.type_error("another number")
     }
 
-    fn visit_bool<E: Error>(self, _: bool) -> Result<Told<'text>, E> {
-        self.wrong("true or false")
+    fn visit_bool<E: Error>(self, _: bool) -> Result<Parsed<'text>, E> {
+        self.type_error("true or false")
     }
 
-    fn visit_unit<E: Error>(self) -> Result<Told<'text>, E> {
+    fn visit_unit<E: Error>(self) -> Result<Parsed<'text>, E> {
         match self {
-            Self::Requests | Self::Bytes => Ok(Told::Nothing),
-            _ => self.wrong("null"),
+            Self::Requests | Self::Bytes => Ok(Parsed::Null),
+            _ => self.type_error("null"),
         }
     }
 
-    fn visit_seq<A: SeqAccess<'text>>(self, mut list: A) -> Result<Told<'text>, A::Error> {
+    fn visit_seq<A: SeqAccess<'text>>(self, mut list: A) -> Result<Parsed<'text>, A::Error> {
         if self != Self::Line {
-            return self.wrong("a list");
+            return self.type_error("a list");
         }
         let mut object = Object::default();
         for field in Self::FIELDS {
             match list.next_element_seed(field)? {
-                Some(told) => object.take(field, told),
+                Some(value) => object.set_if_absent(field, value),
                 None => break,
             }
         }
-        object.finished()
+        object.finish()
     }
 
-    fn visit_map<A: MapAccess<'text>>(self, mut map: A) -> Result<Told<'text>, A::Error> {
+    fn visit_map<A: MapAccess<'text>>(self, mut map: A) -> Result<Parsed<'text>, A::Error> {
         if self != Self::Line {
-            return self.wrong("an object");
+            return self.type_error("an object");
         }
         let mut object = Object::default();
-        while let Some(name) = map.next_key_seed(Self::Name)? {
-            let name = match &name {
-                Told::Text(name) => &**name,
-                _ => "",
-            };
-            match Self::named(name) {
-                Some(field) => {
-                    let told = map.next_value_seed(field)?;
-                    // A name is the key only where there is no other; of several keys the last one is.
-                    if name == "key" {
-                        object.key = None;
-                    }
-                    object.take(field, told);
+        while let Some(field) = map.next_key()? {
+            let role = match field {
+                Field::Key => {
+                    // The last `key` overrides any `name` and any earlier `key`.
+                    object.key = None;
+                    Self::Key
                 }
-                None => {
+                Field::Name => Self::Key,
+                Field::Requests => Self::Requests,
+                Field::Bytes => Self::Bytes,
+                Field::Other => {
                     map.next_value::<IgnoredAny>()?;
+                    continue;
                 }
-            }
+            };
+            object.set_if_absent(role, map.next_value_seed(role)?);
         }
-        object.finished()
+        object.finish()
     }
 }
 
 impl<'text> Object<'text> {
-    /// Takes a value, unless there is one for this field.
-    fn take(&mut self, field: Place, told: Told<'text>) {
-        match told {
-            Told::Text(key) => drop(self.key.get_or_insert(key)),
-            Told::Whole(number) if field == Place::Requests => {
+    /// Sets a field unless it already has a value.
+    fn set_if_absent(&mut self, field: Role, value: Parsed<'text>) {
+        match value {
+            Parsed::Text(key) => drop(self.key.get_or_insert(key)),
+            Parsed::Integer(number) if field == Role::Requests => {
                 self.requests.get_or_insert(number);
             }
-            Told::Whole(number) => {
+            Parsed::Integer(number) => {
                 self.bytes.get_or_insert(number);
             }
-            Told::Nothing => {}
-            Told::Object(whole) => *self = whole,
+            Parsed::Null => {}
+            Parsed::Object(whole) => *self = whole,
         }
     }
 
-    /// It has a key.
-    fn finished<E: Error>(self) -> Result<Told<'text>, E> {
+    /// Checks that the row has a key.
+    fn finish<E: Error>(self) -> Result<Parsed<'text>, E> {
         match self.key {
-            Some(_) => Ok(Told::Object(self)),
+            Some(_) => Ok(Parsed::Object(self)),
             None => Err(E::custom("missing field `key`")),
         }
     }

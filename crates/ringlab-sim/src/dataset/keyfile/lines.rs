@@ -1,4 +1,4 @@
-//! Cuts a text into lines, whatever the chunks it comes in, and passes over what is too long.
+//! Splits chunked input into lines, without buffering overlong ones.
 
 #[cfg(test)]
 mod tests;
@@ -6,76 +6,76 @@ mod tests;
 use super::rows::Row;
 use crate::dataset::loading::{BadRowReason, ImportError};
 
-/// Longest line: a key of the largest size with each character escaped, and room for the rest.
+/// Maximum line length: enough for the longest key with every character escaped, plus other fields.
 pub(super) const LINE_BYTES_MAX: usize = 512 * 1024;
 
-/// A text that is being cut.
+/// An incremental line splitter.
 pub(super) struct Lines {
-    /// What each of them ends with.
-    end: u8,
+    /// The byte that ends a line.
+    terminator: u8,
     line: u64,
-    /// The part of the line that came with chunks before.
-    start: Vec<u8>,
+    /// The start of the current line, carried over from earlier chunks.
+    partial: Vec<u8>,
     too_long: bool,
 }
 
 impl Lines {
-    pub(super) const fn new(end: u8) -> Self {
+    pub(super) const fn new(terminator: u8) -> Self {
         Self {
-            end,
+            terminator,
             line: 1,
-            start: Vec::new(),
+            partial: Vec::new(),
             too_long: false,
         }
     }
 
-    /// Gives each line that ends in these bytes, without its end, to `take`; blank ones not.
+    /// Calls `on_line` with the number and content of each non-blank line that ends in `bytes`.
     pub(super) fn push(
         &mut self,
         mut bytes: &[u8],
-        mut take: impl FnMut(u64, Result<&[u8], BadRowReason>) -> Result<(), ImportError>,
+        mut on_line: impl FnMut(u64, Result<&[u8], BadRowReason>) -> Result<(), ImportError>,
     ) -> Result<(), ImportError> {
-        while let Some(end) = bytes.iter().position(|byte| *byte == self.end) {
+        while let Some(end) = bytes.iter().position(|byte| *byte == self.terminator) {
             let (line, rest) = bytes.split_at(end);
-            if self.start.is_empty() && !self.too_long && line.len() <= LINE_BYTES_MAX {
-                give(self.line, line, &mut take)?;
+            if self.partial.is_empty() && !self.too_long && line.len() <= LINE_BYTES_MAX {
+                emit(self.line, line, &mut on_line)?;
             } else {
-                self.keep(line);
-                self.finish(&mut take)?;
+                self.buffer(line);
+                self.finish(&mut on_line)?;
             }
             self.line += 1;
             bytes = &rest[1..];
         }
-        self.keep(bytes);
+        self.buffer(bytes);
         Ok(())
     }
 
-    /// Gives the last line, which nothing ends.
+    /// Emits the buffered line, which may lack a terminator.
     pub(super) fn finish(
         &mut self,
-        mut take: impl FnMut(u64, Result<&[u8], BadRowReason>) -> Result<(), ImportError>,
+        mut on_line: impl FnMut(u64, Result<&[u8], BadRowReason>) -> Result<(), ImportError>,
     ) -> Result<(), ImportError> {
         if std::mem::take(&mut self.too_long) {
             let limit = LINE_BYTES_MAX as u64;
-            return take(self.line, Err(BadRowReason::TooLong { limit }));
+            return on_line(self.line, Err(BadRowReason::TooLong { limit }));
         }
-        give(self.line, &self.start, &mut take)?;
-        self.start.clear();
+        emit(self.line, &self.partial, &mut on_line)?;
+        self.partial.clear();
         Ok(())
     }
 
-    fn keep(&mut self, part: &[u8]) {
-        if self.start.len() + part.len() > LINE_BYTES_MAX {
+    fn buffer(&mut self, part: &[u8]) {
+        if self.partial.len() + part.len() > LINE_BYTES_MAX {
             self.too_long = true;
-            self.start = Vec::new();
+            self.partial = Vec::new();
         }
         if !self.too_long {
-            self.start.extend_from_slice(part);
+            self.partial.extend_from_slice(part);
         }
     }
 }
 
-/// A line that is a key.
+/// Treats a whole line as a key with one request.
 pub(super) fn plain_row(key: &[u8]) -> Result<Row<'_>, BadRowReason> {
     Ok(Row {
         key,
@@ -84,14 +84,14 @@ pub(super) fn plain_row(key: &[u8]) -> Result<Row<'_>, BadRowReason> {
     })
 }
 
-fn give(
+fn emit(
     number: u64,
     line: &[u8],
-    mut take: impl FnMut(u64, Result<&[u8], BadRowReason>) -> Result<(), ImportError>,
+    mut on_line: impl FnMut(u64, Result<&[u8], BadRowReason>) -> Result<(), ImportError>,
 ) -> Result<(), ImportError> {
     let line = line.strip_suffix(b"\r").unwrap_or(line);
     if line.trim_ascii().is_empty() {
         return Ok(());
     }
-    take(number, Ok(line))
+    on_line(number, Ok(line))
 }

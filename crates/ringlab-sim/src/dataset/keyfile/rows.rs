@@ -1,4 +1,4 @@
-//! Rows on their way to the builder: bad ones are counted and the first kept. It knows no format.
+//! Feeds parsed rows to the keyspace builder and records the invalid ones.
 
 use ringlab::keyspace::{KeyError, KeyspaceBuilder, LOAD_MAX};
 
@@ -6,17 +6,17 @@ use crate::dataset::loading::{
     BAD_ROWS_KEPT_MAX, BadRow, BadRowReason, ImportError, ImportReport, builder,
 };
 
-/// Characters of a bad field that its reason quotes.
-const QUOTED_CHARACTERS: usize = 32;
+/// Maximum number of characters of an invalid field to quote in an error.
+const EXCERPT_CHARS: usize = 32;
 
-/// What a row says.
+/// A parsed row.
 pub(super) struct Row<'text> {
     pub(super) key: &'text [u8],
     pub(super) requests: u64,
     pub(super) bytes: Option<u64>,
 }
 
-/// All rows so far.
+/// Collects the rows of a file in any format.
 pub(super) struct Rows {
     builder: KeyspaceBuilder,
     rows: u64,
@@ -34,8 +34,8 @@ impl Rows {
         }
     }
 
-    /// Takes the row of a line. Fails when the population is full.
-    pub(super) fn take(
+    /// Adds a row or records why it is invalid. Fails only if the keyspace is full.
+    pub(super) fn add(
         &mut self,
         line: u64,
         row: Result<Row<'_>, BadRowReason>,
@@ -55,7 +55,7 @@ impl Rows {
         Ok(())
     }
 
-    /// The builder, and a report of what was counted.
+    /// Returns the builder and a report of the row counts. Fails if there is no valid row.
     pub(super) fn finish(mut self) -> Result<(KeyspaceBuilder, ImportReport), ImportError> {
         if self.rows == 0 {
             return Err(ImportError::Empty);
@@ -75,8 +75,8 @@ impl Rows {
         Ok((self.builder, report))
     }
 
-    /// Rows, and the bad ones among them.
-    pub(super) const fn counted(&self) -> (u64, u64) {
+    /// Returns the total number of rows and the number of bad rows.
+    pub(super) const fn row_counts(&self) -> (u64, u64) {
         (self.rows, self.bad_rows)
     }
 
@@ -90,9 +90,9 @@ impl Rows {
     }
 }
 
-/// A whole number that a population can have; `None` for anything else. Where some numbers are missing
-/// others are often written with a point and a zero.
-pub(super) fn whole_number(field: &[u8]) -> Option<u64> {
+/// Parses an integer from 0 to [`LOAD_MAX`]. A trailing `.0` is accepted, because data frames often
+/// export integer columns with missing values as floats.
+pub(super) fn parse_count(field: &[u8]) -> Option<u64> {
     let digits = field.trim_ascii();
     let digits = digits.strip_suffix(b".0").unwrap_or(digits);
     let mut number: u64 = 0;
@@ -103,9 +103,9 @@ pub(super) fn whole_number(field: &[u8]) -> Option<u64> {
     (!digits.is_empty() && number <= LOAD_MAX).then_some(number)
 }
 
-/// The beginning of a field, to be shown.
-pub(super) fn quoted(field: &[u8]) -> String {
-    let start = &field[..field.len().min(4 * QUOTED_CHARACTERS)];
+/// Returns the start of a field for use in an error message.
+pub(super) fn excerpt(field: &[u8]) -> String {
+    let start = &field[..field.len().min(4 * EXCERPT_CHARS)];
     let text = String::from_utf8_lossy(start);
-    text.trim().chars().take(QUOTED_CHARACTERS).collect()
+    text.trim().chars().take(EXCERPT_CHARS).collect()
 }

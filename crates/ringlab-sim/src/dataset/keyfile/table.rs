@@ -1,40 +1,44 @@
-//! A table, CSV or TSV: quoted fields, also over several lines, with a header or without.
+//! Parses CSV and TSV, with an optional header and multi-line quoted fields.
+//!
+//! A stray quote would swallow the rows after it. To recover, the parser keeps the continuation
+//! lines of each row and replays them if the quote turns out to be unmatched.
 
 use csv_core::{ReadRecordResult, Reader, ReaderBuilder};
 use ringlab::keyspace::KEY_BYTES_MAX;
 
-use super::rows::{Row, Rows, quoted, whole_number};
+use super::rows::{Row, Rows, excerpt, parse_count};
 use crate::dataset::loading::{BadRowReason, ImportError};
 
-/// Longest row, in bytes without quotes and separators: the largest key, and room for the rest.
+/// Maximum row length, excluding quotes and delimiters: the longest key plus room for other fields.
 const ROW_BYTES_MAX: usize = KEY_BYTES_MAX + 16 * 1024;
-/// Most columns of a row.
+/// Maximum number of columns.
 const COLUMNS_MAX: usize = 256;
-/// Lines that a row may always have. It may have more until as much was read again, for quotes that were
-/// not meant to span lines, as the file has had so far; but its key has no more.
-const ROW_LINES_SURE: u64 = 16;
-/// Columns of a table without a header.
+/// Number of lines a row may always span. Fields other than the key may span more, as long as fewer
+/// bytes have been replayed than read. This keeps parsing time linear.
+const ROW_LINES_SOFT_MAX: u64 = 16;
+/// Number of columns in a table without a header.
 const COLUMNS_UNNAMED: usize = 3;
 
-/// A table that is being read.
+/// An incremental parser for delimited text.
 pub(super) struct Table {
     delimiter: u8,
-    /// What lines end with.
-    end: u8,
+    /// The byte that ends a line.
+    terminator: u8,
     reader: Reader,
     columns: Option<Columns>,
-    /// The line that is read.
+    /// The current line number.
     line: u64,
-    /// The line that the row began on; `None` between rows.
+    /// The line on which the current row began, or `None` between rows.
     row_line: Option<u64>,
-    /// What follows the row's first line, in case that its quote was not meant to span lines.
-    spanned: Vec<u8>,
-    /// What is to be read again, the next of it last: each from a place on.
-    again: Vec<(Vec<u8>, usize)>,
-    /// Bytes so far, and how many of them had to be read again.
-    pushed: u64,
-    reread: u64,
-    /// The row is too long: the rest of its line is passed over.
+    /// The current row's input after its first line, kept in case it has to be replayed.
+    continuation: Vec<u8>,
+    /// A stack of buffers to parse again, each with the offset at which to resume.
+    replay_stack: Vec<(Vec<u8>, usize)>,
+    /// Bytes of input consumed.
+    bytes_read: u64,
+    /// Bytes queued for replay so far.
+    bytes_replayed: u64,
+    /// Whether the rest of the line is being skipped because the row is too long.
     skipping: bool,
     fields: Vec<u8>,
     fields_length: usize,
@@ -42,27 +46,27 @@ pub(super) struct Table {
     ends_length: usize,
 }
 
-/// Which column means what.
+/// The column index of each field, and the number of columns allowed.
 pub(super) struct Columns {
     key: usize,
     requests: Option<usize>,
     bytes: Option<usize>,
-    most: usize,
+    max_columns: usize,
 }
 
 impl Table {
-    pub(super) fn new(delimiter: u8, end: u8) -> Self {
+    pub(super) fn new(delimiter: u8, terminator: u8) -> Self {
         Self {
             delimiter,
-            end,
+            terminator,
             reader: ReaderBuilder::new().delimiter(delimiter).build(),
             columns: None,
             line: 1,
             row_line: None,
-            spanned: Vec::new(),
-            again: Vec::new(),
-            pushed: 0,
-            reread: 0,
+            continuation: Vec::new(),
+            replay_stack: Vec::new(),
+            bytes_read: 0,
+            bytes_replayed: 0,
             skipping: false,
             fields: vec![0; ROW_BYTES_MAX],
             fields_length: 0,
@@ -72,33 +76,33 @@ impl Table {
     }
 
     pub(super) fn push(&mut self, bytes: &[u8], rows: &mut Rows) -> Result<(), ImportError> {
-        // A line at most, so that a quote that spans lines is seen at each of them.
-        let end = self.end;
-        for mut line in bytes.split_inclusive(|byte| *byte == end) {
+        // Feed one line at a time, so that an open quote is checked at every line end.
+        let terminator = self.terminator;
+        for mut line in bytes.split_inclusive(|byte| *byte == terminator) {
             while !line.is_empty() {
-                self.pushed += line.len() as u64;
+                self.bytes_read += line.len() as u64;
                 line = self.push_line(line, rows)?;
-                // The rest counts when it is read, wherever the file was cut.
-                self.pushed -= line.len() as u64;
-                self.read_again(rows)?;
+                // Count only consumed bytes, so that the replay budget does not depend on chunking.
+                self.bytes_read -= line.len() as u64;
+                self.replay(rows)?;
             }
         }
         Ok(())
     }
 
-    /// Reads a line, or the part of one: a carriage return ends rows within it. Returns what comes after
-    /// something that is to be read again.
+    /// Parses all or part of a line, which may hold several rows separated by carriage returns.
+    /// Stops early if input is queued for replay, and returns the unconsumed bytes.
     fn push_line<'line>(
         &mut self,
         mut line: &'line [u8],
         rows: &mut Rows,
     ) -> Result<&'line [u8], ImportError> {
-        let before = self.again.len();
-        while !line.is_empty() && self.again.len() == before {
+        let depth = self.replay_stack.len();
+        while !line.is_empty() && self.replay_stack.len() == depth {
             let used = if self.skipping {
                 self.skip(line, rows)?
             } else if self.row_line.is_none() && matches!(line[0], b'\n' | b'\r') {
-                self.line += u64::from(line[0] == self.end);
+                self.line += u64::from(line[0] == self.terminator);
                 1
             } else {
                 self.read(line, rows)?
@@ -108,37 +112,37 @@ impl Table {
         Ok(line)
     }
 
-    fn read_again(&mut self, rows: &mut Rows) -> Result<(), ImportError> {
-        while let Some((text, from)) = self.again.pop() {
-            let before = self.again.len();
+    fn replay(&mut self, rows: &mut Rows) -> Result<(), ImportError> {
+        while let Some((text, from)) = self.replay_stack.pop() {
+            let depth = self.replay_stack.len();
             let rest = &text[from..];
-            let line = rest.split_inclusive(|byte| *byte == self.end).next();
+            let line = rest.split_inclusive(|byte| *byte == self.terminator).next();
             let line = line.unwrap_or_default();
-            let left = self.push_line(line, rows)?.len();
-            let from = from + line.len() - left;
+            let remaining = self.push_line(line, rows)?.len();
+            let from = from + line.len() - remaining;
             if from < text.len() {
-                // Behind what this line may have left to be read again.
-                self.again.insert(before, (text, from));
+                // Resume this buffer after any replay that the line has just queued.
+                self.replay_stack.insert(depth, (text, from));
             }
         }
         Ok(())
     }
 
-    /// The last row may lack the end of its line, and a quote its end.
+    /// Completes the last row, which may lack a terminator or a closing quote.
     pub(super) fn finish(&mut self, rows: &mut Rows) -> Result<(), ImportError> {
         if self.row_line.is_none() {
             return Ok(());
         }
-        // Only inside quotes a line's end does not end the row.
-        self.push(&[self.end], rows)?;
+        // A terminator ends the row unless a quote is still open.
+        self.push(&[self.terminator], rows)?;
         while self.row_line.is_some() {
-            self.leave_out_line(rows)?;
-            self.read_again(rows)?;
+            self.reject_open_quote(rows)?;
+            self.replay(rows)?;
         }
         Ok(())
     }
 
-    /// Reads up to the end of the row or of the line; returns how many bytes it used.
+    /// Parses up to the end of the row or line, and returns the number of bytes consumed.
     fn read(&mut self, bytes: &[u8], rows: &mut Rows) -> Result<usize, ImportError> {
         let row_line = *self.row_line.get_or_insert(self.line);
         let (result, used, written, ended) = self.reader.read_record(
@@ -148,64 +152,69 @@ impl Table {
         );
         self.fields_length += written;
         self.ends_length += ended;
-        let spans = self.line > row_line;
-        if spans {
-            self.spanned.extend_from_slice(&bytes[..used]);
+        let is_multiline = self.line > row_line;
+        if is_multiline {
+            self.continuation.extend_from_slice(&bytes[..used]);
         }
-        let is_whole = bytes[..used].ends_with(&[self.end]);
-        self.line += u64::from(is_whole);
+        let at_line_end = bytes[..used].ends_with(&[self.terminator]);
+        self.line += u64::from(at_line_end);
         match result {
             ReadRecordResult::InputEmpty | ReadRecordResult::End => {
-                if is_whole && self.line - row_line >= ROW_LINES_SURE && self.has_reread_much() {
-                    self.leave_out_line(rows)?;
+                if at_line_end
+                    && self.line - row_line >= ROW_LINES_SOFT_MAX
+                    && self.exceeds_replay_budget()
+                {
+                    self.reject_open_quote(rows)?;
                 }
             }
-            ReadRecordResult::OutputFull | ReadRecordResult::OutputEndsFull if spans => {
-                self.leave_out_line(rows)?;
+            ReadRecordResult::OutputFull | ReadRecordResult::OutputEndsFull if is_multiline => {
+                self.reject_open_quote(rows)?;
             }
             ReadRecordResult::OutputFull | ReadRecordResult::OutputEndsFull => self.skipping = true,
-            ReadRecordResult::Record if spans && !self.is_meant_to_span(row_line) => {
-                self.leave_out_line(rows)?;
+            ReadRecordResult::Record if is_multiline && !self.is_valid_multiline(row_line) => {
+                self.reject_open_quote(rows)?;
             }
             ReadRecordResult::Record => {
                 self.end_row(row_line, rows)?;
-                self.start_over();
+                self.reset_row();
             }
         }
         Ok(used)
     }
 
-    /// Passes over the rest of a line whose row is too long.
+    /// Skips the rest of a line whose row is too long.
     fn skip(&mut self, bytes: &[u8], rows: &mut Rows) -> Result<usize, ImportError> {
-        if bytes.ends_with(&[self.end]) {
+        if bytes.ends_with(&[self.terminator]) {
             if let Some(line) = self.row_line {
-                rows.take(line, Err(self.too_long()))?;
+                rows.add(line, Err(self.too_long()))?;
             }
             self.line += 1;
             self.skipping = false;
             self.reader.reset();
-            self.start_over();
+            self.reset_row();
         }
         Ok(bytes.len())
     }
 
-    /// Whether more had to be read again than the file has had so far.
-    const fn has_reread_much(&self) -> bool {
-        self.reread + self.spanned.len() as u64 > self.pushed
+    /// Returns whether replaying the current row would bring the bytes replayed above the bytes
+    /// read.
+    const fn exceeds_replay_budget(&self) -> bool {
+        self.bytes_replayed + self.continuation.len() as u64 > self.bytes_read
     }
 
-    /// Whether the row's quotes open and close where fields do, and make no more of them than the
-    /// table has columns. Two that were not meant so may do that, too, with many rows between them: a key
-    /// has few lines.
-    fn is_meant_to_span(&self, row_line: u64) -> bool {
-        let (most, key) = match &self.columns {
-            Some(columns) => (columns.most, columns.key),
+    /// Returns whether a multi-line row looks intentional: its quotes fall on field boundaries and
+    /// it has no extra columns. Two stray quotes far apart can also pass that test, so the key must
+    /// not span many lines.
+    fn is_valid_multiline(&self, row_line: u64) -> bool {
+        let (max_columns, key) = match &self.columns {
+            Some(columns) => (columns.max_columns, columns.key),
             None => (COLUMNS_MAX, 0),
         };
         let key = self.row().get(key).unwrap_or_default();
-        let is_key_long = self.line - row_line > ROW_LINES_SURE && key.contains(&self.end);
-        let has_fields = self.ends_length <= most && !is_key_long;
-        has_fields && closes_at_ends(&self.spanned, self.delimiter)
+        let is_key_long =
+            self.line - row_line > ROW_LINES_SOFT_MAX && key.contains(&self.terminator);
+        let has_fields = self.ends_length <= max_columns && !is_key_long;
+        has_fields && quotes_on_boundaries(&self.continuation, self.delimiter)
     }
 
     fn row(&self) -> Fields<'_> {
@@ -215,22 +224,22 @@ impl Table {
         }
     }
 
-    /// The first line of the row opens a quote that was not meant to span lines: that line is bad,
-    /// and those after it are to be read again, each on its own.
-    fn leave_out_line(&mut self, rows: &mut Rows) -> Result<(), ImportError> {
-        let spanned = std::mem::take(&mut self.spanned);
+    /// Reports the row's first line as having an unclosed quote, and queues the later lines for
+    /// replay.
+    fn reject_open_quote(&mut self, rows: &mut Rows) -> Result<(), ImportError> {
+        let continuation = std::mem::take(&mut self.continuation);
         let line = self.row_line.unwrap_or(self.line);
-        rows.take(line, Err(BadRowReason::UnfinishedQuote))?;
+        rows.add(line, Err(BadRowReason::UnfinishedQuote))?;
         self.reader.reset();
-        self.start_over();
+        self.reset_row();
         self.line = line + 1;
-        self.reread += spanned.len() as u64;
-        self.again.push((spanned, 0));
+        self.bytes_replayed += continuation.len() as u64;
+        self.replay_stack.push((continuation, 0));
         Ok(())
     }
 
-    fn start_over(&mut self) {
-        self.spanned.clear();
+    fn reset_row(&mut self) {
+        self.continuation.clear();
         self.row_line = None;
         self.fields_length = 0;
         self.ends_length = 0;
@@ -253,19 +262,19 @@ impl Table {
             ends: &self.ends[..self.ends_length],
         };
         if fields.bytes.trim_ascii().is_empty() {
-            // As good as a blank line: spreadsheets end in such rows.
+            // Skip rows of empty fields, which spreadsheets often append.
             return Ok(());
         }
         let Some(columns) = &self.columns else {
-            let named = Columns::named(fields.all());
+            let named = Columns::from_header(fields.all());
             let is_header = named.is_some();
             let columns = self.columns.insert(named.unwrap_or(Columns::UNNAMED));
             if is_header {
                 return Ok(());
             }
-            return rows.take(line, columns.row(&fields));
+            return rows.add(line, columns.row(&fields));
         };
-        rows.take(line, columns.row(&fields))
+        rows.add(line, columns.row(&fields))
     }
 }
 
@@ -276,14 +285,14 @@ struct Fields<'table> {
 }
 
 impl<'table> Fields<'table> {
-    fn get(&self, at: usize) -> Option<&'table [u8]> {
-        let end = *self.ends.get(at)?;
-        let start = if at == 0 { 0 } else { self.ends[at - 1] };
+    fn get(&self, index: usize) -> Option<&'table [u8]> {
+        let end = *self.ends.get(index)?;
+        let start = if index == 0 { 0 } else { self.ends[index - 1] };
         Some(&self.bytes[start..end])
     }
 
     fn all(&self) -> impl Iterator<Item = &'table [u8]> {
-        (0..self.ends.len()).filter_map(|at| self.get(at))
+        (0..self.ends.len()).filter_map(|index| self.get(index))
     }
 }
 
@@ -292,23 +301,26 @@ impl Columns {
         key: 0,
         requests: Some(1),
         bytes: Some(2),
-        most: COLUMNS_UNNAMED,
+        max_columns: COLUMNS_UNNAMED,
     };
 
-    /// What these fields name, if they are a header: one names the keys, and a number beside it would
-    /// make it a key itself.
-    pub(super) fn named<'text>(fields: impl Iterator<Item = &'text [u8]>) -> Option<Self> {
-        let (mut key, mut name, mut requests, mut bytes, mut most) = (None, None, None, None, 0);
-        for (at, field) in fields.enumerate() {
-            most = at + 1;
-            if at > 0 && whole_number(field).is_some() {
+    /// Parses `fields` as a header. Returns `None` if there is no key column, or if a numeric field
+    /// shows that the row is data.
+    pub(super) fn from_header<'text>(fields: impl Iterator<Item = &'text [u8]>) -> Option<Self> {
+        let (mut key, mut name, mut requests, mut bytes, mut max_columns) =
+            (None, None, None, None, 0);
+        for (index, field) in fields.enumerate() {
+            max_columns = index + 1;
+            if index > 0 && parse_count(field).is_some() {
                 return None;
             }
             match field.trim_ascii().to_ascii_lowercase().as_slice() {
-                b"key" => key = key.or(Some(at)),
-                b"name" => name = name.or(Some(at)),
-                b"requests" | b"count" | b"downloads" | b"hits" => requests = requests.or(Some(at)),
-                b"bytes" | b"size" => bytes = bytes.or(Some(at)),
+                b"key" => key = key.or(Some(index)),
+                b"name" => name = name.or(Some(index)),
+                b"requests" | b"count" | b"downloads" | b"hits" => {
+                    requests = requests.or(Some(index))
+                }
+                b"bytes" | b"size" => bytes = bytes.or(Some(index)),
                 _ => {}
             }
         }
@@ -316,32 +328,32 @@ impl Columns {
             key,
             requests,
             bytes,
-            most,
+            max_columns,
         })
     }
 
     fn row<'table>(&self, fields: &Fields<'table>) -> Result<Row<'table>, BadRowReason> {
-        if fields.ends.len() > self.most {
+        if fields.ends.len() > self.max_columns {
             return Err(BadRowReason::TooManyColumns {
-                most: self.most as u64,
+                most: self.max_columns as u64,
             });
         }
         let amount = |column: Option<usize>| {
-            let field = column.and_then(|at| fields.get(at))?;
+            let field = column.and_then(|index| fields.get(index))?;
             (!field.trim_ascii().is_empty()).then_some(field)
         };
         let requests = match amount(self.requests) {
             None => 1,
-            Some(field) => whole_number(field).ok_or_else(|| BadRowReason::Requests {
-                text: quoted(field),
+            Some(field) => parse_count(field).ok_or_else(|| BadRowReason::Requests {
+                text: excerpt(field),
             })?,
         };
         let bytes = match amount(self.bytes) {
             None => None,
             Some(field) => {
-                let number = whole_number(field);
+                let number = parse_count(field);
                 Some(number.ok_or_else(|| BadRowReason::Bytes {
-                    text: quoted(field),
+                    text: excerpt(field),
                 })?)
             }
         };
@@ -353,20 +365,20 @@ impl Columns {
     }
 }
 
-/// Whether in the rest of a row, which begins inside quotes, each quote ends its field and the next
-/// one begins another.
-fn closes_at_ends(rest: &[u8], delimiter: u8) -> bool {
-    let (mut inside, mut at) = (true, 0);
-    while let Some(byte) = rest.get(at) {
-        let next = rest.get(at + 1).copied().unwrap_or(b'\n');
+/// Checks that every unescaped quote in `rest` is on a field boundary. `rest` starts inside a
+/// quoted field.
+fn quotes_on_boundaries(rest: &[u8], delimiter: u8) -> bool {
+    let (mut inside, mut index) = (true, 0);
+    while let Some(byte) = rest.get(index) {
+        let next = rest.get(index + 1).copied().unwrap_or(b'\n');
         match (byte, inside) {
-            (b'"', true) if next == b'"' => at += 1,
+            (b'"', true) if next == b'"' => index += 1,
             (b'"', true) if next != delimiter && !matches!(next, b'\r' | b'\n') => return false,
-            (b'"', false) if at == 0 || rest[at - 1] != delimiter => return false,
+            (b'"', false) if index == 0 || rest[index - 1] != delimiter => return false,
             (b'"', _) => inside = !inside,
             _ => {}
         }
-        at += 1;
+        index += 1;
     }
     true
 }

@@ -1,7 +1,7 @@
-//! Key files good and bad: each format, each refusal, and every way to cut a file into chunks.
+//! Tests for each supported key file format, and helpers shared with the submodules.
 
 mod chunks;
-mod refusal;
+mod errors;
 
 use std::io::Write;
 
@@ -27,7 +27,7 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
     encoder.finish().unwrap()
 }
 
-/// Each key with its requests and bytes, in order of the keys.
+/// Returns each key with its requests and bytes, sorted by key.
 fn keys(loaded: &Loaded) -> Vec<(String, u64, u64)> {
     let keyspace = &loaded.keyspace;
     let row = |row| {
@@ -40,10 +40,10 @@ fn keys(loaded: &Loaded) -> Vec<(String, u64, u64)> {
     keys
 }
 
-/// Reads `text`, plain and compressed, and holds the keys and bad rows against what is expected.
+/// Parses `text` both plain and gzipped, and checks the format, keys and bad rows.
 fn check(text: &str, format: Format, expected: &[(&str, u64, u64)], bad: &[&str]) {
-    let packed = gzip(text.as_bytes());
-    for (bytes, is_gzip) in [(text.as_bytes(), false), (&packed, true)] {
+    let compressed = gzip(text.as_bytes());
+    for (bytes, is_gzip) in [(text.as_bytes(), false), (&compressed, true)] {
         let loaded = read(&[bytes]).unwrap();
         let found = keys(&loaded);
         let found: Vec<_> = found
@@ -68,7 +68,7 @@ fn check(text: &str, format: Format, expected: &[(&str, u64, u64)], bad: &[&str]
 }
 
 #[test]
-fn plain_lines_are_keys() {
+fn parses_plain_lines() {
     let keys = [("a", 2, 2), ("b,c", 1, 4), ("d e", 1, 4)];
     check("a\nb,c\n\n  \nd e\na\n", Format::Lines, &keys, &[]);
     check("\u{feff}a\r\nb,c\r\nd e\r\na", Format::Lines, &keys, &[]);
@@ -76,7 +76,7 @@ fn plain_lines_are_keys() {
 }
 
 #[test]
-fn a_zero_byte_far_behind_is_a_bad_row() {
+fn late_zero_byte_is_bad_row() {
     let text = format!("{}x\0y\n", "a\n".repeat(HEAD_BYTES / 2));
     check(
         &text,
@@ -87,7 +87,7 @@ fn a_zero_byte_far_behind_is_a_bad_row() {
 }
 
 #[test]
-fn keys_need_not_be_text() {
+fn accepts_binary_keys() {
     for text in [&b"\xff\xfe\xfd\n"[..], b"key,requests\n\xff\xfe\xfd,1\n"] {
         let loaded = read(&[text]).unwrap();
         assert_eq!(loaded.keyspace.key(0), b"\xff\xfe\xfd");
@@ -95,16 +95,16 @@ fn keys_need_not_be_text() {
 }
 
 #[test]
-fn tables_need_no_header() {
+fn parses_tables_without_header() {
     let keys = [("a", 5, 9), ("b", 6, 2), ("c", 1, 2)];
     check("a,5,9\nb,6\nc\n", Format::Csv, &keys, &[]);
     check("a\t5\t9\nb\t 6 \nc\t\t", Format::Tsv, &keys, &[]);
     check("\"a\",5,9\r\n\r\nb,6,\r\nc,,\r\n", Format::Csv, &keys, &[]);
 }
 
-/// Looking for the end of the line anew at each row would take minutes.
+/// Searching for the line end again at every row would be quadratic and take minutes.
 #[test]
-fn a_table_of_one_line_is_read_row_by_row() {
+fn many_rows_on_one_line_parse_in_linear_time() {
     let rows = 1 << 18;
     let line = [b"a,2\n".to_vec(), b"a,2\r".repeat(rows)].concat();
     let loaded = read(&[&line]).unwrap();
@@ -113,7 +113,7 @@ fn a_table_of_one_line_is_read_row_by_row() {
 }
 
 #[test]
-fn headers_name_columns_in_any_order() {
+fn accepts_columns_in_any_order() {
     let keys = [("a", 5, 9), ("b", 6, 2)];
     check("bytes,key,requests\n9,a,5\n,b,6\n", Format::Csv, &keys, &[]);
     check(
@@ -137,7 +137,7 @@ fn headers_name_columns_in_any_order() {
 }
 
 #[test]
-fn a_key_that_reads_like_a_header_is_a_key() {
+fn distinguishes_header_from_data() {
     let keys = [("cat", 30, 5), ("name", 9_200, 8)];
     check("name,9200\ncat,30\n", Format::Csv, &keys, &[]);
     check("name\t9200\ncat\t30\n", Format::Tsv, &keys, &[]);
@@ -146,13 +146,12 @@ fn a_key_that_reads_like_a_header_is_a_key() {
 }
 
 #[test]
-fn a_quote_that_closes_in_the_middle_of_a_field_is_left_out() {
+fn drops_quote_closed_mid_field() {
     check("\"a\"b,5\n", Format::Csv, &[("ab", 5, 3)], &[]);
 }
 
-/// As spreadsheets and data frames write them.
 #[test]
-fn tables_come_from_other_programs() {
+fn parses_spreadsheet_exports() {
     let keys = [("a", 5, 9), ("b;c", 6, 4)];
     let text = "key;requests;bytes\na;5;9\n\"b;c\";6;\n;;\n   \n";
     check(text, Format::SemicolonCsv, &keys, &[]);
@@ -176,35 +175,35 @@ fn quoted_fields_span_lines() {
 }
 
 #[test]
-fn a_quoted_field_may_have_many_lines() {
-    let about = "a, b\n".repeat(1_000);
-    let text = format!("key,about,requests\ncat,\"{about}\",30\ndog,\"{about}\",12\n");
+fn accepts_long_multiline_fields() {
+    let description = "a, b\n".repeat(1_000);
+    let text = format!("key,about,requests\ncat,\"{description}\",30\ndog,\"{description}\",12\n");
     let keys = [("cat", 30, 5), ("dog", 12, 5)];
     check(&text, Format::Csv, &keys, &[]);
 }
 
-/// A row between two quotes that have nothing to do with each other is no part of a key.
+/// Rows between two unrelated quotes must not become part of a key.
 #[test]
-fn two_stray_quotes_do_not_swallow_the_rows_between_them() {
+fn recovers_rows_between_stray_quotes() {
     let rows = "q\t1\n".repeat(2_000);
     let text = format!("key\trequests\n\"hotels in\t3\n{rows}rome\"\t5\n");
     let report = read(&[text.as_bytes()]).unwrap().report;
     assert_eq!((report.total.requests, report.bad_rows), (2_005, 1));
 }
 
-/// On old Macs lines ended so, and a quote that stays open there costs no more than elsewhere.
+/// Classic Mac OS ends lines with CR alone.
 #[test]
-fn a_stray_quote_costs_its_own_line_where_carriage_returns_end_them() {
+fn recovers_from_stray_quote_with_cr_endings() {
     let rows = "dog,5\r".repeat(20_000);
     let text = format!("key,about\rcat,\"oops\r{rows}");
     let report = read(&[text.as_bytes()]).unwrap().report;
     assert_eq!((report.rows, report.bad_rows), (20_001, 1));
 }
 
-/// Each line opens a quote, whether one is open before it or not: to read on from each of them as far as
-/// a row can go would take minutes.
+/// Every line leaves a quote open. Without the replay budget, each would be read up to the row size
+/// limit, which would take minutes.
 #[test]
-fn quotes_that_open_again_and_again_cost_their_own_lines_alone() {
+fn repeated_stray_quotes_parse_in_linear_time() {
     let lines = 1 << 18;
     let text = format!("key\ncat\n{}", "a\"b,\"c\n".repeat(lines));
     let report = read(&[text.as_bytes()]).unwrap().report;
@@ -212,7 +211,7 @@ fn quotes_that_open_again_and_again_cost_their_own_lines_alone() {
 }
 
 #[test]
-fn a_hash_tag_begins_no_object_and_a_quoted_heading_no_text() {
+fn hash_tags_and_quoted_headers_are_not_json() {
     let tagged = [("{user-17}.cart", 1, 15), ("{user-18}.cart", 1, 15)];
     check(
         "{user-17}.cart\n{user-18}.cart\n",
@@ -232,7 +231,7 @@ fn a_hash_tag_begins_no_object_and_a_quoted_heading_no_text() {
 }
 
 #[test]
-fn json_lines_are_objects_or_strings() {
+fn parses_json_objects_and_strings() {
     let text = "{\"key\":\"a\",\"requests\":5,\"bytes\":9}\n\"b\\n\"\r\n\n\
         {\"downloads\":7,\"name\":\"c\",\"license\":null}\n{\"key\":\"d\",\"count\":\"0\",\"size\":1.0}";
     let keys = [("a", 5, 9), ("b\n", 1, 3), ("c", 7, 2), ("d", 0, 1)];
@@ -240,7 +239,7 @@ fn json_lines_are_objects_or_strings() {
 }
 
 #[test]
-fn the_sample_is_a_key_file() {
+fn parses_sample() {
     let loaded = read(&[crate::dataset::loading::SAMPLE]).unwrap();
     assert_eq!(loaded.report.format, Some(Format::Csv));
     assert_eq!((loaded.report.rows, loaded.report.bad_rows), (50_000, 0));
@@ -250,7 +249,7 @@ fn the_sample_is_a_key_file() {
 }
 
 #[test]
-fn progress_tells_bytes_and_rows() {
+fn reports_progress() {
     let mut file = KeyFile::new("keys", Some(80_000));
     let row = b"a,1\n";
     file.push(&row.repeat(20_000)).unwrap();

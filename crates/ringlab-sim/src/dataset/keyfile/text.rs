@@ -1,4 +1,4 @@
-//! The text of a file: its head tells the format, then every byte goes to that format's reader.
+//! Detects the format of the decompressed input and dispatches it to the matching parser.
 
 use super::FILE_BYTES_MAX;
 use super::format::{delimiter, detect, is_json_array};
@@ -8,29 +8,29 @@ use super::rows::Rows;
 use super::table::Table;
 use crate::dataset::loading::{Format, ImportError};
 
-/// Bytes that tell a file's format.
+/// Number of bytes at the start of a file that are used to detect its format.
 pub const HEAD_BYTES: usize = 64 * 1024;
 
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 /// The byte order marks of UTF-16.
 const UTF_16_MARKS: [&[u8]; 2] = [b"\xff\xfe", b"\xfe\xff"];
 
-/// A text that is being read.
-pub(super) struct Text {
+/// An incremental parser for uncompressed input in any supported format.
+pub(super) struct TextParser {
     bytes: u64,
     reader: Reader,
     rows: Rows,
 }
 
 enum Reader {
-    /// Waits for the head to be whole.
+    /// Buffers input until there is enough to detect the format.
     Head(Vec<u8>),
     Lines(Lines),
     Json(Lines),
     Table(Format, Box<Table>),
 }
 
-impl Text {
+impl TextParser {
     pub(super) fn new() -> Self {
         Self {
             bytes: 0,
@@ -59,7 +59,7 @@ impl Text {
         self.read(rest)
     }
 
-    /// The format, and the rows.
+    /// Parses any buffered input and returns the detected format and the rows.
     pub(super) fn finish(mut self) -> Result<(Format, Rows), ImportError> {
         if let Reader::Head(_) = self.reader {
             self.read_head()?;
@@ -68,11 +68,11 @@ impl Text {
         let format = match self.reader {
             Reader::Head(_) => return Err(ImportError::Empty),
             Reader::Lines(mut lines) => {
-                lines.finish(|line, text| rows.take(line, text.and_then(plain_row)))?;
+                lines.finish(|line, text| rows.add(line, text.and_then(plain_row)))?;
                 Format::Lines
             }
             Reader::Json(mut lines) => {
-                lines.finish(|line, text| json::take(rows, line, text))?;
+                lines.finish(|line, text| json::push_row(rows, line, text))?;
                 Format::JsonLines
             }
             Reader::Table(format, mut table) => {
@@ -83,9 +83,9 @@ impl Text {
         Ok((format, self.rows))
     }
 
-    /// Rows so far, and the bad ones among them.
-    pub(super) const fn counted(&self) -> (u64, u64) {
-        self.rows.counted()
+    /// Returns the total number of rows so far and the number of bad rows.
+    pub(super) const fn row_counts(&self) -> (u64, u64) {
+        self.rows.row_counts()
     }
 
     fn read_head(&mut self) -> Result<(), ImportError> {
@@ -101,17 +101,17 @@ impl Text {
                 ImportError::NotText
             });
         }
-        // On old Macs a carriage return alone ended lines.
-        let has_feeds = head.contains(&b'\n') || !head.contains(&b'\r');
-        let end = if has_feeds { b'\n' } else { b'\r' };
+        // Classic Mac OS ends lines with CR alone.
+        let uses_lf = head.contains(&b'\n') || !head.contains(&b'\r');
+        let terminator = if uses_lf { b'\n' } else { b'\r' };
         let text = head.strip_prefix(BYTE_ORDER_MARK).unwrap_or(&head);
         if is_json_array(text) {
             return Err(ImportError::JsonArray);
         }
-        self.reader = match detect(text, end) {
-            Format::Lines => Reader::Lines(Lines::new(end)),
-            Format::JsonLines => Reader::Json(Lines::new(end)),
-            table => Reader::Table(table, Box::new(Table::new(delimiter(table), end))),
+        self.reader = match detect(text, terminator) {
+            Format::Lines => Reader::Lines(Lines::new(terminator)),
+            Format::JsonLines => Reader::Json(Lines::new(terminator)),
+            table => Reader::Table(table, Box::new(Table::new(delimiter(table), terminator))),
         };
         self.read(text)
     }
@@ -120,10 +120,10 @@ impl Text {
         let rows = &mut self.rows;
         match &mut self.reader {
             Reader::Head(_) => Ok(()),
-            Reader::Lines(lines) => lines.push(bytes, |line, text| {
-                rows.take(line, text.and_then(plain_row))
-            }),
-            Reader::Json(lines) => lines.push(bytes, |line, text| json::take(rows, line, text)),
+            Reader::Lines(lines) => {
+                lines.push(bytes, |line, text| rows.add(line, text.and_then(plain_row)))
+            }
+            Reader::Json(lines) => lines.push(bytes, |line, text| json::push_row(rows, line, text)),
             Reader::Table(_, table) => table.push(bytes, rows),
         }
     }

@@ -1,139 +1,149 @@
-//! What came of loading: the report, bad rows with their reasons, and why an import fails. Texts
-//! say what and where; none ends with a full stop.
+//! Import reports and errors. Messages have no final full stop, so callers can embed them.
 
 use std::fmt;
 
 use ringlab::keyspace::{KeyError, LOAD_MAX, Load};
 use serde::{Deserialize, Serialize};
 
-/// Bad rows that a report keeps; later ones are only counted.
+/// Maximum number of bad rows listed in a report. Later ones are only counted.
 pub const BAD_ROWS_KEPT_MAX: usize = 100;
 
-/// How an import went.
+/// A summary of a completed import.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImportReport {
-    /// The file's name; empty when the keys were made.
+    /// The file name, or empty for generated keys.
     pub label: String,
-    /// How the file was read; `None` when the keys were made.
+    /// The detected format, or `None` for generated keys.
     pub format: Option<Format>,
     /// Whether the file was compressed.
     pub gzip: bool,
-    /// Rows, good and bad; blank lines and a header are none.
+    /// Number of rows, including bad ones but not blank lines or the header.
     pub rows: u64,
-    /// Good rows whose key came before: their load was added.
+    /// Number of valid rows that repeated an earlier key and were added to its load.
     pub duplicates: u64,
-    /// Rows that were left out.
+    /// Number of rejected rows.
     pub bad_rows: u64,
-    /// The first of those, at most [`BAD_ROWS_KEPT_MAX`].
+    /// The first rejected rows, up to [`BAD_ROWS_KEPT_MAX`].
     pub first_bad: Vec<BadRow>,
-    /// Distinct keys, with their requests and bytes.
+    /// The combined load of all distinct keys.
     pub total: Load,
 }
 
-/// How a file is written.
+/// The format of a key file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Format {
-    /// One key a line.
+    /// One key per line.
     Lines,
-    /// A table whose columns are separated by commas.
+    /// Comma-separated values.
     Csv,
-    /// A table whose columns are separated by tabs.
+    /// Tab-separated values.
     Tsv,
-    /// A table whose columns are separated by semicolons: spreadsheets write it where numbers have commas.
+    /// Semicolon-separated values, as exported by spreadsheets in locales with a decimal comma.
     SemicolonCsv,
-    /// A JSON object or string a line.
+    /// One JSON object or string per line.
     JsonLines,
 }
 
-/// A row that was left out.
+/// A rejected row.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BadRow {
-    /// The line it begins on, from 1.
+    /// The line on which the row starts, counting from 1.
     pub line: u64,
-    /// What is wrong with it.
+    /// Why the row was rejected.
     pub reason: BadRowReason,
 }
 
-/// What is wrong with a row.
+/// The reason a row was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BadRowReason {
     /// The key cannot be stored.
     Key(KeyError),
-    /// The table has a column for keys and the row ends before it.
+    /// The row ends before the key column.
     NoKey,
-    /// Requests that are no whole number, or too large a one.
+    /// The request count is not a whole number or is too large.
     Requests {
-        /// What stands there, cut short.
+        /// The start of the invalid field.
         text: String,
     },
-    /// Bytes that are no whole number, or too large a one.
+    /// The size is not a whole number or is too large.
     Bytes {
-        /// What stands there, cut short.
+        /// The start of the invalid field.
         text: String,
     },
-    /// More columns than the table has.
+    /// The row has more columns than the table.
     TooManyColumns {
-        /// How many a row can have.
+        /// The maximum number of columns.
         most: u64,
     },
-    /// Longer than a row can be.
+    /// The row exceeds the length limit.
     TooLong {
         /// The limit in bytes.
         limit: u64,
     },
-    /// A quote is opened and not closed, in this line or soon after it. The lines after it are rows
-    /// of their own.
+    /// A quote is not closed on this line or soon after. The following lines are parsed as separate
+    /// rows.
     UnfinishedQuote,
-    /// A zero byte, which no text has.
+    /// The key contains a NUL byte.
     ZeroByte,
-    /// Not a JSON object with a `key`, nor a JSON string.
+    /// The line is not a valid JSON row.
     Json {
-        /// Where in the line, from 1; 0 when it is the whole.
+        /// The column of the error, counting from 1, or 0 if it applies to the whole line.
         column: u64,
-        /// What the JSON parser says.
+        /// The JSON parser's message.
         text: String,
     },
 }
 
-/// Why an import fails; what was loaded before stays.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// An error that aborts an import. Previously loaded data is unaffected.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum ImportError {
-    /// No row in it.
+    /// The file has no rows.
+    #[error("the file has no rows")]
     Empty,
-    /// A text in another encoding than ours.
+    /// The file is encoded as UTF-16.
+    #[error("the file is UTF-16; save it as UTF-8")]
     Utf16,
-    /// Not a text file.
+    /// The file appears to be binary.
+    #[error("the file is not text")]
     NotText,
-    /// One JSON array: it would have to be read whole.
+    /// The file is a single JSON array, which cannot be parsed line by line.
+    #[error("the file is a JSON array; write one object per line (jq -c '.[]')")]
     JsonArray,
-    /// The compressed file ends too early or its last checksum is wrong: the decoder does not say
-    /// which.
+    /// The gzip data is truncated or its final checksum is wrong. The decoder does not distinguish
+    /// the two.
+    #[error("the gzip data is cut off, or its checksum wrong, after byte {at}")]
     GzipEnd {
-        /// Its length in bytes.
+        /// The file's length in bytes.
         at: u64,
     },
-    /// The compressed file is damaged.
+    /// The gzip data is corrupt.
+    #[error("the gzip data is corrupt shortly after byte {at}")]
     GzipCorrupt {
-        /// The damage shows within [`crate::dataset::keyfile::GZIP_SLICE_BYTES`] bytes after this one.
+        /// The corruption was detected within [`crate::dataset::keyfile::GZIP_SLICE_BYTES`] bytes
+        /// after this offset.
         at: u64,
     },
     /// The file is too large.
+    #[error("the file is larger than {limit} bytes, before or after decompression")]
     TooLarge {
-        /// Most bytes, before and after unpacking.
+        /// The maximum size in bytes, both before and after decompression.
         limit: u64,
     },
-    /// The population is full.
+    /// The keyspace is full.
+    #[error("line {line}: {reason}")]
     Full {
-        /// The line that does not go in any more.
+        /// The first line that did not fit.
         line: u64,
-        /// Which limit it would pass.
+        /// The limit that was reached.
+        #[source]
         reason: KeyError,
     },
-    /// Not one good row.
+    /// The file has no valid rows.
+    #[error(fmt = fmt_every_row_bad)]
     EveryRowBad {
-        /// How many rows there are.
+        /// The number of rows.
         rows: u64,
-        /// The first one.
+        /// The first rejected row.
         first: BadRow,
     },
 }
@@ -143,8 +153,8 @@ impl fmt::Display for BadRowReason {
         match self {
             Self::Key(reason) => reason.fmt(f),
             Self::NoKey => write!(f, "the row ends before its key"),
-            Self::Requests { text } => not_whole(f, "requests", text),
-            Self::Bytes { text } => not_whole(f, "bytes", text),
+            Self::Requests { text } => fmt_invalid_number(f, "requests", text),
+            Self::Bytes { text } => fmt_invalid_number(f, "bytes", text),
             Self::TooManyColumns { most } => write!(f, "more than {most} columns"),
             Self::TooLong { limit } => write!(f, "longer than {limit} bytes"),
             Self::UnfinishedQuote => write!(f, "a quote opens and is not closed"),
@@ -155,10 +165,10 @@ impl fmt::Display for BadRowReason {
     }
 }
 
-fn not_whole(f: &mut fmt::Formatter<'_>, what: &str, text: &str) -> fmt::Result {
+fn fmt_invalid_number(f: &mut fmt::Formatter<'_>, column: &str, text: &str) -> fmt::Result {
     write!(
         f,
-        "{what} {text:?}: a whole number is expected, at most {LOAD_MAX}"
+        "{column} {text:?}: a whole number is expected, at most {LOAD_MAX}"
     )
 }
 
@@ -168,38 +178,9 @@ impl fmt::Display for BadRow {
     }
 }
 
-impl fmt::Display for ImportError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Empty => write!(f, "the file has no rows"),
-            Self::Utf16 => write!(f, "it is UTF-16; save it as UTF-8"),
-            Self::NotText => write!(f, "it is not text"),
-            Self::JsonArray => write!(
-                f,
-                "it is a JSON array; write one object a line (jq -c '.[]')"
-            ),
-            Self::GzipEnd { at } => {
-                write!(
-                    f,
-                    "the gzip data is cut off, or its checksum wrong, after byte {at}"
-                )
-            }
-            Self::GzipCorrupt { at } => {
-                write!(f, "the gzip data is damaged shortly after byte {at}")
-            }
-            Self::TooLarge { limit } => {
-                write!(
-                    f,
-                    "the file is larger than {limit} bytes, as it is or unpacked"
-                )
-            }
-            Self::Full { line, reason } => write!(f, "line {line}: {reason}"),
-            Self::EveryRowBad { rows: 1, first } => write!(f, "its only row is bad: {first}"),
-            Self::EveryRowBad { rows, first } => {
-                write!(f, "all of its {rows} rows are bad; the first, {first}")
-            }
-        }
+fn fmt_every_row_bad(rows: &u64, first: &BadRow, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    match rows {
+        1 => write!(f, "the file's only row is bad: {first}"),
+        _ => write!(f, "all {rows} rows are bad, starting with {first}"),
     }
 }
-
-impl std::error::Error for ImportError {}

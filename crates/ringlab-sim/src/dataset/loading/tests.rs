@@ -1,4 +1,4 @@
-//! The stages of loading, one after another.
+//! Tests for the loader's progress reporting.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -7,13 +7,13 @@ use super::*;
 use crate::engine::spec::Shape;
 
 #[test]
-fn making_then_sorting_shows_progress() {
-    let population = Population {
+fn reports_progress_through_all_stages() {
+    let spec = Population {
         shape: Shape::Uniform,
         keys: 200_000,
         seed: 1,
     };
-    let mut loader = Loader::making(population).unwrap();
+    let mut loader = Loader::making(spec).unwrap();
     let mut seen = vec![loader.progress()];
     let loaded = loop {
         let loaded = loader.step();

@@ -1,4 +1,4 @@
-//! Made populations against their laws, and against golden digests that hold on every platform.
+//! Checks generated datasets against their distributions and platform-independent golden digests.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -6,13 +6,13 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 use crate::dataset::loading::{Loaded, Loader};
 
-fn made(shape: Shape, keys: u32, seed: u64) -> Loaded {
+fn generate(shape: Shape, keys: u32, seed: u64) -> Loaded {
     Loader::making(Population { shape, keys, seed })
         .unwrap()
         .finish()
 }
 
-/// Of every row: its key and its load.
+/// Hashes every row's key and load.
 fn digest(loaded: &Loaded) -> u64 {
     let keyspace = &loaded.keyspace;
     let mut bytes = Vec::new();
@@ -25,7 +25,7 @@ fn digest(loaded: &Loaded) -> u64 {
     seahash::hash(&bytes)
 }
 
-/// Requests, most first.
+/// Returns the request counts in descending order.
 fn requests(loaded: &Loaded) -> Vec<u64> {
     let keyspace = &loaded.keyspace;
     let mut requests: Vec<u64> = (0..keyspace.len())
@@ -36,7 +36,7 @@ fn requests(loaded: &Loaded) -> Vec<u64> {
 }
 
 #[test]
-fn populations_are_the_same_everywhere() {
+fn matches_golden_digests() {
     let golden = [
         (Shape::Uniform, 7_417_443_699_285_899_129),
         (Shape::Zipf { exponent: 1_000 }, 1_593_556_215_739_831_658),
@@ -45,33 +45,33 @@ fn populations_are_the_same_everywhere() {
         (Shape::Sequential, 9_214_771_323_037_445_165),
         (Shape::HotKey { percent: 30 }, 10_254_611_696_183_885_802),
     ];
-    let made = golden.map(|(shape, _)| (shape, digest(&made(shape, 20_000, 42))));
-    assert_eq!(made, golden);
+    let actual = golden.map(|(shape, _)| (shape, digest(&generate(shape, 20_000, 42))));
+    assert_eq!(actual, golden);
 }
 
 #[test]
-fn a_seed_makes_its_own_names() {
-    let [one, same, other] = [1, 1, 2].map(|seed| digest(&made(Shape::Uniform, 100, seed)));
+fn keys_depend_on_seed() {
+    let [one, same, other] = [1, 1, 2].map(|seed| digest(&generate(Shape::Uniform, 100, seed)));
     assert!(one == same && one != other);
 }
 
 #[test]
-fn every_key_is_another() {
+fn keys_are_distinct() {
     for shape in [Shape::Uniform, Shape::Sequential] {
-        let loaded = made(shape, 100_000, 3);
+        let loaded = generate(shape, 100_000, 3);
         assert_eq!(
             (loaded.keyspace.len(), loaded.report.duplicates),
             (100_000, 0)
         );
         assert_eq!(loaded.report.total.requests, 100_000 * REQUESTS_EACH);
     }
-    let sequential = made(Shape::Sequential, 12, 3);
+    let sequential = generate(Shape::Sequential, 12, 3);
     assert!(sequential.keyspace.find(b"key-0000012").is_some());
 }
 
 #[test]
-fn zipf_divides_by_the_rank() {
-    let requests = requests(&made(Shape::Zipf { exponent: 1_000 }, 1_000, 3));
+fn zipf_is_inverse_to_rank() {
+    let requests = requests(&generate(Shape::Zipf { exponent: 1_000 }, 1_000, 3));
     for (rank, requests) in (1_u64..).zip(requests) {
         assert_eq!(
             requests,
@@ -82,9 +82,9 @@ fn zipf_divides_by_the_rank() {
 }
 
 #[test]
-fn the_hot_key_has_its_percentage() {
+fn hot_key_gets_its_percentage() {
     for (keys, percent) in [(2, 1), (2, 50), (1_000, 30), (5_000, 99)] {
-        let requests = requests(&made(Shape::HotKey { percent }, keys, 3));
+        let requests = requests(&generate(Shape::HotKey { percent }, keys, 3));
         let all: u64 = requests.iter().sum();
         let hot = if percent == 1 {
             requests[1]
@@ -98,14 +98,14 @@ fn the_hot_key_has_its_percentage() {
         );
     }
     assert_eq!(
-        requests(&made(Shape::HotKey { percent: 30 }, 1, 3)),
+        requests(&generate(Shape::HotKey { percent: 30 }, 1, 3)),
         [REQUESTS_EACH]
     );
 }
 
 #[test]
-fn what_is_out_of_bounds_is_refused() {
-    let refusals = [
+fn rejects_out_of_range_parameters() {
+    let cases = [
         (
             Shape::Uniform,
             0,
@@ -127,19 +127,19 @@ fn what_is_out_of_bounds_is_refused() {
             "percent of the hot key: 100 is asked for; 1 to 99 are possible",
         ),
     ];
-    for (shape, keys, text) in refusals {
-        let refused = Loader::making(Population {
+    for (shape, keys, text) in cases {
+        let result = Loader::making(Population {
             shape,
             keys,
             seed: 1,
         });
-        assert_eq!(refused.err().unwrap().to_string(), text);
+        assert_eq!(result.err().unwrap().to_string(), text);
     }
 }
 
 #[test]
-fn the_largest_populations_stay_within_limits() {
-    // Not made here: the sums alone.
+fn largest_datasets_stay_within_load_limit() {
+    // Compute only the totals, without generating the keys.
     let keys = crate::engine::spec::KEYS_MAX;
     let zipf: u64 = (1..=keys).map(|rank| zipf(rank, 1)).sum();
     let hot = hot(keys, 99);

@@ -1,22 +1,21 @@
-//! Rows of JSON lines, held against what serde reads.
+//! Checks the JSON row parser against a reference built on `serde_json::Value`.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use proptest::prelude::*;
 use ringlab::property::holds;
-use serde::Deserialize;
 use serde_json::Value;
 
 use super::*;
 
-/// The fields of an object, each as often as it is there.
+/// The fields of an object in order, including duplicates.
 struct Fields(Vec<(String, Value)>);
 
 impl<'text> Deserialize<'text> for Fields {
     fn deserialize<D: Deserializer<'text>>(object: D) -> Result<Self, D::Error> {
-        struct Each;
-        impl<'text> Visitor<'text> for Each {
+        struct FieldsVisitor;
+        impl<'text> Visitor<'text> for FieldsVisitor {
             type Value = Fields;
 
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -31,19 +30,19 @@ impl<'text> Deserialize<'text> for Fields {
                 Ok(Fields(fields))
             }
         }
-        object.deserialize_map(Each)
+        object.deserialize_map(FieldsVisitor)
     }
 }
 
-type Read = Option<(String, u64, Option<u64>)>;
+type ParsedRow = Option<(String, u64, Option<u64>)>;
 
-fn ours(line: &[u8]) -> Read {
+fn parse_row(line: &[u8]) -> ParsedRow {
     let object = parse(line).ok()?;
     let requests = object.requests.unwrap_or(1);
     Some((object.key?.into_owned(), requests, object.bytes))
 }
 
-fn theirs(line: &[u8]) -> Read {
+fn reference_row(line: &[u8]) -> ParsedRow {
     if let Ok(key) = serde_json::from_slice(line) {
         return Some((key, 1, None));
     }
@@ -55,30 +54,31 @@ fn theirs(line: &[u8]) -> Read {
         }
         Err(_) => serde_json::from_slice::<Fields>(line).ok()?.0,
     };
-    let of = |names: &'static [&str]| {
+    let fields_named = |names: &'static [&str]| {
         let fields = fields.iter();
         fields.filter(|(name, _)| names.contains(&name.as_str()))
     };
-    // Each has to be what it should, also one that does not count.
-    let keys = of(&["key", "name"]).map(|(name, key)| Some((name == "key", key.as_str()?)));
+    // Every recognised field must have a valid type, even if another field overrides it.
+    let keys =
+        fields_named(&["key", "name"]).map(|(name, key)| Some((name == "key", key.as_str()?)));
     let keys: Vec<_> = keys.collect::<Option<_>>()?;
-    let proper = keys.iter().rfind(|(is_proper, _)| *is_proper);
+    let explicit = keys.iter().rfind(|(is_explicit, _)| *is_explicit);
     let first = |names| {
-        let amounts = of(names).map(|(_, amount)| whole(amount));
+        let amounts = fields_named(names).map(|(_, amount)| integer(amount));
         let amounts: Vec<_> = amounts.collect::<Option<_>>()?;
         Some(amounts.into_iter().flatten().next())
     };
     let requests = first(&["requests", "count", "downloads", "hits"])?;
     let bytes = first(&["bytes", "size"])?;
-    let (_, key) = proper.or(keys.first())?;
+    let (_, key) = explicit.or(keys.first())?;
     Some(((*key).to_owned(), requests.unwrap_or(1), bytes))
 }
 
-/// A whole number, however it is written, or that there is none.
-fn whole(value: &Value) -> Option<Option<u64>> {
+/// Parses an integer in any accepted form. Returns `Some(None)` for null and `None` if invalid.
+fn integer(value: &Value) -> Option<Option<u64>> {
     match value {
         Value::Null => Some(None),
-        Value::String(text) => whole_number(text.as_bytes()).map(Some),
+        Value::String(text) => parse_count(text.as_bytes()).map(Some),
         Value::Number(number) => {
             let fraction = || {
                 number
@@ -92,8 +92,8 @@ fn whole(value: &Value) -> Option<Option<u64>> {
     }
 }
 
-/// Pieces of lines, good ones and others.
-fn a_line() -> impl Strategy<Value = Vec<u8>> {
+/// Generates lines from valid and invalid JSON fragments.
+fn lines() -> impl Strategy<Value = Vec<u8>> {
     let pieces: Vec<&'static [u8]> = vec![
         b"{",
         b"}",
@@ -152,8 +152,8 @@ fn a_line() -> impl Strategy<Value = Vec<u8>> {
         .prop_map(|pieces| pieces.concat())
 }
 
-/// Objects with some fields.
-fn an_object() -> impl Strategy<Value = Vec<u8>> {
+/// Generates objects with random fields.
+fn objects() -> impl Strategy<Value = Vec<u8>> {
     let names = vec![
         "key",
         "name",
@@ -194,10 +194,10 @@ fn an_object() -> impl Strategy<Value = Vec<u8>> {
 }
 
 #[test]
-fn lines_say_what_they_say_to_derived_rows() {
-    let test = "keyfile::json::tests::lines_say_what_they_say_to_derived_rows";
-    holds(test, 20_000, prop_oneof![a_line(), an_object()], |line| {
-        prop_assert_eq!(ours(&line), theirs(&line));
+fn matches_reference_parser() {
+    let test = "matches_reference_parser";
+    holds(test, 20_000, prop_oneof![lines(), objects()], |line| {
+        prop_assert_eq!(parse_row(&line), reference_row(&line));
         let is_a_string = serde_json::from_slice::<String>(&line).is_ok();
         prop_assert_eq!(is_string(&line), is_a_string);
         Ok(())
@@ -205,24 +205,24 @@ fn lines_say_what_they_say_to_derived_rows() {
 }
 
 #[test]
-fn a_name_is_the_key_where_there_is_no_other() {
+fn resolves_competing_aliases() {
     let line = r#"{"name":"Ann","key":"u1","hits":5,"count":7,"bytes":null}"#;
-    assert_eq!(ours(line.as_bytes()), Some(("u1".to_owned(), 5, None)));
+    assert_eq!(parse_row(line.as_bytes()), Some(("u1".to_owned(), 5, None)));
 }
 
 #[test]
-fn the_column_of_an_error_counts_characters() {
+fn error_column_counts_characters() {
     let line = r#"{"key":"éé","requests":-5}"#;
     let Err(BadRowReason::Json { column, .. }) = parse(line.as_bytes()) else {
-        panic!("a negative number is none of requests");
+        panic!("a negative request count must be rejected");
     };
     assert_eq!(column, line.chars().count() as u64 - 1);
 }
 
 #[test]
-fn a_deep_value_is_passed_over() {
+fn skips_deeply_nested_values() {
     let deep = "[".repeat(100_000);
     let line = format!("{{\"other\":{deep}{},\"key\":\"a\"}}", "]".repeat(100_000));
-    assert_eq!(ours(line.as_bytes()), Some(("a".to_owned(), 1, None)));
-    assert_eq!(ours(&line.as_bytes()[..150_000]), None);
+    assert_eq!(parse_row(line.as_bytes()), Some(("a".to_owned(), 1, None)));
+    assert_eq!(parse_row(&line.as_bytes()[..150_000]), None);
 }

@@ -1,4 +1,4 @@
-//! That a long line stays out of memory.
+//! Checks that the line splitter uses bounded memory.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -6,14 +6,16 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 
 #[test]
-fn a_line_without_end_is_not_kept() {
+fn overlong_line_is_not_buffered() {
     let mut lines = Lines::new(b'\n');
     let chunk = vec![b'x'; 100_000];
     for _ in 0..100 {
         lines
-            .push(&chunk, |line, _| panic!("line {line} does not end"))
+            .push(&chunk, |line, _| {
+                panic!("unterminated line {line} was emitted")
+            })
             .unwrap();
-        assert!(lines.start.capacity() <= 2 * LINE_BYTES_MAX);
+        assert!(lines.partial.capacity() <= 2 * LINE_BYTES_MAX);
     }
     let mut seen = Vec::new();
     lines

@@ -1,4 +1,4 @@
-//! Each bad row and each bad file, with the text a person reads.
+//! Checks the error message for each kind of bad row and bad file.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -7,7 +7,7 @@ use super::*;
 use crate::dataset::loading::BAD_ROWS_KEPT_MAX;
 use crate::engine::spec::KEYS_MAX;
 
-/// Beside one good row, one bad row with this reason.
+/// Parses a good row followed by a bad one, and checks the reported reason.
 fn bad_row(good: &str, bad: &str, reason: &str) {
     let loaded = read(&[format!("{good}\n{bad}\n").as_bytes()]).unwrap();
     let report = &loaded.report;
@@ -20,10 +20,10 @@ fn error(bytes: &[u8]) -> String {
 }
 
 #[test]
-fn bad_rows_say_what_is_wrong() {
+fn reports_bad_row_reasons() {
     let whole = "a whole number is expected, at most 1152921504606846976";
     let long = "x".repeat(65_537);
-    let too_long = "the key has 65537 bytes; 65536 are the most";
+    let too_long = "the key has 65537 bytes; the limit is 65536";
     bad_row("a,1", ",1", "the key is empty");
     bad_row("a,1", "b,-1", &format!("requests \"-1\": {whole}"));
     bad_row("a,1", "b,1.5", &format!("requests \"1.5\": {whole}"));
@@ -60,12 +60,12 @@ fn bad_rows_say_what_is_wrong() {
         "{\"key\":\"b\",\"requests\":-5}",
         negative,
     );
-    let limit = "all requests or bytes together would be more than 1152921504606846976";
+    let limit = "total requests or bytes would exceed 1152921504606846976";
     bad_row("a,1", "b,1152921504606846976", limit);
 }
 
 #[test]
-fn a_header_bounds_the_columns() {
+fn header_limits_column_count() {
     let loaded = read(&[b"key,requests\na,1\nb,1,2\n"]).unwrap();
     assert_eq!(
         loaded.report.first_bad[0].to_string(),
@@ -74,7 +74,7 @@ fn a_header_bounds_the_columns() {
 }
 
 #[test]
-fn a_row_before_its_key_is_bad() {
+fn rejects_row_without_key() {
     let loaded = read(&[b"requests,key\n1,a\n1\n"]).unwrap();
     assert_eq!(
         loaded.report.first_bad[0].to_string(),
@@ -82,8 +82,8 @@ fn a_row_before_its_key_is_bad() {
     );
 }
 
-/// Of this text only the line of the quote is bad, and so many rows are good.
-fn only_its_line_is_bad(text: &str, line: u64, good: u64) {
+/// Asserts that only `line` is rejected, for an unclosed quote, and that `good` rows are accepted.
+fn assert_unclosed_quote(text: &str, line: u64, good: u64) {
     let report = read(&[text.as_bytes()]).unwrap().report;
     let first = report.first_bad[0].to_string();
     let expected = format!("line {line}: a quote opens and is not closed");
@@ -92,25 +92,25 @@ fn only_its_line_is_bad(text: &str, line: u64, good: u64) {
 }
 
 #[test]
-fn an_unclosed_quote_costs_its_own_line_only() {
-    // Up to the end of the file, soon or late.
-    only_its_line_is_bad("a,1\n\"b,1\nc,1", 2, 2);
-    only_its_line_is_bad(
+fn unclosed_quote_rejects_only_its_line() {
+    // The quote stays open to the end of a short or a long file.
+    assert_unclosed_quote("a,1\n\"b,1\nc,1", 2, 2);
+    assert_unclosed_quote(
         &format!("a,1\n\"b,1\n{}", "x,1\n".repeat(30_000)),
         2,
         30_001,
     );
-    // Up to the next quote, which then closes in the middle of a field.
-    only_its_line_is_bad("a,1\n\"b,1\nc,1\n\"d\",1\ne,1\n", 2, 4);
-    only_its_line_is_bad("\"a\",\"1\"\n\"b\",\"1\n\"c\",\"1\"\n", 2, 2);
-    // Up to a quote that ends a field, with more columns than there are.
-    only_its_line_is_bad("a,1,1\nb,1,\"1\nc\",\"2\",\"3\"\n", 2, 2);
-    // After an end of line of two characters.
-    only_its_line_is_bad("a,1\r\n\"b,1\r\nc,1\r\nd,1\r\n", 2, 3);
+    // The next quote closes it in the middle of a field.
+    assert_unclosed_quote("a,1\n\"b,1\nc,1\n\"d\",1\ne,1\n", 2, 4);
+    assert_unclosed_quote("\"a\",\"1\"\n\"b\",\"1\n\"c\",\"1\"\n", 2, 2);
+    // The next quote closes it at a field boundary, but the row has too many columns.
+    assert_unclosed_quote("a,1,1\nb,1,\"1\nc\",\"2\",\"3\"\n", 2, 2);
+    // Lines end with CRLF.
+    assert_unclosed_quote("a,1\r\n\"b,1\r\nc,1\r\nd,1\r\n", 2, 3);
 }
 
 #[test]
-fn rows_after_a_long_one_are_read() {
+fn continues_after_overlong_row() {
     let long = format!("a,1\n{},1\nb,2\n", "x".repeat(90_000));
     let loaded = read(&[long.as_bytes()]).unwrap();
     let bad: Vec<u64> = loaded.report.first_bad.iter().map(|row| row.line).collect();
@@ -119,7 +119,7 @@ fn rows_after_a_long_one_are_read() {
 }
 
 #[test]
-fn only_the_first_bad_rows_are_kept() {
+fn keeps_only_first_bad_rows() {
     let text = format!("a,1\n{}", "b,x\n".repeat(1_000));
     let report = read(&[text.as_bytes()]).unwrap().report;
     assert_eq!(
@@ -133,37 +133,37 @@ fn only_the_first_bad_rows_are_kept() {
 }
 
 #[test]
-fn bad_files_say_what_and_where() {
-    for nothing in [
+fn reports_file_errors() {
+    for empty in [
         &b""[..],
         b"\n",
         b"\r\n \n",
         b"\xef\xbb\xbf",
         b"key,requests\n",
     ] {
-        assert_eq!(error(nothing), "the file has no rows");
+        assert_eq!(error(empty), "the file has no rows");
     }
     assert_eq!(error(&gzip(b"")), "the file has no rows");
-    assert_eq!(error(b"PK\x03\x04\0\0"), "it is not text");
+    assert_eq!(error(b"PK\x03\x04\0\0"), "the file is not text");
     for utf_16 in [b"\xff\xfea\0b\0", b"\xfe\xff\0a\0b"] {
-        assert_eq!(error(utf_16), "it is UTF-16; save it as UTF-8");
+        assert_eq!(error(utf_16), "the file is UTF-16; save it as UTF-8");
     }
     for array in [&b"[{\"key\":\"a\"}]"[..], b"[\n  \"a\",\n  \"b\"\n]\n"] {
-        let message = "it is a JSON array; write one object a line (jq -c '.[]')";
+        let message = "the file is a JSON array; write one object per line (jq -c '.[]')";
         assert_eq!(error(array), message);
     }
     assert_eq!(
         error(b"a,x\nb,-1\n"),
-        "all of its 2 rows are bad; the first, line 1: requests \"x\": a whole number is expected, \
+        "all 2 rows are bad, starting with line 1: requests \"x\": a whole number is expected, \
          at most 1152921504606846976"
     );
     let long = "x".repeat(65_537);
-    let only = "its only row is bad: line 1: the key has 65537 bytes; 65536 are the most";
+    let only = "the file's only row is bad: line 1: the key has 65537 bytes; the limit is 65536";
     assert_eq!(error(long.as_bytes()), only);
 }
 
 #[test]
-fn bad_gzip_says_where() {
+fn reports_gzip_error_offsets() {
     let text: String = (0..20_000_u32)
         .map(|n| format!("{}\n", n.wrapping_mul(2_654_435_761)))
         .collect();
@@ -181,19 +181,19 @@ fn bad_gzip_says_where() {
         );
     }
     let mut flipped = good.clone();
-    // The checksum stands in the last eight bytes.
+    // The checksum is in the eight-byte trailer.
     let at = flipped.len() - 6;
     flipped[at] ^= 1;
     assert!(error(&flipped).starts_with("the gzip data is cut off, or its checksum wrong, after"));
     flipped.extend_from_slice(&good);
-    assert!(error(&flipped).starts_with("the gzip data is damaged shortly after byte "));
+    assert!(error(&flipped).starts_with("the gzip data is corrupt shortly after byte "));
     let mut garbage = good;
     garbage.extend_from_slice(b"more than a header");
-    assert!(error(&garbage).starts_with("the gzip data is damaged shortly after byte "));
+    assert!(error(&garbage).starts_with("the gzip data is corrupt shortly after byte "));
 }
 
 #[test]
-fn gzip_members_follow_each_other() {
+fn concatenates_gzip_members() {
     let members = [gzip(b"a,1\nb"), gzip(b",2\n"), gzip(b"")].concat();
     assert_eq!(
         keys(&read(&[&members]).unwrap()),
@@ -202,7 +202,7 @@ fn gzip_members_follow_each_other() {
 }
 
 #[test]
-fn a_line_of_the_largest_file_is_one_bad_row() {
+fn huge_line_is_one_bad_row() {
     let mut file = KeyFile::new("keys", None);
     let chunk = vec![b'x'; 1_000_000];
     file.push(b"a\n").unwrap();
@@ -219,31 +219,31 @@ fn a_line_of_the_largest_file_is_one_bad_row() {
 }
 
 #[test]
-fn a_file_that_is_too_large_is_refused() {
-    let too_large = "the file is larger than 500000000 bytes, as it is or unpacked";
-    let mut told = KeyFile::new("keys", Some(500_000_001));
-    assert_eq!(told.push(b"a").unwrap_err().to_string(), too_large);
-    let mut untold = KeyFile::new("keys", None);
+fn rejects_oversized_file() {
+    let too_large = "the file is larger than 500000000 bytes, before or after decompression";
+    let mut known_size = KeyFile::new("keys", Some(500_000_001));
+    assert_eq!(known_size.push(b"a").unwrap_err().to_string(), too_large);
+    let mut unknown_size = KeyFile::new("keys", None);
     let chunk = vec![b'x'; 10_000_000];
-    (0..50).for_each(|_| untold.push(&chunk).unwrap());
-    assert_eq!(untold.push(b"x").unwrap_err().to_string(), too_large);
-    // What gzip unpacks goes the same way.
-    let mut unpacked = Text::new();
-    (0..50).for_each(|_| unpacked.push(&chunk).unwrap());
-    assert_eq!(unpacked.push(b"x").unwrap_err().to_string(), too_large);
+    (0..50).for_each(|_| unknown_size.push(&chunk).unwrap());
+    assert_eq!(unknown_size.push(b"x").unwrap_err().to_string(), too_large);
+    // The limit also applies to decompressed output.
+    let mut decompressed = TextParser::new();
+    (0..50).for_each(|_| decompressed.push(&chunk).unwrap());
+    assert_eq!(decompressed.push(b"x").unwrap_err().to_string(), too_large);
 }
 
 #[test]
-fn one_key_too_many_is_refused_with_its_line() {
+fn reports_line_of_excess_key() {
     let mut file = KeyFile::new("keys", None);
-    let mut refused = Ok(());
+    let mut result = Ok(());
     for thousand in 0..=KEYS_MAX / 1_000 {
         let text: String = (0..1_000).map(|n| format!("{thousand}-{n}\n")).collect();
-        refused = file.push(text.as_bytes());
-        assert_eq!(refused.is_err(), thousand == KEYS_MAX / 1_000);
+        result = file.push(text.as_bytes());
+        assert_eq!(result.is_err(), thousand == KEYS_MAX / 1_000);
     }
     assert_eq!(
-        refused.unwrap_err().to_string(),
+        result.unwrap_err().to_string(),
         "line 5000001: more than 5000000 keys"
     );
 }
