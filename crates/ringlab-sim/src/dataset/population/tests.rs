@@ -109,22 +109,22 @@ fn rejects_out_of_range_parameters() {
         (
             Shape::Uniform,
             0,
-            "keys: 0 is asked for; 1 to 5000000 are possible",
+            "keys: 0 is out of range; expected 1 to 5000000",
         ),
         (
             Shape::Uniform,
             5_000_001,
-            "keys: 5000001 is asked for; 1 to 5000000 are possible",
+            "keys: 5000001 is out of range; expected 1 to 5000000",
         ),
         (
             Shape::Zipf { exponent: 3_001 },
             1,
-            "exponent in thousandths: 3001 is asked for; 1 to 3000 are possible",
+            "exponent in thousandths: 3001 is out of range; expected 1 to 3000",
         ),
         (
             Shape::HotKey { percent: 100 },
             1,
-            "percent of the hot key: 100 is asked for; 1 to 99 are possible",
+            "percent of the hot key: 100 is out of range; expected 1 to 99",
         ),
     ];
     for (shape, keys, text) in cases {
