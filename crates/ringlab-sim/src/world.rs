@@ -4,7 +4,6 @@ pub mod clock;
 pub mod cluster;
 pub mod disk;
 pub mod history;
-pub(crate) mod interceptor;
 pub mod network;
 pub(crate) mod origin;
 pub mod random;

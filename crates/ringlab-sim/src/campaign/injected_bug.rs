@@ -1,6 +1,7 @@
-//! Planted bugs, done to a correct cluster from outside: messages that are swallowed, forged or
-//! changed, answers that say something else, a disk that lies. Each stands for a mistake that a
-//! node could make, and each checker must catch the one that it is there for.
+//! Deliberate bugs that prove the checkers can fail.
+//!
+//! Each bug imitates a faulty node by tampering with the messages, replies, events or disk timing
+//! of a correct one. [`CAUGHT_BY`] lists the checks that must detect it.
 
 mod messages;
 
@@ -12,62 +13,62 @@ use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::message::{Event, Message, Outcome, Refusal, RequestId};
 
 use crate::campaign::checker::Check;
-use crate::world::interceptor::Interceptor;
+use crate::world::cluster::{Cluster, Interceptor};
 
-pub use crate::world::interceptor::Tampered;
+pub use crate::world::cluster::Tampered;
 
-/// A planted bug.
+/// A bug that tests can inject into a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sabotage {
-    /// Acknowledge before the disk has it.
+    /// A replica acknowledges a write before it is durable.
     DiskLies,
-    /// Say that one replica is enough.
+    /// A coordinator reports success with only one replica.
     CountsOne,
-    /// Count one replica twice.
+    /// A coordinator counts one replica twice.
     CountsTwice,
-    /// A replica sends on the new version alone, not its whole cell.
+    /// A new version is replicated without its siblings.
     VersionAlone,
-    /// A replica does not look at what its writer has read.
+    /// A replica ignores the causal context of a write.
     ContextIgnored,
     /// A replica acknowledges a copy that it does not store.
     CopyNotStored,
-    /// A coordinator takes a replica's words for others than they were.
+    /// A coordinator treats read replies as empty.
     ReplyMisread,
-    /// A holder never hands its hints over.
+    /// A fallback never delivers its hints.
     HintsKept,
     /// A replica confirms a hint that it does not store.
     HintNotStored,
-    /// A holder hands over as fast as it can.
+    /// A fallback delivers hints without a rate limit.
     HintStorm,
-    /// A node says that it took the last step of a change, and did not.
+    /// A node acknowledges the last step of a membership change without taking it.
     StepNotTaken,
-    /// A node never takes a step.
+    /// A node never takes a step of a membership change.
     StepsLost,
-    /// A node says that it follows another leader, and goes on with the one before.
+    /// A node acknowledges a new leader but keeps following the old one.
     LeadNotHeeded,
-    /// A coordinator sends a copy to a node, too, that does not own its key, as if by a later layout.
+    /// A coordinator also sends a copy to a non-owner, labelled with a later layout version.
     CopyAstray,
-    /// A target confirms a batch that it does not store.
+    /// A transfer target confirms a batch that it does not store.
     BatchNotStored,
-    /// A node that hears that another one is down wants it removed.
+    /// A node requests the removal of any peer that is reported down.
     DownIsRemoved,
-    /// An asker takes its digests for others than they are.
+    /// Merkle digests are corrupted during anti-entropy.
     DigestsMisread,
-    /// A coordinator now and then refuses, for no reason, a request that it has carried out.
+    /// A coordinator reports one successful request in 20 as refused.
     RefusesAtRandom,
-    /// A coordinator returns a value that nobody wrote.
+    /// A coordinator returns a value that was never written.
     ValueInvented,
-    /// A coordinator returns each of several values with the context of another one.
+    /// A coordinator pairs each sibling's value with another sibling's context.
     ContextsSwapped,
-    /// A node sends far more than anyone asked for.
+    /// A node floods the event queue.
     Floods,
-    /// A replica gives a name that it gave before.
+    /// A replica reuses dots.
     NamesAgain,
-    /// A node that is asked whether it has anything else of deleted keys does not look.
+    /// A node agrees to purge tombstones without checking for other versions of their keys.
     NothingElseSaid,
 }
 
-/// Every planted bug, and a checker that must catch it.
+/// Pairs each injected bug with the checks that must catch it.
 pub const CAUGHT_BY: &[(Sabotage, Check)] = &[
     (Sabotage::DiskLies, Check::AcknowledgedIsStored),
     (Sabotage::CountsOne, Check::NoEarlyAnswer),
@@ -101,25 +102,25 @@ pub const CAUGHT_BY: &[(Sabotage, Check)] = &[
     (Sabotage::NamesAgain, Check::DotsAreUnique),
 ];
 
-/// Copies of each message that a flood brings.
-const FLOOD: usize = 60;
-/// When they come: long after the end, so that they only lie there.
-const FLOOD_AFTER: Duration = Duration::from_secs(100_000);
+/// Filler events scheduled per message during a flood.
+const FLOOD_EVENTS: usize = 60;
+/// The delay of filler events, long enough that they stay queued until the run ends.
+const FLOOD_DELAY: Duration = Duration::from_secs(100_000);
 
 impl Sabotage {
-    /// Whether a disk says that it has stored what it has not.
+    /// Returns whether syncs complete before the data is durable.
     #[must_use]
     pub fn lies_about_disk(self) -> bool {
         self == Self::DiskLies
     }
 
-    /// Whether a name is given again.
+    /// Returns whether dots are reused.
     #[must_use]
     pub fn names_again(self) -> bool {
         self == Self::NamesAgain
     }
 
-    /// What a coordinator answers.
+    /// Applies the bug to a coordinator's reply to request `number`.
     #[must_use]
     pub fn answered(self, number: u64, mut outcome: Outcome) -> Outcome {
         if let Outcome::Stored(answer) | Outcome::Values(answer) = &mut outcome {
@@ -137,7 +138,7 @@ impl Sabotage {
                 }
                 Self::ContextsSwapped => {
                     let versions = answer.siblings.versions();
-                    let next = |place: usize| versions[(place + 1) % versions.len()].value.clone();
+                    let next = |index: usize| versions[(index + 1) % versions.len()].value.clone();
                     answer.siblings = with_values(&answer.siblings, next);
                 }
                 Self::RefusesAtRandom if number.is_multiple_of(20) => {
@@ -149,13 +150,13 @@ impl Sabotage {
         outcome
     }
 
-    /// What becomes of a message.
+    /// Applies the bug to a message between nodes.
     #[must_use]
     pub fn tamper(self, from: NodeId, to: NodeId, message: Message) -> Tampered {
         if self == Self::Floods {
             return Tampered {
                 delivered: Some(message),
-                waste: Some((FLOOD, FLOOD_AFTER)),
+                waste: Some((FLOOD_EVENTS, FLOOD_DELAY)),
                 ..Tampered::default()
             };
         }
@@ -164,7 +165,7 @@ impl Sabotage {
 }
 
 impl Interceptor for Sabotage {
-    fn on_message(&self, from: NodeId, to: NodeId, message: Message) -> Tampered {
+    fn on_message(&self, _: &Cluster, from: NodeId, to: NodeId, message: Message) -> Tampered {
         self.tamper(from, to, message)
     }
 
@@ -185,13 +186,13 @@ impl Interceptor for Sabotage {
     }
 }
 
-/// The same versions with other values.
+/// Copies `siblings`, replacing the value at each index.
 fn with_values(siblings: &Siblings, value: impl Fn(usize) -> Option<Value>) -> Siblings {
-    let mut others = Siblings::default();
-    for (place, version) in siblings.versions().iter().enumerate() {
-        others.write(version.dot, version.context.clone(), value(place));
+    let mut altered = Siblings::default();
+    for (index, version) in siblings.versions().iter().enumerate() {
+        altered.write(version.dot, version.context.clone(), value(index));
     }
-    others
+    altered
 }
 
 #[cfg(test)]

@@ -1,12 +1,12 @@
-//! One run: a world made from a script, in which things go wrong while users work; then all is well
-//! again, and everything must come to rest as it should.
+//! Executes one script against a simulated cluster.
 //!
-//! A safety phase and then liveness, after TigerBeetle's `vopr`.
+//! As in TigerBeetle's `vopr`, a run has two phases. The safety phase injects faults while users
+//! issue requests. The liveness phase ends all faults and requires the cluster to converge.
 
-mod damage;
-mod healing;
+mod fault_limits;
+mod liveness;
 mod operator;
-mod tell;
+mod trace;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -32,106 +32,106 @@ use crate::world::origin::ring_of;
 
 pub use crate::world::origin::BEGINNING;
 
-/// What a run came to.
+/// The result of a run.
 #[derive(Clone, Debug)]
 pub struct Verdict {
-    /// What was broken, in the order in which it was noticed.
+    /// Invariant violations, in order of detection.
     pub violations: Vec<Violation>,
-    /// Events that nodes let be seen, and their digest.
+    /// The number of events that nodes emitted, and their digest.
     pub history: (u64, u64),
-    /// What the users did, and what is promised of it.
+    /// The users' operations and the guarantees that apply to them.
     pub chronicle: Chronicle,
-    /// Acknowledged writes that are gone in the end, each once: where the last writer wins, it drops
-    /// what it has not read.
+    /// The number of distinct acknowledged writes that last-writer-wins discarded unread.
     pub dropped: usize,
-    /// What went wrong on the network.
+    /// Counts of the messages affected by network faults.
     pub network: NetworkFaultsSeen,
-    /// How long it took in the world.
+    /// The simulated duration of the run.
     pub took: Duration,
-    /// How long after the faults all had come to rest.
+    /// How long the cluster took to settle after the faults ended, if it did.
     pub rested: Option<Duration>,
 }
 
-/// A run that goes on.
+/// The state of a run in progress.
 struct Run<'a> {
     script: &'a Script,
     cluster: Cluster,
     oracle: Oracle,
     users: Users,
     checkers: Vec<Box<dyn Checker>>,
-    found: Found,
-    /// Room for what is seen at a time.
-    sights: Vec<Sight>,
-    /// Faults under way, by when they end or have their next turn.
+    findings: Found,
+    /// A reusable buffer for observations.
+    observations: Vec<Sight>,
+    /// Active faults, keyed by the time of their next transition and their step index.
     ongoing: BTreeMap<(Instant, usize), Ongoing>,
     operator: operator::Operator,
-    chosen: Chosen,
-    /// What an operator asks for until every node goes by it.
-    wanted: Vec<(Setting, u64)>,
-    /// The node whose disk does not keep what it is given.
+    settings_bounds: Chosen,
+    /// Settings that the operator keeps requesting until every node has adopted them.
+    target_settings: Vec<(Setting, u64)>,
+    /// The only node whose disk may lose or corrupt data in this run.
     victim: Option<NodeId>,
-    /// The same when it never comes back as who it was, until it is replaced.
+    /// The victim, if it cannot recover its identity and has to be replaced.
     dead: Option<NodeId>,
-    /// Whether no layout has it any more. A wish on its way may still bring one.
-    is_buried: bool,
-    /// Whether an operator takes it for dead that is up, for it has forgotten what others count on.
-    is_given_up: bool,
-    /// The last version whose change an operator had another node lead on.
+    /// Whether the dead node has left the layout. A change request in flight may still name it.
+    is_dead_removed: bool,
+    /// Whether the operator treats the running victim as dead, because it has lost state that other
+    /// nodes depend on.
+    is_victim_abandoned: bool,
+    /// Whether the operator has had a change taken over without the dead node.
     is_taken_over: bool,
-    /// Who is to take the part of the dead one.
+    /// The node chosen to replace the dead one.
     replacement: Option<NodeSpec>,
-    /// Nodes whose disk failed, until they stop.
+    /// Nodes that have reported a disk failure and not crashed since.
     failed: BTreeSet<NodeId>,
-    /// Promises that the victim's disk has broken.
-    broken_promises: u64,
+    /// The number of durability violations of the victim's disk so far.
+    durability_violations: u64,
     data_was_lost: bool,
-    /// Whether it ever was.
+    /// Like `data_was_lost`, but not reset by recovery.
     ever_lost: bool,
-    /// When all has arrived that was sent before the faults ended, late rumours among it, and nobody waits
-    /// any more for an answer that was lost.
-    late_until: Instant,
-    /// When replicas had become equal.
+    /// The time by which all messages sent during the faults, including stale gossip, have arrived
+    /// and all lost probes have timed out.
+    in_flight_until: Instant,
+    /// When the replicas had converged.
     settled: Option<Instant>,
     layout_changes: bool,
     healed: Option<Instant>,
     is_equal: bool,
     rested: Option<Duration>,
-    /// Whom all that happens is told in words, if anyone listens: words are dear.
-    tell: Option<&'a mut dyn FnMut(String)>,
+    /// Receives trace lines. Formatting is expensive, so it is skipped when this is `None`.
+    trace: Option<&'a mut dyn FnMut(String)>,
 }
 
-/// Runs a script with the steps that are kept. O(events).
+/// Runs the steps of `script` that `keep` selects. O(events).
 #[must_use]
 pub fn run(script: &Script, keep: &Keep) -> Verdict {
-    Run::new(script, None).through(keep)
+    Run::new(script, None).execute(keep)
 }
 
-/// The same with a planted bug.
+/// Runs a script with an injected bug.
 #[cfg(test)]
 #[must_use]
 pub(crate) fn sabotaged(
     script: &Script,
     keep: &Keep,
-    sabotage: crate::campaign::injected_bug::Sabotage,
+    bug: crate::campaign::injected_bug::Sabotage,
 ) -> Verdict {
     let mut run = Run::new(script, None);
-    run.cluster.set_interceptor(std::rc::Rc::new(sabotage));
-    run.through(keep)
+    run.cluster.set_interceptor(std::rc::Rc::new(bug));
+    run.execute(keep)
 }
 
-/// The same; tells each thing that happens, in a line that a person can read.
-pub fn told(script: &Script, keep: &Keep, tell: &mut dyn FnMut(String)) -> Verdict {
-    Run::new(script, Some(tell)).through(keep)
+/// Runs a script like [`run`], passing a readable line to `trace` for each step and observation.
+pub fn told(script: &Script, keep: &Keep, trace: &mut dyn FnMut(String)) -> Verdict {
+    Run::new(script, Some(trace)).execute(keep)
 }
 
 impl<'a> Run<'a> {
-    fn new(script: &'a Script, tell: Option<&'a mut dyn FnMut(String)>) -> Self {
+    fn new(script: &'a Script, trace: Option<&'a mut dyn FnMut(String)>) -> Self {
         let setup = &script.setup;
         let ring = ring_of(setup.nodes, setup.virtual_nodes);
         let keyspace = Arc::new(preloaded_keyspace(setup.rows));
         let mut oracle = Oracle::default();
         for row in 0..setup.rows {
-            let key = Key::new(key_name(row).as_bytes()).expect("a name is short and not empty");
+            let key = Key::new(key_name(row).as_bytes()).expect("generated key names are valid");
             oracle.loaded(&key);
         }
         let origin = Origin {
@@ -141,7 +141,7 @@ impl<'a> Run<'a> {
             cells: Vec::new(),
             coordinators: Vec::new(),
         };
-        // The world's luck is another than the script's.
+        // Keep the cluster's random numbers independent of the script's.
         let seed = script.seed ^ 0x9e37_79b9_7f4a_7c15;
         let mut cluster = Cluster::new(origin, WorldOptions::DATA_CENTRE, BEGINNING, seed);
         cluster.watch();
@@ -153,171 +153,171 @@ impl<'a> Run<'a> {
             script,
             users,
             operator: operator::Operator::new(setup.nodes),
-            chosen: Chosen::of(&setup.settings),
+            settings_bounds: Chosen::of(&setup.settings),
             cluster,
             oracle,
             checkers: checker::all(),
-            found: Found::default(),
-            sights: Vec::new(),
+            findings: Found::default(),
+            observations: Vec::new(),
             ongoing: BTreeMap::new(),
-            wanted: Vec::new(),
+            target_settings: Vec::new(),
             victim: None,
             dead: None,
-            is_buried: false,
-            is_given_up: false,
+            is_dead_removed: false,
+            is_victim_abandoned: false,
             is_taken_over: false,
             replacement: None,
             failed: BTreeSet::new(),
-            broken_promises: 0,
+            durability_violations: 0,
             data_was_lost: false,
             ever_lost: false,
-            late_until: Instant::default(),
+            in_flight_until: Instant::default(),
             settled: None,
             layout_changes: false,
             healed: None,
             is_equal: false,
             rested: None,
-            tell,
+            trace,
         }
     }
 
-    fn through(mut self, keep: &Keep) -> Verdict {
-        self.safety(keep);
-        self.heal();
+    fn execute(mut self, keep: &Keep) -> Verdict {
+        self.run_safety_phase(keep);
+        self.run_liveness_phase();
         self.verdict()
     }
 
-    fn say(&mut self, line: impl FnOnce(Instant) -> Option<String>) {
+    fn emit_trace(&mut self, line: impl FnOnce(Instant) -> Option<String>) {
         let now = self.cluster.now();
-        if let Some(tell) = &mut self.tell
+        if let Some(trace) = &mut self.trace
             && let Some(line) = line(now)
         {
-            tell(line);
+            trace(line);
         }
     }
 
-    /// The time in which things go wrong.
-    fn safety(&mut self, keep: &Keep) {
+    /// Runs the script's steps, including its faults.
+    fn run_safety_phase(&mut self, keep: &Keep) {
         let script = self.script;
         let steps = script.steps.iter().enumerate();
-        for (place, step) in steps.filter(|(place, _)| keep.has(*place)) {
+        for (index, step) in steps.filter(|(index, _)| keep.has(*index)) {
             self.run_until(BEGINNING + step.at);
-            self.say(|now| Some(tell::step(now, place, step)));
-            self.act(place, step.act);
-            self.look();
+            self.emit_trace(|now| Some(trace::step(now, index, step)));
+            self.act(index, step.act);
+            self.process_observations();
         }
         self.run_until(BEGINNING + script.setup.span);
     }
 
-    fn act(&mut self, place: usize, act: Act) {
+    fn act(&mut self, index: usize, act: Act) {
         match act {
             Act::Operate(user, operation) => {
                 self.users
                     .operate(user, operation, &mut self.cluster, &mut self.oracle);
             }
-            Act::Fault(fault, lasts) => {
-                let Some(fault) = self.allowed(fault) else {
+            Act::Fault(fault, duration) => {
+                let Some(fault) = self.admit_fault(fault) else {
                     return;
                 };
-                let number = u32::try_from(place).unwrap_or(u32::MAX);
-                if let Some((next, ongoing)) = fault.begin(&mut self.cluster, number, lasts) {
-                    self.ongoing.insert((next, place), ongoing);
+                let number = u32::try_from(index).unwrap_or(u32::MAX);
+                if let Some((next, ongoing)) = fault.begin(&mut self.cluster, number, duration) {
+                    self.ongoing.insert((next, index), ongoing);
                 }
             }
-            Act::Move(wanted) => {
-                if !self.bears(wanted) {
+            Act::Move(change) => {
+                if !self.is_change_safe(change) {
                     return;
                 }
                 self.layout_changes = true;
-                self.operator.wants(wanted, &mut self.cluster);
+                self.operator.request_change(change, &mut self.cluster);
             }
             Act::Choose(Choice(values), half) => {
-                // One who has damage of its own may be all that has a write of one acknowledgement.
+                // With W = 1, the victim could hold the only copy of an acknowledged write.
                 if self.victim.is_some() && values.contains(&(Setting::W, 1)) {
                     return;
                 }
                 self.layout_changes |= values.iter().any(|(setting, _)| setting.is_of_the_layout());
-                self.chosen.add(values);
+                self.settings_bounds.add(values);
                 match half {
-                    Half::All => self.operator.chooses(values, &mut self.cluster),
-                    Half::First => self.decided(values, Half::First),
+                    Half::All => self.operator.request_settings(values, &mut self.cluster),
+                    Half::First => self.push_settings(values, Half::First),
                 }
             }
         }
     }
 
-    /// These settings were decided; some nodes hear of it at once, the others from them.
-    fn decided(&mut self, values: &[(Setting, u64)], half: Half) {
+    /// Delivers new settings directly to half or all of the nodes. The rest learn by gossip.
+    fn push_settings(&mut self, values: &[(Setting, u64)], half: Half) {
         let nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
-        let told = match half {
+        let recipients = match half {
             Half::First => nodes.len().div_ceil(2),
             Half::All => nodes.len(),
         };
-        // What does not go together with what was decided before is not decided.
-        let _ = self.cluster.decided(&nodes[..told], values);
+        // Values that conflict with the current settings are skipped.
+        let _ = self.cluster.decided(&nodes[..recipients], values);
     }
 
-    /// Lets the world run up to a moment, ends faults and has users give up on the way.
+    /// Advances the cluster to `until`, handling fault transitions and user timeouts on the way.
     fn run_until(&mut self, until: Instant) {
-        // What an operator has just done is seen before time passes.
-        self.look();
+        // Check the operator's latest action before time advances.
+        self.process_observations();
         loop {
             let fault = self.ongoing.keys().next().map(|(at, _)| *at);
-            let soon = [fault, self.users.next_at()].into_iter().flatten().min();
-            let next = soon.map_or(until, |soon| soon.min(until));
+            let earliest = [fault, self.users.next_at()].into_iter().flatten().min();
+            let next = earliest.map_or(until, |earliest| earliest.min(until));
             while self.cluster.step(next) {
-                self.look();
+                self.process_observations();
             }
             self.users.give_up(&mut self.cluster, &mut self.oracle);
             while let Some(entry) = self.ongoing.first_entry()
                 && entry.key().0 <= self.cluster.now()
             {
-                let ((_, place), ongoing) = entry.remove_entry();
+                let ((_, index), ongoing) = entry.remove_entry();
                 if let Some(next) = ongoing.turn(&mut self.cluster) {
-                    self.ongoing.insert((next, place), ongoing);
+                    self.ongoing.insert((next, index), ongoing);
                     continue;
                 }
-                self.say(|now| Some(tell::ended(now, place)));
+                self.emit_trace(|now| Some(trace::fault_ended(now, index)));
                 ongoing.end(&mut self.cluster);
             }
-            self.look();
+            self.process_observations();
             if next >= until {
                 return;
             }
         }
     }
 
-    /// Takes in all that can be seen: first the oracle, then the checkers, then the users, whose
-    /// next requests can be seen in turn.
-    fn look(&mut self) {
-        let mut sights = std::mem::take(&mut self.sights);
-        while self.cluster.swap_sights(&mut sights) {
-            for sight in &sights {
-                self.see(sight);
+    /// Passes each pending observation to the oracle, the checkers and the users, in that order.
+    /// Repeats until users issue no further requests.
+    fn process_observations(&mut self) {
+        let mut observations = std::mem::take(&mut self.observations);
+        while self.cluster.swap_sights(&mut observations) {
+            for observation in &observations {
+                self.observe(observation);
             }
-            sights.clear();
+            observations.clear();
         }
-        self.sights = sights;
+        self.observations = observations;
     }
 
-    /// Whether the victim's disk has lost what it had said it had synced. The victim may not know.
-    fn notice_losses(&mut self) {
+    /// Records whether the victim's disk has lost synced data, which the node may not detect.
+    fn detect_data_loss(&mut self) {
         let disk = self.victim.and_then(|victim| self.cluster.disk(victim));
-        let broken = disk.map_or(0, |disk| disk.borrow().seen().broken_promises);
-        if broken > self.broken_promises {
+        let count = disk.map_or(0, |disk| disk.borrow().seen().broken_promises);
+        if count > self.durability_violations {
             (self.data_was_lost, self.ever_lost) = (true, true);
         }
-        self.broken_promises = self.broken_promises.max(broken);
+        self.durability_violations = self.durability_violations.max(count);
     }
 
-    fn see(&mut self, sight: &Sight) {
-        self.say(|now| tell::sight(now, sight));
-        self.notice_losses();
-        match sight {
+    fn observe(&mut self, observation: &Sight) {
+        self.emit_trace(|now| trace::observation(now, observation));
+        self.detect_data_loss();
+        match observation {
             Sight::Event(_, Event::Named { request, dot }) => {
-                if let Err(what) = self.oracle.named(*request, *dot) {
+                if let Err(message) = self.oracle.named(*request, *dot) {
                     let now = self.cluster.now();
-                    self.found.report(Check::DotsAreUnique, now, what);
+                    self.findings.report(Check::DotsAreUnique, now, message);
                 }
             }
             Sight::Appended(_, _, Record::Forgotten(cells)) => {
@@ -337,20 +337,20 @@ impl<'a> Run<'a> {
             }
             _ => {}
         }
-        let scene = Scene {
+        let context = Scene {
             cluster: &self.cluster,
             oracle: &self.oracle,
             users: &self.users,
-            chosen: &self.chosen,
+            chosen: &self.settings_bounds,
             lost_by: self.victim.filter(|_| self.data_was_lost),
             layout_changes: self.layout_changes,
             healed: self.healed,
             is_equal: self.is_equal,
         };
         for checker in &mut self.checkers {
-            checker.saw(sight, &scene, &mut self.found);
+            checker.saw(observation, &context, &mut self.findings);
         }
-        match sight {
+        match observation {
             Sight::Replied(_, id, Outcome::Stored(answer)) => {
                 self.oracle.acknowledged(*id, answer);
             }
@@ -362,16 +362,16 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// What may be expected of what users were told, by the worst of all that was asked for.
+    /// Returns the guarantees that hold under the weakest settings used in the run.
     fn promises(&self) -> Promises {
-        let chosen = &self.chosen;
-        let meet = chosen.quorums_meet() && !chosen.is_sloppy() && !self.ever_lost;
-        let keeps = !chosen.drops();
-        let settled = self.settled.filter(|_| keeps);
+        let bounds = &self.settings_bounds;
+        let quorums_overlap = bounds.quorums_meet() && !bounds.is_sloppy() && !self.ever_lost;
+        let keeps_siblings = !bounds.drops();
+        let settled = self.settled.filter(|_| keeps_siblings);
         let keys = 0..self.script.setup.rows;
         Promises {
-            regular: meet && keeps,
-            exact: !chosen.cuts(checker::PAIRS_MAX),
+            regular: quorums_overlap && keeps_siblings,
+            exact: !bounds.cuts(checker::PAIRS_MAX),
             settled: settled.map(|at| at.0),
             loaded: keys
                 .map(|row| (key_name(row), row_value(row).to_string()))
@@ -380,23 +380,23 @@ impl<'a> Run<'a> {
     }
 
     fn verdict(mut self) -> Verdict {
-        let scene = Scene {
+        let context = Scene {
             cluster: &self.cluster,
             oracle: &self.oracle,
             users: &self.users,
-            chosen: &self.chosen,
+            chosen: &self.settings_bounds,
             lost_by: self.victim.filter(|_| self.data_was_lost),
             layout_changes: self.layout_changes,
             healed: self.healed,
             is_equal: self.is_equal,
         };
         for checker in &mut self.checkers {
-            checker.at_the_end(&scene, &mut self.found);
+            checker.at_the_end(&context, &mut self.findings);
         }
-        let dropped = dropped(&scene);
+        let dropped = dropped(&context);
         let history = self.cluster.history();
         Verdict {
-            violations: self.found.violations().to_vec(),
+            violations: self.findings.violations().to_vec(),
             history: (history.events(), history.digest()),
             chronicle: Chronicle {
                 promises: self.promises(),
@@ -424,17 +424,17 @@ fn preloaded_keyspace(rows: u32) -> Keyspace {
     builder.finish()
 }
 
-/// How many acknowledged writes the primaries of all keys have lost to later ones.
-fn dropped(scene: &Scene<'_>) -> usize {
-    let Some(placement) = scene.placement() else {
+/// Counts the acknowledged writes that last-writer-wins discarded, on each key's primary.
+fn dropped(context: &Scene<'_>) -> usize {
+    let Some(placement) = context.placement() else {
         return 0;
     };
-    let of_key = |(key, past): (&Key, &Past)| {
+    let count_for_key = |(key, past): (&Key, &Past)| {
         let primary = placement.ring.primary(key.token())?;
-        let cell = scene.cluster.node(primary)?.cell(key)?;
+        let cell = context.cluster.node(primary)?.cell(key)?;
         Some(past.dropped_from(&cell))
     };
-    scene.oracle.keys().filter_map(of_key).sum()
+    context.oracle.keys().filter_map(count_for_key).sum()
 }
 
 #[cfg(test)]

@@ -1,86 +1,88 @@
-//! A node's clock, which need not agree with the world's. It knows no node.
+//! A node's local clock, which can jump, drift or oscillate relative to simulated time.
 
 use std::time::Duration;
 
 use ringlab::time::Instant;
 
-/// What drift is a part of: so many of a million.
+/// The denominator of drift rates.
 const MILLION: i64 = 1_000_000;
-/// The fastest and slowest drift, in parts of a million: a clock neither stops nor goes back by it.
+/// The largest drift in either direction, in parts per million. Drift alone never stops or reverses
+/// a clock.
 pub const DRIFT_MAX: i32 = 500_000;
 
-/// How a node's clock goes. At first as the world's.
+/// A mapping from simulated time to a node's local time. The default is the identity.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Clock {
-    /// How far ahead of the world's it was at `since`, in microseconds.
-    ahead: i64,
-    /// How much faster it goes, in parts of a million.
+    /// The offset from simulated time at `since`, in microseconds.
+    offset: i64,
+    /// How much faster the clock runs, in parts per million.
     drift: i32,
     since: Instant,
     strobe: Option<Strobe>,
 }
 
-/// A clock that goes to and fro.
+/// A fault in which a clock alternates between its normal reading and one ahead of it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Strobe {
-    /// How long it is right, then how long it is wrong.
+    /// The length of each phase.
     pub every: Duration,
-    /// How far ahead it then is.
+    /// How far ahead the clock is in every other phase.
     pub by: Duration,
 }
 
 impl Clock {
-    /// What it shows.
+    /// Returns the local time at the simulated time `now`.
     #[must_use]
-    pub fn read(&self, world: Instant) -> Instant {
+    pub fn read(&self, now: Instant) -> Instant {
         let strobe = self.strobe.map_or(0, |strobe| {
             let every = strobe.every.as_micros().max(1) as u64;
-            let wrong = (world.0 / every) % 2 == 1;
-            i64::from(wrong) * strobe.by.as_micros() as i64
+            let is_ahead = (now.0 / every) % 2 == 1;
+            i64::from(is_ahead) * strobe.by.as_micros() as i64
         });
-        world_plus(world, self.ahead_at(world) + strobe)
+        add_micros(now, self.offset_at(now) + strobe)
     }
 
-    /// When in the world it will show a moment, if nothing about it changes; its strobe aside.
+    /// Returns the simulated time at which the clock will reach `local`, assuming no further
+    /// changes and ignoring any strobe.
     #[must_use]
-    pub fn when(&self, shown: Instant) -> Instant {
-        // At `since` it was `ahead` ahead; from there on it goes (1 + drift) times as fast.
-        let base = world_plus(self.since, self.ahead);
-        let left = shown.0.saturating_sub(base.0);
+    pub fn when(&self, local: Instant) -> Instant {
+        // From `since` onwards, the clock runs at (1 + drift) times the normal rate.
+        let base = add_micros(self.since, self.offset);
+        let remaining = local.0.saturating_sub(base.0);
         let speed = (MILLION + i64::from(self.drift)) as u128;
-        let micros = (u128::from(left) * MILLION as u128).div_ceil(speed);
+        let micros = (u128::from(remaining) * MILLION as u128).div_ceil(speed);
         let due = self.since + Duration::from_micros(u64::try_from(micros).unwrap_or(u64::MAX));
-        if shown < base { self.since } else { due }
+        if local < base { self.since } else { due }
     }
 
-    /// Goes ahead by so many microseconds, or back.
+    /// Moves the clock by a signed number of microseconds.
     pub fn jump(&mut self, now: Instant, micros: i64) {
-        self.ahead = self.ahead_at(now).saturating_add(micros);
+        self.offset = self.offset_at(now).saturating_add(micros);
         self.since = now;
     }
 
-    /// Goes faster or slower from now on, within [`DRIFT_MAX`].
+    /// Sets the drift from `now` onwards, clamped to [`DRIFT_MAX`] in either direction.
     pub fn set_drift(&mut self, now: Instant, parts_per_million: i32) {
-        self.ahead = self.ahead_at(now);
+        self.offset = self.offset_at(now);
         self.since = now;
         self.drift = parts_per_million.clamp(-DRIFT_MAX, DRIFT_MAX);
     }
 
-    /// Goes to and fro from now on, or no longer.
+    /// Starts or stops strobing.
     pub const fn set_strobe(&mut self, strobe: Option<Strobe>) {
         self.strobe = strobe;
     }
 
-    fn ahead_at(&self, world: Instant) -> i64 {
-        let passed = world.since(self.since).as_micros() as i128;
-        // Downwards, also when it goes slower: else it would show a moment before it is due.
-        let gained = (passed * i128::from(self.drift)).div_euclid(i128::from(MILLION));
-        self.ahead.saturating_add(gained as i64)
+    fn offset_at(&self, now: Instant) -> i64 {
+        let elapsed = now.since(self.since).as_micros() as i128;
+        // Round down even for negative drift, or the clock would reach a deadline early.
+        let gained = (elapsed * i128::from(self.drift)).div_euclid(i128::from(MILLION));
+        self.offset.saturating_add(gained as i64)
     }
 }
 
-fn world_plus(world: Instant, micros: i64) -> Instant {
-    Instant(world.0.saturating_add_signed(micros))
+fn add_micros(now: Instant, micros: i64) -> Instant {
+    Instant(now.0.saturating_add_signed(micros))
 }
 
 #[cfg(test)]

@@ -1,24 +1,27 @@
-//! A cluster in a world of its own: carries out what nodes want, in simulated time. It knows no
-//! page and no population but what the nodes hold.
-//!
-//! Nothing goes wrong in it by itself. Whoever drives it may let go wrong what it likes.
+//! The simulated cluster: an event loop that feeds inputs to real nodes and applies their effects
+//! in simulated time.
 
 mod clients;
-mod disks;
+mod hosts;
 mod faults;
+mod interceptor;
 mod operator;
 mod settings;
-mod sight;
+mod observation;
+#[cfg(feature = "testing")]
+#[doc(hidden)]
+pub mod testing;
 mod timers;
 
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab::keyspace::Keyspace;
 use ringlab::ring::{NodeId, Ring};
-use ringlab::sorted::{LongSet, SortedMap};
+use ringlab::sorted::SortedMap;
 use ringlab::store::client::Client;
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::Settings;
@@ -28,112 +31,121 @@ use ringlab::store::protocol::layout::Layout;
 use ringlab::store::protocol::message::{
     AppendId, Effect, Event, Input, Message, Outcome, RequestId, TimerId,
 };
+use ringlab::store::storage::LsmSettings;
 use ringlab::time::Instant;
 
 use crate::world::clock::Clock;
 use crate::world::disk::{DiskFaults, DiskOptions, SimulatedDisk};
 use crate::world::history::History;
-use crate::world::interceptor::{Interceptor, Tampered};
 use crate::world::network::{End, Network, NetworkOptions};
 use crate::world::random::Chance;
 use crate::world::schedule::{Moment, Schedule};
 
-use self::disks::{Host, cells_by_owner};
+use self::hosts::{Host, cells_by_owner};
+pub(crate) use self::interceptor::Interceptor;
+pub use self::interceptor::Tampered;
 use self::timers::Timers;
 pub use clients::USERS;
-pub use sight::{Seen, Sight};
+pub use observation::{Seen, Sight};
 
-/// A node's disk, which outlives the node.
+/// A shared handle to a node's disk, which survives restarts of the node.
 pub type NodeDisk = Rc<RefCell<SimulatedDisk>>;
 
-/// A node of a cluster.
+/// A node that runs on a simulated disk.
 pub type Node = ringlab::store::node::Node<NodeDisk>;
 
-/// The world of a cluster.
+/// Performance characteristics of the simulated hardware.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WorldOptions {
-    /// Between any two nodes, and between a client and its coordinator.
+    /// The links between nodes, and between clients and coordinators.
     pub network: NetworkOptions,
-    /// Of each node.
+    /// The disk of each node.
     pub disk: DiskOptions,
 }
 
-/// What a cluster begins with.
+/// The initial state of a cluster.
 #[derive(Clone, Debug)]
 pub struct Origin {
-    /// Every node stands on it.
+    /// The ring. One node is started for each of its members.
     pub ring: Ring,
-    /// The same for every node.
+    /// The initial settings of every node.
     pub settings: Settings,
-    /// The loaded population.
+    /// The preloaded dataset.
     pub keyspace: Arc<Keyspace>,
-    /// Cells that were written over it.
+    /// Records written on top of the dataset.
     pub cells: Vec<(Key, Siblings)>,
-    /// Whom the client may ask.
+    /// The nodes that clients send requests to.
     pub coordinators: Vec<NodeId>,
 }
 
-/// Nodes and a client, what is on its way between them, and the time.
+/// Nodes and clients connected by a simulated network.
+///
+/// Time advances only in [`step`](Self::step) and [`run`](Self::run), and no fault occurs unless
+/// the caller injects it. Output is buffered without limit, so the caller must regularly drain
+/// [`take_replies`](Self::take_replies) and either [`take_seen`](Self::take_seen) or
+/// [`take_sights`](Self::take_sights).
 #[derive(Debug)]
 pub struct Cluster {
     now: Instant,
     world: WorldOptions,
     settings: Settings,
-    /// Boxed, for they are looked for by their ids all the time.
+    store: LsmSettings,
+    /// Boxed to keep entries small, because every input looks up its host.
     hosts: SortedMap<NodeId, Box<Host>>,
+    /// Whether nodes keep running after their removal, so that tests can inspect them.
+    keeps_removed_nodes: bool,
     keyspace: Arc<Keyspace>,
     seed: u64,
     network: Network,
     clocks: SortedMap<NodeId, Clock>,
-    /// What has come for nodes that are paused, and since when they are.
+    /// When each paused node was paused, and the inputs queued for it since.
     paused: SortedMap<NodeId, (Instant, Vec<Input>)>,
-    /// How many times as long the disk of a node takes, where that is not once.
+    /// Latency multipliers of slow disks.
     slow_disks: SortedMap<NodeId, u32>,
-    /// One for each end user.
-    clients: [Client; USERS],
-    /// Requests of clients that speak for themselves.
-    direct: LongSet<RequestId>,
-    schedule: Schedule<Happening>,
+    /// One client per user.
+    clients: Vec<Client>,
+    /// Pending requests that bypass the client library.
+    direct: BTreeSet<RequestId>,
+    schedule: Schedule<ScheduledEvent>,
     timers: Timers,
-    chance: Chance,
+    rng: Chance,
     history: History,
-    seen: Vec<Seen>,
+    events: Vec<Seen>,
     replies: Vec<WishAnswered>,
-    /// What checkers see, where any look.
-    sights: Option<Vec<Sight>>,
+    /// Buffered observations, or `None` until [`watch`](Self::watch) is called.
+    observations: Option<Vec<Sight>>,
     interceptor: Option<Rc<dyn Interceptor>>,
     effects: Vec<Effect>,
 }
 
-/// The end of an end user's wish.
+/// The final outcome of a request made with [`Cluster::ask`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WishAnswered {
-    /// When the client had the answer.
+    /// When the client completed the request.
     pub at: Instant,
-    /// Which wish.
+    /// The request number.
     pub number: u64,
-    /// How it ended.
+    /// The result of the request.
     pub outcome: Outcome,
 }
 
-/// Something that will happen.
+/// An entry in the event queue.
 #[derive(Clone, Debug)]
-enum Happening {
-    /// Something comes for a node.
-    Comes(NodeId, Input),
-    Replied {
-        id: RequestId,
-        outcome: Outcome,
-    },
-    /// A client asks again.
-    AsksAgain(u64),
-    /// A client waits for this answer no longer.
-    GoesUnanswered(RequestId),
+enum ScheduledEvent {
+    /// An input reaches a node.
+    Input(NodeId, Input),
+    /// A coordinator's reply reaches the client.
+    Reply { id: RequestId, outcome: Outcome },
+    /// The retry backoff of the request with this number expires.
+    ClientRetry(u64),
+    /// A client stops waiting for a reply.
+    ClientTimeout(RequestId),
+    /// A node's appends up to this one become durable. Scheduled only for injected bugs.
     Stored(NodeId, AppendId),
 }
 
 impl WorldOptions {
-    /// One data centre.
+    /// A single data centre with solid-state disks.
     pub const DATA_CENTRE: Self = Self {
         network: NetworkOptions::DATA_CENTRE,
         disk: DiskOptions::SOLID_STATE,
@@ -141,12 +153,25 @@ impl WorldOptions {
 }
 
 impl Cluster {
-    /// A settled cluster that holds its population. O(points x replicas).
+    /// Starts a cluster whose nodes already agree on the layout and hold their data. O(ring points
+    /// x replicas).
     ///
     /// # Panics
-    /// When the settings cannot be; see [`Settings::check`].
+    ///
+    /// Panics if the settings fail [`Settings::check`].
     #[must_use]
     pub fn new(origin: Origin, world: WorldOptions, now: Instant, seed: u64) -> Self {
+        Self::build(origin, world, now, seed, LsmSettings::SMALL, 0)
+    }
+
+    fn build(
+        origin: Origin,
+        world: WorldOptions,
+        now: Instant,
+        seed: u64,
+        store: LsmSettings,
+        layout_version: u64,
+    ) -> Self {
         let Origin {
             ring,
             settings,
@@ -161,40 +186,41 @@ impl Cluster {
             now,
             world,
             settings,
+            store,
             schedule: Schedule::default(),
             timers: Timers::default(),
-            chance: Chance::new(seed),
+            rng: Chance::new(seed),
             history: History::default(),
-            seen: Vec::new(),
+            events: Vec::new(),
             replies: Vec::new(),
             effects: Vec::new(),
             hosts: SortedMap::new(),
+            keeps_removed_nodes: false,
             keyspace,
             seed,
             network: Network::new(world.network),
             clocks: SortedMap::new(),
             paused: SortedMap::new(),
             slow_disks: SortedMap::new(),
-            clients: Default::default(),
-            direct: LongSet::new(),
-            sights: None,
+            clients: vec![Client::default(); USERS],
+            direct: BTreeSet::new(),
+            observations: None,
             interceptor: None,
         };
         for client in &mut cluster.clients {
             client.set_coordinators(coordinators.iter().copied());
         }
-        let layout = Layout::settled(0, ring.clone(), settings.sizes());
+        let layout = Layout::settled(layout_version, ring.clone(), settings.sizes());
         let mut image = SimulatedDisk::new(world.disk, DiskFaults::NONE, seed);
-        format(&mut image, &layout)
-            .unwrap_or_else(|_| unreachable!("a new disk does what it is asked"));
+        format(&mut image, &layout).expect("a new disk has no faults");
         for id in ring.nodes().map(|node| node.id) {
-            let mut host = cluster.found(id, &image, &layout);
+            let mut host = cluster.bootstrap_host(id, &image, &layout);
             let ranges = held.remove(&id).unwrap_or_default();
             let cells = cells.remove(&id).unwrap_or_default();
             let cells = cells.iter().map(|(key, cell)| (key, cell));
             host.node
                 .stock(Some((&cluster.keyspace, &ranges)), cells)
-                .unwrap_or_else(|_| unreachable!("a new disk does what it is asked"));
+                .expect("a new disk has no faults");
             cluster.hosts.insert(id, Box::new(host));
         }
         for id in ring.nodes().map(|node| node.id) {
@@ -203,132 +229,131 @@ impl Cluster {
         cluster
     }
 
-    /// Lets the next thing happen, unless that is after `until`; whether it did. Time goes on to
-    /// `until` when nothing is left before it.
+    /// Processes the next event that is due by `until` and returns `true`. If there is none,
+    /// advances the time to `until` and returns `false`.
     pub fn step(&mut self, until: Instant) -> bool {
         loop {
             if self.is_timer_due(until) {
-                self.tell_timer();
+                self.fire_timer();
                 return true;
             }
-            let Some((at, happening)) = self.schedule.pop_until(until) else {
+            let Some((at, event)) = self.schedule.pop_until(until) else {
                 self.now = self.now.max(until);
                 return false;
             };
             self.now = at;
-            // Of one that was answered nothing is to be said.
-            if !matches!(happening, Happening::GoesUnanswered(id) if !self.is_awaited(id)) {
-                self.happen(happening);
+            // The timeout of a completed request does not count as a step.
+            if !matches!(event, ScheduledEvent::ClientTimeout(id) if !self.is_awaited(id)) {
+                self.dispatch(event);
                 return true;
             }
         }
     }
 
-    fn happen(&mut self, happening: Happening) {
-        match happening {
-            Happening::Comes(node, input) => self.handle(node, input),
-            Happening::Replied { id, outcome } => self.replied(id, outcome),
-            Happening::AsksAgain(number) => self.waited(number),
-            Happening::GoesUnanswered(id) => self.answered(id, Outcome::NoAnswer),
-            Happening::Stored(node, last) => self.stored(node, last),
+    fn dispatch(&mut self, event: ScheduledEvent) {
+        match event {
+            ScheduledEvent::Input(node, input) => self.handle(node, input),
+            ScheduledEvent::Reply { id, outcome } => self.handle_reply(id, outcome),
+            ScheduledEvent::ClientRetry(number) => self.retry_request(number),
+            ScheduledEvent::ClientTimeout(id) => self.notify_client(id, Outcome::NoAnswer),
+            ScheduledEvent::Stored(node, last) => self.mark_durable(node, last),
         }
     }
 
-    /// Runs for a span of simulated time.
-    pub fn run(&mut self, span: Duration) {
-        let until = self.now + span;
+    /// Runs the cluster for `duration` of simulated time.
+    pub fn run(&mut self, duration: Duration) {
+        let until = self.now + duration;
         while self.step(until) {}
     }
 
-    /// The time.
+    /// Returns the simulated time.
     #[must_use]
     pub const fn now(&self) -> Instant {
         self.now
     }
 
-    /// Its nodes, by id; those that were removed are gone.
+    /// Iterates over the nodes in id order, including crashed ones. A removed node disappears once
+    /// no other node depends on it.
     pub fn nodes(&self) -> impl Iterator<Item = &Node> {
         self.hosts.values().map(|host| &host.node)
     }
 
-    /// One node.
+    /// Returns the node with the given id.
     #[must_use]
     pub fn node(&self, id: NodeId) -> Option<&Node> {
         self.hosts.get(&id).map(|host| &host.node)
     }
 
-    /// How much is still to happen.
+    /// Returns the number of pending events and timers.
     #[must_use]
     pub fn waiting(&self) -> usize {
         self.schedule.len() + self.timers.len()
     }
 
-    /// Whether a message is on its way, but for those that nodes always send.
+    /// Returns whether a request or message is in flight, ignoring periodic background traffic.
     #[must_use]
     pub fn is_message_on_its_way(&self) -> bool {
-        self.schedule
-            .events()
-            .any(|(_, happening)| match happening {
-                Happening::Comes(_, Input::Message { message, .. }) => !matches!(
-                    message,
-                    Message::Gossip { .. } | Message::AntiEntropy(_) | Message::Collection(_)
-                ),
-                Happening::Comes(_, Input::Request { .. }) => true,
-                _ => false,
-            })
+        self.schedule.events().any(|(_, event)| match event {
+            ScheduledEvent::Input(_, Input::Message { message, .. }) => !matches!(
+                message,
+                Message::Gossip { .. } | Message::AntiEntropy(_) | Message::Collection(_)
+            ),
+            ScheduledEvent::Input(_, Input::Request { .. }) => true,
+            _ => false,
+        })
     }
 
-    /// When all messages that are on their way now will have arrived.
+    /// Returns when the last message that is currently in flight will arrive.
     #[must_use]
     pub fn last_arrival(&self) -> Instant {
-        let arrives = |(at, happening): (_, &_)| match happening {
-            Happening::Comes(_, Input::Message { .. }) => Some(at),
+        let arrival = |(at, event): (_, &_)| match event {
+            ScheduledEvent::Input(_, Input::Message { .. }) => Some(at),
             _ => None,
         };
-        let arrivals = self.schedule.events().filter_map(arrives);
+        let arrivals = self.schedule.events().filter_map(arrival);
         arrivals.max().unwrap_or(self.now)
     }
 
-    /// When each node will have judged the probes that it waits for: one whose clock was ahead, and is
-    /// right again, does so late.
+    /// Returns when the last pending failure detector timer will fire. This can be late for a node
+    /// whose clock was ahead and has been reset.
     #[must_use]
     pub fn last_judgement(&self) -> Instant {
-        let judges = |id| matches!(id, TimerId::Gossip | TimerId::Probe);
-        self.timers.last(judges).unwrap_or(self.now)
+        let is_detector_timer = |id| matches!(id, TimerId::Gossip | TimerId::Probe);
+        self.timers.last(is_detector_timer).unwrap_or(self.now)
     }
 
-    /// The digest of all that happened.
+    /// Returns the digest of all events so far.
     #[must_use]
     pub const fn history(&self) -> History {
         self.history
     }
 
-    /// Goes on from the digest of an earlier cluster.
+    /// Continues the digest of an earlier cluster.
     pub const fn continue_history(&mut self, history: History) {
         self.history = history;
     }
 
-    /// Hands over what was observed since the last call, in the place of what `seen` had, whose room is
-    /// used again; nothing when checkers [watch](Self::watch).
-    pub fn take_seen(&mut self, seen: &mut Vec<Seen>) {
-        seen.clear();
-        std::mem::swap(&mut self.seen, seen);
+    /// Replaces the contents of `events` with the events emitted since the last call, reusing its
+    /// allocation. Events emitted after [`watch`](Self::watch) are not included.
+    pub fn take_seen(&mut self, events: &mut Vec<Seen>) {
+        events.clear();
+        std::mem::swap(&mut self.events, events);
     }
 
-    /// Takes the answers that reached clients since the last call.
+    /// Takes the requests that clients have completed since the last call.
     pub fn take_replies(&mut self) -> Vec<WishAnswered> {
         std::mem::take(&mut self.replies)
     }
 
     fn handle(&mut self, id: NodeId, input: Input) {
-        // Messages to a node that is gone or down go nowhere.
+        // Inputs for a removed or crashed node are dropped.
         let host = self.hosts.get_mut_near(&id, id.index());
         let Some(host) = host.filter(|host| !host.is_down) else {
             return;
         };
-        if let Some((_, waiting)) = self.paused.get_mut(&id) {
-            if waiting.len() < faults::PAUSED_INPUTS_MAX {
-                waiting.push(input);
+        if let Some((_, queued)) = self.paused.get_mut(&id) {
+            if queued.len() < faults::PAUSED_INPUTS_MAX {
+                queued.push(input);
             }
             return;
         }
@@ -337,14 +362,14 @@ impl Cluster {
             .clocks
             .get(&id)
             .map_or(self.now, |clock| clock.read(self.now));
-        host.node.handle(now, &mut self.chance, input, &mut effects);
+        host.node.handle(now, &mut self.rng, input, &mut effects);
         let loses_power = host.disk.borrow().is_off();
         if loses_power {
-            // What it does when its power goes nobody hears of, but what it did can be seen.
+            // Nothing leaves a node that has lost power, but its events are still recorded.
             effects.retain(|effect| matches!(effect, Effect::Observe(_)));
         }
         for effect in effects.drain(..) {
-            self.carry_out(id, effect);
+            self.apply_effect(id, effect);
         }
         self.effects = effects;
         if loses_power {
@@ -352,7 +377,7 @@ impl Cluster {
         }
     }
 
-    fn carry_out(&mut self, node: NodeId, effect: Effect) {
+    fn apply_effect(&mut self, node: NodeId, effect: Effect) {
         match effect {
             Effect::Send { to, message } => self.send(node, to, message),
             Effect::Reply { id, outcome } => {
@@ -360,22 +385,22 @@ impl Cluster {
                     Some(interceptor) => interceptor.on_reply(id, outcome),
                     None => outcome,
                 };
-                self.see(|| Sight::Replied(node, id, outcome.clone()));
-                let way = (End::Node(node), End::Clients);
-                let bytes = clients::bytes_of_answer(&outcome);
-                self.travel(way, bytes, Happening::Replied { id, outcome });
+                self.record(|| Sight::Replied(node, id, outcome.clone()));
+                let link = (End::Node(node), End::Clients);
+                let bytes = clients::reply_bytes(&outcome);
+                self.transmit(link, bytes, ScheduledEvent::Reply { id, outcome });
             }
             Effect::SetTimer { id, at } => self.set_timer(node, id, at),
             Effect::CancelTimer(id) => self.timers.cancel(node, id),
-            Effect::Append { id, record } => self.appended(node, id, record),
+            Effect::Append { id, record } => self.handle_append(node, id, record),
             Effect::Sync => self.sync(node),
-            Effect::Stored(last) => self.says_stored(node, last),
+            Effect::Stored(last) => self.handle_stored(node, last),
             Effect::Observe(event) => self.observe(node, event),
         }
     }
 
     fn send(&mut self, from: NodeId, to: NodeId, message: Message) {
-        self.see(|| Sight::Sent(from, to, message.clone()));
+        self.record(|| Sight::Sent(from, to, message.clone()));
         let Some(interceptor) = &self.interceptor else {
             return self.deliver(from, to, message);
         };
@@ -383,15 +408,15 @@ impl Cluster {
             delivered,
             forged,
             waste,
-        } = interceptor.on_message(from, to, message);
-        if let Some((copies, after)) = waste {
+        } = interceptor.on_message(self, from, to, message);
+        if let Some((copies, delay)) = waste {
             for _ in 0..copies {
-                let nothing = Happening::Stored(from, AppendId(u64::MAX));
-                self.schedule.push(self.now + after, nothing);
+                let filler = ScheduledEvent::Stored(from, AppendId(u64::MAX));
+                self.schedule.push(self.now + delay, filler);
             }
         }
         for (from, to, message) in forged {
-            self.see(|| Sight::Sent(from, to, message.clone()));
+            self.record(|| Sight::Sent(from, to, message.clone()));
             self.deliver(from, to, message);
         }
         if let Some(message) = delivered {
@@ -401,40 +426,38 @@ impl Cluster {
 
     fn deliver(&mut self, from: NodeId, to: NodeId, message: Message) {
         let bytes = message.bytes();
-        let arrives = Happening::Comes(to, Input::Message { from, message });
-        self.travel((End::Node(from), End::Node(to)), bytes, arrives);
+        let arrival = ScheduledEvent::Input(to, Input::Message { from, message });
+        self.transmit((End::Node(from), End::Node(to)), bytes, arrival);
     }
 
-    /// Lets something happen once for each time that it arrives.
-    fn travel(&mut self, way: (End, End), bytes: u64, happening: Happening) {
-        let arrivals = self
-            .network
-            .arrivals(way, bytes, self.now, &mut self.chance);
+    /// Schedules `event` once for each copy that the network delivers.
+    fn transmit(&mut self, link: (End, End), bytes: u64, event: ScheduledEvent) {
+        let arrivals = self.network.arrivals(link, bytes, self.now, &mut self.rng);
         match arrivals {
             [None, None] => {}
-            [Some(at), None] | [None, Some(at)] => self.schedule.push(at, happening),
+            [Some(at), None] | [None, Some(at)] => self.schedule.push(at, event),
             [Some(at), Some(later)] => {
-                self.schedule.push(at, happening.clone());
-                self.schedule.push(later, happening);
+                self.schedule.push(at, event.clone());
+                self.schedule.push(later, event);
             }
         }
     }
 
     fn set_timer(&mut self, node: NodeId, id: TimerId, at: Instant) {
         let due = self.clocks.get(&node).map_or(at, |clock| clock.when(at));
-        // A clock that is ahead has passed it already; the world's time does not go back for that.
+        // A fast clock may already be past the deadline. Simulated time must not go backwards.
         let due = self.schedule.place(due.max(self.now));
         self.timers.set(node, id, due, at);
     }
 
-    /// Whether a timer is what happens next, and that is not after `until`.
+    /// Returns whether the next event is a timer that is due by `until`.
     fn is_timer_due(&self, until: Instant) -> bool {
         let comes_first = |due: &Moment| self.schedule.next().is_none_or(|other| *due < other);
         let next = self.timers.next().filter(comes_first);
         next.is_some_and(|due| due.at <= until)
     }
 
-    fn tell_timer(&mut self) {
+    fn fire_timer(&mut self) {
         if let Some((due, node, id)) = self.timers.pop() {
             self.now = due.at;
             self.handle(node, Input::Timer(id));
@@ -447,11 +470,11 @@ impl Cluster {
         }
         self.history.push(self.now, node, &event);
         if matches!(event, Event::ChangeEnded { .. }) {
-            self.forget_the_removed();
+            self.shut_down_removed();
         }
-        match &mut self.sights {
-            Some(sights) => sights.push(Sight::Event(node, event)),
-            None => self.seen.push(Seen {
+        match &mut self.observations {
+            Some(observations) => observations.push(Sight::Event(node, event)),
+            None => self.events.push(Seen {
                 at: self.now,
                 node,
                 event,

@@ -1,5 +1,4 @@
-//! How long a node's disk takes to store, and a disk that does wrong what disks do. It knows no
-//! records, only their size.
+//! The disk model: latency parameters and an in-memory disk with fault injection.
 
 mod simulated;
 
@@ -11,14 +10,14 @@ use ringlab::store::protocol::message::Record;
 
 pub use simulated::{DiskFaults, DiskFaultsSeen, MILLION, SimulatedDisk};
 
-/// What a disk is like; every node's alike, no failures.
+/// Latency and throughput of a healthy disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DiskOptions {
-    /// To store anything so that it survives a crash.
+    /// The base latency of a sync.
     pub sync: Duration,
-    /// To hand anything to the system without waiting for the disk.
+    /// The base latency of a buffered write.
     pub write: Duration,
-    /// Bytes in a second.
+    /// The write throughput.
     pub bytes_per_second: u64,
 }
 
@@ -30,7 +29,7 @@ impl DiskOptions {
         bytes_per_second: 1_000_000_000,
     };
 
-    /// What a record takes on a disk, about.
+    /// Estimates the size of a record on disk in bytes.
     #[must_use]
     pub fn bytes_of(record: &Record) -> u64 {
         match record {
@@ -47,9 +46,9 @@ impl DiskOptions {
         }
     }
 
-    /// How long bytes take to go to the disk and no more. Whole microseconds.
-    fn moving(&self, bytes: u64) -> Duration {
-        let moving = bytes.saturating_mul(1_000_000) / self.bytes_per_second.max(1);
-        Duration::from_micros(moving)
+    /// Returns the time to transfer `bytes`, rounded down to microseconds.
+    fn transfer_time(&self, bytes: u64) -> Duration {
+        let micros = bytes.saturating_mul(1_000_000) / self.bytes_per_second.max(1);
+        Duration::from_micros(micros)
     }
 }

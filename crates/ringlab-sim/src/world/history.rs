@@ -6,31 +6,31 @@ use ringlab::ring::NodeId;
 use ringlab::store::protocol::message::Event;
 use ringlab::time::Instant;
 
-/// Every event so far, in 64 bits.
+/// A running 64-bit digest of all events, and their count.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct History {
     events: u64,
     digest: u64,
 }
 
-/// Takes in numbers, each as 64 bits whatever it is: what has the size of a pointer, too. For a given
-/// number no two states become one, and for a given state no two numbers give one.
+/// A hasher that widens integers to 64 bits, so that the result does not depend on pointer width.
+/// Each step is a bijection in both the state and the input.
 struct Digest(u64);
 
 impl History {
-    /// How many events there were.
+    /// Returns the number of events.
     #[must_use]
     pub const fn events(&self) -> u64 {
         self.events
     }
 
-    /// The digest.
+    /// Returns the digest.
     #[must_use]
     pub const fn digest(&self) -> u64 {
         self.digest
     }
 
-    /// Takes the next event in.
+    /// Adds an event to the digest.
     pub(crate) fn push(&mut self, at: Instant, node: NodeId, event: &Event) {
         let mut digest = Digest(self.digest);
         (at, node, event).hash(&mut digest);
@@ -41,7 +41,7 @@ impl History {
 
 impl Hasher for Digest {
     fn write_u64(&mut self, number: u64) {
-        /// Odd, with as many ones as zeros: the golden ratio's fraction.
+        /// The fractional part of the golden ratio: odd, with well-mixed bits.
         const FACTOR: u64 = 0x9e37_79b9_7f4a_7c15;
         self.0 = (self.0 ^ number).wrapping_mul(FACTOR).rotate_right(29);
     }
@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn when_where_what_and_in_which_order_count() {
+    fn digest_covers_time_node_event_and_order() {
         let hedged = |number, leg| Event::Hedged {
             request: RequestId { number, leg },
         };

@@ -1,7 +1,6 @@
-//! How long a message takes from node to node, and whether it comes at all. It knows no messages,
-//! only their size and who sends to whom.
+//! The network model, which decides from a message's endpoints and size when it arrives, if at all.
 
-mod trouble;
+mod fault;
 
 use std::time::Duration;
 
@@ -10,51 +9,51 @@ use ringlab::time::{Instant, micros};
 
 use crate::world::random::Chance;
 
-pub use trouble::{End, Trouble, Ways};
+pub use fault::{End, Trouble, Ways};
 
 #[cfg(test)]
 mod tests;
 
-/// What a network is like when nothing is wrong; every link alike.
+/// Latency and bandwidth of every link in a healthy network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NetworkOptions {
-    /// The quickest one-way delay.
+    /// The minimum one-way delay.
     pub delay_least: Duration,
-    /// On top of it, evenly from nothing to this.
+    /// The upper bound of a uniformly distributed additional delay.
     pub delay_jitter: Duration,
-    /// One message in this many is held up.
+    /// One message in this many is slow.
     pub slow_one_in: u32,
-    /// How much longer a message that is held up takes.
+    /// The additional delay of a slow message.
     pub slow_extra: Duration,
-    /// Bytes of a link in a second.
+    /// The bandwidth of a link.
     pub bytes_per_second: u64,
 }
 
-/// The ways between all ends, and what is wrong with them now.
+/// The links between all endpoints and their active faults.
 #[derive(Clone, Debug)]
 pub struct Network {
     link: Link,
-    /// By the number of the fault that brought it.
-    troubles: SortedMap<u32, Trouble>,
-    seen: NetworkFaultsSeen,
+    /// Active faults by the id that the caller assigned.
+    faults: SortedMap<u32, Trouble>,
+    counts: NetworkFaultsSeen,
 }
 
-/// What has gone wrong so far, in messages.
+/// Counts of the messages affected by network faults.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct NetworkFaultsSeen {
-    /// Lost by chance.
+    /// Messages lost at random or by a connection reset.
     pub lost: u64,
-    /// Sent into a way that was cut.
+    /// Messages sent over a cut link.
     pub cut: u64,
-    /// Dropped, for other bytes came than were sent.
+    /// Messages dropped as corrupt.
     pub spoilt: u64,
-    /// Came twice.
+    /// Messages duplicated.
     pub doubled: u64,
-    /// Took longer than usual.
+    /// Messages delayed.
     pub late: u64,
 }
 
-/// Any way while nothing is wrong, in microseconds: each message asks for it.
+/// [`NetworkOptions`] converted to microseconds once, because every message needs them.
 #[derive(Clone, Copy, Debug)]
 struct Link {
     delay_least: u64,
@@ -64,11 +63,11 @@ struct Link {
     bytes_per_second: u64,
 }
 
-/// When a message comes: never, once or twice.
+/// The arrival times of the zero, one or two delivered copies of a message.
 pub type Arrivals = [Option<Instant>; 2];
 
 impl NetworkOptions {
-    /// One data centre: 250 to 750 us one way, one message in 200 held up for 5 ms, 10 Gbit/s.
+    /// A data centre: 250 to 750 us one way, one message in 200 delayed by 5 ms, 10 Gbit/s.
     pub const DATA_CENTRE: Self = Self {
         delay_least: Duration::from_micros(250),
         delay_jitter: Duration::from_micros(500),
@@ -77,7 +76,7 @@ impl NetworkOptions {
         bytes_per_second: 1_250_000_000,
     };
 
-    /// Every message takes one millisecond: for tests that count steps.
+    /// A constant delay of one millisecond, for tests that depend on exact timing.
     pub const STEADY: Self = Self {
         delay_least: Duration::from_millis(1),
         delay_jitter: Duration::ZERO,
@@ -88,11 +87,11 @@ impl NetworkOptions {
 }
 
 impl Link {
-    /// How long a message of this size takes, in microseconds.
-    fn delay(&self, bytes: u64, chance: &mut Chance) -> u64 {
-        let jitter = chance.up_to(self.delay_jitter);
-        let held_up = chance.up_to(self.slow_one_in.saturating_sub(1)) == 0;
-        let extra = if held_up { self.slow_extra } else { 0 };
+    /// Samples the delay of a message in microseconds.
+    fn delay(&self, bytes: u64, rng: &mut Chance) -> u64 {
+        let jitter = rng.up_to(self.delay_jitter);
+        let is_slow = rng.up_to(self.slow_one_in.saturating_sub(1)) == 0;
+        let extra = if is_slow { self.slow_extra } else { 0 };
         let wire = bytes.saturating_mul(1_000_000) / self.bytes_per_second;
         self.delay_least + u64::from(jitter) + wire + extra
     }
@@ -111,93 +110,93 @@ impl From<NetworkOptions> for Link {
 }
 
 impl Network {
-    /// A network without trouble.
+    /// Creates a network without faults.
     #[must_use]
     pub fn new(options: NetworkOptions) -> Self {
         Self {
             link: options.into(),
-            troubles: SortedMap::new(),
-            seen: NetworkFaultsSeen::default(),
+            faults: SortedMap::new(),
+            counts: NetworkFaultsSeen::default(),
         }
     }
 
-    /// From now on this is wrong, until [`Network::ends`] is told the same number.
-    pub fn begins(&mut self, number: u32, trouble: Trouble) {
-        self.troubles.insert(number, trouble);
+    /// Activates a fault until [`Network::ends`] is called with the same `id`.
+    pub fn begins(&mut self, id: u32, fault: Trouble) {
+        self.faults.insert(id, fault);
     }
 
-    /// The trouble of this number is over.
-    pub fn ends(&mut self, number: u32) {
-        self.troubles.remove(&number);
+    /// Removes the fault with this id.
+    pub fn ends(&mut self, id: u32) {
+        self.faults.remove(&id);
     }
 
-    /// All trouble is over.
+    /// Removes all faults.
     pub fn heal(&mut self) {
-        self.troubles.clear();
+        self.faults.clear();
     }
 
-    /// So many messages more were lost that were on their way.
+    /// Counts messages that were dropped while in flight.
     pub(crate) const fn lost(&mut self, messages: u64) {
-        self.seen.lost += messages;
+        self.counts.lost += messages;
     }
 
-    /// What has gone wrong so far.
+    /// Returns the counts of affected messages so far.
     #[must_use]
     pub const fn seen(&self) -> NetworkFaultsSeen {
-        self.seen
+        self.counts
     }
 
-    /// When a message that is sent now arrives. Draws from `chance` what a healthy network draws,
-    /// then what each trouble on its way does. O(troubles).
+    /// Samples the arrival times of a message sent at `now`. Draws the base delay first, then the
+    /// effect of each fault in id order. O(faults).
     pub fn arrivals(
         &mut self,
         (from, to): (End, End),
         bytes: u64,
         now: Instant,
-        chance: &mut Chance,
+        rng: &mut Chance,
     ) -> Arrivals {
-        let usual = self.link.delay(bytes, chance);
-        let mut delay = usual;
+        let base_delay = self.link.delay(bytes, rng);
+        let mut delay = base_delay;
         let mut copies = 1;
-        let seen = &mut self.seen;
-        for trouble in self.troubles.values() {
-            let hits = |ways: &Ways, one_in: u32, chance: &mut Chance| {
-                ways.have(from, to) && chance.up_to(one_in.saturating_sub(1)) == 0
+        let counts = &mut self.counts;
+        for fault in self.faults.values() {
+            let hits = |ways: &Ways, one_in: u32, rng: &mut Chance| {
+                ways.matches(from, to) && rng.up_to(one_in.saturating_sub(1)) == 0
             };
-            match trouble {
-                Trouble::Loses { ways, one_in } if hits(ways, *one_in, chance) => {
-                    seen.lost += 1;
+            match fault {
+                Trouble::Loses { ways, one_in } if hits(ways, *one_in, rng) => {
+                    counts.lost += 1;
                     copies = 0;
                 }
-                Trouble::Spoils { ways, one_in } if hits(ways, *one_in, chance) => {
-                    seen.spoilt += 1;
+                Trouble::Spoils { ways, one_in } if hits(ways, *one_in, rng) => {
+                    counts.spoilt += 1;
                     copies = 0;
                 }
-                Trouble::Doubles { ways, one_in } if hits(ways, *one_in, chance) => {
-                    seen.doubled += 1;
+                Trouble::Doubles { ways, one_in } if hits(ways, *one_in, rng) => {
+                    counts.doubled += 1;
                     copies *= 2;
                 }
                 Trouble::Delays {
                     ways,
                     one_in,
                     extra,
-                } if hits(ways, *one_in, chance) => {
-                    seen.late += 1;
-                    delay += u64::from(chance.micros_of(*extra));
+                } if hits(ways, *one_in, rng) => {
+                    counts.late += 1;
+                    delay += u64::from(rng.micros_of(*extra));
                 }
-                Trouble::Slows { ways, times } if ways.have(from, to) => {
-                    seen.late += 1;
-                    delay += usual * u64::from(times.saturating_sub(1));
+                Trouble::Slows { ways, times } if ways.matches(from, to) => {
+                    counts.late += 1;
+                    delay += base_delay * u64::from(times.saturating_sub(1));
                 }
-                Trouble::Clogs { ways, until } if ways.have(from, to) => {
-                    seen.late += 1;
+                Trouble::Clogs { ways, until } if ways.matches(from, to) => {
+                    counts.late += 1;
                     delay = delay.saturating_add(until.0.saturating_sub(now.0));
                 }
                 Trouble::Cuts(cut) => {
                     if let (End::Node(from), End::Node(to)) = (from, to)
                         && cut.contains(&(from, to))
                     {
-                        seen.cut += 1;
+                        counts.cut += 1;
                         copies = 0;
                     }
                 }
@@ -209,8 +208,8 @@ impl Network {
             0 => [None, None],
             1 => [after(delay), None],
             _ => {
-                let again = self.link.delay(bytes, chance);
-                [after(delay), after(delay.saturating_add(again))]
+                let duplicate_delay = self.link.delay(bytes, rng);
+                [after(delay), after(delay.saturating_add(duplicate_delay))]
             }
         }
     }

@@ -1,7 +1,6 @@
-//! The event queue: what happens next, in order of time. It knows no nodes.
+//! The simulator's event queue.
 //!
-//! Events of the same moment come out in the order in which they went in, so a run is a function
-//! of its inputs.
+//! Simultaneous events are delivered in insertion order, which keeps runs deterministic.
 
 use std::cmp::Ordering;
 use std::collections::BinaryHeap;
@@ -11,55 +10,52 @@ use ringlab::time::Instant;
 #[cfg(test)]
 mod tests;
 
-/// Events by time.
+/// A priority queue of events ordered by time.
 #[derive(Clone, Debug)]
 pub struct Schedule<E> {
     heap: BinaryHeap<Entry>,
-    /// What entries stand for: events are large, and a heap moves what it orders.
+    /// Payloads are large, so they are stored outside the heap, which moves its entries.
     events: Vec<Option<E>>,
     free: Vec<usize>,
     pushed: u64,
 }
 
-/// When something happens: of what happens at one time, first what was first put in.
+/// A position in the schedule, ordered by time and then by insertion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Moment {
-    /// The time.
+    /// The scheduled time.
     pub at: Instant,
-    /// Its place in the order.
+    /// The insertion sequence number, which breaks ties.
     pub order: u64,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Entry {
-    moment: Moment,
-    /// Its place in `events`.
+    slot: Moment,
+    /// An index into `events`.
     event: usize,
 }
 
 impl<E> Schedule<E> {
-    /// The next place in the order, for an event that is kept elsewhere.
+    /// Reserves a position for an event that is stored elsewhere, such as a timer.
     pub const fn place(&mut self, at: Instant) -> Moment {
         let order = self.pushed;
         self.pushed += 1;
         Moment { at, order }
     }
 
-    /// Puts an event in. O(log events).
+    /// Schedules an event. O(log events).
     pub fn push(&mut self, at: Instant, event: E) {
-        let moment = self.place(at);
-        let place = self.free.pop().unwrap_or_else(|| {
+        let slot = self.place(at);
+        let index = self.free.pop().unwrap_or_else(|| {
             self.events.push(None);
             self.events.len() - 1
         });
-        self.events[place] = Some(event);
-        self.heap.push(Entry {
-            moment,
-            event: place,
-        });
+        self.events[index] = Some(event);
+        self.heap.push(Entry { slot, event: index });
     }
 
-    /// Takes the next event out unless it is after `until`. O(log events).
+    /// Removes and returns the next event if it is due by `until`. O(log events).
     pub fn pop_until(&mut self, until: Instant) -> Option<(Instant, E)> {
         if self.next()?.at > until {
             return None;
@@ -67,42 +63,42 @@ impl<E> Schedule<E> {
         let entry = self.heap.pop()?;
         self.free.push(entry.event);
         let event = self.events[entry.event].take()?;
-        Some((entry.moment.at, event))
+        Some((entry.slot.at, event))
     }
 
-    /// Removes every event that matches; how many those were. O(events).
+    /// Removes all matching events and returns their number. O(events).
     pub fn forget(&mut self, matches: impl Fn(&E) -> bool) -> usize {
         let before = self.heap.len();
         let (events, free) = (&mut self.events, &mut self.free);
         self.heap.retain(|entry| {
-            let gone = events[entry.event].take_if(|event| matches(event));
-            if gone.is_some() {
+            let removed = events[entry.event].take_if(|event| matches(event));
+            if removed.is_some() {
                 free.push(entry.event);
             }
-            gone.is_none()
+            removed.is_none()
         });
         before - self.heap.len()
     }
 
-    /// When the next event is.
+    /// Returns the position of the next event.
     #[must_use]
     pub fn next(&self) -> Option<Moment> {
-        self.heap.peek().map(|entry| entry.moment)
+        self.heap.peek().map(|entry| entry.slot)
     }
 
-    /// All that waits and when it is, in no order.
+    /// Iterates over the pending events and their times in arbitrary order.
     pub fn events(&self) -> impl Iterator<Item = (Instant, &E)> {
-        let waiting = self.heap.iter();
-        waiting.filter_map(|entry| Some((entry.moment.at, self.events[entry.event].as_ref()?)))
+        let entries = self.heap.iter();
+        entries.filter_map(|entry| Some((entry.slot.at, self.events[entry.event].as_ref()?)))
     }
 
-    /// How many events wait.
+    /// Returns the number of pending events.
     #[must_use]
     pub fn len(&self) -> usize {
         self.heap.len()
     }
 
-    /// Whether none waits.
+    /// Returns whether no events are pending.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.heap.is_empty()
@@ -121,15 +117,15 @@ impl<E> Default for Schedule<E> {
 }
 
 impl Moment {
-    /// Both as one number, which is compared without a branch.
-    const fn number(self) -> u128 {
+    /// Packs both fields into one integer for a branchless comparison.
+    const fn sort_key(self) -> u128 {
         (self.at.0 as u128) << 64 | self.order as u128
     }
 }
 
 impl Ord for Moment {
     fn cmp(&self, other: &Self) -> Ordering {
-        self.number().cmp(&other.number())
+        self.sort_key().cmp(&other.sort_key())
     }
 }
 
@@ -140,9 +136,9 @@ impl PartialOrd for Moment {
 }
 
 impl Ord for Entry {
-    /// The heap gives its greatest entry first: the earliest, and of those the first pushed.
+    /// Reverses the order, because `BinaryHeap` is a max-heap.
     fn cmp(&self, other: &Self) -> Ordering {
-        other.moment.cmp(&self.moment)
+        other.slot.cmp(&self.slot)
     }
 }
 

@@ -1,4 +1,4 @@
-//! What planted bugs do to messages.
+//! The effects of injected bugs on messages between nodes.
 
 use std::sync::Arc;
 
@@ -10,13 +10,13 @@ use ringlab::store::protocol::message::{Collection, Comparison, Membership, Mess
 
 use super::{Sabotage, Tampered};
 
-/// Times that a hint is sent where once is right.
-const STORM: usize = 2_100;
+/// Extra copies of each hint in a hint storm.
+const STORM_COPIES: usize = 2_100;
 
-pub(super) fn tamper(sabotage: Sabotage, from: NodeId, to: NodeId, message: Message) -> Tampered {
+pub(super) fn tamper(bug: Sabotage, from: NodeId, to: NodeId, message: Message) -> Tampered {
     let mut forged = Vec::new();
-    let mut answer = |answer: Message| forged.push((to, from, answer));
-    let delivered = match (sabotage, message) {
+    let mut reply = |reply: Message| forged.push((to, from, reply));
+    let delivered = match (bug, message) {
         (Sabotage::ContextIgnored, mut message) => {
             if let Message::Write { write, .. } = &mut message {
                 Arc::make_mut(write).context = VersionVector::default();
@@ -25,16 +25,16 @@ pub(super) fn tamper(sabotage: Sabotage, from: NodeId, to: NodeId, message: Mess
         }
         (Sabotage::VersionAlone, mut message) => {
             if let Message::Replicate { siblings, .. } = &mut message {
-                *siblings = newest_alone(siblings);
+                *siblings = newest_only(siblings);
             }
             Some(message)
         }
         (Sabotage::CopyNotStored, Message::Replicate { request, .. }) => {
-            answer(Message::Replicated { request });
+            reply(Message::Replicated { request });
             None
         }
         (Sabotage::CopyAstray, message) => {
-            if let Some(copy) = as_if_later(&message) {
+            if let Some(copy) = repair_from_later_layout(&message) {
                 forged.push((from, NodeId(to.0 ^ 1), copy));
             }
             Some(message)
@@ -45,16 +45,16 @@ pub(super) fn tamper(sabotage: Sabotage, from: NodeId, to: NodeId, message: Mess
         }
         (Sabotage::HintsKept, Message::HandOver { .. }) => None,
         (Sabotage::HintNotStored, Message::HandOver { hint, .. }) => {
-            answer(Message::HandedOver { hint });
+            reply(Message::HandedOver { hint });
             None
         }
         (Sabotage::HintStorm, message @ Message::HandOver { .. }) => {
-            forged.extend((0..STORM).map(|_| (from, to, message.clone())));
+            forged.extend((0..STORM_COPIES).map(|_| (from, to, message.clone())));
             Some(message)
         }
         (Sabotage::DownIsRemoved, message @ Message::Gossip { .. }) => {
-            if let Some(wanted) = removal(&message) {
-                answer(wanted);
+            if let Some(request) = removal_request(&message) {
+                reply(request);
             }
             Some(message)
         }
@@ -73,10 +73,8 @@ pub(super) fn tamper(sabotage: Sabotage, from: NodeId, to: NodeId, message: Mess
                 digests,
             }))
         }
-        (Sabotage::NothingElseSaid, Message::Collection(message)) => {
-            without_looking(message, answer)
-        }
-        (_, Message::Membership(message)) => of_change(sabotage, to, message, answer),
+        (Sabotage::NothingElseSaid, Message::Collection(message)) => approve_purge(message, reply),
+        (_, Message::Membership(message)) => tamper_membership(bug, to, message, reply),
         (_, message) => Some(message),
     };
     Tampered {
@@ -86,45 +84,45 @@ pub(super) fn tamper(sabotage: Sabotage, from: NodeId, to: NodeId, message: Mess
     }
 }
 
-/// Who is asked what it has of deleted keys says that it has nothing else.
-fn without_looking(message: Collection, answer: impl FnOnce(Message)) -> Option<Message> {
+/// Answers a tombstone GC query on behalf of its receiver, approving every key.
+fn approve_purge(message: Collection, reply: impl FnOnce(Message)) -> Option<Message> {
     let Collection::Ask { number, cells, .. } = message else {
         return Some(Message::Collection(message));
     };
     let places = (0..cells.len() as u32).collect();
     let nothing_else = Collection::NothingElse { number, places };
-    answer(Message::Collection(nothing_else));
+    reply(Message::Collection(nothing_else));
     None
 }
 
-/// What becomes of a message of a membership change.
-fn of_change(
-    sabotage: Sabotage,
+/// Applies the bug to a membership message.
+fn tamper_membership(
+    bug: Sabotage,
     to: NodeId,
     message: Membership,
-    mut answer: impl FnMut(Message),
+    mut reply: impl FnMut(Message),
 ) -> Option<Message> {
-    // Half of the nodes, where one that did not plan the change leads.
-    let is_other = |lead: &Lead| lead.term > 0 && lead.leader != to && to.0.is_multiple_of(2);
-    match (sabotage, message) {
+    // Affects half of the nodes, and only after a takeover.
+    let is_affected = |lead: &Lead| lead.term > 0 && lead.leader != to && to.0.is_multiple_of(2);
+    match (bug, message) {
         (Sabotage::StepNotTaken, Membership::Take(stage))
             if stage.step == Step::Released && to.0.is_multiple_of(2) =>
         {
-            answer(Message::Membership(Membership::Taken(stage)));
+            reply(Message::Membership(Membership::Taken(stage)));
             None
         }
         (Sabotage::StepsLost, Membership::Take(_)) => None,
-        (Sabotage::LeadNotHeeded, Membership::Lead(change, lead)) if is_other(&lead) => {
-            answer(Message::Membership(Membership::Follows {
+        (Sabotage::LeadNotHeeded, Membership::Lead(change, lead)) if is_affected(&lead) => {
+            reply(Message::Membership(Membership::Follows {
                 change,
                 term: lead.term,
                 step: Some(Step::Announced),
             }));
             None
         }
-        (Sabotage::LeadNotHeeded, Membership::Withdraw(change, lead)) if is_other(&lead) => {
+        (Sabotage::LeadNotHeeded, Membership::Withdraw(change, lead)) if is_affected(&lead) => {
             let (version, step) = (change.version, Step::Withdrawn);
-            answer(Message::Membership(Membership::Taken(Stage {
+            reply(Message::Membership(Membership::Taken(Stage {
                 version,
                 step,
             })));
@@ -132,7 +130,7 @@ fn of_change(
         }
         (Sabotage::BatchNotStored, Membership::Batch(batch)) => {
             let (version, number) = (batch.version, batch.number);
-            answer(Message::Membership(Membership::BatchStored {
+            reply(Message::Membership(Membership::BatchStored {
                 version,
                 number,
             }));
@@ -142,8 +140,8 @@ fn of_change(
     }
 }
 
-/// A copy that a node takes without owning it: in a later layout it may.
-fn as_if_later(message: &Message) -> Option<Message> {
+/// Turns a replicated write into a repair from a later layout, which even a non-owner accepts.
+fn repair_from_later_layout(message: &Message) -> Option<Message> {
     let Message::Replicate {
         stage,
         key,
@@ -164,25 +162,25 @@ fn as_if_later(message: &Message) -> Option<Message> {
     })
 }
 
-fn newest_alone(siblings: &Siblings) -> Siblings {
+fn newest_only(siblings: &Siblings) -> Siblings {
     let versions = siblings.versions().iter();
-    let mut alone = Siblings::default();
+    let mut result = Siblings::default();
     if let Some(newest) = versions.max_by_key(|version| version.dot.counter) {
-        alone.write(newest.dot, newest.context.clone(), newest.value.clone());
+        result.write(newest.dot, newest.context.clone(), newest.value.clone());
     }
-    alone
+    result
 }
 
-/// What wants the node removed that is down by a message's rumours.
-fn removal(message: &Message) -> Option<Message> {
+/// Builds a request to remove the first node that a gossip message reports as down.
+fn removal_request(message: &Message) -> Option<Message> {
     let Message::Gossip { rumours, .. } = message else {
         return None;
     };
-    let down = |rumour: &&Rumour| rumour.status.health == Health::Down;
+    let down = |update: &&Rumour| update.status.health == Health::Down;
     let remove = vec![rumours.iter().find(down)?.node];
-    let wanted = MembershipChange {
+    let request = MembershipChange {
         remove,
         ..MembershipChange::default()
     };
-    Some(Message::Membership(Membership::Wanted(Arc::new(wanted))))
+    Some(Message::Membership(Membership::Wanted(Arc::new(request))))
 }

@@ -1,4 +1,4 @@
-//! Each planted bug is caught by the checker that is there for it, within a few seeds.
+//! Tests that every injected bug is caught and documented.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -7,14 +7,14 @@ use super::*;
 use crate::campaign::run;
 use crate::campaign::script::{Keep, Script};
 
-/// Seeds in which a planted bug must show.
+/// The number of seeds within which each bug must be caught.
 const SEEDS: u64 = 500;
 
 #[test]
-fn every_planted_bug_is_caught_by_its_checker() {
-    for &(sabotage, check) in CAUGHT_BY {
+fn every_bug_is_caught() {
+    for &(bug, check) in CAUGHT_BY {
         let catches = |seed| {
-            let verdict = run::sabotaged(&Script::of(seed), &Keep::All, sabotage);
+            let verdict = run::sabotaged(&Script::of(seed), &Keep::All, bug);
             let violations = verdict.violations.iter();
             violations
                 .map(|violation| violation.check)
@@ -23,14 +23,14 @@ fn every_planted_bug_is_caught_by_its_checker() {
         let caught = (0..SEEDS).find(|&seed| catches(seed));
         assert!(
             caught.is_some(),
-            "{check:?} misses {sabotage:?} in {SEEDS} seeds"
+            "{check:?} misses {bug:?} in {SEEDS} seeds"
         );
     }
 }
 
 const DOCUMENT: &str = include_str!("../../../../../docs/tests.md");
 
-/// How many invariants there are under each letter.
+/// The number of invariants in each lettered group.
 const INVARIANTS: [(char, u32); 10] = [
     ('A', 7),
     ('C', 7),
@@ -45,7 +45,7 @@ const INVARIANTS: [(char, u32); 10] = [
 ];
 
 #[test]
-fn the_document_has_a_planted_bug_for_every_invariant_in_order() {
+fn docs_list_every_invariant_in_order() {
     let lines = DOCUMENT.lines();
     let table = lines.skip_while(|line| !line.starts_with("| invariant |"));
     let rows = table.skip(2).take_while(|line| line.starts_with('|'));
@@ -60,19 +60,19 @@ fn the_document_has_a_planted_bug_for_every_invariant_in_order() {
 }
 
 #[test]
-fn the_document_names_every_planted_bug_beside_its_checker() {
-    for (sabotage, check) in CAUGHT_BY {
-        let (sabotage, check) = (format!("`{sabotage:?}`"), format!("| `{check:?}` |"));
+fn docs_pair_every_bug_with_its_check() {
+    for (bug, check) in CAUGHT_BY {
+        let (bug, check) = (format!("`{bug:?}`"), format!("| `{check:?}` |"));
         let mut lines = DOCUMENT.lines();
-        let is_there = lines.any(|line| line.contains(&check) && line.contains(&sabotage));
-        assert!(is_there, "docs/tests.md: {check} {sabotage}");
+        let is_listed = lines.any(|line| line.contains(&check) && line.contains(&bug));
+        assert!(is_listed, "docs/tests.md: {check} {bug}");
     }
 }
 
 #[test]
-fn every_checker_has_a_planted_bug() {
+fn every_check_has_a_bug() {
     for check in Check::ALL {
         let has_one = CAUGHT_BY.iter().any(|(_, caught)| *caught == check);
-        assert!(has_one, "nothing shows that {check:?} can fail");
+        assert!(has_one, "no injected bug exercises {check:?}");
     }
 }

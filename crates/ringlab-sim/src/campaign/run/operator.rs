@@ -1,6 +1,5 @@
-//! Who wants another membership: from a wish to the change that a node is asked for.
+//! The simulated operator, who turns script steps into membership and settings requests.
 
-use crate::world::cluster::Node;
 use ringlab::ring::{NodeId, NodeSpec, Weight};
 use ringlab::store::model::settings::Setting;
 use ringlab::store::protocol::layout::MembershipChange;
@@ -8,62 +7,62 @@ use ringlab::store::protocol::message::NodeState;
 
 use crate::campaign::fault::Place;
 use crate::campaign::script::Move;
-use crate::world::cluster::Cluster;
+use crate::world::cluster::{Cluster, Node};
 use crate::world::origin::spec;
 
-/// Nodes that a run has at most, counting those that left.
+/// The most nodes in a run, including those that have left.
 const NODES_MAX: u32 = 24;
 
 pub(super) struct Operator {
     /// The id of the next node.
-    next: u32,
-    /// Nodes that were to be removed.
+    next_id: u32,
+    /// Nodes whose removal has been requested.
     removed: Vec<NodeId>,
 }
 
 impl Operator {
     pub(super) const fn new(nodes: u32) -> Self {
         Self {
-            next: nodes,
+            next_id: nodes,
             removed: Vec::new(),
         }
     }
 
-    /// Asks some node for what is wanted.
-    pub(super) fn wants(&mut self, wanted: Move, cluster: &mut Cluster) {
+    /// Submits a scripted membership action to a live node.
+    pub(super) fn request_change(&mut self, action: Move, cluster: &mut Cluster) {
         let nodes: Vec<NodeId> = cluster.nodes().filter(is_live).map(Node::id).collect();
         if nodes.is_empty() {
             return;
         }
-        let node = |place: Place| nodes[place.0 as usize % nodes.len()];
-        let asked = |place: Place| nodes[(place.0 as usize + 1) % nodes.len()];
-        match wanted {
+        let node = |index: Place| nodes[index.0 as usize % nodes.len()];
+        let contact = |index: Place| nodes[(index.0 as usize + 1) % nodes.len()];
+        match action {
             Move::Join { nodes, weight } => {
                 let add = (0..nodes).filter_map(|_| self.new_node(weight)).collect();
                 let change = MembershipChange {
                     add,
                     ..MembershipChange::default()
                 };
-                cluster.admin(asked(Place(self.next)), change);
+                cluster.admin(contact(Place(self.next_id)), change);
             }
-            Move::Leave(place) => cluster.admin(asked(place), self.removal(node(place))),
-            Move::Replace(place) => {
+            Move::Leave(index) => cluster.admin(contact(index), self.removal(node(index))),
+            Move::Replace(index) => {
                 let add = self.new_node(1_000).into_iter().collect();
                 let change = MembershipChange {
                     add,
-                    ..self.removal(node(place))
+                    ..self.removal(node(index))
                 };
-                cluster.admin(asked(place), change);
+                cluster.admin(contact(index), change);
             }
-            Move::Reweigh(place, weight) => {
-                let reweight = vec![(node(place), weight_of(weight))];
+            Move::Reweigh(index, weight) => {
+                let reweight = vec![(node(index), weight_of(weight))];
                 let change = MembershipChange {
                     reweight,
                     ..MembershipChange::default()
                 };
-                cluster.admin(asked(place), change);
+                cluster.admin(contact(index), change);
             }
-            Move::AddAgain(place) => cluster.admin(asked(place), addition(node(place))),
+            Move::AddAgain(index) => cluster.admin(contact(index), addition(node(index))),
             Move::Rejoin => {
                 if let Some(&id) = self.removed.last()
                     && cluster.node(id).is_none()
@@ -72,35 +71,35 @@ impl Operator {
                 }
             }
             Move::Withdraw => cluster.withdraw(nodes[0], &[]),
-            Move::LeadOn(place) => cluster.take_over(node(place), &[]),
-            Move::Two(place) => {
+            Move::LeadOn(index) => cluster.take_over(node(index), &[]),
+            Move::Two(index) => {
                 let add = self.new_node(1_000).into_iter().collect();
                 let addition = MembershipChange {
                     add,
                     ..MembershipChange::default()
                 };
-                cluster.admin(node(place), addition);
-                cluster.admin(asked(place), self.removal(node(place)));
+                cluster.admin(node(index), addition);
+                cluster.admin(contact(index), self.removal(node(index)));
             }
         }
     }
 
-    /// Asks some node for other settings.
-    pub(super) fn chooses(&mut self, values: &[(Setting, u64)], cluster: &mut Cluster) {
-        let asked = cluster.nodes().find(is_live).map(Node::id);
-        if let Some(asked) = asked {
-            cluster.choose(asked, values);
+    /// Submits new settings to the first live node.
+    pub(super) fn request_settings(&mut self, values: &[(Setting, u64)], cluster: &mut Cluster) {
+        let contact = cluster.nodes().find(is_live).map(Node::id);
+        if let Some(contact) = contact {
+            cluster.choose(contact, values);
         }
     }
 
-    /// Whether it ever wanted to be without a node.
-    pub(super) fn parts_with(&self, node: NodeId) -> bool {
+    /// Returns whether the removal of `node` was ever requested.
+    pub(super) fn is_removal_requested(&self, node: NodeId) -> bool {
         self.removed.contains(&node)
     }
 
     pub(super) fn new_node(&mut self, weight: u32) -> Option<NodeSpec> {
-        let id = self.next;
-        self.next = (id + 1).min(NODES_MAX);
+        let id = self.next_id;
+        self.next_id = (id + 1).min(NODES_MAX);
         (id < NODES_MAX).then(|| spec(id, weight_of(weight)))
     }
 
@@ -125,5 +124,5 @@ fn addition(id: NodeId) -> MembershipChange {
 }
 
 fn weight_of(thousandths: u32) -> Weight {
-    Weight::from_thousandths(thousandths).expect("weights of scripts are within bounds")
+    Weight::from_thousandths(thousandths).expect("scripts use valid weights")
 }

@@ -1,4 +1,4 @@
-//! A clock shows what its faults make of the time, and timers by it are due when it shows so.
+//! Tests of conversions between simulated and local time.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -8,27 +8,27 @@ use super::*;
 const SECOND: Duration = Duration::from_secs(1);
 
 #[test]
-fn at_first_it_is_the_worlds() {
+fn default_clock_is_exact() {
     let clock = Clock::default();
-    for moment in [0, 1, 1_000_000, u64::MAX] {
-        assert_eq!(clock.read(Instant(moment)), Instant(moment));
-        assert_eq!(clock.when(Instant(moment)), Instant(moment));
+    for micros in [0, 1, 1_000_000, u64::MAX] {
+        assert_eq!(clock.read(Instant(micros)), Instant(micros));
+        assert_eq!(clock.when(Instant(micros)), Instant(micros));
     }
 }
 
 #[test]
-fn what_it_will_show_it_shows_then_and_not_before() {
+fn deadline_conversion_inverts_read() {
     for (jump, drift) in [(0, 250_000), (5_000_000, -400_000), (-3_000_000, 0), (7, 1)] {
         let now = Instant(10_000_000);
         let mut clock = Clock::default();
         clock.jump(now, jump);
         clock.set_drift(now, drift);
         for ahead in [1, 999, 1_000_000, 123_456_789] {
-            let shown = clock.read(now) + Duration::from_micros(ahead);
-            let due = clock.when(shown);
-            assert!(clock.read(due) >= shown, "{jump} {drift} {ahead}");
+            let local = clock.read(now) + Duration::from_micros(ahead);
+            let due = clock.when(local);
+            assert!(clock.read(due) >= local, "{jump} {drift} {ahead}");
             assert!(
-                clock.read(Instant(due.0 - 1)) < shown,
+                clock.read(Instant(due.0 - 1)) < local,
                 "{jump} {drift} {ahead}"
             );
         }
@@ -36,7 +36,7 @@ fn what_it_will_show_it_shows_then_and_not_before() {
 }
 
 #[test]
-fn a_moment_that_is_past_by_its_clock_is_due_at_once() {
+fn past_deadline_is_due_immediately() {
     let now = Instant(10_000_000);
     let mut clock = Clock::default();
     clock.jump(now, 5_000_000);
@@ -44,7 +44,7 @@ fn a_moment_that_is_past_by_its_clock_is_due_at_once() {
 }
 
 #[test]
-fn a_strobe_goes_to_and_fro() {
+fn strobe_alternates() {
     let mut clock = Clock::default();
     clock.set_strobe(Some(Strobe {
         every: SECOND,

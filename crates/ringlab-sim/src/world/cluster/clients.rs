@@ -1,5 +1,4 @@
-//! Where clients meet a cluster: the one that looks after end users, and those that speak for
-//! themselves.
+//! Client traffic, sent either through the client library or directly to a coordinator.
 
 use std::time::Duration;
 
@@ -7,38 +6,39 @@ use ringlab::ring::NodeId;
 use ringlab::store::client::{Client, ClientEffect, PATIENCE, Wish};
 use ringlab::store::protocol::message::{Command, Input, Options, Outcome, RequestId};
 
-use super::{Cluster, Happening, Sight, WishAnswered};
+use super::{Cluster, ScheduledEvent, Sight, WishAnswered};
 use crate::world::network::End;
 
-/// Deadlines of coordinators that a client waits: the way there and back takes time, too.
-const DEADLINES_OF_PATIENCE: u32 = 2;
+/// The client timeout as a multiple of the coordinator's deadline, to allow for the round trip.
+const TIMEOUT_FACTOR: u32 = 2;
 
-/// End users that have a client each.
+/// The number of simulated users, each with its own client.
 pub const USERS: usize = 2;
 
 impl Cluster {
-    /// Hands the wish of an end user, one of [`USERS`], to its client; `number` is new for each wish.
-    pub fn ask(&mut self, user: usize, number: u64, wish: Wish) {
+    /// Submits a request through a user's client. `user` must be below [`USERS`] and `number` must
+    /// be unique. The outcome appears in [`take_replies`](Self::take_replies).
+    pub fn ask(&mut self, user: usize, number: u64, request: Wish) {
         let mut effects = Vec::new();
-        let patience = self.patience();
+        let timeout = self.client_timeout();
         let client = &mut self.clients[user];
-        client.set_patience(patience);
-        client.ask(&mut self.chance, number, wish, &mut effects);
-        self.carry_out_client(effects);
+        client.set_patience(timeout);
+        client.ask(&mut self.rng, number, request, &mut effects);
+        self.apply_client_effects(effects);
     }
 
-    /// The client of an end user: for the contexts that it keeps.
+    /// Returns a user's client, which holds that user's causal contexts.
     pub const fn client(&mut self, user: usize) -> &mut Client {
-        &mut self.clients[user]
+        &mut self.clients.as_mut_slice()[user]
     }
 
-    /// A client that speaks for itself sends a request; the answer, if one comes, is a
-    /// [`Sight::Told`]. No number of a wish may be used.
+    /// Sends a request directly to a coordinator, without retries or a timeout. The reply, if any,
+    /// is observed as [`Sight::Told`]. `id` must not reuse a number passed to [`ask`](Self::ask).
     pub fn request(&mut self, coordinator: NodeId, id: RequestId, command: Command) {
         self.request_with(Options::default(), coordinator, id, command);
     }
 
-    /// The same, where the request wants something otherwise than the cluster.
+    /// Sends a direct [`request`](Self::request) with per-request overrides of the settings.
     pub fn request_with(
         &mut self,
         options: Options,
@@ -47,53 +47,53 @@ impl Cluster {
         command: Command,
     ) {
         self.direct.insert(id);
-        self.request_arrives(options, coordinator, id, command);
+        self.send_request(options, coordinator, id, command);
     }
 
-    /// A client that speaks for itself waits for an answer no longer.
+    /// Stops waiting for the reply to a direct request.
     pub fn give_up(&mut self, id: RequestId) {
         self.direct.remove(&id);
     }
 
-    pub(super) fn replied(&mut self, id: RequestId, outcome: Outcome) {
+    pub(super) fn handle_reply(&mut self, id: RequestId, outcome: Outcome) {
         if self.direct.remove(&id) {
-            return self.see(|| Sight::Told(id, outcome));
+            return self.record(|| Sight::Told(id, outcome));
         }
-        self.see(|| Sight::Told(id, outcome.clone()));
-        self.answered(id, outcome);
+        self.record(|| Sight::Told(id, outcome.clone()));
+        self.notify_client(id, outcome);
     }
 
-    /// Longer than any coordinator waits for replicas, whatever settings it goes by.
-    fn patience(&self) -> Duration {
+    /// Returns a timeout longer than the request deadline of any node.
+    fn client_timeout(&self) -> Duration {
         let deadlines = self.nodes().map(|node| node.settings().request_deadline);
-        PATIENCE.max(deadlines.max().unwrap_or_default() * DEADLINES_OF_PATIENCE)
+        PATIENCE.max(deadlines.max().unwrap_or_default() * TIMEOUT_FACTOR)
     }
 
-    /// Whether a client waits for an answer to this.
+    /// Returns whether a client still waits for this request.
     pub(super) fn is_awaited(&self, id: RequestId) -> bool {
         self.clients.iter().any(|client| client.awaits(id.number))
     }
 
-    /// A wish is answered, or its client has waited long enough.
-    pub(super) fn answered(&mut self, id: RequestId, outcome: Outcome) {
+    /// Passes a reply or a timeout to the client that waits for it.
+    pub(super) fn notify_client(&mut self, id: RequestId, outcome: Outcome) {
         let mut effects = Vec::new();
-        let asked = |client: &&mut Client| client.awaits(id.number);
-        if let Some(client) = self.clients.iter_mut().find(asked) {
-            client.reply(&mut self.chance, id, outcome, &mut effects);
+        let is_waiting = |client: &&mut Client| client.awaits(id.number);
+        if let Some(client) = self.clients.iter_mut().find(is_waiting) {
+            client.reply(&mut self.rng, id, outcome, &mut effects);
         }
-        self.carry_out_client(effects);
+        self.apply_client_effects(effects);
     }
 
-    pub(super) fn waited(&mut self, number: u64) {
+    pub(super) fn retry_request(&mut self, number: u64) {
         let mut effects = Vec::new();
-        let asked = |client: &&mut Client| client.awaits(number);
-        if let Some(client) = self.clients.iter_mut().find(asked) {
-            client.waited(&mut self.chance, number, &mut effects);
+        let is_waiting = |client: &&mut Client| client.awaits(number);
+        if let Some(client) = self.clients.iter_mut().find(is_waiting) {
+            client.waited(&mut self.rng, number, &mut effects);
         }
-        self.carry_out_client(effects);
+        self.apply_client_effects(effects);
     }
 
-    fn carry_out_client(&mut self, effects: Vec<ClientEffect>) {
+    fn apply_client_effects(&mut self, effects: Vec<ClientEffect>) {
         for effect in effects {
             match effect {
                 ClientEffect::Request {
@@ -101,15 +101,15 @@ impl Cluster {
                     id,
                     command,
                     options,
-                    patience,
+                    patience: timeout,
                 } => {
-                    self.request_arrives(options, to, id, command);
-                    let unanswered = Happening::GoesUnanswered(id);
-                    self.schedule.push(self.now + patience, unanswered);
+                    self.send_request(options, to, id, command);
+                    let expiry = ScheduledEvent::ClientTimeout(id);
+                    self.schedule.push(self.now + timeout, expiry);
                 }
                 ClientEffect::Wait { number, span } => {
                     self.schedule
-                        .push(self.now + span, Happening::AsksAgain(number));
+                        .push(self.now + span, ScheduledEvent::ClientRetry(number));
                 }
                 ClientEffect::Answer { number, outcome } => {
                     self.replies.push(WishAnswered {
@@ -122,27 +122,31 @@ impl Cluster {
         }
     }
 
-    fn request_arrives(
+    fn send_request(
         &mut self,
         options: Options,
         coordinator: NodeId,
         id: RequestId,
         command: Command,
     ) {
-        self.see(|| Sight::Asked(coordinator, id, command.clone()));
-        let bytes = bytes_of(&command);
-        let asked = Input::Request {
+        let options = match &self.interceptor {
+            Some(interceptor) => interceptor.on_request(&command, options),
+            None => options,
+        };
+        self.record(|| Sight::Asked(coordinator, id, command.clone()));
+        let bytes = request_bytes(&command);
+        let input = Input::Request {
             id,
             command,
             options,
         };
-        let way = (End::Clients, End::Node(coordinator));
-        self.travel(way, bytes, Happening::Comes(coordinator, asked));
+        let link = (End::Clients, End::Node(coordinator));
+        self.transmit(link, bytes, ScheduledEvent::Input(coordinator, input));
     }
 }
 
-/// About how many bytes a request would take on a wire.
-fn bytes_of(command: &Command) -> u64 {
+/// Estimates the wire size of a request in bytes.
+fn request_bytes(command: &Command) -> u64 {
     let value = match command {
         Command::Put { value, .. } => value.bytes().len(),
         Command::Get { .. } | Command::Delete { .. } => 0,
@@ -150,8 +154,8 @@ fn bytes_of(command: &Command) -> u64 {
     (command.key().bytes().len() + value) as u64
 }
 
-/// The same of its answer.
-pub(super) fn bytes_of_answer(outcome: &Outcome) -> u64 {
+/// Estimates the wire size of a reply in bytes.
+pub(super) fn reply_bytes(outcome: &Outcome) -> u64 {
     match outcome {
         Outcome::Values(answer) | Outcome::Stored(answer) => answer.siblings.bytes(),
         Outcome::QuorumUnreachable { .. } | Outcome::Refused(_) | Outcome::NoAnswer => 0,

@@ -1,4 +1,4 @@
-//! How other settings come into a cluster. It knows no setting.
+//! Changes to the settings of a running cluster.
 
 use ringlab::ring::NodeId;
 use ringlab::store::model::settings::{Setting, SettingError};
@@ -7,31 +7,33 @@ use ringlab::store::protocol::message::{Input, Message, NodeState, SettingsNews}
 use super::{Cluster, Node};
 
 impl Cluster {
-    /// An operator asks a node for other settings.
-    pub fn choose(&mut self, asked: NodeId, values: &[(Setting, u64)]) {
-        self.handle(asked, Input::Settings(values.into()));
+    /// Asks `contact` to change settings, as an operator would.
+    pub fn choose(&mut self, contact: NodeId, values: &[(Setting, u64)]) {
+        self.handle(contact, Input::Settings(values.into()));
     }
 
-    /// Other settings were decided, and these nodes are the first to hear of it: no other one does
-    /// but from them, when they gossip.
+    /// Delivers a new settings epoch directly to `recipients`. Other nodes learn of it only through
+    /// gossip.
     ///
     /// # Errors
-    /// When the settings cannot be: nobody hears of them.
+    ///
+    /// Fails without delivering anything if the resulting settings are invalid.
     pub fn decided(
         &mut self,
-        first: &[NodeId],
+        recipients: &[NodeId],
         values: &[(Setting, u64)],
     ) -> Result<(), SettingError> {
-        // Who is not in, or not any more, may have heard what no other node did.
-        let is_in = |node: &&Node| node.layout().is_some() && node.state() != NodeState::Removed;
-        let nodes = self.nodes().filter(is_in);
+        // A non-member may hold an epoch that no member has seen.
+        let is_member =
+            |node: &&Node| node.layout().is_some() && node.state() != NodeState::Removed;
+        let nodes = self.nodes().filter(is_member);
         let Some(latest) = nodes.max_by_key(|node| node.epoch()) else {
             return Ok(());
         };
-        // No node gives this epoch: none has lived so often.
-        let by = (latest.id(), self.now.0);
-        let adopted = latest.adopted().next(by, values)?;
-        for &from in first {
+        // The time stands in for a generation that no node reaches, so the epoch is unique.
+        let author = (latest.id(), self.now.0);
+        let adopted = latest.adopted().next(author, values)?;
+        for &from in recipients {
             let message = Message::Settings(SettingsNews::Adopt(Box::new(adopted)));
             self.handle(from, Input::Message { from, message });
         }

@@ -1,4 +1,4 @@
-//! A node's disk with everything that disks do wrong, from a seed. It knows no records.
+//! An in-memory disk with seeded faults: torn writes, corruption, I/O errors and power loss.
 
 use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
@@ -12,44 +12,44 @@ use ringlab::store::storage::disk::{Disk, DiskError, Operation, read_within};
 use super::DiskOptions;
 use crate::world::random::Chance;
 
-/// Files that are read as far as they were not torn: what was never synced may be missing at their
-/// end. All others are synced once and checked as a whole.
-const LOGS: [&str; 2] = [".log", ".journal"];
-/// Files that are fetched from other nodes where they cannot be read.
-const TABLE: &str = ".table";
-/// What a disk writes whole or not at all.
+/// Suffixes of files whose readers tolerate a torn tail. All other files are synced once and
+/// verified as a whole.
+const LOG_SUFFIXES: [&str; 2] = [".log", ".journal"];
+/// The suffix of table files, whose unreadable parts a node resyncs from other replicas.
+const TABLE_SUFFIX: &str = ".table";
+/// The unit of atomic writes.
 const SECTOR_BYTES: usize = 512;
-/// The whole of what probabilities are parts of.
+/// The denominator of all fault probabilities.
 pub const MILLION: u32 = 1_000_000;
 
-/// What goes wrong, and how often in a million times.
+/// The faults of a disk. Probabilities are in parts per million.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DiskFaults {
-    /// At a crash, per sector that was not synced: it is not there, though what follows it may be.
+    /// Probability that a crash zeroes an unsynced sector, even if later sectors survive.
     pub lost_sector: u32,
-    /// Per append: a bit of it is stored as its opposite. In a table the disk notices that half of the
-    /// times, and never reads it again.
+    /// Probability that an append has one bit flipped. In a table, half of these flips also make
+    /// the byte permanently unreadable.
     pub flipped_bit: u32,
-    /// Per append: it lands somewhere else in the file, and where it should be are zeros.
+    /// Probability that an append lands elsewhere in the file, leaving zeros in its place.
     pub misdirected: u32,
-    /// Per read: an error.
+    /// Probability that a read fails.
     pub read_error: u32,
-    /// Per append: an error, after some of it.
+    /// Probability that an append fails after a partial write.
     pub write_error: u32,
-    /// Per sync: an error.
+    /// Probability that a sync fails.
     pub sync_error: u32,
-    /// Per sync: it says that it did, and did nothing.
+    /// Probability that a sync reports success without persisting anything.
     pub lying_sync: u32,
-    /// Per append or sync: it takes [`slow_times`](Self::slow_times) as long.
+    /// Probability that an append or sync is slowed by [`slow_times`](Self::slow_times).
     pub slow: u32,
-    /// How many times as long.
+    /// The latency multiplier of a slow operation.
     pub slow_times: u32,
-    /// Bytes that all files may have.
+    /// The limit on the total size of all files.
     pub capacity_bytes: u64,
 }
 
 impl DiskFaults {
-    /// Only what every disk does at a crash: half of the sectors that were not synced are lost.
+    /// A healthy disk. A crash still loses half of its unsynced sectors.
     pub const NONE: Self = Self {
         lost_sector: MILLION / 2,
         flipped_bit: 0,
@@ -64,7 +64,7 @@ impl DiskFaults {
     };
 }
 
-/// What has gone wrong so far, in times.
+/// Counts of the faults that have occurred on a disk.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DiskFaultsSeen {
     /// Sectors lost at a crash.
@@ -73,31 +73,31 @@ pub struct DiskFaultsSeen {
     pub flipped_bits: u64,
     /// Appends misdirected.
     pub misdirected: u64,
-    /// Errors of reads, appends and syncs.
+    /// Failed reads, appends and syncs.
     pub errors: u64,
-    /// Syncs that did nothing.
+    /// Syncs that reported success without persisting anything.
     pub lying_syncs: u64,
-    /// Files that lost at a crash what they were said to have synced, or in which that is not what
-    /// was given and nothing behind it tells, so that it looks like what was never synced.
+    /// Durability violations: files in which a crash lost data reported as synced, or left such
+    /// data corrupt in a way that is indistinguishable from a torn tail.
     pub broken_promises: u64,
-    /// Appends and syncs that took long.
+    /// Slow appends and syncs.
     pub slow: u64,
-    /// Appends refused for want of room.
+    /// Appends rejected because the disk was full.
     pub full: u64,
 }
 
-/// A disk in memory that is as bad as it is told to be.
+/// An in-memory [`Disk`] that injects the configured [`DiskFaults`].
 #[derive(Clone, Debug)]
 pub struct SimulatedDisk {
     files: SortedMap<String, File>,
     options: DiskOptions,
     faults: DiskFaults,
-    /// A read changes what comes next, too.
-    chance: RefCell<Chance>,
-    seen: RefCell<DiskFaultsSeen>,
+    /// In a `RefCell` because reads take `&self` and also draw random numbers.
+    rng: RefCell<Chance>,
+    counts: RefCell<DiskFaultsSeen>,
     busy: Duration,
     reads: Cell<u64>,
-    /// Operations until the power goes, if it will.
+    /// The number of mutating operations left before a scheduled power cut.
     power: Option<u64>,
 }
 
@@ -105,44 +105,45 @@ pub struct SimulatedDisk {
 struct File {
     /// Shared with copies of the disk until one of them changes it.
     bytes: Rc<Vec<u8>>,
-    /// So many of them survive a crash.
+    /// The length of the prefix that survives a crash.
     synced: usize,
-    /// So many of them are said to.
-    promised: usize,
-    /// So many were said to when the last append came that is stored whole and as it was given.
-    vouched: usize,
-    /// What is not.
-    spoiled: Vec<Spoiled>,
-    /// Bytes that cannot be read any more.
+    /// The length of the prefix that was reported as synced.
+    reported_synced: usize,
+    /// The value of `reported_synced` at the last intact append. Log records carry the synced
+    /// length, so recovery can detect corruption below this offset.
+    attested: usize,
+    /// Corruption that recovery might mistake for a torn tail.
+    corruption: Vec<Corruption>,
+    /// Offsets at which reads fail.
     unreadable: Vec<usize>,
 }
 
-/// Where something begins that is not stored as it was given, or that an append landed on.
+/// A region corrupted by a bit flip or a misdirected append.
 #[derive(Clone, Copy, Debug)]
-struct Spoiled {
+struct Corruption {
     at: usize,
-    /// Where the first append ends that came when this was said to be synced: as long as that is there
-    /// whole, it tells that there was more before it.
-    voucher: Option<usize>,
+    /// The end offset of the first intact append made after this region was reported as synced. If
+    /// that append survives a crash, it proves that the region is not a torn tail.
+    witness_end: Option<usize>,
 }
 
 impl SimulatedDisk {
-    /// An empty disk.
+    /// Creates an empty disk.
     #[must_use]
     pub fn new(options: DiskOptions, faults: DiskFaults, seed: u64) -> Self {
         Self {
             files: SortedMap::new(),
             options,
             faults,
-            chance: RefCell::new(Chance::new(seed)),
-            seen: RefCell::default(),
+            rng: RefCell::new(Chance::new(seed)),
+            counts: RefCell::default(),
             busy: Duration::ZERO,
             reads: Cell::new(0),
             power: None,
         }
     }
 
-    /// Another disk with the same files, which goes wrong in its own way. O(files).
+    /// Returns a disk with the same files and an independent fault sequence. O(files).
     #[must_use]
     pub fn copy(&self, seed: u64) -> Self {
         Self {
@@ -151,117 +152,119 @@ impl SimulatedDisk {
         }
     }
 
-    /// All files are gone.
+    /// Deletes all files and restores the power.
     pub fn wipe(&mut self) {
         self.files.clear();
         self.power = None;
     }
 
-    /// How long it takes to make so many bytes survive a crash.
+    /// Samples the time needed to make `bytes` bytes durable.
     #[must_use]
     pub fn time_to_sync(&self, bytes: u64) -> Duration {
-        let time = self.options.sync + self.options.moving(bytes);
-        let slow = self.happens(self.faults.slow);
+        let time = self.options.sync + self.options.transfer_time(bytes);
+        let slow = self.roll(self.faults.slow);
         time * if slow { self.faults.slow_times } else { 1 }
     }
 
-    /// What goes wrong now.
+    /// Returns the current fault configuration.
     #[must_use]
     pub const fn faults(&self) -> DiskFaults {
         self.faults
     }
 
-    /// Other faults from now on.
+    /// Replaces the fault configuration.
     pub const fn set_faults(&mut self, faults: DiskFaults) {
         self.faults = faults;
     }
 
-    /// The power goes after so many operations that change something: in the middle of the last
-    /// when that is an append.
+    /// Schedules a power cut after this many mutating operations. If the last one is an append, it
+    /// is torn.
     pub const fn cut_power_after(&mut self, operations: u64) {
         self.power = Some(operations);
     }
 
-    /// The power stays, or is back.
+    /// Restores the power and cancels any scheduled cut.
     pub const fn restore_power(&mut self) {
         self.power = None;
     }
 
-    /// Whether the power is off.
+    /// Returns whether the power is off.
     #[must_use]
     pub fn is_off(&self) -> bool {
         self.power == Some(0)
     }
 
-    /// What a power cut leaves; the power is back.
+    /// Discards a random part of each file's unsynced data, then restores the power.
     pub fn crash(&mut self) {
         self.power = None;
-        let chance = self.chance.get_mut();
-        let seen = self.seen.get_mut();
+        let rng = self.rng.get_mut();
+        let counts = self.counts.get_mut();
         for (name, file) in self.files.iter_mut() {
-            let is_log = LOGS.iter().any(|end| name.ends_with(end));
+            let is_log = LOG_SUFFIXES.iter().any(|end| name.ends_with(end));
             let unsynced = file.bytes.len() - file.synced;
             if unsynced == 0 {
-                seen.broken_promises += u64::from(is_log && file.is_spoiled(file.synced));
-                file.spoiled.clear();
+                counts.broken_promises +=
+                    u64::from(is_log && file.has_silent_corruption(file.synced));
+                file.corruption.clear();
                 continue;
             }
-            let kept = up_to(chance, unsynced);
+            let kept = up_to(rng, unsynced);
             let bytes = Rc::make_mut(&mut file.bytes);
             bytes.truncate(file.synced + kept);
-            let (mut at, mut whole) = (file.synced, bytes.len());
+            let (mut at, mut intact_len) = (file.synced, bytes.len());
             while at < bytes.len() {
                 let end = ((at / SECTOR_BYTES + 1) * SECTOR_BYTES).min(bytes.len());
-                if happens(chance, self.faults.lost_sector) {
+                if roll(rng, self.faults.lost_sector) {
                     bytes[at..end].fill(0);
-                    seen.lost_sectors += 1;
-                    whole = whole.min(at);
+                    counts.lost_sectors += 1;
+                    intact_len = intact_len.min(at);
                 }
                 at = end;
             }
-            let left = bytes.len();
-            let is_broken = whole < file.promised || is_log && file.is_spoiled(whole);
-            seen.broken_promises += u64::from(is_broken);
-            file.spoiled.clear();
-            (file.synced, file.promised) = (left, left);
+            let len = bytes.len();
+            let is_broken = intact_len < file.reported_synced
+                || is_log && file.has_silent_corruption(intact_len);
+            counts.broken_promises += u64::from(is_broken);
+            file.corruption.clear();
+            (file.synced, file.reported_synced) = (len, len);
         }
     }
 
-    /// How long its operations took since the last call.
+    /// Returns the time spent on appends and syncs since the last call.
     pub fn take_busy(&mut self) -> Duration {
         std::mem::take(&mut self.busy)
     }
 
-    /// Its files, with their bytes.
+    /// Iterates over the names and lengths of all files.
     pub fn files(&self) -> impl Iterator<Item = (&str, usize)> {
         let files = self.files.iter();
         files.map(|(name, file)| (name.as_str(), file.bytes.len()))
     }
 
-    /// How often it was read since the last call.
+    /// Returns the number of reads since the last call.
     pub fn take_reads(&mut self) -> u64 {
         self.reads.take()
     }
 
-    /// What has gone wrong so far.
+    /// Returns the counts of faults so far.
     #[must_use]
     pub fn seen(&self) -> DiskFaultsSeen {
-        *self.seen.borrow()
+        *self.counts.borrow()
     }
 
-    fn happens(&self, of_a_million: u32) -> bool {
-        happens(&mut self.chance.borrow_mut(), of_a_million)
+    fn roll(&self, ppm: u32) -> bool {
+        roll(&mut self.rng.borrow_mut(), ppm)
     }
 
-    fn fails(&self, name: &str, operation: Operation, of_a_million: u32) -> Result<(), DiskError> {
-        if !self.happens(of_a_million) {
+    fn maybe_fail(&self, name: &str, operation: Operation, ppm: u32) -> Result<(), DiskError> {
+        if !self.roll(ppm) {
             return Ok(());
         }
-        self.seen.borrow_mut().errors += 1;
+        self.counts.borrow_mut().errors += 1;
         Err(failed(operation, name, "a fault of the simulated disk"))
     }
 
-    /// Counts an operation that changes something; an error when there is no power for it.
+    /// Counts a mutating operation towards the power cut, or fails if the power is off.
     fn spend_power(&mut self, operation: Operation, name: &str) -> Result<(), DiskError> {
         if self.is_off() {
             return Err(failed(operation, name, "the power is off"));
@@ -271,9 +274,9 @@ impl SimulatedDisk {
     }
 
     fn spend_time(&mut self, base: Duration, bytes: u64) {
-        let mut spent = base + self.options.moving(bytes);
-        if self.happens(self.faults.slow) {
-            self.seen.get_mut().slow += 1;
+        let mut spent = base + self.options.transfer_time(bytes);
+        if self.roll(self.faults.slow) {
+            self.counts.get_mut().slow += 1;
             spent *= self.faults.slow_times;
         }
         self.busy += spent;
@@ -283,71 +286,78 @@ impl SimulatedDisk {
         self.files.get(name).ok_or_else(|| missing(name))
     }
 
-    /// Adds what gets stored of an append, which is not always what was given, and not always all.
-    fn store(&mut self, name: &str, bytes: &[u8], is_whole: bool) -> Result<(), DiskError> {
+    /// Appends `bytes`, possibly flipping a bit or misdirecting the write. `is_complete` is `false`
+    /// for a torn append.
+    fn store(&mut self, name: &str, bytes: &[u8], is_complete: bool) -> Result<(), DiskError> {
         let mut bytes = Cow::Borrowed(bytes);
-        let (chance, seen) = (self.chance.get_mut(), self.seen.get_mut());
-        let mut noticed = None;
-        let flips = !bytes.is_empty() && happens(chance, self.faults.flipped_bit);
+        let (rng, counts) = (self.rng.get_mut(), self.counts.get_mut());
+        let mut bad_offset = None;
+        let flips = !bytes.is_empty() && roll(rng, self.faults.flipped_bit);
         if flips {
-            let at = up_to(chance, bytes.len() - 1);
-            bytes.to_mut()[at] ^= 1 << up_to(chance, 7);
-            seen.flipped_bits += 1;
-            let is_noticed = name.ends_with(TABLE) && up_to(chance, 1) == 0;
-            noticed = is_noticed.then_some(at);
+            let at = up_to(rng, bytes.len() - 1);
+            bytes.to_mut()[at] ^= 1 << up_to(rng, 7);
+            counts.flipped_bits += 1;
+            let is_bad_sector = name.ends_with(TABLE_SUFFIX) && up_to(rng, 1) == 0;
+            bad_offset = is_bad_sector.then_some(at);
         }
         let file = self.files.get_mut(name).ok_or_else(|| missing(name))?;
-        let unreadable = noticed.map(|at| file.bytes.len() + at);
+        let unreadable = bad_offset.map(|at| file.bytes.len() + at);
         file.unreadable.extend(unreadable);
         let before = file.bytes.len();
-        let elsewhere = before > 0 && happens(chance, self.faults.misdirected);
-        let place = elsewhere.then(|| up_to(chance, before - 1));
+        let is_misdirected = before > 0 && roll(rng, self.faults.misdirected);
+        let offset = is_misdirected.then(|| up_to(rng, before - 1));
         let stored = Rc::make_mut(&mut file.bytes);
-        let landed = place.map(|place| place..(place + bytes.len()).min(before));
+        let landed = offset.map(|offset| offset..(offset + bytes.len()).min(before));
         if let Some(landed) = &landed {
             stored[landed.clone()].copy_from_slice(&bytes[..landed.len()]);
             bytes.to_mut().fill(0);
-            seen.misdirected += 1;
+            counts.misdirected += 1;
         }
         stored.extend_from_slice(&bytes);
-        if flips || elsewhere {
-            let given = before..before + bytes.len();
-            landed.into_iter().for_each(|landed| file.spoil(landed));
-            file.spoil(given);
-        } else if is_whole {
-            file.vouch();
+        if flips || is_misdirected {
+            let intended = before..before + bytes.len();
+            landed
+                .into_iter()
+                .for_each(|landed| file.mark_corrupt(landed));
+            file.mark_corrupt(intended);
+        } else if is_complete {
+            file.attest();
         }
         Ok(())
     }
 }
 
 impl File {
-    /// What is stored there is not what was given.
-    fn spoil(&mut self, bytes: Range<usize>) {
-        if bytes.end > self.vouched {
-            let at = bytes.start.max(self.vouched);
-            self.spoiled.push(Spoiled { at, voucher: None });
+    /// Records that a byte range is corrupt.
+    fn mark_corrupt(&mut self, bytes: Range<usize>) {
+        if bytes.end > self.attested {
+            let at = bytes.start.max(self.attested);
+            self.corruption.push(Corruption {
+                at,
+                witness_end: None,
+            });
         }
     }
 
-    /// An append is stored whole and as it was given: it tells how much was said to be synced.
-    fn vouch(&mut self) {
-        self.vouched = self.promised;
+    /// Records an intact append, which attests to the length reported as synced before it.
+    fn attest(&mut self) {
+        self.attested = self.reported_synced;
         let end = self.bytes.len();
-        for spoiled in &mut self.spoiled {
-            if spoiled.at < self.promised && spoiled.voucher.is_none() {
-                spoiled.voucher = Some(end);
+        for corruption in &mut self.corruption {
+            if corruption.at < self.reported_synced && corruption.witness_end.is_none() {
+                corruption.witness_end = Some(end);
             }
         }
     }
 
-    /// Whether it lacks what it was said to have synced, and nothing behind that tells, when a crash
-    /// has left so much of it whole.
-    fn is_spoiled(&self, whole: usize) -> bool {
-        let is_silent = |spoiled: &Spoiled| {
-            spoiled.at < self.promised && spoiled.voucher.is_none_or(|end| end > whole)
+    /// Returns whether data reported as synced is corrupt and no append within the first
+    /// `intact_len` bytes reveals it.
+    fn has_silent_corruption(&self, intact_len: usize) -> bool {
+        let is_silent = |corruption: &Corruption| {
+            corruption.at < self.reported_synced
+                && corruption.witness_end.is_none_or(|end| end > intact_len)
         };
-        self.spoiled.iter().any(is_silent)
+        self.corruption.iter().any(is_silent)
     }
 }
 
@@ -363,51 +373,53 @@ impl Disk for SimulatedDisk {
 
     fn append(&mut self, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
         self.spend_power(Operation::Append, name)?;
-        let taken = || {
+        let used_bytes = || {
             self.files
                 .values()
                 .map(|file| file.bytes.len())
                 .sum::<usize>()
         };
         if self.faults.capacity_bytes < u64::MAX
-            && (taken() + bytes.len()) as u64 > self.faults.capacity_bytes
+            && (used_bytes() + bytes.len()) as u64 > self.faults.capacity_bytes
         {
-            self.seen.get_mut().full += 1;
+            self.counts.get_mut().full += 1;
             return Err(DiskError::Full);
         }
         self.spend_time(self.options.write, bytes.len() as u64);
-        let mut done = self.fails(name, Operation::Append, self.faults.write_error);
-        if done.is_ok() && self.is_off() {
-            done = Err(failed(Operation::Append, name, "the power went"));
+        let mut result = self.maybe_fail(name, Operation::Append, self.faults.write_error);
+        if result.is_ok() && self.is_off() {
+            result = Err(failed(Operation::Append, name, "the power went"));
         }
-        let stored = match &done {
+        let stored = match &result {
             Ok(()) => bytes.len(),
-            Err(_) => up_to(self.chance.get_mut(), bytes.len()),
+            Err(_) => up_to(self.rng.get_mut(), bytes.len()),
         };
-        self.store(name, &bytes[..stored], done.is_ok())?;
-        done
+        self.store(name, &bytes[..stored], result.is_ok())?;
+        result
     }
 
     fn sync(&mut self, name: &str) -> Result<(), DiskError> {
         self.spend_power(Operation::Sync, name)?;
         self.spend_time(self.options.sync, 0);
-        self.fails(name, Operation::Sync, self.faults.sync_error)?;
-        let lies = self.happens(self.faults.lying_sync);
-        self.seen.get_mut().lying_syncs += u64::from(lies);
+        self.maybe_fail(name, Operation::Sync, self.faults.sync_error)?;
+        let lies = self.roll(self.faults.lying_sync);
+        self.counts.get_mut().lying_syncs += u64::from(lies);
         let file = self.files.get_mut(name).ok_or_else(|| missing(name))?;
-        file.promised = file.bytes.len();
+        file.reported_synced = file.bytes.len();
         if !lies {
             file.synced = file.bytes.len();
             let synced = file.synced;
-            let is_told = |spoiled: &Spoiled| spoiled.voucher.is_some_and(|end| end <= synced);
-            file.spoiled.retain(|spoiled| !is_told(spoiled));
+            let is_detectable =
+                |corruption: &Corruption| corruption.witness_end.is_some_and(|end| end <= synced);
+            file.corruption
+                .retain(|corruption| !is_detectable(corruption));
         }
         Ok(())
     }
 
     fn read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> Result<(), DiskError> {
         self.reads.set(self.reads.get() + 1);
-        self.fails(name, Operation::Read, self.faults.read_error)?;
+        self.maybe_fail(name, Operation::Read, self.faults.read_error)?;
         let file = self.file(name)?;
         let read = offset as usize..offset as usize + bytes.len();
         if file.unreadable.iter().any(|at| read.contains(at)) {
@@ -440,18 +452,19 @@ impl Disk for SimulatedDisk {
     }
 }
 
-fn happens(chance: &mut Chance, of_a_million: u32) -> bool {
-    of_a_million > 0 && chance.up_to(MILLION - 1) < of_a_million
+fn roll(rng: &mut Chance, ppm: u32) -> bool {
+    ppm > 0 && rng.up_to(MILLION - 1) < ppm
 }
 
-fn up_to(chance: &mut Chance, most: usize) -> usize {
-    chance.up_to(u32::try_from(most).unwrap_or(u32::MAX)) as usize
+fn up_to(rng: &mut Chance, max: usize) -> usize {
+    rng.up_to(u32::try_from(max).unwrap_or(u32::MAX)) as usize
 }
 
 fn missing(name: &str) -> DiskError {
     DiskError::Missing { name: name.into() }
 }
 
+/// Builds an I/O error. `reason` ends up in events, so rewording it changes history digests.
 fn failed(operation: Operation, name: &str, reason: &str) -> DiskError {
     DiskError::Failed {
         operation,

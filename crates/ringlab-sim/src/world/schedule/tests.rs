@@ -1,4 +1,4 @@
-//! The queue against a stable sort.
+//! Tests of event ordering and removal.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -8,7 +8,7 @@ use proptest::prelude::*;
 use super::*;
 
 #[test]
-fn events_come_out_by_time_and_then_in_the_order_they_went_in() {
+fn order_matches_stable_sort() {
     let config = ProptestConfig {
         failure_persistence: None,
         ..ProptestConfig::default()
@@ -27,7 +27,7 @@ fn events_come_out_by_time_and_then_in_the_order_they_went_in() {
 }
 
 #[test]
-fn what_is_forgotten_does_not_come_and_all_else_comes_in_its_order() {
+fn removal_preserves_order() {
     let mut schedule = Schedule::default();
     for event in 0..20_u64 {
         schedule.push(Instant(event % 3), event);
@@ -41,7 +41,7 @@ fn what_is_forgotten_does_not_come_and_all_else_comes_in_its_order() {
 }
 
 #[test]
-fn what_is_later_stays() {
+fn pop_until_leaves_later_events() {
     let mut schedule = Schedule::default();
     schedule.push(Instant(5), "five");
     assert_eq!(schedule.pop_until(Instant(4)), None);

@@ -1,4 +1,4 @@
-//! What clients send and are sent has a size, and all that they ask has an end.
+//! Tests of client message sizes and timeouts.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -17,7 +17,7 @@ use super::*;
 use crate::world::cluster::{Origin, WorldOptions};
 
 #[test]
-fn a_value_weighs_as_much_on_its_way_there_as_on_its_way_back() {
+fn wire_size_includes_value() {
     let key = Key::new(b"key").unwrap();
     let value = Value::new(&[7; 100_000]).unwrap();
     let context = VersionVector::default();
@@ -32,7 +32,7 @@ fn a_value_weighs_as_much_on_its_way_there_as_on_its_way_back() {
         value: value.clone(),
     };
     assert_eq!(
-        [get, delete, put].map(|command| bytes_of(&command)),
+        [get, delete, put].map(|command| request_bytes(&command)),
         [3, 3, 100_003]
     );
     let answer = Answer {
@@ -41,19 +41,18 @@ fn a_value_weighs_as_much_on_its_way_there_as_on_its_way_back() {
         fallbacks: Vec::new(),
     };
     for outcome in [Outcome::Values(answer.clone()), Outcome::Stored(answer)] {
-        assert_eq!(bytes_of_answer(&outcome), 100_000);
+        assert_eq!(reply_bytes(&outcome), 100_000);
     }
     assert_eq!(
-        bytes_of_answer(&Outcome::Refused(
+        reply_bytes(&Outcome::Refused(
             ringlab::store::protocol::message::Refusal::Overloaded
         )),
         0
     );
 }
 
-/// Its coordinator stops with the request: the client is not left to wait for ever.
 #[test]
-fn a_wish_whose_coordinator_crashes_ends_without_an_answer() {
+fn request_times_out_when_coordinator_crashes() {
     let specs = (0..3).map(|id| NodeSpec {
         id: NodeId(id),
         name: format!("node-{id}").parse().unwrap(),
@@ -74,9 +73,9 @@ fn a_wish_whose_coordinator_crashes_ends_without_an_answer() {
     cluster.run(PATIENCE - Duration::from_millis(1));
     assert_eq!(cluster.take_replies(), []);
     cluster.run(Duration::from_millis(2));
-    let ended = cluster.take_replies();
+    let replies = cluster.take_replies();
     assert!(matches!(
-        &ended[..],
+        &replies[..],
         [WishAnswered {
             number: 1,
             outcome: Outcome::NoAnswer,
@@ -86,9 +85,9 @@ fn a_wish_whose_coordinator_crashes_ends_without_an_answer() {
     cluster.restart(NodeId(0)).unwrap();
     cluster.ask(0, 2, Wish::Get(key));
     cluster.run(PATIENCE * 2);
-    let ended = cluster.take_replies();
+    let replies = cluster.take_replies();
     assert!(matches!(
-        &ended[..],
+        &replies[..],
         [WishAnswered {
             number: 2,
             outcome: Outcome::Values(_),

@@ -1,11 +1,11 @@
-//! Timers against a plain list of them.
+//! Tests of timer ordering and cancellation.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
 
-fn moment(at: u64, order: u64) -> Moment {
+fn slot(at: u64, order: u64) -> Moment {
     Moment {
         at: Instant(at),
         order,
@@ -17,13 +17,13 @@ fn popped(timers: &mut Timers) -> Option<(NodeId, TimerId)> {
 }
 
 #[test]
-fn timers_come_by_time_and_then_in_the_order_in_which_they_were_set() {
+fn fires_by_time_then_insertion_order() {
     let (one, two) = (NodeId(1), NodeId(2));
     let mut timers = Timers::default();
-    timers.set(two, TimerId::Gossip, moment(5, 0), Instant(5));
-    timers.set(one, TimerId::Gossip, moment(5, 1), Instant(5));
-    timers.set(one, TimerId::Step, moment(4, 2), Instant(4));
-    assert_eq!(timers.next(), Some(moment(4, 2)));
+    timers.set(two, TimerId::Gossip, slot(5, 0), Instant(5));
+    timers.set(one, TimerId::Gossip, slot(5, 1), Instant(5));
+    timers.set(one, TimerId::Step, slot(4, 2), Instant(4));
+    assert_eq!(timers.next(), Some(slot(4, 2)));
     assert_eq!(popped(&mut timers), Some((one, TimerId::Step)));
     assert_eq!(popped(&mut timers), Some((two, TimerId::Gossip)));
     assert_eq!(popped(&mut timers), Some((one, TimerId::Gossip)));
@@ -31,30 +31,30 @@ fn timers_come_by_time_and_then_in_the_order_in_which_they_were_set() {
 }
 
 #[test]
-fn a_timer_that_is_moved_or_cancelled_is_not_the_one_that_was_set() {
+fn moves_and_cancels_timers() {
     let node = NodeId(1);
     let mut timers = Timers::default();
-    timers.set(node, TimerId::Gossip, moment(3, 0), Instant(3));
-    timers.set(node, TimerId::Probe, moment(3, 1), Instant(3));
-    timers.set(node, TimerId::Gossip, moment(3, 2), Instant(9));
-    assert_eq!(timers.next(), Some(moment(3, 0)), "due when it was");
-    assert_eq!(timers.of(node)[0], (TimerId::Gossip, Instant(9)));
-    timers.set(node, TimerId::Gossip, moment(7, 3), Instant(7));
+    timers.set(node, TimerId::Gossip, slot(3, 0), Instant(3));
+    timers.set(node, TimerId::Probe, slot(3, 1), Instant(3));
+    timers.set(node, TimerId::Gossip, slot(3, 2), Instant(9));
+    assert_eq!(timers.next(), Some(slot(3, 0)), "keeps its order");
+    assert_eq!(timers.for_node(node)[0], (TimerId::Gossip, Instant(9)));
+    timers.set(node, TimerId::Gossip, slot(7, 3), Instant(7));
     timers.cancel(node, TimerId::Probe);
     timers.cancel(node, TimerId::Step);
-    assert_eq!((timers.next(), timers.len()), (Some(moment(7, 3)), 1));
+    assert_eq!((timers.next(), timers.len()), (Some(slot(7, 3)), 1));
     assert_eq!(popped(&mut timers), Some((node, TimerId::Gossip)));
-    assert_eq!(timers.of(node), []);
+    assert_eq!(timers.for_node(node), []);
 }
 
 #[test]
-fn those_of_a_node_that_is_gone_are_gone() {
+fn retain_drops_timers_of_other_nodes() {
     let mut timers = Timers::default();
     for node in 0..3 {
         timers.set(
             NodeId(node),
             TimerId::Gossip,
-            moment(1, node.into()),
+            slot(1, node.into()),
             Instant(1),
         );
     }

@@ -1,5 +1,4 @@
-//! A log-structured store on disks that lose power in the middle of anything and do everything
-//! wrong.
+//! Tests of the simulated disk, and of the LSM engine under disk faults and power loss.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -28,7 +27,7 @@ fn disk(faults: DiskFaults, seed: u64) -> SimulatedDisk {
     SimulatedDisk::new(DiskOptions::SOLID_STATE, faults, seed)
 }
 
-fn ground(seed: u64, faults: DiskFaults) -> LsmGround<SimulatedDisk> {
+fn fixture(seed: u64, faults: DiskFaults) -> LsmGround<SimulatedDisk> {
     LsmGround {
         disk: Some(disk(faults, seed)),
         settings: TINY,
@@ -37,53 +36,53 @@ fn ground(seed: u64, faults: DiskFaults) -> LsmGround<SimulatedDisk> {
 }
 
 #[test]
-fn a_log_structured_store_conforms_on_a_disk_that_loses_what_was_not_synced() {
-    let test = "disk::simulated::tests::a_log_structured_store_conforms_on_a_disk_that_loses_what_was_not_synced";
-    conforms(test, 1_000, |seed| ground(seed, DiskFaults::NONE));
+fn lsm_conforms_across_crashes() {
+    let test = "disk::simulated::tests::lsm_conforms_across_crashes";
+    conforms(test, 1_000, |seed| fixture(seed, DiskFaults::NONE));
 }
 
 #[test]
-fn a_sync_that_lies_is_caught_by_the_suite() {
+fn conformance_suite_catches_lying_sync() {
     let lying = DiskFaults {
         lying_sync: MILLION / 2,
         ..DiskFaults::NONE
     };
-    assert!(is_caught(500, |seed| ground(seed, lying)));
+    assert!(is_caught(500, |seed| fixture(seed, lying)));
 }
 
-/// The log needs the room that a table has which is half written.
+/// On a full disk, the log needs the space taken by a partially written table.
 #[test]
-fn what_is_half_written_gives_way_to_writes() {
+fn abandoning_flush_frees_space() {
     let in_memory = LsmSettings {
         memtable_bytes: 1 << 22,
         ..TINY
     };
-    let mut cells = Lsm::open(disk(DiskFaults::NONE, 1), in_memory).unwrap();
+    let mut lsm = Lsm::open(disk(DiskFaults::NONE, 1), in_memory).unwrap();
     let value = |length| Siblings::loaded(Value::new(&vec![7; length]).unwrap());
     for number in 0..WRITES {
-        cells.put(&key(number), &value(20_000)).unwrap();
+        lsm.put(&key(number), &value(20_000)).unwrap();
     }
-    cells.sync().unwrap();
-    cells.set_settings(TINY).unwrap();
-    let used = |cells: &mut Lsm<SimulatedDisk>| {
-        let bytes = cells.disk_mut().files().map(|(_, bytes)| bytes as u64);
+    lsm.sync().unwrap();
+    lsm.set_settings(TINY).unwrap();
+    let used = |lsm: &mut Lsm<SimulatedDisk>| {
+        let bytes = lsm.disk_mut().files().map(|(_, bytes)| bytes as u64);
         bytes.sum::<u64>()
     };
-    let before = used(&mut cells);
-    while used(&mut cells) < before + 200_000 {
-        assert_eq!(cells.work(10_000).unwrap(), Work::More);
+    let before = used(&mut lsm);
+    while used(&mut lsm) < before + 200_000 {
+        assert_eq!(lsm.work(10_000).unwrap(), Work::More);
     }
     let mut faults = DiskFaults::NONE;
-    faults.capacity_bytes = used(&mut cells);
-    cells.disk_mut().set_faults(faults);
-    cells.put(&key(0), &value(100_000)).unwrap();
-    assert_eq!(cells.sync().unwrap_err(), LsmError::Disk(DiskError::Full));
-    cells.abandon();
-    cells.sync().unwrap();
+    faults.capacity_bytes = used(&mut lsm);
+    lsm.disk_mut().set_faults(faults);
+    lsm.put(&key(0), &value(100_000)).unwrap();
+    assert_eq!(lsm.sync().unwrap_err(), LsmError::Disk(DiskError::Full));
+    lsm.abandon();
+    lsm.sync().unwrap();
 }
 
 #[test]
-fn a_promise_is_broken_when_a_crash_takes_what_was_said_to_be_synced() {
+fn counts_loss_of_synced_data() {
     for lies in [false, true] {
         let faults = DiskFaults {
             lying_sync: if lies { MILLION } else { 0 },
@@ -109,32 +108,32 @@ fn cell(number: u8) -> Siblings {
     Siblings::loaded(Value::new(&vec![number; usize::from(number % 50)]).unwrap())
 }
 
-fn content<D: Disk>(cells: &Lsm<D>) -> Result<Content, LsmError> {
+fn content<D: Disk>(lsm: &Lsm<D>) -> Result<Content, LsmError> {
     let mut content = Content::new();
-    cells.visit(TokenRange::whole(Token(0)), &mut |key, cell| {
+    lsm.visit(TokenRange::whole(Token(0)), &mut |key, cell| {
         content.insert(key.clone(), cell.clone());
         ControlFlow::Continue(())
     })?;
     Ok(content)
 }
 
-/// Writes with syncs and merges in between until all is done or the power goes. What there was
-/// after each write, and how many of them were synced.
+/// Writes, syncs and compacts until done or until the first error. Returns the expected content
+/// after each write, and the number of writes that were synced.
 fn write(shared: &Shared) -> (Vec<Content>, usize) {
     let (mut states, mut synced) = (vec![Content::new()], 0);
     let mut run = || -> Result<(), LsmError> {
-        let mut cells = Lsm::open(shared.clone(), TINY)?;
+        let mut lsm = Lsm::open(shared.clone(), TINY)?;
         for number in 0..WRITES {
             let (key, cell) = (key(number % 20), cell(number));
-            cells.put(&key, &cell)?;
+            lsm.put(&key, &cell)?;
             let mut state = states.last().unwrap().clone();
             state.insert(key, cell);
             states.push(state);
             if number % 5 == 4 {
-                synced = cells.sync()?.0 as usize;
+                synced = lsm.sync()?.0 as usize;
             }
             if number % 3 == 2 {
-                cells.work(300)?;
+                lsm.work(300)?;
             }
         }
         Ok(())
@@ -144,13 +143,13 @@ fn write(shared: &Shared) -> (Vec<Content>, usize) {
 }
 
 #[test]
-fn power_may_go_in_the_middle_of_any_operation_and_again_while_opening() {
+fn lsm_survives_power_loss_at_any_operation() {
     for operations in 1.. {
         let shared = Rc::new(RefCell::new(disk(DiskFaults::NONE, operations)));
         shared.borrow_mut().cut_power_after(operations);
         let (states, synced) = write(&shared);
         if !shared.borrow().is_off() {
-            assert!(operations > 100, "all was done in {operations} operations");
+            assert!(operations > 100, "finished in only {operations} operations");
             assert_eq!(states.len(), usize::from(WRITES) + 1);
             return;
         }
@@ -160,24 +159,25 @@ fn power_may_go_in_the_middle_of_any_operation_and_again_while_opening() {
             let _ = Lsm::open(shared.clone(), TINY);
             shared.borrow_mut().crash();
         }
-        let cells = Lsm::open(shared.clone(), TINY);
-        let cells = cells.unwrap_or_else(|error| panic!("after {operations}: {error}"));
-        let content = content(&cells).unwrap();
+        let lsm = Lsm::open(shared.clone(), TINY);
+        let lsm = lsm.unwrap_or_else(|error| panic!("after {operations}: {error}"));
+        let content = content(&lsm).unwrap();
         let writes = states.iter().position(|state| *state == content);
-        let writes = writes.unwrap_or_else(|| panic!("after {operations}: no state that was"));
+        let writes =
+            writes.unwrap_or_else(|| panic!("after {operations}: not a prefix of the writes"));
         assert!(
             writes >= synced,
             "after {operations}: {writes} of {synced} synced"
         );
-        assert_eq!(cells.scrub().unwrap(), [], "after {operations}");
+        assert_eq!(lsm.scrub().unwrap(), [], "after {operations}");
     }
 }
 
-/// What a store lacks after a crash though it was synced, and does not tell, is a promise that its
-/// disk knows to be broken. `trusts` plants a disk that forgets those.
-fn silent_losses_are_broken_promises(
+/// Checks that the disk counts a durability violation whenever the engine silently loses synced
+/// data. `inject_bug` simulates a disk that does not count them.
+fn check_silent_losses(
     (seed, mut faults, operations): (u64, DiskFaults, u64),
-    trusts: bool,
+    inject_bug: bool,
 ) -> Result<(), TestCaseError> {
     (faults.read_error, faults.capacity_bytes) = (0, u64::MAX);
     let shared = Rc::new(RefCell::new(disk(faults, seed)));
@@ -186,31 +186,31 @@ fn silent_losses_are_broken_promises(
     shared.borrow_mut().crash();
     shared.borrow_mut().set_faults(DiskFaults::NONE);
     let opened = Lsm::open(shared.clone(), TINY);
-    let Some(content) = opened.ok().and_then(|cells| content(&cells).ok()) else {
+    let Some(content) = opened.ok().and_then(|lsm| content(&lsm).ok()) else {
         return Ok(());
     };
-    let is_there = states[synced..].contains(&content);
-    let is_known = !trusts && shared.borrow().seen().broken_promises > 0;
-    prop_assert!(is_there || is_known, "{:?}", shared.borrow().seen());
+    let is_intact = states[synced..].contains(&content);
+    let is_counted = !inject_bug && shared.borrow().seen().broken_promises > 0;
+    prop_assert!(is_intact || is_counted, "{:?}", shared.borrow().seen());
     Ok(())
 }
 
 #[test]
-fn what_is_lost_in_silence_is_a_broken_promise() {
-    let test = "disk::simulated::tests::what_is_lost_in_silence_is_a_broken_promise";
+fn counts_every_silent_loss() {
+    let test = "disk::simulated::tests::counts_every_silent_loss";
     let inputs = || (any::<u64>(), faults(), 1_u64..300);
     holds(test, 3_000, inputs(), |input| {
-        silent_losses_are_broken_promises(input, false)
+        check_silent_losses(input, false)
     });
     assert!(is_broken(300, inputs(), |input| {
-        silent_losses_are_broken_promises(input, true)
+        check_silent_losses(input, true)
     }));
 }
 
-/// A record that a bit was flipped in is told by the next one, which says how much was synced; half
-/// of that one does not say it, nor does one that a crash takes.
+/// A corrupt log record is revealed by the synced length in the next record, unless that record is
+/// torn or lost in the crash.
 #[test]
-fn only_what_is_whole_tells_of_what_is_spoiled() {
+fn only_intact_append_reveals_corruption() {
     let broken = |follow: fn(&mut SimulatedDisk)| {
         let mut disk = disk(DiskFaults::NONE, 1);
         let append = |disk: &mut SimulatedDisk, flipped_bit| {
@@ -231,14 +231,14 @@ fn only_what_is_whole_tells_of_what_is_spoiled() {
         disk.crash();
         disk.seen().broken_promises
     };
-    let whole: fn(&mut SimulatedDisk) = |disk| {
+    let intact: fn(&mut SimulatedDisk) = |disk| {
         disk.append("1.log", &[7; 100]).unwrap();
         disk.sync("1.log").unwrap();
     };
-    let taken: fn(&mut SimulatedDisk) = |disk| {
+    let lost: fn(&mut SimulatedDisk) = |disk| {
         disk.append("1.log", &[7; 100 * SECTOR_BYTES]).unwrap();
     };
-    let half: fn(&mut SimulatedDisk) = |disk| {
+    let torn: fn(&mut SimulatedDisk) = |disk| {
         let write_error = MILLION;
         disk.set_faults(DiskFaults {
             write_error,
@@ -246,13 +246,13 @@ fn only_what_is_whole_tells_of_what_is_spoiled() {
         });
         disk.append("1.log", &[7; 100]).unwrap_err();
     };
-    assert_eq!([whole, taken, half, |_| {}].map(broken), [0, 1, 1, 1]);
+    assert_eq!([intact, lost, torn, |_| {}].map(broken), [0, 1, 1, 1]);
 }
 
-/// Everything at once, often.
+/// Generates combinations of faults at high rates.
 fn faults() -> impl Strategy<Value = DiskFaults> {
-    let often = || prop_oneof![2 => Just(0), 1 => Just(MILLION / 50), 1 => Just(MILLION / 5)];
-    let all = (often(), often(), often(), often(), often(), often());
+    let rate = || prop_oneof![2 => Just(0), 1 => Just(MILLION / 50), 1 => Just(MILLION / 5)];
+    let all = (rate(), rate(), rate(), rate(), rate(), rate());
     (all, 1_000_u64..40_000).prop_map(|(all, capacity_bytes)| {
         let (flipped_bit, misdirected, read_error, write_error, sync_error, lying_sync) = all;
         DiskFaults {
@@ -270,68 +270,62 @@ fn faults() -> impl Strategy<Value = DiskFaults> {
     })
 }
 
-/// Whatever a disk does, what is read was once written to that key, or an error tells. `trusts`
-/// plants the mistake of a store that hands out what it cannot check.
-fn reads_what_was_written(
-    (seed, faults): (u64, DiskFaults),
-    trusts: bool,
-) -> Result<(), TestCaseError> {
+/// Checks that every read fails or returns a value once written to that key. `inject_bug` simulates
+/// an engine that does not verify checksums.
+fn check_reads((seed, faults): (u64, DiskFaults), inject_bug: bool) -> Result<(), TestCaseError> {
     let shared = Rc::new(RefCell::new(disk(faults, seed)));
-    let mut ever = BTreeMap::<Key, BTreeSet<Siblings>>::new();
+    let mut written = BTreeMap::<Key, BTreeSet<Siblings>>::new();
     for number in 0..WRITES {
-        ever.entry(key(number % 20))
+        written
+            .entry(key(number % 20))
             .or_default()
             .insert(cell(number));
     }
     let was_written =
-        |key: &Key, cell: &Siblings| ever.get(key).is_some_and(|all| all.contains(cell));
+        |key: &Key, cell: &Siblings| written.get(key).is_some_and(|all| all.contains(cell));
     for _ in 0..3 {
         write(&shared);
         shared.borrow_mut().crash();
-        // What it says while it is open may fail; what it hands out must be right.
+        // Opening and reading may fail, but any data returned must be correct.
         for salvages in [false, true] {
             let opened = if salvages {
                 Lsm::salvage(shared.clone(), TINY, |_, _| Ok(()))
             } else {
                 Lsm::open(shared.clone(), TINY)
             };
-            let Ok(cells) = opened else {
+            let Ok(lsm) = opened else {
                 continue;
             };
             for number in 0..20 {
                 let key = key(number);
-                if let Ok(Some(cell)) = cells.get(&key) {
+                if let Ok(Some(cell)) = lsm.get(&key) {
                     prop_assert!(was_written(&key, &cell), "{key:?} was never {cell:?}");
                 }
             }
-            let _ = cells.visit(TokenRange::whole(Token(0)), &mut |key, cell| {
+            let _ = lsm.visit(TokenRange::whole(Token(0)), &mut |key, cell| {
                 assert!(was_written(key, cell), "{key:?} was never {cell:?}");
                 ControlFlow::Continue(())
             });
         }
     }
-    let seen = shared.borrow().seen();
+    let counts = shared.borrow().seen();
     prop_assert!(
-        !trusts || seen.flipped_bits == 0,
-        "it would have been handed out"
+        !inject_bug || counts.flipped_bits == 0,
+        "corrupt data would have been returned"
     );
     Ok(())
 }
 
 #[test]
-fn what_a_bad_disk_gives_is_an_error_or_what_was_written() {
-    let test = "disk::simulated::tests::what_a_bad_disk_gives_is_an_error_or_what_was_written";
+fn lsm_never_returns_corrupt_data() {
+    let test = "disk::simulated::tests::lsm_never_returns_corrupt_data";
     let inputs = || (any::<u64>(), faults());
-    holds(test, 2_000, inputs(), |input| {
-        reads_what_was_written(input, false)
-    });
-    assert!(is_broken(200, inputs(), |input| reads_what_was_written(
-        input, true
-    )));
+    holds(test, 2_000, inputs(), |input| check_reads(input, false));
+    assert!(is_broken(200, inputs(), |input| check_reads(input, true)));
 }
 
 #[test]
-fn every_fault_happens_and_is_counted_and_the_same_seed_is_the_same_disk() {
+fn faults_are_counted_and_deterministic() {
     let one_in_ten = MILLION / 10;
     let bad = DiskFaults {
         lost_sector: MILLION / 2,
@@ -359,7 +353,7 @@ fn every_fault_happens_and_is_counted_and_the_same_seed_is_the_same_disk() {
         let busy = disk.take_busy();
         (disk.seen(), busy, disk.files["a"].bytes.clone())
     };
-    let (seen, busy, bytes) = run(1);
+    let (counts, busy, bytes) = run(1);
     let DiskFaultsSeen {
         lost_sectors,
         flipped_bits,
@@ -369,7 +363,7 @@ fn every_fault_happens_and_is_counted_and_the_same_seed_is_the_same_disk() {
         broken_promises,
         slow,
         full,
-    } = seen;
+    } = counts;
     for count in [
         lost_sectors,
         flipped_bits,
@@ -380,9 +374,9 @@ fn every_fault_happens_and_is_counted_and_the_same_seed_is_the_same_disk() {
         slow,
         full,
     ] {
-        assert!(count > 0, "{seen:?}");
+        assert!(count > 0, "{counts:?}");
     }
     assert!(busy > Duration::from_millis(10) * slow as u32, "{busy:?}");
-    assert_eq!((seen, busy, bytes), run(1));
-    assert_ne!(seen, run(2).0);
+    assert_eq!((counts, busy, bytes), run(1));
+    assert_ne!(counts, run(2).0);
 }

@@ -1,5 +1,4 @@
-//! The disks of a cluster's nodes: they outlive them, so a node that stopped begins again with
-//! what its disk has.
+//! Node lifecycle and disk timing. A disk outlives its node, which recovers from it on restart.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -14,22 +13,22 @@ use ringlab::store::node::{Machine, OpenError};
 use ringlab::store::protocol::layout::Layout;
 use ringlab::store::protocol::message::{AppendId, Input, Record};
 
-use super::{Cluster, Happening, Node, NodeDisk, Sight};
+use super::{Cluster, Node, NodeDisk, ScheduledEvent, Sight};
 use crate::world::disk::{DiskFaults, DiskOptions, SimulatedDisk};
 
-/// A node and what outlives it.
+/// A simulated machine: a node and its disk.
 #[derive(Debug)]
 pub(super) struct Host {
     pub(super) node: Node,
     pub(super) disk: NodeDisk,
-    written: Written,
-    /// It crashed.
+    unsynced: Unsynced,
+    /// Whether the node has crashed and not restarted.
     pub(super) is_down: bool,
 }
 
-/// What a node has given its disk and not synced.
+/// Appends that have not been synced yet.
 #[derive(Clone, Debug, Default)]
-struct Written {
+struct Unsynced {
     bytes: u64,
     appends: VecDeque<AppendId>,
 }
@@ -39,33 +38,35 @@ impl Host {
         Self {
             node,
             disk,
-            written: Written::default(),
+            unsynced: Unsynced::default(),
             is_down: false,
         }
     }
 }
 
 impl Cluster {
-    /// A node stops. What its disk had not synced is lost, or some of it; what comes for it is
-    /// lost, too, and so is what it had wanted later; who asked it gets no answer. Until it
-    /// restarts, [`node`](Self::node) shows it as it was. Nothing when it is down already, or gone.
+    /// Crashes a node if it is running.
+    ///
+    /// The node loses its timers and possibly its unsynced data, and its pending requests go
+    /// unanswered. Until it restarts, its inputs are dropped and [`node`](Self::node) returns its
+    /// state at the time of the crash.
     pub fn crash(&mut self, node: NodeId) {
         let Some(host) = self.hosts.get_mut(&node).filter(|host| !host.is_down) else {
             return;
         };
         host.is_down = true;
-        host.written = Written::default();
+        host.unsynced = Unsynced::default();
         host.disk.borrow_mut().crash();
         self.paused.remove(&node);
         self.timers.retain(|owner| owner != node);
-        self.see(|| Sight::Crashed(node));
+        self.record(|| Sight::Crashed(node));
     }
 
-    /// A node that crashed begins another life, with what its disk has. Nothing when it is up, or
-    /// gone.
+    /// Restarts a crashed node from its disk. Does nothing for a running or unknown node.
     ///
     /// # Errors
-    /// When its disk does not tell who it was: it stays down, and can be wiped.
+    ///
+    /// Fails if the node cannot recover its state. It then stays down, and can be wiped.
     pub fn restart(&mut self, id: NodeId) -> Result<(), OpenError> {
         let Some(host) = self.hosts.get(&id).filter(|host| host.is_down) else {
             return Ok(());
@@ -74,7 +75,7 @@ impl Cluster {
         let node = match Node::open(id, self.settings, self.machine(disk.clone())) {
             Ok(node) => node,
             Err(error) => {
-                // It may be that the power went again meanwhile.
+                // The power may have failed again during recovery.
                 disk.borrow_mut().crash();
                 return Err(error);
             }
@@ -84,89 +85,94 @@ impl Cluster {
         Ok(())
     }
 
-    /// A node stops, if it runs, and its disk has nothing any more. When it restarts it knows no
-    /// cluster, and the cluster still counts on it. Nothing when it is gone.
+    /// Crashes a node and erases its disk. After a restart it has no layout, although the other
+    /// nodes still consider it a member. Does nothing for an unknown node.
     pub fn wipe(&mut self, node: NodeId) {
         self.crash(node);
         if let Some(host) = self.hosts.get(&node) {
             host.disk.borrow_mut().wipe();
-            self.see(|| Sight::Wiped(node));
+            self.record(|| Sight::Wiped(node));
         }
     }
 
-    /// A node that never comes back is gone, with its disk.
+    /// Crashes a node and removes it from the simulation, along with its disk.
     pub fn bury(&mut self, node: NodeId) {
         self.crash(node);
-        self.forget(|other| other.id() == node);
+        self.remove_hosts(|other| other.id() == node);
     }
 
-    /// Whether a node is there and runs, or would if it were not paused.
+    /// Returns whether a node exists and has not crashed. A paused node counts as up.
     #[must_use]
     pub fn is_up(&self, node: NodeId) -> bool {
         self.hosts.get(&node).is_some_and(|host| !host.is_down)
     }
 
-    /// A node's disk, to look at or to damage.
+    /// Returns a node's disk, for inspection or fault injection.
     #[must_use]
     pub fn disk(&self, node: NodeId) -> Option<&NodeDisk> {
         self.hosts.get(&node).map(|host| &host.disk)
     }
 
-    /// How many times as long a node's disk takes from now on.
-    pub fn slow_disk(&mut self, node: NodeId, times: u32) {
-        self.slow_disks.insert(node, times.max(1));
+    /// Sets the factor by which a node's disk latency is multiplied.
+    pub fn slow_disk(&mut self, node: NodeId, factor: u32) {
+        self.slow_disks.insert(node, factor.max(1));
     }
 
-    /// The first life of a node, on a copy of a disk that was prepared for its layout.
-    pub(super) fn found(&self, id: NodeId, image: &SimulatedDisk, layout: &Layout) -> Host {
+    /// Creates a founding member on a copy of `image`, a disk formatted for `layout`.
+    pub(super) fn bootstrap_host(
+        &self,
+        id: NodeId,
+        image: &SimulatedDisk,
+        layout: &Layout,
+    ) -> Host {
         let disk = Rc::new(RefCell::new(image.copy(disk_seed(self.seed, id))));
         let machine = self.machine(disk.clone());
-        let founded = Node::founded(id, self.settings, layout.clone(), machine);
-        let node = founded.unwrap_or_else(|_| {
-            unreachable!("a new disk does what it is asked, and settings were checked")
-        });
+        let node = Node::founded(id, self.settings, layout.clone(), machine)
+            .expect("the cluster's settings must be valid");
         Host::new(node, disk)
     }
 
-    /// A node that waits to be announced, on a disk of its own.
-    pub(super) fn join(&self, id: NodeId) -> Host {
+    /// Creates a node with an empty disk, ready to join.
+    pub(super) fn empty_host(&self, id: NodeId) -> Host {
         let seed = disk_seed(self.seed, id);
         let disk = SimulatedDisk::new(self.world.disk, DiskFaults::NONE, seed);
         let disk = Rc::new(RefCell::new(disk));
-        let joining = Node::open(id, self.settings, self.machine(disk.clone()));
-        let node = joining.unwrap_or_else(|_| unreachable!("a new disk does what it is asked"));
+        let node = Node::open(id, self.settings, self.machine(disk.clone()))
+            .expect("a new disk has no faults");
         Host::new(node, disk)
     }
 
     fn machine(&self, disk: NodeDisk) -> Machine<NodeDisk> {
         Machine {
             keyspace: Some(self.keyspace.clone()),
-            ..Machine::new(disk)
+            store: self.store,
+            disk,
         }
     }
 
-    pub(super) fn appended(&mut self, node: NodeId, id: AppendId, record: Record) {
+    pub(super) fn handle_append(&mut self, node: NodeId, id: AppendId, record: Record) {
         if let Some(host) = self.hosts.get_mut_near(&node, node.index()) {
-            host.written.bytes += DiskOptions::bytes_of(&record);
-            host.written.appends.push_back(id);
+            host.unsynced.bytes += DiskOptions::bytes_of(&record);
+            host.unsynced.appends.push_back(id);
         }
-        self.see(|| Sight::Appended(node, id, record));
+        self.record(|| Sight::Appended(node, id, record));
     }
 
-    /// The disk's turn comes when it has moved what it was given.
+    /// Schedules a sync for when the disk will have written the pending bytes.
     pub(super) fn sync(&mut self, node: NodeId) {
-        let slow = self.slow_disks.get(&node).copied().unwrap_or(1);
+        let factor = self.slow_disks.get(&node).copied().unwrap_or(1);
         let Some(host) = self.hosts.get_mut_near(&node, node.index()) else {
             return;
         };
-        let bytes = std::mem::take(&mut host.written.bytes);
-        let delay = host.disk.borrow().time_to_sync(bytes) * slow;
+        let bytes = std::mem::take(&mut host.unsynced.bytes);
+        let delay = host.disk.borrow().time_to_sync(bytes) * factor;
         let at = if self.completes_syncs_early() {
             self.now
         } else {
             self.now + delay
         };
-        self.schedule.push(at, Happening::Comes(node, Input::Sync));
+        self.schedule
+            .push(at, ScheduledEvent::Input(node, Input::Sync));
     }
 
     fn completes_syncs_early(&self) -> bool {
@@ -175,34 +181,35 @@ impl Cluster {
             .is_some_and(|interceptor| interceptor.completes_syncs_early())
     }
 
-    /// A node takes what it wrote for stored; a disk that lies stores it later.
-    pub(super) fn says_stored(&mut self, node: NodeId, last: AppendId) {
+    /// Handles a node's report that its appends up to `last` are durable. With the early-sync bug
+    /// injected, they become durable only later.
+    pub(super) fn handle_stored(&mut self, node: NodeId, last: AppendId) {
         if self.completes_syncs_early() {
             let at = self.now + self.world.disk.sync;
-            self.schedule.push(at, Happening::Stored(node, last));
+            self.schedule.push(at, ScheduledEvent::Stored(node, last));
         } else {
-            self.stored(node, last);
+            self.mark_durable(node, last);
         }
     }
 
-    pub(super) fn stored(&mut self, node: NodeId, last: AppendId) {
+    pub(super) fn mark_durable(&mut self, node: NodeId, last: AppendId) {
         let Some(host) = self.hosts.get_mut_near(&node, node.index()) else {
             return;
         };
-        while let Some(id) = host.written.appends.pop_front_if(|id| *id <= last) {
-            if let Some(sights) = &mut self.sights {
-                sights.push(Sight::Stored(node, id));
+        while let Some(id) = host.unsynced.appends.pop_front_if(|id| *id <= last) {
+            if let Some(observations) = &mut self.observations {
+                observations.push(Sight::Stored(node, id));
             }
         }
     }
 }
 
-/// Disks of one cluster do not go wrong alike.
+/// Derives a seed per disk, so that disks fail independently.
 const fn disk_seed(seed: u64, node: NodeId) -> u64 {
     seed ^ (node.0 as u64 + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15)
 }
 
-/// What each node begins with of the cells that were written.
+/// Groups the initial records by the nodes that replicate them.
 pub(super) fn cells_by_owner(
     cells: Vec<(Key, Siblings)>,
     ring: &Ring,

@@ -1,4 +1,4 @@
-//! Each trouble does on its ways what it says, and nothing on others.
+//! Tests that each fault affects the selected links and no others.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -12,12 +12,12 @@ const B: End = End::Node(NodeId(2));
 const MESSAGES: usize = 10_000;
 const NOW: Instant = Instant(7_000);
 
-/// When so many messages on a way arrive that are sent now, in a network with one trouble.
-fn sent(trouble: Trouble, way: (End, End)) -> Vec<Arrivals> {
+/// Sends `MESSAGES` messages over `link` with one fault active, and returns their arrivals.
+fn send_all(fault: Trouble, link: (End, End)) -> Vec<Arrivals> {
     let mut network = Network::new(NetworkOptions::STEADY);
-    network.begins(1, trouble);
-    let mut chance = Chance::new(1);
-    let sends = (0..MESSAGES).map(|_| network.arrivals(way, 0, NOW, &mut chance));
+    network.begins(1, fault);
+    let mut rng = Chance::new(1);
+    let sends = (0..MESSAGES).map(|_| network.arrivals(link, 0, NOW, &mut rng));
     sends.collect()
 }
 
@@ -25,50 +25,50 @@ fn copies(arrivals: &[Arrivals]) -> usize {
     arrivals.iter().flatten().flatten().count()
 }
 
-fn usual() -> Arrivals {
+fn baseline() -> Arrivals {
     [Some(NOW + NetworkOptions::STEADY.delay_least), None]
 }
 
 #[test]
-fn one_in_so_many_is_lost_doubled_or_spoilt_on_its_ways_alone() {
+fn random_faults_match_their_rate() {
     let (ways, one_in) = (Ways::From(A, B), 4);
-    for (trouble, expected) in [
+    for (fault, expected) in [
         (Trouble::Loses { ways, one_in }, MESSAGES * 3 / 4),
         (Trouble::Spoils { ways, one_in }, MESSAGES * 3 / 4),
         (Trouble::Doubles { ways, one_in }, MESSAGES * 5 / 4),
     ] {
-        let there = copies(&sent(trouble.clone(), (A, B)));
+        let delivered = copies(&send_all(fault.clone(), (A, B)));
         assert!(
-            there.abs_diff(expected) < MESSAGES / 50,
-            "{trouble:?}: {there}"
+            delivered.abs_diff(expected) < MESSAGES / 50,
+            "{fault:?}: {delivered}"
         );
         assert!(
-            sent(trouble, (B, A))
+            send_all(fault, (B, A))
                 .iter()
-                .all(|&arrivals| arrivals == usual())
+                .all(|&arrivals| arrivals == baseline())
         );
     }
 }
 
 #[test]
-fn a_cut_way_leads_nowhere_and_back_is_another_way() {
+fn cut_is_directional() {
     let cut = Trouble::Cuts([(NodeId(1), NodeId(2))].into());
-    assert_eq!(copies(&sent(cut.clone(), (A, B))), 0);
-    assert_eq!(copies(&sent(cut.clone(), (B, A))), MESSAGES);
-    assert_eq!(copies(&sent(cut, (End::Clients, B))), MESSAGES);
+    assert_eq!(copies(&send_all(cut.clone(), (A, B))), 0);
+    assert_eq!(copies(&send_all(cut.clone(), (B, A))), MESSAGES);
+    assert_eq!(copies(&send_all(cut, (End::Clients, B))), MESSAGES);
 }
 
 #[test]
-fn a_clogged_way_lets_through_later_and_a_slow_one_slowly() {
+fn clogged_and_slow_links_add_latency() {
     let ways = Ways::Of(B);
     let until = Instant(3_007_000);
-    let clogged = sent(Trouble::Clogs { ways, until }, (A, B));
+    let clogged = send_all(Trouble::Clogs { ways, until }, (A, B));
     assert!(
         clogged
             .iter()
             .all(|&[first, _]| first == Some(until + Duration::from_millis(1)))
     );
-    let slow = sent(Trouble::Slows { ways, times: 10 }, (B, End::Clients));
+    let slow = send_all(Trouble::Slows { ways, times: 10 }, (B, End::Clients));
     assert!(
         slow.iter()
             .all(|&[first, _]| first == Some(NOW + Duration::from_millis(10)))
@@ -76,9 +76,9 @@ fn a_clogged_way_lets_through_later_and_a_slow_one_slowly() {
 }
 
 #[test]
-fn what_is_late_is_overtaken() {
+fn random_delays_are_bounded() {
     let (ways, extra) = (Ways::All, Duration::from_millis(50));
-    let late = sent(
+    let late = send_all(
         Trouble::Delays {
             ways,
             one_in: 3,
@@ -86,8 +86,11 @@ fn what_is_late_is_overtaken() {
         },
         (A, B),
     );
-    let held_up = late.iter().filter(|&&arrivals| arrivals > usual()).count();
-    assert!(held_up.abs_diff(MESSAGES / 3) < MESSAGES / 50, "{held_up}");
+    let delayed = late
+        .iter()
+        .filter(|&&arrivals| arrivals > baseline())
+        .count();
+    assert!(delayed.abs_diff(MESSAGES / 3) < MESSAGES / 50, "{delayed}");
     assert!(
         late.iter()
             .flatten()
@@ -97,7 +100,7 @@ fn what_is_late_is_overtaken() {
 }
 
 #[test]
-fn a_healed_network_is_as_it_was() {
+fn heal_removes_faults() {
     let mut network = Network::new(NetworkOptions::STEADY);
     network.begins(
         1,
@@ -106,10 +109,10 @@ fn a_healed_network_is_as_it_was() {
             one_in: 1,
         },
     );
-    let mut chance = Chance::new(1);
-    let mut send = |network: &mut Network| network.arrivals((A, B), 0, NOW, &mut chance);
+    let mut rng = Chance::new(1);
+    let mut send = |network: &mut Network| network.arrivals((A, B), 0, NOW, &mut rng);
     assert_eq!(send(&mut network), [None, None]);
     network.heal();
-    assert_eq!(send(&mut network), usual());
+    assert_eq!(send(&mut network), baseline());
     assert_eq!(network.seen().lost, 1);
 }

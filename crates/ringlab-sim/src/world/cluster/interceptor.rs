@@ -4,12 +4,24 @@ use std::fmt::Debug;
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::{Event, Message, Outcome, RequestId};
+use ringlab::store::protocol::message::{Command, Event, Message, Options, Outcome, RequestId};
+
+use super::Cluster;
 
 /// Rewrites the output of nodes before the cluster acts on it.
-pub(crate) trait Interceptor: Debug {
+#[cfg_attr(
+    not(feature = "testing"),
+    expect(unreachable_pub, reason = "exported only for integration tests")
+)]
+pub trait Interceptor: Debug {
     /// Drops, alters or adds to a message before it enters the network.
-    fn on_message(&self, from: NodeId, to: NodeId, message: Message) -> Tampered;
+    fn on_message(&self, cluster: &Cluster, from: NodeId, to: NodeId, message: Message)
+    -> Tampered;
+
+    /// Alters the options of a client's request.
+    fn on_request(&self, _command: &Command, options: Options) -> Options {
+        options
+    }
 
     /// Alters a coordinator's reply to a client.
     fn on_reply(&self, _id: RequestId, outcome: Outcome) -> Outcome {

@@ -1,4 +1,4 @@
-//! A run in lines that a person can read. It knows what happened and changes nothing.
+//! Formats a run as a readable trace.
 
 use ringlab::ring::NodeId;
 use ringlab::store::protocol::message::{Event, ExchangeEnd, Message, Outcome};
@@ -8,24 +8,24 @@ use super::BEGINNING;
 use crate::campaign::script::Step;
 use crate::world::cluster::Sight;
 
-/// A step of the script.
-pub(super) fn step(now: Instant, place: usize, step: &Step) -> String {
-    line(now, &format!("== step {place}: {}", step.act))
+/// Formats the start of a script step.
+pub(super) fn step(now: Instant, index: usize, step: &Step) -> String {
+    line(now, &format!("== step {index}: {}", step.act))
 }
 
-/// A fault ended.
-pub(super) fn ended(now: Instant, place: usize) -> String {
-    line(now, &format!("== the fault of step {place} ends"))
+/// Formats the end of the fault that step `index` started.
+pub(super) fn fault_ended(now: Instant, index: usize) -> String {
+    line(now, &format!("== the fault of step {index} ends"))
 }
 
-/// No fault any more.
-pub(super) fn well(now: Instant) -> String {
-    line(now, "== all is well from now on")
+/// Formats the start of the liveness phase.
+pub(super) fn healed(now: Instant) -> String {
+    line(now, "== all faults have ended")
 }
 
-/// Something that can be seen; nothing for what happens all the time.
-pub(super) fn sight(now: Instant, sight: &Sight) -> Option<String> {
-    let what = match sight {
+/// Formats an observation, or returns `None` for routine activity.
+pub(super) fn observation(now: Instant, observation: &Sight) -> Option<String> {
+    let text = match observation {
         Sight::Event(_, Event::ExchangeBegan { .. }) => return None,
         Sight::Event(_, Event::ExchangeEnded { end, tally, .. })
             if *end == ExchangeEnd::Done && tally.differing == 0 =>
@@ -36,13 +36,16 @@ pub(super) fn sight(now: Instant, sight: &Sight) -> Option<String> {
         Sight::Asked(NodeId(node), id, command) => {
             format!("request {} to node {node}: {command:?}", id.number)
         }
-        Sight::Told(id, outcome) => format!("request {} is told {}", id.number, short(outcome)),
+        Sight::Told(id, outcome) => format!("request {} returns {}", id.number, summarize(outcome)),
         Sight::Sent(NodeId(from), NodeId(to), message) => match message {
             Message::Gossip { .. } | Message::AntiEntropy(_) => return None,
-            message => format!("node {from} to node {to}: {}", cut(&format!("{message:?}"))),
+            message => format!(
+                "node {from} to node {to}: {}",
+                truncate(&format!("{message:?}"))
+            ),
         },
-        Sight::Wished(change) => format!("wanted: {}", cut(&format!("{change:?}"))),
-        Sight::Resumed(NodeId(node), away) => format!("node {node} goes on after {away:?}"),
+        Sight::Wished(change) => format!("change requested: {}", truncate(&format!("{change:?}"))),
+        Sight::Resumed(NodeId(node), pause) => format!("node {node} resumes after {pause:?}"),
         Sight::Crashed(NodeId(node)) => format!("node {node} crashes"),
         Sight::Wiped(NodeId(node)) => format!("node {node} loses its data"),
         Sight::Stored(NodeId(node), append) => format!("node {node} has stored {}", append.0),
@@ -50,26 +53,26 @@ pub(super) fn sight(now: Instant, sight: &Sight) -> Option<String> {
             format!(
                 "node {node} stores {}: {}",
                 append.0,
-                cut(&format!("{record:?}"))
+                truncate(&format!("{record:?}"))
             )
         }
         Sight::Replied(..) => return None,
     };
-    Some(line(now, &what))
+    Some(line(now, &text))
 }
 
-/// Longest text of a message in a line, in characters.
+/// The most characters shown of a message or record.
 const TEXT_MAX: usize = 400;
 
-fn cut(text: &str) -> String {
-    let mut cut: String = text.chars().take(TEXT_MAX).collect();
-    if cut.len() < text.len() {
-        cut.push_str(" ...");
+fn truncate(text: &str) -> String {
+    let mut shortened: String = text.chars().take(TEXT_MAX).collect();
+    if shortened.len() < text.len() {
+        shortened.push_str(" ...");
     }
-    cut
+    shortened
 }
 
-fn short(outcome: &Outcome) -> String {
+fn summarize(outcome: &Outcome) -> String {
     match outcome {
         Outcome::Stored(answer) | Outcome::Values(answer) => {
             let dots: Vec<_> = answer.siblings.versions().iter().map(|v| v.dot).collect();
@@ -79,7 +82,7 @@ fn short(outcome: &Outcome) -> String {
     }
 }
 
-fn line(now: Instant, what: &str) -> String {
+fn line(now: Instant, text: &str) -> String {
     let micros = now.since(BEGINNING).as_micros();
-    format!("{:>4}.{:06} {what}", micros / 1_000_000, micros % 1_000_000)
+    format!("{:>4}.{:06} {text}", micros / 1_000_000, micros % 1_000_000)
 }

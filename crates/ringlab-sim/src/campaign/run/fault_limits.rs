@@ -1,0 +1,116 @@
+//! Limits destructive disk faults to those that the store guarantees to survive.
+
+use ringlab::ring::{NodeId, NodeSpec, Ring, Weight};
+use ringlab::store::model::settings::{Setting, TOMBSTONE_GRACE};
+use ringlab::store::protocol::layout::Layout;
+use ringlab::store::protocol::message::NodeState;
+
+use super::Run;
+use crate::campaign::fault::{Fault, Place};
+use crate::campaign::script::Move;
+use crate::world::cluster::Node;
+
+/// The most nodes that one scripted change removes.
+const REMOVED_MAX: usize = 1;
+
+impl Run<'_> {
+    /// Returns the fault to inject, or `None` if it must be skipped.
+    ///
+    /// Faults that destroy data are redirected to a single victim per run, and are allowed only if
+    /// every acknowledged write has at least two copies.
+    pub(super) fn admit_fault(&mut self, fault: Fault) -> Option<Fault> {
+        let Some(Place(index)) = fault.damages() else {
+            return Some(fault);
+        };
+        let corrupts = matches!(fault, Fault::FlippedBits(..) | Fault::MisdirectedWrites(..));
+        if corrupts && self.script.setup.settings.tombstone_grace < TOMBSTONE_GRACE {
+            // The marker of a purged key is not replicated.
+            return None;
+        }
+        let nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
+        let layouts = self.cluster.nodes().filter_map(Node::layout);
+        let stored_on = layouts.map(|layout| {
+            let next = layout.change().map(|change| &change.after.ring);
+            let rings = [Some(layout.reads()), next].into_iter().flatten();
+            rings
+                .map(|ring| self.remaining_storage_nodes(ring))
+                .min()
+                .unwrap_or(0)
+        });
+        let copies = self
+            .settings_bounds
+            .least(Setting::W)
+            .min(stored_on.min()? as u64);
+        if copies < 2 {
+            return None;
+        }
+        let victim = *self
+            .victim
+            .get_or_insert(nodes[index as usize % nodes.len()]);
+        let loses_synced_data =
+            matches!(fault, Fault::LyingSyncs(_) | Fault::MisdirectedWrites(..));
+        if loses_synced_data && self.may_lead(victim, 0) {
+            return None;
+        }
+        let index = nodes.iter().position(|&node| node == victim)?;
+        Some(fault.damaging(Place(u32::try_from(index).ok()?)))
+    }
+
+    /// Counts the storage nodes of `ring`, excluding any whose removal has been requested and may
+    /// still be in flight.
+    fn remaining_storage_nodes(&self, ring: &Ring) -> usize {
+        let stays = |node: &&NodeSpec| {
+            node.weight > Weight::ZERO && !self.operator.is_removal_requested(node.id)
+        };
+        ring.nodes().filter(stays).count()
+    }
+
+    /// Counts the live nodes that are neither the victim nor due for removal.
+    fn healthy_nodes(&self) -> usize {
+        let is_healthy = |node: &&Node| {
+            let stays =
+                node.state() == NodeState::Live && !self.operator.is_removal_requested(node.id());
+            stays && self.victim != Some(node.id())
+        };
+        self.cluster.nodes().filter(is_healthy).count()
+    }
+
+    /// Returns whether a membership action is safe given the victim's faulty disk.
+    pub(super) fn is_change_safe(&self, action: Move) -> bool {
+        let Some(victim) = self.victim else {
+            return true;
+        };
+        // The victim must not be left with the only copy of any data.
+        let is_last = action.takes_away() && self.healthy_nodes() <= 2;
+        let may_become_leader = match action {
+            Move::LeadOn(_) => true,
+            _ => action.takes_away() && self.may_lead(victim, REMOVED_MAX),
+        };
+        !(is_last || may_become_leader && self.may_lose_synced_data(victim))
+    }
+
+    /// Returns whether a node's disk may lose data that it reported as synced.
+    fn may_lose_synced_data(&self, node: NodeId) -> bool {
+        self.cluster.disk(node).is_some_and(|disk| {
+            let faults = disk.borrow().faults();
+            faults.lying_sync > 0 || faults.misdirected > 0
+        })
+    }
+
+    /// Returns whether `node` leads a change, or could once `removed` other nodes have left.
+    ///
+    /// A leader's decision exists only on its own disk until others learn of it. If that disk loses
+    /// synced data, the leader may decide a second time.
+    fn may_lead(&self, node: NodeId, removed: usize) -> bool {
+        let leads = |layout: &Layout| layout.lead().is_some_and(|lead| lead.leader == node);
+        let is_next = |layout: &Layout| {
+            let before = layout.reads().nodes().filter(|other| other.id < node);
+            before
+                .filter(|other| !self.operator.is_removal_requested(other.id))
+                .count()
+                <= removed
+        };
+        let mut layouts = self.cluster.nodes().filter_map(Node::layout);
+        layouts.any(|layout| leads(layout) || is_next(layout))
+    }
+}

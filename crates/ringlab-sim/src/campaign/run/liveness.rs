@@ -1,0 +1,381 @@
+//! The liveness phase of a run. After all faults end, pending work must finish, new requests must
+//! succeed and replicas must converge.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use ringlab::ring::{NodeId, NodeSpec, Ring};
+use ringlab::store::model::health::Health;
+use ringlab::store::model::settings::{AntiEntropy, Epoch, Setting, TABLE, TOMBSTONE_GRACE};
+use ringlab::store::protocol::layout::{Layout, Lead, Stage};
+use ringlab::store::protocol::message::NodeState;
+use ringlab::time::Instant;
+
+use super::{Run, trace};
+use crate::campaign::checker::Check;
+use crate::campaign::script::Half;
+use crate::campaign::workload::{Operation, Size};
+use crate::world::cluster::Node;
+use crate::world::network::{End, Trouble, Ways};
+
+/// How long the cluster may take to settle. Allows for six attempts by a leader and for
+/// rate-limited hint delivery.
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(120);
+/// How often to check whether the cluster has settled.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// The anti-entropy interval during the final repair.
+const REPAIR_INTERVAL: Duration = Duration::from_millis(100);
+/// Merkle buckets during the final repair. Runs have few keys.
+const BUCKETS: u32 = 16;
+/// The approximate number of exchanges between each pair of nodes allowed for convergence.
+const REPAIR_ROUNDS: u32 = 12;
+/// Further rounds, which must find no differences.
+const VERIFY_ROUNDS: u32 = 2;
+
+impl Run<'_> {
+    pub(super) fn run_liveness_phase(&mut self) {
+        for ongoing in std::mem::take(&mut self.ongoing).into_values() {
+            ongoing.end(&mut self.cluster);
+        }
+        self.process_observations();
+        self.cluster.network_mut().heal();
+        let nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
+        for node in nodes {
+            self.cluster.set_clock_right(node);
+        }
+        let arrival = self.cluster.last_arrival();
+        self.in_flight_until = arrival.max(self.cluster.last_judgement());
+        self.restart_all();
+        self.process_observations();
+        self.restore_settings(|setting| !setting.is_of_the_layout());
+        let healed = self.cluster.now();
+        self.emit_trace(|now| Some(trace::healed(now)));
+        if !self.settle(healed) {
+            return;
+        }
+        // Layout settings come last, because they are refused while another change is in progress.
+        if self.settings_bounds.resizes() {
+            self.restore_settings(Setting::is_of_the_layout);
+        }
+        let from = self.cluster.now();
+        if !self.settle(from) {
+            return;
+        }
+        // Anti-entropy reads all data, which uncovers corruption and restores missing records.
+        if self.victim.is_some() && !self.run_anti_entropy(0) {
+            return;
+        }
+        self.data_was_lost = false;
+        self.rested = Some(self.cluster.now().since(healed));
+        if !self.exercise_tombstone_gc() {
+            return;
+        }
+        self.check_availability();
+        if self.run_anti_entropy(VERIFY_ROUNDS) {
+            self.read_final_state();
+        }
+    }
+
+    /// Exercises tombstone GC if the grace period fits into a run, and returns whether the cluster
+    /// settles.
+    ///
+    /// Deletes every key while one node is isolated, then leaves time for a purge. That node still
+    /// has the old values, which later reads must not return.
+    fn exercise_tombstone_gc(&mut self) -> bool {
+        let grace = self.script.setup.settings.tombstone_grace;
+        if grace >= TOMBSTONE_GRACE {
+            return true;
+        }
+        let nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
+        let isolated = End::Node(nodes[self.script.seed as usize % nodes.len()]);
+        let (ways, one_in) = (Ways::Of(isolated), 1);
+        let network = self.cluster.network_mut();
+        network.begins(u32::MAX, Trouble::Loses { ways, one_in });
+        for key in 0..self.script.setup.mix.keys.many() {
+            let delete = Operation::Delete(key);
+            self.users
+                .operate(0, delete, &mut self.cluster, &mut self.oracle);
+        }
+        while !self.users.are_idle() {
+            self.run_until(self.cluster.now() + POLL_INTERVAL);
+        }
+        self.cluster.network_mut().ends(u32::MAX);
+        // A purge needs two confirmations a grace period apart, plus the rounds that request them.
+        let now = self.cluster.now();
+        self.run_until(now + grace * 5 / 2);
+        self.settle(now + grace * 5 / 2)
+    }
+
+    /// Requests the initial values of the selected settings, but with anti-entropy off.
+    fn restore_settings(&mut self, is_selected: impl Fn(Setting) -> bool) {
+        let initial = self.script.setup.settings;
+        let settings = TABLE.iter().map(|row| row.setting);
+        let values = settings
+            .filter(|&setting| is_selected(setting))
+            .map(|setting| {
+                let is_anti_entropy = setting == Setting::AntiEntropy;
+                (
+                    setting,
+                    if is_anti_entropy {
+                        0
+                    } else {
+                        initial.get(setting)
+                    },
+                )
+            });
+        self.target_settings.extend(values);
+        self.operator
+            .request_settings(&self.target_settings, &mut self.cluster);
+    }
+
+    /// Requests the target settings again if needed. A concurrent decision on another node may have
+    /// overridden them.
+    fn retry_settings(&mut self) {
+        if !self
+            .cluster
+            .nodes()
+            .all(|node| self.has_target_settings(node))
+        {
+            self.operator
+                .request_settings(&self.target_settings, &mut self.cluster);
+        }
+    }
+
+    fn has_target_settings(&self, node: &Node) -> bool {
+        let settings = node.settings();
+        let mut target_settings = self.target_settings.iter();
+        target_settings.all(|&(setting, value)| settings.get(setting) == value)
+    }
+
+    /// Restarts the nodes that crashed or whose disk failed. The victim is marked dead if it cannot
+    /// recover; for any other node that is a violation.
+    fn restart_all(&mut self) {
+        for node in std::mem::take(&mut self.failed) {
+            self.cluster.crash(node);
+        }
+        let nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
+        for node in nodes {
+            if self.dead == Some(node) {
+                continue;
+            }
+            match self.cluster.restart(node) {
+                Ok(()) => {}
+                Err(_) if self.victim == Some(node) => self.dead = Some(node),
+                Err(error) => {
+                    let message = format!("{node:?} failed to restart: {error}");
+                    let now = self.cluster.now();
+                    self.findings.report(Check::EverythingEnds, now, message);
+                }
+            }
+        }
+    }
+
+    /// Takes the next step towards replacing the dead node. A change that waits for it is taken
+    /// over first.
+    ///
+    /// Contacts a node that is in a change, or else the most up-to-date one. A node that missed a
+    /// change would start another with the same version.
+    fn replace_dead_node(&mut self) {
+        let Some(dead) = self.dead else {
+            return;
+        };
+        let has_rejoined = |node: &Node| self.cluster.is_up(dead) && node.layout().is_some();
+        if !self.is_victim_abandoned
+            && !self.is_taken_over
+            && self.cluster.node(dead).is_some_and(has_rejoined)
+        {
+            // A change has readmitted the node, which resyncs its data by itself.
+            self.dead = None;
+            return;
+        }
+        // A node that is declared lost must not return during the change.
+        self.cluster.crash(dead);
+        let is_active =
+            |node: &&Node| self.cluster.is_up(node.id()) && node.state() != NodeState::Removed;
+        let layout_of = |node: &Node| Some((node.id(), node.layout()?.clone()));
+        let layouts = self.cluster.nodes().filter(is_active).filter_map(layout_of);
+        let layouts: Vec<_> = layouts.collect();
+        let progress =
+            |(_, layout): &&(NodeId, Layout)| (layout.change().is_some(), layout.stage());
+        let Some((contact, layout)) = layouts.iter().max_by_key(progress).cloned() else {
+            return;
+        };
+        let is_blocked = layout
+            .change()
+            .is_some_and(|change| change.nodes.contains(&dead));
+        if is_blocked {
+            // Repeat the takeover if some leader does not know that the node is lost.
+            let is_unaware = |lead: &Lead| !lead.lost.contains(&dead);
+            let leads = layouts
+                .iter()
+                .filter_map(|(node, layout)| Some((node, layout.lead()?)));
+            let unaware = leads.filter(|(_, lead)| is_unaware(lead));
+            if let Some((&contact, _)) = unaware.max_by_key(|(_, lead)| lead.term) {
+                self.is_taken_over = true;
+                self.cluster.take_over(contact, &[dead]);
+            }
+        } else if layout.reads().node(dead).is_none() {
+            self.cluster.bury(dead);
+            self.is_dead_removed = true;
+        } else if let Some(replacement) = self.replacement(layout.reads()) {
+            self.layout_changes = true;
+            self.cluster.replace(contact, dead, replacement);
+        }
+    }
+
+    /// Returns the previously chosen replacement, or a new one if an aborted change has used up its
+    /// id on `ring`.
+    fn replacement(&mut self, ring: &Ring) -> Option<NodeSpec> {
+        let is_free = |spec: &NodeSpec| ring.clone().add(spec.clone()).is_ok();
+        let previous = self.replacement.take().filter(is_free);
+        self.replacement = previous.or_else(|| self.operator.new_node(1_000));
+        self.replacement.clone()
+    }
+
+    /// Runs until the cluster settles, or reports a violation and returns `false` on timeout.
+    ///
+    /// If the victim has lost synced state, others may wait for it forever. The first timeout then
+    /// declares it dead and restarts the wait.
+    fn settle(&mut self, mut from: Instant) -> bool {
+        while let Some(message) = self.pending_work() {
+            let now = self.cluster.now();
+            if now.since(from) > SETTLE_TIMEOUT && self.ever_lost && !self.is_victim_abandoned {
+                (self.dead, self.is_victim_abandoned, from) = (self.victim, true, now);
+            }
+            if now.since(from) > SETTLE_TIMEOUT {
+                let message = format!("after {SETTLE_TIMEOUT:?}: {message}");
+                self.findings.report(Check::EverythingEnds, now, message);
+                return false;
+            }
+            self.retry_settings();
+            self.replace_dead_node();
+            self.run_until(now + POLL_INTERVAL);
+        }
+        true
+    }
+
+    /// Describes some unfinished work, or returns `None` if the cluster has settled.
+    fn pending_work(&self) -> Option<String> {
+        if !self.users.are_idle() {
+            return Some("user requests are pending".to_owned());
+        }
+        if self.cluster.now() <= self.in_flight_until {
+            return Some("delayed messages or probe timeouts are pending".to_owned());
+        }
+        if self.cluster.is_message_on_its_way() {
+            return Some("messages are in flight".to_owned());
+        }
+        if let Some(dead) = self.dead.filter(|_| !self.is_dead_removed) {
+            return Some(format!("{dead:?} is dead and not replaced"));
+        }
+        let has_pending_change =
+            |node: &&Node| self.cluster.is_up(node.id()) && node.waiting_wish().is_some();
+        if let Some(node) = self.cluster.nodes().find(has_pending_change) {
+            return Some(format!("a change request is pending at {:?}", node.id()));
+        }
+        let is_member =
+            |node: &&Node| node.layout().is_some() && node.state() != NodeState::Removed;
+        let nodes = || self.cluster.nodes().filter(is_member);
+        let stages: BTreeSet<Stage> = nodes()
+            .filter_map(Node::layout)
+            .map(Layout::stage)
+            .collect();
+        let is_changing = |node: &Node| {
+            node.layout()
+                .is_some_and(|layout| layout.change().is_some())
+        };
+        if stages.len() > 1 || nodes().any(is_changing) {
+            return Some(format!("nodes are at {stages:?}"));
+        }
+        if let Some(node) = self.cluster.nodes().find(|node| self.is_wiped_member(node)) {
+            return Some(format!("{:?} is a member but has no layout", node.id()));
+        }
+        let epochs: BTreeSet<Epoch> = nodes().map(Node::epoch).collect();
+        if epochs.len() > 1 || !nodes().all(|node| self.has_target_settings(node)) {
+            return Some(format!("settings have not converged: {epochs:?}"));
+        }
+        if let Some(node) = nodes().find(|node| !node.is_well()) {
+            return Some(format!("the storage of {:?} is unhealthy", node.id()));
+        }
+        // Include removed nodes: after a crash they may have to deliver their hints again.
+        if let Some(node) = self.cluster.nodes().find(|node| node.hints() > 0) {
+            return Some(format!("{:?} holds {} hints", node.id(), node.hints()));
+        }
+        let suspected_by = |node: &Node| {
+            let mut others = nodes().map(Node::id);
+            others.find(|&other| node.health(other) != Health::Up)
+        };
+        nodes().find_map(|node| {
+            let other = suspected_by(node)?;
+            let health = node.health(other);
+            Some(format!("{:?} considers {other:?} {health:?}", node.id()))
+        })
+    }
+
+    /// Returns whether a running node has no layout although others list it as a member.
+    fn is_wiped_member(&self, node: &Node) -> bool {
+        let owns = |layout: &Layout| layout.reads().node(node.id()).is_some();
+        let mut layouts = self.cluster.nodes().filter_map(Node::layout);
+        node.layout().is_none() && self.cluster.is_up(node.id()) && layouts.any(owns)
+    }
+
+    /// Has every user access every key. Invariant L1 requires all these requests to succeed.
+    fn check_availability(&mut self) {
+        self.healed = Some(self.cluster.now());
+        self.users.set_tries(0);
+        let now = self.cluster.now();
+        // Requests must succeed only if they start after `healed`.
+        self.run_until(now + POLL_INTERVAL);
+        self.cluster.forget_strangers();
+        let mix = &self.script.setup.mix;
+        for user in 0..self.users.many() {
+            for key in 0..mix.keys.many() {
+                let operation = match user {
+                    0 => Operation::Modify(key, Size::Small),
+                    _ => Operation::Get(key),
+                };
+                self.users
+                    .operate(user, operation, &mut self.cluster, &mut self.oracle);
+            }
+            for set in 0..mix.sets {
+                let add = Operation::Add(set);
+                self.users
+                    .operate(user, add, &mut self.cluster, &mut self.oracle);
+            }
+        }
+        let from = self.cluster.now();
+        self.settle(from);
+    }
+
+    /// Reads every key and set, so that the operation history includes the final state.
+    fn read_final_state(&mut self) {
+        self.settled = Some(self.cluster.now());
+        let mix = &self.script.setup.mix;
+        let keys = (0..mix.keys.many()).map(Operation::Get);
+        let sets = (0..mix.sets).map(Operation::Elements);
+        for operation in keys.chain(sets) {
+            self.users
+                .operate(0, operation, &mut self.cluster, &mut self.oracle);
+        }
+        let from = self.cluster.now();
+        self.settle(from);
+    }
+
+    /// Runs anti-entropy until the replicas have almost certainly converged, then for
+    /// `verify_rounds` more, in which they must be equal. Returns whether the cluster settles.
+    fn run_anti_entropy(&mut self, verify_rounds: u32) -> bool {
+        let config = AntiEntropy::new(REPAIR_INTERVAL, BUCKETS).expect("within the bounds of both");
+        let nodes = self.cluster.nodes().count() as u32;
+        self.target_settings.clear();
+        self.push_settings(&AntiEntropy::chosen(Some(config)), Half::All);
+        let now = self.cluster.now();
+        self.run_until(now + REPAIR_INTERVAL * (nodes * REPAIR_ROUNDS));
+        self.is_equal = verify_rounds > 0;
+        let now = self.cluster.now();
+        self.run_until(now + REPAIR_INTERVAL * (nodes * verify_rounds));
+        self.push_settings(&AntiEntropy::chosen(None), Half::All);
+        let from = self.cluster.now();
+        self.run_until(from + POLL_INTERVAL);
+        self.settle(from)
+    }
+}

@@ -1,0 +1,63 @@
+//! Access to cluster internals for this crate's own tests. Not part of the stable API.
+
+use std::rc::Rc;
+
+use ringlab::ring::NodeId;
+use ringlab::store::client::Client;
+use ringlab::store::protocol::message::{Input, TimerId};
+use ringlab::store::storage::LsmSettings;
+use ringlab::time::Instant;
+
+pub use super::interceptor::Interceptor;
+use super::{Cluster, Origin, ScheduledEvent, WorldOptions};
+
+#[doc(hidden)]
+impl Cluster {
+    /// Creates a cluster with custom storage settings and `users` clients, in which removed nodes
+    /// keep running. The caller must set the coordinators of each client.
+    ///
+    /// The first layout has version 1. Gossip treats version 0 as "no layout", so a node left behind
+    /// at that version would not be sent the current one.
+    #[must_use]
+    pub fn for_testing(
+        origin: Origin,
+        world: WorldOptions,
+        store: LsmSettings,
+        users: usize,
+        seed: u64,
+    ) -> Self {
+        Self {
+            keeps_removed_nodes: true,
+            clients: vec![Client::default(); users],
+            ..Self::build(origin, world, Instant::ZERO, seed, store, 1)
+        }
+    }
+
+    /// Routes all further output of nodes and clients through `interceptor`.
+    pub fn set_interceptor(&mut self, interceptor: Rc<dyn Interceptor>) {
+        self.interceptor = Some(interceptor);
+    }
+
+    /// Starts an empty node ahead of the change that adds it.
+    pub fn start_node(&mut self, id: NodeId) {
+        self.start_joining_node(id);
+    }
+
+    /// Iterates over the messages, requests and syncs that have yet to reach their nodes.
+    pub fn pending_inputs(&self) -> impl Iterator<Item = &Input> {
+        self.schedule.events().filter_map(|(_, event)| match event {
+            ScheduledEvent::Input(_, input) => Some(input),
+            _ => None,
+        })
+    }
+
+    /// Iterates over a node's pending timers.
+    pub fn pending_timers(&self, node: NodeId) -> impl Iterator<Item = TimerId> {
+        self.timers.for_node(node).into_iter().map(|(id, _)| id)
+    }
+
+    /// Drops a timer without notifying its node.
+    pub fn drop_timer(&mut self, node: NodeId, id: TimerId) {
+        self.timers.cancel(node, id);
+    }
+}
