@@ -1,33 +1,8 @@
-//! Stories of a whole cluster over a tiny deterministic world: random delays from a seed, checkers
-//! that watch every step, planted bugs that each of them must catch.
+//! Model checking of the core, and a check of its determinism lints.
+//!
+//! Tests that run a whole cluster are in `crates/ringlab-sim/tests/it`.
 
-#![expect(
-    clippy::unwrap_used,
-    reason = "a harness is a test: where it fails, the test fails"
-)]
-
-mod anti_entropy;
-mod causality;
-mod checks;
-mod collection;
-mod detection;
-mod durability;
+mod determinism_lints;
 #[cfg(not(target_arch = "wasm32"))]
-mod flips;
-mod handoff;
-mod membership;
-#[cfg(not(target_arch = "wasm32"))]
+#[expect(clippy::unwrap_used, reason = "test helpers fail by panicking")]
 mod model;
-mod outside;
-mod planted;
-mod refusals;
-mod replacement;
-mod requests;
-mod sabotage;
-mod seeds;
-mod settings;
-mod sizes;
-mod succession;
-mod versions;
-mod withdrawal;
-mod world;

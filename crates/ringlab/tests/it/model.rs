@@ -1,7 +1,8 @@
-//! A small cluster under a model checker: the nodes are the store's own, and every order in which
-//! their messages can arrive is tried. A message that is lost is one that never arrives, so losses
-//! are among them. Time stands still; coordinators may lose patience at any moment, and in one story
-//! requests may fail at any moment, whatever still comes of them.
+//! Model checking of a small cluster of real nodes, over every order of message delivery.
+//!
+//! Loss is covered too, since a lost message is one that has not arrived yet. Time does not
+//! advance. Instead, fallback timeouts may fire in any state, and in one configuration so may
+//! request deadlines.
 
 mod properties;
 mod state;
@@ -10,54 +11,54 @@ use ringlab::store::model::settings::Strictness;
 use stateright::{Checker, HasDiscoveries, Model, Property};
 
 use self::properties::{
-    acknowledged_is_stored, is_regular, misses, no_lost_update, shows_what_failed,
+    acknowledged_is_stored, has_stale_read, is_regular, no_lost_update, reads_failed_write,
 };
 use self::state::{Action, System};
 
-/// What a client does, one deed after the other, each by the node of that id.
+/// A client operation, with the id of its coordinator.
 #[derive(Clone, Copy, Debug)]
-enum Deed {
+enum Operation {
     Get(u32),
-    /// Over what it has read.
+    /// Overwrites the versions that the client has read.
     Put(u32),
 }
 
-/// A cluster and what its clients do.
+/// The cluster to check and the operations that each client performs in sequence.
 #[derive(Clone, Debug)]
-struct Story {
+struct Config {
     nodes: u32,
     r: u32,
     w: u32,
     strictness: Strictness,
-    clients: Vec<Vec<Deed>>,
-    /// Whether deadlines pass: a client then goes on without an answer.
-    gives_up: bool,
-    mistake: Mistake,
+    clients: Vec<Vec<Operation>>,
+    /// Whether request deadlines can expire. The client then moves on to its next operation.
+    deadlines_expire: bool,
+    bug: Bug,
 }
 
-/// A planted bug.
+/// An injected bug that the model checker must find.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Mistake {
+enum Bug {
     None,
-    /// Coordinators acknowledge one copy less than they say.
+    /// Coordinators acknowledge a write with W - 1 copies.
     EarlyAcknowledgement,
-    /// Clients say that they have read whatever there is.
-    BoastfulClients,
+    /// Clients send a context that covers versions they have not read.
+    ForgedContext,
 }
 
 const N: u32 = 3;
-/// Of the checker; what it finds is the same with any number.
+/// Model checker threads. The result does not depend on their number.
 const THREADS: usize = 2;
 
-const REGULAR: &str = "without fallbacks, a read shows what was acknowledged before it began";
-const MISSED: &str = "with fallbacks, a read may miss what was acknowledged before it began";
-const STORED: &str = "what is acknowledged is with W nodes";
-const KEPT: &str = "what is acknowledged stays until one who has read it replaces it";
-const FAILED: &str = "a write that failed may be read all the same";
-const SIBLINGS: &str = "writers who do not know of each other leave siblings";
-const ENDED: &str = "every client comes to its end";
+const REGULAR: &str = "without fallbacks, a read sees all earlier acknowledged writes";
+const MISSED: &str = "with fallbacks, a read can miss an acknowledged write";
+const STORED: &str = "an acknowledged write is stored on W nodes";
+const KEPT: &str = "an acknowledged write is replaced only by a client that read it";
+const FAILED: &str = "a failed write can still be read";
+const SIBLINGS: &str = "concurrent writes create siblings";
+const ENDED: &str = "all clients can finish";
 
-impl Model for Story {
+impl Model for Config {
     type State = System;
     type Action = Action;
 
@@ -78,15 +79,15 @@ impl Model for Story {
         let is_sloppy = self.strictness == Strictness::Sloppy;
         vec![
             Property::always(REGULAR, |_, system| is_regular(system)),
-            Property::always(STORED, |story: &Self, system| {
-                acknowledged_is_stored(system, story.w)
+            Property::always(STORED, |config: &Self, system| {
+                acknowledged_is_stored(system, config.w)
             }),
             Property::always(KEPT, |_, system| no_lost_update(system)),
-            Property::sometimes(ENDED, |story, system: &System| system.has_ended(story)),
+            Property::sometimes(ENDED, |config, system: &System| system.has_ended(config)),
             if is_sloppy {
-                Property::sometimes(MISSED, |_, system| misses(system))
-            } else if self.gives_up {
-                Property::sometimes(FAILED, |_, system| shows_what_failed(system))
+                Property::sometimes(MISSED, |_, system| has_stale_read(system))
+            } else if self.deadlines_expire {
+                Property::sometimes(FAILED, |_, system| reads_failed_write(system))
             } else {
                 Property::sometimes(SIBLINGS, |_, system: &System| system.has_siblings())
             },
@@ -94,81 +95,84 @@ impl Model for Story {
     }
 }
 
-/// Strict quorums of three nodes: one client writes and reads, the other reads and writes over it.
-fn strict() -> Story {
-    Story {
+/// Three nodes with strict quorums. One client writes then reads; the other reads then writes.
+fn strict() -> Config {
+    Config {
         nodes: 3,
         r: 2,
         w: 2,
         strictness: Strictness::Strict,
         clients: vec![
-            vec![Deed::Put(0), Deed::Get(1)],
-            vec![Deed::Get(2), Deed::Put(1)],
+            vec![Operation::Put(0), Operation::Get(1)],
+            vec![Operation::Get(2), Operation::Put(1)],
         ],
-        gives_up: false,
-        mistake: Mistake::None,
+        deadlines_expire: false,
+        bug: Bug::None,
     }
 }
 
-/// The same where clients go on when a request fails: one writes and reads, another one reads.
-fn impatient() -> Story {
-    Story {
-        clients: vec![vec![Deed::Put(0), Deed::Get(1)], vec![Deed::Get(2)]],
-        gives_up: true,
+/// Strict quorums with expiring deadlines. One client writes then reads; the other only reads.
+fn with_deadlines() -> Config {
+    Config {
+        clients: vec![
+            vec![Operation::Put(0), Operation::Get(1)],
+            vec![Operation::Get(2)],
+        ],
+        deadlines_expire: true,
         ..strict()
     }
 }
 
-/// Sloppy quorums with one node that may stand in: one client writes, then reads elsewhere.
-fn sloppy() -> Story {
-    Story {
+/// Sloppy quorums with one fallback node. One client writes, then reads through another node.
+fn sloppy() -> Config {
+    Config {
         nodes: 4,
         strictness: Strictness::Sloppy,
-        clients: vec![vec![Deed::Put(0), Deed::Get(1)]],
+        clients: vec![vec![Operation::Put(0), Operation::Get(1)]],
         ..strict()
     }
 }
 
 #[test]
-fn strict_quorums_hold_in_every_order_of_messages() {
-    holds(strict(), 223_653);
+fn strict_quorums_are_safe() {
+    assert_holds(strict(), 223_653);
 }
 
 #[test]
-fn strict_quorums_hold_when_requests_fail_at_any_moment() {
-    holds(impatient(), 66_016);
+fn strict_quorums_are_safe_with_timeouts() {
+    assert_holds(with_deadlines(), 66_016);
 }
 
-/// A write may be acknowledged by a replica and a fallback, and the next read answered by the two
-/// other replicas (Q3): why every answer tells of its fallbacks. Nothing is lost by it.
+/// A replica and a fallback can acknowledge a write while the other two replicas serve the next
+/// read (Q3). This is why replies list their fallbacks. The write is not lost.
 #[test]
-fn sloppy_quorums_miss_nothing_but_where_they_say_so() {
-    holds(sloppy(), 10_668);
+fn sloppy_reads_are_stale_only_with_fallbacks() {
+    assert_holds(sloppy(), 10_668);
 }
 
 #[test]
-fn an_early_acknowledgement_is_caught() {
+fn catches_early_acknowledgement() {
     for property in [STORED, REGULAR] {
-        catches(strict(), Mistake::EarlyAcknowledgement, property);
-        catches(sloppy(), Mistake::EarlyAcknowledgement, property);
+        assert_caught(strict(), Bug::EarlyAcknowledgement, property);
+        assert_caught(sloppy(), Bug::EarlyAcknowledgement, property);
     }
 }
 
 #[test]
-fn a_context_that_was_not_read_is_caught() {
-    catches(strict(), Mistake::BoastfulClients, KEPT);
+fn catches_forged_context() {
+    assert_caught(strict(), Bug::ForgedContext, KEPT);
 }
 
-/// Every state is looked at: their number changes only with the protocol.
-fn holds(story: Story, states: usize) {
-    let checker = story.checker().threads(THREADS).spawn_bfs().join();
+/// Explores the whole state space, whose size changes only if the protocol does.
+fn assert_holds(config: Config, states: usize) {
+    let checker = config.checker().threads(THREADS).spawn_bfs().join();
     checker.assert_properties();
     assert_eq!(checker.unique_state_count(), states);
 }
 
-fn catches(story: Story, mistake: Mistake, property: &'static str) {
-    let story = Story { mistake, ..story };
+fn assert_caught(config: Config, bug: Bug, property: &'static str) {
+    let config = Config { bug, ..config };
     let found = HasDiscoveries::AnyOf([property].into());
-    let checker = story.checker().finish_when(found).spawn_bfs().join();
+    let checker = config.checker().finish_when(found).spawn_bfs().join();
     checker.assert_any_discovery(property);
 }

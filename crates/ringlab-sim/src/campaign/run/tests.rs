@@ -1,10 +1,10 @@
-//! Runs are the same each time and everywhere, and a healthy store breaks nothing in any of them.
+//! Tests that runs are deterministic on every platform and violate no invariant.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-#[path = "../../../../ringlab/tests/it/outside.rs"]
-mod outside;
+#[path = "../../../../ringlab/tests/it/determinism_lints.rs"]
+mod determinism_lints;
 
 use std::ops::Range;
 
@@ -13,44 +13,44 @@ use crate::campaign::injected_bug::Sabotage;
 use crate::campaign::script::Step;
 use crate::campaign::workload::{Deed, End, What};
 
-/// The digests of the histories of the first seeds, one a line.
+/// The recorded history digests of the first seeds, one per line.
 const HISTORIES: &str = include_str!("../../../data/histories.txt");
-/// How many seeds a test takes. In a browser it is slow: `RINGLAB_SEEDS=1000 cargo xtask test wasm`
-/// holds all histories there.
+/// The number of seeds to run. The default is low on wasm32, which is slow; `RINGLAB_SEEDS=1000
+/// cargo xtask test wasm` checks every recorded history there.
 const SEEDS: u64 = {
-    let few = cfg!(target_arch = "wasm32");
+    let is_wasm = cfg!(target_arch = "wasm32");
     match option_env!("RINGLAB_SEEDS") {
         Some(seeds) => match u64::from_str_radix(seeds, 10) {
             Ok(seeds) => seeds,
-            Err(_) => panic!("RINGLAB_SEEDS is a number"),
+            Err(_) => panic!("RINGLAB_SEEDS must be a number"),
         },
-        None if few => 20,
+        None if is_wasm => 20,
         None => 2_000,
     }
 };
 
-/// Runs a seed twice. Returns the verdict if both runs have the same history, and the recorded one.
-fn twice(seed: u64, mut run: impl FnMut(&Script) -> Verdict) -> Option<Verdict> {
+/// Runs a seed twice. Returns the verdict if both histories match each other and the recording.
+fn run_twice(seed: u64, mut run: impl FnMut(&Script) -> Verdict) -> Option<Verdict> {
     let script = Script::of(seed);
-    let (once, again) = (run(&script), run(&script));
-    let written = HISTORIES.lines().nth(seed as usize);
-    let is_as_written = written.is_none_or(|digest| digest == format!("{:016x}", once.history.1));
-    (once.history == again.history && is_as_written).then_some(once)
+    let (first, second) = (run(&script), run(&script));
+    let recorded = HISTORIES.lines().nth(seed as usize);
+    let matches_recording =
+        recorded.is_none_or(|digest| digest == format!("{:016x}", first.history.1));
+    (first.history == second.history && matches_recording).then_some(first)
 }
 
-fn breaks_nothing(seeds: Range<u64>) {
+fn check_seeds(seeds: Range<u64>) {
     for seed in seeds {
         let replay = format!("replay: cargo xtask sim --seed {seed}");
-        let verdict = twice(seed, |script| run(script, &Keep::All));
-        let verdict = verdict.unwrap_or_else(|| panic!("it has another history; {replay}"));
+        let verdict = run_twice(seed, |script| run(script, &Keep::All));
+        let verdict = verdict.unwrap_or_else(|| panic!("the history digest differs; {replay}"));
         assert_eq!(verdict.violations, [], "{replay}");
     }
 }
 
-/// A coordinator that depends on how many runs there were before, and one that behaves differently from
-/// when the histories were recorded.
+/// Covers both a run that differs from its repetition and one that differs from the recording.
 #[test]
-fn a_run_that_goes_by_more_than_its_seed_is_caught() {
+fn catches_nondeterminism() {
     let refuses = |script: &Script| sabotaged(script, &Keep::All, Sabotage::RefusesAtRandom);
     let mut runs = 0;
     let sometimes = |script: &Script| {
@@ -60,27 +60,27 @@ fn a_run_that_goes_by_more_than_its_seed_is_caught() {
             _ => refuses(script),
         }
     };
-    assert!(twice(0, |script| run(script, &Keep::All)).is_some());
-    assert!(twice(0, sometimes).is_none());
-    assert!(twice(0, refuses).is_none());
+    assert!(run_twice(0, |script| run(script, &Keep::All)).is_some());
+    assert!(run_twice(0, sometimes).is_none());
+    assert!(run_twice(0, refuses).is_none());
 }
 
 #[test]
-fn the_first_seeds_run_the_same_each_time_and_break_nothing() {
-    breaks_nothing(0..SEEDS / 2);
+fn lower_seeds_are_deterministic_and_pass() {
+    check_seeds(0..SEEDS / 2);
 }
 
 #[test]
-fn more_seeds_run_the_same_each_time_and_break_nothing() {
-    breaks_nothing(SEEDS / 2..SEEDS);
+fn upper_seeds_are_deterministic_and_pass() {
+    check_seeds(SEEDS / 2..SEEDS);
 }
 
 #[test]
-fn writes_are_dropped_only_where_the_last_writer_may_win() {
-    let is_chosen = |step: &Step| matches!(step.act, Act::Choose(Choice(values), _) if values.contains(&(Setting::Merge, 1)));
+fn only_last_writer_wins_drops_writes() {
+    let enables_lww = |step: &Step| matches!(step.act, Act::Choose(Choice(values), _) if values.contains(&(Setting::Merge, 1)));
     let (mut with, mut without, mut dropped) = (0, 0, 0);
     for script in (0..200).map(Script::of) {
-        let may_drop = script.steps.iter().any(is_chosen);
+        let may_drop = script.steps.iter().any(enables_lww);
         let runs = if may_drop { &mut with } else { &mut without };
         if *runs < SEEDS.min(20) {
             *runs += 1;
@@ -92,17 +92,18 @@ fn writes_are_dropped_only_where_the_last_writer_may_win() {
     assert!(dropped > 0, "in {with} runs");
 }
 
-/// A client of the library reads, writes and deletes in some runs, beside users without one.
+/// Some runs include a user who reads, writes and deletes through the client library.
 #[test]
-fn clients_take_part() {
-    let with_patron = (0..SEEDS.min(20)).map(Script::of);
-    let with_patron = with_patron.filter(|script| script.setup.has_patron);
+fn managed_client_completes_operations() {
+    let scripts = (0..SEEDS.min(20)).map(Script::of);
+    let scripts = scripts.filter(|script| script.setup.has_patron);
     let mut done = [0; 3];
-    for script in with_patron {
-        let deeds = run(&script, &Keep::All).chronicle.deeds;
-        let is_its = |deed: &&Deed| deed.user == script.setup.users && deed.end == End::Done;
-        for deed in deeds.iter().filter(is_its) {
-            done[match deed.what {
+    for script in scripts {
+        let operations = run(&script, &Keep::All).chronicle.deeds;
+        let is_managed =
+            |operation: &&Deed| operation.user == script.setup.users && operation.end == End::Done;
+        for operation in operations.iter().filter(is_managed) {
+            done[match operation.what {
                 What::Read(_) => 0,
                 What::Wrote { .. } => 1,
                 _ => 2,
@@ -112,19 +113,20 @@ fn clients_take_part() {
     assert!(done.iter().all(|&done| done > 0), "{done:?}");
 }
 
-/// `RINGLAB_REWRITE=1 cargo test -p ringlab-sim histories` writes the file anew.
+/// `RINGLAB_REWRITE=1 cargo test -p ringlab-sim histories` regenerates the recording.
 #[cfg(not(target_arch = "wasm32"))]
 #[test]
-fn histories_can_be_written_anew() {
-    const KEPT: u64 = 1_000;
-    const PARTS: u64 = 8;
+fn recorded_histories_are_complete() {
+    const RECORDED: u64 = 1_000;
+    const THREADS: u64 = 8;
     if std::env::var_os("RINGLAB_REWRITE").is_none() {
-        return assert_eq!(HISTORIES.lines().count() as u64, KEPT);
+        return assert_eq!(HISTORIES.lines().count() as u64, RECORDED);
     }
     let digest = |seed| format!("{:016x}\n", run(&Script::of(seed), &Keep::All).history.1);
-    let part = |part| (part * KEPT / PARTS..(part + 1) * KEPT / PARTS).map(digest);
+    let part = |part| (part * RECORDED / THREADS..(part + 1) * RECORDED / THREADS).map(digest);
     let histories: String = std::thread::scope(|scope| {
-        let parts = (0..PARTS).map(|number| scope.spawn(move || part(number).collect::<String>()));
+        let parts =
+            (0..THREADS).map(|number| scope.spawn(move || part(number).collect::<String>()));
         let parts: Vec<_> = parts.collect();
         parts.into_iter().map(|part| part.join().unwrap()).collect()
     });

@@ -1,11 +1,11 @@
-//! What must hold in every state that can be reached.
+//! The predicates that the model checker evaluates in each reachable state.
 
 use ringlab::store::model::version::{Dot, Siblings};
 
 use super::state::{Read, System, Write};
 
-/// Where no fallback was counted, a read that has ended shows every write acknowledged before it
-/// began, or one that followed it (Q1).
+/// Checks Q1: unless a fallback was involved, a completed read returns every write acknowledged
+/// before it began, or a successor of that write.
 pub(crate) fn is_regular(system: &System) -> bool {
     let reads = system.reads().filter(|read| !read.was_sloppy);
     reads
@@ -13,38 +13,38 @@ pub(crate) fn is_regular(system: &System) -> bool {
         .all(|write| write.was_sloppy)
 }
 
-/// Whether a read missed a write acknowledged before it began.
-pub(crate) fn misses(system: &System) -> bool {
+/// Returns whether a read missed a write acknowledged before it began.
+pub(crate) fn has_stale_read(system: &System) -> bool {
     let mut missed = system.reads().flat_map(|read| missed_by(system, read));
     missed.next().is_some()
 }
 
-/// Whether a read showed a write whose client was told that it failed.
-pub(crate) fn shows_what_failed(system: &System) -> bool {
+/// Returns whether a read returned a write that was reported as failed.
+pub(crate) fn reads_failed_write(system: &System) -> bool {
     let failed = system.writes().filter(|write| write.has_failed);
     let mut failed = failed.filter_map(|write| write.dot);
-    let shown = |dot| {
-        let mut reads = system.reads().filter_map(|read| read.shown.as_ref());
-        reads.any(|shown| shown.contains(&dot))
+    let returned = |dot| {
+        let mut reads = system.reads().filter_map(|read| read.returned.as_ref());
+        reads.any(|returned| returned.contains(&dot))
     };
-    failed.any(shown)
+    failed.any(returned)
 }
 
-/// What a read that has ended should have shown and did not.
+/// Iterates over the writes that a completed read should have returned but did not.
 fn missed_by<'a>(system: &'a System, read: &'a Read) -> impl Iterator<Item = &'a Write> {
-    let shown = read.shown.as_deref();
+    let returned = read.returned.as_deref();
     system.writes().filter(move |write| {
         let dot = write.dot.filter(|dot| read.acknowledged.contains(dot));
-        dot.is_some_and(|dot| shown.is_some_and(|shown| !is_shown(system, dot, shown)))
+        dot.is_some_and(|dot| returned.is_some_and(|returned| !is_covered(system, dot, returned)))
     })
 }
 
-/// Whether a dot is among those shown, or a write that read it is, or one that read that one.
-fn is_shown(system: &System, dot: Dot, shown: &[Dot]) -> bool {
-    shown.contains(&dot) || followers(system, dot).any(|dot| is_shown(system, dot, shown))
+/// Returns whether `returned` contains `dot` or one of its transitive successors.
+fn is_covered(system: &System, dot: Dot, returned: &[Dot]) -> bool {
+    returned.contains(&dot) || successors(system, dot).any(|dot| is_covered(system, dot, returned))
 }
 
-/// An acknowledged write, or one that followed it, is in the cells of `w` nodes.
+/// Checks that every acknowledged write, or a successor, is stored on `w` nodes.
 pub(crate) fn acknowledged_is_stored(system: &System, w: u32) -> bool {
     acknowledged(system).all(|dot| {
         let has = |cell: &Siblings| cell.knows(dot);
@@ -52,14 +52,18 @@ pub(crate) fn acknowledged_is_stored(system: &System, w: u32) -> bool {
     })
 }
 
-/// All cells together have every acknowledged write, or one whose writer had read it.
+/// Checks that merging all replicas yields every acknowledged write or a successor.
 pub(crate) fn no_lost_update(system: &System) -> bool {
-    let mut all = Siblings::default();
+    let mut merged = Siblings::default();
     for cell in system.cells() {
-        all.join(&cell);
+        merged.join(&cell);
     }
-    let there: Vec<Dot> = all.versions().iter().map(|version| version.dot).collect();
-    acknowledged(system).all(|dot| is_shown(system, dot, &there))
+    let stored: Vec<Dot> = merged
+        .versions()
+        .iter()
+        .map(|version| version.dot)
+        .collect();
+    acknowledged(system).all(|dot| is_covered(system, dot, &stored))
 }
 
 fn acknowledged(system: &System) -> impl Iterator<Item = Dot> {
@@ -67,8 +71,8 @@ fn acknowledged(system: &System) -> impl Iterator<Item = Dot> {
     writes.filter_map(|write| write.dot)
 }
 
-/// The writes whose writers had read `dot`.
-fn followers(system: &System, dot: Dot) -> impl Iterator<Item = Dot> {
+/// Iterates over the writes whose client had read `dot`.
+fn successors(system: &System, dot: Dot) -> impl Iterator<Item = Dot> {
     let follows = move |write: &&Write| write.read.contains(&dot);
     system
         .writes()

@@ -1,5 +1,6 @@
-//! A state of the cluster: nodes, what is on its way between them, what clients have done and
-//! read. Equal states have equal texts, so a state is known by the digests of its parts' texts.
+//! The model's state: nodes, messages in flight and client progress.
+//!
+//! Nodes and messages are compared by a hash of their `Debug` output.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,7 +8,7 @@ use std::hash::{Hash, Hasher};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use ringlab::ring::hash;
-use ringlab::ring::{NodeId, Replication, Ring, Spread};
+use ringlab::ring::{NodeId, NodeSpec, Replication, Ring, Spread, Weight, Zone};
 use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::settings::Settings;
 use ringlab::store::model::version::{Dot, Siblings, VersionVector};
@@ -19,120 +20,125 @@ use ringlab::store::protocol::message::{
 use ringlab::store::storage::Storage;
 use ringlab::time::Instant;
 
-use super::{Deed, Mistake, N, Story};
-use crate::world::spec;
+use super::{Bug, Config, N, Operation};
 
-/// A cluster at one moment.
+/// One state of the cluster and its clients.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct System {
-    nodes: BTreeMap<NodeId, Known<Node>>,
-    /// What may happen next, each as often as it is on its way.
-    coming: BTreeMap<Known<(NodeId, Input)>, u32>,
+    nodes: BTreeMap<NodeId, Hashed<Node>>,
+    /// The multiset of deliverable messages and timers.
+    pending: BTreeMap<Hashed<(NodeId, Input)>, u32>,
     clients: Vec<Client>,
     writes: BTreeMap<RequestId, Write>,
     reads: BTreeMap<RequestId, Read>,
-    /// Whether deadlines pass.
-    gives_up: bool,
+    deadlines_expire: bool,
 }
 
-/// How far a client is.
+/// A client's progress through its operations.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Client {
     begun: usize,
     ended: usize,
-    /// The dots that it has read or written, one after the other.
+    /// The dots that the client has read, in order.
     read: Vec<Dot>,
 }
 
-/// A write of a client.
+/// The recorded state of a put.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Write {
-    /// What its writer had really read.
+    /// The dots that its client had actually read.
     pub(crate) read: Vec<Dot>,
     pub(crate) dot: Option<Dot>,
     pub(crate) is_acknowledged: bool,
     pub(crate) has_failed: bool,
-    /// Fallbacks were counted.
+    /// Whether a fallback counted towards the quorum.
     pub(crate) was_sloppy: bool,
 }
 
-/// A read of a client.
+/// The recorded state of a get.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Read {
-    /// What was acknowledged when it began.
+    /// The writes acknowledged before it began.
     pub(crate) acknowledged: Vec<Dot>,
-    pub(crate) shown: Option<Vec<Dot>>,
-    /// Fallbacks were counted.
+    pub(crate) returned: Option<Vec<Dot>>,
+    /// Whether a fallback counted towards the quorum.
     pub(crate) was_sloppy: bool,
 }
 
-/// What may happen.
+/// A state transition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Action {
-    /// A client's next deed.
+    /// The client with this index starts its next operation.
     Begin(usize),
-    /// Something arrives.
-    Arrives(Known<(NodeId, Input)>),
+    /// A message or timer is delivered.
+    Deliver(Hashed<(NodeId, Input)>),
 }
 
-/// A thing with the digest of its text, by which it is compared.
+/// A value that is compared by the hash of its `Debug` output.
 #[derive(Clone)]
-pub(crate) struct Known<T> {
+pub(crate) struct Hashed<T> {
     digest: u64,
-    /// The checker's threads share states, and a node's store is no thing to share.
-    thing: Arc<Mutex<T>>,
+    /// Behind a mutex because checker threads share states and a node is not `Sync`.
+    value: Arc<Mutex<T>>,
 }
 
 impl System {
-    pub(super) fn new(story: &Story) -> Self {
-        let w = match story.mistake {
-            Mistake::EarlyAcknowledgement => story.w - 1,
-            _ => story.w,
+    pub(super) fn new(config: &Config) -> Self {
+        let w = match config.bug {
+            Bug::EarlyAcknowledgement => config.w - 1,
+            _ => config.w,
         };
         let settings = Settings {
             replication: Replication {
                 n: N,
                 spread: Spread::Any,
             },
-            r: story.r,
+            r: config.r,
             w,
-            strictness: story.strictness,
+            strictness: config.strictness,
             ..Settings::default()
         };
-        let specs = (0..story.nodes).map(|id| spec(id, 1_000));
+        let specs = (0..config.nodes).map(|id| NodeSpec {
+            id: NodeId(id),
+            name: format!("node-{id}").parse().unwrap(),
+            weight: Weight::ONE,
+            zone: Zone::default(),
+        });
         let ring = Arc::new(Ring::with_nodes(1, specs).unwrap());
         let node = |id| {
             let layout = Layout::settled(1, ring.clone(), settings.sizes());
             let node = Node::restored(id, settings, layout, Storage::default());
-            (id, Known::new(node))
+            (id, Hashed::new(node))
         };
         Self {
             nodes: ring.nodes().map(|spec| spec.id).map(node).collect(),
-            coming: BTreeMap::new(),
-            clients: vec![Client::default(); story.clients.len()],
+            pending: BTreeMap::new(),
+            clients: vec![Client::default(); config.clients.len()],
             writes: BTreeMap::new(),
             reads: BTreeMap::new(),
-            gives_up: story.gives_up,
+            deadlines_expire: config.deadlines_expire,
         }
     }
 
-    pub(super) fn actions(&self, story: &Story) -> Vec<Action> {
-        let clients = self.clients.iter().zip(&story.clients).enumerate();
-        let can_begin = |(_, (client, deeds)): &(usize, (&Client, &Vec<Deed>))| {
-            client.begun == client.ended && client.begun < deeds.len()
+    pub(super) fn actions(&self, config: &Config) -> Vec<Action> {
+        let clients = self.clients.iter().zip(&config.clients).enumerate();
+        let can_begin = |(_, (client, operations)): &(usize, (&Client, &Vec<Operation>))| {
+            client.begun == client.ended && client.begun < operations.len()
         };
-        let begin = clients.filter(can_begin).map(|(at, _)| Action::Begin(at));
-        let arrives = self.coming.keys().cloned().map(Action::Arrives);
-        begin.chain(arrives).collect()
+        let begin = clients
+            .filter(can_begin)
+            .map(|(index, _)| Action::Begin(index));
+        let deliver = self.pending.keys().cloned().map(Action::Deliver);
+        begin.chain(deliver).collect()
     }
 
-    pub(super) fn after(&self, story: &Story, action: Action) -> Self {
+    pub(super) fn after(&self, config: &Config, action: Action) -> Self {
         let mut next = self.clone();
         match action {
-            Action::Begin(client) => next.begin(story, client),
-            Action::Arrives(known) => {
-                let (node, input) = known.thing().clone();
-                next.one_less(&known);
+            Action::Begin(client) => next.begin(config, client),
+            Action::Deliver(delivery) => {
+                let (node, input) = delivery.value().clone();
+                next.dequeue(&delivery);
                 next.input(node, input);
             }
         }
@@ -147,31 +153,31 @@ impl System {
         self.reads.values()
     }
 
-    /// What each node would answer: what it has stored, with what it keeps for others.
+    /// Iterates over each node's record of the key, merged with its hints.
     pub(super) fn cells(&self) -> impl Iterator<Item = Siblings> {
-        self.nodes.values().map(|node| cell_of(&node.thing()))
+        self.nodes.values().map(|node| cell_of(&node.value()))
     }
 
     pub(super) fn has_siblings(&self) -> bool {
         self.cells().any(|cell| cell.versions().len() > 1)
     }
 
-    pub(super) fn has_ended(&self, story: &Story) -> bool {
-        let mut clients = self.clients.iter().zip(&story.clients);
-        clients.all(|(client, deeds)| client.ended == deeds.len())
+    pub(super) fn has_ended(&self, config: &Config) -> bool {
+        let mut clients = self.clients.iter().zip(&config.clients);
+        clients.all(|(client, operations)| client.ended == operations.len())
     }
 
-    fn begin(&mut self, story: &Story, at: usize) {
-        let deed = story.clients[at][self.clients[at].begun];
-        let client = &mut self.clients[at];
+    fn begin(&mut self, config: &Config, index: usize) {
+        let operation = config.clients[index][self.clients[index].begun];
+        let client = &mut self.clients[index];
         let id = RequestId {
-            number: at as u64,
+            number: index as u64,
             leg: client.begun as u8,
         };
         client.begun += 1;
         let read = client.read.clone();
-        let (by, command) = match deed {
-            Deed::Get(by) => {
+        let (coordinator, command) = match operation {
+            Operation::Get(coordinator) => {
                 let acknowledged = self.writes().filter(|write| write.is_acknowledged);
                 let acknowledged = acknowledged.filter_map(|write| write.dot).collect();
                 let read = Read {
@@ -179,11 +185,11 @@ impl System {
                     ..Read::default()
                 };
                 self.reads.insert(id, read);
-                (by, Command::Get { key: key() })
+                (coordinator, Command::Get { key: key() })
             }
-            Deed::Put(by) => {
-                let context = match story.mistake {
-                    Mistake::BoastfulClients => self.all_there_is(),
+            Operation::Put(coordinator) => {
+                let context = match config.bug {
+                    Bug::ForgedContext => self.full_context(),
                     _ => context_of(&read),
                 };
                 let write = Write {
@@ -191,13 +197,13 @@ impl System {
                     ..Write::default()
                 };
                 self.writes.insert(id, write);
-                let value = Value::new(&[at as u8]).unwrap();
+                let value = Value::new(&[index as u8]).unwrap();
                 let put = Command::Put {
                     key: key(),
                     context,
                     value,
                 };
-                (by, put)
+                (coordinator, put)
             }
         };
         let options = Options::default();
@@ -206,10 +212,10 @@ impl System {
             command,
             options,
         };
-        self.input(NodeId(by), request);
+        self.input(NodeId(coordinator), request);
     }
 
-    fn all_there_is(&self) -> VersionVector {
+    fn full_context(&self) -> VersionVector {
         let mut all = Siblings::default();
         for cell in self.cells() {
             all.join(&cell);
@@ -218,37 +224,38 @@ impl System {
     }
 
     fn input(&mut self, id: NodeId, input: Input) {
-        let mut node = self.nodes[&id].thing().clone();
+        let mut node = self.nodes[&id].value().clone();
         let mut inputs = vec![input];
-        // What is to be stored is stored before anything else happens: crashes are another story.
+        // Syncs complete immediately, because the model has no crashes.
         while let Some(input) = inputs.pop() {
             let mut effects = Vec::new();
             node.handle(Instant::ZERO, &mut || 0, input, &mut effects);
             for effect in effects {
-                if self.carry_out(id, effect) {
+                if self.apply_effect(id, effect) {
                     inputs.push(Input::Sync);
                 }
             }
         }
-        self.nodes.insert(id, Known::new(node));
+        self.nodes.insert(id, Hashed::new(node));
     }
 
-    /// Carries out an effect; whether it asks for a sync.
-    fn carry_out(&mut self, node: NodeId, effect: Effect) -> bool {
+    /// Applies an effect and returns whether it requests a sync.
+    fn apply_effect(&mut self, node: NodeId, effect: Effect) -> bool {
         match effect {
-            Effect::Send { to, message } => self.one_more(to, node, message),
+            Effect::Send { to, message } => self.enqueue(to, node, message),
             Effect::Sync => return true,
-            Effect::Reply { id, outcome } => self.answered(id, &outcome),
+            Effect::Reply { id, outcome } => self.handle_reply(id, &outcome),
             Effect::Observe(Event::Named { request, dot }) => {
                 if let Some(write) = self.writes.get_mut(&request) {
                     write.dot = Some(dot);
                 }
             }
-            Effect::SetTimer { id, .. } if self.passes(id) => {
-                self.coming.insert(Known::new((node, Input::Timer(id))), 1);
+            Effect::SetTimer { id, .. } if self.can_fire(id) => {
+                self.pending
+                    .insert(Hashed::new((node, Input::Timer(id))), 1);
             }
             Effect::CancelTimer(id) => {
-                self.coming.remove(&Known::new((node, Input::Timer(id))));
+                self.pending.remove(&Hashed::new((node, Input::Timer(id))));
             }
             Effect::SetTimer { .. }
             | Effect::Append { .. }
@@ -258,16 +265,17 @@ impl System {
         false
     }
 
-    /// Whether a timer may go off. Deadlines are dear: they end a request in every state of it.
-    const fn passes(&self, timer: TimerId) -> bool {
+    /// Returns whether the model explores this timer. Deadlines are optional because they can end a
+    /// request in any state, which multiplies the state space.
+    const fn can_fire(&self, timer: TimerId) -> bool {
         match timer {
             TimerId::Patience(_) => true,
-            TimerId::Request(_) => self.gives_up,
+            TimerId::Request(_) => self.deadlines_expire,
             _ => false,
         }
     }
 
-    fn answered(&mut self, id: RequestId, outcome: &Outcome) {
+    fn handle_reply(&mut self, id: RequestId, outcome: &Outcome) {
         let client = &mut self.clients[id.number as usize];
         client.ended += 1;
         match outcome {
@@ -275,7 +283,7 @@ impl System {
                 let dots = dots_of(&answer.siblings);
                 client.read.extend(&dots);
                 if let Some(read) = self.reads.get_mut(&id) {
-                    read.shown = Some(dots);
+                    read.returned = Some(dots);
                     read.was_sloppy = !answer.fallbacks.is_empty();
                 }
             }
@@ -294,16 +302,16 @@ impl System {
         }
     }
 
-    fn one_more(&mut self, to: NodeId, from: NodeId, message: Message) {
-        let arrives = Known::new((to, Input::Message { from, message }));
-        *self.coming.entry(arrives).or_default() += 1;
+    fn enqueue(&mut self, to: NodeId, from: NodeId, message: Message) {
+        let deliver = Hashed::new((to, Input::Message { from, message }));
+        *self.pending.entry(deliver).or_default() += 1;
     }
 
-    fn one_less(&mut self, known: &Known<(NodeId, Input)>) {
-        if let Some(left) = self.coming.get_mut(known) {
+    fn dequeue(&mut self, delivery: &Hashed<(NodeId, Input)>) {
+        if let Some(left) = self.pending.get_mut(delivery) {
             *left -= 1;
             if *left == 0 {
-                self.coming.remove(known);
+                self.pending.remove(delivery);
             }
         }
     }
@@ -315,7 +323,7 @@ fn key() -> Key {
 
 fn cell_of(node: &Node) -> Siblings {
     let mut cell = node.cell(&key()).unwrap();
-    let asks = Message::Read {
+    let message = Message::Read {
         request: RequestId::default(),
         stage: Stage {
             version: 1,
@@ -324,9 +332,8 @@ fn cell_of(node: &Node) -> Siblings {
         key: key(),
         place: Some(node.id()),
     };
-    // Strangers are told nothing.
-    let another = NodeId(u32::from(node.id() == NodeId(0)));
-    let (from, message) = (another, asks);
+    // Nodes ignore non-members, so send the read from a peer.
+    let from = NodeId(u32::from(node.id() == NodeId(0)));
     let mut effects = Vec::new();
     let input = Input::Message { from, message };
     node.clone()
@@ -355,48 +362,48 @@ fn context_of(dots: &[Dot]) -> VersionVector {
     context
 }
 
-impl<T: fmt::Debug> Known<T> {
-    fn new(thing: T) -> Self {
-        let text = format!("{thing:?}");
+impl<T: fmt::Debug> Hashed<T> {
+    fn new(value: T) -> Self {
+        let text = format!("{value:?}");
         Self {
             digest: hash::token(text.as_bytes()).0,
-            thing: Arc::new(Mutex::new(thing)),
+            value: Arc::new(Mutex::new(value)),
         }
     }
 
-    fn thing(&self) -> MutexGuard<'_, T> {
-        self.thing.lock().unwrap()
+    fn value(&self) -> MutexGuard<'_, T> {
+        self.value.lock().unwrap()
     }
 }
 
-impl<T> PartialEq for Known<T> {
+impl<T> PartialEq for Hashed<T> {
     fn eq(&self, other: &Self) -> bool {
         self.digest == other.digest
     }
 }
 
-impl<T> Eq for Known<T> {}
+impl<T> Eq for Hashed<T> {}
 
-impl<T> PartialOrd for Known<T> {
+impl<T> PartialOrd for Hashed<T> {
     fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
         Some(self.cmp(other))
     }
 }
 
-impl<T> Ord for Known<T> {
+impl<T> Ord for Hashed<T> {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
         self.digest.cmp(&other.digest)
     }
 }
 
-impl<T> Hash for Known<T> {
+impl<T> Hash for Hashed<T> {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.digest.hash(state);
     }
 }
 
-impl<T: fmt::Debug> fmt::Debug for Known<T> {
+impl<T: fmt::Debug> fmt::Debug for Hashed<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.thing().fmt(f)
+        self.value().fmt(f)
     }
 }

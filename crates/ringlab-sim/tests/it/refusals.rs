@@ -1,4 +1,4 @@
-//! Changes that must not begin.
+//! Tests of membership changes that must be refused.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -7,11 +7,10 @@ use ringlab::ring::{NodeId, RingError, Weight};
 use ringlab::store::protocol::layout::{ChangeError, MembershipChange};
 use ringlab::store::protocol::message::Event;
 
-use crate::seeds::with_seeds;
-use crate::world::{Setup, World};
+use crate::harness::{Setup, TestCluster, for_each_seed};
 
-fn refused(world: &World) -> Vec<ChangeError> {
-    let reasons = world.events.iter().filter_map(|(_, event)| match event {
+fn refused(cluster: &TestCluster) -> Vec<ChangeError> {
+    let reasons = cluster.events.iter().filter_map(|(_, event)| match event {
         Event::ChangeRefused { reason } => Some(reason.clone()),
         _ => None,
     });
@@ -19,20 +18,20 @@ fn refused(world: &World) -> Vec<ChangeError> {
 }
 
 fn refusal_of(weights: &[u32], change: MembershipChange) -> ChangeError {
-    let mut setup = Setup::of(1, 0);
+    let mut setup = Setup::new(1, 0);
     setup.weights = weights.to_vec();
-    let mut world = World::new(setup);
-    world.change(NodeId(weights.len() as u32 - 1), change);
-    world.run(20);
-    world.checks.at_the_end(&world.nodes);
-    assert_eq!(world.checks.violations, []);
-    let mut reasons = refused(&world);
+    let mut cluster = TestCluster::new(setup);
+    cluster.request_change(NodeId(weights.len() as u32 - 1), change);
+    cluster.run_requests(20);
+    cluster.check_final_state();
+    assert_eq!(cluster.checks.violations, []);
+    let mut reasons = refused(&cluster);
     assert_eq!(reasons.len(), 1, "{reasons:?}");
     reasons.remove(0)
 }
 
 #[test]
-fn the_last_storage_node_stays() {
+fn rejects_removing_last_storage_node() {
     let last = ChangeError::LastStorageNode("node-0".parse().unwrap());
     let remove = MembershipChange {
         remove: vec![NodeId(0)],
@@ -40,15 +39,15 @@ fn the_last_storage_node_stays() {
     };
     assert_eq!(refusal_of(&[1_000], remove.clone()), last);
     assert_eq!(refusal_of(&[1_000, 0], remove), last);
-    let starve = MembershipChange {
+    let zero_weight = MembershipChange {
         reweight: vec![(NodeId(0), Weight::ZERO)],
         ..MembershipChange::default()
     };
-    assert_eq!(refusal_of(&[1_000], starve), last);
+    assert_eq!(refusal_of(&[1_000], zero_weight), last);
 }
 
 #[test]
-fn what_the_ring_cannot_take_is_said() {
+fn rejects_unknown_node_and_empty_change() {
     let unknown = MembershipChange {
         remove: vec![NodeId(9)],
         ..MembershipChange::default()
@@ -60,21 +59,23 @@ fn what_the_ring_cannot_take_is_said() {
 }
 
 #[test]
-fn the_second_change_at_a_time_is_refused_whoever_is_asked() {
-    let test = "the_second_change_at_a_time_is_refused_whoever_is_asked";
-    with_seeds(test, 10, |seed| {
-        let mut world = World::new(Setup::of(seed, 4));
-        for asked in [1, 2, 3, 0] {
+fn rejects_concurrent_changes() {
+    for_each_seed(10, |seed| {
+        let mut cluster = TestCluster::new(Setup::new(seed, 4));
+        for contact in [1, 2, 3, 0] {
             let change = MembershipChange {
-                remove: vec![NodeId(asked)],
+                remove: vec![NodeId(contact)],
                 ..MembershipChange::default()
             };
-            world.change(NodeId(asked), change);
+            cluster.request_change(NodeId(contact), change);
         }
-        world.run(100);
-        world.checks.at_the_end(&world.nodes);
+        cluster.run_requests(100);
+        cluster.check_final_state();
         let version = 2;
-        assert_eq!(refused(&world), vec![ChangeError::UnderWay { version }; 3]);
-        world
+        assert_eq!(
+            refused(&cluster),
+            vec![ChangeError::UnderWay { version }; 3]
+        );
+        cluster
     });
 }

@@ -1,6 +1,5 @@
-//! What a world starts from: its options; nodes, machines, keys and values by number.
+//! The configuration of a test cluster, and constructors for numbered nodes, keys and values.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
@@ -9,14 +8,49 @@ use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::settings::{
     GossipSettings, HintSettings, ReadRepair, Setting, Settings, Strictness, TOMBSTONE_GRACE,
 };
-use ringlab::store::node::Machine;
 use ringlab::store::storage::LsmSettings;
+use ringlab_sim::world::cluster::WorldOptions;
+use ringlab_sim::world::disk::{DiskFaults, DiskOptions, MILLION};
+use ringlab_sim::world::network::{NetworkOptions, Trouble, Ways};
 
-use super::{LOADED, WorldDisk};
-use crate::sabotage::Sabotage;
+use super::Bug;
 
-/// So small that a few writes make segments, tables and merges.
-const STORE: LsmSettings = LsmSettings {
+/// The number of preloaded keys.
+pub(crate) const PRELOADED: u64 = 120;
+
+/// A [`Setup::loss`] that drops practically nothing, but lets the checks accept failed requests.
+pub(crate) const RARE_LOSS: u64 = 1_000_000;
+
+/// Slow hardware with much jitter, so that operations overlap and messages are reordered.
+pub(crate) const HARDWARE: WorldOptions = WorldOptions {
+    network: NetworkOptions {
+        delay_least: Duration::from_micros(200),
+        delay_jitter: Duration::from_millis(10),
+        ..NetworkOptions::STEADY
+    },
+    disk: DiskOptions {
+        sync: Duration::from_micros(500),
+        write: Duration::ZERO,
+        bytes_per_second: u64::MAX,
+    },
+};
+
+/// Makes one message in eight take up to ten times as long.
+pub(super) const TAIL_LATENCY: Trouble = Trouble::Delays {
+    ways: Ways::BetweenNodes,
+    one_in: 8,
+    extra: Duration::from_millis(90),
+};
+
+/// Makes half of all syncs take ten times as long.
+pub(super) const DISK_JITTER: DiskFaults = DiskFaults {
+    slow: MILLION / 2,
+    slow_times: 10,
+    ..DiskFaults::NONE
+};
+
+/// Small enough that a few writes cause log rotation, flushes and compactions.
+pub(super) const STORE: LsmSettings = LsmSettings {
     memtable_bytes: 2 << 10,
     log_segment_bytes: 2 << 10,
     block_bytes: 1 << 8,
@@ -25,44 +59,44 @@ const STORE: LsmSettings = LsmSettings {
     cache_bytes: 1 << 10,
 };
 
-/// What a world starts from.
+/// The parameters of a test cluster.
 pub(crate) struct Setup {
     pub(crate) seed: u64,
-    /// Weights in thousandths of the first nodes.
+    /// The weights of the initial nodes, in thousandths.
     pub(crate) weights: Vec<u32>,
+    /// N, R and W.
     pub(crate) quorum: (u32, u32, u32),
-    pub(crate) sabotage: Sabotage,
-    /// Whether one of so many copies to replicas, messages of gossip and of anti-entropy is lost;
-    /// none when 0.
+    pub(crate) bug: Bug,
+    /// Drops one in this many replication, gossip and anti-entropy messages. Zero drops none.
     pub(crate) loss: u64,
     pub(crate) strictness: Strictness,
     pub(crate) read_repair: ReadRepair,
     pub(crate) gossip: Option<GossipSettings>,
     pub(crate) tombstone_grace: Duration,
-    /// Shorter than that.
+    /// Must be shorter than `tombstone_grace`.
     pub(crate) hint_lifetime: Duration,
-    /// What else is not as usual.
-    pub(crate) before: Vec<(Setting, u64)>,
+    /// Further settings that differ from the defaults.
+    pub(crate) overrides: Vec<(Setting, u64)>,
 }
 
 impl Setup {
-    pub(crate) fn of(seed: u64, nodes: usize) -> Self {
+    pub(crate) fn new(seed: u64, nodes: usize) -> Self {
         Self {
             seed,
             weights: vec![1_000; nodes],
             quorum: (3, 2, 2),
-            sabotage: Sabotage::None,
+            bug: Bug::None,
             loss: 0,
             strictness: Strictness::Strict,
             read_repair: ReadRepair::Background,
             gossip: Some(GossipSettings::default()),
             tombstone_grace: TOMBSTONE_GRACE,
             hint_lifetime: HintSettings::DEFAULT.lifetime,
-            before: Vec::new(),
+            overrides: Vec::new(),
         }
     }
 
-    /// The settings that every node begins with.
+    /// Returns the initial settings of every node.
     pub(crate) fn settings(&self) -> Settings {
         let (n, r, w) = self.quorum;
         let spread = Spread::Any;
@@ -84,16 +118,7 @@ impl Setup {
             log_segment_bytes: STORE.log_segment_bytes,
             ..Settings::DEFAULT
         };
-        settings.with(&self.before).unwrap()
-    }
-}
-
-/// What a node of a world stands on.
-pub(crate) fn machine(disk: WorldDisk, keyspace: &Arc<Keyspace>) -> Machine<WorldDisk> {
-    Machine {
-        disk,
-        store: STORE,
-        keyspace: Some(keyspace.clone()),
+        settings.with(&self.overrides).unwrap()
     }
 }
 
@@ -115,8 +140,8 @@ pub(crate) fn value(number: u64) -> Value {
 }
 
 pub(super) fn keyspace() -> Keyspace {
-    let mut builder = KeyspaceBuilder::new(LOADED);
-    for number in 0..LOADED {
+    let mut builder = KeyspaceBuilder::new(PRELOADED);
+    for number in 0..PRELOADED {
         builder.push(key(number).bytes(), number + 1, None).unwrap();
     }
     builder.finish()

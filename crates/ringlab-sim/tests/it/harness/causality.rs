@@ -1,5 +1,7 @@
-//! What each write really replaced, computed from what clients were told alone: exact sets of
-//! dots, no vectors. The oracle that siblings are held against.
+//! A reference model of causality, against which stored siblings are compared.
+//!
+//! It derives what each write supersedes from the replies that clients received, using exact sets
+//! of dots instead of version vectors.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,25 +11,25 @@ use ringlab::store::protocol::message::{Command, Outcome, RequestId};
 
 #[derive(Default)]
 pub(crate) struct Causality {
-    /// Of each key, each write and all that it replaced.
+    /// For each key, every write and the writes that it supersedes.
     writes: BTreeMap<Key, BTreeMap<Dot, BTreeSet<Dot>>>,
-    /// Those that are deletions.
+    /// The dots of tombstones.
     deletions: BTreeSet<Dot>,
-    /// What each client has read of each key last.
+    /// The causal history that each client last read for each key.
     read: BTreeMap<(usize, Key), BTreeSet<Dot>>,
-    /// Requests in flight: whose, of which key, and what its writer had read.
+    /// The client and key of each request, and what that client had read.
     requests: BTreeMap<RequestId, (usize, Key, BTreeSet<Dot>)>,
     /// Requests that delete.
     deletes: BTreeSet<RequestId>,
 }
 
 impl Causality {
-    pub(crate) fn loaded(&mut self, key: Key) {
+    pub(crate) fn preload(&mut self, key: Key) {
         let writes = self.writes.entry(key).or_default();
         writes.insert(Dot::LOADED, BTreeSet::new());
     }
 
-    pub(crate) fn request(&mut self, id: RequestId, client: usize, command: &Command) {
+    pub(crate) fn on_request(&mut self, id: RequestId, client: usize, command: &Command) {
         let key = command.key().clone();
         let read = self.read.get(&(client, key.clone())).cloned();
         let read = read.unwrap_or_default();
@@ -37,8 +39,8 @@ impl Causality {
         }
     }
 
-    /// A write got its name; an error when the key has that name already.
-    pub(crate) fn named(&mut self, id: RequestId, dot: Dot) -> Result<(), String> {
+    /// Records the dot of a write. Fails if the key already has that dot.
+    pub(crate) fn on_dot_assigned(&mut self, id: RequestId, dot: Dot) -> Result<(), String> {
         let (_, key, read) = &self.requests[&id];
         let writes = self.writes.entry(key.clone()).or_default();
         if self.deletes.contains(&id) {
@@ -46,12 +48,12 @@ impl Causality {
         }
         match writes.insert(dot, read.clone()) {
             None => Ok(()),
-            Some(_) => Err(format!("{dot:?} was given twice for {key:?}")),
+            Some(_) => Err(format!("{dot:?} was assigned twice for {key:?}")),
         }
     }
 
-    /// A write dropped others that its writer had not read: it replaces them all the same.
-    pub(crate) fn dropped(&mut self, id: RequestId, dot: Dot, versions: &[Dot]) {
+    /// Records that a last-writer-wins write supersedes versions its client had not read.
+    pub(crate) fn on_dropped(&mut self, id: RequestId, dot: Dot, versions: &[Dot]) {
         let (_, key, _) = &self.requests[&id];
         let Some(writes) = self.writes.get_mut(key) else {
             return;
@@ -66,13 +68,13 @@ impl Causality {
         &self.requests[&id].1
     }
 
-    pub(crate) fn replied(&mut self, id: RequestId, outcome: &Outcome) {
+    pub(crate) fn on_reply(&mut self, id: RequestId, outcome: &Outcome) {
         let (client, key, _) = self.requests[&id].clone();
         let siblings = match outcome {
             Outcome::Values(answer) => &answer.siblings,
             Outcome::Stored(answer) if answer.siblings.versions().len() == 1 => &answer.siblings,
             Outcome::Stored(_) => {
-                // The client has not read what stands beside its write, and reads again.
+                // The client has not seen the siblings of its write, so it will read again.
                 self.read.remove(&(client, key));
                 return;
             }
@@ -82,9 +84,9 @@ impl Causality {
         self.read.insert((client, key), known);
     }
 
-    /// Where the last writer wins a reader is shown one version, and its context covers the others:
-    /// its next write drops them.
-    pub(crate) fn covered(&mut self, id: RequestId, siblings: &Siblings) {
+    /// Records a last-writer-wins read. It returns one version, but its context also covers the
+    /// hidden ones, so the client's next write supersedes them.
+    pub(crate) fn on_merged_read(&mut self, id: RequestId, siblings: &Siblings) {
         let (client, key, _) = self.requests[&id].clone();
         let writes = self.writes.get(&key).into_iter().flatten();
         let covered = writes.map(|(dot, _)| *dot);
@@ -92,7 +94,7 @@ impl Causality {
         self.read.entry((client, key)).or_default().extend(covered);
     }
 
-    /// The writes of a key that none replaced.
+    /// Returns the writes of a key that have not been superseded.
     pub(crate) fn expected(&self, key: &Key) -> BTreeSet<Dot> {
         let Some(writes) = self.writes.get(key) else {
             return BTreeSet::new();
@@ -102,8 +104,8 @@ impl Causality {
         writes.filter(|dot| !replaced.contains(dot)).collect()
     }
 
-    /// What a cell must be to have lost nothing: of these writes and those that it knows, the ones
-    /// that none of them replaced.
+    /// Like [`expected`](Self::expected), but considers only the acknowledged writes and the
+    /// history of `cell`.
     pub(crate) fn expected_of(
         &self,
         key: &Key,
@@ -120,12 +122,12 @@ impl Causality {
         counted.difference(&replaced).copied().collect()
     }
 
-    /// Whether nothing is left of a key but deletions.
+    /// Returns whether only tombstones remain of a key.
     pub(crate) fn is_deleted(&self, key: &Key) -> bool {
         self.expected(key).is_subset(&self.deletions)
     }
 
-    /// Nobody has anything of a deleted key any more: writes after this replace nothing.
+    /// Drops the history of a purged key, so that later writes supersede nothing.
     pub(crate) fn forget(&mut self, key: &Key) {
         self.writes.remove(key);
     }
@@ -134,7 +136,7 @@ impl Causality {
         self.writes.keys()
     }
 
-    /// Whether a cell has a write or one that replaced it.
+    /// Returns whether `siblings` contains a write or its successor.
     pub(crate) fn has(&self, key: &Key, siblings: &Siblings, dot: Dot) -> bool {
         self.history(key, siblings).contains(&dot)
     }

@@ -1,0 +1,231 @@
+//! Tests that anti-entropy makes replicas converge after lost replication messages.
+
+#[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+use wasm_bindgen_test::wasm_bindgen_test as test;
+
+use std::time::Duration;
+
+use ringlab::ring::NodeId;
+use ringlab::store::model::settings::AntiEntropy;
+use ringlab::store::protocol::layout::MembershipChange;
+use ringlab::store::protocol::merkle::FAN_OUT;
+use ringlab::store::protocol::message::{Event, ExchangeEnd, ExchangeTally, Unequal};
+
+use crate::harness::{Bug, Check, Setup, TestCluster, assert_caught, for_each_seed};
+
+/// Enough for all pairs of five nodes to meet, except in one run out of many thousands.
+const EXCHANGES: u32 = 40;
+const BUCKETS: u32 = 64;
+/// The height of a tree with `BUCKETS` leaves: the root, two inner nodes and the leaves.
+const LEVELS: u64 = 3;
+/// Messages per exchange after the tree walk: a key list, a push, and a reply to each. The data in
+/// these tests fits into single messages.
+const KEYS_AND_PUSH: u64 = 4;
+
+fn every_second(buckets: u32) -> AntiEntropy {
+    AntiEntropy::new(Duration::from_secs(1), buckets).unwrap()
+}
+
+/// Returns a five-node cluster that has dropped a third of its replication messages.
+fn diverged(seed: u64, bug: Bug) -> TestCluster {
+    let mut setup = Setup::new(seed, 5);
+    setup.loss = 3;
+    setup.bug = bug;
+    let mut cluster = TestCluster::new(setup);
+    cluster.run_requests(300);
+    cluster.stop_loss();
+    cluster
+}
+
+/// Checks that every replica is complete.
+fn check_converged(cluster: &mut TestCluster) {
+    cluster.checks.repaired = true;
+    cluster.check_final_state();
+}
+
+/// Returns the finished exchanges, except those refused because anti-entropy was off.
+fn exchanges(cluster: &TestCluster) -> Vec<(ExchangeEnd, ExchangeTally)> {
+    let ended = cluster.events.iter().filter_map(|(_, event)| match event {
+        Event::ExchangeEnded { end, tally, .. } => Some((*end, *tally)),
+        _ => None,
+    });
+    let off = ExchangeEnd::Refused(Unequal::Off);
+    ended.filter(|(end, _)| *end != off).collect()
+}
+
+#[test]
+fn converges_with_bounded_traffic() {
+    for_each_seed(10, |seed| {
+        let mut cluster = diverged(seed, Bug::None);
+        cluster.repair(every_second(BUCKETS), EXCHANGES);
+        check_converged(&mut cluster);
+        let repaired = exchanges(&cluster);
+        assert!(
+            repaired
+                .iter()
+                .any(|(_, tally)| tally.sent > 0 && tally.received > 0)
+        );
+        for (end, tally) in repaired {
+            assert_eq!(end, ExchangeEnd::Done);
+            // A concurrent exchange may have repaired the difference in the meantime.
+            let differing = tally.differing.max(1);
+            assert!(
+                2 * tally.asked <= 2 * LEVELS * differing + KEYS_AND_PUSH,
+                "{tally:?}"
+            );
+            assert!(
+                tally.digests <= 1 + u64::from(FAN_OUT) * LEVELS * differing,
+                "{tally:?}"
+            );
+        }
+        cluster.events.clear();
+        cluster.repair(every_second(BUCKETS), EXCHANGES);
+        let quiet = exchanges(&cluster);
+        assert!(quiet.len() > EXCHANGES as usize);
+        for (_, tally) in quiet {
+            assert_eq!((tally.asked, tally.digests, tally.differing), (1, 1, 0));
+        }
+        cluster
+    });
+}
+
+#[test]
+fn replicas_stay_stale_when_disabled() {
+    let mut cluster = diverged(1, Bug::None);
+    check_converged(&mut cluster);
+    let violations = &cluster.checks.violations;
+    assert!(
+        violations
+            .iter()
+            .any(|(check, _)| *check == Check::NoLostUpdate)
+    );
+}
+
+#[test]
+fn catches_peers_that_do_not_repair() {
+    for bug in [Bug::AllIsEqual, Bug::PushNotStored] {
+        assert_caught(Check::NoLostUpdate, 10, |seed| {
+            let mut cluster = diverged(seed, bug);
+            // Keep this short: a node that drops pushes still catches up through its own exchanges.
+            cluster.repair(every_second(BUCKETS), 2);
+            check_converged(&mut cluster);
+            cluster
+        });
+    }
+}
+
+#[test]
+fn converges_despite_loss_and_writes() {
+    for_each_seed(10, |seed| {
+        let mut setup = Setup::new(seed, 4);
+        setup.loss = 4;
+        let mut cluster = TestCluster::new(setup);
+        let often = AntiEntropy::new(Duration::from_millis(100), BUCKETS).unwrap();
+        for node in 0..4 {
+            cluster.set_anti_entropy(NodeId(node), Some(often));
+        }
+        for _ in 0..300 {
+            cluster.submit_random();
+            cluster.run_for(Duration::from_millis(100));
+        }
+        let ends: Vec<ExchangeEnd> = exchanges(&cluster)
+            .into_iter()
+            .map(|ended| ended.0)
+            .collect();
+        assert!(ends.contains(&ExchangeEnd::Late) && ends.contains(&ExchangeEnd::Done));
+        cluster.stop_loss();
+        cluster.repair(every_second(BUCKETS), EXCHANGES);
+        check_converged(&mut cluster);
+        cluster
+    });
+}
+
+/// Nodes adopt a new bucket count one at a time while clients write.
+#[test]
+fn converges_after_bucket_count_change() {
+    for (before, after) in [(256, 8), (8, 256), (64, 1), (1, 1 << 14)] {
+        for_each_seed(3, |seed| {
+            let mut setup = Setup::new(seed, 4);
+            setup.loss = 8;
+            // Gossip would spread the new count immediately.
+            setup.gossip = None;
+            let mut cluster = TestCluster::new(setup);
+            let often = |buckets| AntiEntropy::new(Duration::from_millis(100), buckets).unwrap();
+            for buckets in [before, after] {
+                for node in 0..4 {
+                    cluster.set_anti_entropy(NodeId(node), Some(often(buckets)));
+                    for _ in 0..20 {
+                        cluster.submit_random();
+                        cluster.run_for(Duration::from_millis(400));
+                    }
+                }
+            }
+            let refused = exchanges(&cluster).into_iter().any(|(end, _)| {
+                let buckets = ringlab::store::protocol::merkle::Incomparable::Buckets;
+                end == ExchangeEnd::Refused(Unequal::Trees(buckets))
+            });
+            assert!(refused, "mismatched trees should be refused");
+            cluster.stop_loss();
+            cluster.events.clear();
+            cluster.repair(every_second(after), EXCHANGES);
+            let refused = |(end, _): &(ExchangeEnd, _)| {
+                matches!(end, ExchangeEnd::Refused(Unequal::Trees(_)))
+            };
+            assert!(!exchanges(&cluster).iter().any(refused));
+            check_converged(&mut cluster);
+            cluster
+        });
+    }
+}
+
+/// No exchange starts while data moves. Writes missed in that time are repaired afterwards.
+#[test]
+fn pauses_during_membership_change() {
+    for_each_seed(10, |seed| {
+        let mut setup = Setup::new(seed, 5);
+        setup.loss = 5;
+        let mut cluster = TestCluster::new(setup);
+        let often = AntiEntropy::new(Duration::from_millis(100), BUCKETS).unwrap();
+        // A failed write may have reached only an old owner, which then releases the range.
+        cluster.checks.allow_unacknowledged_loss = true;
+        let joining = cluster.new_nodes(&[1_000, 2_000]);
+        for node in 0..7 {
+            cluster.set_anti_entropy(NodeId(node), Some(often));
+        }
+        cluster.run_for(Duration::from_secs(1));
+        let change = MembershipChange {
+            add: joining,
+            remove: vec![NodeId(1)],
+            ..MembershipChange::default()
+        };
+        cluster.request_change(NodeId(3), change);
+        for _ in 0..200 {
+            cluster.submit_random();
+            cluster.run_for(Duration::from_millis(50));
+        }
+        let begins = |event: &Event| matches!(event, Event::ExchangeBegan { .. });
+        let moving = cluster
+            .events
+            .iter()
+            .skip_while(|(_, event)| !matches!(event, Event::StepTaken { .. }));
+        let took = |node: NodeId, (source, event): &(NodeId, Event)| {
+            *source == node && matches!(event, Event::StepTaken { .. })
+        };
+        for node in cluster.node_ids() {
+            let own = moving.clone().filter(|(source, _)| source == &node);
+            let mut steps = 0;
+            for event in own {
+                steps += u32::from(took(node, event));
+                let settled = steps == 0 || steps == 4;
+                assert!(
+                    settled || !begins(&event.1),
+                    "{node:?} began after {steps} steps"
+                );
+            }
+        }
+        cluster.stop_loss();
+        cluster.repair(every_second(BUCKETS), EXCHANGES);
+        check_converged(&mut cluster);
+        cluster
+    });
+}

@@ -1,0 +1,344 @@
+//! A wrapper around the simulator's [`Cluster`] that adds a random workload and checks invariants
+//! after every step.
+
+mod actions;
+mod bugs;
+mod causality;
+mod checks;
+mod filter;
+mod seeds;
+mod setup;
+
+use std::cell::RefMut;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use ringlab::keyspace::Keyspace;
+use ringlab::ring::{NodeId, Ring};
+use ringlab::store::client::Wish;
+use ringlab::store::model::pair::Key;
+use ringlab::store::model::settings::Settings;
+use ringlab::store::node::Machine;
+use ringlab::store::protocol::message::{
+    AppendId, Event, Input, Message, NodeState, Outcome, Random, Record, RequestId, TimerId,
+};
+use ringlab::time::Instant;
+pub(crate) use ringlab_sim::world::cluster::Node;
+use ringlab_sim::world::cluster::{Cluster, NodeDisk, Origin, Sight};
+use ringlab_sim::world::disk::{DiskFaults, MILLION, SimulatedDisk};
+use ringlab_sim::world::random::Chance;
+
+pub(crate) use self::bugs::{Bug, FIRST_JOINER, LOST};
+pub(crate) use self::checks::Check;
+use self::checks::Checks;
+use self::filter::Filter;
+pub(crate) use self::seeds::{assert_caught, for_each_seed, replayed_seed};
+pub(crate) use self::setup::{HARDWARE, PRELOADED, RARE_LOSS, Setup, key, value};
+use self::setup::{STORE, keyspace, spec};
+
+pub(crate) const CLIENTS: usize = 3;
+/// The number of keys in the random workload, half of them preloaded. Few keys cause conflicts.
+const HOT_KEYS: u64 = 24;
+/// How far [`TestCluster::step`] looks ahead for an event.
+const STEP_HORIZON: Duration = Duration::from_secs(24 * 60 * 60);
+/// The number of steps after which a test is considered stuck.
+const STEPS_MAX: u64 = 2_000_000;
+
+pub(crate) struct TestCluster {
+    pub(crate) checks: Checks,
+    pub(crate) filter: Rc<Filter>,
+    /// The events that nodes have emitted.
+    pub(crate) events: Vec<(NodeId, Event)>,
+    /// The outcomes of completed requests, by request number.
+    pub(crate) outcomes: BTreeMap<u64, Outcome>,
+    inner: Cluster,
+    settings: Settings,
+    keyspace: Arc<Keyspace>,
+    rng: Chance,
+    steps: u64,
+    next_node_id: u32,
+    /// The client of each request, by request number.
+    request_clients: Vec<usize>,
+    /// Records that have been appended but are not durable yet.
+    unsynced: BTreeMap<(NodeId, AppendId), Record>,
+    cut_links: BTreeSet<(NodeId, NodeId)>,
+    isolated: BTreeSet<NodeId>,
+    killed: BTreeSet<NodeId>,
+}
+
+impl TestCluster {
+    pub(crate) fn new(setup: Setup) -> Self {
+        let settings = setup.settings();
+        let keyspace = Arc::new(keyspace());
+        let specs = (0..)
+            .zip(&setup.weights)
+            .map(|(id, &weight)| spec(id, weight));
+        let origin = Origin {
+            ring: Ring::with_nodes(16, specs).unwrap(),
+            settings,
+            keyspace: keyspace.clone(),
+            cells: Vec::new(),
+            coordinators: Vec::new(),
+        };
+        let mut rng = Chance::new(setup.seed);
+        let filter = Rc::new(Filter::new(&setup, rng.next_u64()));
+        let mut inner = Cluster::for_testing(origin, HARDWARE, STORE, CLIENTS, rng.next_u64());
+        inner.set_interceptor(filter.clone());
+        inner.watch();
+        let mut cluster = Self {
+            checks: Checks::new(&keyspace, settings, setup.loss > 0),
+            filter,
+            events: Vec::new(),
+            outcomes: BTreeMap::new(),
+            inner,
+            settings,
+            keyspace,
+            rng,
+            steps: 0,
+            next_node_id: setup.weights.len() as u32,
+            request_clients: Vec::new(),
+            unsynced: BTreeMap::new(),
+            cut_links: BTreeSet::new(),
+            isolated: BTreeSet::new(),
+            killed: BTreeSet::new(),
+        };
+        cluster.node_ids().for_each(|id| cluster.configure_disk(id));
+        cluster.heal();
+        cluster
+    }
+
+    pub(crate) fn now(&self) -> Instant {
+        self.inner.now()
+    }
+
+    pub(crate) fn node(&self, id: NodeId) -> &Node {
+        self.inner.node(id).unwrap()
+    }
+
+    /// Iterates over all nodes, including crashed and removed ones.
+    pub(crate) fn nodes(&self) -> impl Iterator<Item = &Node> {
+        self.inner.nodes()
+    }
+
+    pub(crate) fn node_ids(&self) -> impl Iterator<Item = NodeId> {
+        self.nodes().map(Node::id)
+    }
+
+    pub(crate) fn disk(&self, id: NodeId) -> RefMut<'_, SimulatedDisk> {
+        self.inner.disk(id).unwrap().borrow_mut()
+    }
+
+    /// Returns the replicas that reads of `key` go to.
+    pub(crate) fn owners(&self, key: &Key) -> Vec<NodeId> {
+        let layout = self.nodes().find_map(Node::layout).unwrap();
+        layout.placement().replicas(key.token()).to_vec()
+    }
+
+    pub(crate) fn has_timer(&self, node: NodeId, timer: TimerId) -> bool {
+        self.inner.pending_timers(node).any(|id| id == timer)
+    }
+
+    pub(crate) fn has_violation(&self, check: Check) -> bool {
+        self.checks
+            .violations
+            .iter()
+            .any(|(violated, _)| *violated == check)
+    }
+
+    /// Returns whether all nodes have the same layout and settings, with no change in progress.
+    pub(crate) fn has_converged(&self) -> bool {
+        let mut states = self.nodes().map(|node| {
+            let layout = node.layout().filter(|layout| layout.change().is_none())?;
+            Some((layout.stage(), node.epoch()))
+        });
+        let first = states.next().flatten();
+        first.is_some() && states.all(|state| state == first)
+    }
+
+    pub(crate) fn random_below(&mut self, limit: u64) -> u64 {
+        self.rng.next_u64() % limit
+    }
+
+    /// Submits a request through a client and returns its number.
+    pub(crate) fn submit(&mut self, client: usize, request: Wish) -> u64 {
+        let number = self.request_clients.len() as u64;
+        self.request_clients.push(client);
+        self.drive(|cluster| cluster.ask(client, number, request));
+        number
+    }
+
+    /// Submits a random get, put or delete of a hot key.
+    pub(crate) fn submit_random(&mut self) {
+        let client = self.random_below(CLIENTS as u64) as usize;
+        let key = key(self.random_below(HOT_KEYS) + PRELOADED - HOT_KEYS / 2);
+        let request = match self.random_below(5) {
+            0 | 1 => Wish::Get(key),
+            2 | 3 => Wish::Put(key, value(self.random_below(1_000_000))),
+            _ => Wish::Delete(key),
+        };
+        self.submit(client, request);
+    }
+
+    /// Processes the next event, if any.
+    pub(crate) fn step(&mut self) {
+        self.step_until(self.now() + STEP_HORIZON);
+    }
+
+    pub(crate) fn run_for(&mut self, duration: Duration) {
+        let until = self.now() + duration;
+        while self.step_until(until) {}
+    }
+
+    /// Submits `count` random requests a few steps apart, so that many are in flight during each
+    /// step of a change. Then runs until the cluster is idle.
+    pub(crate) fn run_requests(&mut self, mut count: u64) {
+        while count > 0 {
+            if self.inner.pending_inputs().next().is_none() || self.random_below(8) == 0 {
+                count -= 1;
+                self.submit_random();
+            }
+            self.step();
+        }
+        self.run_until_idle();
+    }
+
+    /// Runs until only gossip and the tombstone GC timer remain.
+    pub(crate) fn run_until_idle(&mut self) {
+        while !self.is_idle() {
+            self.step();
+        }
+    }
+
+    /// Runs under light load until [`has_converged`](Self::has_converged) holds.
+    pub(crate) fn run_until_converged(&mut self) {
+        while !self.has_converged() {
+            // A request takes about twenty steps. Submit less often, or requests would pile up.
+            if self.random_below(64) == 0 {
+                self.submit_random();
+            }
+            self.step();
+        }
+    }
+
+    /// Checks the invariants that hold once the cluster is idle.
+    pub(crate) fn check_final_state(&mut self) {
+        self.checks.check_final_state(&self.inner);
+    }
+
+    fn is_idle(&self) -> bool {
+        let is_gossip = |input: &Input| {
+            matches!(
+                input,
+                Input::Message {
+                    message: Message::Gossip { .. },
+                    ..
+                }
+            )
+        };
+        let is_periodic = |id| matches!(id, TimerId::Gossip | TimerId::Probe | TimerId::Collection);
+        let mut timers = self.node_ids().flat_map(|id| self.inner.pending_timers(id));
+        self.outcomes.len() == self.request_clients.len()
+            && self.inner.pending_inputs().all(is_gossip)
+            && timers.all(is_periodic)
+    }
+
+    fn step_until(&mut self, until: Instant) -> bool {
+        self.steps += 1;
+        assert!(self.steps < STEPS_MAX, "the cluster makes no progress");
+        let stepped = self.drive(|cluster| cluster.step(until));
+        if stepped {
+            self.checks.after_step(&self.inner);
+        }
+        stepped
+    }
+
+    /// Applies `action` to the cluster and passes the resulting observations to the checks.
+    fn drive<T>(&mut self, action: impl FnOnce(&mut Cluster) -> T) -> T {
+        let result = action(&mut self.inner);
+        for observation in self.inner.take_sights() {
+            self.observe(observation);
+        }
+        for reply in self.inner.take_replies() {
+            self.outcomes.insert(reply.number, reply.outcome);
+        }
+        result
+    }
+
+    fn observe(&mut self, observation: Sight) {
+        match observation {
+            Sight::Event(node, event) => {
+                self.checks.on_event(node, &event, &self.inner);
+                if matches!(event, Event::State(_)) {
+                    self.update_coordinators();
+                }
+                self.events.push((node, event));
+            }
+            Sight::Asked(_, id, command) => {
+                let client = self.request_clients[id.number as usize];
+                self.checks.on_request(id, client, &command);
+            }
+            Sight::Replied(node, id, outcome) => {
+                self.checks.on_reply_sent(node, id, &outcome);
+                self.check_crash_safety(id, &outcome);
+            }
+            Sight::Told(id, outcome) => self.checks.on_reply_received(id, &outcome),
+            Sight::Sent(from, _, message) => self.checks.on_message(from, &message),
+            Sight::Appended(node, id, record) => {
+                self.unsynced.insert((node, id), record);
+            }
+            Sight::Stored(node, id) => {
+                let record = self.unsynced.remove(&(node, id)).unwrap();
+                self.checks.on_durable(node, &record, &self.inner);
+            }
+            Sight::Wished(_) => self.checks.on_change_requested(),
+            Sight::Crashed(node) => self.unsynced.retain(|(owner, _), _| *owner != node),
+            Sight::Resumed(..) | Sight::Wiped(_) => {}
+        }
+    }
+
+    /// Points all clients at the live nodes that are neither isolated nor killed.
+    fn update_coordinators(&mut self) {
+        let live = self.nodes().filter(|node| node.state() == NodeState::Live);
+        let mut ids: Vec<NodeId> = live.map(Node::id).collect();
+        ids.retain(|id| !self.isolated.contains(id) && !self.killed.contains(id));
+        for client in 0..CLIENTS {
+            self.inner
+                .client(client)
+                .set_coordinators(ids.iter().copied());
+        }
+    }
+
+    /// Checks, for a sample of acknowledged writes, that W nodes would recover them after a crash.
+    fn check_crash_safety(&mut self, id: RequestId, outcome: &Outcome) {
+        let Some((key, dot, w)) = self.checks.sample_acknowledgement(id, outcome) else {
+            return;
+        };
+        let has_write = |node: &Node| {
+            node.cell(&key).is_some_and(|cell| cell.knows(dot)) || node.kept(&key).knows(dot)
+        };
+        let recovered = self.node_ids().filter_map(|id| self.recover_copy(id));
+        let copies = recovered.filter(has_write).take(w).count();
+        if copies < w {
+            let detail = format!("{key:?} {dot:?} would survive a crash on only {copies} disks");
+            self.checks.violate(Check::AcknowledgedIsStored, detail);
+        }
+    }
+
+    /// Opens a node on a copy of its disk that has lost all unsynced data.
+    fn recover_copy(&self, id: NodeId) -> Option<Node> {
+        let mut disk = self.disk(id).clone();
+        disk.set_faults(DiskFaults {
+            lost_sector: MILLION,
+            ..DiskFaults::NONE
+        });
+        disk.crash();
+        let resources = Machine {
+            disk: NodeDisk::new(disk.into()),
+            store: STORE,
+            keyspace: Some(self.keyspace.clone()),
+        };
+        Node::open(id, self.settings, resources).ok()
+    }
+}

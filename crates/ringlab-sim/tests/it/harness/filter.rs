@@ -1,0 +1,69 @@
+//! The interceptor of a test cluster, which drops messages by type and applies the injected bug.
+
+use std::cell::{Cell, RefCell};
+
+use ringlab::ring::NodeId;
+use ringlab::store::protocol::message::{Command, Message, Options, Random};
+use ringlab_sim::world::cluster::testing::Interceptor;
+use ringlab_sim::world::cluster::{Cluster, Tampered};
+use ringlab_sim::world::random::Chance;
+
+use super::{Bug, Setup};
+
+#[derive(Debug)]
+pub(crate) struct Filter {
+    pub(crate) drop_hints: Cell<bool>,
+    /// Drops the repairs that a coordinator sends after answering a read.
+    pub(crate) drop_read_repairs: Cell<bool>,
+    /// Options for puts and deletes. Reads keep the defaults.
+    pub(crate) write_options: Cell<Options>,
+    /// See [`Setup::loss`].
+    pub(super) loss: Cell<u64>,
+    pub(super) bug: Bug,
+    rng: RefCell<Chance>,
+}
+
+impl Filter {
+    pub(super) fn new(setup: &Setup, seed: u64) -> Self {
+        Self {
+            drop_hints: Cell::default(),
+            drop_read_repairs: Cell::default(),
+            write_options: Cell::default(),
+            loss: Cell::new(setup.loss),
+            bug: setup.bug,
+            rng: RefCell::new(Chance::new(seed)),
+        }
+    }
+}
+
+impl Interceptor for Filter {
+    fn on_message(
+        &self,
+        cluster: &Cluster,
+        from: NodeId,
+        to: NodeId,
+        message: Message,
+    ) -> Tampered {
+        assert_ne!(from, to, "a node must handle its own messages locally");
+        let is_dropped = match message {
+            Message::HandOver { .. } => self.drop_hints.get(),
+            Message::Repair { .. } => self.drop_read_repairs.get(),
+            Message::Replicate { .. } | Message::Gossip { .. } | Message::AntiEntropy(_) => {
+                let loss = self.loss.get();
+                loss > 0 && self.rng.borrow_mut().next_u64().is_multiple_of(loss)
+            }
+            _ => false,
+        };
+        if is_dropped {
+            return Tampered::default();
+        }
+        self.bug.tamper(cluster, from, to, message)
+    }
+
+    fn on_request(&self, command: &Command, options: Options) -> Options {
+        match command {
+            Command::Get { .. } => options,
+            Command::Put { .. } | Command::Delete { .. } => self.write_options.get(),
+        }
+    }
+}
