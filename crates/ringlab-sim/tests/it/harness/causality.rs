@@ -138,7 +138,11 @@ impl Causality {
 
     /// Returns whether `siblings` contains a write or its successor.
     pub(crate) fn has(&self, key: &Key, siblings: &Siblings, dot: Dot) -> bool {
-        self.history(key, siblings).contains(&dot)
+        let writes = self.writes.get(key);
+        siblings.versions().iter().any(|version| {
+            let replaced = writes.and_then(|writes| writes.get(&version.dot));
+            version.dot == dot || replaced.is_some_and(|replaced| replaced.contains(&dot))
+        })
     }
 
     fn history(&self, key: &Key, siblings: &Siblings) -> BTreeSet<Dot> {

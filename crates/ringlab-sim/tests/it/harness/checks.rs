@@ -372,7 +372,8 @@ impl Checks {
                 let reachable = replicas.iter().filter(|owner| !self.lost.contains(owner));
                 let cells = reachable.map(|owner| cluster.node(*owner).unwrap().cell(key).unwrap());
                 let cells: Vec<Siblings> = cells.collect();
-                let is_deleted = self.causality.is_deleted(key);
+                let is_deleted =
+                    cells.iter().any(Siblings::is_empty) && self.causality.is_deleted(key);
                 let is_purged = |cell: &Siblings| is_deleted && cell.is_empty();
                 for dot in acknowledged {
                     // Some read quorum misses the write if R replicas lack it.
