@@ -55,6 +55,10 @@ pub(crate) enum Bug {
     /// An anti-entropy peer confirms records that it does not store.
     PushNotStored,
     /// A replica ignores coordinators with an older settings epoch.
+    #[cfg_attr(
+        target_arch = "wasm32",
+        expect(dead_code, reason = "its test is native only")
+    )]
     OlderEpochsDropped,
 }
 
