@@ -203,7 +203,7 @@ test('a change that a node is missed for says so and goes on when it is back', a
   const waits = page.getByRole('banner').getByRole('status');
   await expect(waits).toHaveText('waits for node-3', { timeout: 20_000 });
   await ringlab.faults.getByRole('button', { name: 'Replace node-3' }).click();
-  await expect(ringlab.faults.getByRole('alert')).toContainText('The change under way waits for node-3');
+  await expect(ringlab.faults.getByRole('alert')).toContainText('The change in progress is waiting for node-3');
   await ringlab.fault('node-3', 'Restart');
   await ringlab.settle();
   await expect(ringlab.settings).toContainText('N 4 R 2 W 2');

@@ -77,12 +77,12 @@ const picture = Buffer.from([0x89, 0x50, 0x4e, 0x47, 0, 0, 1, 2, 3]);
 const BAD = [
   ['empty', Buffer.alloc(0), 'the file has no rows'],
   ['blank', Buffer.from('\n\n\n'), 'the file has no rows'],
-  ['binary', picture, 'it is not text'],
-  ['utf-16', Buffer.from('\ufeffa,1\n', 'utf16le'), 'it is UTF-16; save it as UTF-8'],
+  ['binary', picture, 'the file is not text'],
+  ['utf-16', Buffer.from('\ufeffa,1\n', 'utf16le'), 'the file is UTF-16; save it as UTF-8'],
   ['cut-off', packed.subarray(0, packed.length - 12), 'the gzip data is cut off'],
-  ['damaged', damaged, 'the gzip data is damaged'],
+  ['damaged', damaged, 'the gzip data is corrupt'],
   ['one-line', Buffer.alloc(5_000_000, 'x'), /only row is bad: line 1: longer than \d+ bytes/],
-  ['all-bad', Buffer.from('key,requests\na,x\nb,y\n'), 'all of its 2 rows are bad; the first, line 2'],
+  ['all-bad', Buffer.from('key,requests\na,x\nb,y\n'), 'all 2 rows are bad, starting with line 2'],
 ];
 
 test('a file that cannot be read is refused, and the keys before it stay', async ({ ringlab }) => {

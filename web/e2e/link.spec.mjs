@@ -121,14 +121,14 @@ const BAD = [
   ['cut off', GOOD.slice(0, -9), /Part of the link is missing or changed/],
   ['words', '#hello', /Part of the link is missing or changed/],
   ['other letters', '#v2.äöü', /Part of the link is missing or changed/],
-  ['a future version', GOOD.replace('v2', 'v7'), /of version "v7"; this page reads v1 and v2/],
+  ['a future version', GOOD.replace('v2', 'v7'), /link version "v7"; expected v1 or v2/],
   ['absurd settings', fragment({ settings: { virtual: 4e9 } }), /Virtual nodes: 4000000000 is asked/],
-  ['an absurd setting', fragment({ settings: { n: 9 } }), /N is 9; it goes from 1 to 8/],
-  ['absurd keys', fragment({ keys: 4e9 }), /Keys: 4000000000 is asked for; 1 to 5000000/],
-  ['absurd nodes', fragment({ nodes: 2_000 }), /Nodes: 2000 is asked for; 1 to 1000/],
+  ['an absurd setting', fragment({ settings: { n: 9 } }), /N is 9; it must be from 1 to 8/],
+  ['absurd keys', fragment({ keys: 4e9 }), /Keys: 4000000000 is out of range; expected 1 to 5000000/],
+  ['absurd nodes', fragment({ nodes: 2_000 }), /Nodes: 2000 is out of range; expected 1 to 1000/],
   ['no storage', fragment({ weight: 0 }), /No node has a weight above 0/],
   ['a bomb', packed(Buffer.alloc(30_000_000)), /Part of the link is missing or changed/],
-  ['a novel', `#v2.${'A'.repeat(100_000)}`, /takes 100003 bytes in a link; 65536 are the most/],
+  ['a novel', `#v2.${'A'.repeat(100_000)}`, /link needs 100003 bytes; the limit is 65536/],
 ];
 
 for (const [what, address, message] of BAD) {

@@ -214,7 +214,7 @@ test('what waits is marked where it was entered until its turn comes', async ({ 
 });
 
 test('when the queue of changes is full, the next one is refused in words', async ({ ringlab }) => {
-  const reason = /^64 changes wait for the one under way/;
+  const reason = /^64 changes are already queued/;
   await ringlab.button('Slow').click();
   // All within one frame, so that none ends meanwhile: one is under way, 64 wait.
   await ringlab.button('Add node').evaluate((add) => {
@@ -270,16 +270,16 @@ test('a thousand nodes are taken, and not one more', async ({ page, ringlab }) =
   expect((await ringlab.rows()).length, 'only rows in sight').toBeLessThan(80);
   await ringlab.table.press('End');
   await ringlab.add({ name: 'one-more' });
-  await expect(ringlab.nodes.getByRole('alert')).toContainText(/1001 .*1 to 1000 are possible/);
+  await expect(ringlab.nodes.getByRole('alert')).toContainText(/1001 .*expected 1 to 1000/);
 });
 
 const REFUSED = [
-  ['Name', { name: 'node-3' }, /^A node named node-3 is there already\.$/],
-  ['Name', { name: 'n'.repeat(129) }, /^The name has 129 bytes; 128 are the most\.$/],
+  ['Name', { name: 'node-3' }, /^A node named node-3 already exists\.$/],
+  ['Name', { name: 'n'.repeat(129) }, /^The name has 129 bytes; the limit is 128\.$/],
   ['Name', { name: 'a\u0007b' }, /^The name has a control character at byte 1\.$/],
   ['Weight', { weight: '-1' }, /^Weight "-1": a number from 0 to/],
   ['Weight', { name: 'node-3', weight: 'NaN' }, /^Weight "NaN": a number from 0 to/],
-  ['Zone', { zone: 'z'.repeat(65) }, /65 bytes; 64 are the most\.$/],
+  ['Zone', { zone: 'z'.repeat(65) }, /65 bytes; the limit is 64\.$/],
 ];
 
 test('a node that cannot be is refused beside the field', async ({ ringlab }) => {
@@ -302,7 +302,7 @@ test('a bad weight or zone is refused beside its field', async ({ ringlab }) => 
     ['Weight of node-2', '-1', 'Weight "-1": a number from 0 to'],
     ['Weight of node-2', 'NaN', 'Weight "NaN": a number from 0 to'],
     ['Weight of node-2', '', 'Weight "": a number from 0 to'],
-    ['Zone of node-2', 'z'.repeat(65), '65 bytes; 64 are the most.'],
+    ['Zone of node-2', 'z'.repeat(65), '65 bytes; the limit is 64.'],
   ]) {
     await ringlab.enter(label, value);
     const field = ringlab.table.getByRole('textbox', { name: label, exact: true });
@@ -319,7 +319,7 @@ test('the last node that stores neither leaves nor sheds its weight', async ({ p
   await page.goto('about:blank');
   await ringlab.open(fragment({ nodes: 1 }));
   await ringlab.remove('node-1');
-  const reason = 'The last node that stores, node-1, holds all the data.';
+  const reason = 'The last storage node, node-1, holds all the data.';
   const alert = ringlab.nodes.getByRole('alert');
   await expect(ringlab.button('Remove node-1')).toHaveAccessibleDescription(reason);
   await expect(ringlab.row('node-1').getByRole('alert')).toBeVisible();

@@ -162,7 +162,7 @@ test('a preference list of before a change is not taken for the present one', as
 const REFUSED = [
   ['Key', '', 'x', /^The key is empty/],
   ['Key', 'k'.repeat(65_537), 'x', /65537 bytes/],
-  ['Value', 'k', 'v'.repeat(1_048_577), /1048577 bytes; 1048576 are the most/],
+  ['Value', 'k', 'v'.repeat(1_048_577), /1048577 bytes; the limit is 1048576/],
 ];
 
 test('a request that cannot be is refused beside the field', async ({ ringlab }) => {

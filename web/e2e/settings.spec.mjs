@@ -120,15 +120,15 @@ const REFUSED = [
   ['Virtual nodes per node', '1025', 'A whole number from 1 to 1,024 is expected.'],
   ['Virtual nodes per node', 'many', 'A whole number from 1 to 1,024 is expected.'],
   ['Virtual nodes per node', '99999999999', 'A whole number from 1 to 1,024 is expected.'],
-  ['n', '9', 'N is 9; it goes from 1 to 8.'],
+  ['n', '9', 'N is 9; it must be from 1 to 8.'],
   ['n', '1', 'R is 2; it is at most 1, which is n.'],
   ['r', '4', 'R is 4; it is at most 3, which is n.'],
-  ['w', '0', 'W is 0; it goes from 1 to 8.'],
-  ['request-deadline', '5', 'Request-deadline is 5 ms; it goes from 10 ms to 3600000 ms.'],
-  ['request-deadline', '3 parsecs', /^Request-deadline: "3 parsecs" is no value; it goes from 10 ms to/],
-  ['bucket-count', '1000', 'Bucket-count is 1000; it is a power of two.'],
+  ['w', '0', 'W is 0; it must be from 1 to 8.'],
+  ['request-deadline', '5', 'Request-deadline is 5 ms; it must be from 10 ms to 3600000 ms.'],
+  ['request-deadline', '3 parsecs', /^Request-deadline: cannot parse "3 parsecs"; it must be from 10 ms to/],
+  ['bucket-count', '1000', 'Bucket-count is 1000; it must be a power of two.'],
   ['hint-lifetime', '10 d', /at most 86399999 ms, which is just below tombstone-grace\.$/],
-  ['memtable-bytes', '2 GiB', /^Memtable-bytes is 2147483648 B; it goes from 1024 B to 1073741824 B/],
+  ['memtable-bytes', '2 GiB', /^Memtable-bytes is 2147483648 B; it must be from 1024 B to 1073741824 B/],
 ];
 
 test('a setting that cannot be is refused with its bound and unit', async ({ ringlab }) => {
@@ -161,7 +161,7 @@ test('a refusal goes when its field is edited or something else is done', async 
   await expect(alert).toBeHidden();
   await expect(ringlab.setting('n')).toHaveValue('19');
   await ringlab.setting('n').press('Enter');
-  await expectWrong(ringlab.setting('n'), /^N is 19; it goes from 1 to 8/);
+  await expectWrong(ringlab.setting('n'), /^N is 19; it must be from 1 to 8/);
   await ringlab.configure('r', '1');
   await expect(ringlab.settings).toContainText('R 1');
   await expect(alert).toBeHidden();

@@ -20,7 +20,6 @@ pub mod store;
 pub mod codec;
 pub mod sorted;
 pub mod time;
-mod quoted;
 mod compat;
 
 #[cfg(any(test, feature = "testing"))]

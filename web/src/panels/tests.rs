@@ -64,7 +64,7 @@ fn reason_preserves_case_of_node_name() {
     let name = "node-8".parse().expect("a short name");
     assert_eq!(
         ui_text::reason(&Refused::LastNode(name)),
-        "The last node that stores, node-8, holds all the data."
+        "The last storage node, node-8, holds all the data."
     );
 }
 

@@ -296,7 +296,7 @@ function keys({ HashRing, Keyspace }, { readKeyFile }) {
         cancelled = true;
       },
     });
-    await assert.rejects(Keyspace.fromLines(endless), refusal('BAD_KEY', '65536 are the most'));
+    await assert.rejects(Keyspace.fromLines(endless), refusal('BAD_KEY', 'the limit is 65536'));
     assert.equal(cancelled, true, 'nobody wants more of it');
     await assert.rejects(Keyspace.fromLines(7), refusal('BAD_ARGUMENT', 'a number (7)'));
     await assert.rejects(Keyspace.fromLines([Uint8Array.of(99, 0xe9)]), refusal('BAD_KEY', 'not UTF-8'));
@@ -335,7 +335,7 @@ function cluster({ Cluster, Keyspace }) {
     ada.put('cart', 'tea, milk');
     const { context } = ada.get('cart');
     const damaged = context.with(2, context[2] ^ 1);
-    assert.throws(() => ben.put('cart', 'x', { context: damaged }), refusal('BAD_CONTEXT', 'given out'));
+    assert.throws(() => ben.put('cart', 'x', { context: damaged }), refusal('BAD_CONTEXT', 'is corrupt'));
     assert.throws(() => ben.delete('cart', { context: 'cart' }), refusal('BAD_CONTEXT', 'a string (cart)'));
     const other = new Cluster({ nodes: 5, seed: 2 });
     assert.throws(() => other.put('cart', 'x', { context }), refusal('BAD_CONTEXT', 'this is cluster 2'));
@@ -365,8 +365,8 @@ function cluster({ Cluster, Keyspace }) {
     const ben = cluster.client('ben');
     assert.equal(ben.put('k', 'w', { r: 1, w: 1, merge: 'last-writer-wins' }).outcome, 'stored');
     assert.match(cluster.get('k', { r: 4 }).reason, /4 is asked for/);
-    assert.throws(() => cluster.get('k', { r: 9 }), refusal('BAD_SETTING', 'it goes from 1 to 8'));
-    assert.throws(() => cluster.get('k', { gossip: 'off' }), refusal('BAD_SETTING', "the cluster's"));
+    assert.throws(() => cluster.get('k', { r: 9 }), refusal('BAD_SETTING', 'it must be from 1 to 8'));
+    assert.throws(() => cluster.get('k', { gossip: 'off' }), refusal('BAD_SETTING', 'cluster-wide'));
   });
   check('a node joins, its keys are counted, and undo takes it back', () => {
     const keys = Keyspace.from(numbered(1000));

@@ -216,7 +216,7 @@ fn rejects_unknown_setting() {
     let rest = (Situation::fresh(1).nodes, 9_u32, Vec::<Write>::new());
     let bytes = postcard::to_stdvec(&(head, rest)).unwrap();
     let error = Situation::from_fragment(&fragment_of_bytes(&bytes)).unwrap_err();
-    assert_eq!(error.to_string(), "\"number-of-things\" is no setting");
+    assert_eq!(error.to_string(), "unknown setting \"number-of-things\"");
 }
 
 #[test]

@@ -34,12 +34,12 @@ fn rejects_invalid_membership_changes() {
     refuses(
         add_named("node-3"),
         Subject::NewName,
-        "node-3 is there already",
+        "node-3 already exists",
     );
     refuses(
         add_named("coordinator"),
         Subject::NewName,
-        "coordinator is there already",
+        "coordinator already exists",
     );
     refuses(add(993), Subject::NewNodes, "nodes: 1001");
     for (ids, reason) in [
@@ -80,20 +80,20 @@ fn rejects_invalid_keys_and_values() {
 fn setting_errors_include_bounds_and_unit() {
     let mut engine = engine();
     for (setting, value, reason) in [
-        (Setting::N, 9, "n is 9; it goes from 1 to 8"),
+        (Setting::N, 9, "n is 9; it must be from 1 to 8"),
         // R exceeds the new N, but the refusal is attributed to N.
         (Setting::N, 1, "r is 2; it is at most 1, which is n"),
-        (Setting::R, 0, "r is 0; it goes from 1 to 8"),
+        (Setting::R, 0, "r is 0; it must be from 1 to 8"),
         (Setting::W, 4, "w is 4; it is at most 3, which is n"),
         (
             Setting::RequestDeadline,
             9,
-            "request-deadline is 9 ms; it goes from 10 ms to 3600000 ms",
+            "request-deadline is 9 ms; it must be from 10 ms to 3600000 ms",
         ),
         (
             Setting::BucketCount,
             3,
-            "bucket-count is 3; it is a power of two",
+            "bucket-count is 3; it must be a power of two",
         ),
         (
             Setting::TombstoneGrace,
