@@ -14,7 +14,7 @@ use gloo::events::EventListener;
 use gloo::render::{AnimationFrame, request_animation_frame};
 use js_sys::Uint8Array;
 use ringlab_sim::engine::protocol::{
-    Ask, Command, KeySource, Revisions, Situation, Snapshot, Subject, Trace,
+    ClusterSpec, Command, KeySource, PollRequest, Revisions, Snapshot, Subject, Trace,
 };
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{ErrorEvent, File, MessageEvent, Worker, WorkerOptions, WorkerType};
@@ -138,7 +138,7 @@ impl EngineHandle {
     }
 
     /// Replaces the simulated cluster with one built from `spec`.
-    pub fn open(&self, spec: Arc<Situation>) {
+    pub fn open(&self, spec: Arc<ClusterSpec>) {
         self.post(&ToWorker::Open(spec));
     }
 
@@ -303,7 +303,7 @@ impl Connection {
         let frame_ms = self.last_frame_ms.map_or(0.0, |last_ms| now_ms - last_ms);
         self.last_frame_ms = Some(now_ms);
         self.number += 1;
-        let request = Ask {
+        let request = PollRequest {
             number: self.number,
             commands: std::mem::take(&mut self.queued),
             advance: self.pacer.tick(frame_ms, self.pace, self.activity),

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use ringlab::ring::NodeSpec;
 use ringlab_sim::dataset::loading::{ImportReport, Loading};
-use ringlab_sim::engine::protocol::{Ask, KeySource, Situation, Snapshot};
+use ringlab_sim::engine::protocol::{ClusterSpec, KeySource, PollRequest, Snapshot};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -24,13 +24,13 @@ pub const SAMPLE_NAME: &str = "npm-downloads-50k.csv";
 #[derive(Debug, Serialize, Deserialize)]
 pub enum ToWorker {
     /// Loads the spec's keys and builds a new cluster from it.
-    Open(Arc<Situation>),
+    Open(Arc<ClusterSpec>),
     /// Replaces the keys of the current cluster.
     Load(KeySource),
     /// Cancels the running load and keeps the previous keys.
     CancelLoading,
     /// Applies commands, advances the simulation and requests a snapshot.
-    Poll(Ask),
+    Poll(PollRequest),
     /// Parses another system's configuration.
     ParseConfig(String),
     /// Starts a placement comparison for the most recently parsed configuration.

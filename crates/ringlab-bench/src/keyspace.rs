@@ -93,7 +93,7 @@ fn measure(
     let mut moves = Vec::new();
     let mut elapsed = nanoseconds(|| moves = primary_moves(before, after));
     let alone = nanoseconds(|| {
-        updated.follow(&moves, keyspace);
+        updated.apply_moves(&moves, keyspace);
         let sum = |(_, load): (_, Load)| load.keys ^ load.bytes ^ load.requests;
         updated.iter().map(sum).fold(0, u64::wrapping_add)
     });
@@ -107,7 +107,7 @@ fn measure(
     let mut other = census.clone();
     samples.follow_three.push(nanoseconds(|| {
         let movement = Movement::between((before, three), (after, three), |_| true);
-        other.follow(movement.primaries(), keyspace);
+        other.apply_moves(movement.primaries(), keyspace);
     }));
     let mut counted = Census::default();
     samples

@@ -15,7 +15,7 @@ use ringlab::codec::Malformed;
 use ringlab::ring::TokenRange;
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::Siblings;
-use ringlab::store::storage::{Cells, RangeSet, Stats, Ticket, Work};
+use ringlab::store::storage::{RangeSet, SequenceNumber, Stats, StorageEngine, Work};
 
 /// The table of records. Each key is prefixed with its big-endian token, which gives ring order.
 const RECORDS: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("cells");
@@ -23,7 +23,7 @@ const RECORDS: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("cells")
 const TOKEN_BYTES: usize = 8;
 
 /// A storage engine backed by a redb database. Writes share one transaction, which `sync` commits.
-pub struct RedbCells {
+pub struct RedbEngine {
     database: Database,
     transaction: Option<WriteTransaction>,
     written: u64,
@@ -32,7 +32,7 @@ pub struct RedbCells {
     stopped: bool,
 }
 
-/// An error from [`RedbCells`].
+/// An error from [`RedbEngine`].
 #[derive(Debug, thiserror::Error)]
 pub enum RedbError {
     /// An error reported by redb.
@@ -46,7 +46,7 @@ pub enum RedbError {
     Stopped,
 }
 
-impl RedbCells {
+impl RedbEngine {
     /// Opens the engine on `database`, creating its table if necessary.
     ///
     /// # Errors
@@ -172,7 +172,7 @@ impl<T: ReadableTable<&'static [u8], &'static [u8]>> Rows for T {
     }
 }
 
-impl Cells for RedbCells {
+impl StorageEngine for RedbEngine {
     type Error = RedbError;
 
     fn get(&self, key: &Key) -> Result<Option<Cow<'_, Siblings>>, RedbError> {
@@ -180,10 +180,10 @@ impl Cells for RedbCells {
         Ok(record.map(Cow::Owned))
     }
 
-    fn put(&mut self, key: &Key, siblings: &Siblings) -> Result<Ticket, RedbError> {
+    fn put(&mut self, key: &Key, siblings: &Siblings) -> Result<SequenceNumber, RedbError> {
         self.guarded_write(|engine| engine.write(key, siblings))?;
         self.written += 1;
-        Ok(Ticket(self.written))
+        Ok(SequenceNumber(self.written))
     }
 
     fn visit(
@@ -206,7 +206,7 @@ impl Cells for RedbCells {
         })
     }
 
-    fn sync(&mut self) -> Result<Ticket, RedbError> {
+    fn sync(&mut self) -> Result<SequenceNumber, RedbError> {
         self.guarded_write(|engine| match engine.transaction.take() {
             Some(transaction) => transaction.commit().map_err(redb_error),
             None => Ok(()),
@@ -215,8 +215,8 @@ impl Cells for RedbCells {
         Ok(self.durable())
     }
 
-    fn durable(&self) -> Ticket {
-        Ticket(self.durable)
+    fn durable(&self) -> SequenceNumber {
+        SequenceNumber(self.durable)
     }
 
     fn stats(&self) -> Stats {
@@ -228,7 +228,7 @@ impl Cells for RedbCells {
     }
 }
 
-impl fmt::Debug for RedbCells {
+impl fmt::Debug for RedbEngine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
@@ -245,6 +245,10 @@ fn redb_error(error: impl Into<redb::Error>) -> RedbError {
 fn row_key(key: &Key) -> Vec<u8> {
     [key.token().0.to_be_bytes().as_slice(), key.bytes()].concat()
 }
+
+// Released names, kept for compatibility.
+#[cfg_attr(not(semver_checks), doc(hidden))]
+pub use self::RedbEngine as RedbCells;
 
 #[cfg(test)]
 mod tests;

@@ -10,7 +10,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use flate2::Compression;
 use flate2::write::DeflateEncoder;
-use ringlab_sim::engine::spec::Situation;
+use ringlab_sim::engine::spec::ClusterSpec;
 
 use crate::text::text;
 
@@ -24,11 +24,11 @@ pub fn fragment(bytes: &[u8]) {
     let Some(fragment) = fragment else {
         return;
     };
-    match Situation::from_fragment(&fragment) {
+    match ClusterSpec::from_fragment(&fragment) {
         Ok(spec) => {
             assert_eq!(spec.check(), Ok(()), "a decoded spec is valid");
             let encoded = spec.to_fragment().expect("a decoded spec fits in a link");
-            assert_eq!(Situation::from_fragment(&encoded), Ok(spec));
+            assert_eq!(ClusterSpec::from_fragment(&encoded), Ok(spec));
         }
         Err(error) => assert!(!error.to_string().is_empty(), "empty error message"),
     }

@@ -15,8 +15,8 @@ use ringlab::store::model::settings::Settings;
 use ringlab::store::model::version::VersionVector;
 use ringlab::store::protocol::message::{Command, RequestId};
 use ringlab::time::Instant;
-use ringlab_sim::world::cluster::{Cluster, Origin, WorldOptions};
-use ringlab_sim::world::random::Chance;
+use ringlab_sim::world::cluster::{Cluster, InitialState, WorldOptions};
+use ringlab_sim::world::random::SimRng;
 
 const NODES: u32 = 50;
 const KEYS: u32 = 10_000;
@@ -48,7 +48,7 @@ fn measure() -> Result<String, Box<dyn Error>> {
         gossips: true,
         ..Settings::SMALL
     };
-    let origin = Origin {
+    let origin = InitialState {
         ring: Ring::with_nodes(256, specs)?,
         settings,
         keyspace: Arc::new(KeyspaceBuilder::new(0).finish()),
@@ -58,7 +58,7 @@ fn measure() -> Result<String, Box<dyn Error>> {
     let mut cluster = Cluster::new(origin, WorldOptions::DATA_CENTRE, Instant::ZERO, 1);
     let keys = (0..KEYS).map(|number| Key::new(format!("key-{number}").as_bytes()));
     let keys = keys.collect::<Result<Vec<_>, _>>()?;
-    let mut rng = Chance::new(2);
+    let mut rng = SimRng::new(2);
     let mut events = Vec::new();
     let began = platform::seconds();
     for number in 0..OPERATIONS {
@@ -75,7 +75,7 @@ fn measure() -> Result<String, Box<dyn Error>> {
         let coordinator = NodeId(rng.up_to(NODES - 1));
         cluster.request(coordinator, RequestId { number, leg: 0 }, command);
         cluster.run(OPERATION_INTERVAL);
-        cluster.take_seen(&mut events);
+        cluster.take_events(&mut events);
     }
     let real = platform::seconds() - began;
     let simulated = cluster.now().since(Instant::ZERO).as_secs_f64();

@@ -42,19 +42,19 @@ use ringlab::time::Instant;
 use self::contents::Contents;
 use self::faults::Faults;
 use self::membership::Plan;
-use self::modulo::Modulo;
+use self::modulo::ModuloCounter;
 use self::picture::Bins;
 use self::primaries::Primaries;
 use self::progress::Progress;
 use self::report::{Moved, ReplicatedRing, Side, report};
-use self::settings::InForce;
+use self::settings::SettingsTracker;
 use self::undo::Undo;
 use crate::engine::protocol::{
-    Ask, ChangeReport, Command, Deed, Flight, Inspect, KeySource, Refusal, Refused, Revisions,
-    Situation, Snapshot, Subject, Trace, WAITING_MAX,
+    ChangeReport, ClusterSpec, Command, CommandError, Flight, Inspect, KeySource, PollRequest,
+    Refusal, Revisions, Snapshot, Subject, Trace, UndoAction, WAITING_MAX,
 };
 use crate::engine::spec::Write;
-use crate::world::cluster::{Cluster, Seen};
+use crate::world::cluster::{Cluster, TimedEvent};
 
 #[cfg(test)]
 mod tests;
@@ -72,12 +72,12 @@ const EVENTS_PER_TIME_CHECK: u32 = 32;
 /// Event limit for [`Command::Settle`], above what the largest change needs.
 const EVENTS_TO_SETTLE_MAX: u32 = 50_000_000;
 /// Maximum number of datasets kept in memory for undo, including the current one.
-const POPULATIONS_MAX: usize = 2;
+const DATASETS_MAX: usize = 2;
 
 /// An undo checkpoint: a cluster spec and its dataset.
 #[derive(Clone, Debug)]
-struct State {
-    situation: Arc<Situation>,
+struct Checkpoint {
+    spec: Arc<ClusterSpec>,
     keyspace: Arc<Keyspace>,
 }
 
@@ -85,9 +85,9 @@ struct State {
 #[derive(Debug)]
 pub struct Engine {
     /// The spec the cluster will match once the change in progress completes.
-    situation: Arc<Situation>,
+    spec: Arc<ClusterSpec>,
     /// Number of times the cluster has been rebuilt.
-    worlds: u32,
+    rebuilds: u32,
     contents: Contents,
     /// The ring described by the spec, plus the coordinator.
     ring: Ring,
@@ -99,19 +99,19 @@ pub struct Engine {
     departed: Vec<NodeSpec>,
     cluster: Cluster,
     /// Reusable buffer for the cluster's events.
-    seen: Vec<Seen>,
+    event_buffer: Vec<TimedEvent>,
     faults: Faults,
-    in_force: InForce,
+    settings_tracker: SettingsTracker,
     change: Option<ChangeReport>,
     progress: Option<Progress>,
-    modulo: Option<Modulo>,
+    modulo: Option<ModuloCounter>,
     waiting: VecDeque<Command>,
     requests: u64,
     /// Unanswered requests by number, each with the write it makes, if any.
-    asked: SortedMap<u64, Option<Write>>,
+    pending_requests: SortedMap<u64, Option<Write>>,
     trace: Option<Trace>,
     inspect: Inspect,
-    undo: Undo<State>,
+    undo: Undo<Checkpoint>,
     revisions: Revisions,
     flights: SortedMap<(NodeId, NodeId), Flight>,
     refusals: Vec<Refusal>,
@@ -125,33 +125,33 @@ impl Engine {
     ///
     /// # Errors
     ///
-    /// Returns [`Refused::Situation`] if the spec fails [`Situation::check`], or [`Refused::Ring`]
+    /// Returns [`CommandError::Situation`] if the spec fails [`Situation::check`], or [`CommandError::Ring`]
     /// if its nodes do not form a valid ring.
-    pub fn new(spec: Situation, keyspace: Arc<Keyspace>) -> Result<Self, Refused> {
-        spec.check().map_err(Refused::Situation)?;
+    pub fn new(spec: ClusterSpec, keyspace: Arc<Keyspace>) -> Result<Self, CommandError> {
+        spec.check().map_err(CommandError::Situation)?;
         let spec = Arc::new(spec);
         let contents = Contents::new(keyspace, &spec.writes);
-        let ring = rebuild::ring_of(&spec).map_err(Refused::Ring)?;
-        let cluster = rebuild::cluster_of(&spec, &ring, &contents, Instant::ZERO);
+        let ring = rebuild::build_ring(&spec).map_err(CommandError::Ring)?;
+        let cluster = rebuild::build_cluster(&spec, &ring, &contents, Instant::ZERO);
         Ok(Self {
             primaries: Primaries::count(&ring, &contents),
-            bins: Bins::of(&ring),
-            situation: spec,
-            worlds: 0,
+            bins: Bins::new(&ring),
+            spec,
+            rebuilds: 0,
             contents,
             ring,
             before: None,
             departed: Vec::new(),
-            in_force: InForce::at_first(&cluster),
+            settings_tracker: SettingsTracker::new(&cluster),
             cluster,
-            seen: Vec::new(),
+            event_buffer: Vec::new(),
             faults: Faults::default(),
             change: None,
             progress: None,
             modulo: None,
             waiting: VecDeque::new(),
             requests: 0,
-            asked: SortedMap::new(),
+            pending_requests: SortedMap::new(),
             trace: None,
             inspect: Inspect::Nothing,
             undo: Undo::default(),
@@ -173,7 +173,7 @@ impl Engine {
     ///
     /// `has_time` is called periodically. If it returns `false`, the simulation stops early and
     /// [`Snapshot::now`] shows how far it got.
-    pub fn answer(&mut self, poll: Ask, has_time: impl FnMut() -> bool) -> Snapshot {
+    pub fn poll(&mut self, poll: PollRequest, has_time: impl FnMut() -> bool) -> Snapshot {
         for command in poll.commands {
             self.handle(command);
         }
@@ -187,9 +187,9 @@ impl Engine {
     /// Applies a command. If it is rejected, the reason appears in the next snapshot or call to
     /// [`take_refusals`](Self::take_refusals).
     pub fn handle(&mut self, command: Command) {
-        let subject = subject::of(&command);
+        let subject = subject::for_command(&command);
         if let Err(reason) = self.try_handle(command) {
-            let subject = subject::because_of(subject, &reason);
+            let subject = subject::narrow(subject, &reason);
             self.refusals.push(Refusal { subject, reason });
         }
     }
@@ -198,14 +198,14 @@ impl Engine {
     ///
     /// Client writes are discarded with the old dataset. Undo restores both.
     pub fn load(&mut self, keys: KeySource, keyspace: Arc<Keyspace>) {
-        let before = self.state();
-        let spec = Situation {
+        let before = self.checkpoint();
+        let spec = ClusterSpec {
             keys,
             writes: Vec::new(),
-            ..Situation::clone(&self.situation)
+            ..ClusterSpec::clone(&self.spec)
         };
-        let state = State {
-            situation: Arc::new(spec),
+        let state = Checkpoint {
+            spec: Arc::new(spec),
             keyspace,
         };
         if let Err(reason) = self.open(state) {
@@ -214,7 +214,7 @@ impl Engine {
                 reason,
             });
         }
-        self.undo.remember(Deed::Load, before);
+        self.undo.record(UndoAction::Load, before);
         self.evict_old_datasets();
         self.begin_next();
     }
@@ -237,19 +237,19 @@ impl Engine {
     /// Returns whether all layout changes and client requests have completed.
     #[must_use]
     pub fn is_settled(&self) -> bool {
-        self.progress.is_none() && self.waiting.is_empty() && self.asked.is_empty()
+        self.progress.is_none() && self.waiting.is_empty() && self.pending_requests.is_empty()
     }
 
-    fn try_handle(&mut self, command: Command) -> Result<(), Refused> {
+    fn try_handle(&mut self, command: Command) -> Result<(), CommandError> {
         match command {
             Command::Open(spec) => {
-                if spec.keys != self.situation.keys {
-                    return Err(Refused::OtherKeys);
+                if spec.keys != self.spec.keys {
+                    return Err(CommandError::OtherKeys);
                 }
-                let action = if spec.nodes == self.situation.nodes {
-                    Deed::Configure
+                let action = if spec.nodes == self.spec.nodes {
+                    UndoAction::Configure
                 } else {
-                    Deed::Open
+                    UndoAction::Open
                 };
                 self.rebuild(action, spec)
             }
@@ -261,7 +261,7 @@ impl Engine {
                 self.revisions.inspection += 1;
                 Ok(())
             }
-            Command::Fault(fault) => self.fault(fault),
+            Command::Fault(fault) => self.apply_fault(fault),
             Command::Settle => {
                 self.settle();
                 Ok(())
@@ -272,8 +272,8 @@ impl Engine {
         }
     }
 
-    fn change_membership(&mut self, command: Command) -> Result<(), Refused> {
-        let plan = membership::plan(&self.situation, &command).transpose()?;
+    fn change_membership(&mut self, command: Command) -> Result<(), CommandError> {
+        let plan = membership::plan(&self.spec, &command).transpose()?;
         match plan {
             Some(plan) => {
                 self.check_lost(&plan.change.lost)?;
@@ -286,7 +286,7 @@ impl Engine {
             None => return Ok(()),
         }
         if self.waiting.len() == WAITING_MAX {
-            return Err(Refused::TooManyWaiting);
+            return Err(CommandError::TooManyWaiting);
         }
         self.waiting.push_back(command);
         Ok(())
@@ -317,11 +317,11 @@ impl Engine {
         };
         let before = ReplicatedRing {
             ring: &self.ring,
-            quorum: self.situation.settings.sizes(),
+            quorum: self.spec.settings.quorum_config(),
         };
         let after = ReplicatedRing {
             ring: &ring,
-            quorum: plan.next.settings.sizes(),
+            quorum: plan.next.settings.quorum_config(),
         };
         let lost = plan.change.lost.clone();
         let moved = Moved::between(before, after, |node| !lost.contains(&node));
@@ -336,47 +336,47 @@ impl Engine {
             ring: &ring,
             primaries: &primaries,
         };
-        let modulo = Modulo::between(&self.ring, &ring);
+        let modulo = ModuloCounter::between(&self.ring, &ring);
         let began = self.cluster.now();
         self.change = Some(report(
-            plan.deed.clone(),
+            plan.action.clone(),
             began,
             before,
             after,
             &moved,
             &self.contents,
         ));
-        self.undo.remember(plan.deed, self.state());
+        self.undo.record(plan.action, self.checkpoint());
         self.bins = self.bins.after(moved.movement.primaries(), &ring);
         let ring = std::mem::replace(&mut self.ring, ring);
         let primaries = std::mem::replace(&mut self.primaries, primaries);
         if plan.values.is_empty() {
-            self.departed = membership::gone(&self.situation.nodes, &plan.next.nodes);
+            self.departed = membership::departed_nodes(&self.spec.nodes, &plan.next.nodes);
             self.before = Some((ring, primaries));
         }
-        self.situation = Arc::new(plan.next);
+        self.spec = Arc::new(plan.next);
         self.progress = Some(Progress::begin(began));
         self.modulo = Some(modulo);
         if plan.values.is_empty() {
             self.cluster.admin(COORDINATOR, plan.change);
         } else {
-            self.cluster.choose(COORDINATOR, &plan.values);
+            self.cluster.request_settings(COORDINATOR, &plan.values);
         }
         for node in lost {
-            self.cluster.bury(node);
+            self.cluster.destroy(node);
         }
-        self.cut();
-        self.in_force.follow(&self.cluster);
+        self.apply_partition();
+        self.settings_tracker.refresh(&self.cluster);
         self.bump_all_revisions();
     }
 
-    fn set_virtual_nodes(&mut self, virtual_nodes: u32) -> Result<(), Refused> {
-        if virtual_nodes == self.situation.settings.virtual_nodes {
+    fn set_virtual_nodes(&mut self, virtual_nodes: u32) -> Result<(), CommandError> {
+        if virtual_nodes == self.spec.settings.virtual_nodes {
             return Ok(());
         }
-        let mut spec = Situation::clone(&self.situation);
+        let mut spec = ClusterSpec::clone(&self.spec);
         spec.settings.virtual_nodes = virtual_nodes;
-        self.rebuild(Deed::Configure, Arc::new(spec))
+        self.rebuild(UndoAction::Configure, Arc::new(spec))
     }
 
     fn settle(&mut self) {
@@ -407,28 +407,28 @@ impl Engine {
 
     fn undo_or_redo(
         &mut self,
-        step: impl FnOnce(&mut Undo<State>, State) -> Result<State, State>,
-    ) -> Result<(), Refused> {
-        let current = self.state();
+        step: impl FnOnce(&mut Undo<Checkpoint>, Checkpoint) -> Result<Checkpoint, Checkpoint>,
+    ) -> Result<(), CommandError> {
+        let current = self.checkpoint();
         match step(&mut self.undo, current) {
-            Ok(state) if self.spread_back(&state) => Ok(()),
+            Ok(state) if self.try_restore_settings(&state) => Ok(()),
             Ok(state) => {
                 self.open(state)?;
                 // Starting a queued change would record a new action and clear the redo stack.
                 self.waiting.clear();
                 Ok(())
             }
-            Err(_) => Err(Refused::NothingToUndo),
+            Err(_) => Err(CommandError::NothingToUndo),
         }
     }
 
-    fn rebuild(&mut self, action: Deed, spec: Arc<Situation>) -> Result<(), Refused> {
-        let before = self.state();
-        self.open(State {
-            situation: spec,
+    fn rebuild(&mut self, action: UndoAction, spec: Arc<ClusterSpec>) -> Result<(), CommandError> {
+        let before = self.checkpoint();
+        self.open(Checkpoint {
+            spec,
             keyspace: before.keyspace.clone(),
         })?;
-        self.undo.remember(action, before);
+        self.undo.record(action, before);
         self.begin_next();
         Ok(())
     }
@@ -436,54 +436,51 @@ impl Engine {
     /// Rebuilds the cluster from a checkpoint, preserving simulated time and the history digest.
     ///
     /// Queued changes are kept unless the nodes differ. On error the engine is unchanged.
-    fn open(&mut self, state: State) -> Result<(), Refused> {
-        let State {
-            situation: spec,
-            keyspace,
-        } = state;
-        spec.check().map_err(Refused::Situation)?;
-        let ring = rebuild::ring_of(&spec).map_err(Refused::Ring)?;
+    fn open(&mut self, state: Checkpoint) -> Result<(), CommandError> {
+        let Checkpoint { spec, keyspace } = state;
+        spec.check().map_err(CommandError::Situation)?;
+        let ring = rebuild::build_ring(&spec).map_err(CommandError::Ring)?;
         self.contents = Contents::new(keyspace, &spec.writes);
         let history = self.cluster.history();
-        self.cluster = rebuild::cluster_of(&spec, &ring, &self.contents, self.cluster.now());
+        self.cluster = rebuild::build_cluster(&spec, &ring, &self.contents, self.cluster.now());
         self.cluster.continue_history(history);
-        self.worlds += 1;
+        self.rebuilds += 1;
         self.faults = Faults::default();
-        self.in_force = InForce::at_first(&self.cluster);
+        self.settings_tracker = SettingsTracker::new(&self.cluster);
         self.primaries = Primaries::count(&ring, &self.contents);
-        self.bins = Bins::of(&ring);
-        if spec.nodes != self.situation.nodes {
+        self.bins = Bins::new(&ring);
+        if spec.nodes != self.spec.nodes {
             self.waiting.clear();
         }
-        (self.ring, self.situation) = (ring, spec);
+        (self.ring, self.spec) = (ring, spec);
         (self.before, self.change, self.progress, self.trace) = (None, None, None, None);
         self.modulo = None;
         self.departed.clear();
-        self.asked.clear();
+        self.pending_requests.clear();
         self.flights.clear();
         self.bump_all_revisions();
         Ok(())
     }
 
-    fn state(&self) -> State {
-        State {
-            situation: self.situation.clone(),
+    fn checkpoint(&self) -> Checkpoint {
+        Checkpoint {
+            spec: self.spec.clone(),
             keyspace: self.contents.keyspace().clone(),
         }
     }
 
-    /// Drops the checkpoints that would keep more than [`POPULATIONS_MAX`] datasets in memory.
+    /// Drops the checkpoints that would keep more than [`DATASETS_MAX`] datasets in memory.
     fn evict_old_datasets(&mut self) {
         let current = self.contents.keyspace().clone();
         let mut kept = vec![current];
-        self.undo.forget_unless(|state| {
+        self.undo.retain_recent(|state| {
             if !kept
                 .iter()
                 .any(|keyspace| Arc::ptr_eq(keyspace, &state.keyspace))
             {
                 kept.push(state.keyspace.clone());
             }
-            kept.len() <= POPULATIONS_MAX
+            kept.len() <= DATASETS_MAX
         });
     }
 
@@ -494,7 +491,7 @@ impl Engine {
             if is_done(self) || !self.cluster.step(until) {
                 return true;
             }
-            self.absorb();
+            self.process_events();
         }
         false
     }

@@ -128,7 +128,7 @@ pub struct ScenarioError {
 
 /// The result of running a scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Shown {
+pub struct ScenarioResult {
     /// The steps whose output differed, as (line, expected output, actual output).
     pub differences: Vec<(usize, Vec<String>, Vec<String>)>,
     /// The scenario text with the actual output in place of the expected output.
@@ -152,7 +152,7 @@ impl Scenario {
 
     /// Runs the scenario on a new cluster. `text` must be the source it was parsed from.
     #[must_use]
-    pub fn run(&self, text: &str) -> Shown {
+    pub fn run(&self, text: &str) -> ScenarioResult {
         let mut runner = runner::Runner::new(&self.setup);
         let mut differences = Vec::new();
         let mut outputs = Vec::new();
@@ -163,7 +163,7 @@ impl Scenario {
             }
             outputs.push(actual);
         }
-        Shown {
+        ScenarioResult {
             differences,
             rewritten: rewritten(text, &outputs),
         }
@@ -193,6 +193,10 @@ fn rewritten(text: &str, outputs: &[Vec<String>]) -> String {
     }
     out
 }
+
+// Released names, kept for compatibility.
+#[cfg_attr(not(semver_checks), doc(hidden))]
+pub use self::ScenarioResult as Shown;
 
 #[cfg(test)]
 mod tests;

@@ -12,7 +12,8 @@ use ringlab::store::protocol::message;
 use ringlab::time::Instant;
 use ringlab_sim::engine::Engine;
 use ringlab_sim::engine::protocol::{
-    self, Command, Condition, Fault, NodeRow, Refusal, Refused, Request, Revisions, Subject, User,
+    self, Command, CommandError, Condition, Fault, NodeRow, Refusal, Request, Revisions, Subject,
+    User,
 };
 use ringlab_sim::scenario::Scenario;
 use serde::Serialize;
@@ -222,10 +223,13 @@ impl Cluster {
         let key = Key::new(key).map_err(key_error)?;
         let (bytes, limit) = (value_bytes.into(), VALUE_BYTES_MAX as u64);
         if bytes > limit {
-            return Err(refused::to_error(&Refused::ValueTooLong { bytes, limit }));
+            return Err(refused::to_error(&CommandError::ValueTooLong {
+                bytes,
+                limit,
+            }));
         }
         let (client, cluster) = self.engine.client(user(client));
-        let result = client.take_context(key, context, cluster);
+        let result = client.import_context(key, context, cluster);
         result.map_err(|cause| error("BAD_CONTEXT", &cause.to_string()))
     }
 
@@ -240,7 +244,7 @@ impl Cluster {
         names: Vec<String>,
         values: Vec<String>,
     ) -> Result<(), JsValue> {
-        let options = message::Options::of(&options::settings(&names, &values)?);
+        let options = message::Options::from_settings(&options::settings(&names, &values)?);
         let options = options.map_err(|error| refused::setting(&error))?;
         self.engine.client(user(client)).0.set_options(options);
         Ok(())
@@ -375,7 +379,7 @@ impl Cluster {
                 && matches!(row.condition, Condition::Crashed | Condition::Wiped)
         };
         match rows.unwrap_or_default().iter().find(is_down) {
-            Some(row) => Err(refused::to_error(&Refused::Crashed(row.id))),
+            Some(row) => Err(refused::to_error(&CommandError::Crashed(row.id))),
             None => Ok(()),
         }
     }

@@ -37,7 +37,7 @@ impl Placement {
     /// Fails if the text is malformed or inconsistent.
     #[wasm_bindgen(js_name = ofRedis)]
     pub fn of_redis(text: &str) -> Result<Self, JsValue> {
-        let groups = match Format::of(text) {
+        let groups = match Format::detect(text) {
             Some(Format::RedisGroups) => import::redis_groups(text),
             _ => import::redis_nodes(text),
         };
@@ -77,7 +77,7 @@ impl Placement {
     /// factor.
     #[wasm_bindgen(js_name = ofCassandraRanges)]
     pub fn of_cassandra_ranges(text: &str) -> Result<Self, JsValue> {
-        if Format::of(text) == Some(Format::Cassandra) {
+        if Format::detect(text) == Some(Format::Cassandra) {
             let message =
                 "`nodetool ring` does not list replicas: pass { replicas: 3 } or { datacenter: 3 }";
             return Err(error("BAD_OPTION", message));

@@ -113,7 +113,7 @@ impl Keyspace {
     #[must_use]
     pub fn unevenness(&self, ring: &HashRing, requests: bool) -> Vec<f64> {
         let amount = |load: Load| if requests { load.requests } else { load.keys };
-        let imbalance = Census::count(&ring.ring, &self.keys).unevenness(ring.ring.nodes(), amount);
+        let imbalance = Census::count(&ring.ring, &self.keys).imbalance(ring.ring.nodes(), amount);
         vec![
             imbalance.max_over_mean,
             imbalance.coefficient_of_variation,

@@ -189,7 +189,7 @@ impl Placement {
 }
 
 fn node(name: &str, weight: u32, id: u32) -> Result<WeightedNode, PlacementError> {
-    let mut node = WeightedNode::weighing(name, weight)?;
+    let mut node = WeightedNode::with_weight(name, weight)?;
     node.id = (id > 0).then_some(id);
     Ok(node)
 }

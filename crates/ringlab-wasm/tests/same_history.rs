@@ -8,7 +8,9 @@ use ringlab::keyspace::Keyspace;
 use ringlab::ring::hash::token;
 use ringlab::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
 use ringlab_sim::engine::Engine;
-use ringlab_sim::engine::protocol::{Command, Fault, KeySource, NewNode, Request, Situation, User};
+use ringlab_sim::engine::protocol::{
+    ClusterSpec, Command, Fault, KeySource, NewNode, Request, User,
+};
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
@@ -36,7 +38,7 @@ fn owners_match_javascript() {
 
 #[test]
 fn history_matches_javascript() {
-    let mut spec = Situation::fresh(7);
+    let mut spec = ClusterSpec::fresh(7);
     spec.settings.virtual_nodes = 64;
     spec.keys = KeySource::Own {
         label: "keys".to_owned(),

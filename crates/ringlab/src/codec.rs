@@ -15,10 +15,10 @@ pub struct Malformed;
 ///
 /// ```
 /// let mut out = Vec::new();
-/// ringlab::codec::write_number(&mut out, 300);
+/// ringlab::codec::write_varint(&mut out, 300);
 /// assert_eq!(out, [0x80 | 44, 2], "44 + 2 * 128");
 /// ```
-pub fn write_number(out: &mut Vec<u8>, mut number: u64) {
+pub fn write_varint(out: &mut Vec<u8>, mut number: u64) {
     while number >= 0x80 {
         out.push(number as u8 | 0x80);
         number >>= 7;
@@ -28,16 +28,16 @@ pub fn write_number(out: &mut Vec<u8>, mut number: u64) {
 
 /// Appends a byte string, prefixed with its length as a varint.
 pub fn write_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
-    write_number(out, bytes.len() as u64);
+    write_varint(out, bytes.len() as u64);
     out.extend_from_slice(bytes);
 }
 
 /// A cursor that decodes values from a byte slice.
 ///
 /// ```
-/// use ringlab::codec::{Malformed, Reader, write_bytes, write_number};
+/// use ringlab::codec::{Malformed, Reader, write_bytes, write_varint};
 /// let mut out = Vec::new();
-/// write_number(&mut out, 300);
+/// write_varint(&mut out, 300);
 /// write_bytes(&mut out, b"left-pad");
 /// let mut reader = Reader::new(&out);
 /// assert_eq!((reader.number()?, reader.bytes()?), (300, b"left-pad".as_slice()));
@@ -64,7 +64,7 @@ impl<'a> Reader<'a> {
     /// Returns [`Malformed`] if the varint is truncated, exceeds 64 bits or is not in its shortest
     /// form.
     #[inline]
-    pub fn number(&mut self) -> Result<u64, Malformed> {
+    pub fn varint(&mut self) -> Result<u64, Malformed> {
         match self.rest {
             [byte, rest @ ..] if *byte < 0x80 => {
                 self.rest = rest;
@@ -81,7 +81,7 @@ impl<'a> Reader<'a> {
     /// Returns [`Malformed`] if the varint is invalid or does not fit in a `usize`.
     #[inline]
     pub fn length(&mut self) -> Result<usize, Malformed> {
-        usize::try_from(self.number()?).map_err(|_| Malformed)
+        usize::try_from(self.varint()?).map_err(|_| Malformed)
     }
 
     /// Reads exactly `length` bytes.
@@ -113,7 +113,7 @@ impl<'a> Reader<'a> {
     ///
     /// Returns [`Malformed`] if fewer than eight bytes remain.
     #[inline]
-    pub fn word(&mut self) -> Result<u64, Malformed> {
+    pub fn fixed_u64(&mut self) -> Result<u64, Malformed> {
         let (word, rest) = self.rest.split_first_chunk().ok_or(Malformed)?;
         self.rest = rest;
         Ok(u64::from_le_bytes(*word))
@@ -162,6 +162,10 @@ impl<'a> Reader<'a> {
         Err(Malformed)
     }
 }
+
+// Released names, kept for compatibility.
+#[cfg_attr(not(semver_checks), doc(hidden))]
+pub use self::write_varint as write_number;
 
 #[cfg(test)]
 mod tests;

@@ -22,7 +22,7 @@ use std::ops::Range;
 
 pub use self::builder::KeyspaceBuilder;
 pub use self::census::{Census, moved_by_modulo};
-pub use self::load::{KEY_BYTES_MAX, KeyError, LOAD_MAX, Load, Unevenness};
+pub use self::load::{Imbalance, KEY_BYTES_MAX, KeyError, LOAD_MAX, Load};
 pub use self::sorting::Sorting;
 
 use self::arena::Arena;
@@ -257,3 +257,7 @@ impl Iterator for Rows {
 }
 
 impl ExactSizeIterator for Rows {}
+
+// Released names, kept for compatibility.
+#[cfg_attr(not(semver_checks), doc(hidden))]
+pub use self::Imbalance as Unevenness;

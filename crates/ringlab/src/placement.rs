@@ -34,15 +34,15 @@ pub use self::bounded::BoundedLoads;
 pub use self::cassandra::{Cassandra, CassandraNode, CassandraStrategy, cassandra_token};
 pub use self::error::PlacementError;
 pub use self::jump::{Jump, jump_bucket};
-pub use self::maglev::{MAGLEV_TABLE, Maglev, TableSize, Turns};
-pub use self::modulo::{Count, Modulo};
-pub use self::multi_probe::{MULTI_PROBES, MultiProbe, ProbeCount, Probes};
+pub use self::maglev::{MAGLEV_TABLE, Maglev, MaglevTable, TableSize};
+pub use self::modulo::{Modulo, ModuloTable};
+pub use self::multi_probe::{MULTI_PROBES, MultiProbe, MultiProbeTable, ProbeCount};
 pub use self::nodes::WeightedNode;
 pub use self::partitions::Partitions;
 pub use self::rebuilt::{Rebuilt, Table};
 pub use self::redis::{REDIS_SLOTS, RedisCluster, RedisGroup, redis_slot};
-pub use self::rendezvous::{Rendezvous, Scores};
-pub use self::system::{Compatible, Continuum, Placed, System};
+pub use self::rendezvous::{Rendezvous, RendezvousTable};
+pub use self::system::{Compatible, Continuum, System, SystemTable};
 pub use self::virtual_nodes::VirtualNodes;
 
 /// Number of CRC lookup tables, and so of bytes processed per step. WebAssembly builds use one
@@ -144,3 +144,10 @@ impl Clone for Box<dyn Placement> {
         self.as_ref().boxed()
     }
 }
+
+// Released names, kept for compatibility.
+#[cfg_attr(not(semver_checks), doc(hidden))]
+pub use self::{
+    MaglevTable as Turns, ModuloTable as Count, MultiProbeTable as Probes,
+    RendezvousTable as Scores, SystemTable as Placed,
+};

@@ -14,10 +14,10 @@ const SEED_VARIABLE: &str = "RINGLAB_SEED";
 ///
 /// ```
 /// use proptest::prelude::*;
-/// use ringlab::codec::{Reader, write_number};
+/// use ringlab::codec::{Reader, write_varint};
 /// ringlab::property::holds("codec::varints_round_trip", 100, any::<u64>(), |number| {
 ///     let mut out = Vec::new();
-///     write_number(&mut out, number);
+///     write_varint(&mut out, number);
 ///     prop_assert_eq!(Reader::new(&out).number(), Ok(number));
 ///     Ok(())
 /// });

@@ -248,7 +248,7 @@ impl Ring {
     // Not inlined in WebAssembly, where each calling crate would get its own 8 kB copy.
     #[cfg_attr(not(target_family = "wasm"), inline)]
     pub fn preference_list(&self, token: Token, replication: Replication) -> PreferenceList {
-        let count = replication.nodes_wanted().min(self.storage_nodes());
+        let count = replication.replica_count().min(self.storage_nodes());
         gather_from_line(&self.nodes, &self.points, token, count, replication.spread)
             .unwrap_or_else(|| self.preference_list_slow(token, count, replication.spread))
     }
@@ -304,7 +304,7 @@ impl Ring {
     }
 
     /// Marks every id that `other` has ever used as used on this ring too.
-    pub(crate) fn keep_ids_of(&mut self, other: &Self) {
+    pub(crate) fn reserve_ids_of(&mut self, other: &Self) {
         self.nodes.raise_highest(other.nodes.highest());
     }
 

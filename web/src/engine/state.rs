@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use ringlab::time::Instant;
 use ringlab_sim::engine::protocol::{
-    ChangeReport, Command, Deed, Flight, Inspection, NodeTable, Revisions, RingPicture,
-    SettingsInForce, Situation, Snapshot, Subject, Trace, TransferProgress,
+    ChangeReport, ClusterSpec, Command, CurrentSettings, Flight, Inspection, NodeTable, Revisions,
+    RingPicture, Snapshot, Subject, Trace, TransferProgress, UndoAction,
 };
 use yew::Reducible;
 
@@ -49,11 +49,11 @@ pub struct EngineState {
     /// The digest of the event history.
     pub history: u64,
     /// The current cluster spec.
-    pub spec: Section<Arc<Situation>>,
+    pub spec: Section<Arc<ClusterSpec>>,
     /// The node table.
     pub nodes: Section<NodeTable>,
     /// The settings that the nodes currently use.
-    pub settings: Section<SettingsInForce>,
+    pub settings: Section<CurrentSettings>,
     /// Range ownership and key density, for drawing.
     pub ring: Section<RingPicture>,
     /// The report on the latest layout change.
@@ -75,9 +75,9 @@ pub struct EngineState {
     /// The commands that the engine most recently refused.
     pub refusals: Refusals,
     /// The action that undo would revert.
-    pub undo: Option<Deed>,
+    pub undo: Option<UndoAction>,
     /// The action that redo would reapply.
-    pub redo: Option<Deed>,
+    pub redo: Option<UndoAction>,
     /// The progress of the running key load.
     pub loading: Option<LoadingState>,
     /// The outcome of the latest key load.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use gloo::events::EventListener;
 use gloo::timers::callback::Timeout;
-use ringlab_sim::engine::protocol::{Command, KeySource, Situation};
+use ringlab_sim::engine::protocol::{ClusterSpec, Command, KeySource};
 use ringlab_sim::engine::spec::{FragmentError, Write};
 use wasm_bindgen::JsValue;
 use web_sys::window;
@@ -34,7 +34,7 @@ pub enum Notice {
 }
 
 /// Maps the current spec to the one that a link should contain.
-pub type LinkMapper = Callback<Arc<Situation>, Arc<Situation>>;
+pub type LinkMapper = Callback<Arc<ClusterSpec>, Arc<ClusterSpec>>;
 
 /// The parts of a link that cannot be applied until the user loads its key file.
 struct MissingKeys {
@@ -51,7 +51,7 @@ struct MissingKeys {
 #[hook]
 pub fn use_url_sync(
     engine: Option<&EngineHandle>,
-    spec: &Section<Arc<Situation>>,
+    spec: &Section<Arc<ClusterSpec>>,
     load_count: u32,
     is_undone: bool,
 ) -> (UseStateHandle<Option<Notice>>, LinkMapper) {
@@ -92,7 +92,7 @@ pub fn use_url_sync(
                 }
                 Err(error) => {
                     let reason = text::bad_link(&error);
-                    (Situation::fresh(DEFAULT_SEED), Some(Notice::Link(reason)))
+                    (ClusterSpec::fresh(DEFAULT_SEED), Some(Notice::Link(reason)))
                 }
             };
             notice_handle.set(problem);
@@ -104,13 +104,13 @@ pub fn use_url_sync(
         move || drop(listener)
     });
     let omitted_ref = Rc::clone(&omitted);
-    let link_mapper = use_callback((), move |current: Arc<Situation>, ()| {
-        match &*omitted_ref.borrow() {
-            Some(omitted) if current.keys == KeySource::Sample && current.writes.is_empty() => {
-                omitted.added_to(&current)
-            }
-            _ => current,
+    let link_mapper = use_callback((), move |current: Arc<ClusterSpec>, ()| match &*omitted_ref
+        .borrow()
+    {
+        Some(omitted) if current.keys == KeySource::Sample && current.writes.is_empty() => {
+            omitted.added_to(&current)
         }
+        _ => current,
     });
     let link = link_mapper.clone();
     let (notice_handle, engine) = (notice.clone(), engine.cloned());
@@ -159,8 +159,8 @@ pub fn use_url_sync(
 impl MissingKeys {
     /// Returns `current` with the missing keys and writes, so that a reload asks for the file
     /// again.
-    fn added_to(&self, current: &Situation) -> Arc<Situation> {
-        Arc::new(Situation {
+    fn added_to(&self, current: &ClusterSpec) -> Arc<ClusterSpec> {
+        Arc::new(ClusterSpec {
             keys: self.keys.clone(),
             writes: self.writes.clone(),
             ..current.clone()
@@ -168,10 +168,10 @@ impl MissingKeys {
     }
 
     /// Returns `current` with the link's writes, or `None` if it already has them.
-    fn with_writes(self, current: &Situation) -> Option<Arc<Situation>> {
+    fn with_writes(self, current: &ClusterSpec) -> Option<Arc<ClusterSpec>> {
         let Self { writes, .. } = self;
         (current.writes != writes).then(|| {
-            Arc::new(Situation {
+            Arc::new(ClusterSpec {
                 writes,
                 ..current.clone()
             })
@@ -186,11 +186,11 @@ impl MissingKeys {
 fn parse_fragment(
     fragment: &str,
     loaded_keys: Option<&KeySource>,
-) -> Result<(Situation, Option<(String, MissingKeys)>), FragmentError> {
+) -> Result<(ClusterSpec, Option<(String, MissingKeys)>), FragmentError> {
     if fragment.is_empty() {
-        return Ok((Situation::fresh(DEFAULT_SEED), None));
+        return Ok((ClusterSpec::fresh(DEFAULT_SEED), None));
     }
-    let mut spec = Situation::from_fragment(fragment)?;
+    let mut spec = ClusterSpec::from_fragment(fragment)?;
     let missing = match &spec.keys {
         KeySource::Own { label, keys } if loaded_keys != Some(&spec.keys) => {
             text::own_keys_missing(label, *keys)
@@ -206,7 +206,7 @@ fn parse_fragment(
 }
 
 /// Returns the URL that opens `spec`, or `None` if the spec is too large for a link.
-pub fn url_for(spec: &Situation) -> Option<String> {
+pub fn url_for(spec: &ClusterSpec) -> Option<String> {
     let href = window()?.location().href().ok()?;
     let page = href.split('#').next().unwrap_or_default();
     Some(format!("{page}#{}", spec.to_fragment().ok()?))

@@ -8,7 +8,9 @@ use std::sync::Arc;
 use gloo::timers::callback::Timeout;
 use js_sys::Promise;
 use ringlab::time::Instant;
-use ringlab_sim::engine::protocol::{Command, Deed, NodeTable, Situation, TransferProgress};
+use ringlab_sim::engine::protocol::{
+    ClusterSpec, Command, NodeTable, TransferProgress, UndoAction,
+};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::window;
 use yew::{AttrValue, Callback, Html, Properties, component, html, use_state_eq};
@@ -26,7 +28,7 @@ use crate::ui::state::{Action, Theme};
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
     /// The current cluster spec.
-    pub spec: Section<Arc<Situation>>,
+    pub spec: Section<Arc<ClusterSpec>>,
     /// Maps the current spec to the one that a link should contain.
     pub link_mapper: LinkMapper,
     /// The current simulated time.
@@ -36,9 +38,9 @@ pub struct Props {
     /// The selected theme.
     pub theme: Theme,
     /// The action that undo would revert.
-    pub undo: Option<Deed>,
+    pub undo: Option<UndoAction>,
     /// The action that redo would reapply.
-    pub redo: Option<Deed>,
+    pub redo: Option<UndoAction>,
     /// The data transfer in progress.
     pub transfer: Option<TransferProgress>,
     /// The number of queued layout changes.
@@ -99,15 +101,15 @@ fn PaceControl(props: &PaceProps) -> Html {
 
 #[derive(PartialEq, Properties)]
 struct UndoProps {
-    undo: Option<Deed>,
-    redo: Option<Deed>,
+    undo: Option<UndoAction>,
+    redo: Option<UndoAction>,
 }
 
 #[component]
 fn UndoButtons(props: &UndoProps) -> Html {
     let engine = use_engine();
     // The buttons use `aria-disabled`, because a natively disabled button would lose focus.
-    let send = |action: &Option<Deed>, command: Command| {
+    let send = |action: &Option<UndoAction>, command: Command| {
         let (engine, is_disabled) = (engine.clone(), action.is_none());
         Callback::from(move |_| {
             if !is_disabled {
@@ -115,7 +117,7 @@ fn UndoButtons(props: &UndoProps) -> Html {
             }
         })
     };
-    let title = |action: Option<&Deed>, describe: fn(&str) -> String, plain: &str| {
+    let title = |action: Option<&UndoAction>, describe: fn(&str) -> String, plain: &str| {
         AttrValue::from(
             action.map_or_else(|| plain.to_owned(), |done| describe(&describe_action(done))),
         )
@@ -144,7 +146,7 @@ fn UndoButtons(props: &UndoProps) -> Html {
 
 #[derive(PartialEq, Properties)]
 struct CopyLinkProps {
-    spec: Section<Arc<Situation>>,
+    spec: Section<Arc<ClusterSpec>>,
     link_mapper: LinkMapper,
 }
 
@@ -176,7 +178,7 @@ fn CopyLink(props: &CopyLinkProps) -> Html {
 }
 
 /// Starts copying the link to the clipboard, or returns a message that explains why it cannot.
-fn write_link(spec: &Situation) -> Result<Promise, &'static str> {
+fn write_link(spec: &ClusterSpec) -> Result<Promise, &'static str> {
     // Build the URL afresh, because the address bar is updated with a delay.
     let address = url_for(spec).ok_or(text::LINK_TOO_LARGE)?;
     let clipboard = window().map(|page| page.navigator().clipboard());

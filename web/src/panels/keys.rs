@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use ringlab_sim::dataset::loading::ImportReport;
-use ringlab_sim::engine::protocol::{KeySource, Population, Situation};
+use ringlab_sim::engine::protocol::{ClusterSpec, DatasetSpec, KeySource};
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlInputElement, MouseEvent};
 use yew::{AttrValue, Callback, Children, Event, Html, Properties, component, html};
@@ -28,7 +28,7 @@ pub struct Props {
     /// The selected tab.
     pub choice: KeyChoice,
     /// The current cluster spec.
-    pub spec: Section<Arc<Situation>>,
+    pub spec: Section<Arc<ClusterSpec>>,
     /// The number of keys on the ring.
     pub keys: Option<u64>,
     /// The progress of the running key load.
@@ -114,7 +114,7 @@ pub fn Keys(props: &Props) -> Html {
 
 #[derive(PartialEq, Properties)]
 struct SampleProps {
-    spec: Section<Arc<Situation>>,
+    spec: Section<Arc<ClusterSpec>>,
     keys: Option<u64>,
 }
 
@@ -208,7 +208,7 @@ fn is_shown(report: &LoadOutcome, props: &Props) -> bool {
 }
 
 /// Returns the parameters of the loaded dataset, if it was generated.
-fn generated(props: &Props) -> Option<Population> {
+fn generated(props: &Props) -> Option<DatasetSpec> {
     match &props.spec.get()?.keys {
         KeySource::Generated(dataset) => Some(*dataset),
         KeySource::Sample | KeySource::Own { .. } => None,

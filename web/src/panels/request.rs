@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use ringlab::ring::hash::token;
 use ringlab_sim::engine::protocol::{
-    ChangeReport, Command, KeySource, NodeTable, Request as ClientRequest, Situation, Subject,
+    ChangeReport, ClusterSpec, Command, KeySource, NodeTable, Request as ClientRequest, Subject,
     Trace, User,
 };
 use web_sys::{InputEvent, MouseEvent, SubmitEvent};
@@ -34,7 +34,7 @@ pub struct Props {
     /// The trace of the latest request.
     pub trace: Section<Trace>,
     /// The current cluster spec.
-    pub spec: Section<Arc<Situation>>,
+    pub spec: Section<Arc<ClusterSpec>>,
     /// The report on the latest layout change.
     pub change: Section<ChangeReport>,
     /// The node table.

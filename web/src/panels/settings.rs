@@ -7,7 +7,7 @@ pub mod text;
 use std::sync::Arc;
 
 use ringlab_sim::engine::protocol::{
-    Command, NodeTable, Setting, SettingsInForce, Situation, Subject,
+    ClusterSpec, Command, CurrentSettings, NodeTable, Setting, Subject,
 };
 use ringlab_sim::engine::spec::VIRTUAL_NODES_MAX;
 use web_sys::MouseEvent;
@@ -27,9 +27,9 @@ const VIRTUAL_NODES: [u32; 7] = [1, 3, 10, 50, 150, 256, 512];
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
     /// The current cluster spec.
-    pub spec: Section<Arc<Situation>>,
+    pub spec: Section<Arc<ClusterSpec>>,
     /// The settings that the nodes currently use.
-    pub settings: Section<SettingsInForce>,
+    pub settings: Section<CurrentSettings>,
     /// The node table.
     pub nodes: Section<NodeTable>,
     /// Whether the panel is open.
@@ -89,8 +89,8 @@ pub fn Settings(props: &Props) -> Html {
 
 /// Summarizes the main settings and notable departures from the defaults.
 fn summary(
-    spec: &Situation,
-    current: &SettingsInForce,
+    spec: &ClusterSpec,
+    current: &CurrentSettings,
     effective: Option<(u32, u32, u32)>,
 ) -> String {
     let settings = &spec.settings;
@@ -123,8 +123,8 @@ fn non_breaking(line: &str) -> String {
 }
 
 /// Renders how far the latest settings have propagated, and whether the quorums overlap.
-fn state(current: &SettingsInForce, effective: Option<(u32, u32, u32)>) -> Html {
-    let SettingsInForce {
+fn state(current: &CurrentSettings, effective: Option<(u32, u32, u32)>) -> Html {
+    let CurrentSettings {
         epoch,
         taken,
         nodes,
@@ -161,7 +161,7 @@ fn state(current: &SettingsInForce, effective: Option<(u32, u32, u32)>) -> Html 
 
 #[derive(PartialEq, Properties)]
 struct RebuildProps {
-    spec: Section<Arc<Situation>>,
+    spec: Section<Arc<ClusterSpec>>,
     pending: PendingEdits,
     refusals: Refusals,
 }
@@ -178,7 +178,7 @@ fn RebuildSettings(props: &RebuildProps) -> Html {
         let engine = engine.clone();
         move |text: String| {
             let seed = parse_integer(text.trim(), 0, u64::MAX)?;
-            engine.send(Command::Open(Arc::new(Situation {
+            engine.send(Command::Open(Arc::new(ClusterSpec {
                 seed,
                 ..(*opened).clone()
             })));

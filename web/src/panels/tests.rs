@@ -3,8 +3,8 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab_sim::engine::protocol::{Answer, KeySource, Refused, Request, Setting};
-use ringlab_sim::engine::spec::{Situation, SituationError};
+use ringlab_sim::engine::protocol::{Answer, CommandError, KeySource, Request, Setting};
+use ringlab_sim::engine::spec::{ClusterSpec, SpecError};
 
 use crate::panels::comparison::text as comparison_text;
 use crate::panels::inspect::text as inspect_text;
@@ -63,16 +63,15 @@ fn count_of_one_is_singular() {
 fn reason_preserves_case_of_node_name() {
     let name = "node-8".parse().expect("a short name");
     assert_eq!(
-        ui_text::reason(&Refused::LastNode(name)),
+        ui_text::reason(&CommandError::LastNode(name)),
         "The last storage node, node-8, holds all the data."
     );
 }
 
 #[test]
 fn bad_link_notice_uses_sentences() {
-    let broken = Situation::from_fragment("v1.x").expect_err("the fragment is truncated");
-    let impossible =
-        ringlab_sim::engine::spec::FragmentError::Impossible(SituationError::NoStorage);
+    let broken = ClusterSpec::from_fragment("v1.x").expect_err("the fragment is truncated");
+    let impossible = ringlab_sim::engine::spec::FragmentError::Impossible(SpecError::NoStorage);
     for error in [broken, impossible] {
         let sentence = ui_text::bad_link(&error);
         assert!(sentence.matches(':').count() < 2, "{sentence}");

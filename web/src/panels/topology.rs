@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use js_sys::Uint8Array;
 use ringlab::ring::NodeSpec;
-use ringlab_sim::engine::protocol::{Command, Situation};
+use ringlab_sim::engine::protocol::{ClusterSpec, Command};
 use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{
@@ -42,7 +42,7 @@ const SHOWN_BYTES_MAX: usize = 32 << 10;
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
     /// The current cluster spec.
-    pub spec: Section<Arc<Situation>>,
+    pub spec: Section<Arc<ClusterSpec>>,
     /// The result of parsing the configuration.
     pub parsed: Rc<ParsedConfig>,
     /// The number of configurations parsed so far. Each new one resets the comparison.
@@ -147,7 +147,7 @@ fn footer(is_done: bool) -> Html {
 }
 
 /// Replaces the ring's nodes with those of `cluster`, if the resulting spec is valid.
-fn apply_cluster(current: &Situation, cluster: Cluster, engine: &EngineHandle) -> ApplyStatus {
+fn apply_cluster(current: &ClusterSpec, cluster: Cluster, engine: &EngineHandle) -> ApplyStatus {
     match with_nodes(current, &cluster) {
         Ok(spec) => {
             engine.send(Command::Open(spec));

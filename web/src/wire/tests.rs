@@ -11,10 +11,10 @@ use super::*;
 
 #[test]
 fn poll_round_trips() {
-    let request = Ask {
+    let request = PollRequest {
         number: 7,
         commands: vec![Command::Settle, Command::Undo],
-        ..Ask::default()
+        ..PollRequest::default()
     };
     let Some(ToWorker::Poll(decoded)) = decode(&encode(&ToWorker::Poll(request.clone()))) else {
         panic!("failed to decode the poll");

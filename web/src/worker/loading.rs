@@ -59,7 +59,7 @@ pub(super) fn load_source(worker: &Rc<WorkerState>, source: KeySource, purpose: 
     spawn_local(async move {
         let loaded = match &source {
             KeySource::Sample => task.fetch().await,
-            KeySource::Generated(dataset) => match Loader::making(*dataset) {
+            KeySource::Generated(dataset) => match Loader::generate(*dataset) {
                 Ok(loader) => task.run(loader).await,
                 Err(error) => Err(LoadError::Failed(error.to_string())),
             },

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
 use ringlab_sim::engine::Engine;
-use ringlab_sim::engine::protocol::{KeySource, Situation};
+use ringlab_sim::engine::protocol::{ClusterSpec, KeySource};
 use wasm_bindgen_futures::spawn_local;
 
 use super::compare::Comparisons;
@@ -32,7 +32,7 @@ pub(super) struct WorkerState {
 #[derive(Clone, Debug)]
 pub(super) enum Purpose {
     /// Opening a new cluster.
-    Open(Arc<Situation>),
+    Open(Arc<ClusterSpec>),
     /// Replacing the keys of the current cluster.
     Replace,
 }
@@ -59,7 +59,7 @@ pub(super) fn handle_message(worker: &Rc<WorkerState>, message: ToWorker) {
         ToWorker::Poll(request) => {
             if let Some(engine) = &mut *worker.engine.borrow_mut() {
                 let until_ms = scope::now_ms() + POLL_BUDGET_MS;
-                let snapshot = engine.answer(request, || scope::now_ms() < until_ms);
+                let snapshot = engine.poll(request, || scope::now_ms() < until_ms);
                 scope::post(&FromWorker::Snapshot(Box::new(snapshot)));
             }
             compare::restart_if_keys_changed(worker);
@@ -129,14 +129,14 @@ impl WorkerState {
             let empty = KeyspaceBuilder::new(0).finish();
             (spec.keys.clone(), Arc::new(empty))
         });
-        let spec = Situation {
+        let spec = ClusterSpec {
             keys,
-            ..Situation::clone(spec)
+            ..ClusterSpec::clone(spec)
         };
         self.open(&spec, keyspace);
     }
 
-    fn open(&self, spec: &Situation, keyspace: Arc<Keyspace>) {
+    fn open(&self, spec: &ClusterSpec, keyspace: Arc<Keyspace>) {
         match Engine::new(spec.clone(), keyspace) {
             Ok(engine) => {
                 let is_first = self.engine.replace(Some(engine)).is_none();

@@ -65,7 +65,7 @@ pub(super) fn parse(text: &str) -> (ParsedConfig, Vec<ImportedCluster>) {
 type Clusters = Vec<Result<ImportedCluster, ImportError>>;
 
 fn clusters(text: &str) -> Result<(ConfigFormat, Clusters), ImportError> {
-    let Some(format) = Format::of(text) else {
+    let Some(format) = Format::detect(text) else {
         return Err(whole_input_error(
             "none of these formats is to be seen in this text",
         ));

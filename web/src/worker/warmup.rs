@@ -10,7 +10,7 @@ use std::time::Duration;
 use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
 use ringlab::ring::Weight;
 use ringlab_sim::engine::Engine;
-use ringlab_sim::engine::protocol::{Ask, Command, NewNode, Situation};
+use ringlab_sim::engine::protocol::{ClusterSpec, Command, NewNode, PollRequest};
 
 use super::scope;
 use crate::wire::{FromWorker, encode};
@@ -28,19 +28,19 @@ const STEP: Duration = Duration::from_millis(50);
 
 /// Runs the change and discards the result.
 pub(super) async fn run() {
-    let Ok(mut engine) = Engine::new(Situation::fresh(0), Arc::new(keys())) else {
+    let Ok(mut engine) = Engine::new(ClusterSpec::fresh(0), Arc::new(keys())) else {
         return;
     };
     let mut commands = vec![Command::Add(vec![new_node(); JOINING])];
     for _ in 0..SLICES_MAX {
         scope::yield_now().await;
         let until_ms = scope::now_ms() + SLICE_MS;
-        let request = Ask {
+        let request = PollRequest {
             commands: std::mem::take(&mut commands),
             advance: STEP,
-            ..Ask::default()
+            ..PollRequest::default()
         };
-        let snapshot = engine.answer(request, || scope::now_ms() < until_ms);
+        let snapshot = engine.poll(request, || scope::now_ms() < until_ms);
         // Encoding is on the path of every poll, so warm it up too.
         drop(encode(&FromWorker::Snapshot(Box::new(snapshot))));
         if engine.is_settled() {

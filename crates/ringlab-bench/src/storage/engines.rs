@@ -7,7 +7,7 @@ use fjall::{Keyspace, KeyspaceCreateOptions, PersistMode};
 use redb::{Database, ReadOnlyTable, ReadableDatabase, TableDefinition};
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::Siblings;
-use ringlab::store::storage::{Cells, Lsm, LsmSettings, Work};
+use ringlab::store::storage::{Lsm, LsmSettings, StorageEngine, Work};
 use ringlab_disk::directory::Directory;
 
 /// Read cache size for every engine.

@@ -55,7 +55,7 @@ impl Workload {
             let value = Value::new(&value).expect("the value is within the size limit");
             (
                 key.expect("the key is within the size limit"),
-                Siblings::loaded(value),
+                Siblings::preloaded(value),
             )
         });
         let mut shuffled: Vec<u32> = (0..KEYS as u32).collect();

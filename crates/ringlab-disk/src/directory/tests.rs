@@ -1,8 +1,8 @@
 //! Tests of `Directory`, alone and under the LSM engine.
 
 use ringlab::store::model::version::Siblings;
-use ringlab::store::storage::conformance::{Ground, TINY, conforms, key};
-use ringlab::store::storage::{Cells, Lsm, LsmError};
+use ringlab::store::storage::conformance::{EngineFixture, TINY, conforms, key};
+use ringlab::store::storage::{Lsm, LsmError, StorageEngine};
 use tempfile::TempDir;
 
 use super::*;
@@ -10,7 +10,7 @@ use super::*;
 /// Runs the LSM engine in a temporary directory. A crash loses process memory only.
 struct DirectoryFixture(TempDir);
 
-impl Ground for DirectoryFixture {
+impl EngineFixture for DirectoryFixture {
     type Cells = Lsm<Directory>;
 
     fn open(&mut self) -> Result<Lsm<Directory>, String> {
@@ -77,7 +77,7 @@ fn lock_is_exclusive() {
 fn corruption_error_names_file() {
     let folder = TempDir::new().unwrap();
     let mut lsm = Lsm::open(Directory::open(folder.path()).unwrap(), TINY).unwrap();
-    let record = Siblings::loaded(ringlab::store::model::pair::Value::new(b"1").unwrap());
+    let record = Siblings::preloaded(ringlab::store::model::pair::Value::new(b"1").unwrap());
     for number in 0..10 {
         lsm.put(&key(number), &record).unwrap();
         lsm.sync().unwrap();

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use redb::StorageBackend;
 use redb::backends::InMemoryBackend;
 use ringlab::store::model::pair::Value;
-use ringlab::store::storage::conformance::{Ground, conforms};
+use ringlab::store::storage::conformance::{EngineFixture, conforms};
 
 use super::*;
 
@@ -24,18 +24,18 @@ impl MemoryFixture {
     }
 }
 
-impl Ground for MemoryFixture {
-    type Cells = RedbCells;
+impl EngineFixture for MemoryFixture {
+    type Cells = RedbEngine;
 
-    fn open(&mut self) -> Result<RedbCells, String> {
+    fn open(&mut self) -> Result<RedbEngine, String> {
         let database = self
             .0
             .take()
             .ok_or("the engine is already open, or failed to open")?;
-        RedbCells::new(database).map_err(|error| error.to_string())
+        RedbEngine::new(database).map_err(|error| error.to_string())
     }
 
-    fn close(&mut self, engine: RedbCells) {
+    fn close(&mut self, engine: RedbEngine) {
         self.0 = Some(engine.into_database());
     }
 }
@@ -92,9 +92,9 @@ fn failed_sync_stops_engine() {
     let fails = Arc::new(AtomicBool::new(false));
     let backend = FailingBackend(InMemoryBackend::new(), fails.clone());
     let database = Database::builder().create_with_backend(backend).unwrap();
-    let mut engine = RedbCells::new(database).unwrap();
-    let record = Siblings::loaded(Value::new(b"1.3.0").unwrap());
-    let put = |engine: &mut RedbCells, key: &[u8]| engine.put(&Key::new(key).unwrap(), &record);
+    let mut engine = RedbEngine::new(database).unwrap();
+    let record = Siblings::preloaded(Value::new(b"1.3.0").unwrap());
+    let put = |engine: &mut RedbEngine, key: &[u8]| engine.put(&Key::new(key).unwrap(), &record);
     put(&mut engine, b"left-pad").unwrap();
     let durable = engine.sync().unwrap();
     put(&mut engine, b"is-odd").unwrap();
@@ -117,16 +117,16 @@ mod in_a_file {
 
     struct FileFixture(TempDir);
 
-    impl Ground for FileFixture {
-        type Cells = RedbCells;
+    impl EngineFixture for FileFixture {
+        type Cells = RedbEngine;
 
-        fn open(&mut self) -> Result<RedbCells, String> {
+        fn open(&mut self) -> Result<RedbEngine, String> {
             let database = Database::create(self.0.path().join("cells.redb"));
-            let engine = database.map_err(redb_error).and_then(RedbCells::new);
+            let engine = database.map_err(redb_error).and_then(RedbEngine::new);
             engine.map_err(|error| error.to_string())
         }
 
-        fn close(&mut self, engine: RedbCells) {
+        fn close(&mut self, engine: RedbEngine) {
             drop(engine);
         }
     }

@@ -28,9 +28,9 @@ use ringlab::store::protocol::layout::{Layout, Placement};
 use ringlab::time::Instant;
 
 use crate::campaign::oracle::Oracle;
-use crate::campaign::settings_bounds::Chosen;
+use crate::campaign::settings_bounds::SettingsBounds;
 use crate::campaign::workload::Users;
-use crate::world::cluster::{Cluster, Sight};
+use crate::world::cluster::{Cluster, Observation};
 
 pub(crate) use lost_updates::PAIRS_MAX;
 
@@ -137,13 +137,13 @@ pub struct Violation {
 
 /// Collects the violations of a run.
 #[derive(Clone, Debug, Default)]
-pub struct Found {
+pub struct Violations {
     violations: Vec<Violation>,
 }
 
 /// A read-only view of a run for checkers.
 #[derive(Clone, Copy)]
-pub struct Scene<'a> {
+pub struct CheckContext<'a> {
     /// The simulated cluster.
     pub cluster: &'a Cluster,
     /// The model of expected results.
@@ -151,7 +151,7 @@ pub struct Scene<'a> {
     /// The simulated users and their completed operations.
     pub users: &'a Users,
     /// The range of settings that any node may be using.
-    pub chosen: &'a Chosen,
+    pub chosen: &'a SettingsBounds,
     /// The node whose disk lost synced data, until anti-entropy has repaired it.
     ///
     /// The node cannot detect the loss, which looks like a log truncated by a crash. Reads that
@@ -169,10 +169,16 @@ pub struct Scene<'a> {
 /// Checks one invariant, or several that depend on the same observations.
 pub trait Checker {
     /// Handles an observation. The context shows the state after the step that produced it.
-    fn saw(&mut self, _observation: &Sight, _context: &Scene<'_>, _violations: &mut Found) {}
+    fn saw(
+        &mut self,
+        _observation: &Observation,
+        _context: &CheckContext<'_>,
+        _violations: &mut Violations,
+    ) {
+    }
 
     /// Checks the final state, once the cluster is quiescent.
-    fn at_the_end(&mut self, _context: &Scene<'_>, _violations: &mut Found) {}
+    fn at_the_end(&mut self, _context: &CheckContext<'_>, _violations: &mut Violations) {}
 }
 
 /// Creates one instance of every checker.
@@ -199,7 +205,7 @@ pub fn all() -> Vec<Box<dyn Checker>> {
     ]
 }
 
-impl Found {
+impl Violations {
     /// Records a violation, unless the limit for its invariant has been reached.
     pub fn report(&mut self, check: Check, at: Instant, message: String) {
         let same = self
@@ -222,7 +228,7 @@ impl Found {
     }
 }
 
-impl Scene<'_> {
+impl CheckContext<'_> {
     /// Returns the current simulated time.
     #[must_use]
     pub fn now(&self) -> Instant {
@@ -243,7 +249,7 @@ impl Scene<'_> {
 
 impl fmt::Display for Violation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let at = self.at.since(crate::world::origin::BEGINNING);
+        let at = self.at.since(crate::world::origin::START_TIME);
         write!(f, "{:?} after {at:?}: {}", self.check, self.what)
     }
 }

@@ -11,7 +11,7 @@ mod swarm;
 use std::fmt;
 use std::time::Duration;
 
-pub use apply::Ongoing;
+pub use apply::ActiveFault;
 pub use shape::Shape;
 pub use swarm::{Kind, Swarm};
 
@@ -27,54 +27,54 @@ pub enum Fault {
     /// Delays some messages by up to the given duration, so that others overtake them.
     Reordering(OneIn, Duration),
     /// Holds messages from the first node to the second until the fault ends.
-    Clog(Place, Place),
+    Clog(NodeIndex, NodeIndex),
     /// Resets the connection between two nodes, dropping messages in flight.
-    Reset(Place, Place),
+    Reset(NodeIndex, NodeIndex),
     /// Multiplies the latency of a node's links by the given factor.
-    SlowLink(Place, u32),
+    SlowLink(NodeIndex, u32),
     /// Drops messages from the first node to the second, in that direction only.
-    OneWay(Place, Place),
+    OneWay(NodeIndex, NodeIndex),
     /// Partitions the network, ordering the nodes from the given one.
-    Partition(Shape, Place),
+    Partition(Shape, NodeIndex),
     /// Drops client requests and responses.
     ClientLoss(OneIn),
     /// Suspends a node, which processes its backlog when the fault ends.
-    Pause(Place),
+    Pause(NodeIndex),
     /// Crashes a node and restarts it from disk when the fault ends.
-    Crash(Place),
+    Crash(NodeIndex),
     /// Cuts a node's power during disk I/O, after the given number of operations. Restarts the node
     /// when the fault ends.
-    PowerCut(Place, u32),
+    PowerCut(NodeIndex, u32),
     /// Repeatedly restarts a node and cuts its power after the given number of disk operations.
-    RestartLoop(Place, u32),
+    RestartLoop(NodeIndex, u32),
     /// Multiplies a node's disk latency by the given factor.
-    SlowDisk(Place, u32),
+    SlowDisk(NodeIndex, u32),
     /// Makes a node's disk run out of space.
-    FullDisk(Place),
+    FullDisk(NodeIndex),
     /// Fails some appends and syncs. Restarts the node when the fault ends.
-    WriteErrors(Place, OneIn),
+    WriteErrors(NodeIndex, OneIn),
     /// Fails some disk reads. Restarts the node when the fault ends.
-    ReadErrors(Place, OneIn),
+    ReadErrors(NodeIndex, OneIn),
     /// Flips one bit in some appends.
-    FlippedBits(Place, OneIn),
+    FlippedBits(NodeIndex, OneIn),
     /// Writes some appends to the wrong offset in their file, overwriting existing data.
-    MisdirectedWrites(Place, OneIn),
+    MisdirectedWrites(NodeIndex, OneIn),
     /// Makes syncs report success without persisting data, then cuts the power.
-    LyingSyncs(Place),
+    LyingSyncs(NodeIndex),
     /// Stops a node for good and erases its disk.
-    Wipe(Place),
+    Wipe(NodeIndex),
     /// Shifts a node's clock by a signed number of microseconds.
-    Skew(Place, i64),
+    Skew(NodeIndex, i64),
     /// Changes a node's clock rate by a signed number of parts per million.
-    Drift(Place, i32),
+    Drift(NodeIndex, i32),
     /// Makes a node's clock jump back and forth at the given interval.
-    Strobe(Place, Duration),
+    Strobe(NodeIndex, Duration),
 }
 
 impl Fault {
     /// Returns the target node if this fault can destroy stored data.
     #[must_use]
-    pub const fn damages(&self) -> Option<Place> {
+    pub const fn data_loss_target(&self) -> Option<NodeIndex> {
         match self {
             Self::FlippedBits(index, _)
             | Self::MisdirectedWrites(index, _)
@@ -86,7 +86,7 @@ impl Fault {
 
     /// Redirects a data-destroying fault to `index`. Other faults are returned unchanged.
     #[must_use]
-    pub const fn damaging(self, index: Place) -> Self {
+    pub const fn with_data_loss_target(self, index: NodeIndex) -> Self {
         match self {
             Self::FlippedBits(_, one_in) => Self::FlippedBits(index, one_in),
             Self::MisdirectedWrites(_, one_in) => Self::MisdirectedWrites(index, one_in),
@@ -103,7 +103,7 @@ pub struct OneIn(pub u32);
 
 /// An index into the existing nodes, taken modulo their count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Place(pub u32);
+pub struct NodeIndex(pub u32);
 
 impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -158,7 +158,7 @@ impl fmt::Display for Fault {
     }
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for NodeIndex {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "the node at index {}", self.0)
     }

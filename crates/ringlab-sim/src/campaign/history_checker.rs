@@ -13,13 +13,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use crate::campaign::operation_history::{Chronicle, Promises, may_be_done};
+use crate::campaign::operation_history::{Guarantees, OperationHistory, may_have_applied};
 use crate::campaign::oracle::Writes;
-use crate::campaign::workload::{Deed, End, What};
+use crate::campaign::workload::{OperationData, OperationRecord, OperationStatus};
 
 /// A violation of a history's guarantees.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Breach {
+pub struct HistoryViolation {
     /// The one-based line of the offending operation.
     pub line: usize,
     /// A description of the violation.
@@ -28,10 +28,10 @@ pub struct Breach {
 
 /// Returns all violations in line order. Takes O(operations^2) per key.
 #[must_use]
-pub fn judge(history: &Chronicle) -> Vec<Breach> {
-    let mut keys = BTreeMap::<&str, Vec<(usize, &Deed)>>::new();
+pub fn check_history(history: &OperationHistory) -> Vec<HistoryViolation> {
+    let mut keys = BTreeMap::<&str, Vec<(usize, &OperationRecord)>>::new();
     for (index, operation) in history.deeds.iter().enumerate() {
-        let line = Chronicle::line_of(index);
+        let line = OperationHistory::line_of(index);
         keys.entry(&operation.key)
             .or_default()
             .push((line, operation));
@@ -39,7 +39,9 @@ pub fn judge(history: &Chronicle) -> Vec<Breach> {
     let guarantees = &history.promises;
     let mut violations = Vec::new();
     for (key, operations) in &keys {
-        let adds = |(_, operation): &(usize, &Deed)| matches!(operation.what, What::Added(_));
+        let adds = |(_, operation): &(usize, &OperationRecord)| {
+            matches!(operation.what, OperationData::Added(_))
+        };
         if operations.iter().any(adds) {
             check_set(operations, guarantees, &mut violations);
         } else {
@@ -52,15 +54,17 @@ pub fn judge(history: &Chronicle) -> Vec<Breach> {
 }
 
 /// Returns whether a read starting at `began` must see all previously acknowledged writes.
-fn sees_all(guarantees: &Promises, began: u64) -> bool {
+fn sees_all(guarantees: &Guarantees, began: u64) -> bool {
     guarantees.regular || guarantees.settled.is_some_and(|settled| began >= settled)
 }
 
 fn completed_read<'a>(
-    (line, operation): &(usize, &'a Deed),
-) -> Option<(usize, &'a Deed, &'a [String])> {
+    (line, operation): &(usize, &'a OperationRecord),
+) -> Option<(usize, &'a OperationRecord, &'a [String])> {
     match &operation.what {
-        What::Read(values) if operation.end == End::Done => Some((*line, operation, values)),
+        OperationData::Read(values) if operation.end == OperationStatus::Done => {
+            Some((*line, operation, values))
+        }
         _ => None,
     }
 }
@@ -72,7 +76,7 @@ struct Register<'a> {
     index_by_value: BTreeMap<&'a str, usize>,
     /// For each write, the set of itself and every write it superseded.
     known: Vec<Writes>,
-    duplicates: Vec<Breach>,
+    duplicates: Vec<HistoryViolation>,
 }
 
 struct Write<'a> {
@@ -89,7 +93,7 @@ struct Write<'a> {
 }
 
 impl<'a> Register<'a> {
-    fn new(operations: &[(usize, &'a Deed)], loaded: Option<&'a str>) -> Self {
+    fn new(operations: &[(usize, &'a OperationRecord)], loaded: Option<&'a str>) -> Self {
         let mut register = Self {
             writes: Vec::new(),
             index_by_value: BTreeMap::new(),
@@ -102,16 +106,16 @@ impl<'a> Register<'a> {
         }
         for &(line, operation) in operations {
             let (value, replaced) = match &operation.what {
-                What::Wrote { value, replaced } => (Some(value), replaced),
-                What::Deleted(replaced) => (None, replaced),
-                What::Read(_) | What::Added(_) => continue,
+                OperationData::Wrote { value, replaced } => (Some(value), replaced),
+                OperationData::Deleted(replaced) => (None, replaced),
+                OperationData::Read(_) | OperationData::Added(_) => continue,
             };
             let index = register.writes.len();
             if let Some(value) = value
                 && register.index_by_value.insert(value, index).is_some()
             {
                 let message = format!("{}: `{value}` is written a second time", operation.key);
-                register.duplicates.push(Breach {
+                register.duplicates.push(HistoryViolation {
                     line,
                     what: message,
                 });
@@ -143,22 +147,24 @@ impl<'a> Register<'a> {
 
     fn check(
         self,
-        operations: &[(usize, &Deed)],
-        guarantees: &Promises,
-        violations: &mut Vec<Breach>,
+        operations: &[(usize, &OperationRecord)],
+        guarantees: &Guarantees,
+        violations: &mut Vec<HistoryViolation>,
     ) {
         for (line, operation) in operations {
             // The values that a write superseded were read first, so validate them as reads.
             let replaced = match &operation.what {
-                What::Wrote { replaced, .. } | What::Deleted(replaced) => &replaced[..],
-                What::Read(_) | What::Added(_) => &[],
+                OperationData::Wrote { replaced, .. } | OperationData::Deleted(replaced) => {
+                    &replaced[..]
+                }
+                OperationData::Read(_) | OperationData::Added(_) => &[],
             };
             for message in replaced
                 .iter()
                 .filter_map(|value| self.find_write(value, operation).err())
             {
                 let message = format!("{}: {message}", operation.key);
-                violations.push(Breach {
+                violations.push(HistoryViolation {
                     line: *line,
                     what: message,
                 });
@@ -167,7 +173,7 @@ impl<'a> Register<'a> {
         for (line, operation, values) in operations.iter().filter_map(completed_read) {
             let mut report = |message: String| {
                 let message = format!("{}: {message}", operation.key);
-                violations.push(Breach {
+                violations.push(HistoryViolation {
                     line,
                     what: message,
                 });
@@ -204,7 +210,7 @@ impl<'a> Register<'a> {
     }
 
     /// Returns the index of the write that produced `value`, or why `read` cannot have returned it.
-    fn find_write(&self, value: &str, read: &Deed) -> Result<usize, String> {
+    fn find_write(&self, value: &str, read: &OperationRecord) -> Result<usize, String> {
         let Some(&index) = self.index_by_value.get(value) else {
             return Err(format!(
                 "the read returned `{value}`, which was never written"
@@ -221,7 +227,7 @@ impl<'a> Register<'a> {
     }
 
     /// Returns the acknowledged writes that `read` neither returned nor could have seen superseded.
-    fn missing(&self, returned: &[usize], read: &Deed) -> Vec<usize> {
+    fn missing(&self, returned: &[usize], read: &OperationRecord) -> Vec<usize> {
         let mut known = Writes::default();
         for &index in returned {
             known.extend(&self.known[index]);
@@ -240,7 +246,7 @@ impl<'a> Register<'a> {
 
     /// Finds a write that superseded `index` before `read` started. Retried writes are exempt,
     /// since the retry may have been applied later.
-    fn replaced_by(&self, index: usize, read: &Deed) -> Option<usize> {
+    fn replaced_by(&self, index: usize, read: &OperationRecord) -> Option<usize> {
         if self.writes[index].is_repeated {
             return None;
         }
@@ -264,12 +270,17 @@ impl<'a> Write<'a> {
         }
     }
 
-    fn new(line: usize, operation: &Deed, deletes: bool, replaced: &'a [String]) -> Self {
+    fn new(
+        line: usize,
+        operation: &OperationRecord,
+        deletes: bool,
+        replaced: &'a [String],
+    ) -> Self {
         Self {
             line: Some(line),
             began: operation.began,
-            acknowledged: (operation.end == End::Done).then_some(operation.ended),
-            may_be_done: may_be_done(operation),
+            acknowledged: (operation.end == OperationStatus::Done).then_some(operation.ended),
+            may_be_done: may_have_applied(operation),
             deletes,
             is_repeated: operation.writes > 1,
             replaced,
@@ -277,7 +288,7 @@ impl<'a> Write<'a> {
     }
 
     /// Returns whether the write was acknowledged before `read` started.
-    fn is_before(&self, read: &Deed) -> bool {
+    fn is_before(&self, read: &OperationRecord) -> bool {
         self.acknowledged
             .is_some_and(|at| self.line.is_none() || at < read.began)
     }
@@ -291,15 +302,19 @@ impl<'a> Write<'a> {
     }
 }
 
-fn check_set(operations: &[(usize, &Deed)], guarantees: &Promises, violations: &mut Vec<Breach>) {
+fn check_set(
+    operations: &[(usize, &OperationRecord)],
+    guarantees: &Guarantees,
+    violations: &mut Vec<HistoryViolation>,
+) {
     let mut added = BTreeMap::new();
     for (line, operation) in operations {
-        let What::Added(element) = &operation.what else {
+        let OperationData::Added(element) = &operation.what else {
             continue;
         };
         if added.insert(&**element, (*line, *operation)).is_some() {
             let message = format!("{}: `{element}` is added a second time", operation.key);
-            violations.push(Breach {
+            violations.push(HistoryViolation {
                 line: *line,
                 what: message,
             });
@@ -312,7 +327,7 @@ fn check_set(operations: &[(usize, &Deed)], guarantees: &Promises, violations: &
             .is_some_and(|settled| operation.began >= settled);
         let mut report = |message: String| {
             let message = format!("{}: {message}", operation.key);
-            violations.push(Breach {
+            violations.push(HistoryViolation {
                 line,
                 what: message,
             });
@@ -323,7 +338,7 @@ fn check_set(operations: &[(usize, &Deed)], guarantees: &Promises, violations: &
                 None => report(format!(
                     "the set contains `{element}`, which was never added"
                 )),
-                Some((_, add)) if !may_be_done(add) => {
+                Some((_, add)) if !may_have_applied(add) => {
                     report(format!("the set contains `{element}`, which was refused"));
                 }
                 Some((_, add)) if add.began > operation.ended => {
@@ -336,7 +351,7 @@ fn check_set(operations: &[(usize, &Deed)], guarantees: &Promises, violations: &
             continue;
         }
         for (element, (line, add)) in &added {
-            let is_before = add.end == End::Done && add.ended < operation.began;
+            let is_before = add.end == OperationStatus::Done && add.ended < operation.began;
             if is_before && !elements.contains(element) {
                 report(format!(
                     "the set lacks `{element}`, acknowledged in line {line}"
@@ -344,12 +359,14 @@ fn check_set(operations: &[(usize, &Deed)], guarantees: &Promises, violations: &
             }
         }
     }
-    let acknowledged = added.values().find(|(_, add)| add.end == End::Done);
+    let acknowledged = added
+        .values()
+        .find(|(_, add)| add.end == OperationStatus::Done);
     if let Some((line, add)) =
         acknowledged.filter(|_| guarantees.settled.is_some() && !has_final_read)
     {
         let message = format!("{}: the set has no final read", add.key);
-        violations.push(Breach {
+        violations.push(HistoryViolation {
             line: *line,
             what: message,
         });
@@ -362,7 +379,7 @@ fn elements(values: &[String]) -> impl Iterator<Item = &str> {
     elements.filter(|element| !element.is_empty())
 }
 
-impl fmt::Display for Breach {
+impl fmt::Display for HistoryViolation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "line {}: {}", self.line, self.what)
     }

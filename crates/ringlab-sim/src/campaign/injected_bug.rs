@@ -19,7 +19,7 @@ pub use crate::world::cluster::Tampered;
 
 /// A bug that tests can inject into a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Sabotage {
+pub enum InjectedBug {
     /// A replica acknowledges a write before it is durable.
     DiskLies,
     /// A coordinator reports success with only one replica.
@@ -69,37 +69,37 @@ pub enum Sabotage {
 }
 
 /// Pairs each injected bug with the checks that must catch it.
-pub const CAUGHT_BY: &[(Sabotage, Check)] = &[
-    (Sabotage::DiskLies, Check::AcknowledgedIsStored),
-    (Sabotage::CountsOne, Check::NoEarlyAnswer),
-    (Sabotage::RefusesAtRandom, Check::RefusedIsNotStored),
-    (Sabotage::CountsTwice, Check::CountedOnce),
-    (Sabotage::VersionAlone, Check::NoLostUpdate),
-    (Sabotage::VersionAlone, Check::SetsAreWhole),
-    (Sabotage::ContextIgnored, Check::NoFalseSibling),
-    (Sabotage::ContextIgnored, Check::NoSiblingExplosion),
-    (Sabotage::ContextIgnored, Check::DeletedStaysDeleted),
-    (Sabotage::NothingElseSaid, Check::DeletedStaysDeleted),
-    (Sabotage::CopyNotStored, Check::RegularReads),
-    (Sabotage::CopyNotStored, Check::MonotonicReads),
-    (Sabotage::ValueInvented, Check::ToldAsWritten),
-    (Sabotage::ContextsSwapped, Check::ToldAsWritten),
-    (Sabotage::ReplyMisread, Check::CleanReadsWriteNothing),
-    (Sabotage::HintsKept, Check::HintsEnd),
-    (Sabotage::HintsKept, Check::EverythingEnds),
-    (Sabotage::HintNotStored, Check::HintsAreStored),
-    (Sabotage::HintStorm, Check::HintsAreBounded),
-    (Sabotage::StepNotTaken, Check::ViewsAgree),
-    (Sabotage::StepNotTaken, Check::HeldIsOwned),
-    (Sabotage::CopyAstray, Check::HeldIsOwned),
-    (Sabotage::StepsLost, Check::OneChangeAtATime),
-    (Sabotage::LeadNotHeeded, Check::OneChangeAtATime),
-    (Sabotage::BatchNotStored, Check::RegularReads),
-    (Sabotage::DownIsRemoved, Check::BeliefsChangeNothing),
-    (Sabotage::DigestsMisread, Check::RepairsEnd),
-    (Sabotage::RefusesAtRandom, Check::RequestsSucceed),
-    (Sabotage::Floods, Check::QueuesAreBounded),
-    (Sabotage::NamesAgain, Check::DotsAreUnique),
+pub const CAUGHT_BY: &[(InjectedBug, Check)] = &[
+    (InjectedBug::DiskLies, Check::AcknowledgedIsStored),
+    (InjectedBug::CountsOne, Check::NoEarlyAnswer),
+    (InjectedBug::RefusesAtRandom, Check::RefusedIsNotStored),
+    (InjectedBug::CountsTwice, Check::CountedOnce),
+    (InjectedBug::VersionAlone, Check::NoLostUpdate),
+    (InjectedBug::VersionAlone, Check::SetsAreWhole),
+    (InjectedBug::ContextIgnored, Check::NoFalseSibling),
+    (InjectedBug::ContextIgnored, Check::NoSiblingExplosion),
+    (InjectedBug::ContextIgnored, Check::DeletedStaysDeleted),
+    (InjectedBug::NothingElseSaid, Check::DeletedStaysDeleted),
+    (InjectedBug::CopyNotStored, Check::RegularReads),
+    (InjectedBug::CopyNotStored, Check::MonotonicReads),
+    (InjectedBug::ValueInvented, Check::ToldAsWritten),
+    (InjectedBug::ContextsSwapped, Check::ToldAsWritten),
+    (InjectedBug::ReplyMisread, Check::CleanReadsWriteNothing),
+    (InjectedBug::HintsKept, Check::HintsEnd),
+    (InjectedBug::HintsKept, Check::EverythingEnds),
+    (InjectedBug::HintNotStored, Check::HintsAreStored),
+    (InjectedBug::HintStorm, Check::HintsAreBounded),
+    (InjectedBug::StepNotTaken, Check::ViewsAgree),
+    (InjectedBug::StepNotTaken, Check::HeldIsOwned),
+    (InjectedBug::CopyAstray, Check::HeldIsOwned),
+    (InjectedBug::StepsLost, Check::OneChangeAtATime),
+    (InjectedBug::LeadNotHeeded, Check::OneChangeAtATime),
+    (InjectedBug::BatchNotStored, Check::RegularReads),
+    (InjectedBug::DownIsRemoved, Check::BeliefsChangeNothing),
+    (InjectedBug::DigestsMisread, Check::RepairsEnd),
+    (InjectedBug::RefusesAtRandom, Check::RequestsSucceed),
+    (InjectedBug::Floods, Check::QueuesAreBounded),
+    (InjectedBug::NamesAgain, Check::DotsAreUnique),
 ];
 
 /// Filler events scheduled per message during a flood.
@@ -107,7 +107,7 @@ const FLOOD_EVENTS: usize = 60;
 /// The delay of filler events, long enough that they stay queued until the run ends.
 const FLOOD_DELAY: Duration = Duration::from_secs(100_000);
 
-impl Sabotage {
+impl InjectedBug {
     /// Returns whether syncs complete before the data is durable.
     #[must_use]
     pub fn lies_about_disk(self) -> bool {
@@ -116,13 +116,13 @@ impl Sabotage {
 
     /// Returns whether dots are reused.
     #[must_use]
-    pub fn names_again(self) -> bool {
+    pub fn reuses_dots(self) -> bool {
         self == Self::NamesAgain
     }
 
     /// Applies the bug to a coordinator's reply to request `number`.
     #[must_use]
-    pub fn answered(self, number: u64, mut outcome: Outcome) -> Outcome {
+    pub fn tamper_reply(self, number: u64, mut outcome: Outcome) -> Outcome {
         if let Outcome::Stored(answer) | Outcome::Values(answer) = &mut outcome {
             match self {
                 Self::CountsOne => {
@@ -164,18 +164,18 @@ impl Sabotage {
     }
 }
 
-impl Interceptor for Sabotage {
+impl Interceptor for InjectedBug {
     fn on_message(&self, _: &Cluster, from: NodeId, to: NodeId, message: Message) -> Tampered {
         self.tamper(from, to, message)
     }
 
     fn on_reply(&self, id: RequestId, outcome: Outcome) -> Outcome {
-        self.answered(id.number, outcome)
+        self.tamper_reply(id.number, outcome)
     }
 
     fn on_event(&self, event: &mut Event) {
         if let Event::Named { dot, .. } = event
-            && self.names_again()
+            && self.reuses_dots()
         {
             dot.counter = dot.counter.div_ceil(2);
         }

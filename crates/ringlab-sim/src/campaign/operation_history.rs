@@ -6,18 +6,18 @@
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::campaign::workload::{Deed, End};
+use crate::campaign::workload::{OperationRecord, OperationStatus};
 use ringlab::sorted::SortedMap;
 
 /// Maximum number of operations in a history, far more than a run produces.
-pub const DEEDS_MAX: usize = 10_000;
+pub const OPERATIONS_MAX: usize = 10_000;
 /// Maximum line length in bytes.
 pub const LINE_BYTES_MAX: usize = 1 << 20;
 
 /// The guarantees that apply to a run, given its settings and faults.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Promises {
+pub struct Guarantees {
     /// Every read sees each write acknowledged before it started, or a superseding write.
     pub regular: bool,
     /// No read returns a value superseded by a write acknowledged before the read started.
@@ -32,17 +32,17 @@ pub struct Promises {
 
 /// The operations of a run and the guarantees they must satisfy.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Chronicle {
+pub struct OperationHistory {
     /// The guarantees that apply.
-    pub promises: Promises,
+    pub promises: Guarantees,
     /// The operations, in order of completion.
-    pub deeds: Vec<Deed>,
+    pub deeds: Vec<OperationRecord>,
 }
 
 /// An error parsing a history.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("line {line}, column {column}: {what}")]
-pub struct NoChronicle {
+pub struct ParseHistoryError {
     /// The one-based line number.
     pub line: usize,
     /// The one-based column, in bytes.
@@ -51,7 +51,7 @@ pub struct NoChronicle {
     pub what: String,
 }
 
-impl Chronicle {
+impl OperationHistory {
     /// Serializes the history as JSON Lines.
     ///
     /// # Errors
@@ -71,7 +71,7 @@ impl Chronicle {
     /// # Errors
     ///
     /// Fails at the first line that is malformed, exceeds a size limit or ends before it starts.
-    pub fn read(text: &str) -> Result<Self, NoChronicle> {
+    pub fn read(text: &str) -> Result<Self, ParseHistoryError> {
         let mut lines = text
             .lines()
             .enumerate()
@@ -84,11 +84,11 @@ impl Chronicle {
         let guarantees = parse_line(number, first)?;
         let mut operations = Vec::new();
         for (number, line) in lines {
-            if operations.len() == DEEDS_MAX {
-                let message = format!("too many operations: the limit is {DEEDS_MAX}");
+            if operations.len() == OPERATIONS_MAX {
+                let message = format!("too many operations: the limit is {OPERATIONS_MAX}");
                 return Err(parse_error(number, 1, message));
             }
-            let operation: Deed = parse_line(number, line)?;
+            let operation: OperationRecord = parse_line(number, line)?;
             if operation.ended < operation.began {
                 let message = format!(
                     "the operation ends at {}, before it starts: expected {} or later",
@@ -111,7 +111,7 @@ impl Chronicle {
     }
 }
 
-fn parse_line<T: DeserializeOwned>(line: usize, text: &str) -> Result<T, NoChronicle> {
+fn parse_line<T: DeserializeOwned>(line: usize, text: &str) -> Result<T, ParseHistoryError> {
     if text.len() > LINE_BYTES_MAX {
         let message = format!("the line is too long: the limit is {LINE_BYTES_MAX} bytes");
         return Err(parse_error(line, LINE_BYTES_MAX + 1, message));
@@ -131,8 +131,8 @@ fn parse_line<T: DeserializeOwned>(line: usize, text: &str) -> Result<T, NoChron
     })
 }
 
-const fn parse_error(line: usize, column: usize, message: String) -> NoChronicle {
-    NoChronicle {
+const fn parse_error(line: usize, column: usize, message: String) -> ParseHistoryError {
+    ParseHistoryError {
         line,
         column,
         what: message,
@@ -140,8 +140,8 @@ const fn parse_error(line: usize, column: usize, message: String) -> NoChronicle
 }
 
 /// Returns whether the operation may have taken effect.
-pub(crate) const fn may_be_done(operation: &Deed) -> bool {
-    !matches!(operation.end, End::Refused)
+pub(crate) const fn may_have_applied(operation: &OperationRecord) -> bool {
+    !matches!(operation.end, OperationStatus::Refused)
 }
 
 #[cfg(test)]

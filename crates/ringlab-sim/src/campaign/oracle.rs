@@ -17,7 +17,7 @@ pub use writes::Writes;
 /// A record of all client requests and the writes they produced.
 #[derive(Clone, Debug, Default)]
 pub struct Oracle {
-    keys: BTreeMap<Key, Past>,
+    keys: BTreeMap<Key, KeyHistory>,
     requests: BTreeMap<RequestId, Request>,
 }
 
@@ -42,14 +42,14 @@ pub struct Request {
 
 /// The write history of one key.
 #[derive(Clone, Debug, Default)]
-pub struct Past {
+pub struct KeyHistory {
     writes: Vec<Write>,
     /// The write index of each dot. A retried write can have several dots.
     dots: BTreeMap<Dot, usize>,
     acknowledged: Writes,
     acknowledged_by_owners: Writes,
     /// Writes covered by purged tombstones.
-    forgotten: Writes,
+    purged: Writes,
     /// Writes dropped by last-writer-wins. Replicas may or may not still hold them.
     dropped: Writes,
 }
@@ -78,15 +78,15 @@ pub enum Flaw {
 
 impl Oracle {
     /// Records that `key` has a preloaded row.
-    pub fn loaded(&mut self, key: &Key) {
+    pub fn record_preload(&mut self, key: &Key) {
         let history = self.keys.entry(key.clone()).or_default();
-        let index = history.add(Dot::LOADED, None, false, Writes::default());
+        let index = history.add(Dot::PRELOADED, None, false, Writes::default());
         history.acknowledged.insert(index);
         history.acknowledged_by_owners.insert(index);
     }
 
     /// Records a request from a client whose context covers `read`.
-    pub fn asked(
+    pub fn record_request(
         &mut self,
         id: RequestId,
         (user, began): (usize, Instant),
@@ -111,7 +111,7 @@ impl Oracle {
     /// # Errors
     ///
     /// Returns a description if the dot was already used for this key or the request is unknown.
-    pub fn named(&mut self, id: RequestId, dot: Dot) -> Result<(), String> {
+    pub fn record_dot(&mut self, id: RequestId, dot: Dot) -> Result<(), String> {
         let Some(request) = self.requests.get(&id) else {
             return Err(format!("{dot:?} was assigned to unknown request {id:?}"));
         };
@@ -136,12 +136,12 @@ impl Oracle {
     }
 
     /// Records an acknowledgement. Returns the write's index if `answer` contains or supersedes it.
-    pub fn acknowledged(&mut self, id: RequestId, answer: &Answer) -> Option<usize> {
+    pub fn record_ack(&mut self, id: RequestId, answer: &Answer) -> Option<usize> {
         let request = self.requests.get(&id)?;
         let history = self.keys.get_mut(&request.key)?;
         let is_from_request = |write: &Write| write.request == Some(id);
         let index = history.writes.iter().position(is_from_request)?;
-        let is_known = history.known(&answer.siblings).contains(index);
+        let is_known = history.covered_by(&answer.siblings).contains(index);
         history.acknowledged.insert(index);
         if answer.fallbacks.is_empty() {
             history.acknowledged_by_owners.insert(index);
@@ -151,15 +151,15 @@ impl Oracle {
 
     /// Records that a replica purged a tombstone-only record. The writes it covered may now be
     /// absent.
-    pub fn forgotten(&mut self, key: &Key, record: &Siblings) {
+    pub fn record_purge(&mut self, key: &Key, record: &Siblings) {
         if let Some(history) = self.keys.get_mut(key) {
-            let known = history.known(record);
-            history.forgotten.extend(&known);
+            let known = history.covered_by(record);
+            history.purged.extend(&known);
         }
     }
 
     /// Records that last-writer-wins dropped these concurrent versions.
-    pub fn dropped(&mut self, id: RequestId, versions: &[Dot]) {
+    pub fn record_drop(&mut self, id: RequestId, versions: &[Dot]) {
         let Some(request) = self.requests.get(&id) else {
             return;
         };
@@ -182,26 +182,26 @@ impl Oracle {
     pub fn read(&self, key: &Key, siblings: &Siblings) -> Writes {
         self.keys
             .get(key)
-            .map(|history| history.known(siblings))
+            .map(|history| history.covered_by(siblings))
             .unwrap_or_default()
     }
 
     /// Returns every preloaded or requested key with its history.
-    pub fn keys(&self) -> impl Iterator<Item = (&Key, &Past)> {
+    pub fn keys(&self) -> impl Iterator<Item = (&Key, &KeyHistory)> {
         self.keys.iter()
     }
 
     /// Returns the history of `key`.
     #[must_use]
-    pub fn past(&self, key: &Key) -> Option<&Past> {
+    pub fn history(&self, key: &Key) -> Option<&KeyHistory> {
         self.keys.get(key)
     }
 }
 
-impl Past {
+impl KeyHistory {
     /// Returns the writes that `siblings` contain or supersede.
     #[must_use]
-    pub fn known(&self, siblings: &Siblings) -> Writes {
+    pub fn covered_by(&self, siblings: &Siblings) -> Writes {
         let mut known = Writes::default();
         for version in siblings.versions() {
             if let Some(&index) = self.dots.get(&version.dot) {
@@ -214,8 +214,8 @@ impl Past {
 
     /// Returns the writes that `siblings` contain or supersede, plus all purged writes.
     fn accounted_for(&self, siblings: &Siblings) -> Writes {
-        let mut known = self.known(siblings);
-        known.extend(&self.forgotten);
+        let mut known = self.covered_by(siblings);
+        known.extend(&self.purged);
         known
     }
 
@@ -263,7 +263,7 @@ impl Past {
     }
 
     /// Returns the values in `siblings` that had been deleted and purged.
-    pub fn back_from_the_dead(&self, siblings: &Siblings) -> Vec<usize> {
+    pub fn resurrected(&self, siblings: &Siblings) -> Vec<usize> {
         let purged = self.purged_values();
         let dots = siblings.versions().iter().map(|version| version.dot);
         let present = dots.filter_map(|dot| self.dots.get(&dot).copied());
@@ -273,7 +273,7 @@ impl Past {
     /// Returns the purged writes other than deletes. A tombstone may reappear, but a value must
     /// not.
     fn purged_values(&self) -> Writes {
-        let writes = self.forgotten.iter();
+        let writes = self.purged.iter();
         writes
             .filter(|&index| !self.writes[index].deletes)
             .collect()
@@ -281,7 +281,7 @@ impl Past {
 
     /// Returns the number of dots assigned to a write.
     #[must_use]
-    pub fn names_of(&self, index: usize) -> usize {
+    pub fn dot_count(&self, index: usize) -> usize {
         self.dots.values().filter(|&&other| other == index).count()
     }
 

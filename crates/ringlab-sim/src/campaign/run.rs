@@ -19,18 +19,18 @@ use ringlab::store::model::settings::Setting;
 use ringlab::store::protocol::message::{Event, Outcome, Record};
 use ringlab::time::Instant;
 
-use crate::campaign::checker::{self, Check, Checker, Found, Scene, Violation};
-use crate::campaign::fault::Ongoing;
-use crate::campaign::operation_history::{Chronicle, Promises};
-use crate::campaign::oracle::{Oracle, Past};
-use crate::campaign::script::{Act, Choice, Half, Keep, Script};
-use crate::campaign::settings_bounds::Chosen;
+use crate::campaign::checker::{self, Check, CheckContext, Checker, Violation, Violations};
+use crate::campaign::fault::ActiveFault;
+use crate::campaign::operation_history::{Guarantees, OperationHistory};
+use crate::campaign::oracle::{KeyHistory, Oracle};
+use crate::campaign::script::{Action, Choice, Keep, Recipients, Script};
+use crate::campaign::settings_bounds::SettingsBounds;
 use crate::campaign::workload::{Users, key_name};
-use crate::world::cluster::{Cluster, Node, Origin, Sight, WorldOptions};
-use crate::world::network::NetworkFaultsSeen;
-use crate::world::origin::ring_of;
+use crate::world::cluster::{Cluster, InitialState, Node, Observation, WorldOptions};
+use crate::world::network::NetworkFaultCounts;
+use crate::world::origin::uniform_ring;
 
-pub use crate::world::origin::BEGINNING;
+pub use crate::world::origin::START_TIME;
 
 /// The result of a run.
 #[derive(Clone, Debug)]
@@ -40,11 +40,11 @@ pub struct Verdict {
     /// The number of events that nodes emitted, and their digest.
     pub history: (u64, u64),
     /// The users' operations and the guarantees that apply to them.
-    pub chronicle: Chronicle,
+    pub chronicle: OperationHistory,
     /// The number of distinct acknowledged writes that last-writer-wins discarded unread.
     pub dropped: usize,
     /// Counts of the messages affected by network faults.
-    pub network: NetworkFaultsSeen,
+    pub network: NetworkFaultCounts,
     /// The simulated duration of the run.
     pub took: Duration,
     /// How long the cluster took to settle after the faults ended, if it did.
@@ -58,13 +58,13 @@ struct Run<'a> {
     oracle: Oracle,
     users: Users,
     checkers: Vec<Box<dyn Checker>>,
-    findings: Found,
+    findings: Violations,
     /// A reusable buffer for observations.
-    observations: Vec<Sight>,
+    observations: Vec<Observation>,
     /// Active faults, keyed by the time of their next transition and their step index.
-    ongoing: BTreeMap<(Instant, usize), Ongoing>,
+    ongoing: BTreeMap<(Instant, usize), ActiveFault>,
     operator: operator::Operator,
-    settings_bounds: Chosen,
+    settings_bounds: SettingsBounds,
     /// Settings that the operator keeps requesting until every node has adopted them.
     target_settings: Vec<(Setting, u64)>,
     /// The only node whose disk may lose or corrupt data in this run.
@@ -109,10 +109,10 @@ pub fn run(script: &Script, keep: &Keep) -> Verdict {
 /// Runs a script with an injected bug.
 #[cfg(test)]
 #[must_use]
-pub(crate) fn sabotaged(
+pub(crate) fn run_with_bug(
     script: &Script,
     keep: &Keep,
-    bug: crate::campaign::injected_bug::Sabotage,
+    bug: crate::campaign::injected_bug::InjectedBug,
 ) -> Verdict {
     let mut run = Run::new(script, None);
     run.cluster.set_interceptor(std::rc::Rc::new(bug));
@@ -120,21 +120,21 @@ pub(crate) fn sabotaged(
 }
 
 /// Runs a script like [`run`], passing a readable line to `trace` for each step and observation.
-pub fn told(script: &Script, keep: &Keep, trace: &mut dyn FnMut(String)) -> Verdict {
+pub fn run_traced(script: &Script, keep: &Keep, trace: &mut dyn FnMut(String)) -> Verdict {
     Run::new(script, Some(trace)).execute(keep)
 }
 
 impl<'a> Run<'a> {
     fn new(script: &'a Script, trace: Option<&'a mut dyn FnMut(String)>) -> Self {
         let setup = &script.setup;
-        let ring = ring_of(setup.nodes, setup.virtual_nodes);
+        let ring = uniform_ring(setup.nodes, setup.virtual_nodes);
         let keyspace = Arc::new(preloaded_keyspace(setup.rows));
         let mut oracle = Oracle::default();
         for row in 0..setup.rows {
             let key = Key::new(key_name(row).as_bytes()).expect("generated key names are valid");
-            oracle.loaded(&key);
+            oracle.record_preload(&key);
         }
-        let origin = Origin {
+        let origin = InitialState {
             ring,
             settings: setup.settings,
             keyspace,
@@ -143,21 +143,21 @@ impl<'a> Run<'a> {
         };
         // Keep the cluster's random numbers independent of the script's.
         let seed = script.seed ^ 0x9e37_79b9_7f4a_7c15;
-        let mut cluster = Cluster::new(origin, WorldOptions::DATA_CENTRE, BEGINNING, seed);
-        cluster.watch();
+        let mut cluster = Cluster::new(origin, WorldOptions::DATA_CENTRE, START_TIME, seed);
+        cluster.record_observations();
         let mut users = Users::new(setup.users, setup.tries, seed ^ 1);
         if setup.has_patron {
-            users = users.with_patron(seed ^ 2);
+            users = users.with_managed_client(seed ^ 2);
         }
         Self {
             script,
             users,
             operator: operator::Operator::new(setup.nodes),
-            settings_bounds: Chosen::of(&setup.settings),
+            settings_bounds: SettingsBounds::new(&setup.settings),
             cluster,
             oracle,
             checkers: checker::all(),
-            findings: Found::default(),
+            findings: Violations::default(),
             observations: Vec::new(),
             ongoing: BTreeMap::new(),
             target_settings: Vec::new(),
@@ -200,22 +200,22 @@ impl<'a> Run<'a> {
     fn run_safety_phase(&mut self, keep: &Keep) {
         let script = self.script;
         let steps = script.steps.iter().enumerate();
-        for (index, step) in steps.filter(|(index, _)| keep.has(*index)) {
-            self.run_until(BEGINNING + step.at);
+        for (index, step) in steps.filter(|(index, _)| keep.contains(*index)) {
+            self.run_until(START_TIME + step.at);
             self.emit_trace(|now| Some(trace::step(now, index, step)));
             self.act(index, step.act);
             self.process_observations();
         }
-        self.run_until(BEGINNING + script.setup.span);
+        self.run_until(START_TIME + script.setup.span);
     }
 
-    fn act(&mut self, index: usize, act: Act) {
+    fn act(&mut self, index: usize, act: Action) {
         match act {
-            Act::Operate(user, operation) => {
+            Action::Operate(user, operation) => {
                 self.users
-                    .operate(user, operation, &mut self.cluster, &mut self.oracle);
+                    .submit(user, operation, &mut self.cluster, &mut self.oracle);
             }
-            Act::Fault(fault, duration) => {
+            Action::Fault(fault, duration) => {
                 let Some(fault) = self.admit_fault(fault) else {
                     return;
                 };
@@ -224,37 +224,39 @@ impl<'a> Run<'a> {
                     self.ongoing.insert((next, index), ongoing);
                 }
             }
-            Act::Move(change) => {
+            Action::Move(change) => {
                 if !self.is_change_safe(change) {
                     return;
                 }
                 self.layout_changes = true;
                 self.operator.request_change(change, &mut self.cluster);
             }
-            Act::Choose(Choice(values), half) => {
+            Action::Choose(Choice(values), half) => {
                 // With W = 1, the victim could hold the only copy of an acknowledged write.
                 if self.victim.is_some() && values.contains(&(Setting::W, 1)) {
                     return;
                 }
-                self.layout_changes |= values.iter().any(|(setting, _)| setting.is_of_the_layout());
+                self.layout_changes |= values
+                    .iter()
+                    .any(|(setting, _)| setting.is_layout_setting());
                 self.settings_bounds.add(values);
                 match half {
-                    Half::All => self.operator.request_settings(values, &mut self.cluster),
-                    Half::First => self.push_settings(values, Half::First),
+                    Recipients::All => self.operator.request_settings(values, &mut self.cluster),
+                    Recipients::First => self.push_settings(values, Recipients::First),
                 }
             }
         }
     }
 
     /// Delivers new settings directly to half or all of the nodes. The rest learn by gossip.
-    fn push_settings(&mut self, values: &[(Setting, u64)], half: Half) {
+    fn push_settings(&mut self, values: &[(Setting, u64)], half: Recipients) {
         let nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
         let recipients = match half {
-            Half::First => nodes.len().div_ceil(2),
-            Half::All => nodes.len(),
+            Recipients::First => nodes.len().div_ceil(2),
+            Recipients::All => nodes.len(),
         };
         // Values that conflict with the current settings are skipped.
-        let _ = self.cluster.decided(&nodes[..recipients], values);
+        let _ = self.cluster.push_settings(&nodes[..recipients], values);
     }
 
     /// Advances the cluster to `until`, handling fault transitions and user timeouts on the way.
@@ -268,12 +270,13 @@ impl<'a> Run<'a> {
             while self.cluster.step(next) {
                 self.process_observations();
             }
-            self.users.give_up(&mut self.cluster, &mut self.oracle);
+            self.users
+                .handle_timeout(&mut self.cluster, &mut self.oracle);
             while let Some(entry) = self.ongoing.first_entry()
                 && entry.key().0 <= self.cluster.now()
             {
                 let ((_, index), ongoing) = entry.remove_entry();
-                if let Some(next) = ongoing.turn(&mut self.cluster) {
+                if let Some(next) = ongoing.next_cycle(&mut self.cluster) {
                     self.ongoing.insert((next, index), ongoing);
                     continue;
                 }
@@ -291,7 +294,7 @@ impl<'a> Run<'a> {
     /// Repeats until users issue no further requests.
     fn process_observations(&mut self) {
         let mut observations = std::mem::take(&mut self.observations);
-        while self.cluster.swap_sights(&mut observations) {
+        while self.cluster.swap_observations(&mut observations) {
             for observation in &observations {
                 self.observe(observation);
             }
@@ -303,41 +306,41 @@ impl<'a> Run<'a> {
     /// Records whether the victim's disk has lost synced data, which the node may not detect.
     fn detect_data_loss(&mut self) {
         let disk = self.victim.and_then(|victim| self.cluster.disk(victim));
-        let count = disk.map_or(0, |disk| disk.borrow().seen().broken_promises);
+        let count = disk.map_or(0, |disk| disk.borrow().fault_counts().broken_promises);
         if count > self.durability_violations {
             (self.data_was_lost, self.ever_lost) = (true, true);
         }
         self.durability_violations = self.durability_violations.max(count);
     }
 
-    fn observe(&mut self, observation: &Sight) {
+    fn observe(&mut self, observation: &Observation) {
         self.emit_trace(|now| trace::observation(now, observation));
         self.detect_data_loss();
         match observation {
-            Sight::Event(_, Event::Named { request, dot }) => {
-                if let Err(message) = self.oracle.named(*request, *dot) {
+            Observation::Event(_, Event::Named { request, dot }) => {
+                if let Err(message) = self.oracle.record_dot(*request, *dot) {
                     let now = self.cluster.now();
                     self.findings.report(Check::DotsAreUnique, now, message);
                 }
             }
-            Sight::Appended(_, _, Record::Forgotten(cells)) => {
+            Observation::Appended(_, _, Record::Forgotten(cells)) => {
                 for (key, cell) in cells.iter() {
-                    self.oracle.forgotten(key, cell);
+                    self.oracle.record_purge(key, cell);
                 }
             }
-            Sight::Event(_, Event::Dropped { request, versions }) => {
-                self.oracle.dropped(*request, versions);
+            Observation::Event(_, Event::Dropped { request, versions }) => {
+                self.oracle.record_drop(*request, versions);
             }
-            Sight::Event(node, Event::DiskFailed { .. }) => {
+            Observation::Event(node, Event::DiskFailed { .. }) => {
                 self.failed.insert(*node);
             }
-            Sight::Wiped(node) => self.dead = Some(*node),
-            Sight::Crashed(node) => {
+            Observation::Wiped(node) => self.dead = Some(*node),
+            Observation::Crashed(node) => {
                 self.failed.remove(node);
             }
             _ => {}
         }
-        let context = Scene {
+        let context = CheckContext {
             cluster: &self.cluster,
             oracle: &self.oracle,
             users: &self.users,
@@ -351,27 +354,27 @@ impl<'a> Run<'a> {
             checker.saw(observation, &context, &mut self.findings);
         }
         match observation {
-            Sight::Replied(_, id, Outcome::Stored(answer)) => {
-                self.oracle.acknowledged(*id, answer);
+            Observation::Replied(_, id, Outcome::Stored(answer)) => {
+                self.oracle.record_ack(*id, answer);
             }
-            Sight::Told(id, outcome) => {
+            Observation::Told(id, outcome) => {
                 self.users
-                    .told(*id, outcome, &mut self.cluster, &mut self.oracle);
+                    .handle_response(*id, outcome, &mut self.cluster, &mut self.oracle);
             }
             _ => {}
         }
     }
 
     /// Returns the guarantees that hold under the weakest settings used in the run.
-    fn promises(&self) -> Promises {
+    fn promises(&self) -> Guarantees {
         let bounds = &self.settings_bounds;
-        let quorums_overlap = bounds.quorums_meet() && !bounds.is_sloppy() && !self.ever_lost;
-        let keeps_siblings = !bounds.drops();
+        let quorums_overlap = bounds.quorums_overlap() && !bounds.is_sloppy() && !self.ever_lost;
+        let keeps_siblings = !bounds.may_drop_writes();
         let settled = self.settled.filter(|_| keeps_siblings);
         let keys = 0..self.script.setup.rows;
-        Promises {
+        Guarantees {
             regular: quorums_overlap && keeps_siblings,
-            exact: !bounds.cuts(checker::PAIRS_MAX),
+            exact: !bounds.may_truncate(checker::PAIRS_MAX),
             settled: settled.map(|at| at.0),
             loaded: keys
                 .map(|row| (key_name(row), row_value(row).to_string()))
@@ -380,7 +383,7 @@ impl<'a> Run<'a> {
     }
 
     fn verdict(mut self) -> Verdict {
-        let context = Scene {
+        let context = CheckContext {
             cluster: &self.cluster,
             oracle: &self.oracle,
             users: &self.users,
@@ -398,13 +401,13 @@ impl<'a> Run<'a> {
         Verdict {
             violations: self.findings.violations().to_vec(),
             history: (history.events(), history.digest()),
-            chronicle: Chronicle {
+            chronicle: OperationHistory {
                 promises: self.promises(),
-                deeds: self.users.deeds().to_vec(),
+                deeds: self.users.operations().to_vec(),
             },
             dropped,
-            network: self.cluster.network().seen(),
-            took: self.cluster.now().since(BEGINNING),
+            network: self.cluster.network().fault_counts(),
+            took: self.cluster.now().since(START_TIME),
             rested: self.rested,
         }
     }
@@ -425,11 +428,11 @@ fn preloaded_keyspace(rows: u32) -> Keyspace {
 }
 
 /// Counts the acknowledged writes that last-writer-wins discarded, on each key's primary.
-fn dropped(context: &Scene<'_>) -> usize {
+fn dropped(context: &CheckContext<'_>) -> usize {
     let Some(placement) = context.placement() else {
         return 0;
     };
-    let count_for_key = |(key, past): (&Key, &Past)| {
+    let count_for_key = |(key, past): (&Key, &KeyHistory)| {
         let primary = placement.ring.primary(key.token())?;
         let cell = context.cluster.node(primary)?.cell(key)?;
         Some(past.dropped_from(&cell))

@@ -15,7 +15,7 @@ use crate::campaign::workload::{Mix, Operation};
 
 pub use choice::{Choice, Choices};
 pub use keep::{Keep, KeepError};
-pub use membership::Move;
+pub use membership::MembershipAction;
 
 /// The initial configuration and timed steps of one run.
 #[derive(Clone, Debug)]
@@ -61,39 +61,41 @@ pub struct Step {
     /// The time since the start of the run.
     pub at: Duration,
     /// The action to perform.
-    pub act: Act,
+    pub act: Action,
 }
 
 /// An action in a script.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Act {
+pub enum Action {
     /// Queues an operation for the user with this index.
     Operate(usize, Operation),
     /// Injects a fault for the given duration.
     Fault(Fault, Duration),
     /// Requests a membership change.
-    Move(Move),
+    Move(MembershipAction),
     /// Changes settings.
-    Choose(Choice, Half),
+    Choose(Choice, Recipients),
 }
 
 /// The nodes that initially receive a settings change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Half {
+pub enum Recipients {
     /// The first half of the nodes receive it before the rest.
     First,
     /// The operator submits it normally, for all nodes.
     All,
 }
 
-impl fmt::Display for Act {
+impl fmt::Display for Action {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Operate(user, operation) => write!(f, "user {user}: {operation}"),
             Self::Fault(fault, duration) => write!(f, "fault, for {duration:?}: {fault}"),
             Self::Move(change) => write!(f, "operator: {change}"),
-            Self::Choose(choice, Half::All) => write!(f, "operator: {choice}"),
-            Self::Choose(choice, Half::First) => write!(f, "half of the nodes receive: {choice}"),
+            Self::Choose(choice, Recipients::All) => write!(f, "operator: {choice}"),
+            Self::Choose(choice, Recipients::First) => {
+                write!(f, "half of the nodes receive: {choice}")
+            }
         }
     }
 }

@@ -6,12 +6,12 @@ use ringlab::store::model::settings::{Setting, Settings, TABLE};
 
 /// The minimum and maximum of every setting, in the order of [`TABLE`].
 #[derive(Clone, Debug)]
-pub struct Chosen(Vec<(u64, u64)>);
+pub struct SettingsBounds(Vec<(u64, u64)>);
 
-impl Chosen {
+impl SettingsBounds {
     /// Creates bounds that contain only `settings`.
     #[must_use]
-    pub fn of(settings: &Settings) -> Self {
+    pub fn new(settings: &Settings) -> Self {
         let value = |setting| settings.get(setting);
         let rows = TABLE.iter().map(|row| value(row.setting));
         Self(rows.map(|value| (value, value)).collect())
@@ -27,59 +27,59 @@ impl Chosen {
 
     /// Returns the smallest possible value of `setting`.
     #[must_use]
-    pub fn least(&self, setting: Setting) -> u64 {
+    pub fn min(&self, setting: Setting) -> u64 {
         self.0[setting as usize].0
     }
 
     /// Returns the largest possible value of `setting`.
     #[must_use]
-    pub fn most(&self, setting: Setting) -> u64 {
+    pub fn max(&self, setting: Setting) -> u64 {
         self.0[setting as usize].1
     }
 
     /// Returns whether a change to N, R, W or the spread was requested.
     #[must_use]
-    pub fn resizes(&self) -> bool {
+    pub fn changes_quorum(&self) -> bool {
         let settings = TABLE.iter().map(|row| row.setting);
-        let mut layout_settings = settings.filter(|setting| setting.is_of_the_layout());
-        layout_settings.any(|setting| self.least(setting) < self.most(setting))
+        let mut layout_settings = settings.filter(|setting| setting.is_layout_setting());
+        layout_settings.any(|setting| self.min(setting) < self.max(setting))
     }
 
     /// Returns whether quorums may be sloppy.
     #[must_use]
     pub fn is_sloppy(&self) -> bool {
-        self.most(Setting::Strictness) > 0
+        self.max(Setting::Strictness) > 0
     }
 
     /// Returns whether every read quorum overlaps every write quorum.
     #[must_use]
-    pub fn quorums_meet(&self) -> bool {
-        self.least(Setting::R) + self.least(Setting::W) > self.most(Setting::N)
+    pub fn quorums_overlap(&self) -> bool {
+        self.min(Setting::R) + self.min(Setting::W) > self.max(Setting::N)
     }
 
     /// Returns whether any two read quorums overlap.
     #[must_use]
-    pub fn reads_meet(&self) -> bool {
-        2 * self.least(Setting::R) > self.most(Setting::N)
+    pub fn read_quorums_overlap(&self) -> bool {
+        2 * self.min(Setting::R) > self.max(Setting::N)
     }
 
     /// Returns whether read repair is always blocking.
     #[must_use]
-    pub fn repairs_first(&self) -> bool {
-        self.least(Setting::ReadRepair) > 0
+    pub fn has_blocking_repair(&self) -> bool {
+        self.min(Setting::ReadRepair) > 0
     }
 
     /// Returns whether last-writer-wins may drop concurrent writes.
     #[must_use]
-    pub fn drops(&self) -> bool {
-        self.most(Setting::Merge) > 0
+    pub fn may_drop_writes(&self) -> bool {
+        self.max(Setting::Merge) > 0
     }
 
     /// Returns whether a context with `pairs` entries may be truncated, which lets superseded
     /// values reappear as siblings.
     #[must_use]
-    pub fn cuts(&self, pairs: u64) -> bool {
-        self.least(Setting::ClockPairs) < pairs
+    pub fn may_truncate(&self, pairs: u64) -> bool {
+        self.min(Setting::ClockPairs) < pairs
     }
 }
 
@@ -92,12 +92,12 @@ mod tests {
 
     #[test]
     fn assumes_worst_case() {
-        let mut bounds = Chosen::of(&Settings::DEFAULT);
-        assert!(bounds.quorums_meet() && bounds.reads_meet());
+        let mut bounds = SettingsBounds::new(&Settings::DEFAULT);
+        assert!(bounds.quorums_overlap() && bounds.read_quorums_overlap());
         bounds.add(&[(Setting::R, 1), (Setting::W, 3)]);
-        assert!(!bounds.quorums_meet(), "some nodes may still use W = 2");
-        assert!(!bounds.is_sloppy() && !bounds.drops());
+        assert!(!bounds.quorums_overlap(), "some nodes may still use W = 2");
+        assert!(!bounds.is_sloppy() && !bounds.may_drop_writes());
         bounds.add(&[(Setting::Strictness, 1), (Setting::Merge, 1)]);
-        assert!(bounds.is_sloppy() && bounds.drops());
+        assert!(bounds.is_sloppy() && bounds.may_drop_writes());
     }
 }

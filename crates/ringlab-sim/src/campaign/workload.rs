@@ -12,7 +12,7 @@ use std::fmt;
 use ringlab::store::model::pair::Key;
 
 pub use mix::{Keys, Mix};
-pub use record::{Deed, End, What};
+pub use record::{OperationData, OperationRecord, OperationStatus};
 pub use users::Users;
 pub use zipf::Zipf;
 

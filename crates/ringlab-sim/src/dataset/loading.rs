@@ -15,7 +15,7 @@ pub use self::report::{
 };
 
 use crate::dataset::population::Generator;
-use crate::engine::spec::{KEYS_MAX, Population, SituationError};
+use crate::engine::spec::{DatasetSpec, KEYS_MAX, SpecError};
 
 /// A sample key file: 50,000 npm packages and their monthly downloads. It is linked only into
 /// programs that use it.
@@ -74,9 +74,9 @@ impl Loader {
     ///
     /// # Errors
     ///
-    /// Returns [`SituationError::OutOfBounds`] if the key count or a shape parameter is out of
+    /// Returns [`SpecError::OutOfBounds`] if the key count or a shape parameter is out of
     /// range.
-    pub fn making(spec: Population) -> Result<Self, SituationError> {
+    pub fn generate(spec: DatasetSpec) -> Result<Self, SpecError> {
         Ok(Self {
             state: State::Generating(Box::new(Generator::new(spec)?)),
             report: ImportReport::default(),
@@ -96,16 +96,16 @@ impl Loader {
     ///
     /// ```
     /// use ringlab_sim::dataset::loading::Loader;
-    /// use ringlab_sim::engine::spec::{Population, Shape};
-    /// let population = Population { shape: Shape::Uniform, keys: 1_000, seed: 7 };
-    /// let mut loader = Loader::making(population)?;
+    /// use ringlab_sim::engine::spec::{DatasetSpec, Shape};
+    /// let population = DatasetSpec { shape: Shape::Uniform, keys: 1_000, seed: 7 };
+    /// let mut loader = Loader::generate(population)?;
     /// let loaded = loop {
     ///     if let Some(loaded) = loader.step() {
     ///         break loaded;
     ///     }
     /// };
     /// assert_eq!(loaded.keyspace.len(), 1_000);
-    /// # Ok::<(), ringlab_sim::engine::spec::SituationError>(())
+    /// # Ok::<(), ringlab_sim::engine::spec::SpecError>(())
     /// ```
     pub fn step(&mut self) -> Option<Loaded> {
         match &mut self.state {

@@ -9,7 +9,7 @@ use rand_core::{RngCore, SeedableRng};
 use ringlab::keyspace::KeyspaceBuilder;
 
 use crate::dataset::loading::builder;
-use crate::engine::spec::{KeySource, Population, Shape, SituationError};
+use crate::engine::spec::{DatasetSpec, KeySource, Shape, SpecError};
 
 /// Requests per key in a uniform dataset.
 pub const REQUESTS_EACH: u64 = 100;
@@ -26,7 +26,7 @@ const ALPHABET: &[u8; 32] = b"abcdefghijklmnopqrstuvwxyz234567";
 
 /// An incremental dataset generator.
 pub(crate) struct Generator {
-    spec: Population,
+    spec: DatasetSpec,
     rng: ChaCha8Rng,
     generated: u32,
     builder: KeyspaceBuilder,
@@ -34,7 +34,7 @@ pub(crate) struct Generator {
 
 impl Generator {
     /// Creates a generator. Fails if a parameter of `spec` is out of range.
-    pub(crate) fn new(spec: Population) -> Result<Self, SituationError> {
+    pub(crate) fn new(spec: DatasetSpec) -> Result<Self, SpecError> {
         KeySource::Generated(spec).check()?;
         Ok(Self {
             spec,
@@ -81,7 +81,7 @@ impl Generator {
     }
 }
 
-fn requests(spec: Population, rank: u32) -> u64 {
+fn requests(spec: DatasetSpec, rank: u32) -> u64 {
     match spec.shape {
         Shape::Uniform | Shape::Sequential => REQUESTS_EACH,
         Shape::Zipf { exponent } => zipf(rank, exponent),

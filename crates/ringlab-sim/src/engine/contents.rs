@@ -111,7 +111,7 @@ impl Contents {
     }
 
     /// Calls `visit` with the token, added load and shadowed load of each written key.
-    pub(super) fn each_change(&self, visit: &mut dyn FnMut(Token, Load, Load)) {
+    pub(super) fn for_each_write(&self, visit: &mut dyn FnMut(Token, Load, Load)) {
         for (&token, keys) in &self.written {
             for written in keys.values() {
                 visit(token, written.added, written.shadowed);

@@ -6,19 +6,19 @@ use ringlab::keyspace::Load;
 use ringlab::store::protocol::message::{Event, Outcome};
 
 use super::{Engine, trace};
-use crate::engine::protocol::{Bereft, Deed, Flight, Situation};
-use crate::world::cluster::{Seen, WishAnswered};
+use crate::engine::protocol::{ClusterSpec, Flight, PossibleDataLoss, UndoAction};
+use crate::world::cluster::{CompletedRequest, TimedEvent};
 
 impl Engine {
     /// Drains the cluster's events and client replies, then starts the next queued change if the
     /// previous one has ended.
-    pub(super) fn absorb(&mut self) {
-        let mut events = std::mem::take(&mut self.seen);
-        self.cluster.take_seen(&mut events);
+    pub(super) fn process_events(&mut self) {
+        let mut events = std::mem::take(&mut self.event_buffer);
+        self.cluster.take_events(&mut events);
         for observed in events.drain(..) {
             self.handle_event(&observed);
         }
-        self.seen = events;
+        self.event_buffer = events;
         for reply in self.cluster.take_replies() {
             self.handle_reply(reply);
         }
@@ -27,14 +27,14 @@ impl Engine {
         self.begin_next();
     }
 
-    fn handle_event(&mut self, observed: &Seen) {
+    fn handle_event(&mut self, observed: &TimedEvent) {
         if let Some(trace) = &mut self.trace
-            && trace::follow(trace, observed)
+            && trace::record_event(trace, observed)
         {
             self.revisions.trace += 1;
         }
         match &observed.event {
-            Event::ChangeRefused { .. } => self.cluster.forget_strangers(),
+            Event::ChangeRefused { .. } => self.cluster.shut_down_non_members(),
             Event::HintKept { .. }
             | Event::HintGone { .. }
             | Event::HintsExpired { .. }
@@ -42,7 +42,8 @@ impl Engine {
             | Event::Cleared { .. }
             | Event::Down { .. } => self.revisions.nodes += 1,
             Event::ExchangeEnded { tally, end, .. } => {
-                self.faults.compared(observed.node, *end, tally.differing);
+                self.faults
+                    .record_exchange(observed.node, *end, tally.differing);
                 self.revisions.nodes += 1;
             }
             &Event::RangesLost {
@@ -51,7 +52,7 @@ impl Engine {
                 ..
             } => self.record_possible_loss(millionths, in_doubt),
             Event::SettingsAdopted { .. } | Event::StepTaken { .. } | Event::State(_) => {
-                self.in_force.follow(&self.cluster);
+                self.settings_tracker.refresh(&self.cluster);
                 self.revisions.settings += 1;
                 // The node table also shows the current N, R and W.
                 self.revisions.nodes += 1;
@@ -61,7 +62,7 @@ impl Engine {
         let Some(progress) = &mut self.progress else {
             return;
         };
-        progress.follow(observed);
+        progress.handle_event(observed);
         match &observed.event {
             Event::BatchConfirmed { to, load, at } => {
                 let flight = self.flights.entry((observed.node, *to)).or_insert(Flight {
@@ -74,7 +75,7 @@ impl Engine {
                 self.revisions.nodes += 1;
             }
             Event::State(_) | Event::Released { .. } => self.revisions.nodes += 1,
-            Event::ChangeEnded { version } if progress.is_of(*version) => {
+            Event::ChangeEnded { version } if progress.targets_version(*version) => {
                 self.progress = None;
                 if let Some(change) = &mut self.change {
                     change.ended = Some(observed.at);
@@ -91,7 +92,7 @@ impl Engine {
     fn record_possible_loss(&mut self, all_owners_lost: u64, quorum_lost: u64) {
         let fraction = |millionths: u64| millionths as f64 / 1e6;
         if let Some(change) = &mut self.change {
-            change.bereft = Some(Bereft {
+            change.bereft = Some(PossibleDataLoss {
                 of_all: fraction(all_owners_lost),
                 of_a_quorum: fraction(quorum_lost),
             });
@@ -99,26 +100,26 @@ impl Engine {
         }
     }
 
-    fn handle_reply(&mut self, reply: WishAnswered) {
-        let write = self.asked.remove(&reply.number).flatten();
+    fn handle_reply(&mut self, reply: CompletedRequest) {
+        let write = self.pending_requests.remove(&reply.number).flatten();
         if let Some(trace) = &mut self.trace
             && trace.id == reply.number
         {
-            trace::answer(trace, reply.at, &reply.outcome);
+            trace::record_answer(trace, reply.at, &reply.outcome);
             self.revisions.trace += 1;
         }
         let (Some((key, value)), Outcome::Stored(answer)) = (write, &reply.outcome) else {
             return;
         };
-        let before = self.state();
+        let before = self.checkpoint();
         // A delete leaves concurrently written values in place.
         let surviving_sibling = || Some(answer.siblings.values().next()?.bytes().into());
         self.contents
             .write(&key, value.clone().or_else(surviving_sibling).as_ref());
         let writes = self.contents.writes();
-        self.situation = Arc::new(Situation {
+        self.spec = Arc::new(ClusterSpec {
             writes,
-            ..Situation::clone(&self.situation)
+            ..ClusterSpec::clone(&self.spec)
         });
         self.primaries.count_written(&self.ring, &self.contents);
         // Count a new key on the previous ring too, so that it does not appear to have moved.
@@ -129,10 +130,10 @@ impl Engine {
         self.revisions.situation += 1;
         self.revisions.inspection += 1;
         let action = if value.is_some() {
-            Deed::Put(key.to_vec())
+            UndoAction::Put(key.to_vec())
         } else {
-            Deed::Delete(key.to_vec())
+            UndoAction::Delete(key.to_vec())
         };
-        self.undo.remember(action, before);
+        self.undo.record(action, before);
     }
 }

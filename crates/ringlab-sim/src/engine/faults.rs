@@ -7,9 +7,9 @@ use ringlab::store::model::settings::Setting;
 use ringlab::store::protocol::message::ExchangeEnd;
 
 use super::{COORDINATOR, Engine};
-use crate::engine::protocol::{Condition, Fault, Refused};
+use crate::engine::protocol::{CommandError, Condition, Fault};
 use crate::world::cluster::Node;
-use crate::world::network::Trouble;
+use crate::world::network::NetworkFault;
 
 /// Network fault id of the partition. Only one partition exists at a time.
 const PARTITION: u32 = 0;
@@ -18,7 +18,7 @@ const PARTITION: u32 = 0;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Faults {
     /// The side of the partition without the coordinator; empty when there is none.
-    apart: SortedSet<NodeId>,
+    isolated: SortedSet<NodeId>,
     /// Nodes whose disk was wiped.
     wiped: SortedSet<NodeId>,
     /// Nodes that have not completed an anti-entropy exchange since becoming reachable again.
@@ -29,7 +29,7 @@ pub(super) struct Faults {
 
 impl Faults {
     /// Records the result of an anti-entropy exchange. Aborted exchanges are ignored.
-    pub(super) fn compared(&mut self, node: NodeId, end: ExchangeEnd, differing: u64) {
+    pub(super) fn record_exchange(&mut self, node: NodeId, end: ExchangeEnd, differing: u64) {
         if end == ExchangeEnd::Done {
             self.differing.insert(node, differing);
             self.returned.remove(&node);
@@ -49,7 +49,7 @@ impl Faults {
 }
 
 impl Engine {
-    pub(super) fn fault(&mut self, fault: Fault) -> Result<(), Refused> {
+    pub(super) fn apply_fault(&mut self, fault: Fault) -> Result<(), CommandError> {
         match fault {
             Fault::Pause(node) => self.pause(self.check_target(node)?)?,
             Fault::Resume(node) => self.resume(self.check_target(node)?),
@@ -80,7 +80,7 @@ impl Engine {
             Condition::Paused
         } else if is_wiped && in_cluster.layout().is_none() {
             Condition::Blank
-        } else if self.is_apart(node) {
+        } else if self.is_partitioned(node) {
             Condition::Apart
         } else {
             Condition::Well
@@ -88,67 +88,67 @@ impl Engine {
     }
 
     /// Returns whether `node` is partitioned from the coordinator.
-    pub(super) fn is_apart(&self, node: NodeId) -> bool {
-        self.faults.apart.contains(&node)
+    pub(super) fn is_partitioned(&self, node: NodeId) -> bool {
+        self.faults.isolated.contains(&node)
     }
 
     /// Returns the node's health according to the coordinator's failure detector.
-    pub(super) fn believed(&self, node: NodeId) -> Health {
+    pub(super) fn detected_health(&self, node: NodeId) -> Health {
         let coordinator = self.cluster.node(COORDINATOR);
         coordinator.map_or(Health::Up, |coordinator| coordinator.health(node))
     }
 
     /// Returns whether a fault is active or suspected, or hints, anti-entropy or settings are still
     /// pending. Takes O(nodes log nodes).
-    pub(super) fn is_uneasy(&self) -> bool {
-        let (up_to_date, nodes) = self.taken();
-        let anti_entropy_enabled = self.situation.settings.get(Setting::AntiEntropy) == 1;
-        let is_replicated = self.sizes_in_force().0 > 1;
+    pub(super) fn is_recovering(&self) -> bool {
+        let (up_to_date, nodes) = self.settings_adoption();
+        let anti_entropy_enabled = self.spec.settings.get(Setting::AntiEntropy) == 1;
+        let is_replicated = self.effective_quorum().0 > 1;
         let needs_recovery = |node: &Node| {
             let id = node.id();
             let is_healthy = self.condition(id) == Condition::Well;
             // A node that shares no range with another never runs anti-entropy.
             let is_replicated = is_replicated && self.ring.virtual_nodes_of(id) > 0;
             let may_differ = anti_entropy_enabled && is_replicated && self.faults.may_differ(id);
-            !is_healthy || may_differ || node.hints() > 0 || self.believed(id) != Health::Up
+            !is_healthy || may_differ || node.hints() > 0 || self.detected_health(id) != Health::Up
         };
         up_to_date < nodes || self.cluster.nodes().any(needs_recovery)
     }
 
     /// Checks that `nodes` can be declared lost: each is down, and no change is waiting for it.
-    pub(super) fn check_lost(&self, nodes: &[NodeId]) -> Result<(), Refused> {
+    pub(super) fn check_lost(&self, nodes: &[NodeId]) -> Result<(), CommandError> {
         for &node in nodes {
-            let spec = self.ring.node(node).ok_or(Refused::NoSuchNode(node))?;
+            let spec = self.ring.node(node).ok_or(CommandError::NoSuchNode(node))?;
             if self.cluster.is_up(node) {
-                return Err(Refused::Runs(spec.name.clone()));
+                return Err(CommandError::Runs(spec.name.clone()));
             }
             if self
                 .progress
                 .as_ref()
                 .is_some_and(|progress| progress.waits_for(node))
             {
-                return Err(Refused::IsWaitedFor(spec.name.clone()));
+                return Err(CommandError::IsWaitedFor(spec.name.clone()));
             }
         }
         Ok(())
     }
 
-    fn partition(&mut self, nodes: Vec<NodeId>) -> Result<(), Refused> {
+    fn partition(&mut self, nodes: Vec<NodeId>) -> Result<(), CommandError> {
         let isolated = nodes.into_iter().map(|node| self.check_target(node));
         let isolated = isolated.collect::<Result<SortedSet<_>, _>>()?;
-        let reconnected = self.faults.apart.difference(&isolated);
+        let reconnected = self.faults.isolated.difference(&isolated);
         self.faults.returned.extend(reconnected.copied());
-        self.faults.apart = isolated;
-        self.cut();
+        self.faults.isolated = isolated;
+        self.apply_partition();
         Ok(())
     }
 
     /// Applies the current partition, if any, to the network. Must be called again when nodes join,
     /// to put them on the coordinator's side.
-    pub(super) fn cut(&mut self) {
-        let isolated = &self.faults.apart;
+    pub(super) fn apply_partition(&mut self) {
+        let isolated = &self.faults.isolated;
         if isolated.is_empty() {
-            return self.cluster.network_mut().ends(PARTITION);
+            return self.cluster.network_mut().remove_fault(PARTITION);
         }
         let others = self.cluster.nodes().map(Node::id);
         let others = others.filter(|node| !isolated.contains(node));
@@ -156,8 +156,8 @@ impl Engine {
             let both_directions = move |&node| [(node, other), (other, node)];
             isolated.iter().flat_map(both_directions)
         });
-        let cut = Trouble::Cuts(links.collect());
-        self.cluster.network_mut().begins(PARTITION, cut);
+        let cut = NetworkFault::Cuts(links.collect());
+        self.cluster.network_mut().add_fault(PARTITION, cut);
     }
 
     /// Crashes a node. A wiped node that has a layout again has rejoined, so it no longer counts as
@@ -170,9 +170,9 @@ impl Engine {
         self.cluster.crash(node);
     }
 
-    fn pause(&mut self, node: NodeId) -> Result<(), Refused> {
+    fn pause(&mut self, node: NodeId) -> Result<(), CommandError> {
         if !self.cluster.is_up(node) {
-            return Err(Refused::Crashed(node));
+            return Err(CommandError::Crashed(node));
         }
         self.cluster.pause(node);
         Ok(())
@@ -185,10 +185,10 @@ impl Engine {
         }
     }
 
-    fn restart(&mut self, node: NodeId) -> Result<(), Refused> {
+    fn restart(&mut self, node: NodeId) -> Result<(), CommandError> {
         if !self.cluster.is_up(node) {
             let restarted = self.cluster.restart(node);
-            restarted.map_err(|error| Refused::CannotRestart(node, error.to_string()))?;
+            restarted.map_err(|error| CommandError::CannotRestart(node, error.to_string()))?;
             self.faults.returned.insert(node);
         }
         Ok(())
@@ -200,12 +200,12 @@ impl Engine {
         self.faults.differing.remove(&node);
     }
 
-    fn heal(&mut self) -> Result<(), Refused> {
+    fn heal(&mut self) -> Result<(), CommandError> {
         self.cluster.network_mut().heal();
-        let isolated = std::mem::take(&mut self.faults.apart);
+        let isolated = std::mem::take(&mut self.faults.isolated);
         self.faults.returned.extend(isolated);
         let nodes: Vec<NodeId> = self.cluster.nodes().map(|node| node.id()).collect();
-        let recover = |result: Result<(), Refused>, node| {
+        let recover = |result: Result<(), CommandError>, node| {
             self.resume(node);
             result.and(self.restart(node))
         };
@@ -213,8 +213,10 @@ impl Engine {
     }
 
     /// Checks that `node` exists and is not the coordinator, which must stay up to serve clients.
-    fn check_target(&self, node: NodeId) -> Result<NodeId, Refused> {
+    fn check_target(&self, node: NodeId) -> Result<NodeId, CommandError> {
         let is_valid = self.cluster.node(node).is_some() && node != COORDINATOR;
-        is_valid.then_some(node).ok_or(Refused::NoSuchNode(node))
+        is_valid
+            .then_some(node)
+            .ok_or(CommandError::NoSuchNode(node))
     }
 }

@@ -7,7 +7,7 @@ use ringlab::store::model::settings::Setting;
 use ringlab::store::protocol::layout::MembershipChange;
 
 use super::COORDINATOR_NAME;
-use crate::engine::protocol::{Command, Deed, NewNode, Refused, Situation, SituationError};
+use crate::engine::protocol::{ClusterSpec, Command, CommandError, NewNode, SpecError, UndoAction};
 use crate::engine::spec::numbered_name;
 
 /// A validated layout change and the spec that results from it.
@@ -16,13 +16,13 @@ pub(super) struct Plan {
     pub(super) change: MembershipChange,
     /// Settings to submit instead of `change`: layout settings and any others in the same command.
     pub(super) values: Vec<(Setting, u64)>,
-    pub(super) next: Situation,
-    pub(super) deed: Deed,
+    pub(super) next: ClusterSpec,
+    pub(super) action: UndoAction,
 }
 
 /// Plans `command` against the current spec. Returns `None` if it is a no-op or is not a layout
 /// command.
-pub(super) fn plan(current: &Situation, command: &Command) -> Option<Result<Plan, Refused>> {
+pub(super) fn plan(current: &ClusterSpec, command: &Command) -> Option<Result<Plan, CommandError>> {
     let planned = match command {
         Command::Add(nodes) => add(current, nodes),
         Command::Remove(ids) => remove(current, ids),
@@ -38,42 +38,45 @@ pub(super) fn plan(current: &Situation, command: &Command) -> Option<Result<Plan
 }
 
 /// Returns whether any of these settings is stored in the layout.
-pub(super) fn is_of_the_layout(values: &[(Setting, u64)]) -> bool {
+pub(super) fn has_layout_setting(values: &[(Setting, u64)]) -> bool {
     let mut values = values.iter();
-    values.any(|(setting, _)| setting.is_of_the_layout())
+    values.any(|(setting, _)| setting.is_layout_setting())
 }
 
 /// Returns the undo action for a settings change.
-pub(super) fn deed(values: &[(Setting, u64)]) -> Deed {
+pub(super) fn undo_action(values: &[(Setting, u64)]) -> UndoAction {
     match values {
-        &[(setting, value)] => Deed::Set(setting, value),
-        _ => Deed::Configure,
+        &[(setting, value)] => UndoAction::Set(setting, value),
+        _ => UndoAction::Configure,
     }
 }
 
 /// Plans a change to N, R, W or the zone spread.
-fn change_quorum(current: &Situation, values: &[(Setting, u64)]) -> Result<Plan, Refused> {
-    let settings = current.settings.with(values).map_err(Refused::Setting)?;
+fn change_quorum(current: &ClusterSpec, values: &[(Setting, u64)]) -> Result<Plan, CommandError> {
+    let settings = current
+        .settings
+        .with(values)
+        .map_err(CommandError::Setting)?;
     Ok(Plan {
         change: MembershipChange::default(),
         values: current.settings.changes_to(&settings),
-        deed: deed(values),
-        next: Situation {
+        action: undo_action(values),
+        next: ClusterSpec {
             settings,
             ..current.clone()
         },
     })
 }
 
-fn validate(plan: Plan) -> Result<Plan, Refused> {
+fn validate(plan: Plan) -> Result<Plan, CommandError> {
     match plan.next.check() {
         Ok(()) => Ok(plan),
-        Err(SituationError::NameTwice(name)) => Err(Refused::Ring(RingError::NameTaken(name))),
-        Err(error) => Err(Refused::Situation(error)),
+        Err(SpecError::NameTwice(name)) => Err(CommandError::Ring(RingError::NameTaken(name))),
+        Err(error) => Err(CommandError::Situation(error)),
     }
 }
 
-fn add(current: &Situation, nodes: &[NewNode]) -> Result<Plan, Refused> {
+fn add(current: &ClusterSpec, nodes: &[NewNode]) -> Result<Plan, CommandError> {
     let mut next = current.clone();
     let mut change = MembershipChange::default();
     for node in nodes {
@@ -84,7 +87,7 @@ fn add(current: &Situation, nodes: &[NewNode]) -> Result<Plan, Refused> {
             zone: node.zone.clone().unwrap_or_else(|| emptiest_zone(&next)),
         };
         if spec.name.as_str() == COORDINATOR_NAME {
-            return Err(Refused::Ring(RingError::NameTaken(spec.name)));
+            return Err(CommandError::Ring(RingError::NameTaken(spec.name)));
         }
         next.next_id += 1;
         next.nodes.push(spec.clone());
@@ -95,14 +98,14 @@ fn add(current: &Situation, nodes: &[NewNode]) -> Result<Plan, Refused> {
         _ => None,
     };
     Ok(Plan {
-        deed: Deed::Add(change.add.len() as u32, name),
+        action: UndoAction::Add(change.add.len() as u32, name),
         change,
         values: Vec::new(),
         next,
     })
 }
 
-fn remove(current: &Situation, ids: &[NodeId]) -> Result<Plan, Refused> {
+fn remove(current: &ClusterSpec, ids: &[NodeId]) -> Result<Plan, CommandError> {
     let mut next = current.clone();
     let mut last = None;
     for id in ids {
@@ -111,7 +114,7 @@ fn remove(current: &Situation, ids: &[NodeId]) -> Result<Plan, Refused> {
     }
     let has_weight = |node: &NodeSpec| node.weight != Weight::ZERO;
     match last {
-        Some(name) if !next.nodes.iter().any(has_weight) => Err(Refused::LastNode(name)),
+        Some(name) if !next.nodes.iter().any(has_weight) => Err(CommandError::LastNode(name)),
         last => Ok(Plan {
             change: MembershipChange {
                 remove: ids.to_vec(),
@@ -119,14 +122,14 @@ fn remove(current: &Situation, ids: &[NodeId]) -> Result<Plan, Refused> {
             },
             values: Vec::new(),
             next,
-            deed: Deed::Remove(ids.len() as u32, last.filter(|_| ids.len() == 1)),
+            action: UndoAction::Remove(ids.len() as u32, last.filter(|_| ids.len() == 1)),
         }),
     }
 }
 
 /// Plans a replacement for each lost node. It inherits the name, weight and zone, and therefore the
 /// tokens, so no other data moves.
-fn replace(current: &Situation, ids: &[NodeId]) -> Result<Plan, Refused> {
+fn replace(current: &ClusterSpec, ids: &[NodeId]) -> Result<Plan, CommandError> {
     let mut next = current.clone();
     let mut last_name = None;
     let mut change = MembershipChange::default();
@@ -147,17 +150,17 @@ fn replace(current: &Situation, ids: &[NodeId]) -> Result<Plan, Refused> {
         change,
         values: Vec::new(),
         next,
-        deed: Deed::Replace(ids.len() as u32, last_name.filter(|_| ids.len() == 1)),
+        action: UndoAction::Replace(ids.len() as u32, last_name.filter(|_| ids.len() == 1)),
     })
 }
 
-fn reweight(current: &Situation, id: NodeId, weight: Weight) -> Result<Plan, Refused> {
+fn reweight(current: &ClusterSpec, id: NodeId, weight: Weight) -> Result<Plan, CommandError> {
     let mut next = current.clone();
     let index = index_of(&next, id)?;
     let name = next.nodes[index].name.clone();
     next.nodes[index].weight = weight;
-    if next.check() == Err(SituationError::NoStorage) {
-        return Err(Refused::LastNode(name));
+    if next.check() == Err(SpecError::NoStorage) {
+        return Err(CommandError::LastNode(name));
     }
     let change = MembershipChange {
         reweight: vec![(id, weight)],
@@ -167,15 +170,15 @@ fn reweight(current: &Situation, id: NodeId, weight: Weight) -> Result<Plan, Ref
         change,
         values: Vec::new(),
         next,
-        deed: Deed::Reweight(name),
+        action: UndoAction::Reweight(name),
     })
 }
 
-fn rezone(current: &Situation, id: NodeId, zone: &Zone) -> Result<Plan, Refused> {
+fn rezone(current: &ClusterSpec, id: NodeId, zone: &Zone) -> Result<Plan, CommandError> {
     let mut next = current.clone();
     let index = index_of(&next, id)?;
     next.nodes[index].zone = zone.clone();
-    let action = Deed::Rezone(next.nodes[index].name.clone());
+    let action = UndoAction::Rezone(next.nodes[index].name.clone());
     let rezone = vec![(id, zone.clone())];
     Ok(Plan {
         change: MembershipChange {
@@ -184,25 +187,25 @@ fn rezone(current: &Situation, id: NodeId, zone: &Zone) -> Result<Plan, Refused>
         },
         values: Vec::new(),
         next,
-        deed: action,
+        action,
     })
 }
 
 /// Returns the nodes that are neither in `next` nor replaced by a node of the same name.
-pub(super) fn gone(nodes: &[NodeSpec], next: &[NodeSpec]) -> Vec<NodeSpec> {
+pub(super) fn departed_nodes(nodes: &[NodeSpec], next: &[NodeSpec]) -> Vec<NodeSpec> {
     let is_same =
         |node: &NodeSpec, other: &NodeSpec| other.id == node.id || other.name == node.name;
     let has_left = |node: &&NodeSpec| !next.iter().any(|other| is_same(node, other));
     nodes.iter().filter(has_left).cloned().collect()
 }
 
-fn index_of(spec: &Situation, id: NodeId) -> Result<usize, Refused> {
+fn index_of(spec: &ClusterSpec, id: NodeId) -> Result<usize, CommandError> {
     let index = spec.nodes.iter().position(|node| node.id == id);
-    index.ok_or(Refused::Ring(RingError::UnknownNode(id)))
+    index.ok_or(CommandError::Ring(RingError::UnknownNode(id)))
 }
 
 /// Returns the first unused name `node-K`, counting up from the next node id.
-fn free_name(spec: &Situation) -> NodeName {
+fn free_name(spec: &ClusterSpec) -> NodeName {
     let taken: SortedSet<&NodeName> = spec.nodes.iter().map(|node| &node.name).collect();
     (spec.next_id..)
         .map(numbered_name)
@@ -211,7 +214,7 @@ fn free_name(spec: &Situation) -> NodeName {
 }
 
 /// Returns the zone with the fewest nodes, breaking ties by name.
-fn emptiest_zone(spec: &Situation) -> Zone {
+fn emptiest_zone(spec: &ClusterSpec) -> Zone {
     let mut nodes = SortedMap::<&Zone, u32>::new();
     for node in &spec.nodes {
         *nodes.entry(&node.zone).or_default() += 1;

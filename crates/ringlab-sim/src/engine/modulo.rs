@@ -12,14 +12,14 @@ pub(super) const ROWS_PER_CALL: u32 = 250_000;
 
 /// The state of an incremental count.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Modulo {
+pub(super) struct ModuloCounter {
     before: u32,
     after: u32,
     next_row: u32,
     moved: Load,
 }
 
-impl Modulo {
+impl ModuloCounter {
     /// Starts a count for the change from `before` to `after`.
     pub(super) fn between(before: &Ring, after: &Ring) -> Self {
         let nodes = |ring: &Ring| u32::try_from(ring.storage_nodes()).unwrap_or(u32::MAX);
@@ -44,7 +44,7 @@ impl Modulo {
             return None;
         }
         let mut moved = self.moved;
-        contents.each_change(&mut |token, added, shadowed| {
+        contents.for_each_write(&mut |token, added, shadowed| {
             if self.moves(token) {
                 moved = moved + added - shadowed;
             }

@@ -22,7 +22,7 @@ pub(super) struct Bins(Vec<(NodeId, u8)>);
 
 impl Bins {
     /// Computes all bins in O(virtual nodes). The result is empty if the ring is drawn as arcs.
-    pub(super) fn of(ring: &Ring) -> Self {
+    pub(super) fn new(ring: &Ring) -> Self {
         if ring.point_count() <= ARCS_MAX {
             return Self::default();
         }
@@ -33,7 +33,7 @@ impl Bins {
     /// Returns the bins after `moves` produced `ring`, in O(virtual nodes in the affected bins).
     pub(super) fn after(&self, moves: &[Move], ring: &Ring) -> Self {
         if ring.point_count() <= ARCS_MAX || self.0.is_empty() {
-            return Self::of(ring);
+            return Self::new(ring);
         }
         let mut bins = self.0.clone();
         for bin in moves

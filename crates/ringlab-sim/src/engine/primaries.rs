@@ -1,6 +1,6 @@
 //! Tracks the keys, requests, bytes and ring share for which each node is the primary.
 
-use ringlab::keyspace::{Census, Load, Unevenness};
+use ringlab::keyspace::{Census, Imbalance, Load};
 use ringlab::ring::movement::Move;
 use ringlab::ring::{NodeId, Ring, TokenRange};
 use ringlab::sorted::SortedMap;
@@ -38,7 +38,7 @@ impl Primaries {
     /// Returns the loads after `moves` produced `ring`, in O(moves x log keys + written keys).
     pub(super) fn after(&self, moves: &[Move], ring: &Ring, contents: &Contents) -> Self {
         let mut primaries = self.clone();
-        primaries.preloaded.follow(moves, contents.keyspace());
+        primaries.preloaded.apply_moves(moves, contents.keyspace());
         for moved in moves {
             let width = moved.range.width();
             if let Some(left) = primaries.widths.get_mut(&moved.from) {
@@ -53,7 +53,7 @@ impl Primaries {
     /// Recounts the client writes, in O(written keys).
     pub(super) fn count_written(&mut self, ring: &Ring, contents: &Contents) {
         self.written.clear();
-        contents.each_change(&mut |token, added, shadowed| {
+        contents.for_each_write(&mut |token, added, shadowed| {
             if let Some(primary) = ring.primary(token) {
                 let (total_added, total_shadowed) = self.written.entry(primary).or_default();
                 *total_added += added;
@@ -69,7 +69,7 @@ impl Primaries {
     }
 
     /// Returns the node's primary load, or `None` if it never owned a range.
-    pub(super) fn known(&self, node: NodeId) -> Option<Load> {
+    pub(super) fn try_load_of(&self, node: NodeId) -> Option<Load> {
         self.widths.contains_key(&node).then(|| self.load_of(node))
     }
 
@@ -80,12 +80,12 @@ impl Primaries {
     }
 
     /// Returns the imbalance of key counts.
-    pub(super) fn keys(&self, ring: &Ring) -> Unevenness {
+    pub(super) fn keys(&self, ring: &Ring) -> Imbalance {
         self.imbalance(ring, |load| load.keys)
     }
 
     /// Returns the imbalance of request counts.
-    pub(super) fn requests(&self, ring: &Ring) -> Unevenness {
+    pub(super) fn requests(&self, ring: &Ring) -> Imbalance {
         self.imbalance(ring, |load| load.requests)
     }
 
@@ -102,8 +102,8 @@ impl Primaries {
         })
     }
 
-    fn imbalance(&self, ring: &Ring, amount: impl Fn(Load) -> u64) -> Unevenness {
-        Unevenness::of(
+    fn imbalance(&self, ring: &Ring, amount: impl Fn(Load) -> u64) -> Imbalance {
+        Imbalance::of(
             ring.nodes()
                 .map(|node| (amount(self.load_of(node.id)), node.weight)),
         )

@@ -10,7 +10,7 @@ use ringlab::time::Instant;
 
 use super::COORDINATOR;
 use crate::engine::protocol::{Phase, TransferProgress};
-use crate::world::cluster::Seen;
+use crate::world::cluster::TimedEvent;
 
 /// Estimated duration of a phase that copies no data: a round trip and a sync, plus a margin.
 const PHASE_ESTIMATE: Duration = Duration::from_millis(2);
@@ -53,7 +53,7 @@ impl Progress {
     }
 
     /// Returns whether this change leads to `version`. An earlier change may report its end late.
-    pub(super) const fn is_of(&self, version: u64) -> bool {
+    pub(super) const fn targets_version(&self, version: u64) -> bool {
         self.version == version
     }
 
@@ -74,7 +74,7 @@ impl Progress {
     }
 
     /// Updates the progress from an event.
-    pub(super) fn follow(&mut self, observed: &Seen) {
+    pub(super) fn handle_event(&mut self, observed: &TimedEvent) {
         match &observed.event {
             Event::ChangeBegan { .. }
             | Event::PhaseBegan { .. }
@@ -107,7 +107,7 @@ impl Progress {
     }
 
     /// Returns the progress to report in a snapshot.
-    pub(super) fn show(&self, now: Instant) -> TransferProgress {
+    pub(super) fn report(&self, now: Instant) -> TransferProgress {
         TransferProgress {
             version: self.version,
             phase: self.phase,

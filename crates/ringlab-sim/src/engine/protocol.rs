@@ -10,16 +10,18 @@ mod settings;
 mod snapshot;
 mod trace;
 
-pub use self::change::{Bereft, ChangeReport, Flight, Hottest, LINKS_MAX, TransferProgress};
+pub use self::change::{
+    ChangeReport, Flight, Hottest, LINKS_MAX, PossibleDataLoss, TransferProgress,
+};
 pub use self::command::{
-    Ask, Command, Inspect, NewNode, Refusal, Refused, Request, Revisions, Subject, User,
-    WAITING_MAX,
+    Command, CommandError, Inspect, NewNode, PollRequest, Refusal, Request, Revisions, Subject,
+    User, WAITING_MAX,
 };
 pub use self::fault::{Condition, Fault};
 pub use self::inspection::{Inspection, KEYS_SHOWN_MAX, KeyLoad, TOKENS_SHOWN_MAX};
-pub use self::settings::{SettingInForce, SettingsInForce};
+pub use self::settings::{CurrentSetting, CurrentSettings};
 pub use self::snapshot::{
-    ARCS_MAX, Deed, NodeRow, NodeTable, Owners, RingPicture, Snapshot, UNDO_MAX,
+    ARCS_MAX, NodeRow, NodeTable, Owners, RingPicture, Snapshot, UNDO_MAX, UndoAction,
 };
 pub use self::trace::{Answer, Step, StepKind, Trace};
 pub use ringlab::store::model::health::Health;
@@ -28,5 +30,5 @@ pub use ringlab::store::model::settings::{Setting, SettingError, TABLE, Unit};
 pub use ringlab::store::protocol::message::{NodeState, Phase, Refusal as NotTried};
 
 pub use crate::engine::spec::{
-    KeySource, NODES_MAX, Population, Settings, Shape, Situation, SituationError, WRITES_MAX,
+    ClusterSpec, DatasetSpec, KeySource, NODES_MAX, Settings, Shape, SpecError, WRITES_MAX,
 };

@@ -7,12 +7,12 @@ use ringlab::time::Instant;
 
 use super::contents::Contents;
 use super::{COORDINATOR, COORDINATOR_NAME};
-use crate::engine::protocol::Situation;
+use crate::engine::protocol::ClusterSpec;
 use crate::engine::spec::Write;
-use crate::world::cluster::{Cluster, Origin, WorldOptions};
+use crate::world::cluster::{Cluster, InitialState, WorldOptions};
 
 /// Builds the spec's ring and adds the coordinator.
-pub(super) fn ring_of(spec: &Situation) -> Result<Ring, RingError> {
+pub(super) fn build_ring(spec: &ClusterSpec) -> Result<Ring, RingError> {
     let coordinator = NodeSpec {
         id: COORDINATOR,
         name: COORDINATOR_NAME.parse()?,
@@ -24,14 +24,14 @@ pub(super) fn ring_of(spec: &Situation) -> Result<Ring, RingError> {
 }
 
 /// Builds a cluster that holds the dataset and the spec's writes. The spec must be valid.
-pub(super) fn cluster_of(
-    spec: &Situation,
+pub(super) fn build_cluster(
+    spec: &ClusterSpec,
     ring: &Ring,
     contents: &Contents,
     now: Instant,
 ) -> Cluster {
     let settings = spec.settings.store();
-    let origin = Origin {
+    let origin = InitialState {
         ring: ring.clone(),
         settings: settings.unwrap_or_else(|_| unreachable!("the spec was validated")),
         keyspace: contents.keyspace().clone(),
@@ -48,10 +48,10 @@ fn to_record((key, value): &Write) -> (Key, Siblings) {
     let value = value.as_deref().map(Value::new).transpose();
     let value = value.unwrap_or_else(|_| unreachable!("the spec was validated"));
     let mut context = VersionVector::default();
-    context.include(Dot::LOADED);
+    context.include(Dot::PRELOADED);
     let dot = Dot {
-        counter: Dot::LOADED.counter + 1,
-        ..Dot::LOADED
+        counter: Dot::PRELOADED.counter + 1,
+        ..Dot::PRELOADED
     };
     let mut siblings = Siblings::default();
     siblings.write(dot, context, value);

@@ -4,13 +4,13 @@ use ringlab::keyspace::Load;
 use ringlab::ring::movement::{Movement, Transfer, exchanges};
 use ringlab::ring::{NodeId, Ring, TokenRange};
 use ringlab::sorted::SortedMap;
-use ringlab::store::model::quorum::Sizes;
+use ringlab::store::model::quorum::QuorumConfig;
 use ringlab::store::storage::RangeSet;
 use ringlab::time::Instant;
 
 use super::contents::Contents;
 use super::primaries::Primaries;
-use crate::engine::protocol::{Bereft, ChangeReport, Deed, LINKS_MAX};
+use crate::engine::protocol::{ChangeReport, LINKS_MAX, PossibleDataLoss, UndoAction};
 
 /// A ring and its primary loads, before or after a change.
 #[derive(Clone, Copy)]
@@ -23,7 +23,7 @@ pub(super) struct Side<'a> {
 #[derive(Clone, Copy)]
 pub(super) struct ReplicatedRing<'a> {
     pub(super) ring: &'a Ring,
-    pub(super) quorum: Sizes,
+    pub(super) quorum: QuorumConfig,
 }
 
 /// The ranges that move when the ring or the quorum config changes.
@@ -44,9 +44,10 @@ impl Moved {
         is_alive: impl Fn(NodeId) -> bool,
     ) -> Self {
         let placement = |side: ReplicatedRing<'a>| (side.ring, side.quorum.replication);
-        let effective = |side: ReplicatedRing<'a>| side.quorum.among(side.ring.storage_nodes());
+        let effective =
+            |side: ReplicatedRing<'a>| side.quorum.limited_to(side.ring.storage_nodes());
         let movement = Movement::between(placement(before), placement(after), &is_alive);
-        let mut copies = if effective(after).meet_writes_of(&effective(before)) {
+        let mut copies = if effective(after).sees_writes_of(&effective(before)) {
             movement.copies().to_vec()
         } else {
             exchanges(placement(before), placement(after))
@@ -63,7 +64,7 @@ impl Moved {
 /// Builds the report for a change, in O(changed ranges x log keys). The `hash mod n` figure is
 /// filled in [later](super::modulo).
 pub(super) fn report(
-    action: Deed,
+    action: UndoAction,
     began: Instant,
     before: Side<'_>,
     after: Side<'_>,
@@ -84,7 +85,7 @@ pub(super) fn report(
     // Every new owner gains the lost ranges, but no source can send them.
     let to_copy = (0..*owners).fold(gained, |left, _| left - lost);
     ChangeReport {
-        bereft: matches!(action, Deed::Replace(..)).then(Bereft::default),
+        bereft: matches!(action, UndoAction::Replace(..)).then(PossibleDataLoss::default),
         deed: action,
         began,
         ended: None,

@@ -1,11 +1,11 @@
 //! Validates user requests and submits them to the simulated clients.
 
-use ringlab::store::client::{Client, Wish};
+use ringlab::store::client::{Client, ClientRequest};
 use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::version::ClusterId;
 
 use super::{COORDINATOR, Engine};
-use crate::engine::protocol::{Refused, Request, Trace, User};
+use crate::engine::protocol::{CommandError, Request, Trace, User};
 use crate::engine::spec::WRITES_MAX;
 
 impl Engine {
@@ -13,19 +13,19 @@ impl Engine {
     pub fn client(&mut self, user: User) -> (&mut Client, ClusterId) {
         let client = self.cluster.client(user as usize);
         // A rebuilt cluster reuses dots, so it needs a new id to invalidate old contexts.
-        let cluster = self.situation.seed ^ u64::from(self.worlds) << u32::BITS;
+        let cluster = self.spec.seed ^ u64::from(self.rebuilds) << u32::BITS;
         (client, ClusterId(cluster))
     }
 
-    pub(super) fn request(&mut self, user: User, request: Request) -> Result<(), Refused> {
+    pub(super) fn request(&mut self, user: User, request: Request) -> Result<(), CommandError> {
         let (key, value) = match &request {
             Request::Get { key } => (key, None),
             Request::Put { key, value } => (key, Some(value)),
             Request::Delete { key } => (key, None),
         };
-        let key = Key::new(key).map_err(Refused::Key)?;
+        let key = Key::new(key).map_err(CommandError::Key)?;
         let value = value.map(|value| Value::new(value)).transpose();
-        let value = value.map_err(|error| Refused::ValueTooLong {
+        let value = value.map_err(|error| CommandError::ValueTooLong {
             bytes: error.bytes,
             limit: ringlab::store::model::pair::VALUE_BYTES_MAX as u64,
         })?;
@@ -33,12 +33,12 @@ impl Engine {
             let value = value.as_ref().map(|value| value.bytes().into());
             (key.bytes().into(), value)
         });
-        let has_capacity = self.contents.writes_len() + self.asked.len() < WRITES_MAX;
+        let has_capacity = self.contents.writes_len() + self.pending_requests.len() < WRITES_MAX;
         if write.is_some() && !has_capacity && !self.contents.is_written(key.bytes()) {
-            return Err(Refused::TooManyWrites);
+            return Err(CommandError::TooManyWrites);
         }
         self.requests += 1;
-        self.asked.insert(self.requests, write);
+        self.pending_requests.insert(self.requests, write);
         self.trace = Some(Trace {
             id: self.requests,
             user,
@@ -51,12 +51,12 @@ impl Engine {
         });
         self.revisions.trace += 1;
         let client_request = match (request, value) {
-            (Request::Put { .. }, Some(value)) => Wish::Put(key, value),
-            (Request::Delete { .. }, _) => Wish::Delete(key),
-            _ => Wish::Get(key),
+            (Request::Put { .. }, Some(value)) => ClientRequest::Put(key, value),
+            (Request::Delete { .. }, _) => ClientRequest::Delete(key),
+            _ => ClientRequest::Get(key),
         };
         self.cluster
-            .ask(user as usize, self.requests, client_request);
+            .submit(user as usize, self.requests, client_request);
         Ok(())
     }
 }

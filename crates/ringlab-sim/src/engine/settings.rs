@@ -5,29 +5,31 @@ use std::sync::Arc;
 use ringlab::store::model::settings::{Setting, TABLE};
 use ringlab::store::protocol::layout::{Layout, Step};
 
-use super::membership::{deed, is_of_the_layout};
-use super::{COORDINATOR, Engine, State};
-use crate::engine::protocol::{Refused, SettingInForce, Settings, SettingsInForce, Situation};
+use super::membership::{has_layout_setting, undo_action};
+use super::{COORDINATOR, Checkpoint, Engine};
+use crate::engine::protocol::{
+    ClusterSpec, CommandError, CurrentSetting, CurrentSettings, Settings,
+};
 use crate::world::cluster::{Cluster, Node};
 
 /// The coordinator's current settings, and when each last changed.
 #[derive(Clone, Debug, Default)]
-pub(super) struct InForce {
+pub(super) struct SettingsTracker {
     layout: u64,
     epoch: u64,
-    all: Vec<SettingInForce>,
+    all: Vec<CurrentSetting>,
 }
 
-impl InForce {
+impl SettingsTracker {
     /// Records the initial settings of a cluster.
-    pub(super) fn at_first(cluster: &Cluster) -> Self {
+    pub(super) fn new(cluster: &Cluster) -> Self {
         let mut tracker = Self::default();
-        tracker.follow(cluster);
+        tracker.refresh(cluster);
         tracker
     }
 
     /// Refreshes the values from the coordinator, in O(settings).
-    pub(super) fn follow(&mut self, cluster: &Cluster) {
+    pub(super) fn refresh(&mut self, cluster: &Cluster) {
         let Some(coordinator) = cluster.node(COORDINATOR) else {
             return;
         };
@@ -39,7 +41,7 @@ impl InForce {
             match self.all.get_mut(index) {
                 Some(entry) if entry.value == value => {}
                 Some(entry) => {
-                    let is_layout_setting = row.setting.is_of_the_layout();
+                    let is_layout_setting = row.setting.is_layout_setting();
                     entry.value = value;
                     entry.since = if is_layout_setting {
                         self.layout
@@ -47,7 +49,7 @@ impl InForce {
                         self.epoch
                     };
                 }
-                None => self.all.push(SettingInForce {
+                None => self.all.push(CurrentSetting {
                     setting: row.setting,
                     value,
                     since: 0,
@@ -60,70 +62,70 @@ impl InForce {
 impl Engine {
     /// Changes non-layout settings. The coordinator adopts them immediately, even during a
     /// membership change, and other nodes adopt them on receipt.
-    pub(super) fn set(&mut self, values: &[(Setting, u64)]) -> Result<(), Refused> {
-        let requested = self.situation.settings.with(values);
-        let settings = requested.map_err(Refused::Setting)?;
-        if settings != self.situation.settings {
-            let before = self.state();
+    pub(super) fn set(&mut self, values: &[(Setting, u64)]) -> Result<(), CommandError> {
+        let requested = self.spec.settings.with(values);
+        let settings = requested.map_err(CommandError::Setting)?;
+        if settings != self.spec.settings {
+            let before = self.checkpoint();
             self.broadcast_settings(settings);
-            self.undo.remember(deed(values), before);
+            self.undo.record(undo_action(values), before);
         }
         Ok(())
     }
 
     /// Returns whether `values` change the layout, or might once the queued changes have run.
     pub(super) fn changes_layout(&self, values: &[(Setting, u64)]) -> bool {
-        let current = &self.situation.settings;
+        let current = &self.spec.settings;
         let changes = current
             .with(values)
             .map(|requested| current.changes_to(&requested));
-        let changes_now = changes.is_ok_and(|changes| is_of_the_layout(&changes));
-        changes_now || self.has_queue() && is_of_the_layout(values)
+        let changes_now = changes.is_ok_and(|changes| has_layout_setting(&changes));
+        changes_now || self.has_queue() && has_layout_setting(values)
     }
 
     /// Returns the current settings and how many nodes have them, in O(nodes log nodes).
-    pub(super) fn settings_in_force(&self) -> SettingsInForce {
-        let (up_to_date, nodes) = self.taken();
-        SettingsInForce {
-            epoch: self.in_force.epoch,
+    pub(super) fn current_settings(&self) -> CurrentSettings {
+        let (up_to_date, nodes) = self.settings_adoption();
+        CurrentSettings {
+            epoch: self.settings_tracker.epoch,
             taken: up_to_date,
             nodes,
-            layout: self.in_force.layout,
-            all: self.in_force.all.clone(),
+            layout: self.settings_tracker.layout,
+            all: self.settings_tracker.all.clone(),
         }
     }
 
     /// Returns the N, R and W used for reads, capped by the number of storage nodes.
-    pub(super) fn sizes_in_force(&self) -> (u32, u32, u32) {
+    pub(super) fn effective_quorum(&self) -> (u32, u32, u32) {
         let coordinator = self.cluster.node(COORDINATOR);
         let layout = coordinator.and_then(Node::layout);
         layout.map_or((0, 0, 0), |layout| {
-            let quorum = layout.placement().sizes_in_force();
+            let quorum = layout.placement().effective_quorum();
             (quorum.replication.n, quorum.r, quorum.w)
         })
     }
 
     /// Returns the number of nodes on the latest epoch and the total, both excluding the
     /// coordinator.
-    pub(super) fn taken(&self) -> (u32, u32) {
+    pub(super) fn settings_adoption(&self) -> (u32, u32) {
         let nodes = || self.cluster.nodes().filter(|node| node.id() != COORDINATOR);
-        let up_to_date = nodes().filter(|node| node.epoch().number >= self.in_force.epoch);
+        let up_to_date = nodes().filter(|node| node.epoch().number >= self.settings_tracker.epoch);
         (up_to_date.count() as u32, nodes().count() as u32)
     }
 
     /// Restores a checkpoint without a rebuild if it differs only in non-layout settings. Returns
     /// whether it was restored.
-    pub(super) fn spread_back(&mut self, state: &State) -> bool {
-        let other = Situation {
-            settings: self.situation.settings.clone(),
-            ..Situation::clone(&state.situation)
+    pub(super) fn try_restore_settings(&mut self, state: &Checkpoint) -> bool {
+        let other = ClusterSpec {
+            settings: self.spec.settings.clone(),
+            ..ClusterSpec::clone(&state.spec)
         };
-        let (current, target) = (&self.situation.settings, &state.situation.settings);
+        let (current, target) = (&self.spec.settings, &state.spec.settings);
         let changes = current.changes_to(target);
         let can_restore = Arc::ptr_eq(self.contents.keyspace(), &state.keyspace)
-            && other == *self.situation
+            && other == *self.spec
             && current.virtual_nodes == target.virtual_nodes
-            && !is_of_the_layout(&changes);
+            && !has_layout_setting(&changes);
         if can_restore {
             self.broadcast_settings(target.clone());
         }
@@ -131,15 +133,15 @@ impl Engine {
     }
 
     fn broadcast_settings(&mut self, settings: Settings) {
-        let changes = self.situation.settings.changes_to(&settings);
+        let changes = self.spec.settings.changes_to(&settings);
         if changes.is_empty() {
             return;
         }
-        self.cluster.choose(COORDINATOR, &changes);
-        self.in_force.follow(&self.cluster);
-        self.situation = Arc::new(Situation {
+        self.cluster.request_settings(COORDINATOR, &changes);
+        self.settings_tracker.refresh(&self.cluster);
+        self.spec = Arc::new(ClusterSpec {
             settings,
-            ..Situation::clone(&self.situation)
+            ..ClusterSpec::clone(&self.spec)
         });
         self.revisions.situation += 1;
         self.revisions.settings += 1;
@@ -152,6 +154,6 @@ fn read_version(layout: &Layout) -> u64 {
     if stage.step >= Step::Committed {
         stage.version
     } else {
-        layout.settled_in().0
+        layout.last_settled().0
     }
 }

@@ -10,7 +10,7 @@ impl Engine {
     /// pending refusals and transfer batches.
     pub fn snapshot(&mut self, seen: Revisions) -> Snapshot {
         let current = self.revisions;
-        let replication = self.situation.settings.replication();
+        let replication = self.spec.settings.replication();
         let newer = |changed: bool| changed.then_some(());
         Snapshot {
             number: 0,
@@ -18,9 +18,9 @@ impl Engine {
             events: self.cluster.history().events(),
             history: self.cluster.history().digest(),
             revisions: current,
-            situation: newer(current.situation != seen.situation).map(|()| self.situation.clone()),
+            situation: newer(current.situation != seen.situation).map(|()| self.spec.clone()),
             nodes: newer(current.nodes != seen.nodes).map(|()| table::table(self)),
-            settings: newer(current.settings != seen.settings).map(|()| self.settings_in_force()),
+            settings: newer(current.settings != seen.settings).map(|()| self.current_settings()),
             ring: newer(current.ring != seen.ring)
                 .map(|()| picture(&self.ring, &self.bins, self.contents.keyspace())),
             change: newer(current.change != seen.change).and_then(|()| self.change.clone()),
@@ -30,9 +30,9 @@ impl Engine {
             transfer: self
                 .progress
                 .as_ref()
-                .map(|progress| progress.show(self.cluster.now())),
+                .map(|progress| progress.report(self.cluster.now())),
             waiting: self.waiting.len() as u32,
-            is_uneasy: self.is_uneasy(),
+            is_uneasy: self.is_recovering(),
             flights: std::mem::take(&mut self.flights).into_values().collect(),
             refusals: std::mem::take(&mut self.refusals),
             undo: self.undo.undoable().cloned(),

@@ -21,9 +21,9 @@ pub use settings::Settings;
 pub const NODES_MAX: usize = 1_000;
 /// Largest number of virtual nodes for a node of weight 1.
 pub const VIRTUAL_NODES_MAX: u32 = 1_024;
-/// The name of the virtual node setting in [`SituationError::OutOfBounds`].
+/// The name of the virtual node setting in [`SpecError::OutOfBounds`].
 pub const VIRTUAL_NODES: &str = "virtual nodes";
-/// The name of one node's virtual node count in [`SituationError::OutOfBounds`].
+/// The name of one node's virtual node count in [`SpecError::OutOfBounds`].
 pub const NODE_POINTS: &str = "virtual nodes of one node";
 /// Maximum total number of virtual nodes.
 pub const POINTS_MAX: u64 = 1 << 20;
@@ -38,7 +38,7 @@ pub const WRITES_MAX: usize = 10_000;
 ///
 /// A user-supplied dataset is referenced by label only; its keys are not included.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Situation {
+pub struct ClusterSpec {
     /// The seed for all randomness in the run.
     pub seed: u64,
     /// The ring and store settings.
@@ -63,7 +63,7 @@ pub enum KeySource {
     /// 50,000 npm packages with their monthly downloads.
     Sample,
     /// Generated from a seed.
-    Generated(Population),
+    Generated(DatasetSpec),
     /// A user-supplied file. Only its label and key count are shared.
     Own {
         /// The file's name.
@@ -75,7 +75,7 @@ pub enum KeySource {
 
 /// Parameters of a generated dataset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Population {
+pub struct DatasetSpec {
     /// The distribution of requests over keys.
     pub shape: Shape,
     /// How many keys, 1 to 5,000,000.
@@ -105,7 +105,7 @@ pub enum Shape {
 
 /// The reason a cluster spec is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
-pub enum SituationError {
+pub enum SpecError {
     /// A number is out of range.
     #[error("{name}: {asked} is out of range; expected {} to {}", .bounds.0, .bounds.1)]
     OutOfBounds {
@@ -136,7 +136,7 @@ pub enum SituationError {
     },
 }
 
-impl Situation {
+impl ClusterSpec {
     /// Returns the default spec: eight nodes of weight 1 in three zones, the sample dataset, N = 3
     /// and R = W = 2.
     #[must_use]
@@ -164,12 +164,12 @@ impl Situation {
     /// # Errors
     ///
     /// Returns the first problem found.
-    pub fn check(&self) -> Result<(), SituationError> {
+    pub fn check(&self) -> Result<(), SpecError> {
         self.settings.check()?;
         self.keys.check()?;
-        within("nodes", self.nodes.len() as u64, 1, NODES_MAX as u64)?;
-        within("writes", self.writes.len() as u64, 0, WRITES_MAX as u64)?;
-        within("virtual nodes in all", self.points(), 1, POINTS_MAX)?;
+        check_range("nodes", self.nodes.len() as u64, 1, NODES_MAX as u64)?;
+        check_range("writes", self.writes.len() as u64, 0, WRITES_MAX as u64)?;
+        check_range("virtual nodes in all", self.points(), 1, POINTS_MAX)?;
         let heaviest = self
             .nodes
             .iter()
@@ -178,30 +178,30 @@ impl Situation {
         // Round to nearest, as the ring does.
         let points =
             u64::from(heaviest.unwrap_or_default()) * u64::from(self.settings.virtual_nodes) + 500;
-        within(NODE_POINTS, points / 1_000, 0, NODE_POINTS_MAX.into())?;
+        check_range(NODE_POINTS, points / 1_000, 0, NODE_POINTS_MAX.into())?;
         let (mut ids, mut names) = (SortedSet::new(), SortedSet::new());
         for node in &self.nodes {
             if node.id.0 >= self.next_id || !ids.insert(node.id) {
-                return Err(SituationError::Id(node.id));
+                return Err(SpecError::Id(node.id));
             }
             if !names.insert(&node.name) {
-                return Err(SituationError::NameTwice(node.name.clone()));
+                return Err(SpecError::NameTwice(node.name.clone()));
             }
         }
         if self.nodes.iter().all(|node| node.weight == Weight::ZERO) {
-            return Err(SituationError::NoStorage);
+            return Err(SpecError::NoStorage);
         }
         self.check_writes()
     }
 
-    fn check_writes(&self) -> Result<(), SituationError> {
+    fn check_writes(&self) -> Result<(), SpecError> {
         let mut keys = SortedSet::new();
         for (number, (key, value)) in (0..).zip(&self.writes) {
             let value_bytes = value.as_ref().map_or(0, |value| value.len());
             let is_valid =
                 (1..=KEY_BYTES_MAX).contains(&key.len()) && value_bytes <= VALUE_BYTES_MAX;
             if !is_valid || !keys.insert(key) {
-                return Err(SituationError::Write { number });
+                return Err(SpecError::Write { number });
             }
         }
         Ok(())
@@ -229,29 +229,31 @@ pub fn numbered_name(number: u32) -> NodeName {
 }
 
 impl KeySource {
-    pub(crate) fn check(&self) -> Result<(), SituationError> {
+    pub(crate) fn check(&self) -> Result<(), SpecError> {
         let Self::Generated(dataset) = self else {
             return Ok(());
         };
-        within("keys", dataset.keys.into(), 1, KEYS_MAX.into())?;
+        check_range("keys", dataset.keys.into(), 1, KEYS_MAX.into())?;
         match dataset.shape {
-            Shape::Zipf { exponent } => within(
+            Shape::Zipf { exponent } => check_range(
                 "exponent in thousandths",
                 exponent.into(),
                 1,
                 EXPONENT_MAX.into(),
             ),
-            Shape::HotKey { percent } => within("percent of the hot key", percent.into(), 1, 99),
+            Shape::HotKey { percent } => {
+                check_range("percent of the hot key", percent.into(), 1, 99)
+            }
             Shape::Uniform | Shape::Sequential => Ok(()),
         }
     }
 }
 
-fn within(name: &str, value: u64, min: u64, max: u64) -> Result<(), SituationError> {
+fn check_range(name: &str, value: u64, min: u64, max: u64) -> Result<(), SpecError> {
     if (min..=max).contains(&value) {
         return Ok(());
     }
-    Err(SituationError::OutOfBounds {
+    Err(SpecError::OutOfBounds {
         name: name.to_owned(),
         asked: value,
         bounds: (min, max),

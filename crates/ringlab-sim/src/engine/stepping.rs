@@ -18,13 +18,13 @@ impl Engine {
     pub fn nodes(&self) -> impl Iterator<Item = &NodeSpec> {
         let is_present = |node: &&NodeSpec| self.cluster.node(node.id).is_some();
         let leaving = self.departed.iter().filter(is_present);
-        self.situation.nodes.iter().chain(leaving)
+        self.spec.nodes.iter().chain(leaving)
     }
 
     /// Returns the source of the dataset.
     #[must_use]
     pub fn key_source(&self) -> &KeySource {
-        &self.situation.keys
+        &self.spec.keys
     }
 
     /// Returns the preloaded dataset, which excludes later client writes.

@@ -2,10 +2,10 @@
 
 use ringlab::ring::RingError;
 
-use crate::engine::protocol::{Command, Refused, Subject};
+use crate::engine::protocol::{Command, CommandError, Subject};
 
 /// Returns the default subject for a refusal of `command`.
-pub(super) fn of(command: &Command) -> Subject {
+pub(super) fn for_command(command: &Command) -> Subject {
     match command {
         Command::Open(_) | Command::Inspect(_) | Command::Settle => Subject::Situation,
         Command::Add(_) => Subject::NewNodes,
@@ -25,10 +25,10 @@ pub(super) fn of(command: &Command) -> Subject {
 }
 
 /// Narrows `subject` if `reason` identifies a specific field.
-pub(super) fn because_of(subject: Subject, reason: &Refused) -> Subject {
+pub(super) fn narrow(subject: Subject, reason: &CommandError) -> Subject {
     match (subject, reason) {
-        (Subject::NewNodes, Refused::Ring(RingError::NameTaken(_))) => Subject::NewName,
-        (Subject::Key, Refused::ValueTooLong { .. }) => Subject::Value,
+        (Subject::NewNodes, CommandError::Ring(RingError::NameTaken(_))) => Subject::NewName,
+        (Subject::Key, CommandError::ValueTooLong { .. }) => Subject::Value,
         (subject, _) => subject,
     }
 }

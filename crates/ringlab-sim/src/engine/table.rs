@@ -8,7 +8,7 @@ use crate::engine::protocol::{Condition, NodeRow, NodeState, NodeTable};
 
 /// Lists all nodes by id, including those removed by the last change. Takes O(nodes log nodes).
 pub(super) fn table(engine: &Engine) -> NodeTable {
-    let spec = &engine.situation;
+    let spec = &engine.spec;
     let total_weight: u64 = spec
         .nodes
         .iter()
@@ -26,7 +26,7 @@ pub(super) fn table(engine: &Engine) -> NodeTable {
         total: engine.contents.total(),
         keys: engine.primaries.keys(&engine.ring),
         requests: engine.primaries.requests(&engine.ring),
-        effective: engine.sizes_in_force(),
+        effective: engine.effective_quorum(),
     }
 }
 
@@ -53,10 +53,10 @@ fn row(engine: &Engine, node: &NodeSpec, total_weight: u64) -> NodeRow {
         before: engine
             .before
             .as_ref()
-            .and_then(|(_, before)| before.known(node.id)),
+            .and_then(|(_, before)| before.try_load_of(node.id)),
         condition,
-        is_apart: engine.is_apart(node.id),
-        health: engine.believed(node.id),
+        is_apart: engine.is_partitioned(node.id),
+        health: engine.detected_health(node.id),
         hints: on_disk.map_or(0, |node| node.hints() as u64),
         differing: engine.faults.differing(node.id),
         held: on_disk.map_or(Load::default(), |node| node.load()),

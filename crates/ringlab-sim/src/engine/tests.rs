@@ -12,7 +12,7 @@ use ringlab::store::model::version::ContextError;
 use super::*;
 use crate::engine::protocol::{
     Answer, Inspection, KeyLoad, NewNode, NodeState, NodeTable, Owners, Phase, Request, Setting,
-    SituationError, StepKind, User,
+    SpecError, StepKind, User,
 };
 
 mod bad_input;
@@ -46,15 +46,15 @@ fn own_keys(keys: u32) -> KeySource {
 
 fn engine() -> Engine {
     engine_with(
-        Situation {
+        ClusterSpec {
             keys: own_keys(KEYS),
-            ..Situation::fresh(7)
+            ..ClusterSpec::fresh(7)
         },
         KEYS,
     )
 }
 
-fn engine_with(spec: Situation, keys: u32) -> Engine {
+fn engine_with(spec: ClusterSpec, keys: u32) -> Engine {
     Engine::new(spec, keyspace(keys)).unwrap()
 }
 
@@ -118,11 +118,11 @@ fn values(values: &[&str]) -> Answer {
 
 /// Counts by brute force the keys that each node should hold in a settled cluster.
 fn expected_counts(engine: &Engine) -> SortedMap<NodeId, u64> {
-    let replication = engine.situation.settings.replication();
+    let replication = engine.spec.settings.replication();
     let mut expected_counts = SortedMap::new();
     let keyspace = engine.contents.keyspace();
     let loaded = (0..keyspace.len()).map(|row| keyspace.key(row).to_vec());
-    let written = engine.situation.writes.clone();
+    let written = engine.spec.writes.clone();
     let deleted = |key: &Vec<u8>| {
         written
             .iter()
@@ -151,11 +151,11 @@ fn assert_holds_owned_keys(engine: &mut Engine) {
 #[test]
 fn snapshot_omits_unchanged_sections() {
     let mut engine = engine();
-    let first = Ask {
+    let first = PollRequest {
         number: 1,
-        ..Ask::default()
+        ..PollRequest::default()
     };
-    let first = engine.answer(first, || true);
+    let first = engine.poll(first, || true);
     assert_eq!(first.number, 1);
     let nodes = first.nodes.unwrap();
     assert_eq!(
@@ -182,21 +182,21 @@ fn snapshot_omits_unchanged_sections() {
     );
     assert!(matches!(ring.owners, Owners::Arcs(arcs) if arcs.len() == 8 * 256));
 
-    let second = Ask {
+    let second = PollRequest {
         number: 2,
         seen: first.revisions,
-        ..Ask::default()
+        ..PollRequest::default()
     };
-    let second = engine.answer(second, || true);
+    let second = engine.poll(second, || true);
     assert_eq!(second.revisions, first.revisions);
     assert!(second.nodes.is_none() && second.ring.is_none() && second.situation.is_none());
 }
 
 /// Runs a mix of membership, settings and client commands.
 fn busy_run(seed: u64) -> Snapshot {
-    let spec = Situation {
+    let spec = ClusterSpec {
         keys: own_keys(KEYS),
-        ..Situation::fresh(seed)
+        ..ClusterSpec::fresh(seed)
     };
     let mut engine = engine_with(spec, KEYS);
     let millisecond = Duration::from_millis(1);
@@ -219,13 +219,13 @@ fn busy_run(seed: u64) -> Snapshot {
         Command::Settle,
     ];
     for (number, command) in (1..).zip(commands) {
-        let poll = Ask {
+        let poll = PollRequest {
             number,
             commands: vec![command],
             advance: millisecond,
-            ..Ask::default()
+            ..PollRequest::default()
         };
-        assert_eq!(engine.answer(poll, || true).refusals, []);
+        assert_eq!(engine.poll(poll, || true).refusals, []);
     }
     full_snapshot(&mut engine)
 }
@@ -241,21 +241,21 @@ fn history_is_deterministic() {
 
 #[test]
 fn interrupted_polls_produce_same_history() {
-    let poll = |advance| Ask {
+    let poll = |advance| PollRequest {
         commands: Vec::new(),
         advance,
-        ..Ask::default()
+        ..PollRequest::default()
     };
     let (mut uninterrupted, mut interrupted) = (engine(), engine());
     for engine in [&mut uninterrupted, &mut interrupted] {
         engine.handle(add(20));
     }
     let until = Duration::from_millis(20);
-    let complete = uninterrupted.answer(poll(until), || true);
+    let complete = uninterrupted.poll(poll(until), || true);
     let mut polls = 0;
     let partial = loop {
         let left = complete.now.since(interrupted.cluster.now());
-        let partial = interrupted.answer(poll(left), || false);
+        let partial = interrupted.poll(poll(left), || false);
         polls += 1;
         if partial.now == complete.now {
             break partial;
@@ -312,7 +312,7 @@ fn incremental_bins_match_full_recount() {
         let before = engine.bins.clone();
         run(&mut engine, [change.clone()]);
         assert_ne!(engine.bins, before, "{change:?}");
-        assert_eq!(engine.bins, Bins::of(&engine.ring), "{change:?}");
+        assert_eq!(engine.bins, Bins::new(&engine.ring), "{change:?}");
     }
     // A small ring is drawn as arcs and needs no bins.
     run(&mut engine, [Command::VirtualNodes(10)]);
@@ -372,7 +372,7 @@ fn inspection_reports_range_owners_and_keys() {
         panic!("expected a range inspection")
     };
     assert!(range.contains(token));
-    let replication = engine.situation.settings.replication();
+    let replication = engine.spec.settings.replication();
     assert_eq!(
         owners,
         engine.ring.preference_list(token, replication).to_vec()

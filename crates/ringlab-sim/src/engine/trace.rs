@@ -4,10 +4,10 @@ use ringlab::store::protocol::message::{Event, Outcome, RequestKind};
 use ringlab::time::Instant;
 
 use crate::engine::protocol::{Answer, Request, Step, StepKind, Trace};
-use crate::world::cluster::Seen;
+use crate::world::cluster::TimedEvent;
 
 /// Appends a step if the event belongs to the traced request, and returns whether it did.
-pub(super) fn follow(trace: &mut Trace, observed: &Seen) -> bool {
+pub(super) fn record_event(trace: &mut Trace, observed: &TimedEvent) -> bool {
     let (request, step_kind) = match &observed.event {
         Event::RequestBegan { request, kind, .. } => (
             request,
@@ -63,7 +63,7 @@ pub(super) fn follow(trace: &mut Trace, observed: &Seen) -> bool {
 }
 
 /// Closes a trace with the client's answer.
-pub(super) fn answer(trace: &mut Trace, at: Instant, outcome: &Outcome) {
+pub(super) fn record_answer(trace: &mut Trace, at: Instant, outcome: &Outcome) {
     trace.steps.push(Step {
         at,
         what: StepKind::Answer,

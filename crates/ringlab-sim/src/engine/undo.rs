@@ -1,17 +1,17 @@
 //! A bounded undo and redo history.
 
-use crate::engine::protocol::{Deed, UNDO_MAX};
+use crate::engine::protocol::{UNDO_MAX, UndoAction};
 
 /// Stacks of saved states, each labelled with the action that undo or redo would apply to.
 #[derive(Clone, Debug)]
 pub(super) struct Undo<S> {
-    past: Vec<(Deed, S)>,
-    future: Vec<(Deed, S)>,
+    past: Vec<(UndoAction, S)>,
+    future: Vec<(UndoAction, S)>,
 }
 
 impl<S> Undo<S> {
     /// Saves the state preceding `action` and clears the redo stack.
-    pub(super) fn remember(&mut self, action: Deed, before: S) {
+    pub(super) fn record(&mut self, action: UndoAction, before: S) {
         self.future.clear();
         if self.past.len() == UNDO_MAX {
             self.past.remove(0);
@@ -30,23 +30,27 @@ impl<S> Undo<S> {
     }
 
     /// Returns the action that undo would revert.
-    pub(super) fn undoable(&self) -> Option<&Deed> {
+    pub(super) fn undoable(&self) -> Option<&UndoAction> {
         self.past.last().map(|(action, _)| action)
     }
 
     /// Returns the action that redo would reapply.
-    pub(super) fn redoable(&self) -> Option<&Deed> {
+    pub(super) fn redoable(&self) -> Option<&UndoAction> {
         self.future.last().map(|(action, _)| action)
     }
 
     /// Visits past states from newest to oldest, and drops the first that fails `keep` and all
     /// older ones.
-    pub(super) fn forget_unless(&mut self, mut keep: impl FnMut(&S) -> bool) {
+    pub(super) fn retain_recent(&mut self, mut keep: impl FnMut(&S) -> bool) {
         let newest_dropped = self.past.iter().rposition(|(_, state)| !keep(state));
         self.past.drain(..newest_dropped.map_or(0, |last| last + 1));
     }
 
-    fn step(from: &mut Vec<(Deed, S)>, to: &mut Vec<(Deed, S)>, current: S) -> Result<S, S> {
+    fn step(
+        from: &mut Vec<(UndoAction, S)>,
+        to: &mut Vec<(UndoAction, S)>,
+        current: S,
+    ) -> Result<S, S> {
         match from.pop() {
             Some((action, state)) => {
                 to.push((action, current));
@@ -77,13 +81,13 @@ mod tests {
     fn undo_and_redo_walk_the_same_states() {
         let mut undo = Undo::default();
         for before in 0..3 {
-            undo.remember(Deed::Configure, before);
+            undo.record(UndoAction::Configure, before);
         }
         assert_eq!(undo.undo(3), Ok(2));
         assert_eq!(undo.undo(2), Ok(1));
         assert_eq!(undo.redo(1), Ok(2));
-        assert_eq!(undo.undoable(), Some(&Deed::Configure));
-        undo.remember(Deed::Load, 2);
+        assert_eq!(undo.undoable(), Some(&UndoAction::Configure));
+        undo.record(UndoAction::Load, 2);
         assert_eq!(undo.redo(9), Err(9), "a new action clears the redo stack");
     }
 
@@ -91,7 +95,7 @@ mod tests {
     fn drops_oldest_states() {
         let mut undo = Undo::default();
         for before in 0..=UNDO_MAX {
-            undo.remember(Deed::Configure, before);
+            undo.record(UndoAction::Configure, before);
         }
         let oldest = (0..UNDO_MAX).fold(UNDO_MAX + 1, |current, _| {
             undo.undo(current).expect("within the undo limit")
@@ -100,9 +104,9 @@ mod tests {
 
         let mut undo = Undo::default();
         for before in [1, 2, 1, 2, 2] {
-            undo.remember(Deed::Configure, before);
+            undo.record(UndoAction::Configure, before);
         }
-        undo.forget_unless(|state| *state == 2);
+        undo.retain_recent(|state| *state == 2);
         assert_eq!(
             (undo.undo(9), undo.undo(2), undo.undo(2)),
             (Ok(2), Ok(2), Err(2))

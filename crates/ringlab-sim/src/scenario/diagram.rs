@@ -12,7 +12,7 @@ use ringlab::ring::NodeId;
 use ringlab::store::protocol::message::{Event, RequestId};
 use ringlab::time::Instant;
 
-use crate::world::cluster::Sight;
+use crate::world::cluster::Observation;
 
 /// A sequence diagram built from observations. Its `Display` output is Mermaid source.
 #[derive(Clone, Debug, Default)]
@@ -27,27 +27,27 @@ pub struct Diagram {
 
 impl Diagram {
     /// Adds an observation to the diagram. Gossip and settings broadcasts are omitted.
-    pub fn see(&mut self, at: Instant, observation: &Sight) {
+    pub fn observe(&mut self, at: Instant, observation: &Observation) {
         match observation {
-            Sight::Asked(to, id, command) => {
+            Observation::Asked(to, id, command) => {
                 self.coordinators.insert(*id, *to);
                 let to = self.participant(*to);
                 self.arrow(at, "client", &to, &labels::command_label(command));
             }
-            Sight::Sent(from, to, message) => {
+            Observation::Sent(from, to, message) => {
                 if let Some(label) = labels::message_label(message) {
                     let (from, to) = (self.participant(*from), self.participant(*to));
                     self.arrow(at, &from, &to, &label);
                 }
             }
-            Sight::Told(id, outcome) => {
+            Observation::Told(id, outcome) => {
                 if let Some(&from) = self.coordinators.get(id) {
                     let from = self.participant(from);
                     self.arrow(at, &from, "client", &labels::outcome_label(outcome));
                 }
             }
-            Sight::Event(node, event) => self.event(*node, event),
-            Sight::Crashed(node) => self.note(*node, "crashes"),
+            Observation::Event(node, event) => self.event(*node, event),
+            Observation::Crashed(node) => self.note(*node, "crashes"),
             _ => {}
         }
     }

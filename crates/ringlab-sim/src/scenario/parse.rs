@@ -229,7 +229,7 @@ impl<'a> Cursor<'a> {
     /// Parses a setting name and value, such as `gossip on`.
     fn setting(&mut self) -> Parsed<(Setting, u64)> {
         let mut offset = self.offset;
-        let setting_name = Setting::named(self.next().unwrap_or_default());
+        let setting_name = Setting::from_name(self.next().unwrap_or_default());
         let value = setting_name.and_then(|setting| {
             offset = self.offset;
             let value = setting.parse(self.next().unwrap_or_default())?;

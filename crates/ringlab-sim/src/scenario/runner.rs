@@ -14,9 +14,9 @@ use ringlab::store::protocol::layout::MembershipChange;
 use ringlab::store::protocol::message::{Command, Event, Outcome, RequestId};
 
 use super::{Action, Setup, User};
-use crate::world::cluster::{Cluster, Node, Sight};
-use crate::world::network::{Trouble, Ways};
-use crate::world::origin::{ring_of, spec, steady};
+use crate::world::cluster::{Cluster, Node, Observation};
+use crate::world::network::{LinkSelector, NetworkFault};
+use crate::world::origin::{node_spec, steady_cluster, uniform_ring};
 
 /// Number of users available to a scenario.
 pub(super) const USERS: usize = 10;
@@ -34,9 +34,9 @@ pub(super) struct Runner {
 
 impl Runner {
     pub(super) fn new(setup: &Setup) -> Self {
-        let ring = ring_of(setup.nodes, setup.virtual_nodes);
+        let ring = uniform_ring(setup.nodes, setup.virtual_nodes);
         Self {
-            cluster: steady(ring, setup.settings),
+            cluster: steady_cluster(ring, setup.settings),
             contexts: SortedMap::new(),
             requests: 0,
             fault_count: 0,
@@ -99,7 +99,7 @@ impl Runner {
     fn fault(&mut self, fault: &Action) {
         self.fault_count += 1;
         let now = self.cluster.now();
-        let links = Ways::BetweenNodes;
+        let links = LinkSelector::BetweenNodes;
         let network_fault = match fault {
             Action::Pause(node) => return self.cluster.pause(*node),
             Action::Resume(node) => return self.cluster.resume(*node),
@@ -117,25 +117,25 @@ impl Runner {
                     .cluster
                     .set_clock(*node, |clock| clock.jump(now, millis * 1_000));
             }
-            Action::Partition(groups) => Trouble::Cuts(cuts(groups)),
-            Action::Cut(from, to) => Trouble::Cuts([(*from, *to)].into()),
-            Action::Double(one_in) => Trouble::Doubles {
+            Action::Partition(groups) => NetworkFault::Cuts(cuts(groups)),
+            Action::Cut(from, to) => NetworkFault::Cuts([(*from, *to)].into()),
+            Action::Double(one_in) => NetworkFault::Doubles {
                 ways: links,
                 one_in: *one_in,
             },
-            Action::Lose(one_in) => Trouble::Loses {
+            Action::Lose(one_in) => NetworkFault::Loses {
                 ways: links,
                 one_in: *one_in,
             },
-            Action::Slow(node, times) => Trouble::Slows {
-                ways: Ways::Of(crate::world::network::End::Node(*node)),
+            Action::Slow(node, times) => NetworkFault::Slows {
+                ways: LinkSelector::Of(crate::world::network::Endpoint::Node(*node)),
                 times: *times,
             },
             _ => return,
         };
         self.cluster
             .network_mut()
-            .begins(self.fault_count, network_fault);
+            .add_fault(self.fault_count, network_fault);
     }
 
     /// Writes keys `1..=keys` sequentially and reports how many were stored.
@@ -161,12 +161,12 @@ impl Runner {
         }
         self.cluster.run(REQUEST_TIMEOUT);
         let (mut lines, mut outcomes) = (Vec::new(), Vec::new());
-        for observation in self.cluster.take_sights() {
+        for observation in self.cluster.take_observations() {
             match observation {
-                Sight::Told(id, Outcome::Stored(_)) if id.number >= first => {
+                Observation::Told(id, Outcome::Stored(_)) if id.number >= first => {
                     outcomes.push("stored".to_owned());
                 }
-                Sight::Told(id, outcome) if id.number >= first => {
+                Observation::Told(id, outcome) if id.number >= first => {
                     outcomes.push(format_outcome(&outcome))
                 }
                 observation => log_event(&observation, &mut lines),
@@ -198,9 +198,9 @@ impl Runner {
         let id = self.send(node, command);
         let until = self.cluster.now() + REQUEST_TIMEOUT;
         loop {
-            for observation in self.cluster.take_sights() {
+            for observation in self.cluster.take_observations() {
                 match observation {
-                    Sight::Told(answered, outcome) if answered == id => {
+                    Observation::Told(answered, outcome) if answered == id => {
                         if let Outcome::Values(answer) | Outcome::Stored(answer) = &outcome {
                             let context = answer.siblings.context();
                             self.contexts.insert((user, key), context);
@@ -211,7 +211,7 @@ impl Runner {
                 }
             }
             if !self.cluster.step(until) {
-                self.cluster.give_up(id);
+                self.cluster.abandon_request(id);
                 return Outcome::NoAnswer;
             }
         }
@@ -235,7 +235,7 @@ impl Runner {
             // Observations are buffered, so run in slices to bound memory use.
             let left = end.since(self.cluster.now());
             self.cluster.run(left.min(DRAIN_INTERVAL));
-            for observation in self.cluster.take_sights() {
+            for observation in self.cluster.take_observations() {
                 log_event(&observation, &mut lines);
             }
         }
@@ -247,7 +247,7 @@ impl Runner {
         let mut change = MembershipChange::default();
         match action {
             Action::Add(node, via) => {
-                change.add = vec![spec(node.0, Weight::ONE)];
+                change.add = vec![node_spec(node.0, Weight::ONE)];
                 self.cluster.admin(*via, change);
             }
             Action::Remove(node, via) => {
@@ -255,16 +255,18 @@ impl Runner {
                 self.cluster.admin(*via, change);
             }
             Action::Replace(lost, replacement, via) => {
-                let name = spec(lost.0, Weight::ONE).name;
+                let name = node_spec(lost.0, Weight::ONE).name;
                 let replacement = NodeSpec {
                     name,
-                    ..spec(replacement.0, Weight::ONE)
+                    ..node_spec(replacement.0, Weight::ONE)
                 };
                 self.cluster.replace(*via, *lost, replacement);
             }
-            Action::Withdraw(via, lost) => self.cluster.withdraw(*via, lost),
+            Action::Withdraw(via, lost) => self.cluster.abort_change(*via, lost),
             Action::TakeOver(via, lost) => self.cluster.take_over(*via, lost),
-            Action::Set(setting, value, via) => self.cluster.choose(*via, &[(*setting, *value)]),
+            Action::Set(setting, value, via) => {
+                self.cluster.request_settings(*via, &[(*setting, *value)])
+            }
             _ => {}
         }
         self.run(Duration::from_millis(10))
@@ -335,8 +337,8 @@ fn cuts(groups: &[Vec<NodeId>]) -> SortedSet<(NodeId, NodeId)> {
 }
 
 /// Appends a line if the observation is a notable event.
-fn log_event(observation: &Sight, lines: &mut Vec<String>) {
-    let Sight::Event(NodeId(node), event) = observation else {
+fn log_event(observation: &Observation, lines: &mut Vec<String>) {
+    let Observation::Event(NodeId(node), event) = observation else {
         return;
     };
     let change = |version: &u64, status: &str| format!("the change to {version} {status}");

@@ -37,16 +37,16 @@ use ringlab::time::Instant;
 use crate::world::clock::Clock;
 use crate::world::disk::{DiskFaults, DiskOptions, SimulatedDisk};
 use crate::world::history::History;
-use crate::world::network::{End, Network, NetworkOptions};
-use crate::world::random::Chance;
-use crate::world::schedule::{Moment, Schedule};
+use crate::world::network::{Endpoint, Network, NetworkOptions};
+use crate::world::random::SimRng;
+use crate::world::schedule::{Schedule, Slot};
 
 use self::hosts::{Host, cells_by_owner};
 pub(crate) use self::interceptor::Interceptor;
 pub use self::interceptor::Tampered;
 use self::timers::Timers;
 pub use clients::USERS;
-pub use observation::{Seen, Sight};
+pub use observation::{Observation, TimedEvent};
 
 /// A shared handle to a node's disk, which survives restarts of the node.
 pub type NodeDisk = Rc<RefCell<SimulatedDisk>>;
@@ -65,7 +65,7 @@ pub struct WorldOptions {
 
 /// The initial state of a cluster.
 #[derive(Clone, Debug)]
-pub struct Origin {
+pub struct InitialState {
     /// The ring. One node is started for each of its members.
     pub ring: Ring,
     /// The initial settings of every node.
@@ -82,8 +82,8 @@ pub struct Origin {
 ///
 /// Time advances only in [`step`](Self::step) and [`run`](Self::run), and no fault occurs unless
 /// the caller injects it. Output is buffered without limit, so the caller must regularly drain
-/// [`take_replies`](Self::take_replies) and either [`take_seen`](Self::take_seen) or
-/// [`take_sights`](Self::take_sights).
+/// [`take_replies`](Self::take_replies) and either [`take_events`](Self::take_events) or
+/// [`take_observations`](Self::take_observations).
 #[derive(Debug)]
 pub struct Cluster {
     now: Instant,
@@ -108,19 +108,19 @@ pub struct Cluster {
     direct: BTreeSet<RequestId>,
     schedule: Schedule<ScheduledEvent>,
     timers: Timers,
-    rng: Chance,
+    rng: SimRng,
     history: History,
-    events: Vec<Seen>,
-    replies: Vec<WishAnswered>,
+    events: Vec<TimedEvent>,
+    replies: Vec<CompletedRequest>,
     /// Buffered observations, or `None` until [`watch`](Self::watch) is called.
-    observations: Option<Vec<Sight>>,
+    observations: Option<Vec<Observation>>,
     interceptor: Option<Rc<dyn Interceptor>>,
     effects: Vec<Effect>,
 }
 
-/// The final outcome of a request made with [`Cluster::ask`].
+/// The final outcome of a request made with [`Cluster::submit`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct WishAnswered {
+pub struct CompletedRequest {
     /// When the client completed the request.
     pub at: Instant,
     /// The request number.
@@ -160,19 +160,19 @@ impl Cluster {
     ///
     /// Panics if the settings fail [`Settings::check`].
     #[must_use]
-    pub fn new(origin: Origin, world: WorldOptions, now: Instant, seed: u64) -> Self {
+    pub fn new(origin: InitialState, world: WorldOptions, now: Instant, seed: u64) -> Self {
         Self::build(origin, world, now, seed, LsmSettings::SMALL, 0)
     }
 
     fn build(
-        origin: Origin,
+        origin: InitialState,
         world: WorldOptions,
         now: Instant,
         seed: u64,
         store: LsmSettings,
         layout_version: u64,
     ) -> Self {
-        let Origin {
+        let InitialState {
             ring,
             settings,
             keyspace,
@@ -189,7 +189,7 @@ impl Cluster {
             store,
             schedule: Schedule::default(),
             timers: Timers::default(),
-            rng: Chance::new(seed),
+            rng: SimRng::new(seed),
             history: History::default(),
             events: Vec::new(),
             replies: Vec::new(),
@@ -210,7 +210,7 @@ impl Cluster {
         for client in &mut cluster.clients {
             client.set_coordinators(coordinators.iter().copied());
         }
-        let layout = Layout::settled(layout_version, ring.clone(), settings.sizes());
+        let layout = Layout::settled(layout_version, ring.clone(), settings.quorum_config());
         let mut image = SimulatedDisk::new(world.disk, DiskFaults::NONE, seed);
         format(&mut image, &layout).expect("a new disk has no faults");
         for id in ring.nodes().map(|node| node.id) {
@@ -219,7 +219,7 @@ impl Cluster {
             let cells = cells.remove(&id).unwrap_or_default();
             let cells = cells.iter().map(|(key, cell)| (key, cell));
             host.node
-                .stock(Some((&cluster.keyspace, &ranges)), cells)
+                .preload(Some((&cluster.keyspace, &ranges)), cells)
                 .expect("a new disk has no faults");
             cluster.hosts.insert(id, Box::new(host));
         }
@@ -286,13 +286,13 @@ impl Cluster {
 
     /// Returns the number of pending events and timers.
     #[must_use]
-    pub fn waiting(&self) -> usize {
+    pub fn pending_events(&self) -> usize {
         self.schedule.len() + self.timers.len()
     }
 
     /// Returns whether a request or message is in flight, ignoring periodic background traffic.
     #[must_use]
-    pub fn is_message_on_its_way(&self) -> bool {
+    pub fn has_messages_in_flight(&self) -> bool {
         self.schedule.events().any(|(_, event)| match event {
             ScheduledEvent::Input(_, Input::Message { message, .. }) => !matches!(
                 message,
@@ -317,7 +317,7 @@ impl Cluster {
     /// Returns when the last pending failure detector timer will fire. This can be late for a node
     /// whose clock was ahead and has been reset.
     #[must_use]
-    pub fn last_judgement(&self) -> Instant {
+    pub fn last_probe_deadline(&self) -> Instant {
         let is_detector_timer = |id| matches!(id, TimerId::Gossip | TimerId::Probe);
         self.timers.last(is_detector_timer).unwrap_or(self.now)
     }
@@ -335,13 +335,13 @@ impl Cluster {
 
     /// Replaces the contents of `events` with the events emitted since the last call, reusing its
     /// allocation. Events emitted after [`watch`](Self::watch) are not included.
-    pub fn take_seen(&mut self, events: &mut Vec<Seen>) {
+    pub fn take_events(&mut self, events: &mut Vec<TimedEvent>) {
         events.clear();
         std::mem::swap(&mut self.events, events);
     }
 
     /// Takes the requests that clients have completed since the last call.
-    pub fn take_replies(&mut self) -> Vec<WishAnswered> {
+    pub fn take_replies(&mut self) -> Vec<CompletedRequest> {
         std::mem::take(&mut self.replies)
     }
 
@@ -385,8 +385,8 @@ impl Cluster {
                     Some(interceptor) => interceptor.on_reply(id, outcome),
                     None => outcome,
                 };
-                self.record(|| Sight::Replied(node, id, outcome.clone()));
-                let link = (End::Node(node), End::Clients);
+                self.record(|| Observation::Replied(node, id, outcome.clone()));
+                let link = (Endpoint::Node(node), Endpoint::Clients);
                 let bytes = clients::reply_bytes(&outcome);
                 self.transmit(link, bytes, ScheduledEvent::Reply { id, outcome });
             }
@@ -400,7 +400,7 @@ impl Cluster {
     }
 
     fn send(&mut self, from: NodeId, to: NodeId, message: Message) {
-        self.record(|| Sight::Sent(from, to, message.clone()));
+        self.record(|| Observation::Sent(from, to, message.clone()));
         let Some(interceptor) = &self.interceptor else {
             return self.deliver(from, to, message);
         };
@@ -416,7 +416,7 @@ impl Cluster {
             }
         }
         for (from, to, message) in forged {
-            self.record(|| Sight::Sent(from, to, message.clone()));
+            self.record(|| Observation::Sent(from, to, message.clone()));
             self.deliver(from, to, message);
         }
         if let Some(message) = delivered {
@@ -427,11 +427,11 @@ impl Cluster {
     fn deliver(&mut self, from: NodeId, to: NodeId, message: Message) {
         let bytes = message.bytes();
         let arrival = ScheduledEvent::Input(to, Input::Message { from, message });
-        self.transmit((End::Node(from), End::Node(to)), bytes, arrival);
+        self.transmit((Endpoint::Node(from), Endpoint::Node(to)), bytes, arrival);
     }
 
     /// Schedules `event` once for each copy that the network delivers.
-    fn transmit(&mut self, link: (End, End), bytes: u64, event: ScheduledEvent) {
+    fn transmit(&mut self, link: (Endpoint, Endpoint), bytes: u64, event: ScheduledEvent) {
         let arrivals = self.network.arrivals(link, bytes, self.now, &mut self.rng);
         match arrivals {
             [None, None] => {}
@@ -444,15 +444,18 @@ impl Cluster {
     }
 
     fn set_timer(&mut self, node: NodeId, id: TimerId, at: Instant) {
-        let due = self.clocks.get(&node).map_or(at, |clock| clock.when(at));
+        let due = self
+            .clocks
+            .get(&node)
+            .map_or(at, |clock| clock.to_simulated_time(at));
         // A fast clock may already be past the deadline. Simulated time must not go backwards.
-        let due = self.schedule.place(due.max(self.now));
+        let due = self.schedule.reserve_slot(due.max(self.now));
         self.timers.set(node, id, due, at);
     }
 
     /// Returns whether the next event is a timer that is due by `until`.
     fn is_timer_due(&self, until: Instant) -> bool {
-        let comes_first = |due: &Moment| self.schedule.next().is_none_or(|other| *due < other);
+        let comes_first = |due: &Slot| self.schedule.next().is_none_or(|other| *due < other);
         let next = self.timers.next().filter(comes_first);
         next.is_some_and(|due| due.at <= until)
     }
@@ -473,8 +476,8 @@ impl Cluster {
             self.shut_down_removed();
         }
         match &mut self.observations {
-            Some(observations) => observations.push(Sight::Event(node, event)),
-            None => self.events.push(Seen {
+            Some(observations) => observations.push(Observation::Event(node, event)),
+            None => self.events.push(TimedEvent {
                 at: self.now,
                 node,
                 event,

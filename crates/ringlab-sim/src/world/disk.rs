@@ -8,7 +8,7 @@ use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::message::Record;
 
-pub use simulated::{DiskFaults, DiskFaultsSeen, MILLION, SimulatedDisk};
+pub use simulated::{DiskFaultCounts, DiskFaults, MILLION, SimulatedDisk};
 
 /// Latency and throughput of a healthy disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

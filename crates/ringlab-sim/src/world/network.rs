@@ -7,9 +7,9 @@ use std::time::Duration;
 use ringlab::sorted::SortedMap;
 use ringlab::time::{Instant, micros};
 
-use crate::world::random::Chance;
+use crate::world::random::SimRng;
 
-pub use fault::{End, Trouble, Ways};
+pub use fault::{Endpoint, LinkSelector, NetworkFault};
 
 #[cfg(test)]
 mod tests;
@@ -34,13 +34,13 @@ pub struct NetworkOptions {
 pub struct Network {
     link: Link,
     /// Active faults by the id that the caller assigned.
-    faults: SortedMap<u32, Trouble>,
-    counts: NetworkFaultsSeen,
+    faults: SortedMap<u32, NetworkFault>,
+    counts: NetworkFaultCounts,
 }
 
 /// Counts of the messages affected by network faults.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct NetworkFaultsSeen {
+pub struct NetworkFaultCounts {
     /// Messages lost at random or by a connection reset.
     pub lost: u64,
     /// Messages sent over a cut link.
@@ -88,7 +88,7 @@ impl NetworkOptions {
 
 impl Link {
     /// Samples the delay of a message in microseconds.
-    fn delay(&self, bytes: u64, rng: &mut Chance) -> u64 {
+    fn delay(&self, bytes: u64, rng: &mut SimRng) -> u64 {
         let jitter = rng.up_to(self.delay_jitter);
         let is_slow = rng.up_to(self.slow_one_in.saturating_sub(1)) == 0;
         let extra = if is_slow { self.slow_extra } else { 0 };
@@ -116,17 +116,17 @@ impl Network {
         Self {
             link: options.into(),
             faults: SortedMap::new(),
-            counts: NetworkFaultsSeen::default(),
+            counts: NetworkFaultCounts::default(),
         }
     }
 
-    /// Activates a fault until [`Network::ends`] is called with the same `id`.
-    pub fn begins(&mut self, id: u32, fault: Trouble) {
+    /// Activates a fault until [`Network::remove_fault`] is called with the same `id`.
+    pub fn add_fault(&mut self, id: u32, fault: NetworkFault) {
         self.faults.insert(id, fault);
     }
 
     /// Removes the fault with this id.
-    pub fn ends(&mut self, id: u32) {
+    pub fn remove_fault(&mut self, id: u32) {
         self.faults.remove(&id);
     }
 
@@ -136,13 +136,13 @@ impl Network {
     }
 
     /// Counts messages that were dropped while in flight.
-    pub(crate) const fn lost(&mut self, messages: u64) {
+    pub(crate) const fn record_lost(&mut self, messages: u64) {
         self.counts.lost += messages;
     }
 
     /// Returns the counts of affected messages so far.
     #[must_use]
-    pub const fn seen(&self) -> NetworkFaultsSeen {
+    pub const fn fault_counts(&self) -> NetworkFaultCounts {
         self.counts
     }
 
@@ -150,50 +150,50 @@ impl Network {
     /// effect of each fault in id order. O(faults).
     pub fn arrivals(
         &mut self,
-        (from, to): (End, End),
+        (from, to): (Endpoint, Endpoint),
         bytes: u64,
         now: Instant,
-        rng: &mut Chance,
+        rng: &mut SimRng,
     ) -> Arrivals {
         let base_delay = self.link.delay(bytes, rng);
         let mut delay = base_delay;
         let mut copies = 1;
         let counts = &mut self.counts;
         for fault in self.faults.values() {
-            let hits = |ways: &Ways, one_in: u32, rng: &mut Chance| {
+            let hits = |ways: &LinkSelector, one_in: u32, rng: &mut SimRng| {
                 ways.matches(from, to) && rng.up_to(one_in.saturating_sub(1)) == 0
             };
             match fault {
-                Trouble::Loses { ways, one_in } if hits(ways, *one_in, rng) => {
+                NetworkFault::Loses { ways, one_in } if hits(ways, *one_in, rng) => {
                     counts.lost += 1;
                     copies = 0;
                 }
-                Trouble::Spoils { ways, one_in } if hits(ways, *one_in, rng) => {
+                NetworkFault::Spoils { ways, one_in } if hits(ways, *one_in, rng) => {
                     counts.spoilt += 1;
                     copies = 0;
                 }
-                Trouble::Doubles { ways, one_in } if hits(ways, *one_in, rng) => {
+                NetworkFault::Doubles { ways, one_in } if hits(ways, *one_in, rng) => {
                     counts.doubled += 1;
                     copies *= 2;
                 }
-                Trouble::Delays {
+                NetworkFault::Delays {
                     ways,
                     one_in,
                     extra,
                 } if hits(ways, *one_in, rng) => {
                     counts.late += 1;
-                    delay += u64::from(rng.micros_of(*extra));
+                    delay += u64::from(rng.micros_up_to(*extra));
                 }
-                Trouble::Slows { ways, times } if ways.matches(from, to) => {
+                NetworkFault::Slows { ways, times } if ways.matches(from, to) => {
                     counts.late += 1;
                     delay += base_delay * u64::from(times.saturating_sub(1));
                 }
-                Trouble::Clogs { ways, until } if ways.matches(from, to) => {
+                NetworkFault::Clogs { ways, until } if ways.matches(from, to) => {
                     counts.late += 1;
                     delay = delay.saturating_add(until.0.saturating_sub(now.0));
                 }
-                Trouble::Cuts(cut) => {
-                    if let (End::Node(from), End::Node(to)) = (from, to)
+                NetworkFault::Cuts(cut) => {
+                    if let (Endpoint::Node(from), Endpoint::Node(to)) = (from, to)
                         && cut.contains(&(from, to))
                     {
                         counts.cut += 1;

@@ -7,15 +7,15 @@ use ringlab::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
 use ringlab::store::model::settings::Settings;
 use ringlab::time::Instant;
 
-use crate::world::cluster::{Cluster, Origin, WorldOptions};
+use crate::world::cluster::{Cluster, InitialState, WorldOptions};
 use crate::world::disk::DiskOptions;
 use crate::world::network::NetworkOptions;
 
 /// The start time of every run, late enough that a node's clock can be set back.
-pub const BEGINNING: Instant = Instant(1_000_000_000);
+pub const START_TIME: Instant = Instant(1_000_000_000);
 
 /// Returns the spec of a node named `node-{id}` in the default zone.
-pub(crate) fn spec(id: u32, weight: Weight) -> NodeSpec {
+pub(crate) fn node_spec(id: u32, weight: Weight) -> NodeSpec {
     NodeSpec {
         id: NodeId(id),
         name: format!("node-{id}").parse().expect("valid node name"),
@@ -25,14 +25,14 @@ pub(crate) fn spec(id: u32, weight: Weight) -> NodeSpec {
 }
 
 /// Builds a ring of equally weighted nodes with ids `0..nodes`.
-pub(crate) fn ring_of(nodes: u32, virtual_nodes: u32) -> Ring {
-    let specs = (0..nodes).map(|id| spec(id, Weight::ONE));
+pub(crate) fn uniform_ring(nodes: u32, virtual_nodes: u32) -> Ring {
+    let specs = (0..nodes).map(|id| node_spec(id, Weight::ONE));
     Ring::with_nodes(virtual_nodes, specs).expect("node ids and names are distinct")
 }
 
 /// Creates an empty cluster with constant network latency, and starts recording observations.
-pub(crate) fn steady(ring: Ring, settings: Settings) -> Cluster {
-    let origin = Origin {
+pub(crate) fn steady_cluster(ring: Ring, settings: Settings) -> Cluster {
+    let origin = InitialState {
         ring,
         settings,
         keyspace: Arc::new(KeyspaceBuilder::new(0).finish()),
@@ -43,7 +43,7 @@ pub(crate) fn steady(ring: Ring, settings: Settings) -> Cluster {
         network: NetworkOptions::STEADY,
         disk: DiskOptions::SOLID_STATE,
     };
-    let mut cluster = Cluster::new(origin, world, BEGINNING, 1);
-    cluster.watch();
+    let mut cluster = Cluster::new(origin, world, START_TIME, 1);
+    cluster.record_observations();
     cluster
 }

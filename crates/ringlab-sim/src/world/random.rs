@@ -9,9 +9,9 @@ use ringlab::time::micros;
 
 /// A deterministic random number generator (ChaCha8).
 #[derive(Clone, Debug)]
-pub struct Chance(ChaCha8Rng);
+pub struct SimRng(ChaCha8Rng);
 
-impl Chance {
+impl SimRng {
     /// Creates a generator from a seed.
     #[must_use]
     pub fn new(seed: u64) -> Self {
@@ -26,12 +26,12 @@ impl Chance {
 
     /// Returns a random number of microseconds up to `duration`, which is capped at `u32::MAX`
     /// microseconds.
-    pub fn micros_of(&mut self, duration: Duration) -> u32 {
+    pub fn micros_up_to(&mut self, duration: Duration) -> u32 {
         self.up_to(u32::try_from(micros(duration)).unwrap_or(u32::MAX))
     }
 }
 
-impl Random for Chance {
+impl Random for SimRng {
     fn next_u64(&mut self) -> u64 {
         self.0.next_u64()
     }

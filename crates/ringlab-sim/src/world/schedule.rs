@@ -22,7 +22,7 @@ pub struct Schedule<E> {
 
 /// A position in the schedule, ordered by time and then by insertion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Moment {
+pub struct Slot {
     /// The scheduled time.
     pub at: Instant,
     /// The insertion sequence number, which breaks ties.
@@ -31,22 +31,22 @@ pub struct Moment {
 
 #[derive(Clone, Copy, Debug)]
 struct Entry {
-    slot: Moment,
+    slot: Slot,
     /// An index into `events`.
     event: usize,
 }
 
 impl<E> Schedule<E> {
     /// Reserves a position for an event that is stored elsewhere, such as a timer.
-    pub const fn place(&mut self, at: Instant) -> Moment {
+    pub const fn reserve_slot(&mut self, at: Instant) -> Slot {
         let order = self.pushed;
         self.pushed += 1;
-        Moment { at, order }
+        Slot { at, order }
     }
 
     /// Schedules an event. O(log events).
     pub fn push(&mut self, at: Instant, event: E) {
-        let slot = self.place(at);
+        let slot = self.reserve_slot(at);
         let index = self.free.pop().unwrap_or_else(|| {
             self.events.push(None);
             self.events.len() - 1
@@ -67,7 +67,7 @@ impl<E> Schedule<E> {
     }
 
     /// Removes all matching events and returns their number. O(events).
-    pub fn forget(&mut self, matches: impl Fn(&E) -> bool) -> usize {
+    pub fn remove_matching(&mut self, matches: impl Fn(&E) -> bool) -> usize {
         let before = self.heap.len();
         let (events, free) = (&mut self.events, &mut self.free);
         self.heap.retain(|entry| {
@@ -82,7 +82,7 @@ impl<E> Schedule<E> {
 
     /// Returns the position of the next event.
     #[must_use]
-    pub fn next(&self) -> Option<Moment> {
+    pub fn next(&self) -> Option<Slot> {
         self.heap.peek().map(|entry| entry.slot)
     }
 
@@ -116,20 +116,20 @@ impl<E> Default for Schedule<E> {
     }
 }
 
-impl Moment {
+impl Slot {
     /// Packs both fields into one integer for a branchless comparison.
     const fn sort_key(self) -> u128 {
         (self.at.0 as u128) << 64 | self.order as u128
     }
 }
 
-impl Ord for Moment {
+impl Ord for Slot {
     fn cmp(&self, other: &Self) -> Ordering {
         self.sort_key().cmp(&other.sort_key())
     }
 }
 
-impl PartialOrd for Moment {
+impl PartialOrd for Slot {
     fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
         Some(self.cmp(other))
     }

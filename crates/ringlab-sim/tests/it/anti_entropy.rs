@@ -9,7 +9,7 @@ use ringlab::ring::NodeId;
 use ringlab::store::model::settings::AntiEntropy;
 use ringlab::store::protocol::layout::MembershipChange;
 use ringlab::store::protocol::merkle::FAN_OUT;
-use ringlab::store::protocol::message::{Event, ExchangeEnd, ExchangeTally, Unequal};
+use ringlab::store::protocol::message::{Event, ExchangeEnd, ExchangeRefusal, ExchangeStats};
 
 use crate::harness::{Bug, Check, Setup, TestCluster, assert_caught, for_each_seed};
 
@@ -44,12 +44,12 @@ fn check_converged(cluster: &mut TestCluster) {
 }
 
 /// Returns the finished exchanges, except those refused because anti-entropy was off.
-fn exchanges(cluster: &TestCluster) -> Vec<(ExchangeEnd, ExchangeTally)> {
+fn exchanges(cluster: &TestCluster) -> Vec<(ExchangeEnd, ExchangeStats)> {
     let ended = cluster.events.iter().filter_map(|(_, event)| match event {
         Event::ExchangeEnded { end, tally, .. } => Some((*end, *tally)),
         _ => None,
     });
-    let off = ExchangeEnd::Refused(Unequal::Off);
+    let off = ExchangeEnd::Refused(ExchangeRefusal::Off);
     ended.filter(|(end, _)| *end != off).collect()
 }
 
@@ -161,15 +161,15 @@ fn converges_after_bucket_count_change() {
                 }
             }
             let refused = exchanges(&cluster).into_iter().any(|(end, _)| {
-                let buckets = ringlab::store::protocol::merkle::Incomparable::Buckets;
-                end == ExchangeEnd::Refused(Unequal::Trees(buckets))
+                let buckets = ringlab::store::protocol::merkle::ScopeMismatch::Buckets;
+                end == ExchangeEnd::Refused(ExchangeRefusal::Trees(buckets))
             });
             assert!(refused, "mismatched trees should be refused");
             cluster.stop_loss();
             cluster.events.clear();
             cluster.repair(every_second(after), EXCHANGES);
             let refused = |(end, _): &(ExchangeEnd, _)| {
-                matches!(end, ExchangeEnd::Refused(Unequal::Trees(_)))
+                matches!(end, ExchangeEnd::Refused(ExchangeRefusal::Trees(_)))
             };
             assert!(!exchanges(&cluster).iter().any(refused));
             check_converged(&mut cluster);

@@ -6,7 +6,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
-use ringlab::store::client::Wish;
+use ringlab::store::client::ClientRequest;
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::{AntiEntropy, Setting, Strictness};
 use ringlab::store::model::version::Dot;
@@ -26,7 +26,7 @@ const SETTLE_TIME: Duration = Duration::from_secs(60);
 const KEY: u64 = 2_000;
 
 fn put(cluster: &mut TestCluster, key: &Key, number: u64) -> Outcome {
-    let request = cluster.submit(0, Wish::Put(key.clone(), value(number)));
+    let request = cluster.submit(0, ClientRequest::Put(key.clone(), value(number)));
     cluster.run_for(Duration::from_secs(5));
     cluster.outcomes[&request].clone()
 }
@@ -398,7 +398,7 @@ fn group_commit_batches_syncs() {
     cluster.disk(NodeId(0)).set_faults(DiskFaults::NONE);
     cluster.disk(NodeId(0)).take_busy();
     for number in 0..200 {
-        cluster.submit(0, Wish::Put(key(number + KEY), value(number)));
+        cluster.submit(0, ClientRequest::Put(key(number + KEY), value(number)));
     }
     cluster.run_until_idle();
     let busy = cluster.disk(NodeId(0)).take_busy();

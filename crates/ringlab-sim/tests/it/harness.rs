@@ -17,18 +17,18 @@ use std::time::Duration;
 
 use ringlab::keyspace::Keyspace;
 use ringlab::ring::{NodeId, Ring};
-use ringlab::store::client::Wish;
+use ringlab::store::client::ClientRequest;
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::Settings;
-use ringlab::store::node::Machine;
+use ringlab::store::node::NodeResources;
 use ringlab::store::protocol::message::{
     AppendId, Event, Input, Message, NodeState, Outcome, Random, Record, RequestId, TimerId,
 };
 use ringlab::time::Instant;
 pub(crate) use ringlab_sim::world::cluster::Node;
-use ringlab_sim::world::cluster::{Cluster, NodeDisk, Origin, Sight};
+use ringlab_sim::world::cluster::{Cluster, InitialState, NodeDisk, Observation};
 use ringlab_sim::world::disk::{DiskFaults, MILLION, SimulatedDisk};
-use ringlab_sim::world::random::Chance;
+use ringlab_sim::world::random::SimRng;
 
 pub(crate) use self::bugs::{Bug, FIRST_JOINER, LOST};
 pub(crate) use self::checks::Check;
@@ -56,7 +56,7 @@ pub(crate) struct TestCluster {
     inner: Cluster,
     settings: Settings,
     keyspace: Arc<Keyspace>,
-    rng: Chance,
+    rng: SimRng,
     steps: u64,
     next_node_id: u32,
     /// The client of each request, by request number.
@@ -75,18 +75,18 @@ impl TestCluster {
         let specs = (0..)
             .zip(&setup.weights)
             .map(|(id, &weight)| spec(id, weight));
-        let origin = Origin {
+        let origin = InitialState {
             ring: Ring::with_nodes(16, specs).unwrap(),
             settings,
             keyspace: keyspace.clone(),
             cells: Vec::new(),
             coordinators: Vec::new(),
         };
-        let mut rng = Chance::new(setup.seed);
+        let mut rng = SimRng::new(setup.seed);
         let filter = Rc::new(Filter::new(&setup, rng.next_u64()));
         let mut inner = Cluster::for_testing(origin, HARDWARE, STORE, CLIENTS, rng.next_u64());
         inner.set_interceptor(filter.clone());
-        inner.watch();
+        inner.record_observations();
         let mut cluster = Self {
             checks: Checks::new(&keyspace, settings, setup.loss > 0),
             filter,
@@ -162,10 +162,10 @@ impl TestCluster {
     }
 
     /// Submits a request through a client and returns its number.
-    pub(crate) fn submit(&mut self, client: usize, request: Wish) -> u64 {
+    pub(crate) fn submit(&mut self, client: usize, request: ClientRequest) -> u64 {
         let number = self.request_clients.len() as u64;
         self.request_clients.push(client);
-        self.drive(|cluster| cluster.ask(client, number, request));
+        self.drive(|cluster| cluster.submit(client, number, request));
         number
     }
 
@@ -174,9 +174,9 @@ impl TestCluster {
         let client = self.random_below(CLIENTS as u64) as usize;
         let key = key(self.random_below(HOT_KEYS) + PRELOADED - HOT_KEYS / 2);
         let request = match self.random_below(5) {
-            0 | 1 => Wish::Get(key),
-            2 | 3 => Wish::Put(key, value(self.random_below(1_000_000))),
-            _ => Wish::Delete(key),
+            0 | 1 => ClientRequest::Get(key),
+            2 | 3 => ClientRequest::Put(key, value(self.random_below(1_000_000))),
+            _ => ClientRequest::Delete(key),
         };
         self.submit(client, request);
     }
@@ -257,7 +257,7 @@ impl TestCluster {
     /// Applies `action` to the cluster and passes the resulting observations to the checks.
     fn drive<T>(&mut self, action: impl FnOnce(&mut Cluster) -> T) -> T {
         let result = action(&mut self.inner);
-        for observation in self.inner.take_sights() {
+        for observation in self.inner.take_observations() {
             self.observe(observation);
         }
         for reply in self.inner.take_replies() {
@@ -266,35 +266,35 @@ impl TestCluster {
         result
     }
 
-    fn observe(&mut self, observation: Sight) {
+    fn observe(&mut self, observation: Observation) {
         match observation {
-            Sight::Event(node, event) => {
+            Observation::Event(node, event) => {
                 self.checks.on_event(node, &event, &self.inner);
                 if matches!(event, Event::State(_)) {
                     self.update_coordinators();
                 }
                 self.events.push((node, event));
             }
-            Sight::Asked(_, id, command) => {
+            Observation::Asked(_, id, command) => {
                 let client = self.request_clients[id.number as usize];
                 self.checks.on_request(id, client, &command);
             }
-            Sight::Replied(node, id, outcome) => {
+            Observation::Replied(node, id, outcome) => {
                 self.checks.on_reply_sent(node, id, &outcome);
                 self.check_crash_safety(id, &outcome);
             }
-            Sight::Told(id, outcome) => self.checks.on_reply_received(id, &outcome),
-            Sight::Sent(from, _, message) => self.checks.on_message(from, &message),
-            Sight::Appended(node, id, record) => {
+            Observation::Told(id, outcome) => self.checks.on_reply_received(id, &outcome),
+            Observation::Sent(from, _, message) => self.checks.on_message(from, &message),
+            Observation::Appended(node, id, record) => {
                 self.unsynced.insert((node, id), record);
             }
-            Sight::Stored(node, id) => {
+            Observation::Stored(node, id) => {
                 let record = self.unsynced.remove(&(node, id)).unwrap();
                 self.checks.on_durable(node, &record, &self.inner);
             }
-            Sight::Wished(_) => self.checks.on_change_requested(),
-            Sight::Crashed(node) => self.unsynced.retain(|(owner, _), _| *owner != node),
-            Sight::Resumed(..) | Sight::Wiped(_) => {}
+            Observation::Wished(_) => self.checks.on_change_requested(),
+            Observation::Crashed(node) => self.unsynced.retain(|(owner, _), _| *owner != node),
+            Observation::Resumed(..) | Observation::Wiped(_) => {}
         }
     }
 
@@ -316,7 +316,8 @@ impl TestCluster {
             return;
         };
         let has_write = |node: &Node| {
-            node.cell(&key).is_some_and(|cell| cell.knows(dot)) || node.kept(&key).knows(dot)
+            node.cell(&key).is_some_and(|cell| cell.knows(dot))
+                || node.hinted_versions(&key).knows(dot)
         };
         let recovered = self.node_ids().filter_map(|id| self.recover_copy(id));
         let copies = recovered.filter(has_write).take(w).count();
@@ -334,7 +335,7 @@ impl TestCluster {
             ..DiskFaults::NONE
         });
         disk.crash();
-        let resources = Machine {
+        let resources = NodeResources {
             disk: NodeDisk::new(disk.into()),
             store: STORE,
             keyspace: Some(self.keyspace.clone()),

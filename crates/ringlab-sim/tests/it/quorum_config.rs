@@ -5,7 +5,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab::ring::{NodeId, Replication, Spread};
-use ringlab::store::model::quorum::Sizes;
+use ringlab::store::model::quorum::QuorumConfig;
 use ringlab::store::protocol::layout::MembershipChange;
 use ringlab::store::protocol::message::Event;
 
@@ -13,13 +13,13 @@ use crate::harness::{Bug, Check, Setup, TestCluster, assert_caught, for_each_see
 
 const SEEDS: u64 = 6;
 
-fn sizes(n: u32, r: u32, w: u32) -> Sizes {
+fn sizes(n: u32, r: u32, w: u32) -> QuorumConfig {
     let spread = Spread::Any;
     let replication = Replication { n, spread };
-    Sizes { replication, r, w }
+    QuorumConfig { replication, r, w }
 }
 
-fn change_to(sizes: Sizes) -> MembershipChange {
+fn change_to(sizes: QuorumConfig) -> MembershipChange {
     MembershipChange {
         sizes: Some(sizes),
         ..MembershipChange::default()
@@ -28,7 +28,7 @@ fn change_to(sizes: Sizes) -> MembershipChange {
 
 /// Applies `changes` in sequence under load. Odd seeds drop replication messages, so that replicas
 /// differ.
-fn run(seed: u64, nodes: usize, bug: Bug, changes: &[Sizes]) -> TestCluster {
+fn run(seed: u64, nodes: usize, bug: Bug, changes: &[QuorumConfig]) -> TestCluster {
     let mut setup = Setup::new(seed, nodes);
     setup.loss = if seed.is_multiple_of(2) { 0 } else { 6 };
     setup.bug = bug;

@@ -6,7 +6,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
-use ringlab::store::client::Wish;
+use ringlab::store::client::ClientRequest;
 use ringlab::store::model::settings::Strictness;
 use ringlab::store::protocol::layout::MembershipChange;
 use ringlab::store::protocol::message::{Event, NodeState, Outcome};
@@ -208,7 +208,7 @@ fn returning_lost_node_delivers_hints() {
         let owners = cluster.owners(&key);
         cluster.isolate(&owners[..2]);
         cluster.run_for(SETTLE_TIME);
-        let request = cluster.submit(0, Wish::Put(key.clone(), value(7)));
+        let request = cluster.submit(0, ClientRequest::Put(key.clone(), value(7)));
         cluster.run_for(SETTLE_TIME);
         assert!(matches!(cluster.outcomes[&request], Outcome::Stored(_)));
         let holder = cluster.nodes().find(|node| node.hints() > 0);

@@ -101,11 +101,11 @@ impl Toggle {
         cluster.checks.scan_interval = SCAN_INTERVAL;
         // Nodes use a new actor id in each layout, so contexts grow until they are truncated.
         cluster.checks.allow_false_siblings =
-            self.setting == Setting::ClockPairs || self.setting.is_of_the_layout();
+            self.setting == Setting::ClockPairs || self.setting.is_layout_setting();
         cluster.checks.allow_reported_drops = self.setting == Setting::Merge;
         for change in 0..CHANGES {
             let value = [(self.setting, self.values[change as usize % 2])];
-            if !self.setting.is_of_the_layout() {
+            if !self.setting.is_layout_setting() {
                 // Start with the upper half, so that the claimant learns of it last.
                 let first: Vec<NodeId> = (NODES / 2..NODES).map(NodeId).collect();
                 cluster.push_settings(&first, &value);
@@ -125,7 +125,7 @@ impl Toggle {
             self.under_load(&mut cluster, SETTLE_TIME);
         }
         let nodes: Vec<NodeId> = (0..NODES).map(NodeId).collect();
-        cluster.push_settings(&nodes, &AntiEntropy::chosen(None));
+        cluster.push_settings(&nodes, &AntiEntropy::setting_values(None));
         cluster.run_until_idle();
         cluster.check_final_state();
         cluster
@@ -133,7 +133,7 @@ impl Toggle {
 
     /// Issues requests at a steady rate for `duration`.
     fn under_load(&self, cluster: &mut TestCluster, duration: Duration) {
-        let interval = match self.setting.is_of_the_layout() {
+        let interval = match self.setting.is_layout_setting() {
             true => SLOW_REQUEST_INTERVAL,
             false => REQUEST_INTERVAL,
         };

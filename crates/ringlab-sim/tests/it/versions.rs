@@ -4,7 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab::ring::NodeId;
-use ringlab::store::client::Wish;
+use ringlab::store::client::ClientRequest;
 use ringlab::store::model::settings::{Merge, Setting};
 use ringlab::store::protocol::message::{Event, Options, Outcome, Refusal};
 
@@ -72,12 +72,12 @@ fn sibling_limit_rejects_concurrent_write() {
     cluster.run_until_idle();
     cluster.checks.allow_refusals = true;
     for client in 0..2 {
-        cluster.submit(client, Wish::Get(key(3)));
+        cluster.submit(client, ClientRequest::Get(key(3)));
     }
     cluster.run_until_idle();
     // Both clients have read the preloaded value, so the second write would add a sibling.
     let mut put = |client: usize| {
-        let put = cluster.submit(client, Wish::Put(key(3), value(client as u64)));
+        let put = cluster.submit(client, ClientRequest::Put(key(3), value(client as u64)));
         cluster.run_until_idle();
         cluster.outcomes[&put].clone()
     };
@@ -88,12 +88,12 @@ fn sibling_limit_rejects_concurrent_write() {
     };
     assert_eq!(put(1), Outcome::Refused(refusal));
     // A client that reads first can still write.
-    let read = cluster.submit(2, Wish::Get(key(3)));
+    let read = cluster.submit(2, ClientRequest::Get(key(3)));
     cluster.run_until_idle();
     assert!(
         matches!(&cluster.outcomes[&read], Outcome::Values(answer) if answer.siblings.versions().len() == 1)
     );
-    let put = cluster.submit(2, Wish::Put(key(3), value(9)));
+    let put = cluster.submit(2, ClientRequest::Put(key(3), value(9)));
     cluster.run_until_idle();
     assert!(matches!(cluster.outcomes[&put], Outcome::Stored(_)));
     cluster.check_final_state();

@@ -2,7 +2,7 @@
 
 use ringlab::ring::{NodeId, NodeSpec, RingError, Weight, Zone};
 use ringlab::store::model::settings::{Setting, SettingError};
-use ringlab_sim::engine::protocol::{self, KeySource, Situation};
+use ringlab_sim::engine::protocol::{self, ClusterSpec, KeySource};
 use ringlab_sim::scenario;
 use serde::Serialize;
 use wasm_bindgen::prelude::*;
@@ -47,8 +47,8 @@ struct Difference {
 }
 
 impl Options {
-    pub(super) fn into_spec(self, keys: u64) -> Result<Situation, JsValue> {
-        let mut cluster = Situation::fresh(self.seed.into());
+    pub(super) fn into_spec(self, keys: u64) -> Result<ClusterSpec, JsValue> {
+        let mut cluster = ClusterSpec::fresh(self.seed.into());
         cluster.settings.virtual_nodes = self.virtual_nodes;
         let settings = cluster.settings.with(&self.settings);
         cluster.settings = settings.map_err(|error| refused::setting(&error))?;
@@ -110,8 +110,8 @@ impl NewNode {
     }
 }
 
-impl From<scenario::Shown> for ScenarioResult {
-    fn from(shown: scenario::Shown) -> Self {
+impl From<scenario::ScenarioResult> for ScenarioResult {
+    fn from(shown: scenario::ScenarioResult) -> Self {
         let difference = |(line, expected, shown)| Difference {
             line,
             expected,
@@ -135,7 +135,7 @@ pub(super) fn settings(
     values: &[String],
 ) -> Result<Vec<(Setting, u64)>, JsValue> {
     let value = |(name, value): (&String, &String)| {
-        let setting = Setting::named(name)?;
+        let setting = Setting::from_name(name)?;
         Ok((setting, setting.parse(value)?))
     };
     let values: Result<_, SettingError> = names.iter().zip(values).map(value).collect();

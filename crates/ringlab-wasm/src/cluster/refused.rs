@@ -1,7 +1,7 @@
 //! Maps the simulator's rejections to JavaScript error codes.
 
 use ringlab::store::model::settings::SettingError;
-use ringlab_sim::engine::protocol::{Refused, SituationError};
+use ringlab_sim::engine::protocol::{CommandError, SpecError};
 use ringlab_sim::engine::spec::{NODE_POINTS, VIRTUAL_NODES};
 use wasm_bindgen::JsValue;
 
@@ -11,28 +11,28 @@ pub(super) fn setting(cause: &SettingError) -> JsValue {
     error("BAD_SETTING", &cause.to_string())
 }
 
-pub(super) fn to_error(cause: &Refused) -> JsValue {
+pub(super) fn to_error(cause: &CommandError) -> JsValue {
     let code = match cause {
-        Refused::Ring(error) => return ring_error(error),
-        Refused::Key(error) => return key_error(*error),
-        Refused::Situation(SituationError::NameTwice(_)) => "NODE_EXISTS",
-        Refused::Setting(_) | Refused::Situation(SituationError::Setting(_)) => "BAD_SETTING",
-        Refused::Situation(SituationError::NoStorage) => "EMPTY_RING",
-        Refused::Situation(SituationError::OutOfBounds { name, .. }) => match name.as_str() {
+        CommandError::Ring(error) => return ring_error(error),
+        CommandError::Key(error) => return key_error(*error),
+        CommandError::Situation(SpecError::NameTwice(_)) => "NODE_EXISTS",
+        CommandError::Setting(_) | CommandError::Situation(SpecError::Setting(_)) => "BAD_SETTING",
+        CommandError::Situation(SpecError::NoStorage) => "EMPTY_RING",
+        CommandError::Situation(SpecError::OutOfBounds { name, .. }) => match name.as_str() {
             VIRTUAL_NODES => "BAD_VIRTUAL_NODES",
             NODE_POINTS => "FULL",
             _ => "BAD_OPTION",
         },
-        Refused::Situation(_) | Refused::OtherKeys => "BAD_OPTION",
-        Refused::ValueTooLong { .. } => "BAD_VALUE",
-        Refused::NoSuchNode(_) => "UNKNOWN_NODE",
-        Refused::TooManyWaiting | Refused::TooManyWrites => "FULL",
-        Refused::LastNode(_)
-        | Refused::NothingToUndo
-        | Refused::Crashed(_)
-        | Refused::CannotRestart(..)
-        | Refused::Runs(_)
-        | Refused::IsWaitedFor(_) => "REFUSED",
+        CommandError::Situation(_) | CommandError::OtherKeys => "BAD_OPTION",
+        CommandError::ValueTooLong { .. } => "BAD_VALUE",
+        CommandError::NoSuchNode(_) => "UNKNOWN_NODE",
+        CommandError::TooManyWaiting | CommandError::TooManyWrites => "FULL",
+        CommandError::LastNode(_)
+        | CommandError::NothingToUndo
+        | CommandError::Crashed(_)
+        | CommandError::CannotRestart(..)
+        | CommandError::Runs(_)
+        | CommandError::IsWaitedFor(_) => "REFUSED",
     };
     error(code, &cause.to_string())
 }

@@ -10,7 +10,7 @@ use ringlab::ring::NodeId;
 use ringlab::store::model::settings::{TABLE, Unit};
 use ringlab::time::Instant;
 use ringlab_sim::engine::protocol::{
-    self, Answer, ChangeReport, NodeRow, Refusal, SettingInForce, StepKind, Trace, TransferProgress,
+    self, Answer, ChangeReport, CurrentSetting, NodeRow, Refusal, StepKind, Trace, TransferProgress,
 };
 use ringlab_sim::engine::{COORDINATOR, COORDINATOR_NAME, Engine};
 use serde::Serialize;
@@ -265,7 +265,7 @@ impl Serialize for Bytes {
     }
 }
 
-fn setting(current: &SettingInForce) -> (&'static str, Value) {
+fn setting(current: &CurrentSetting) -> (&'static str, Value) {
     let row = &TABLE[current.setting as usize];
     let value = match row.unit {
         Unit::Choice(choices) => choices

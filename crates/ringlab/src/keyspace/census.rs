@@ -6,7 +6,7 @@ mod tests;
 use std::ops::Range;
 
 use super::Keyspace;
-use super::load::{Load, Unevenness};
+use super::load::{Imbalance, Load};
 use crate::ring::movement::Move;
 use crate::ring::{NodeId, NodeSpec, Ring};
 use crate::sorted::SortedMap;
@@ -26,7 +26,7 @@ use crate::sorted::SortedMap;
 /// let [amber, birch] = [ring.id("amber")?, ring.id("birch")?].map(|id| census.load_of(id).keys);
 /// assert_eq!(amber + birch, 1_000);
 /// assert_eq!(census.iter().count(), 2);
-/// let imbalance = census.unevenness(ring.ring().nodes(), |load| load.keys);
+/// let imbalance = census.imbalance(ring.ring().nodes(), |load| load.keys);
 /// assert_eq!(imbalance.max_over_mean, amber.max(birch) as f64 / 500.0);
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
@@ -67,7 +67,7 @@ impl Census {
     ///
     /// let mut after = before.clone();
     /// after.add("cedar")?;
-    /// census.follow(&primary_moves(before.ring(), after.ring()), &keyspace);
+    /// census.apply_moves(&primary_moves(before.ring(), after.ring()), &keyspace);
     /// assert_eq!(census, Census::count(after.ring(), &keyspace));
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
@@ -76,7 +76,7 @@ impl Census {
     ///
     /// Panics if keys move away from a node that has none. This only happens with moves from a
     /// different ring, which may also silently produce wrong counts.
-    pub fn follow(&mut self, moves: &[Move], keyspace: &Keyspace) {
+    pub fn apply_moves(&mut self, moves: &[Move], keyspace: &Keyspace) {
         for change in moves {
             let load = keyspace.load(change.range);
             self.subtract(change.from, load);
@@ -98,15 +98,15 @@ impl Census {
     /// Measures the imbalance across `nodes` of the metric selected by `amount`. Nodes of weight 0
     /// are ignored. O(nodes x log nodes).
     #[must_use]
-    pub fn unevenness<'ring>(
+    pub fn imbalance<'ring>(
         &self,
         nodes: impl IntoIterator<Item = &'ring NodeSpec>,
         amount: impl Fn(Load) -> u64,
-    ) -> Unevenness {
+    ) -> Imbalance {
         let shares = nodes
             .into_iter()
             .map(|node| (amount(self.load_of(node.id)), node.weight));
-        Unevenness::of(shares)
+        Imbalance::of(shares)
     }
 
     fn add(&mut self, node: NodeId, load: Load) {

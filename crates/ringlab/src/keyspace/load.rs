@@ -27,7 +27,7 @@ pub struct Load {
 /// [`Self::of`].
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub struct Unevenness {
+pub struct Imbalance {
     /// The maximum divided by the mean; 1 is perfectly balanced.
     pub max_over_mean: f64,
     /// The standard deviation divided by the mean; 0 is perfectly balanced.
@@ -69,7 +69,7 @@ pub enum KeyError {
     },
 }
 
-impl Unevenness {
+impl Imbalance {
     /// A perfectly balanced distribution.
     pub const EVEN: Self = Self {
         max_over_mean: 1.0,
@@ -84,13 +84,13 @@ impl Unevenness {
     /// that IEEE 754 defines exactly, so results are identical on every platform.
     ///
     /// ```
-    /// use ringlab::keyspace::Unevenness;
+    /// use ringlab::keyspace::Imbalance;
     /// use ringlab::ring::Weight;
     /// let twice = Weight::from_thousandths(2_000)?;
-    /// assert_eq!(Unevenness::of([(20, twice), (10, Weight::ONE)]), Unevenness::EVEN);
-    /// assert_eq!(Unevenness::of([(15, Weight::ONE), (5, Weight::ONE)]).max_over_mean, 1.5);
+    /// assert_eq!(Imbalance::of([(20, twice), (10, Weight::ONE)]), Imbalance::EVEN);
+    /// assert_eq!(Imbalance::of([(15, Weight::ONE), (5, Weight::ONE)]).max_over_mean, 1.5);
     /// // Of 30, one third is fair for the lighter node; it has two thirds.
-    /// assert_eq!(Unevenness::of([(10, twice), (20, Weight::ONE)]).max_over_mean, 2.0);
+    /// assert_eq!(Imbalance::of([(10, twice), (20, Weight::ONE)]).max_over_mean, 2.0);
     /// # Ok::<(), ringlab::ring::RingError>(())
     /// ```
     #[must_use]

@@ -163,7 +163,7 @@ impl Placement for Anchor {
     /// Accepts only weight 1.
     fn reweight(&mut self, name: &str, weight: u32) -> Result<(), PlacementError> {
         self.nodes.position(name)?;
-        require_unit_weights(NAME, &[WeightedNode::weighing(name, weight)?])
+        require_unit_weights(NAME, &[WeightedNode::with_weight(name, weight)?])
     }
 
     fn boxed(&self) -> Box<dyn Placement> {

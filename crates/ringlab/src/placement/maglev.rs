@@ -26,14 +26,14 @@ const ROUNDS_PER_BATCH: f64 = 256.0;
 /// ```
 /// use ringlab::placement::{Maglev, Placement, PlacementError, TableSize, WeightedNode};
 ///
-/// let nodes = [WeightedNode::named("amber")?, WeightedNode::weighing("birch", 2)?];
+/// let nodes = [WeightedNode::named("amber")?, WeightedNode::with_weight("birch", 2)?];
 /// let default = Maglev::new(nodes.clone())?;
 /// let small = Maglev::with_settings(TableSize::new(1_009)?, nodes)?;
 /// // A table of another size places keys elsewhere.
 /// assert_eq!((default.primary(b"user:42"), small.primary(b"user:42")), (Some(0), Some(1)));
 /// # Ok::<(), PlacementError>(())
 /// ```
-pub type Maglev = Rebuilt<Turns>;
+pub type Maglev = Rebuilt<MaglevTable>;
 
 /// The number of entries in a Maglev table, which must be prime. See [`Self::new`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,7 +41,7 @@ pub struct TableSize(u32);
 
 /// The lookup table behind [`Maglev`], with one owner per entry.
 #[derive(Clone, Debug)]
-pub struct Turns {
+pub struct MaglevTable {
     owners: Vec<u16>,
     /// Number of nodes with a nonzero weight.
     nodes: usize,
@@ -49,7 +49,7 @@ pub struct Turns {
 
 impl TableSize {
     /// The default size, [`MAGLEV_TABLE`].
-    pub const USUAL: Self = Self(MAGLEV_TABLE);
+    pub const DEFAULT: Self = Self(MAGLEV_TABLE);
 
     /// Returns the number of entries.
     #[must_use]
@@ -88,11 +88,11 @@ impl TableSize {
 
 impl Default for TableSize {
     fn default() -> Self {
-        Self::USUAL
+        Self::DEFAULT
     }
 }
 
-impl Table for Turns {
+impl Table for MaglevTable {
     type Settings = TableSize;
 
     /// Fills the table in name order, so the order of `nodes` does not matter. A node with half the

@@ -18,13 +18,13 @@ use crate::ring::hash::token;
 /// assert_eq!(placement.primary(b"user:42"), Some((token(b"user:42").0 % 2) as usize));
 /// # Ok::<(), PlacementError>(())
 /// ```
-pub type Modulo = Rebuilt<Count>;
+pub type Modulo = Rebuilt<ModuloTable>;
 
 /// The state behind [`Modulo`]: the node count.
 #[derive(Clone, Copy, Debug)]
-pub struct Count(usize);
+pub struct ModuloTable(usize);
 
-impl Table for Count {
+impl Table for ModuloTable {
     type Settings = ();
 
     /// O(nodes).

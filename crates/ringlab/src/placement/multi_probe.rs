@@ -28,7 +28,7 @@ pub const MULTI_PROBES: u32 = 21;
 /// ```
 ///
 /// [arXiv 1505.00062]: https://arxiv.org/abs/1505.00062
-pub type MultiProbe = Rebuilt<Probes>;
+pub type MultiProbe = Rebuilt<MultiProbeTable>;
 
 /// The number of probes per key. See [`MultiProbe`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,7 +36,7 @@ pub struct ProbeCount(pub u32);
 
 /// The points and probe count behind [`MultiProbe`].
 #[derive(Clone, Debug)]
-pub struct Probes {
+pub struct MultiProbeTable {
     circle: Circle,
     count: u64,
 }
@@ -47,7 +47,7 @@ impl Default for ProbeCount {
     }
 }
 
-impl Table for Probes {
+impl Table for MultiProbeTable {
     type Settings = ProbeCount;
 
     /// O(points x log points).
@@ -88,7 +88,7 @@ impl Table for Probes {
     }
 }
 
-impl Probes {
+impl MultiProbeTable {
     /// Returns the position of the point with the shortest clockwise distance from any probe.
     fn nearest(&self, key: &[u8]) -> Option<usize> {
         let hash = token(key).0;

@@ -11,7 +11,7 @@ use crate::ring::{NODES_MAX, NodeName};
 ///
 /// let cache = WeightedNode::named("10.0.3.7:11211")?;
 /// assert_eq!((cache.weight, cache.id), (1, None));
-/// let web = WeightedNode { id: Some(7), ..WeightedNode::weighing("web-7", 100)? };
+/// let web = WeightedNode { id: Some(7), ..WeightedNode::with_weight("web-7", 100)? };
 /// assert_eq!((web.weight, web.id), (100, Some(7)));
 /// assert!(WeightedNode::named("").is_err());
 /// # Ok::<(), PlacementError>(())
@@ -33,7 +33,7 @@ impl WeightedNode {
     ///
     /// Returns [`PlacementError::Name`] if the name is invalid.
     pub fn named(name: &str) -> Result<Self, PlacementError> {
-        Self::weighing(name, 1)
+        Self::with_weight(name, 1)
     }
 
     /// Creates a node with the given weight and no id.
@@ -41,7 +41,7 @@ impl WeightedNode {
     /// # Errors
     ///
     /// Returns [`PlacementError::Name`] if the name is invalid.
-    pub fn weighing(name: &str, weight: u32) -> Result<Self, PlacementError> {
+    pub fn with_weight(name: &str, weight: u32) -> Result<Self, PlacementError> {
         let name = name.parse().map_err(PlacementError::Name)?;
         let id = None;
         Ok(Self { name, weight, id })

@@ -17,7 +17,7 @@ use crate::ring::hash::{mix, token};
 /// ```
 /// use ringlab::placement::{Placement, PlacementError, Rendezvous, WeightedNode};
 ///
-/// let (amber, birch) = (WeightedNode::named("amber")?, WeightedNode::weighing("birch", 3)?);
+/// let (amber, birch) = (WeightedNode::named("amber")?, WeightedNode::with_weight("birch", 3)?);
 /// let mut placement = Rendezvous::new([amber, birch, WeightedNode::named("cedar")?])?;
 /// let mut owners = [0; 2];
 /// placement.first(b"user:42", &mut owners);
@@ -28,12 +28,12 @@ use crate::ring::hash::{mix, token};
 /// assert_eq!(placement.nodes()[successor].name, next);
 /// # Ok::<(), PlacementError>(())
 /// ```
-pub type Rendezvous = Rebuilt<Scores>;
+pub type Rendezvous = Rebuilt<RendezvousTable>;
 
 /// The state behind [`Rendezvous`]. Nodes are grouped by weight, because within a group the highest
 /// hash wins and no logarithm is needed.
 #[derive(Clone, Debug)]
-pub struct Scores {
+pub struct RendezvousTable {
     classes: Vec<WeightClass>,
 }
 
@@ -58,7 +58,7 @@ struct Candidate {
     index: u32,
 }
 
-impl Table for Scores {
+impl Table for RendezvousTable {
     type Settings = ();
 
     /// O(nodes x distinct weights).

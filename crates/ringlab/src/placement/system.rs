@@ -30,7 +30,7 @@ pub(super) use self::proxies::HAPROXY_WEIGHT_MAX;
 /// assert_eq!(nginx.nodes()[owner].name.as_str(), "127.0.0.1:19007");
 /// # Ok::<(), PlacementError>(())
 /// ```
-pub type Compatible = Rebuilt<Placed>;
+pub type Compatible = Rebuilt<SystemTable>;
 
 /// A system whose placement depends only on its nodes and their weights. See [`Compatible`].
 ///
@@ -78,7 +78,7 @@ pub enum System {
 
 /// The lookup structure behind [`Compatible`].
 #[derive(Clone, Debug)]
-pub enum Placed {
+pub enum SystemTable {
     /// A ring of points.
     Points(Continuum),
     /// Envoy's Maglev table.
@@ -117,7 +117,7 @@ impl System {
         Self::HaproxyDjb2Avalanche,
         Self::EnvoyRingHash { minimum: 1_024 },
         Self::EnvoyMaglev {
-            size: TableSize::USUAL,
+            size: TableSize::DEFAULT,
         },
         Self::Hashring,
         Self::Uhashring,
@@ -158,7 +158,7 @@ impl System {
     }
 }
 
-impl Table for Placed {
+impl Table for SystemTable {
     type Settings = System;
 
     /// O(points x log points).

@@ -21,7 +21,7 @@ fn key(number: u32) -> [u8; 8] {
 
 fn nodes(weights: &[u32]) -> Vec<WeightedNode> {
     let node = |(number, &weight): (usize, &u32)| {
-        WeightedNode::weighing(&format!("node-{number}"), weight).unwrap()
+        WeightedNode::with_weight(&format!("node-{number}"), weight).unwrap()
     };
     weights.iter().enumerate().map(node).collect()
 }
@@ -216,7 +216,7 @@ fn failed_change_leaves_placement_unmodified() {
         let unknown = || Err(PlacementError::UnknownNode("nobody".to_owned()));
         assert_eq!(placement.remove("nobody"), unknown(), "{algorithm}");
         assert_eq!(placement.reweight("nobody", 1), unknown(), "{algorithm}");
-        let heavy = WeightedNode::weighing("heavy", u32::MAX).unwrap();
+        let heavy = WeightedNode::with_weight("heavy", u32::MAX).unwrap();
         if has_weight_limit(algorithm) {
             assert!(placement.add(heavy).is_err(), "{algorithm}");
             assert!(
@@ -253,14 +253,15 @@ fn incremental_changes_match_rebuild() {
                         (true, false) if skip_removals => {}
                         (true, false) => changed.remove(&name).unwrap(),
                         (false, _) => {
-                            let node = WeightedNode::weighing(&name, weight).unwrap();
+                            let node = WeightedNode::with_weight(&name, weight).unwrap();
                             changed.add(node).unwrap();
                         }
                     }
                 }
                 let mut expected: Vec<WeightedNode> = Vec::new();
                 for &(number, weight, keep) in &steps {
-                    let node = WeightedNode::weighing(&format!("node-{number}"), weight).unwrap();
+                    let node =
+                        WeightedNode::with_weight(&format!("node-{number}"), weight).unwrap();
                     match expected.iter().position(|other| other.name == node.name) {
                         Some(index) if keep => expected[index].weight = weight,
                         Some(index) => drop(expected.remove(index)),

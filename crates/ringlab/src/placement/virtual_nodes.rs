@@ -17,7 +17,7 @@ const NAME: &str = "the ring";
 /// ```
 /// use ringlab::placement::{Placement, PlacementError, VirtualNodes, WeightedNode};
 ///
-/// let nodes = [WeightedNode::named("amber")?, WeightedNode::weighing("birch", 2)?];
+/// let nodes = [WeightedNode::named("amber")?, WeightedNode::with_weight("birch", 2)?];
 /// let mut placement = VirtualNodes::new(160, nodes)?;
 /// assert_eq!(placement.ring().point_count(), 480);
 /// placement.add(WeightedNode::named("cedar")?)?;

@@ -3,7 +3,7 @@
 //! Tokens are not stored, since they derive from the node specs. The highest id ever used is
 //! stored, so that ids are not reused after a restart.
 
-use crate::codec::{Malformed, Reader, write_bytes, write_number};
+use crate::codec::{Malformed, Reader, write_bytes, write_varint};
 
 use super::{NodeId, NodeName, NodeSpec, Ring, Weight, Zone};
 
@@ -11,16 +11,16 @@ impl Ring {
     /// Appends the virtual node count, the nodes in id order and the highest id ever used to `out`.
     /// O(nodes).
     pub fn encode(&self, out: &mut Vec<u8>) {
-        write_number(out, self.virtual_nodes.into());
-        write_number(out, self.len() as u64);
+        write_varint(out, self.virtual_nodes.into());
+        write_varint(out, self.len() as u64);
         for node in self.nodes() {
-            write_number(out, node.id.0.into());
+            write_varint(out, node.id.0.into());
             write_bytes(out, node.name.as_str().as_bytes());
-            write_number(out, node.weight.thousandths().into());
+            write_varint(out, node.weight.thousandths().into());
             write_bytes(out, node.zone.as_str().as_bytes());
         }
         let highest = self.nodes.highest();
-        write_number(out, highest.map_or(0, |id| u64::from(id.0) + 1));
+        write_varint(out, highest.map_or(0, |id| u64::from(id.0) + 1));
     }
 
     /// Decodes a ring written by [`encode`](Self::encode) and advances `reader` past it. O(virtual
@@ -48,7 +48,7 @@ impl Ring {
             }
             nodes.push(node);
         }
-        let highest = match reader.number()? {
+        let highest = match reader.varint()? {
             0 => None,
             next_id => Some(NodeId(u32::try_from(next_id - 1).map_err(|_| Malformed)?)),
         };
@@ -76,7 +76,7 @@ fn read_node(reader: &mut Reader<'_>) -> Result<NodeSpec, Malformed> {
 }
 
 fn read_u32(reader: &mut Reader<'_>) -> Result<u32, Malformed> {
-    u32::try_from(reader.number()?).map_err(|_| Malformed)
+    u32::try_from(reader.varint()?).map_err(|_| Malformed)
 }
 
 fn read_str<'a>(reader: &mut Reader<'a>) -> Result<&'a str, Malformed> {

@@ -57,7 +57,7 @@ impl From<u32> for Replication {
 
 impl Replication {
     /// Returns the replication factor, clamped to [`REPLICAS_MAX`].
-    pub(crate) fn nodes_wanted(self) -> usize {
+    pub(crate) fn replica_count(self) -> usize {
         (self.n as usize).min(REPLICAS_MAX)
     }
 }

@@ -5,10 +5,10 @@
 //!
 //! # Request flow
 //!
-//! 1. The application passes a get, put or delete to [`Client::ask`].
+//! 1. The application passes a get, put or delete to [`Client::submit`].
 //! 2. The client sends it to a random [coordinator](crate::store::coordinator), which contacts the
 //!    replicas. The client itself does not need the ring.
-//! 3. The driver passes the response, or a timeout, to [`Client::reply`].
+//! 3. The driver passes the response, or a timeout, to [`Client::handle_reply`].
 //! 4. The client caches the key's causal context and emits exactly one [`ClientEffect::Answer`].
 //!
 //! A write carries the cached context, which identifies the versions it supersedes. If none is
@@ -42,22 +42,22 @@ use crate::store::model::version::VersionVector;
 use crate::store::protocol::message::{Command, Options, Outcome, Random, Refusal, RequestId};
 
 pub use self::contexts::CONTEXTS_MAX;
-use self::contexts::Contexts;
-use self::retries::Budget;
-pub use self::retries::{RETRIES_SAVED_MAX, Retries, WISHES_PER_RETRY};
+use self::contexts::ContextCache;
+use self::retries::RetryBudget;
+pub use self::retries::{REQUESTS_PER_RETRY, RETRY_BUDGET_MAX, Retries};
 
 /// Maximum number of in-flight requests per client. Further requests are rejected.
 pub const REQUESTS_MAX: usize = 4_096;
 /// The leg number at which retries stop, which keeps it within a `u8`.
 const LEGS_MAX: u8 = 200;
 /// The default response timeout. It exceeds the coordinator's default request deadline.
-pub const PATIENCE: Duration = Duration::from_secs(3);
+pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(3);
 /// Maximum number of attempts when coordinators respond with [`Refusal::NotInCluster`].
 pub const ATTEMPTS_MAX: u32 = 3;
 
 /// An operation requested by the application.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Wish {
+pub enum ClientRequest {
     /// Read a key.
     Get(Key),
     /// Store a value.
@@ -69,7 +69,7 @@ pub enum Wish {
 /// An action for the client's driver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClientEffect {
-    /// Send a request to a coordinator and pass the response to [`Client::reply`]. On timeout, pass
+    /// Send a request to a coordinator and pass the response to [`Client::handle_reply`]. On timeout, pass
     /// [`Outcome::NoAnswer`] instead.
     Request {
         /// The coordinator.
@@ -83,7 +83,7 @@ pub enum ClientEffect {
         /// The response timeout.
         patience: Duration,
     },
-    /// Call [`Client::waited`] after a backoff delay.
+    /// Call [`Client::handle_backoff_elapsed`] after a backoff delay.
     Wait {
         /// The request to retry.
         number: u64,
@@ -109,29 +109,29 @@ pub enum ClientEffect {
 ///
 /// let (mut client, mut effects, mut rng) = (Client::default(), Vec::new(), || 7);
 /// client.set_coordinators([NodeId(4)]);
-/// client.ask(&mut rng, 1, Wish::Get(Key::new(b"cart")?), &mut effects);
+/// client.submit(&mut rng, 1, ClientRequest::Get(Key::new(b"cart")?), &mut effects);
 /// let Some(ClientEffect::Request { to, id, .. }) = effects.pop() else { panic!() };
 /// assert_eq!(to, NodeId(4));
 ///
 /// // The driver sends the request and reports the result, here a timeout.
-/// client.reply(&mut rng, id, Outcome::NoAnswer, &mut effects);
+/// client.handle_reply(&mut rng, id, Outcome::NoAnswer, &mut effects);
 /// assert_eq!(effects, [ClientEffect::Answer { number: 1, outcome: Outcome::NoAnswer }]);
 /// # Ok::<(), ringlab::keyspace::KeyError>(())
 /// ```
 #[derive(Clone, Debug)]
 pub struct Client {
     coordinators: Vec<NodeId>,
-    contexts: Contexts,
+    contexts: ContextCache,
     in_flight: SortedMap<u64, InFlight>,
     retries: Retries,
-    budget: Budget,
+    budget: RetryBudget,
     timeout: Duration,
     options: Options,
 }
 
 #[derive(Clone, Debug)]
 struct InFlight {
-    request: Wish,
+    request: ClientRequest,
     options: Options,
     /// The current leg: even for a read, odd for a write. Every attempt uses a new one.
     leg: u8,
@@ -144,11 +144,11 @@ impl Default for Client {
     fn default() -> Self {
         Self {
             coordinators: Vec::new(),
-            contexts: Contexts::default(),
+            contexts: ContextCache::default(),
             in_flight: SortedMap::new(),
             retries: Retries::NONE,
-            budget: Budget::default(),
-            timeout: PATIENCE,
+            budget: RetryBudget::default(),
+            timeout: DEFAULT_TIMEOUT,
             options: Options::default(),
         }
     }
@@ -167,7 +167,7 @@ impl Client {
 
     /// Sets the response timeout. It should exceed the coordinators' request deadline, or the
     /// client gives up before it learns the outcome.
-    pub const fn set_patience(&mut self, timeout: Duration) {
+    pub const fn set_timeout(&mut self, timeout: Duration) {
         self.timeout = timeout;
     }
 
@@ -181,11 +181,11 @@ impl Client {
     ///
     /// The caller must execute the effects, and must choose a `number` that is unique across all
     /// clients and their restarts, because nodes use it to detect duplicates.
-    pub fn ask(
+    pub fn submit(
         &mut self,
         rng: &mut dyn Random,
         number: u64,
-        request: Wish,
+        request: ClientRequest,
         out: &mut Vec<ClientEffect>,
     ) {
         let rejection = if self.in_flight.contains_key(&number) {
@@ -201,7 +201,7 @@ impl Client {
         }
         // A write with a cached context skips the read (leg 0) and starts at leg 1.
         let starts_with_read =
-            matches!(request, Wish::Get(_)) || self.contexts.of(request.key()).is_none();
+            matches!(request, ClientRequest::Get(_)) || self.contexts.get(request.key()).is_none();
         let in_flight = InFlight {
             request,
             options: self.options,
@@ -210,7 +210,7 @@ impl Client {
             retries: 0,
             in_backoff: false,
         };
-        self.budget.earn();
+        self.budget.deposit();
         self.in_flight.insert(number, in_flight);
         self.send(rng, number, out);
     }
@@ -219,7 +219,7 @@ impl Client {
     ///
     /// The driver must call this for every leg, with [`Outcome::NoAnswer`] if it timed out.
     /// Responses to earlier legs and finished requests are ignored.
-    pub fn reply(
+    pub fn handle_reply(
         &mut self,
         rng: &mut dyn Random,
         id: RequestId,
@@ -245,19 +245,19 @@ impl Client {
             return;
         };
         let key = in_flight.request.key().clone();
-        let write_follows = !matches!(in_flight.request, Wish::Get(_)) && is_read(id.leg);
+        let write_follows = !matches!(in_flight.request, ClientRequest::Get(_)) && is_read(id.leg);
         match &outcome {
             Outcome::Values(answer) => {
-                self.contexts.was_shown(key, &answer.siblings);
+                self.contexts.record_read(key, &answer.siblings);
                 if write_follows && let Some(in_flight) = self.in_flight.get_mut(&number) {
                     (in_flight.leg, in_flight.attempts) = (id.leg + 1, 0);
                     return self.send(rng, number, out);
                 }
             }
-            Outcome::Stored(answer) => self.contexts.wrote(key, &answer.siblings),
+            Outcome::Stored(answer) => self.contexts.record_write(key, &answer.siblings),
             // The context is stale. Drop it so that the next write reads and supersedes the
             // siblings.
-            Outcome::Refused(Refusal::TooManySiblings { .. }) => self.contexts.forget(&key),
+            Outcome::Refused(Refusal::TooManySiblings { .. }) => self.contexts.remove(&key),
             Outcome::QuorumUnreachable { .. } | Outcome::Refused(_) | Outcome::NoAnswer => {}
         }
         self.in_flight.remove(&number);
@@ -266,12 +266,17 @@ impl Client {
 
     /// Returns whether request `number` is still in flight.
     #[must_use]
-    pub fn awaits(&self, number: u64) -> bool {
+    pub fn is_pending(&self, number: u64) -> bool {
         self.in_flight.contains_key(&number)
     }
 
     /// Retries request `number` after the delay of a [`ClientEffect::Wait`] has elapsed.
-    pub fn waited(&mut self, rng: &mut dyn Random, number: u64, out: &mut Vec<ClientEffect>) {
+    pub fn handle_backoff_elapsed(
+        &mut self,
+        rng: &mut dyn Random,
+        number: u64,
+        out: &mut Vec<ClientEffect>,
+    ) {
         if let Some(in_flight) = self.in_flight.get_mut(&number)
             && std::mem::take(&mut in_flight.in_backoff)
         {
@@ -302,17 +307,17 @@ impl Client {
         let is_retryable = match outcome {
             Outcome::Values(answer) => self.is_ahead_of(in_flight.request.key(), answer),
             Outcome::QuorumUnreachable { .. } | Outcome::NoAnswer => is_read(id.leg),
-            Outcome::Refused(refusal) => refusal.may_pass(),
+            Outcome::Refused(refusal) => refusal.is_retryable(),
             Outcome::Stored(_) => false,
         };
         let has_retries_left = in_flight.retries < retries.per_wish_max && id.leg < LEGS_MAX;
-        if !is_retryable || !has_retries_left || !self.budget.spend() {
+        if !is_retryable || !has_retries_left || !self.budget.try_spend() {
             return false;
         }
         let Some(in_flight) = self.in_flight.get_mut(&number) else {
             return false;
         };
-        let delay = retries.wait(in_flight.retries, rng);
+        let delay = retries.backoff(in_flight.retries, rng);
         in_flight.retries += 1;
         in_flight.leg += 2;
         in_flight.in_backoff = true;
@@ -331,7 +336,7 @@ impl Client {
         in_flight.attempts += 1;
         // Read the key again if its context was evicted in the meantime.
         let needs_context =
-            !is_read(in_flight.leg) && self.contexts.of(in_flight.request.key()).is_none();
+            !is_read(in_flight.leg) && self.contexts.get(in_flight.request.key()).is_none();
         in_flight.leg += u8::from(needs_context);
         let count = self.coordinators.len() as u64;
         if count == 0 {
@@ -345,7 +350,7 @@ impl Client {
             (request, leg) if is_read(leg) => Command::Get {
                 key: request.key().clone(),
             },
-            (request, _) => request.as_write(self.contexts.of(request.key())),
+            (request, _) => request.as_write(self.contexts.get(request.key())),
         };
         let id = RequestId { number, leg };
         out.push(ClientEffect::Request {
@@ -362,7 +367,7 @@ const fn is_read(leg: u8) -> bool {
     leg.is_multiple_of(2)
 }
 
-impl Wish {
+impl ClientRequest {
     /// Returns the key that the request operates on.
     #[must_use]
     pub const fn key(&self) -> &Key {

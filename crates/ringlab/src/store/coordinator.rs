@@ -9,7 +9,7 @@
 //!    the new owners.
 //! 2. A read queries the replicas and merges their versions (`get.rs`). A write goes to one
 //!    replica, which assigns its dot, and is then copied to the others (`put.rs`).
-//! 3. `Coordinator::reply` counts the replies, and responds to the client once R or W have arrived
+//! 3. `Coordinator::handle_reply` counts the replies, and responds to the client once R or W have arrived
 //!    or the quorum has become impossible (`in_flight.rs`).
 //! 4. The request stays in flight until all replicas have replied or its deadline passes. A read
 //!    then repairs the stale replicas it found.
@@ -39,29 +39,29 @@ use crate::store::model::settings::Settings;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Stage};
 use crate::store::protocol::message::{
-    Answered, Command, Event, NewVersion, Options, Outcome, Refusal, RequestId, TimerId,
+    Command, Event, NewVersion, Options, Outcome, OutcomeSummary, Refusal, RequestId, TimerId,
 };
 use crate::store::protocol::outbox::Outbox;
 
 pub use self::candidates::FALLBACKS_MAX;
 pub(crate) use self::candidates::fallbacks;
 
-use self::candidates::{is_hopeless, namers};
-use self::config::Terms;
+use self::candidates::{dot_issuers, is_quorum_impossible};
+use self::config::RequestConfig;
 use self::get::Get;
 use self::in_flight::{InFlight, Request};
 use self::latencies::Latencies;
-use self::put::{Namer, Put};
+use self::put::{DotIssuer, Put};
 
 /// Maximum number of in-flight requests per coordinator. Further requests are rejected.
 pub const REQUESTS_IN_FLIGHT_MAX: usize = 16_384;
 /// Maximum number of peers in each of the generation cache and the unresponsive set. Evicted
 /// entries are rediscovered on demand.
-pub const LIVES_MAX: usize = 4_096;
+pub const TRACKED_PEERS_MAX: usize = 4_096;
 
 /// The node's current view of the cluster, borrowed for one call.
 #[derive(Clone, Copy)]
-pub(crate) struct View<'a> {
+pub(crate) struct ClusterView<'a> {
     pub(crate) layout: &'a Layout,
     pub(crate) settings: &'a Settings,
     /// Returns a node's health according to the failure detector.
@@ -79,7 +79,7 @@ pub(crate) struct Coordinator {
     /// Recent read latencies, for hedging.
     latencies: Latencies,
     /// The process generations that replicas have reported. Others are assumed to be 0.
-    lives: SortedMap<NodeId, u64>,
+    generations: SortedMap<NodeId, u64>,
     /// Dot issuers that timed out and have not acknowledged a write since. This catches crashes and
     /// hung disks that gossip has not detected.
     unresponsive: SortedSet<NodeId>,
@@ -89,7 +89,7 @@ pub(crate) struct Coordinator {
 #[derive(Clone, Debug)]
 pub(crate) enum Reply {
     /// The replica's versions of the key.
-    Cell(Siblings),
+    Record(Siblings),
     /// The replica stored the versions it was sent.
     Stored,
     /// The replica cannot serve the request, but another node might.
@@ -104,7 +104,7 @@ impl Coordinator {
         &mut self,
         id: RequestId,
         (command, options): (Command, Options),
-        view: View<'_>,
+        view: ClusterView<'_>,
         out: &mut Outbox<'_>,
     ) {
         out.observe(Event::RequestBegan {
@@ -113,7 +113,7 @@ impl Coordinator {
             token: command.key().token(),
         });
         let refusal = self.refusal(id, &command, view);
-        let config = refusal.map_or_else(|| Terms::of(options, view), Err);
+        let config = refusal.map_or_else(|| RequestConfig::resolve(options, view), Err);
         let (config, quorum) = match config.and_then(|config| with_quorum(config, &command, view)) {
             Ok(resolved) => resolved,
             Err(refusal) => return refuse(id, refusal, out),
@@ -123,13 +123,13 @@ impl Coordinator {
         let request = self.dispatch(id, command, config, quorum, view, out);
         let in_flight = InFlight {
             stage,
-            terms: config,
-            began: out.now,
+            config,
+            started_at: out.now,
             answered: false,
             is_sloppy,
             request,
         };
-        in_flight.be_patient(id, out);
+        in_flight.set_fallback_timer(id, out);
         self.in_flight.insert(id, Box::new(in_flight));
         *self.stages.entry(stage).or_default() += 1;
         out.set_timer(TimerId::Request(id), out.now + config.deadline);
@@ -141,9 +141,9 @@ impl Coordinator {
         &self,
         id: RequestId,
         command: Command,
-        config: Terms,
+        config: RequestConfig,
         quorum: Quorum,
-        view: View<'_>,
+        view: ClusterView<'_>,
         out: &mut Outbox<'_>,
     ) -> Request {
         let stage = view.layout.stage();
@@ -161,11 +161,11 @@ impl Coordinator {
             Command::Delete { key, context } => (key, context, None),
         };
         let rank = |node| (self.unresponsive.contains(&node), node != out.id);
-        let candidates = namers(&quorum, view, &key, config.is_sloppy(), rank);
-        let to_issuer = |(node, intended)| Namer {
+        let candidates = dot_issuers(&quorum, view, &key, config.is_sloppy(), rank);
+        let to_issuer = |(node, intended)| DotIssuer {
             node,
-            place: intended,
-            life: self.lives.get(&node).copied().unwrap_or_default(),
+            intended,
+            generation: self.generations.get(&node).copied().unwrap_or_default(),
         };
         let issuers = candidates.into_iter().map(to_issuer).collect();
         let write = NewVersion {
@@ -183,12 +183,12 @@ impl Coordinator {
     fn held_back(
         &self,
         id: RequestId,
-        config: Terms,
+        config: RequestConfig,
         quorum: &Quorum,
         out: &mut Outbox<'_>,
     ) -> Vec<NodeId> {
         let delay = self.latencies.percentile(config.hedge_percentile);
-        let (true, Some(delay)) = (config.holds_back(quorum), delay) else {
+        let (true, Some(delay)) = (config.should_hedge(quorum), delay) else {
             return Vec::new();
         };
         out.set_timer(TimerId::Hedge(id), out.now + delay);
@@ -198,16 +198,16 @@ impl Coordinator {
     }
 
     /// Extends a slow read to its remaining replicas.
-    pub(crate) fn hedge(&mut self, id: RequestId, out: &mut Outbox<'_>) {
+    pub(crate) fn handle_hedge_timeout(&mut self, id: RequestId, out: &mut Outbox<'_>) {
         if let Some(in_flight) = self.in_flight.get_mut(&id)
             && in_flight.ask_held_back(id, out)
         {
-            in_flight.be_patient(id, out);
+            in_flight.set_fallback_timer(id, out);
         }
     }
 
     /// Handles a replica's reply. Replies to finished requests are not counted.
-    pub(crate) fn reply(
+    pub(crate) fn handle_reply(
         &mut self,
         from: NodeId,
         id: RequestId,
@@ -226,16 +226,17 @@ impl Coordinator {
         let accepted = !matches!(reply, Reply::Declined);
         let is_read = matches!(
             (&reply, &in_flight.request),
-            (Reply::Cell(_), Request::Get(_))
+            (Reply::Record(_), Request::Get(_))
         );
-        if is_read && in_flight.terms.hedge_percentile > 0 {
-            self.latencies.add(from, out.now.since(in_flight.began));
+        if is_read && in_flight.config.hedge_percentile > 0 {
+            self.latencies
+                .add(from, out.now.since(in_flight.started_at));
         }
         let stage = in_flight.stage;
-        let held_back = in_flight.request.holds_back();
-        let is_counted = in_flight.request.add(id, stage, from, reply, out);
-        if held_back && !in_flight.request.holds_back() {
-            in_flight.be_patient(id, out);
+        let held_back = in_flight.request.has_uncontacted_replicas();
+        let is_counted = in_flight.request.handle_reply(id, stage, from, reply, out);
+        if held_back && !in_flight.request.has_uncontacted_replicas() {
+            in_flight.set_fallback_timer(id, out);
         }
         if is_counted && in_flight.answered {
             out.observe(Event::RepliedLate { request: id, from });
@@ -254,7 +255,12 @@ impl Coordinator {
     }
 
     /// Contacts one more fallback for each replica that has not replied in time.
-    pub(crate) fn patience(&mut self, id: RequestId, view: View<'_>, out: &mut Outbox<'_>) {
+    pub(crate) fn handle_fallback_timeout(
+        &mut self,
+        id: RequestId,
+        view: ClusterView<'_>,
+        out: &mut Outbox<'_>,
+    ) {
         self.mark_issuer_unresponsive(id);
         let Some(in_flight) = self.in_flight.get_mut(&id) else {
             return;
@@ -263,8 +269,8 @@ impl Coordinator {
         if in_flight.answered && matches!(in_flight.request, Request::Get(_)) {
             return;
         }
-        if in_flight.ask_held_back(id, out) || in_flight.ask_more(id, view, out) {
-            in_flight.be_patient(id, out);
+        if in_flight.ask_held_back(id, out) || in_flight.ask_fallbacks(id, view, out) {
+            in_flight.set_fallback_timer(id, out);
         } else {
             in_flight.is_sloppy = false;
             self.progress(id, out);
@@ -272,7 +278,7 @@ impl Coordinator {
     }
 
     /// Ends a request at its deadline, failing it if the client has no response yet.
-    pub(crate) fn deadline(&mut self, id: RequestId, out: &mut Outbox<'_>) {
+    pub(crate) fn handle_deadline(&mut self, id: RequestId, out: &mut Outbox<'_>) {
         self.mark_issuer_unresponsive(id);
         if let Some(in_flight) = self.in_flight.get_mut(&id) {
             in_flight.answer_unreachable(id, out);
@@ -284,17 +290,18 @@ impl Coordinator {
     /// another issuer, because it could end up with two dots.
     fn mark_issuer_unresponsive(&mut self, id: RequestId) {
         let in_flight = self.in_flight.get(&id);
-        let Some(issuer) = in_flight.and_then(|in_flight| in_flight.request.awaited_namer()) else {
+        let Some(issuer) = in_flight.and_then(|in_flight| in_flight.request.pending_issuer())
+        else {
             return;
         };
-        if self.unresponsive.len() >= LIVES_MAX {
+        if self.unresponsive.len() >= TRACKED_PEERS_MAX {
             self.unresponsive.pop_first();
         }
         self.unresponsive.insert(issuer);
     }
 
     /// Returns whether all requests started before `stage` have finished.
-    pub(crate) fn is_past(&self, stage: Stage) -> bool {
+    pub(crate) fn is_drained_before(&self, stage: Stage) -> bool {
         self.stages
             .keys()
             .next()
@@ -303,7 +310,7 @@ impl Coordinator {
 
     /// Moves the requests of an abandoned `stage` back to `before`, so that the change that
     /// replaces it waits for them.
-    pub(crate) fn give_up(&mut self, stage: Stage, before: Stage) {
+    pub(crate) fn reassign_stage(&mut self, stage: Stage, before: Stage) {
         let count = self.stages.remove(&stage).unwrap_or_default();
         if count > 0 {
             *self.stages.entry(before).or_default() += count;
@@ -331,21 +338,21 @@ impl Coordinator {
     /// Records a replica's generation and resends the write, once per new generation.
     ///
     /// The latest report wins even if it is lower, because a wiped node picks a random generation.
-    pub(crate) fn in_life(
+    pub(crate) fn handle_generation_mismatch(
         &mut self,
         node: NodeId,
         (id, generation): (RequestId, u64),
         out: &mut Outbox<'_>,
     ) {
-        if self.lives.len() >= LIVES_MAX && !self.lives.contains_key(&node) {
+        if self.generations.len() >= TRACKED_PEERS_MAX && !self.generations.contains_key(&node) {
             // Node IDs are never reused, so the lowest is the most likely to have left.
-            self.lives.pop_first();
+            self.generations.pop_first();
         }
-        self.lives.insert(node, generation);
+        self.generations.insert(node, generation);
         if let Some(in_flight) = self.in_flight.get_mut(&id)
             && let Request::Put(put) = &mut in_flight.request
         {
-            put.ask_in_life(id, in_flight.stage, node, generation, out);
+            put.resend_to_generation(id, in_flight.stage, node, generation, out);
         }
     }
 
@@ -359,7 +366,7 @@ impl Coordinator {
     ) {
         let in_flight = self.in_flight.get_mut(&id);
         let from_issuer =
-            |in_flight: &&mut Box<InFlight>| in_flight.request.awaited_namer() == Some(from);
+            |in_flight: &&mut Box<InFlight>| in_flight.request.pending_issuer() == Some(from);
         let Some(in_flight) = in_flight.filter(from_issuer) else {
             return;
         };
@@ -367,7 +374,7 @@ impl Coordinator {
         self.finish(id, out);
     }
 
-    fn refusal(&self, id: RequestId, command: &Command, view: View<'_>) -> Option<Refusal> {
+    fn refusal(&self, id: RequestId, command: &Command, view: ClusterView<'_>) -> Option<Refusal> {
         if self.in_flight.contains_key(&id) {
             Some(Refusal::RepeatedId)
         } else if self.in_flight.len() >= REQUESTS_IN_FLIGHT_MAX {
@@ -397,13 +404,13 @@ impl Coordinator {
             }
         }
         out.cancel_timer(TimerId::Request(id));
-        if in_flight.terms.is_sloppy() {
+        if in_flight.config.is_sloppy() {
             out.cancel_timer(TimerId::Patience(id));
         }
-        if in_flight.terms.hedge_percentile > 0 {
+        if in_flight.config.hedge_percentile > 0 {
             out.cancel_timer(TimerId::Hedge(id));
         }
-        let stale = in_flight.request.behind();
+        let stale = in_flight.request.stale_replicas();
         out.observe(Event::Finished {
             request: id,
             behind: stale.clone(),
@@ -416,15 +423,15 @@ impl Coordinator {
 
 /// Builds the request's quorum. Fails if it is strict and too many replicas are down.
 fn with_quorum(
-    config: Terms,
+    config: RequestConfig,
     command: &Command,
-    view: View<'_>,
-) -> Result<(Terms, Quorum), Refusal> {
+    view: ClusterView<'_>,
+) -> Result<(RequestConfig, Quorum), Refusal> {
     let quorum = match command {
         Command::Get { key } => config.read_quorum(view, key),
         Command::Put { key, .. } | Command::Delete { key, .. } => config.write_quorum(view, key),
     };
-    if !config.is_sloppy() && is_hopeless(&quorum, view) {
+    if !config.is_sloppy() && is_quorum_impossible(&quorum, view) {
         return Err(Refusal::TooFewReplicasUp);
     }
     Ok((config, quorum))
@@ -440,7 +447,7 @@ fn too_large(command: &Command, settings: &Settings) -> Option<Refusal> {
 
 /// Rejects a request without contacting any replica.
 pub(crate) fn refuse(id: RequestId, refusal: Refusal, out: &mut Outbox<'_>) {
-    let answer = Answered::Refused(refusal);
+    let answer = OutcomeSummary::Refused(refusal);
     out.observe(Event::Answered {
         request: id,
         answer,

@@ -26,22 +26,22 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::store::model::health::{Health, Rumour};
+use crate::store::model::health::{GossipUpdate, Health};
 use crate::store::model::settings::{Epoch, GossipSettings};
 use crate::store::protocol::message::{Event, Message, Probe, TimerId};
 use crate::store::protocol::outbox::Outbox;
 use crate::time::Instant;
 
-use self::broadcasts::News;
-use self::peer_states::Beliefs;
-use self::probe_order::Round;
+use self::broadcasts::BroadcastQueue;
+use self::peer_states::PeerStates;
+use self::probe_order::ProbeOrder;
 
 /// Maximum number of status updates piggybacked on a message.
-pub const RUMOURS_MAX: usize = 8;
+pub const UPDATES_PER_MESSAGE_MAX: usize = 8;
 /// Each node retransmits an update about this many times log4(nodes).
-pub const TELLINGS_MULTIPLIER: u32 = 4;
+pub const RETRANSMIT_MULTIPLIER: u32 = 4;
 /// Consecutive unanswered probes after which a node stops marking peers down.
-pub const DOUBT_AFTER: u32 = 3;
+pub const ISOLATION_THRESHOLD: u32 = 3;
 /// A timer that fires more than `probe_timeout / PAUSE_DIVISOR` late indicates a local pause.
 const PAUSE_DIVISOR: u32 = 4;
 
@@ -51,17 +51,17 @@ pub(crate) struct Gossip {
     /// The layout version of the member list.
     version: u64,
     /// Whether the node is waiting for another node to finish the change to `version`.
-    waits: bool,
+    awaiting_change: bool,
     /// The newest layout version that a peer has advertised.
     newest_version: u64,
     /// The epoch of the node's settings.
     epoch: Epoch,
-    round: Round,
-    beliefs: Beliefs,
-    broadcasts: News,
+    probe_order: ProbeOrder,
+    states: PeerStates,
+    broadcasts: BroadcastQueue,
     /// The sequence number of the last probe.
     probes: u64,
-    asked: Option<PendingProbe>,
+    pending_probe: Option<PendingProbe>,
     /// The number of consecutive unanswered probes.
     unanswered: u32,
     /// Whether a timer fired late in this period.
@@ -82,7 +82,7 @@ struct PendingProbe {
 impl Gossip {
     /// Sets the members, which must be sorted by ID. Gossip stops if the local node is alone or not
     /// a member. O(log nodes) if `nodes` is the same `Arc` as before, otherwise O(nodes).
-    pub(crate) fn follow(
+    pub(crate) fn set_members(
         &mut self,
         version: u64,
         nodes: Arc<[NodeId]>,
@@ -93,27 +93,30 @@ impl Gossip {
         if nodes.len() < 2 || nodes.binary_search(&out.id).is_err() {
             return self.stop(out);
         }
-        if self.round.follow(nodes, out) {
-            self.asked = self.asked.filter(|pending| self.round.has(pending.node));
-            self.beliefs.retain(|node| self.round.has(node));
-            self.broadcasts.retain(|node| self.round.has(node));
+        if self.probe_order.set_members(nodes, out) {
+            self.pending_probe = self
+                .pending_probe
+                .filter(|pending| self.probe_order.contains(pending.node));
+            self.states.retain(|node| self.probe_order.contains(node));
+            self.broadcasts
+                .retain(|node| self.probe_order.contains(node));
         }
         if self.due.is_none() {
             // Start at a random offset so that nodes do not probe in lockstep.
             let interval = settings.interval.as_micros() as u64;
-            let offset = out.below(interval.max(1));
+            let offset = out.random_below(interval.max(1));
             self.schedule_period(Duration::from_micros(offset), out);
         }
     }
 
     /// Sets the settings epoch advertised in gossip messages.
-    pub(crate) const fn tell_epoch(&mut self, epoch: Epoch) {
+    pub(crate) const fn set_epoch(&mut self, epoch: Epoch) {
         self.epoch = epoch;
     }
 
     /// Sets whether messages advertise that this node is waiting for a change to finish.
-    pub(crate) const fn tell_waits(&mut self, awaiting_change: bool) {
-        self.waits = awaiting_change;
+    pub(crate) const fn set_awaiting_change(&mut self, awaiting_change: bool) {
+        self.awaiting_change = awaiting_change;
     }
 
     /// Stops probing and resets all peers to up.
@@ -122,13 +125,13 @@ impl Gossip {
             out.cancel_timer(TimerId::Gossip);
             out.cancel_timer(TimerId::Probe);
         }
-        (self.due, self.asked, self.round) = (None, None, Round::default());
-        self.broadcasts = News::default();
-        self.beliefs.retain(|node| node == out.id);
+        (self.due, self.pending_probe, self.probe_order) = (None, None, ProbeOrder::default());
+        self.broadcasts = BroadcastQueue::default();
+        self.states.retain(|node| node == out.id);
     }
 
     /// Evaluates the previous period and probes the next peer.
-    pub(crate) fn period(&mut self, settings: &GossipSettings, out: &mut Outbox<'_>) {
+    pub(crate) fn start_period(&mut self, settings: &GossipSettings, out: &mut Outbox<'_>) {
         let Some(due) = self.due else {
             return;
         };
@@ -139,19 +142,19 @@ impl Gossip {
     }
 
     /// Requests indirect probes after the direct probe timed out.
-    pub(crate) fn probe_late(&mut self, settings: &GossipSettings, out: &mut Outbox<'_>) {
-        let Some(PendingProbe { node, number, due }) = self.asked else {
+    pub(crate) fn handle_probe_timeout(&mut self, settings: &GossipSettings, out: &mut Outbox<'_>) {
+        let Some(PendingProbe { node, number, due }) = self.pending_probe else {
             return;
         };
         self.detect_pause(due, settings, out.now);
         if self.was_paused || self.health(node) == Health::Down {
             return;
         }
-        let others = self.round.in_some_order(out);
+        let others = self.probe_order.iter_from_random(out);
         let helpers = others.filter(|&other| other != node && self.is_up(other));
         let helpers: Vec<_> = helpers.take(settings.indirect_probes as usize).collect();
         for helper in helpers {
-            self.say(helper, Probe::AskFor { node, number }, &[], out);
+            self.send_probe(helper, Probe::AskFor { node, number }, &[], out);
         }
     }
 
@@ -160,7 +163,7 @@ impl Gossip {
         &mut self,
         from: NodeId,
         probe: Probe,
-        (version, updates): (u64, Vec<Rumour>),
+        (version, updates): (u64, Vec<GossipUpdate>),
         out: &mut Outbox<'_>,
     ) {
         if version > self.version.max(self.newest_version) {
@@ -169,7 +172,7 @@ impl Gossip {
         }
         let mut outdated = Vec::new();
         for update in updates {
-            if self.hear(from, update, out) {
+            if self.handle_update(from, update, out) {
                 outdated.push(update.node);
             }
         }
@@ -184,11 +187,11 @@ impl Gossip {
                     asker: origin,
                     number,
                 };
-                self.say(from, answer, &outdated, out);
+                self.send_probe(from, answer, &outdated, out);
             }
             Probe::AskFor { node, number } => {
                 let origin = from;
-                self.say(
+                self.send_probe(
                     node,
                     Probe::Ask {
                         asker: origin,
@@ -199,7 +202,7 @@ impl Gossip {
                 );
             }
             Probe::Answer { asker: origin, .. } if origin != out.id => {
-                self.say(origin, probe, &[], out)
+                self.send_probe(origin, probe, &[], out)
             }
             Probe::Answer { number, .. } => self.handle_ack(number, out),
         }
@@ -207,7 +210,7 @@ impl Gossip {
 
     /// Returns the health of `node`. Unknown nodes count as up.
     pub(crate) fn health(&self, node: NodeId) -> Health {
-        self.beliefs.status(node).health
+        self.states.status(node).health
     }
 
     /// Returns whether `node` is neither suspect nor down.
@@ -227,7 +230,7 @@ impl Gossip {
     }
 
     fn finish_period(&mut self, settings: &GossipSettings, out: &mut Outbox<'_>) {
-        let unresponsive = self.asked.take().map(|pending| pending.node);
+        let unresponsive = self.pending_probe.take().map(|pending| pending.node);
         if std::mem::take(&mut self.was_paused) {
             return;
         }
@@ -236,32 +239,32 @@ impl Gossip {
         if unresponsive.is_some() {
             self.unanswered += 1;
         }
-        if self.unanswered < DOUBT_AFTER {
+        if self.unanswered < ISOLATION_THRESHOLD {
             let timeout = self.scale_by_cluster_size(settings.suspicion_multiplier);
-            for node in self.beliefs.age(timeout) {
-                self.accuse(node, Health::Down, out);
+            for node in self.states.age_suspects(timeout) {
+                self.mark(node, Health::Down, out);
             }
         }
         if let Some(node) = unresponsive {
-            self.accuse(node, Health::Suspect, out);
+            self.mark(node, Health::Suspect, out);
         }
     }
 
-    fn accuse(&mut self, node: NodeId, health: Health, out: &mut Outbox<'_>) {
-        let status = self.beliefs.status(node).but(health);
-        self.apply_update(out.id, Rumour { node, status }, out);
+    fn mark(&mut self, node: NodeId, health: Health, out: &mut Outbox<'_>) {
+        let status = self.states.status(node).with_health(health);
+        self.apply_update(out.id, GossipUpdate { node, status }, out);
     }
 
     fn probe_next(&mut self, settings: &GossipSettings, out: &mut Outbox<'_>) {
-        let Some(node) = self.round.next(out) else {
+        let Some(node) = self.probe_order.next(out) else {
             return;
         };
         self.probes += 1;
         let (origin, number) = (out.id, self.probes);
         let due = out.now + settings.probe_timeout;
-        self.asked = Some(PendingProbe { node, number, due });
+        self.pending_probe = Some(PendingProbe { node, number, due });
         out.set_timer(TimerId::Probe, due);
-        self.say(
+        self.send_probe(
             node,
             Probe::Ask {
                 asker: origin,
@@ -273,8 +276,11 @@ impl Gossip {
     }
 
     fn handle_ack(&mut self, number: u64, out: &mut Outbox<'_>) {
-        if self.asked.is_some_and(|pending| pending.number == number) {
-            self.asked = None;
+        if self
+            .pending_probe
+            .is_some_and(|pending| pending.number == number)
+        {
+            self.pending_probe = None;
             self.unanswered = 0;
             out.cancel_timer(TimerId::Probe);
         }
@@ -282,31 +288,36 @@ impl Gossip {
 
     /// Applies an update, refuting it if it accuses the local node. Returns whether the sender
     /// needs a correction.
-    fn hear(&mut self, source: NodeId, update: Rumour, out: &mut Outbox<'_>) -> bool {
-        let known = self.beliefs.status(update.node);
+    fn handle_update(
+        &mut self,
+        source: NodeId,
+        update: GossipUpdate,
+        out: &mut Outbox<'_>,
+    ) -> bool {
+        let known = self.states.status(update.node);
         if update.status <= known {
             return update.status < known && update.status.health != Health::Up;
         }
         if update.node == out.id {
             let status = update.status.refuted();
-            self.beliefs.learn(update.node, status);
+            self.states.set(update.node, status);
             self.broadcasts.add(update.node);
             return status != update.status;
         }
-        if self.round.has(update.node) {
+        if self.probe_order.contains(update.node) {
             self.apply_update(source, update, out);
         }
         false
     }
 
-    fn apply_update(&mut self, source: NodeId, update: Rumour, out: &mut Outbox<'_>) {
-        let Rumour { node, status } = update;
-        let before = self.beliefs.status(node);
+    fn apply_update(&mut self, source: NodeId, update: GossipUpdate, out: &mut Outbox<'_>) {
+        let GossipUpdate { node, status } = update;
+        let before = self.states.status(node);
         let status = before.join(status);
         if status == before {
             return;
         }
-        self.beliefs.learn(node, status);
+        self.states.set(node, status);
         self.broadcasts.add(node);
         if status.health != before.health {
             out.observe(match status.health {
@@ -319,25 +330,30 @@ impl Gossip {
 
     /// Sends a probe with piggybacked updates. In priority order, these are the recipient's own
     /// status if it is not up, corrections, recent changes, and other suspect or down nodes.
-    fn say(&mut self, to: NodeId, probe: Probe, outdated: &[NodeId], out: &mut Outbox<'_>) {
+    fn send_probe(&mut self, to: NodeId, probe: Probe, outdated: &[NodeId], out: &mut Outbox<'_>) {
         let unhealthy_recipient = (!self.is_up(to)).then_some(to);
-        let transmit_limit = self.scale_by_cluster_size(TELLINGS_MULTIPLIER);
+        let transmit_limit = self.scale_by_cluster_size(RETRANSMIT_MULTIPLIER);
         let candidates = unhealthy_recipient
             .into_iter()
             .chain(outdated.iter().copied())
-            .chain(self.broadcasts.tell(RUMOURS_MAX, transmit_limit))
-            .chain(self.beliefs.repeat(RUMOURS_MAX));
-        let mut updates = Vec::<Rumour>::new();
+            .chain(
+                self.broadcasts
+                    .next_batch(UPDATES_PER_MESSAGE_MAX, transmit_limit),
+            )
+            .chain(self.states.next_unhealthy(UPDATES_PER_MESSAGE_MAX));
+        let mut updates = Vec::<GossipUpdate>::new();
         for node in candidates {
-            if updates.len() < RUMOURS_MAX && updates.iter().all(|update| update.node != node) {
-                let status = self.beliefs.status(node);
-                updates.push(Rumour { node, status });
+            if updates.len() < UPDATES_PER_MESSAGE_MAX
+                && updates.iter().all(|update| update.node != node)
+            {
+                let status = self.states.status(node);
+                updates.push(GossipUpdate { node, status });
             }
         }
         let message = Message::Gossip {
             probe,
             version: self.version,
-            waits: self.waits,
+            waits: self.awaiting_change,
             epoch: self.epoch,
             rumours: updates,
         };
@@ -346,7 +362,7 @@ impl Gossip {
 
     /// Returns about `multiplier * log4(nodes)`.
     fn scale_by_cluster_size(&self, multiplier: u32) -> u32 {
-        let nodes = self.round.len().max(1);
+        let nodes = self.probe_order.len().max(1);
         let bits = usize::BITS - nodes.leading_zeros();
         (multiplier * bits).div_ceil(2)
     }

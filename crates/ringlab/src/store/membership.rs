@@ -25,9 +25,9 @@ use std::sync::Arc;
 use crate::ring::NodeId;
 use crate::store::coordinator::Coordinator;
 use crate::store::gossip::Gossip;
-use crate::store::model::settings::{Adopted, Epoch, Settings};
+use crate::store::model::settings::{Epoch, Settings, VersionedSettings};
 use crate::store::protocol::layout::{Layout, Stage};
-use crate::store::protocol::message::{AppendId, Event, Membership, NodeState};
+use crate::store::protocol::message::{AppendId, Event, MembershipMessage, NodeState};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::Replica;
 use crate::store::storage::RangeSet;
@@ -125,47 +125,49 @@ impl MembershipState {
     pub(crate) fn handle_message(
         &mut self,
         from: NodeId,
-        message: Membership,
+        message: MembershipMessage,
         cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) -> Option<SettingsRequest> {
         match message {
-            Membership::Wanted(request) => self.request_change(from, request, cx, out),
-            Membership::Refused(reason) => self.handle_refusal(from, reason, out),
-            Membership::WithdrawWanted(lost) => self.request_abort(from, lost, out),
-            Membership::Withdraw(change, lead) => {
+            MembershipMessage::Wanted(request) => self.request_change(from, request, cx, out),
+            MembershipMessage::Refused(reason) => self.handle_refusal(from, reason, out),
+            MembershipMessage::WithdrawWanted(lost) => self.request_abort(from, lost, out),
+            MembershipMessage::Withdraw(change, lead) => {
                 self.handle_abort(from, change, &lead, cx, out);
             }
-            Membership::Lead(change, lead) => {
+            MembershipMessage::Lead(change, lead) => {
                 self.handle_leader_claim(from, change, &lead, cx, out)
             }
-            Membership::Follows { change, term, step } => self.with_leader(out, |leader, out| {
-                leader.handle_follower(from, &change, term, step, out);
-            }),
-            Membership::InForce {
+            MembershipMessage::Follows { change, term, step } => {
+                self.with_leader(out, |leader, out| {
+                    leader.handle_follower(from, &change, term, step, out);
+                })
+            }
+            MembershipMessage::InForce {
                 version,
                 placement,
                 led_by,
             } => self.handle_layout(from, version, placement, led_by, cx, out),
-            Membership::Inquire { life, stage } => self.handle_poll(from, life, stage, out),
-            Membership::Known { life, stage } => {
+            MembershipMessage::Inquire { life, stage } => self.handle_poll(from, life, stage, out),
+            MembershipMessage::Known { life, stage } => {
                 return self.handle_poll_reply(from, life, stage, cx, out);
             }
-            Membership::Announce(change) => self.handle_announce(from, change, cx, out),
-            Membership::Take(stage) => self.take_step(from, stage, cx, out),
-            Membership::Stream { version } => {
+            MembershipMessage::Announce(change) => self.handle_announce(from, change, cx, out),
+            MembershipMessage::Take(stage) => self.take_step(from, stage, cx, out),
+            MembershipMessage::Stream { version } => {
                 self.handle_stream_request(from, version, cx.replica, out)
             }
-            Membership::Batch(batch) => self.handle_batch(from, batch, cx.replica, out),
-            Membership::BatchStored { version, number } => {
+            MembershipMessage::Batch(batch) => self.handle_batch(from, batch, cx.replica, out),
+            MembershipMessage::BatchStored { version, number } => {
                 self.handle_batch_ack(from, version, number, cx.replica, out);
             }
-            Membership::TakenUp(change) => self.handle_announce_ack(from, &change, out),
-            Membership::Taken(stage) => self.handle_step_ack(from, stage, out),
-            Membership::Streaming { version } => self.with_leader(out, |leader, out| {
+            MembershipMessage::TakenUp(change) => self.handle_announce_ack(from, &change, out),
+            MembershipMessage::Taken(stage) => self.handle_step_ack(from, stage, out),
+            MembershipMessage::Streaming { version } => self.with_leader(out, |leader, out| {
                 leader.handle_stream_started(from, version, out);
             }),
-            Membership::Streamed { version } => self.with_leader(out, |leader, out| {
+            MembershipMessage::Streamed { version } => self.with_leader(out, |leader, out| {
                 leader.handle_stream_finished(from, version, out);
             }),
         }
@@ -215,13 +217,13 @@ impl MembershipState {
         let settings = &cx.settings.gossip;
         let nodes = self.members();
         let version = layout.stage().version;
-        cx.gossip.follow(version, nodes, settings, out);
+        cx.gossip.set_members(version, nodes, settings, out);
     }
 
     /// Returns `settings` with N, R, W and the spread taken from the layout.
     pub(crate) fn effective_settings(&self, settings: &Settings) -> Settings {
         let quorum = self.layout().map(|layout| layout.placement().sizes);
-        settings.with_sizes(quorum.unwrap_or(settings.sizes()))
+        settings.with_quorum_config(quorum.unwrap_or(settings.quorum_config()))
     }
 
     /// Sends the settings to every member, unless they have never been changed.
@@ -236,7 +238,7 @@ impl MembershipState {
         out: &mut Outbox<'_>,
     ) {
         if cx.epoch > Epoch::default() {
-            let settings = Adopted {
+            let settings = VersionedSettings {
                 epoch: cx.epoch,
                 settings: self.effective_settings(cx.settings),
             };

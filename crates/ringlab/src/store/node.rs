@@ -13,13 +13,13 @@ mod status;
 mod tombstone_gc;
 
 use crate::ring::NodeId;
-use crate::store::anti_entropy::Repair;
-use crate::store::coordinator::{Coordinator, Reply, View, refuse};
+use crate::store::anti_entropy::AntiEntropyState;
+use crate::store::coordinator::{ClusterView, Coordinator, Reply, refuse};
 use crate::store::gossip::Gossip;
 use crate::store::membership::settings_broadcast::SettingsBroadcast;
 use crate::store::membership::{Context, MembershipState};
 use crate::store::model::health::Health;
-use crate::store::model::settings::{Adopted, Epoch, Settings};
+use crate::store::model::settings::{Epoch, Settings, VersionedSettings};
 use crate::store::protocol::layout::{Layout, Step};
 use crate::store::protocol::message::{
     Command, Effect, Input, Message, NodeState, Options, Random, Refusal, RequestId, TimerId,
@@ -31,7 +31,7 @@ use crate::store::tombstone_gc::Collector;
 use crate::time::Instant;
 
 use self::resync::Resync;
-pub use self::startup::{Machine, OpenError, format};
+pub use self::startup::{NodeResources, OpenError, format};
 pub use crate::store::membership::ownership::held_ranges;
 
 /// One node of a cluster, as a deterministic state machine.
@@ -79,7 +79,7 @@ pub struct Node<D = MemoryDisk> {
     coordinator: Coordinator,
     gossip: Gossip,
     settings_broadcast: SettingsBroadcast,
-    anti_entropy: Repair,
+    anti_entropy: AntiEntropyState,
     tombstone_gc: Collector,
     resync: Resync,
 }
@@ -87,14 +87,14 @@ pub struct Node<D = MemoryDisk> {
 impl<D: Disk> Node<D> {
     fn new(
         id: NodeId,
-        adopted: Adopted,
+        adopted: VersionedSettings,
         membership: MembershipState,
         mut replica: Replica<D>,
     ) -> Self {
-        let Adopted { epoch, settings } = adopted;
+        let VersionedSettings { epoch, settings } = adopted;
         replica.configure(&settings);
         let mut gossip = Gossip::default();
-        gossip.tell_epoch(epoch);
+        gossip.set_epoch(epoch);
         Self {
             id,
             settings,
@@ -104,7 +104,7 @@ impl<D: Disk> Node<D> {
             coordinator: Coordinator::default(),
             gossip,
             settings_broadcast: SettingsBroadcast::default(),
-            anti_entropy: Repair::default(),
+            anti_entropy: AntiEntropyState::default(),
             tombstone_gc: Collector::default(),
             resync: Resync::default(),
         }
@@ -133,7 +133,7 @@ impl<D: Disk> Node<D> {
     /// [`Input::Sync`] waits for them to become durable, and [`TimerId::Disk`] runs flushes and
     /// compactions. With a real disk, run the node on a dedicated thread, not on an async executor.
     ///
-    /// Storage errors are reported as events and through [`Node::is_well`].
+    /// Storage errors are reported as events and through [`Node::is_storage_healthy`].
     pub fn handle(
         &mut self,
         now: Instant,
@@ -144,7 +144,7 @@ impl<D: Disk> Node<D> {
         let out = &mut Outbox::new(self.id, now, rng, out);
         self.dispatch(input, out);
         loop {
-            while let Some(message) = out.next_own() {
+            while let Some(message) = out.next_loopback() {
                 self.receive(self.id, message, out);
             }
             // If this node is the leader, its own acknowledgement may start the next step.
@@ -152,7 +152,7 @@ impl<D: Disk> Node<D> {
                 break;
             }
         }
-        self.replica.see_to_troubles(out);
+        self.replica.handle_storage_errors(out);
     }
 
     /// Lends the other components to the membership state machine for one call.
@@ -196,16 +196,16 @@ impl<D: Disk> Node<D> {
     #[cold]
     fn handle_timeout(&mut self, timer: TimerId, out: &mut Outbox<'_>) {
         match timer {
-            TimerId::Hedge(id) => self.coordinator.hedge(id, out),
-            TimerId::Request(id) => self.coordinator.deadline(id, out),
+            TimerId::Hedge(id) => self.coordinator.handle_hedge_timeout(id, out),
+            TimerId::Request(id) => self.coordinator.handle_deadline(id, out),
             TimerId::Patience(id) => {
                 if let Some(layout) = self.membership.layout() {
-                    let view = View {
+                    let view = ClusterView {
                         layout,
                         settings: &self.settings,
                         health: &|node| health(&self.gossip, layout, self.id, node),
                     };
-                    self.coordinator.patience(id, view, out);
+                    self.coordinator.handle_fallback_timeout(id, view, out);
                 }
             }
             TimerId::Hints => self.deliver_hints(out),
@@ -216,14 +216,14 @@ impl<D: Disk> Node<D> {
             }
             TimerId::Gossip | TimerId::Probe => self.handle_gossip_timeout(timer, out),
             TimerId::AntiEntropy => self.start_exchange(out),
-            TimerId::Exchange => self.anti_entropy.late(out),
+            TimerId::Exchange => self.anti_entropy.handle_timeout(out),
             TimerId::Collection => self.run_tombstone_gc(out),
             TimerId::Settings => self.handle_broadcast_timeout(out),
             TimerId::Inquiry => {
                 let ready = self.with_membership(|membership, cx| membership.poll_peers(cx, out));
                 self.resume_settings_request(ready, out);
             }
-            TimerId::Disk => self.replica.work(out),
+            TimerId::Disk => self.replica.run_background_work(out),
             TimerId::Refetch => self.handle_resync_timeout(out),
         }
     }
@@ -231,11 +231,12 @@ impl<D: Disk> Node<D> {
     fn receive(&mut self, from: NodeId, message: Message, out: &mut Outbox<'_>) {
         match message {
             Message::ReadReply { request, siblings } | Message::Written { request, siblings } => {
-                let reply = Reply::Cell(siblings);
-                self.coordinator.reply(from, request, reply, out);
+                let reply = Reply::Record(siblings);
+                self.coordinator.handle_reply(from, request, reply, out);
             }
             Message::Replicated { request } => {
-                self.coordinator.reply(from, request, Reply::Stored, out);
+                self.coordinator
+                    .handle_reply(from, request, Reply::Stored, out);
             }
             Message::TooManySiblings {
                 request,
@@ -244,13 +245,15 @@ impl<D: Disk> Node<D> {
             } => {
                 let refusal = Refusal::TooManySiblings { siblings, limit };
                 let reply = Reply::Refused(refusal);
-                self.coordinator.reply(from, request, reply, out);
+                self.coordinator.handle_reply(from, request, reply, out);
             }
             Message::Declined { request } => {
-                self.coordinator.reply(from, request, Reply::Declined, out);
+                self.coordinator
+                    .handle_reply(from, request, Reply::Declined, out);
             }
             Message::OtherLife { request, life } => {
-                self.coordinator.in_life(from, (request, life), out);
+                self.coordinator
+                    .handle_generation_mismatch(from, (request, life), out);
             }
             Message::Read { .. }
             | Message::Write { .. }
@@ -312,7 +315,7 @@ impl<D: Disk> Node<D> {
                 if self.membership.state() != NodeState::Removed && !is_draining(layout) =>
             {
                 let durable = self.membership.durable_layout(layout, &self.replica);
-                let view = View {
+                let view = ClusterView {
                     layout: durable.as_ref().unwrap_or(layout),
                     settings: &self.settings,
                     health: &|node| health(&self.gossip, layout, self.id, node),

@@ -23,8 +23,10 @@ use crate::store::model::pair::Key;
 use crate::store::model::settings::{BucketCount, Merge};
 use crate::store::model::version::{Actor, Dot, Siblings};
 use crate::store::protocol::layout::Step;
-use crate::store::protocol::merkle::{self, Forest, Tree};
-use crate::store::protocol::message::{Event, Membership, Message, NewVersion, Record, RequestId};
+use crate::store::protocol::merkle::{self, Tree, TreeCache};
+use crate::store::protocol::message::{
+    Event, MembershipMessage, Message, NewVersion, Record, RequestId,
+};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::handoff::Hints;
 use crate::store::replica::journal::{Entry, Journal};
@@ -32,11 +34,13 @@ use crate::store::storage::disk::Disk;
 use crate::store::storage::{Batch, Lsm, LsmError, RangeSet, Storage, Tombstones};
 use crate::time::Instant;
 
-pub use self::dedup::NAMED_MAX;
-use self::dedup::Named;
-use self::durability::State;
-pub use self::durability::{FULL_PATIENCE, REFETCH_PATIENCE, WORK_BYTES, WORK_INTERVAL};
-pub(crate) use self::durability::{millionths, only, store_settings};
+pub use self::dedup::DEDUP_WINDOW;
+use self::dedup::WriteDedup;
+use self::durability::DiskState;
+pub use self::durability::{
+    DISK_FULL_RETRY_INTERVAL, RESYNC_RETRY_INTERVAL, WORK_BYTES, WORK_INTERVAL,
+};
+pub(crate) use self::durability::{lsm_settings, millionths, single_token};
 
 /// Maximum number of replies waiting for a sync. At the limit, the replica declines writes.
 pub const APPENDS_WAITING_MAX: usize = 65_536;
@@ -49,39 +53,39 @@ pub(crate) struct Replica<D> {
     /// Writes held for unreachable replicas.
     hints: Hints,
     /// When the ages of all hints were last written to the journal.
-    ages_told: Instant,
+    hint_ages_journaled_at: Instant,
     /// Cached Merkle trees for anti-entropy.
-    trees: Forest,
+    trees: TreeCache,
     /// The process generation. It advances on restart and after data loss.
-    life: u64,
+    generation: u64,
     actor: Actor,
     /// The last dot counter assigned. It is shared by all actors and never reset, because hints
     /// keep their actors when the node's own actor changes.
     counter: u64,
-    dedup: Named,
+    dedup: WriteDedup,
     /// Messages to send after the next successful sync.
-    waiting: VecDeque<(NodeId, Message)>,
+    pending_replies: VecDeque<(NodeId, Message)>,
     /// Tokens of the records modified since the last sync.
     unsynced: BTreeSet<Token>,
     appends: u64,
     /// The number of appends that have been synced.
-    stored: u64,
+    durable_appends: u64,
     /// Whether a requested sync is outstanding.
-    asked: bool,
-    state: State,
+    sync_requested: bool,
+    state: DiskState,
     /// Storage errors to handle after the current input.
-    troubles: Vec<LsmError>,
+    storage_errors: Vec<LsmError>,
     /// Ranges in which records may have been lost.
-    damaged: RangeSet,
+    corrupt_ranges: RangeSet,
     /// Corrupt files to rewrite once the corruption is journaled.
-    to_cut_out: SortedSet<String>,
+    files_to_salvage: SortedSet<String>,
     /// The number of salvage attempts that failed on a full disk.
-    without_room: u32,
+    salvage_failures: u32,
     /// When to retry. Set on the sync after a failure, so the attempt's own duration is excluded.
-    cuts_out_from: Option<Instant>,
+    salvage_retry_at: Option<Instant>,
     /// Tokens of malformed records to erase once the corruption is journaled.
     to_erase: SortedSet<Token>,
-    work_is_due: bool,
+    work_scheduled: bool,
 }
 
 impl<D: Disk> Replica<D> {
@@ -96,25 +100,25 @@ impl<D: Disk> Replica<D> {
             storage,
             journal,
             hints: Hints::new(actor.node, generation),
-            ages_told: Instant::ZERO,
-            trees: Forest::default(),
-            life: generation,
+            hint_ages_journaled_at: Instant::ZERO,
+            trees: TreeCache::default(),
+            generation,
             actor,
             counter: 0,
-            dedup: Named::default(),
-            waiting: VecDeque::new(),
+            dedup: WriteDedup::default(),
+            pending_replies: VecDeque::new(),
             unsynced: BTreeSet::new(),
             appends: 0,
-            stored: 0,
-            asked: false,
-            state: State::Well,
-            troubles: Vec::new(),
-            damaged: corrupt_ranges,
-            to_cut_out: SortedSet::new(),
-            without_room: 0,
-            cuts_out_from: None,
+            durable_appends: 0,
+            sync_requested: false,
+            state: DiskState::Healthy,
+            storage_errors: Vec::new(),
+            corrupt_ranges,
+            files_to_salvage: SortedSet::new(),
+            salvage_failures: 0,
+            salvage_retry_at: None,
             to_erase: SortedSet::new(),
-            work_is_due: false,
+            work_scheduled: false,
         }
     }
 
@@ -124,8 +128,8 @@ impl<D: Disk> Replica<D> {
 
     /// Switches to a new actor before receiving ranges. The transferred data may lack dots that
     /// this node assigned when it last owned them.
-    pub(crate) const fn renew(&mut self, version: u64) {
-        self.actor.since = since(self.life, version);
+    pub(crate) const fn renew_actor(&mut self, version: u64) {
+        self.actor.since = actor_epoch(self.generation, version);
     }
 
     pub(crate) const fn storage_mut(&mut self) -> &mut Storage<Lsm<D>> {
@@ -140,14 +144,14 @@ impl<D: Disk> Replica<D> {
         &mut self.hints
     }
 
-    pub(crate) const fn life(&self) -> u64 {
-        self.life
+    pub(crate) const fn generation(&self) -> u64 {
+        self.generation
     }
 
     /// Returns the versions of `key`, or `None` after a storage error.
-    pub(crate) fn cell(&mut self, key: &Key) -> Option<Siblings> {
+    pub(crate) fn get(&mut self, key: &Key) -> Option<Siblings> {
         let siblings = self.storage.try_get(key);
-        self.noted(siblings)
+        self.ok_or_queue_error(siblings)
     }
 
     /// Replies with the versions of `key`.
@@ -162,8 +166,8 @@ impl<D: Disk> Replica<D> {
         out: &mut Outbox<'_>,
     ) {
         let siblings = match intended {
-            None => self.cell(key),
-            Some(_) => Some(self.hints.known(key)),
+            None => self.get(key),
+            Some(_) => Some(self.hints.merged_versions(key)),
         };
         let reply = match siblings {
             Some(siblings) => Message::ReadReply { request, siblings },
@@ -171,9 +175,9 @@ impl<D: Disk> Replica<D> {
         };
         if !self.unsynced.contains(&key.token()) {
             out.send(from, reply);
-        } else if self.waiting.len() < APPENDS_WAITING_MAX {
-            self.waiting.push_back((from, reply));
-            self.ask(out);
+        } else if self.pending_replies.len() < APPENDS_WAITING_MAX {
+            self.pending_replies.push_back((from, reply));
+            self.request_sync(out);
         } else {
             out.send(from, Message::Declined { request });
         }
@@ -183,12 +187,12 @@ impl<D: Disk> Replica<D> {
     ///
     /// The caller must drop duplicates even if the original was declined, because another node may
     /// have assigned it a dot since.
-    pub(crate) fn is_first(&mut self, from: NodeId, request: RequestId) -> bool {
-        self.dedup.is_new(from, request)
+    pub(crate) fn register_write(&mut self, from: NodeId, request: RequestId) -> bool {
+        self.dedup.insert(from, request)
     }
 
     /// Drops the deduplication state of coordinators that have left the cluster.
-    pub(crate) fn forget_coordinators(&mut self, is_member: impl Fn(NodeId) -> bool) {
+    pub(crate) fn retain_coordinators(&mut self, is_member: impl Fn(NodeId) -> bool) {
         self.dedup.retain(is_member);
     }
 
@@ -203,8 +207,8 @@ impl<D: Disk> Replica<D> {
         out: &mut Outbox<'_>,
     ) {
         let existing = match intended {
-            None => self.cell(key).map(|cell| (cell, self.actor)),
-            Some(intended) => Some(self.hints.cell(key, intended)),
+            None => self.get(key).map(|cell| (cell, self.actor)),
+            Some(intended) => Some(self.hints.record_and_actor(key, intended)),
         };
         let Some((mut siblings, actor)) = existing else {
             return out.send(from, Message::Declined { request });
@@ -238,7 +242,7 @@ impl<D: Disk> Replica<D> {
             write.clock_pairs as usize,
         );
         out.observe(Event::Named { request, dot });
-        let Some(record) = self.keep(key, intended, &siblings, out) else {
+        let Some(record) = self.store(key, intended, &siblings, out) else {
             return out.send(from, Message::Declined { request });
         };
         if write.merge == Merge::LastWriterWins && !unread.is_empty() {
@@ -258,7 +262,7 @@ impl<D: Disk> Replica<D> {
         siblings: &Siblings,
         out: &mut Outbox<'_>,
     ) {
-        match self.keep(key, intended, siblings, out) {
+        match self.store(key, intended, siblings, out) {
             Some(record) => {
                 let replicated = Message::Replicated { request };
                 self.append(record, Some((from, replicated)), out);
@@ -268,10 +272,10 @@ impl<D: Disk> Replica<D> {
     }
 
     /// Stores a transfer batch from an old owner. Idempotent.
-    pub(crate) fn receive(&mut self, from: NodeId, batch: Arc<Batch>, out: &mut Outbox<'_>) {
+    pub(crate) fn receive_batch(&mut self, from: NodeId, batch: Arc<Batch>, out: &mut Outbox<'_>) {
         if let Some((keyspace, held)) = &batch.loaded {
             let hold = self.storage.try_hold(keyspace, held);
-            if self.noted(hold).is_none() {
+            if self.ok_or_queue_error(hold).is_none() {
                 return;
             }
             self.journal.write(&Entry::Received(held.clone()));
@@ -281,7 +285,7 @@ impl<D: Disk> Replica<D> {
                 return;
             }
         }
-        let stored = Message::Membership(Membership::BatchStored {
+        let stored = Message::Membership(MembershipMessage::BatchStored {
             version: batch.version,
             number: batch.number,
         });
@@ -316,50 +320,54 @@ impl<D: Disk> Replica<D> {
     ) -> Option<&Tree> {
         match self
             .trees
-            .tree(peer, version, buckets, shared, &self.storage)
+            .get_or_build(peer, version, buckets, shared, &self.storage)
         {
             Ok(tree) => Some(tree),
             Err(error) => {
-                durability::note(&mut self.troubles, error);
+                durability::push_error(&mut self.storage_errors, error);
                 None
             }
         }
     }
 
     /// Drops all cached Merkle trees.
-    pub(crate) fn fell_trees(&mut self) {
+    pub(crate) fn clear_merkle_trees(&mut self) {
         self.trees.clear();
     }
 
     /// Scans up to `limit` records starting at `from` and returns the tombstones among them.
     pub(crate) fn tombstones(&mut self, from: Token, limit: usize) -> Option<Tombstones> {
         let found = self.storage.try_tombstones(from, limit);
-        self.noted(found)
+        self.ok_or_queue_error(found)
     }
 
     /// Returns whether `key` is intact and has exactly these versions, counting any preloaded row.
     pub(crate) fn has_exactly(&mut self, key: &Key, siblings: &Siblings) -> bool {
-        !self.damaged.contains(key.token()) && self.cell(key).as_ref() == Some(siblings)
+        !self.corrupt_ranges.contains(key.token()) && self.get(key).as_ref() == Some(siblings)
     }
 
     /// Sends `message` once all earlier writes are durable.
-    pub(crate) fn say_when_stored(&mut self, to: NodeId, message: Message, out: &mut Outbox<'_>) {
+    pub(crate) fn send_after_sync(&mut self, to: NodeId, message: Message, out: &mut Outbox<'_>) {
         self.append(Record::Cells([].into()), Some((to, message)), out);
     }
 
     /// Purges the given tombstones, skipping any whose record has changed.
-    pub(crate) fn forget(&mut self, records: &Arc<[(Key, Siblings)]>, out: &mut Outbox<'_>) {
+    pub(crate) fn purge_tombstones(
+        &mut self,
+        records: &Arc<[(Key, Siblings)]>,
+        out: &mut Outbox<'_>,
+    ) {
         let mut keys = 0;
         for (key, siblings) in &**records {
-            let Some(before) = self.cell(key) else {
+            let Some(before) = self.get(key) else {
                 continue;
             };
-            let purged = self.storage.try_forget(key, siblings);
-            if self.noted(purged) == Some(true) {
-                let before = merkle::of_cell(key, &before);
+            let purged = self.storage.try_purge(key, siblings);
+            if self.ok_or_queue_error(purged) == Some(true) {
+                let before = merkle::record_digest(key, &before);
                 let after = self
-                    .cell(key)
-                    .map(|siblings| merkle::of_cell(key, &siblings));
+                    .get(key)
+                    .map(|siblings| merkle::record_digest(key, &siblings));
                 self.update_trees(key, Some(before), after);
                 keys += 1;
             }
@@ -381,7 +389,7 @@ impl<D: Disk> Replica<D> {
     ) -> bool {
         self.trees.clear();
         let released = self.storage.try_release(ranges);
-        let Some(load) = self.noted(released) else {
+        let Some(load) = self.ok_or_queue_error(released) else {
             return false;
         };
         self.journal.write(&Entry::Step(Step::Released));
@@ -392,18 +400,18 @@ impl<D: Disk> Replica<D> {
 
     /// Merges `siblings` into the local record or hint. Returns the log record, or `None` after a
     /// storage error.
-    fn keep(
+    fn store(
         &mut self,
         key: &Key,
         intended: Option<NodeId>,
         siblings: &Siblings,
         out: &mut Outbox<'_>,
     ) -> Option<Record> {
-        self.keep_aged(key, intended, siblings, Duration::ZERO, out)
+        self.store_with_age(key, intended, siblings, Duration::ZERO, out)
     }
 
-    /// Stores like [`Self::keep`], carrying over the `age` of a hint from another holder.
-    fn keep_aged(
+    /// Stores like [`Self::store`], carrying over the `age` of a hint from another holder.
+    fn store_with_age(
         &mut self,
         key: &Key,
         intended: Option<NodeId>,
@@ -416,7 +424,7 @@ impl<D: Disk> Replica<D> {
                 self.join(key, siblings)?;
                 Some(Record::Cell(key.clone(), siblings.clone()))
             }
-            Some(intended) => Some(self.keep_hint((key.clone(), intended), siblings, age, out)),
+            Some(intended) => Some(self.store_hint((key.clone(), intended), siblings, age, out)),
         }
     }
 
@@ -424,12 +432,12 @@ impl<D: Disk> Replica<D> {
         self.unsynced.insert(key.token());
         if self.trees.is_empty() {
             let joined = self.storage.try_join(key, siblings);
-            return self.noted(joined).map(|_| ());
+            return self.ok_or_queue_error(joined).map(|_| ());
         }
-        let before = merkle::of_cell(key, &self.cell(key)?);
+        let before = merkle::record_digest(key, &self.get(key)?);
         let joined = self.storage.try_join(key, siblings);
-        self.noted(joined)?;
-        let after = self.cell(key).map(|cell| merkle::of_cell(key, &cell));
+        self.ok_or_queue_error(joined)?;
+        let after = self.get(key).map(|cell| merkle::record_digest(key, &cell));
         self.update_trees(key, Some(before), after);
         Some(())
     }
@@ -437,13 +445,13 @@ impl<D: Disk> Replica<D> {
     /// Replaces a record's digest in the Merkle trees, or drops the trees if a digest is unknown.
     fn update_trees(&mut self, key: &Key, before: Option<u64>, after: Option<u64>) {
         match (before, after) {
-            (Some(before), Some(after)) => self.trees.change(key.token(), before, after),
+            (Some(before), Some(after)) => self.trees.update(key.token(), before, after),
             _ => self.trees.clear(),
         }
     }
 }
 
 /// Packs a generation and a layout version into [`Actor::since`], ordered by generation first.
-pub(crate) const fn since(generation: u64, version: u64) -> u64 {
+pub(crate) const fn actor_epoch(generation: u64, version: u64) -> u64 {
     generation << 32 | version
 }

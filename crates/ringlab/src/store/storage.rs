@@ -1,7 +1,7 @@
 //! A replica's local storage.
 //!
 //! A *record* (or *cell*, in some names) is a key with its siblings. An engine that implements
-//! [`Cells`] stores records in ring order; nodes use [`Lsm`] on top of a [`disk::Disk`].
+//! [`StorageEngine`] stores records in ring order; nodes use [`Lsm`] on top of a [`disk::Disk`].
 //! [`Storage`] wraps an engine, tracks how much data it holds, and overlays its records on an
 //! optional preloaded dataset that all nodes share.
 
@@ -33,12 +33,12 @@ use load::load_of;
 use preloaded::{PreloadedRow, PreloadedRows};
 
 pub use batch::Batch;
-pub use engine::{Cells, Stats, Ticket, Work};
+pub use engine::{SequenceNumber, Stats, StorageEngine, Work};
 pub use lsm::{
-    BLOCK_BYTES, CACHE_BYTES, Damage, FILTER_ONE_IN, LOG_SEGMENT_BYTES, Lsm, LsmError, LsmSettings,
-    MEMTABLE_BYTES, MERGE_WIDTH, OutOfBounds, Part, Recovery, TABLES_MAX, Torn,
+    BLOCK_BYTES, CACHE_BYTES, Corruption, FILTER_ONE_IN, LOG_SEGMENT_BYTES, Lsm, LsmError,
+    LsmSettings, MEMTABLE_BYTES, MERGE_WIDTH, OutOfBounds, Part, Recovery, TABLES_MAX, TornTail,
 };
-pub use memory::MemoryCells;
+pub use memory::MemoryEngine;
 pub use ranges::RangeSet;
 pub use tombstones::Tombstones;
 
@@ -53,7 +53,7 @@ pub use tombstones::Tombstones;
 /// use ringlab::store::storage::Storage;
 ///
 /// let key = Key::new(b"left-pad")?;
-/// let record = Siblings::loaded(Value::new(b"1.3.0")?);
+/// let record = Siblings::preloaded(Value::new(b"1.3.0")?);
 /// let mut storage = Storage::default();
 /// storage.join(&key, &record);
 /// assert_eq!(storage.get(&key), record);
@@ -61,7 +61,7 @@ pub use tombstones::Tombstones;
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Clone, Debug, Default)]
-pub struct Storage<C = MemoryCells> {
+pub struct Storage<C = MemoryEngine> {
     preloaded: PreloadedRows,
     /// Stores the written records.
     engine: C,
@@ -69,13 +69,13 @@ pub struct Storage<C = MemoryCells> {
     load: Load,
 }
 
-impl<C: Cells> Storage<C> {
+impl<C: StorageEngine> Storage<C> {
     /// Wraps `engine` and counts its records. No preloaded rows are held. O(records).
     ///
     /// # Errors
     ///
-    /// Returns any error from [`Cells::visit`].
-    pub fn of(engine: C) -> Result<Self, C::Error> {
+    /// Returns any error from [`StorageEngine::visit`].
+    pub fn new(engine: C) -> Result<Self, C::Error> {
         let mut storage = Self::uncounted(engine);
         storage.recount()?;
         Ok(storage)
@@ -96,10 +96,10 @@ impl<C: Cells> Storage<C> {
     ///
     /// # Errors
     ///
-    /// Returns any error from [`Cells::get`].
+    /// Returns any error from [`StorageEngine::get`].
     pub fn try_get(&self, key: &Key) -> Result<Siblings, C::Error> {
         Ok(match self.engine.get(key)? {
-            Some(record) => self.with_row(key, &record).into_owned(),
+            Some(record) => self.merge_preloaded(key, &record).into_owned(),
             None => {
                 let row = self.preloaded.row(key);
                 row.map_or_else(Siblings::default, PreloadedRow::to_record)
@@ -113,8 +113,8 @@ impl<C: Cells> Storage<C> {
     ///
     /// # Errors
     ///
-    /// Returns any error from [`Cells::get`] or [`Cells::put`].
-    pub fn try_join(&mut self, key: &Key, siblings: &Siblings) -> Result<Ticket, C::Error> {
+    /// Returns any error from [`StorageEngine::get`] or [`StorageEngine::put`].
+    pub fn try_join(&mut self, key: &Key, siblings: &Siblings) -> Result<SequenceNumber, C::Error> {
         let before = self.engine.get(key)?;
         let row = self.preloaded.row(key);
         let load_before = load_of(key, row, before.as_deref());
@@ -138,7 +138,7 @@ impl<C: Cells> Storage<C> {
     ///
     /// # Errors
     ///
-    /// Returns any error from [`Cells::visit`], leaving the held ranges unchanged.
+    /// Returns any error from [`StorageEngine::visit`], leaving the held ranges unchanged.
     pub fn try_hold(
         &mut self,
         keyspace: &Arc<Keyspace>,
@@ -163,7 +163,7 @@ impl<C: Cells> Storage<C> {
     ///
     /// # Errors
     ///
-    /// Returns any error from [`Cells::visit`] or [`Cells::remove`]. Some records may already have
+    /// Returns any error from [`StorageEngine::visit`] or [`StorageEngine::remove`]. Some records may already have
     /// been removed.
     pub fn try_release(&mut self, ranges: &RangeSet) -> Result<Load, C::Error> {
         let released = self.load_within(ranges)?;
@@ -196,7 +196,7 @@ impl<C: Cells> Storage<C> {
     ///
     /// # Errors
     ///
-    /// Returns any error from [`Cells::visit`].
+    /// Returns any error from [`StorageEngine::visit`].
     pub fn visit(
         &self,
         range: TokenRange,
@@ -209,8 +209,8 @@ impl<C: Cells> Storage<C> {
     ///
     /// # Errors
     ///
-    /// Returns any error from [`Cells::visit`].
-    pub fn try_cells(&self) -> Result<Vec<(Key, Siblings)>, C::Error> {
+    /// Returns any error from [`StorageEngine::visit`].
+    pub fn try_records(&self) -> Result<Vec<(Key, Siblings)>, C::Error> {
         let mut records = Vec::new();
         self.visit(TokenRange::whole(Token(0)), &mut |key, record| {
             records.push((key.clone(), record.clone()));
@@ -231,7 +231,7 @@ impl<C: Cells> Storage<C> {
     }
 
     /// Merges `record` with the preloaded row of `key`, if there is one.
-    pub(crate) fn with_row<'a>(&self, key: &Key, record: &'a Siblings) -> Cow<'a, Siblings> {
+    pub(crate) fn merge_preloaded<'a>(&self, key: &Key, record: &'a Siblings) -> Cow<'a, Siblings> {
         self.preloaded.merge(key, record)
     }
 }

@@ -28,7 +28,7 @@ use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Stage};
 use crate::store::protocol::merkle;
-use crate::store::protocol::message::{Collection, Event, Message, TimerId};
+use crate::store::protocol::message::{Event, Message, TimerId, TombstoneGcMessage};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::Tombstones;
 use crate::time::Instant;
@@ -37,13 +37,13 @@ use crate::time::Instant;
 /// have been purged.
 pub const TOMBSTONES_WATCHED_MAX: usize = 1 << 20;
 /// Maximum number of records scanned per round. Fewer are scanned if they are large.
-pub const CELLS_PER_ROUND: usize = 16_384;
+pub const RECORDS_PER_ROUND: usize = 16_384;
 /// Maximum number of tombstones per check.
-pub const TOMBSTONES_PER_QUESTION_MAX: usize = 1_024;
+pub const TOMBSTONES_PER_CHECK_MAX: usize = 1_024;
 /// Maximum key bytes per check. The last key may exceed the limit.
-pub const BYTES_PER_QUESTION_MAX: u64 = 4 << 20;
+pub const BYTES_PER_CHECK_MAX: u64 = 4 << 20;
 /// The longest interval between rounds. At this pace a million records take an hour to scan.
-pub const COLLECTION_INTERVAL: Duration = Duration::from_secs(60);
+pub const GC_INTERVAL: Duration = Duration::from_secs(60);
 /// The assumed upper bound on message delay.
 pub const MESSAGE_AGE_MAX: Duration = Duration::from_secs(60 * 60);
 /// The number of rounds per grace period, when the period is short.
@@ -103,7 +103,7 @@ struct PendingCheck {
 }
 
 /// The node state that the collector borrows for one call.
-pub(crate) struct Field<'a> {
+pub(crate) struct GcContext<'a> {
     /// The layout, or `None` if the node is not live or a membership change is in progress.
     pub(crate) layout: Option<&'a Layout>,
     pub(crate) grace: Duration,
@@ -112,15 +112,15 @@ pub(crate) struct Field<'a> {
 impl Collector {
     /// Schedules the next round.
     pub(crate) fn set_timer(grace: Duration, out: &mut Outbox<'_>) {
-        let interval = (grace / ROUNDS_PER_GRACE).clamp(INTERVAL_MIN, COLLECTION_INTERVAL);
-        out.set_timer_patiently(TimerId::Collection, interval);
+        let interval = (grace / ROUNDS_PER_GRACE).clamp(INTERVAL_MIN, GC_INTERVAL);
+        out.set_timer_with_jitter(TimerId::Collection, interval);
     }
 
     /// Scans the next slice of storage with `scan` and starts a check for the tombstones that are
     /// due.
     pub(crate) fn round(
         &mut self,
-        context: &Field<'_>,
+        context: &GcContext<'_>,
         scan: impl FnOnce(Token) -> Option<Tombstones>,
         out: &mut Outbox<'_>,
     ) {
@@ -158,11 +158,11 @@ impl Collector {
 
     /// Records a node's confirmation of the tombstones at `indices`, and purges those that have now
     /// passed both checks.
-    pub(crate) fn nothing_else(
+    pub(crate) fn handle_confirmation(
         &mut self,
         from: NodeId,
         (number, indices): (u64, Vec<u32>),
-        context: &Field<'_>,
+        context: &GcContext<'_>,
         out: &mut Outbox<'_>,
     ) {
         let (Some(layout), Some(pending)) = (context.layout, &mut self.pending) else {
@@ -206,7 +206,7 @@ impl Collector {
             let cells = cells.into();
             out.send(
                 node,
-                Message::Collection(Collection::Forget { stage, cells }),
+                Message::Collection(TombstoneGcMessage::Forget { stage, cells }),
             );
         }
     }
@@ -243,7 +243,7 @@ impl Collector {
         let (number, stage) = (self.checks, layout.stage());
         let nodes: SortedSet<NodeId> = layout.reads().nodes().map(|node| node.id).collect();
         for &node in &nodes {
-            let check = Collection::Ask {
+            let check = TombstoneGcMessage::Ask {
                 number,
                 stage,
                 cells: cells.clone(),
@@ -264,18 +264,18 @@ impl Collector {
 }
 
 fn digest_of((key, cell): &Tombstone) -> Digest {
-    (key.token(), merkle::of_cell(key, cell))
+    (key.token(), merkle::record_digest(key, cell))
 }
 
 /// Returns the longest prefix of `cells` that fits into one check.
 fn first_batch(cells: &[Tombstone]) -> Arc<[Tombstone]> {
     let mut bytes = 0;
     let fits = |(key, _): &&Tombstone| {
-        let fits = bytes < BYTES_PER_QUESTION_MAX;
+        let fits = bytes < BYTES_PER_CHECK_MAX;
         bytes += key.bytes().len() as u64;
         fits
     };
-    let cells = cells.iter().take(TOMBSTONES_PER_QUESTION_MAX);
+    let cells = cells.iter().take(TOMBSTONES_PER_CHECK_MAX);
     cells.take_while(fits).cloned().collect()
 }
 

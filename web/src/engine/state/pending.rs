@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use ringlab_sim::engine::protocol::{Command, Situation, Snapshot, Subject};
+use ringlab_sim::engine::protocol::{ClusterSpec, Command, Snapshot, Subject};
 use yew::AttrValue;
 
 use crate::panels::settings::model::value_text;
@@ -82,7 +82,7 @@ impl PendingEdit {
         }
         if let Subject::Removal(removed) = &self.subject {
             let is_present =
-                |spec: &Situation| spec.nodes.iter().any(|node| removed.contains(&node.id));
+                |spec: &ClusterSpec| spec.nodes.iter().any(|node| removed.contains(&node.id));
             return snapshot
                 .situation
                 .as_deref()

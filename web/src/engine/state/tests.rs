@@ -5,7 +5,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab::ring::NodeId;
 use ringlab_sim::dataset::loading::{Loading, Stage};
-use ringlab_sim::engine::protocol::{Refusal, Refused, Setting};
+use ringlab_sim::engine::protocol::{CommandError, Refusal, Setting};
 
 use super::*;
 
@@ -22,7 +22,7 @@ fn snapshot(number: u64, nodes: u64, table: Option<NodeTable>) -> EngineUpdate {
 }
 
 /// Returns a snapshot with one queued change.
-fn waiting(spec: Option<Arc<Situation>>) -> EngineUpdate {
+fn waiting(spec: Option<Arc<ClusterSpec>>) -> EngineUpdate {
     EngineUpdate::Snapshot(Box::new(Snapshot {
         number: 6,
         waiting: 1,
@@ -78,7 +78,7 @@ fn edit_or_command_clears_refusal() {
     let refused = Snapshot {
         refusals: vec![Refusal {
             subject: weight(2),
-            reason: Refused::TooManyWaiting,
+            reason: CommandError::TooManyWaiting,
         }],
         ..Snapshot::default()
     };
@@ -88,7 +88,10 @@ fn edit_or_command_clears_refusal() {
         EngineUpdate::Edited(weight(3)),
     ]);
     let reason = state.refusals.reason(&weight(2)).unwrap();
-    assert_eq!(reason, crate::ui::text::reason(&Refused::TooManyWaiting));
+    assert_eq!(
+        reason,
+        crate::ui::text::reason(&CommandError::TooManyWaiting)
+    );
     assert_eq!(state.refusals.reason(&weight(3)), None);
     assert_eq!(state.refusals.reason(&Subject::Zone(NodeId(2))), None);
     for update in [
@@ -143,7 +146,7 @@ fn edit_is_pending_until_applied_or_refused() {
     assert_eq!(queued.pending.get(&Subject::Zone(NodeId(2))), None);
     let ended = Rc::clone(&queued).reduce(reply(6, 0));
     assert_eq!(ended.pending, PendingEdits::default());
-    let mut spec = Situation::fresh(1);
+    let mut spec = ClusterSpec::fresh(1);
     spec.nodes[1].weight = weight;
     let applied = EngineUpdate::Snapshot(Box::new(Snapshot {
         number: 6,
@@ -158,7 +161,7 @@ fn edit_is_pending_until_applied_or_refused() {
         waiting: 1,
         refusals: vec![Refusal {
             subject,
-            reason: Refused::TooManyWaiting,
+            reason: CommandError::TooManyWaiting,
         }],
         ..Snapshot::default()
     }));
@@ -169,7 +172,7 @@ fn edit_is_pending_until_applied_or_refused() {
 fn removal_is_pending_until_node_leaves_spec() {
     let subject = Subject::Removal(vec![NodeId(2)]);
     let sent = EngineUpdate::CommandSent(Command::Remove(vec![NodeId(2)]), 5);
-    let mut spec = Situation::fresh(1);
+    let mut spec = ClusterSpec::fresh(1);
     let queued = reduce_all(vec![sent, waiting(Some(Arc::new(spec.clone())))]);
     assert!(queued.pending.get(&subject).is_some());
     spec.nodes.retain(|node| node.id != NodeId(2));
@@ -217,7 +220,7 @@ fn layout_setting_is_pending_until_applied() {
     let sent = EngineUpdate::CommandSent(Command::Set(vec![(Setting::N, 5)]), 5);
     let queued = reduce_all(vec![sent, waiting(None)]);
     assert_eq!(queued.pending.get(&subject).as_deref(), Some("5"));
-    let mut spec = Situation::fresh(1);
+    let mut spec = ClusterSpec::fresh(1);
     spec.settings = spec.settings.with(&[(Setting::N, 5)]).unwrap();
     let applied = queued.reduce(waiting(Some(Arc::new(spec))));
     assert_eq!(applied.pending, PendingEdits::default());

@@ -1,6 +1,6 @@
 //! The form for generating a synthetic dataset.
 
-use ringlab_sim::engine::protocol::{KeySource, Population, Shape};
+use ringlab_sim::engine::protocol::{DatasetSpec, KeySource, Shape};
 use ringlab_sim::engine::spec::{EXPONENT_MAX, KEYS_MAX};
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlSelectElement, SubmitEvent};
@@ -12,7 +12,7 @@ use crate::ui::field::Field;
 use crate::ui::numbers::parse_integer;
 
 /// The form's initial values.
-const DEFAULT_DATASET: Population = Population {
+const DEFAULT_DATASET: DatasetSpec = DatasetSpec {
     shape: ZIPF,
     keys: 100_000,
     seed: 1,
@@ -34,7 +34,7 @@ const SEED: &str = "generator-seed";
 #[derive(Clone, Copy, Debug, PartialEq, Properties)]
 pub struct Props {
     /// The parameters of the loaded dataset, if it was generated.
-    pub current: Option<Population>,
+    pub current: Option<DatasetSpec>,
 }
 
 /// Renders the distribution selector and its parameters.
@@ -49,7 +49,7 @@ pub fn Generator(props: &Props) -> Html {
             dataset_handle.set(current);
         }
     });
-    let Population { shape, keys, seed } = *dataset;
+    let DatasetSpec { shape, keys, seed } = *dataset;
     let onsubmit = {
         let dataset = *dataset;
         Callback::from(move |event: SubmitEvent| {
@@ -64,7 +64,7 @@ pub fn Generator(props: &Props) -> Html {
             let index = select.map(|select: HtmlSelectElement| select.selected_index());
             let index = index.and_then(|index| usize::try_from(index).ok());
             if let Some(&(_, shape)) = index.and_then(|index| SHAPES.get(index)) {
-                dataset.set(Population { shape, ..*dataset });
+                dataset.set(DatasetSpec { shape, ..*dataset });
                 invalid_fields.set(PARAMETER, false);
             }
         })
@@ -115,7 +115,7 @@ pub fn Generator(props: &Props) -> Html {
     }
 }
 
-type Parser = fn(Population, &str) -> Result<Population, String>;
+type Parser = fn(DatasetSpec, &str) -> Result<DatasetSpec, String>;
 
 /// Returns a callback that clears the error of `field`.
 fn clear_error(invalid_fields: &InvalidFields, field: &'static str) -> Callback<()> {
@@ -151,28 +151,28 @@ fn parameter(
     }
 }
 
-fn with_keys(dataset: Population, input: &str) -> Result<Population, String> {
-    Ok(Population {
+fn with_keys(dataset: DatasetSpec, input: &str) -> Result<DatasetSpec, String> {
+    Ok(DatasetSpec {
         keys: parse_integer(input, 1, KEYS_MAX)?,
         ..dataset
     })
 }
 
-fn with_seed(dataset: Population, input: &str) -> Result<Population, String> {
-    Ok(Population {
+fn with_seed(dataset: DatasetSpec, input: &str) -> Result<DatasetSpec, String> {
+    Ok(DatasetSpec {
         seed: parse_integer(input, 0, u64::MAX)?,
         ..dataset
     })
 }
 
-fn with_percent(dataset: Population, input: &str) -> Result<Population, String> {
+fn with_percent(dataset: DatasetSpec, input: &str) -> Result<DatasetSpec, String> {
     let shape = Shape::HotKey {
         percent: parse_integer(input, 1, 99)?,
     };
-    Ok(Population { shape, ..dataset })
+    Ok(DatasetSpec { shape, ..dataset })
 }
 
-fn with_exponent(dataset: Population, input: &str) -> Result<Population, String> {
+fn with_exponent(dataset: DatasetSpec, input: &str) -> Result<DatasetSpec, String> {
     let exponent: f64 = input
         .parse()
         .map_err(|_| text::NOT_AN_EXPONENT.to_owned())?;
@@ -182,5 +182,5 @@ fn with_exponent(dataset: Population, input: &str) -> Result<Population, String>
         return Err(text::NOT_AN_EXPONENT.to_owned());
     }
     let shape = Shape::Zipf { exponent };
-    Ok(Population { shape, ..dataset })
+    Ok(DatasetSpec { shape, ..dataset })
 }

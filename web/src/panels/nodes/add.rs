@@ -3,7 +3,7 @@
 use std::str::FromStr;
 
 use ringlab::ring::RingError;
-use ringlab_sim::engine::protocol::{Command, NewNode, Refused, Subject};
+use ringlab_sim::engine::protocol::{Command, CommandError, NewNode, Subject};
 use web_sys::{HtmlInputElement, InputEvent, SubmitEvent};
 use yew::{
     AttrValue, Callback, Html, Properties, component, html, use_effect_with, use_node_ref,
@@ -82,7 +82,7 @@ pub fn AddNode(props: &Props) -> Html {
     let name_error = name_error.or_else(|| props.refusals.reason(&Subject::NewName));
     let refused = props.refusals.reason(&Subject::NewNodes);
     let refused = refused.or_else(|| {
-        let full = || ui_text::reason(&Refused::TooManyWaiting).into();
+        let full = || ui_text::reason(&CommandError::TooManyWaiting).into();
         props.is_full.then(full)
     });
     html! {

@@ -1,6 +1,6 @@
 //! View model of a request trace: whether it is outdated, and where its value came from.
 
-use ringlab_sim::engine::protocol::{Answer, ChangeReport, Request, Situation, StepKind, Trace};
+use ringlab_sim::engine::protocol::{Answer, ChangeReport, ClusterSpec, Request, StepKind, Trace};
 
 #[cfg(test)]
 mod tests;
@@ -8,7 +8,7 @@ mod tests;
 /// Returns whether a get returned a preloaded value, which is the key's request count until it is
 /// overwritten. A non-numeric value without a recorded write comes from a failed put.
 #[must_use]
-pub fn is_preloaded(trace: &Trace, spec: &Situation) -> bool {
+pub fn is_preloaded(trace: &Trace, spec: &ClusterSpec) -> bool {
     let Request::Get { key } = &trace.request else {
         return false;
     };

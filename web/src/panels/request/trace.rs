@@ -5,7 +5,7 @@ use std::sync::Arc;
 use ringlab::ring::NodeId;
 use ringlab::time::Instant;
 use ringlab_sim::engine::protocol::{
-    Answer, ChangeReport, NodeTable, Request, Situation, StepKind, Trace,
+    Answer, ChangeReport, ClusterSpec, NodeTable, Request, StepKind, Trace,
 };
 use yew::{Html, Properties, classes, component, html};
 
@@ -26,7 +26,7 @@ pub struct Props {
     /// The trace of the latest request.
     pub trace: Section<Trace>,
     /// The current cluster spec.
-    pub spec: Section<Arc<Situation>>,
+    pub spec: Section<Arc<ClusterSpec>>,
     /// The report on the latest layout change.
     pub change: Section<ChangeReport>,
     /// The node table.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use ringlab_sim::engine::protocol::{
-    Command, Setting, SettingInForce, SettingsInForce, Situation, Subject, Unit,
+    ClusterSpec, Command, CurrentSetting, CurrentSettings, Setting, Subject, Unit,
 };
 use web_sys::{Event, HtmlSelectElement};
 use yew::{
@@ -23,9 +23,9 @@ use crate::ui::text_field::{inline_error, pending_indicator};
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
     /// The current cluster spec.
-    pub spec: Section<Arc<Situation>>,
+    pub spec: Section<Arc<ClusterSpec>>,
     /// The settings that the nodes currently use.
-    pub settings: Section<SettingsInForce>,
+    pub settings: Section<CurrentSettings>,
     /// N, R and W, capped by the number of nodes.
     pub effective: Option<(u32, u32, u32)>,
     /// Edits that the engine has not applied yet.
@@ -40,7 +40,7 @@ pub fn SettingsTable(props: &Props) -> Html {
     let (Some(spec), Some(current)) = (props.spec.get(), props.settings.get()) else {
         return Html::default();
     };
-    let row = |current: &SettingInForce| {
+    let row = |current: &CurrentSetting| {
         let setting = current.setting;
         let subject = Subject::Setting(setting);
         html! {
@@ -93,7 +93,7 @@ const fn effective(quorum: Option<(u32, u32, u32)>, setting: Setting) -> Option<
 #[derive(Clone, PartialEq, Properties)]
 struct RowProps {
     /// The value that the nodes currently use.
-    current: SettingInForce,
+    current: CurrentSetting,
     /// The requested value.
     value: u64,
     effective: Option<u32>,
@@ -118,7 +118,7 @@ fn SettingRow(props: &RowProps) -> Html {
             <td class="setting-state">{ state(props) }</td>
             <td class="setting-default">{ value_text(row.setting, row.default()) }</td>
             <td class="setting-bounds">{ bounds_text(row) }</td>
-            <td class="setting-about">{ row.setting.about() }</td>
+            <td class="setting-about">{ row.setting.description() }</td>
             <td class="setting-source">{ row.setting.source() }</td>
         </tr>
     }
@@ -126,7 +126,7 @@ fn SettingRow(props: &RowProps) -> Html {
 
 /// Renders the value in use if it differs from the requested one, or else when it took effect.
 fn state(props: &RowProps) -> Html {
-    let SettingInForce {
+    let CurrentSetting {
         setting,
         value,
         since,
@@ -192,7 +192,7 @@ struct ChoiceProps {
 fn Choice(props: &ChoiceProps) -> Html {
     let engine = use_engine();
     let RowProps {
-        current: SettingInForce { setting, .. },
+        current: CurrentSetting { setting, .. },
         value,
         pending_value,
         refusal,

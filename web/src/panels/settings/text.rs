@@ -90,7 +90,7 @@ pub fn layout(version: u64) -> String {
 /// Formats the layout version or epoch in which a setting took effect.
 #[must_use]
 pub fn since(setting: Setting, since: u64) -> String {
-    match (setting.is_of_the_layout(), since) {
+    match (setting.is_layout_setting(), since) {
         (_, 0) => "from the start".to_owned(),
         (true, version) => format!("since layout {version}"),
         (false, epoch) => format!("since epoch {epoch}"),

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use ringlab_sim::engine::protocol::Situation;
+use ringlab_sim::engine::protocol::ClusterSpec;
 
 use crate::wire::Cluster;
 
@@ -14,7 +14,7 @@ mod tests;
 /// # Errors
 ///
 /// Returns a message if there are too many nodes or virtual nodes, or if no node stores keys.
-pub fn with_nodes(current: &Situation, cluster: &Cluster) -> Result<Arc<Situation>, String> {
+pub fn with_nodes(current: &ClusterSpec, cluster: &Cluster) -> Result<Arc<ClusterSpec>, String> {
     let mut spec = current.clone();
     spec.nodes.clone_from(&cluster.nodes);
     spec.next_id = cluster.nodes.len() as u32 + 1;

@@ -1,8 +1,10 @@
 //! View model of the verdict panel: summarizes the latest change, or the current balance if there
 //! has been none.
 
-use ringlab::keyspace::{Load, Unevenness};
-use ringlab_sim::engine::protocol::{Bereft, ChangeReport, Deed, Hottest, NodeRow, NodeTable};
+use ringlab::keyspace::{Imbalance, Load};
+use ringlab_sim::engine::protocol::{
+    ChangeReport, Hottest, NodeRow, NodeTable, PossibleDataLoss, UndoAction,
+};
 
 use super::text;
 use crate::panels::nodes::model::{name_of, present, row_of};
@@ -59,7 +61,7 @@ pub fn verdict(table: &NodeTable, change: Option<&ChangeReport>) -> Verdict {
 }
 
 const fn is_settings_change(change: &ChangeReport) -> bool {
-    matches!(change.deed, Deed::Set(..) | Deed::Configure)
+    matches!(change.deed, UndoAction::Set(..) | UndoAction::Configure)
 }
 
 /// Summarizes a settings change. It affects replicas but no primaries, so there are no baselines.
@@ -146,8 +148,8 @@ fn change_verdict(table: &NodeTable, change: &ChangeReport) -> Verdict {
 }
 
 /// Describes the data that was, or may have been, lost with the replaced nodes.
-fn data_loss(loss: Bereft) -> Vec<String> {
-    let Bereft {
+fn data_loss(loss: PossibleDataLoss) -> Vec<String> {
+    let PossibleDataLoss {
         of_all,
         of_a_quorum,
     } = loss;
@@ -189,9 +191,9 @@ fn modulo_caveat(change: &ChangeReport) -> Option<&'static str> {
         return None;
     }
     match change.deed {
-        Deed::Reweight(_) => Some(text::MODULO_NO_WEIGHTS),
-        Deed::Rezone(_) => Some(text::MODULO_NO_ZONES),
-        Deed::Replace(..) => Some(text::MODULO_NO_NAMES),
+        UndoAction::Reweight(_) => Some(text::MODULO_NO_WEIGHTS),
+        UndoAction::Rezone(_) => Some(text::MODULO_NO_ZONES),
+        UndoAction::Replace(..) => Some(text::MODULO_NO_NAMES),
         _ => None,
     }
 }
@@ -270,24 +272,24 @@ fn state_figures(table: &NodeTable) -> Vec<Figure> {
 
 /// Describes an action as the subject of a sentence.
 #[must_use]
-pub fn describe_action(action: &Deed) -> String {
+pub fn describe_action(action: &UndoAction) -> String {
     match action {
-        Deed::Add(_, Some(name)) => text::adding(name.as_str()),
-        Deed::Add(nodes, None) => text::adding_many(*nodes),
-        Deed::Remove(_, Some(name)) => text::removing(name.as_str()),
-        Deed::Remove(nodes, None) => text::removing_many(*nodes),
-        Deed::Replace(_, Some(lost)) => text::replacing(lost.as_str()),
-        Deed::Replace(nodes, None) => text::replacing_many(*nodes),
-        Deed::Reweight(name) => text::reweighting(name.as_str()),
-        Deed::Rezone(name) => text::rezoning(name.as_str()),
-        &Deed::Set(setting, value) => {
+        UndoAction::Add(_, Some(name)) => text::adding(name.as_str()),
+        UndoAction::Add(nodes, None) => text::adding_many(*nodes),
+        UndoAction::Remove(_, Some(name)) => text::removing(name.as_str()),
+        UndoAction::Remove(nodes, None) => text::removing_many(*nodes),
+        UndoAction::Replace(_, Some(lost)) => text::replacing(lost.as_str()),
+        UndoAction::Replace(nodes, None) => text::replacing_many(*nodes),
+        UndoAction::Reweight(name) => text::reweighting(name.as_str()),
+        UndoAction::Rezone(name) => text::rezoning(name.as_str()),
+        &UndoAction::Set(setting, value) => {
             text::setting(setting.row().name, &value_text(setting, value))
         }
-        Deed::Configure => text::CONFIGURING.to_owned(),
-        Deed::Open => text::OPENING.to_owned(),
-        Deed::Load => text::LOADING.to_owned(),
-        Deed::Put(key) => text::putting(&key_text(key)),
-        Deed::Delete(key) => text::deleting(&key_text(key)),
+        UndoAction::Configure => text::CONFIGURING.to_owned(),
+        UndoAction::Open => text::OPENING.to_owned(),
+        UndoAction::Load => text::LOADING.to_owned(),
+        UndoAction::Put(key) => text::putting(&key_text(key)),
+        UndoAction::Delete(key) => text::deleting(&key_text(key)),
     }
 }
 
@@ -297,7 +299,7 @@ fn key_text(key: &[u8]) -> String {
 
 /// Builds the figure for the peak load relative to the fair share, with its previous value if
 /// given.
-fn peak(label: &str, before: Option<&Unevenness>, now: &Unevenness) -> Figure {
+fn peak(label: &str, before: Option<&Imbalance>, now: &Imbalance) -> Figure {
     let now = factor(now.max_over_mean);
     let value = match before {
         Some(before) => text::from_to(&factor(before.max_over_mean), &now),

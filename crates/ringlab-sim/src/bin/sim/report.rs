@@ -5,9 +5,9 @@ use std::io::{self, Write as _};
 use std::ops::Range;
 
 use ringlab_sim::campaign::checker::Check;
-use ringlab_sim::campaign::history_checker::judge;
-use ringlab_sim::campaign::operation_history::Chronicle;
-use ringlab_sim::campaign::run::{Verdict, run, told};
+use ringlab_sim::campaign::history_checker::check_history;
+use ringlab_sim::campaign::operation_history::OperationHistory;
+use ringlab_sim::campaign::run::{Verdict, run, run_traced};
 use ringlab_sim::campaign::script::{Keep, Script};
 use ringlab_sim::campaign::shrink::shrink;
 
@@ -19,7 +19,7 @@ pub(crate) fn seeds(seeds: Range<u64>, until_failure: bool) -> io::Result<bool> 
     let mut out = io::stdout().lock();
     let (mut ran, mut broken, mut dropped, mut events, mut simulated) = (0_u64, 0, 0, 0, 0);
     for seed in seeds {
-        let script = Script::of(seed);
+        let script = Script::from_seed(seed);
         let verdict = run(&script, &Keep::All);
         ran += 1;
         dropped += verdict.dropped;
@@ -60,8 +60,8 @@ pub(crate) fn check(path: &str) -> io::Result<bool> {
         return Err(file_error(message));
     }
     let text = std::fs::read_to_string(path).map_err(|error| file_error(error.to_string()))?;
-    let history = Chronicle::read(&text).map_err(|error| file_error(error.to_string()))?;
-    let violations = judge(&history);
+    let history = OperationHistory::read(&text).map_err(|error| file_error(error.to_string()))?;
+    let violations = check_history(&history);
     let mut out = io::stdout().lock();
     for violation in &violations {
         writeln!(out, "{path}: {violation}")?;
@@ -77,11 +77,11 @@ pub(crate) fn check(path: &str) -> io::Result<bool> {
 /// Runs one seed with tracing and returns whether it passed. Writes the operation history to
 /// `export`, if given.
 pub(crate) fn replay(seed: u64, keep: &Keep, export: Option<&str>) -> io::Result<bool> {
-    let script = Script::of(seed);
+    let script = Script::from_seed(seed);
     let mut out = io::stdout().lock();
     writeln!(out, "seed {seed}: {}", script.setup)?;
     let mut write_error = None;
-    let verdict = told(&script, keep, &mut |line| {
+    let verdict = run_traced(&script, keep, &mut |line| {
         write_error = writeln!(out, "{line}").err().or(write_error.take());
     });
     if let Some(error) = write_error {
@@ -128,7 +128,7 @@ fn failure_report(script: &Script, check: Check) -> String {
     let verdict = run(script, &kept);
     let mut text = format!("seed {}: {}\n", script.seed, script.setup);
     for (index, step) in script.steps.iter().enumerate() {
-        if kept.has(index) {
+        if kept.contains(index) {
             text += &format!("  {index:>4} {:>10?} {}\n", step.at, step.act);
         }
     }

@@ -8,9 +8,9 @@ use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::layout::{Layout, Placement, Step};
 use ringlab::store::protocol::message::{AppendId, Event, Outcome, Record, Refusal, RequestId};
 
-use super::{Check, Checker, Found, Scene};
+use super::{Check, CheckContext, Checker, Violations};
 use crate::campaign::oracle::{Write, Writes};
-use crate::world::cluster::{Node, Sight};
+use crate::world::cluster::{Node, Observation};
 
 #[derive(Default)]
 pub(super) struct Acknowledged {
@@ -26,29 +26,34 @@ pub(super) struct Acknowledged {
 }
 
 impl Checker for Acknowledged {
-    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
+    fn saw(
+        &mut self,
+        observation: &Observation,
+        context: &CheckContext<'_>,
+        violations: &mut Violations,
+    ) {
         match observation {
-            Sight::Appended(node, id, record) => {
+            Observation::Appended(node, id, record) => {
                 self.appended.insert((*node, *id), record.clone());
             }
-            Sight::Stored(node, id) => {
+            Observation::Stored(node, id) => {
                 if let Some(record) = self.appended.remove(&(*node, *id)) {
                     self.store(*node, &record, context);
                 }
             }
-            Sight::Crashed(node) => {
+            Observation::Crashed(node) => {
                 self.appended.retain(|(owner, _), _| owner != node);
                 self.needed
                     .retain(|(coordinator, _), _| coordinator != node);
             }
-            Sight::Event(node, Event::RequestBegan { request, .. }) => {
+            Observation::Event(node, Event::RequestBegan { request, .. }) => {
                 let layout = context.cluster.node(*node).and_then(Node::layout);
                 let needed = layout.map_or(0, write_quorum);
                 // A duplicated request keeps the quorum of its first arrival.
                 self.needed.entry((*node, *request)).or_insert(needed);
             }
-            Sight::Replied(_, _, Outcome::Refused(Refusal::RepeatedId)) => {}
-            Sight::Replied(coordinator, id, outcome) => {
+            Observation::Replied(_, _, Outcome::Refused(Refusal::RepeatedId)) => {}
+            Observation::Replied(coordinator, id, outcome) => {
                 let needed = self.needed.remove(&(*coordinator, *id));
                 let needed = needed.unwrap_or_default();
                 let (Outcome::Stored(answer), Some(request)) =
@@ -64,7 +69,7 @@ impl Checker for Acknowledged {
                     );
                     violations.report(Check::NoEarlyAnswer, context.now(), message);
                 }
-                let history = context.oracle.past(&request.key);
+                let history = context.oracle.history(&request.key);
                 let writes = history.map_or(&[][..], |history| history.writes());
                 let is_from_request = |write: &Write| write.request == Some(*id);
                 let Some(index) = writes.iter().position(is_from_request) else {
@@ -91,14 +96,14 @@ impl Checker for Acknowledged {
 /// A committed change requires the larger W of both layouts. Before the commit only the old W is
 /// checked: the coordinator adopts a change once it is on disk, which is not observable here.
 fn write_quorum(layout: &Layout) -> u32 {
-    let w = |placement: &Placement| placement.sizes_in_force().w;
+    let w = |placement: &Placement| placement.effective_quorum().w;
     let (placement, other) = layout.writes();
     let other = other.filter(|_| layout.stage().step == Step::Committed);
     w(placement).max(other.map_or(0, w))
 }
 
 impl Acknowledged {
-    fn store(&mut self, node: NodeId, record: &Record, context: &Scene<'_>) {
+    fn store(&mut self, node: NodeId, record: &Record, context: &CheckContext<'_>) {
         match record {
             Record::Cell(key, siblings) => self.add(node, key, siblings, context),
             Record::Hint((key, replica), siblings) => {
@@ -143,7 +148,7 @@ impl Acknowledged {
         }
     }
 
-    fn add(&mut self, node: NodeId, key: &Key, siblings: &Siblings, context: &Scene<'_>) {
+    fn add(&mut self, node: NodeId, key: &Key, siblings: &Siblings, context: &CheckContext<'_>) {
         let known = context.oracle.read(key, siblings);
         let nodes = self.stored.entry(key.clone()).or_default();
         nodes.entry(node).or_default().extend(&known);

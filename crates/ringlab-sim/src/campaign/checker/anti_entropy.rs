@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use ringlab::ring::NodeId;
 use ringlab::store::protocol::message::Event;
 
-use super::{Check, Checker, Found, Scene};
-use crate::world::cluster::Sight;
+use super::{Check, CheckContext, Checker, Violations};
+use crate::world::cluster::Observation;
 
 #[derive(Default)]
 pub(super) struct AntiEntropy {
@@ -15,12 +15,17 @@ pub(super) struct AntiEntropy {
 }
 
 impl Checker for AntiEntropy {
-    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
+    fn saw(
+        &mut self,
+        observation: &Observation,
+        context: &CheckContext<'_>,
+        violations: &mut Violations,
+    ) {
         match observation {
-            Sight::Event(node, Event::ExchangeBegan { number, .. }) if context.is_equal => {
+            Observation::Event(node, Event::ExchangeBegan { number, .. }) if context.is_equal => {
                 self.after_convergence.insert((*node, *number));
             }
-            Sight::Event(
+            Observation::Event(
                 node,
                 Event::ExchangeEnded {
                     number,

@@ -3,8 +3,8 @@
 use ringlab::store::coordinator::REQUESTS_IN_FLIGHT_MAX;
 use ringlab::store::model::settings::Setting;
 
-use super::{Check, Checker, Found, Scene};
-use crate::world::cluster::Sight;
+use super::{Check, CheckContext, Checker, Violations};
+use crate::world::cluster::Observation;
 
 /// Limit on scheduled events, far above what a correct small cluster reaches.
 const WAITING_MAX: usize = 100_000;
@@ -12,8 +12,13 @@ const WAITING_MAX: usize = 100_000;
 pub(super) struct Bounds;
 
 impl Checker for Bounds {
-    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
-        let Sight::Event(id, _) = observation else {
+    fn saw(
+        &mut self,
+        observation: &Observation,
+        context: &CheckContext<'_>,
+        violations: &mut Violations,
+    ) {
+        let Observation::Event(id, _) = observation else {
             return;
         };
         let Some(node) = context.cluster.node(*id) else {
@@ -28,9 +33,9 @@ impl Checker for Bounds {
             (
                 "hints",
                 node.hints(),
-                context.chosen.most(Setting::HintsMax) as usize,
+                context.chosen.max(Setting::HintsMax) as usize,
             ),
-            ("events", context.cluster.waiting(), WAITING_MAX),
+            ("events", context.cluster.pending_events(), WAITING_MAX),
         ] {
             if count > limit {
                 let message = format!("{id:?}: {count} {queue}, more than {limit}");

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::message::{Event, Message, RequestId, RequestKind};
 
-use super::{Check, Checker, Found, Scene};
-use crate::world::cluster::Sight;
+use super::{Check, CheckContext, Checker, Violations};
+use crate::world::cluster::Observation;
 
 #[derive(Default)]
 pub(super) struct CleanReads {
@@ -17,9 +17,14 @@ pub(super) struct CleanReads {
 }
 
 impl Checker for CleanReads {
-    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
+    fn saw(
+        &mut self,
+        observation: &Observation,
+        context: &CheckContext<'_>,
+        violations: &mut Violations,
+    ) {
         match observation {
-            Sight::Event(
+            Observation::Event(
                 node,
                 Event::Asked {
                     request, replicas, ..
@@ -36,17 +41,20 @@ impl Checker for CleanReads {
                     self.replies.entry(*request).or_default().push(local);
                 }
             }
-            Sight::Sent(_, _, Message::ReadReply { request, siblings }) => {
+            Observation::Sent(_, _, Message::ReadReply { request, siblings }) => {
                 let replies = self.replies.entry(*request).or_default();
                 replies.push(siblings.clone());
             }
             // Skip these reads. A fallback's hints differ from a replica's record, and a hedged
             // read collects further replies, possibly from the coordinator itself.
-            Sight::Event(_, Event::FallbacksAsked { request, .. } | Event::Hedged { request }) => {
+            Observation::Event(
+                _,
+                Event::FallbacksAsked { request, .. } | Event::Hedged { request },
+            ) => {
                 self.replies.remove(request);
                 self.exempt.insert(*request);
             }
-            Sight::Event(_, Event::Repaired { request, .. }) => {
+            Observation::Event(_, Event::Repaired { request, .. }) => {
                 let replies = self.replies.get(request);
                 let Some(replies) = replies.filter(|_| !self.exempt.contains(request)) else {
                     return;

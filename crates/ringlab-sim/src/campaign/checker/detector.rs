@@ -9,8 +9,8 @@ use ringlab::store::model::settings::Setting;
 use ringlab::store::protocol::message::Event;
 use ringlab::time::Instant;
 
-use super::{Check, Checker, Found, Scene};
-use crate::world::cluster::Sight;
+use super::{Check, CheckContext, Checker, Violations};
+use crate::world::cluster::Observation;
 
 /// Shorter than any probe timeout, so an accusation this soon after a pause cannot be based on a
 /// probe.
@@ -23,24 +23,31 @@ pub(super) struct Detector {
 }
 
 impl Checker for Detector {
-    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
+    fn saw(
+        &mut self,
+        observation: &Observation,
+        context: &CheckContext<'_>,
+        violations: &mut Violations,
+    ) {
         match observation {
-            Sight::Resumed(node, paused) => {
-                let period = context.chosen.most(Setting::GossipInterval);
+            Observation::Resumed(node, paused) => {
+                let period = context.chosen.max(Setting::GossipInterval);
                 let periods = paused.as_millis() / u128::from(period.max(1));
-                if context.cluster.is_clock_right(*node) {
+                if context.cluster.is_clock_accurate(*node) {
                     self.resumed.insert(*node, (context.now(), periods));
                 }
             }
-            Sight::Event(_, Event::ChangeBegan { version, .. }) if !context.layout_changes => {
+            Observation::Event(_, Event::ChangeBegan { version, .. })
+                if !context.layout_changes =>
+            {
                 let message = format!("no operator requested the change to layout {version}");
                 violations.report(Check::BeliefsChangeNothing, context.now(), message);
             }
-            Sight::Event(node, Event::Suspected { node: suspect, by }) if node == by => {
+            Observation::Event(node, Event::Suspected { node: suspect, by }) if node == by => {
                 self.check_accusation(*node, *suspect, 1, context, violations);
             }
             // A pause of less than two intervals cannot have caused a down verdict.
-            Sight::Event(node, Event::Down { node: suspect, by }) if node == by => {
+            Observation::Event(node, Event::Down { node: suspect, by }) if node == by => {
                 self.check_accusation(*node, *suspect, 2, context, violations);
             }
             _ => {}
@@ -56,14 +63,14 @@ impl Detector {
         node: NodeId,
         suspect: NodeId,
         periods: u128,
-        context: &Scene<'_>,
-        violations: &mut Found,
+        context: &CheckContext<'_>,
+        violations: &mut Violations,
     ) {
         let is_too_soon = |&(at, paused): &(Instant, u128)| {
             paused >= periods && context.now().since(at) < TOO_SOON
         };
         // A clock fault may have started since the node resumed.
-        let has_correct_clock = context.cluster.is_clock_right(node);
+        let has_correct_clock = context.cluster.is_clock_accurate(node);
         if has_correct_clock && self.resumed.get(&node).is_some_and(is_too_soon) {
             let message = format!("{node:?} accused {suspect:?} right after its own pause");
             violations.report(Check::BeliefsChangeNothing, context.now(), message);

@@ -9,9 +9,9 @@ use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::message::{HintId, Message};
 use ringlab::time::Instant;
 
-use super::{Check, Checker, Found, Scene};
-use crate::campaign::oracle::Past;
-use crate::world::cluster::Sight;
+use super::{Check, CheckContext, Checker, Violations};
+use crate::campaign::oracle::KeyHistory;
+use crate::world::cluster::Observation;
 
 #[derive(Default)]
 pub(super) struct HintsStored {
@@ -25,9 +25,14 @@ pub(super) struct HintsStored {
 type Sent = (Key, Siblings, Option<NodeId>);
 
 impl Checker for HintsStored {
-    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
+    fn saw(
+        &mut self,
+        observation: &Observation,
+        context: &CheckContext<'_>,
+        violations: &mut Violations,
+    ) {
         match observation {
-            Sight::Sent(
+            Observation::Sent(
                 holder,
                 receiver,
                 Message::HandOver {
@@ -42,7 +47,7 @@ impl Checker for HintsStored {
                 self.sent.insert((*holder, *receiver, *hint), record);
                 self.check_rate(*holder, *receiver, context, violations);
             }
-            Sight::Sent(receiver, holder, Message::HandedOver { hint }) => {
+            Observation::Sent(receiver, holder, Message::HandedOver { hint }) => {
                 let sent = self.sent.get(&(*holder, *receiver, *hint));
                 let (Some((key, siblings, replica)), Some(node)) =
                     (sent, context.cluster.node(*receiver))
@@ -51,14 +56,18 @@ impl Checker for HintsStored {
                 };
                 // A node with corrupt storage may be unable to read back the record. It will resync
                 // it.
-                let Some(stored) = node.cell(key).filter(|_| node.is_well()) else {
+                let Some(stored) = node.cell(key).filter(|_| node.is_storage_healthy()) else {
                     return;
                 };
                 // Compare through the oracle, since a truncated context omits superseded writes.
-                let lacks =
-                    |history: &Past| !history.unseen(&history.known(siblings), &stored).is_empty();
+                let lacks = |history: &KeyHistory| {
+                    !history
+                        .unseen(&history.covered_by(siblings), &stored)
+                        .is_empty()
+                };
                 // A successor stores the record as a hint, which is not visible here.
-                let is_stored = replica.is_some() || !context.oracle.past(key).is_some_and(lacks);
+                let is_stored =
+                    replica.is_some() || !context.oracle.history(key).is_some_and(lacks);
                 if !is_stored {
                     let message =
                         format!("{receiver:?} confirmed a hint for {key:?} but stores {stored:?}");
@@ -69,7 +78,7 @@ impl Checker for HintsStored {
         }
     }
 
-    fn at_the_end(&mut self, context: &Scene<'_>, violations: &mut Found) {
+    fn at_the_end(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
         for node in context.cluster.nodes().filter(|node| node.hints() > 0) {
             let message = format!("{:?} still keeps {} hints", node.id(), node.hints());
             violations.report(Check::HintsEnd, context.now(), message);
@@ -82,8 +91,8 @@ impl HintsStored {
         &mut self,
         holder: NodeId,
         receiver: NodeId,
-        context: &Scene<'_>,
-        violations: &mut Found,
+        context: &CheckContext<'_>,
+        violations: &mut Violations,
     ) {
         let now = context.now();
         let Some(node) = context.cluster.node(holder) else {

@@ -6,10 +6,10 @@ use std::sync::Arc;
 
 use ringlab::ring::NodeId;
 use ringlab::store::protocol::layout::{Change, Layout, Stage, Step};
-use ringlab::store::protocol::message::{Event, Membership, Message, NodeState};
+use ringlab::store::protocol::message::{Event, MembershipMessage, Message, NodeState};
 
-use super::{Check, Checker, Found, Scene};
-use crate::world::cluster::{Node, Sight};
+use super::{Check, CheckContext, Checker, Violations};
+use crate::world::cluster::{Node, Observation};
 
 #[derive(Default)]
 pub(super) struct Layouts {
@@ -35,8 +35,8 @@ impl Layouts {
         &mut self,
         leader: NodeId,
         version: u64,
-        context: &Scene<'_>,
-        violations: &mut Found,
+        context: &CheckContext<'_>,
+        violations: &mut Violations,
     ) {
         // Disregard a change that no other node knows if its leader is down or lost it from disk.
         let knows = |node: &Node, before: &ActiveChange| {
@@ -99,8 +99,8 @@ impl Layouts {
         &mut self,
         node: NodeId,
         layout: &Layout,
-        context: &Scene<'_>,
-        violations: &mut Found,
+        context: &CheckContext<'_>,
+        violations: &mut Violations,
     ) {
         let (stage, leader) = (layout.stage(), layout.lead().map(|lead| lead.leader));
         let is_lost = |leader| {
@@ -124,8 +124,8 @@ impl Layouts {
         &mut self,
         node: NodeId,
         layout: &Layout,
-        context: &Scene<'_>,
-        violations: &mut Found,
+        context: &CheckContext<'_>,
+        violations: &mut Violations,
     ) {
         let Stage { version, step } = layout.stage();
         if let Some(change) = layout.change()
@@ -142,13 +142,18 @@ impl Layouts {
 }
 
 impl Checker for Layouts {
-    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
+    fn saw(
+        &mut self,
+        observation: &Observation,
+        context: &CheckContext<'_>,
+        violations: &mut Violations,
+    ) {
         match observation {
-            Sight::Event(leader, Event::ChangeBegan { version, .. }) => {
+            Observation::Event(leader, Event::ChangeBegan { version, .. }) => {
                 self.check_start(*leader, *version, context, violations);
             }
             // After a crash, a node may repeat steps that were not synced.
-            Sight::Crashed(node) => {
+            Observation::Crashed(node) => {
                 self.stages.remove(node);
                 for nodes in self.decided.values_mut() {
                     nodes.remove(node);
@@ -160,7 +165,7 @@ impl Checker for Layouts {
                 }
             }
             // A change ceases to exist if its leader is wiped before any other node has stored it.
-            Sight::Wiped(node) => {
+            Observation::Wiped(node) => {
                 let knows = |other: &Node| {
                     let change = other.layout().and_then(Layout::change);
                     other.id() != *node && change.is_some_and(|change| change.leader == *node)
@@ -172,15 +177,15 @@ impl Checker for Layouts {
                     self.begun.remove(&change.version);
                 }
             }
-            Sight::Sent(_, _, Message::Membership(Membership::Announce(_))) => {
+            Observation::Sent(_, _, Message::Membership(MembershipMessage::Announce(_))) => {
                 if let Some(change) = &mut self.active {
                     change.is_announced = true;
                 }
             }
-            Sight::Event(_, Event::ChangeEnded { version }) => {
+            Observation::Event(_, Event::ChangeEnded { version }) => {
                 self.active.take_if(|change| change.version <= *version);
             }
-            Sight::Event(id, Event::StepTaken { .. }) => {
+            Observation::Event(id, Event::StepTaken { .. }) => {
                 let layout = context.cluster.node(*id).and_then(|node| node.layout());
                 if let Some(layout) = layout {
                     self.check_stage(*id, layout, context, violations);
@@ -191,7 +196,7 @@ impl Checker for Layouts {
         }
     }
 
-    fn at_the_end(&mut self, context: &Scene<'_>, violations: &mut Found) {
+    fn at_the_end(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
         let is_over = |layout: &Layout| layout.change().is_none();
         let open = self.active.as_ref();
         if let Some(ActiveChange { version, .. }) = open.filter(|_| !context.layouts().all(is_over))

@@ -8,9 +8,9 @@ use ringlab::ring::NodeId;
 use ringlab::store::model::pair::Key;
 use ringlab::store::protocol::message::{Outcome, RequestId};
 
-use super::{Check, Checker, Found, Scene};
-use crate::campaign::oracle::{Flaw, Past, Write};
-use crate::world::cluster::Sight;
+use super::{Check, CheckContext, Checker, Violations};
+use crate::campaign::oracle::{Flaw, KeyHistory, Write};
+use crate::world::cluster::Observation;
 
 /// Upper bound on the entries in a run's contexts, across all nodes and generations.
 pub(crate) const PAIRS_MAX: u64 = 32;
@@ -18,19 +18,24 @@ pub(crate) const PAIRS_MAX: u64 = 32;
 pub(super) struct LostUpdates;
 
 impl Checker for LostUpdates {
-    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
-        let Sight::Replied(_, id, Outcome::Values(answer)) = observation else {
+    fn saw(
+        &mut self,
+        observation: &Observation,
+        context: &CheckContext<'_>,
+        violations: &mut Violations,
+    ) {
+        let Observation::Replied(_, id, Outcome::Values(answer)) = observation else {
             return;
         };
         let request = context.oracle.request(*id);
-        let history = request.and_then(|request| context.oracle.past(&request.key));
+        let history = request.and_then(|request| context.oracle.history(&request.key));
         let (Some(request), Some(history)) = (request, history) else {
             return;
         };
-        if context.chosen.cuts(PAIRS_MAX) {
+        if context.chosen.may_truncate(PAIRS_MAX) {
             return;
         }
-        for index in history.back_from_the_dead(&answer.siblings) {
+        for index in history.resurrected(&answer.siblings) {
             let writer = writer_name(history.writes()[index].request);
             let message = format!(
                 "{:?}: {id:?} returned the deleted write of {writer}",
@@ -40,7 +45,7 @@ impl Checker for LostUpdates {
         }
     }
 
-    fn at_the_end(&mut self, context: &Scene<'_>, violations: &mut Found) {
+    fn at_the_end(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
         let Some(placement) = context.placement() else {
             return;
         };
@@ -53,7 +58,7 @@ impl Checker for LostUpdates {
                 };
                 for flaw in history.flaws(&node.cell(key).unwrap_or_default()) {
                     let (check, message) = describe_flaw(key, owner, history, &flaw);
-                    if check != Check::NoLostUpdate && context.chosen.cuts(PAIRS_MAX) {
+                    if check != Check::NoLostUpdate && context.chosen.may_truncate(PAIRS_MAX) {
                         continue;
                     }
                     violations.report(check, context.now(), message);
@@ -63,7 +68,7 @@ impl Checker for LostUpdates {
     }
 }
 
-fn describe_flaw(key: &Key, owner: NodeId, history: &Past, flaw: &Flaw) -> (Check, String) {
+fn describe_flaw(key: &Key, owner: NodeId, history: &KeyHistory, flaw: &Flaw) -> (Check, String) {
     let request = |index: usize| history.writes()[index].request;
     match *flaw {
         Flaw::Lost(index) => {

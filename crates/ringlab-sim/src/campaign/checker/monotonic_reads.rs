@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 use ringlab::store::model::pair::Key;
 use ringlab::store::protocol::message::{Outcome, RequestId};
 
-use super::{Check, Checker, Found, Scene};
+use super::{Check, CheckContext, Checker, Violations};
 use crate::campaign::oracle::Writes;
-use crate::world::cluster::Sight;
+use crate::world::cluster::Observation;
 
 #[derive(Default)]
 pub(super) struct MonotonicReads {
@@ -20,14 +20,24 @@ pub(super) struct MonotonicReads {
 }
 
 impl Checker for MonotonicReads {
-    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
+    fn saw(
+        &mut self,
+        observation: &Observation,
+        context: &CheckContext<'_>,
+        violations: &mut Violations,
+    ) {
         let bounds = context.chosen;
-        let is_guaranteed = bounds.repairs_first() && bounds.reads_meet() && !bounds.is_sloppy();
-        if !is_guaranteed || bounds.drops() || context.layout_changes || context.lost_by.is_some() {
+        let is_guaranteed =
+            bounds.has_blocking_repair() && bounds.read_quorums_overlap() && !bounds.is_sloppy();
+        if !is_guaranteed
+            || bounds.may_drop_writes()
+            || context.layout_changes
+            || context.lost_by.is_some()
+        {
             return;
         }
         match observation {
-            Sight::Asked(_, id, command) => {
+            Observation::Asked(_, id, command) => {
                 let returned = self
                     .returned
                     .get(command.key())
@@ -35,14 +45,14 @@ impl Checker for MonotonicReads {
                     .unwrap_or_default();
                 self.at_request_start.insert(*id, returned);
             }
-            Sight::Replied(_, id, Outcome::Values(answer)) => {
+            Observation::Replied(_, id, Outcome::Values(answer)) => {
                 let (Some(required), Some(request)) = (
                     self.at_request_start.remove(id),
                     context.oracle.request(*id),
                 ) else {
                     return;
                 };
-                let Some(history) = context.oracle.past(&request.key) else {
+                let Some(history) = context.oracle.history(&request.key) else {
                     return;
                 };
                 if !history.unseen(&required, &answer.siblings).is_empty() {
@@ -51,7 +61,7 @@ impl Checker for MonotonicReads {
                     violations.report(Check::MonotonicReads, context.now(), message);
                 }
                 let returned = self.returned.entry(request.key.clone()).or_default();
-                returned.extend(&history.known(&answer.siblings));
+                returned.extend(&history.covered_by(&answer.siblings));
             }
             _ => {}
         }

@@ -9,12 +9,12 @@ use ringlab::store::model::pair::Key;
 use ringlab::store::node::held_ranges;
 use ringlab::store::storage::RangeSet;
 
-use super::{Check, Checker, Found, Scene};
+use super::{Check, CheckContext, Checker, Violations};
 
 pub(super) struct Ownership;
 
 impl Checker for Ownership {
-    fn at_the_end(&mut self, context: &Scene<'_>, violations: &mut Found) {
+    fn at_the_end(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
         let Some(placement) = context.placement() else {
             return;
         };
@@ -41,7 +41,7 @@ fn find_violation(node: &Node, owned: &RangeSet) -> Option<String> {
     if storage.keyspace().is_some() && storage.held() != owned {
         return Some(format!("{id:?} holds {:?}, owns {owned:?}", storage.held()));
     }
-    let records = storage.try_cells().unwrap_or_default();
+    let records = storage.try_records().unwrap_or_default();
     let foreign = records.iter().find(|(key, _)| !owned.contains(key.token()));
     if let Some((key, _)) = foreign {
         return Some(format!("{id:?} still stores unowned key {key:?}"));
@@ -68,7 +68,7 @@ fn recount(node: &Node) -> Load {
     });
     let held = rows.filter(|(key, _)| storage.held().contains(key.token()));
     let rows: BTreeMap<Key, Load> = held.collect();
-    let records = storage.try_cells().unwrap_or_default();
+    let records = storage.try_records().unwrap_or_default();
     let written = records.iter().map(|(key, _)| key);
     for key in written.chain(rows.keys()).collect::<BTreeSet<_>>() {
         let record = node.cell(key).unwrap_or_default();

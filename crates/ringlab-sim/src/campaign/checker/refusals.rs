@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use ringlab::store::protocol::message::{Outcome, Refusal, RequestId};
 
-use super::{Check, Checker, Found, Scene};
-use crate::campaign::oracle::{Past, Write};
-use crate::world::cluster::{Node, Sight};
+use super::{Check, CheckContext, Checker, Violations};
+use crate::campaign::oracle::{KeyHistory, Write};
+use crate::world::cluster::{Node, Observation};
 
 #[derive(Default)]
 pub(super) struct Refusals {
@@ -14,8 +14,13 @@ pub(super) struct Refusals {
 }
 
 impl Checker for Refusals {
-    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, _violations: &mut Found) {
-        let Sight::Replied(_, id, Outcome::Refused(refusal)) = observation else {
+    fn saw(
+        &mut self,
+        observation: &Observation,
+        context: &CheckContext<'_>,
+        _violations: &mut Violations,
+    ) {
+        let Observation::Replied(_, id, Outcome::Refused(refusal)) = observation else {
             return;
         };
         let is_exempt = match refusal {
@@ -30,7 +35,7 @@ impl Checker for Refusals {
         }
     }
 
-    fn at_the_end(&mut self, context: &Scene<'_>, violations: &mut Found) {
+    fn at_the_end(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
         for &id in &self.refused {
             let Some((history, index)) = find_write(context, id) else {
                 continue;
@@ -42,7 +47,7 @@ impl Checker for Refusals {
                 .key;
             let has_write = |node: &&Node| {
                 let record = node.cell(key).unwrap_or_default();
-                history.known(&record).contains(index)
+                history.covered_by(&record).contains(index)
             };
             if let Some(node) = context.cluster.nodes().find(has_write) {
                 let node = node.id();
@@ -55,8 +60,8 @@ impl Checker for Refusals {
 }
 
 /// Returns the key's history and the index of the request's write, if it was assigned a dot.
-fn find_write<'a>(context: &Scene<'a>, id: RequestId) -> Option<(&'a Past, usize)> {
-    let history = context.oracle.past(&context.oracle.request(id)?.key)?;
+fn find_write<'a>(context: &CheckContext<'a>, id: RequestId) -> Option<(&'a KeyHistory, usize)> {
+    let history = context.oracle.history(&context.oracle.request(id)?.key)?;
     let is_from_request = |write: &Write| write.request == Some(id);
     let index = history.writes().iter().position(is_from_request)?;
     Some((history, index))

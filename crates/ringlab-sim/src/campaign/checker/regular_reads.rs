@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 
 use ringlab::store::protocol::message::{Event, Outcome, RequestId};
 
-use super::{Check, Checker, Found, Scene};
-use crate::world::cluster::Sight;
+use super::{Check, CheckContext, Checker, Violations};
+use crate::world::cluster::Observation;
 
 #[derive(Default)]
 pub(super) struct RegularReads {
@@ -18,17 +18,22 @@ pub(super) struct RegularReads {
 }
 
 impl Checker for RegularReads {
-    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
-        if let Sight::Event(node, Event::RequestBegan { request, .. }) = observation {
+    fn saw(
+        &mut self,
+        observation: &Observation,
+        context: &CheckContext<'_>,
+        violations: &mut Violations,
+    ) {
+        if let Observation::Event(node, Event::RequestBegan { request, .. }) = observation {
             let layout = context.cluster.node(*node).and_then(|node| node.layout());
-            if layout.is_some_and(|layout| layout.placement().sizes_in_force().intersect()) {
+            if layout.is_some_and(|layout| layout.placement().effective_quorum().intersect()) {
                 self.overlapping.insert(*request);
             }
         }
-        let Sight::Replied(coordinator, id, Outcome::Values(answer)) = observation else {
+        let Observation::Replied(coordinator, id, Outcome::Values(answer)) = observation else {
             return;
         };
-        let is_guaranteed = self.overlapping.remove(id) && !context.chosen.drops();
+        let is_guaranteed = self.overlapping.remove(id) && !context.chosen.may_drop_writes();
         // A layout change may have copied the faulty node's incomplete data to other nodes.
         let may_lack = |node| context.layout_changes || answer.replicas.contains(&node);
         if !is_guaranteed || context.lost_by.is_some_and(may_lack) || !answer.fallbacks.is_empty() {
@@ -42,7 +47,7 @@ impl Checker for RegularReads {
         } else {
             &request.acknowledged
         };
-        let Some(history) = context.oracle.past(&request.key) else {
+        let Some(history) = context.oracle.history(&request.key) else {
             return;
         };
         for index in history.unseen(must_see, &answer.siblings) {

@@ -3,27 +3,27 @@
 
 use ringlab::store::model::pair::{Key, Value};
 
-use super::{Check, Checker, Found, Scene};
-use crate::campaign::workload::{Deed, End, What};
+use super::{Check, CheckContext, Checker, Violations};
+use crate::campaign::workload::{OperationData, OperationRecord, OperationStatus};
 
 pub(super) struct Sets;
 
 impl Checker for Sets {
-    fn at_the_end(&mut self, context: &Scene<'_>, violations: &mut Found) {
+    fn at_the_end(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
         let Some(placement) = context.placement() else {
             return;
         };
         // Last-writer-wins drops concurrent additions by design.
-        if context.chosen.drops() {
+        if context.chosen.may_drop_writes() {
             return;
         }
         let done = context
             .users
-            .deeds()
+            .operations()
             .iter()
-            .filter(|operation| operation.end == End::Done);
-        let added = |operation: &Deed| match &operation.what {
-            What::Added(element) => Some((operation.key.clone(), element.clone())),
+            .filter(|operation| operation.end == OperationStatus::Done);
+        let added = |operation: &OperationRecord| match &operation.what {
+            OperationData::Added(element) => Some((operation.key.clone(), element.clone())),
             _ => None,
         };
         for (name, element) in done.filter_map(added) {

@@ -4,27 +4,32 @@
 
 use ringlab::store::protocol::message::Outcome;
 
-use super::{Check, Checker, Found, PAIRS_MAX, Scene};
+use super::{Check, CheckContext, Checker, PAIRS_MAX, Violations};
 use crate::campaign::oracle::Writes;
-use crate::world::cluster::Sight;
+use crate::world::cluster::Observation;
 
 pub(super) struct SiblingsBound;
 
 impl Checker for SiblingsBound {
-    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
-        let Sight::Replied(_, id, Outcome::Values(answer)) = observation else {
+    fn saw(
+        &mut self,
+        observation: &Observation,
+        context: &CheckContext<'_>,
+        violations: &mut Violations,
+    ) {
+        let Observation::Replied(_, id, Outcome::Values(answer)) = observation else {
             return;
         };
         let Some(request) = context.oracle.request(*id) else {
             return;
         };
-        let Some(history) = context.oracle.past(&request.key) else {
+        let Some(history) = context.oracle.history(&request.key) else {
             return;
         };
-        if context.chosen.cuts(PAIRS_MAX) {
+        if context.chosen.may_truncate(PAIRS_MAX) {
             return;
         }
-        let known = history.known(&answer.siblings);
+        let known = history.covered_by(&answer.siblings);
         // Only writes that no other write superseded may be siblings.
         let mut replaced = Writes::default();
         for index in known.iter() {
@@ -33,7 +38,7 @@ impl Checker for SiblingsBound {
         // If a node crashes between storing and confirming a write, a retry assigns a second dot
         // and the write becomes its own sibling.
         let live = known.without(&replaced);
-        let max: usize = live.map(|index| history.names_of(index)).sum();
+        let max: usize = live.map(|index| history.dot_count(index)).sum();
         let siblings = answer.siblings.versions().len();
         if siblings > max.max(1) {
             let message = format!("{:?}: {siblings} siblings, {max} expected", request.key);

@@ -7,14 +7,20 @@ use ringlab::ring::NodeId;
 use ringlab::store::model::quorum::Fallback;
 use ringlab::store::protocol::message::{Answer, Outcome};
 
-use super::{Check, Checker, Found, Scene};
-use crate::world::cluster::Sight;
+use super::{Check, CheckContext, Checker, Violations};
+use crate::world::cluster::Observation;
 
 pub(super) struct Targets;
 
 impl Checker for Targets {
-    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
-        let Sight::Replied(_, id, Outcome::Values(answer) | Outcome::Stored(answer)) = observation
+    fn saw(
+        &mut self,
+        observation: &Observation,
+        context: &CheckContext<'_>,
+        violations: &mut Violations,
+    ) {
+        let Observation::Replied(_, id, Outcome::Values(answer) | Outcome::Stored(answer)) =
+            observation
         else {
             return;
         };

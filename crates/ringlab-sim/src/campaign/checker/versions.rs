@@ -10,8 +10,8 @@ use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::{Dot, Version};
 use ringlab::store::protocol::message::{Command, Event, Outcome, RequestId};
 
-use super::{Check, Checker, Found, Scene};
-use crate::world::cluster::Sight;
+use super::{Check, CheckContext, Checker, Violations};
+use crate::world::cluster::Observation;
 
 #[derive(Default)]
 pub(super) struct Versions {
@@ -20,24 +20,29 @@ pub(super) struct Versions {
 }
 
 impl Checker for Versions {
-    fn saw(&mut self, observation: &Sight, context: &Scene<'_>, violations: &mut Found) {
+    fn saw(
+        &mut self,
+        observation: &Observation,
+        context: &CheckContext<'_>,
+        violations: &mut Violations,
+    ) {
         match observation {
-            Sight::Asked(_, id, command) => {
+            Observation::Asked(_, id, command) => {
                 self.commands.insert(*id, command.clone());
             }
-            Sight::Event(_, Event::Named { request, dot }) => {
+            Observation::Event(_, Event::Named { request, dot }) => {
                 if let Some(command) = self.commands.get(request) {
                     self.writers.insert((command.key().clone(), *dot), *request);
                 }
             }
-            Sight::Replied(_, id, Outcome::Values(answer) | Outcome::Stored(answer)) => {
+            Observation::Replied(_, id, Outcome::Values(answer) | Outcome::Stored(answer)) => {
                 let Some(key) = self.commands.get(id).map(Command::key) else {
                     return;
                 };
                 // Under last-writer-wins, a version's context also covers the versions it dropped.
-                let covers_more = context.chosen.drops();
+                let covers_more = context.chosen.may_drop_writes();
                 let versions = answer.siblings.versions().iter();
-                for version in versions.filter(|version| version.dot != Dot::LOADED) {
+                for version in versions.filter(|version| version.dot != Dot::PRELOADED) {
                     if let Some(reason) = self.find_violation(key, version, covers_more) {
                         let message = format!("{key:?}: {id:?} returned {version:?}, {reason}");
                         violations.report(Check::ToldAsWritten, context.now(), message);

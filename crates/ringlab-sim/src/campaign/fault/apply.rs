@@ -6,11 +6,11 @@ use crate::world::cluster::Node;
 use ringlab::ring::NodeId;
 use ringlab::time::Instant;
 
-use super::{Fault, OneIn, Place};
+use super::{Fault, NodeIndex, OneIn};
 use crate::world::clock::Strobe;
 use crate::world::cluster::Cluster;
 use crate::world::disk::{DiskFaults, MILLION};
-use crate::world::network::{End, Trouble, Ways};
+use crate::world::network::{Endpoint, LinkSelector, NetworkFault};
 
 /// The size of a strobing clock's jumps.
 const STROBE_OFFSET: Duration = Duration::from_millis(700);
@@ -20,7 +20,7 @@ const RESTART_EVERY: Duration = Duration::from_millis(300);
 
 /// An active fault, with the state needed to end it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ongoing {
+pub enum ActiveFault {
     /// The network fault with this id.
     Trouble(u32),
     /// This node is paused.
@@ -52,40 +52,40 @@ impl Fault {
     /// Starts the fault for `duration`. `number` must be unique among faults.
     ///
     /// Returns a deadline and the active fault. At the deadline the caller must call
-    /// [`Ongoing::turn`], followed by [`Ongoing::end`] if that returns `None`. Returns `None` if
+    /// [`Ongoing::next_cycle`], followed by [`Ongoing::end`] if that returns `None`. Returns `None` if
     /// the fault needs no cleanup or the cluster has no nodes.
     pub fn begin(
         self,
         cluster: &mut Cluster,
         number: u32,
         duration: Duration,
-    ) -> Option<(Instant, Ongoing)> {
+    ) -> Option<(Instant, ActiveFault)> {
         let ongoing = self.inject(cluster, number, duration)?;
-        let next = ongoing.turn(cluster);
+        let next = ongoing.next_cycle(cluster);
         Some((next.unwrap_or(cluster.now() + duration), ongoing))
     }
 
-    fn inject(self, cluster: &mut Cluster, number: u32, duration: Duration) -> Option<Ongoing> {
+    fn inject(self, cluster: &mut Cluster, number: u32, duration: Duration) -> Option<ActiveFault> {
         let nodes: Vec<NodeId> = cluster.nodes().map(Node::id).collect();
         if nodes.is_empty() {
             return None;
         }
-        let node = |index: Place| nodes[index.0 as usize % nodes.len()];
+        let node = |index: NodeIndex| nodes[index.0 as usize % nodes.len()];
         let now = cluster.now();
         Some(match self {
             Self::Pause(index) => {
                 cluster.pause(node(index));
-                Ongoing::Paused(node(index))
+                ActiveFault::Paused(node(index))
             }
             Self::Crash(index) => {
                 cluster.crash(node(index));
-                Ongoing::Down(node(index))
+                ActiveFault::Down(node(index))
             }
             Self::RestartLoop(index, after) => {
-                Ongoing::Restarting(node(index), after, now + duration)
+                ActiveFault::Restarting(node(index), after, now + duration)
             }
             Self::Reset(one, other) => {
-                cluster.reset(node(one), node(other));
+                cluster.reset_connection(node(one), node(other));
                 return None;
             }
             Self::Wipe(index) => {
@@ -94,15 +94,15 @@ impl Fault {
             }
             Self::SlowDisk(index, times) => {
                 cluster.slow_disk(node(index), times);
-                Ongoing::SlowDisk(node(index))
+                ActiveFault::SlowDisk(node(index))
             }
             Self::Skew(index, micros) => {
                 cluster.set_clock(node(index), |clock| clock.jump(now, micros));
-                Ongoing::Skewed(node(index), micros)
+                ActiveFault::Skewed(node(index), micros)
             }
             Self::Drift(index, ppm) => {
                 cluster.set_clock(node(index), |clock| clock.set_drift(now, ppm));
-                Ongoing::Drifting(node(index))
+                ActiveFault::Drifting(node(index))
             }
             Self::Strobe(index, every) => {
                 let strobe = Strobe {
@@ -110,115 +110,115 @@ impl Fault {
                     by: STROBE_OFFSET,
                 };
                 cluster.set_clock(node(index), |clock| clock.set_strobe(Some(strobe)));
-                Ongoing::Strobing(node(index))
+                ActiveFault::Strobing(node(index))
             }
             other => {
                 if let Some(ongoing) = other.begin_on_disk(cluster, &nodes) {
                     return Some(ongoing);
                 }
                 let network_fault = other.network_fault(&nodes, now + duration)?;
-                cluster.network_mut().begins(number, network_fault);
-                Ongoing::Trouble(number)
+                cluster.network_mut().add_fault(number, network_fault);
+                ActiveFault::Trouble(number)
             }
         })
     }
 
     /// Starts a disk fault. Returns `None` for other kinds.
-    fn begin_on_disk(self, cluster: &Cluster, nodes: &[NodeId]) -> Option<Ongoing> {
-        let node = |index: Place| nodes[index.0 as usize % nodes.len()];
+    fn begin_on_disk(self, cluster: &Cluster, nodes: &[NodeId]) -> Option<ActiveFault> {
+        let node = |index: NodeIndex| nodes[index.0 as usize % nodes.len()];
         Some(match self {
             Self::PowerCut(index, after) => {
                 let disk = cluster.disk(node(index))?;
                 disk.borrow_mut().cut_power_after(after.into());
-                Ongoing::Down(node(index))
+                ActiveFault::Down(node(index))
             }
             Self::FullDisk(index) => {
                 change_disk(cluster, node(index), |faults| faults.capacity_bytes = 0);
-                Ongoing::FullDisk(node(index))
+                ActiveFault::FullDisk(node(index))
             }
             Self::WriteErrors(index, OneIn(one_in)) => {
                 let ppm = MILLION / one_in;
                 change_disk(cluster, node(index), |faults| {
                     (faults.write_error, faults.sync_error) = (ppm, ppm);
                 });
-                Ongoing::FailingDisk(node(index))
+                ActiveFault::FailingDisk(node(index))
             }
             Self::ReadErrors(index, OneIn(one_in)) => {
                 change_disk(cluster, node(index), |faults| {
                     faults.read_error = MILLION / one_in;
                 });
-                Ongoing::FailingDisk(node(index))
+                ActiveFault::FailingDisk(node(index))
             }
             Self::FlippedBits(index, OneIn(one_in)) => {
                 change_disk(cluster, node(index), |faults| {
                     faults.flipped_bit = MILLION / one_in;
                 });
-                Ongoing::DamagingDisk(node(index))
+                ActiveFault::DamagingDisk(node(index))
             }
             Self::MisdirectedWrites(index, OneIn(one_in)) => {
                 change_disk(cluster, node(index), |faults| {
                     faults.misdirected = MILLION / one_in;
                 });
-                Ongoing::DamagingDisk(node(index))
+                ActiveFault::DamagingDisk(node(index))
             }
             Self::LyingSyncs(index) => {
                 change_disk(cluster, node(index), |faults| faults.lying_sync = MILLION);
-                Ongoing::LyingDisk(node(index))
+                ActiveFault::LyingDisk(node(index))
             }
             _ => return None,
         })
     }
 
     /// Resolves a network fault against `nodes`. Returns `None` for other kinds.
-    fn network_fault(self, nodes: &[NodeId], until: Instant) -> Option<Trouble> {
-        let node = |index: Place| nodes[index.0 as usize % nodes.len()];
-        let end = |index: Place| End::Node(node(index));
-        let links = Ways::All;
+    fn network_fault(self, nodes: &[NodeId], until: Instant) -> Option<NetworkFault> {
+        let node = |index: NodeIndex| nodes[index.0 as usize % nodes.len()];
+        let end = |index: NodeIndex| Endpoint::Node(node(index));
+        let links = LinkSelector::All;
         Some(match self {
-            Self::Loss(OneIn(one_in)) => Trouble::Loses {
+            Self::Loss(OneIn(one_in)) => NetworkFault::Loses {
                 ways: links,
                 one_in,
             },
-            Self::Doubling(OneIn(one_in)) => Trouble::Doubles {
-                ways: Ways::BetweenNodes,
+            Self::Doubling(OneIn(one_in)) => NetworkFault::Doubles {
+                ways: LinkSelector::BetweenNodes,
                 one_in,
             },
-            Self::Corruption(OneIn(one_in)) => Trouble::Spoils {
+            Self::Corruption(OneIn(one_in)) => NetworkFault::Spoils {
                 ways: links,
                 one_in,
             },
-            Self::Reordering(OneIn(one_in), extra) => Trouble::Delays {
+            Self::Reordering(OneIn(one_in), extra) => NetworkFault::Delays {
                 ways: links,
                 one_in,
                 extra,
             },
-            Self::ClientLoss(OneIn(one_in)) => Trouble::Loses {
-                ways: Ways::Of(End::Clients),
+            Self::ClientLoss(OneIn(one_in)) => NetworkFault::Loses {
+                ways: LinkSelector::Of(Endpoint::Clients),
                 one_in,
             },
-            Self::Clog(from, to) => Trouble::Clogs {
-                ways: Ways::From(end(from), end(to)),
+            Self::Clog(from, to) => NetworkFault::Clogs {
+                ways: LinkSelector::From(end(from), end(to)),
                 until,
             },
-            Self::SlowLink(index, times) => Trouble::Slows {
-                ways: Ways::Of(end(index)),
+            Self::SlowLink(index, times) => NetworkFault::Slows {
+                ways: LinkSelector::Of(end(index)),
                 times,
             },
-            Self::OneWay(from, to) => Trouble::Cuts([(node(from), node(to))].into()),
+            Self::OneWay(from, to) => NetworkFault::Cuts([(node(from), node(to))].into()),
             Self::Partition(shape, first) => {
                 let mut order = nodes.to_vec();
                 order.rotate_left(first.0 as usize % nodes.len());
-                Trouble::Cuts(shape.cuts(&order))
+                NetworkFault::Cuts(shape.cuts(&order))
             }
             _ => return None,
         })
     }
 }
 
-impl Ongoing {
+impl ActiveFault {
     /// Runs the next cycle of a repeating fault and returns when the following one is due. Returns
     /// `None` if the fault should end.
-    pub fn turn(self, cluster: &mut Cluster) -> Option<Instant> {
+    pub fn next_cycle(self, cluster: &mut Cluster) -> Option<Instant> {
         let now = cluster.now();
         let Self::Restarting(node, after, until) = self else {
             return None;
@@ -237,7 +237,7 @@ impl Ongoing {
     pub fn end(self, cluster: &mut Cluster) {
         let now = cluster.now();
         match self {
-            Self::Trouble(number) => cluster.network_mut().ends(number),
+            Self::Trouble(number) => cluster.network_mut().remove_fault(number),
             Self::Paused(node) => cluster.resume(node),
             Self::Down(node) | Self::Restarting(node, ..) => restart(cluster, node),
             Self::SlowDisk(node) => cluster.slow_disk(node, 1),

@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use super::{Fault, OneIn, Place, Shape};
-use crate::world::random::Chance;
+use super::{Fault, NodeIndex, OneIn, Shape};
+use crate::world::random::SimRng;
 
 /// A kind of fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -66,7 +66,7 @@ pub enum Kind {
 pub struct Swarm {
     kinds: Vec<Kind>,
     /// Maximum fault duration.
-    longest: Duration,
+    max_duration: Duration,
 }
 
 impl Kind {
@@ -100,8 +100,8 @@ impl Kind {
     ];
 
     /// Generates a fault of this kind with random parameters.
-    fn draw(self, rng: &mut Chance) -> Fault {
-        let mut pick_node = || Place(rng.up_to(63));
+    fn draw(self, rng: &mut SimRng) -> Fault {
+        let mut pick_node = || NodeIndex(rng.up_to(63));
         let (node, other) = (pick_node(), pick_node());
         let one_in = OneIn(2 + rng.up_to(38));
         let times = 2 + rng.up_to(98);
@@ -152,19 +152,22 @@ impl Kind {
 
 impl Swarm {
     /// Enables each kind with probability 1/2 and picks a random maximum duration.
-    pub fn draw(rng: &mut Chance) -> Self {
+    pub fn draw(rng: &mut SimRng) -> Self {
         let kinds = Kind::ALL.into_iter().filter(|_| rng.up_to(1) == 0);
         let kinds = kinds.collect();
         let longest = Duration::from_millis(500 + u64::from(rng.up_to(9_500)));
-        Self { kinds, longest }
+        Self {
+            kinds,
+            max_duration: longest,
+        }
     }
 
     /// Returns a swarm with no faults enabled.
     #[must_use]
-    pub const fn calm() -> Self {
+    pub const fn empty() -> Self {
         Self {
             kinds: Vec::new(),
-            longest: Duration::ZERO,
+            max_duration: Duration::ZERO,
         }
     }
 
@@ -176,15 +179,15 @@ impl Swarm {
 
     /// Returns the maximum fault duration.
     #[must_use]
-    pub const fn longest(&self) -> Duration {
-        self.longest
+    pub const fn max_duration(&self) -> Duration {
+        self.max_duration
     }
 
     /// Generates a fault and its duration, or returns `None` if no kinds are enabled.
-    pub fn fault(&self, rng: &mut Chance) -> Option<(Fault, Duration)> {
+    pub fn fault(&self, rng: &mut SimRng) -> Option<(Fault, Duration)> {
         let last = u32::try_from(self.kinds.len()).ok()?.checked_sub(1)?;
         let kind = self.kinds[rng.up_to(last) as usize];
-        let max = u32::try_from(self.longest.as_millis()).unwrap_or(u32::MAX);
+        let max = u32::try_from(self.max_duration.as_millis()).unwrap_or(u32::MAX);
         let duration = Duration::from_millis(u64::from(1 + rng.up_to(max)));
         Some((kind.draw(rng), duration))
     }

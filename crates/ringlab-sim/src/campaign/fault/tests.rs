@@ -10,9 +10,9 @@ use ringlab::store::model::settings::Settings;
 use ringlab::store::protocol::layout::MembershipChange;
 
 use super::*;
-use crate::world::cluster::{Cluster, Sight};
-use crate::world::origin::{BEGINNING, ring_of, steady};
-use crate::world::random::Chance;
+use crate::world::cluster::{Cluster, Observation};
+use crate::world::origin::{START_TIME, steady_cluster, uniform_ring};
+use crate::world::random::SimRng;
 
 fn nodes(count: u32) -> Vec<NodeId> {
     (0..count).map(NodeId).collect()
@@ -73,17 +73,17 @@ fn swarms_vary_and_cover_all_kinds() {
     let mut kinds = BTreeSet::new();
     let mut sizes = BTreeSet::new();
     for seed in 0..100 {
-        let swarm = Swarm::draw(&mut Chance::new(seed));
+        let swarm = Swarm::draw(&mut SimRng::new(seed));
         kinds.extend(swarm.kinds().iter().copied());
         sizes.insert(swarm.kinds().len());
     }
     assert_eq!(kinds, BTreeSet::from(Kind::ALL));
     assert!(sizes.len() > 5, "{sizes:?}");
-    assert_eq!(Swarm::calm().fault(&mut Chance::new(1)), None);
+    assert_eq!(Swarm::empty().fault(&mut SimRng::new(1)), None);
 }
 
 fn cluster() -> Cluster {
-    steady(ring_of(3, 8), Settings::DEFAULT)
+    steady_cluster(uniform_ring(3, 8), Settings::DEFAULT)
 }
 
 #[test]
@@ -94,13 +94,13 @@ fn reset_drops_messages_in_flight() {
         ..MembershipChange::default()
     };
     cluster.admin(NodeId(0), change);
-    while !cluster.is_message_on_its_way() {
-        assert!(cluster.step(BEGINNING + Duration::from_secs(1)));
+    while !cluster.has_messages_in_flight() {
+        assert!(cluster.step(START_TIME + Duration::from_secs(1)));
     }
-    let reset = Fault::Reset(Place(0), Place(1));
+    let reset = Fault::Reset(NodeIndex(0), NodeIndex(1));
     assert_eq!(reset.begin(&mut cluster, 1, Duration::ZERO), None);
     assert_eq!(
-        cluster.network().seen().lost,
+        cluster.network().fault_counts().lost,
         1,
         "only the message to node 1 is lost"
     );
@@ -110,21 +110,26 @@ fn reset_drops_messages_in_flight() {
 fn restart_loop_ends_with_node_running() {
     let mut cluster = cluster();
     let duration = Duration::from_secs(2);
-    let restarts = Fault::RestartLoop(Place(1), 1_000);
+    let restarts = Fault::RestartLoop(NodeIndex(1), 1_000);
     let (mut next, ongoing) = restarts.begin(&mut cluster, 1, duration).unwrap();
     let mut cycles = 1;
     loop {
         while cluster.step(next) {}
-        match ongoing.turn(&mut cluster) {
+        match ongoing.next_cycle(&mut cluster) {
             Some(later) => next = later,
             None => break,
         }
         cycles += 1;
     }
-    assert_eq!(cluster.now(), BEGINNING + duration);
+    assert_eq!(cluster.now(), START_TIME + duration);
     ongoing.end(&mut cluster);
-    let is_crash = |observation: &Sight| matches!(observation, Sight::Crashed(NodeId(1)));
-    let crashes = cluster.take_sights().into_iter().filter(is_crash).count();
+    let is_crash =
+        |observation: &Observation| matches!(observation, Observation::Crashed(NodeId(1)));
+    let crashes = cluster
+        .take_observations()
+        .into_iter()
+        .filter(is_crash)
+        .count();
     assert!(
         cycles > 5 && crashes == cycles + 1,
         "{crashes} in {cycles} turns"

@@ -4,7 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
-use crate::campaign::injected_bug::Sabotage;
+use crate::campaign::injected_bug::InjectedBug;
 use crate::campaign::run;
 use crate::campaign::script::{Keep, Script};
 
@@ -12,8 +12,11 @@ use crate::campaign::script::{Keep, Script};
 const SEEDS: u64 = if cfg!(target_arch = "wasm32") { 5 } else { 200 };
 
 fn check_text(text: &str) -> Vec<String> {
-    let history = Chronicle::read(text).unwrap_or_else(|error| panic!("{error}: {text}"));
-    judge(&history).iter().map(Breach::to_string).collect()
+    let history = OperationHistory::read(text).unwrap_or_else(|error| panic!("{error}: {text}"));
+    check_history(&history)
+        .iter()
+        .map(HistoryViolation::to_string)
+        .collect()
 }
 
 /// A valid history with two users, a preloaded key, a new key and a set. Each line is `began ended
@@ -177,7 +180,7 @@ fn checks_only_declared_guarantees() {
 fn accepts_simulated_histories() {
     let mut regular = 0;
     for seed in 0..SEEDS {
-        let verdict = run::run(&Script::of(seed), &Keep::All);
+        let verdict = run::run(&Script::from_seed(seed), &Keep::All);
         let text = verdict.chronicle.write().unwrap();
         regular += u64::from(verdict.chronicle.promises.regular);
         let replay =
@@ -193,13 +196,13 @@ fn accepts_simulated_histories() {
 #[test]
 fn detects_injected_bugs() {
     for bug in [
-        Sabotage::CopyNotStored,
-        Sabotage::VersionAlone,
-        Sabotage::ContextIgnored,
+        InjectedBug::CopyNotStored,
+        InjectedBug::VersionAlone,
+        InjectedBug::ContextIgnored,
     ] {
         let is_detected = |seed| {
-            let verdict = run::sabotaged(&Script::of(seed), &Keep::All, bug);
-            !judge(&verdict.chronicle).is_empty()
+            let verdict = run::run_with_bug(&Script::from_seed(seed), &Keep::All, bug);
+            !check_history(&verdict.chronicle).is_empty()
         };
         assert!((0..200).any(is_detected), "{bug:?} was not detected");
     }

@@ -3,77 +3,83 @@
 use std::sync::Arc;
 
 use ringlab::ring::NodeId;
-use ringlab::store::model::health::{Health, Rumour};
+use ringlab::store::model::health::{GossipUpdate, Health};
 use ringlab::store::model::version::{Siblings, VersionVector};
 use ringlab::store::protocol::layout::{Lead, MembershipChange, Stage, Step};
-use ringlab::store::protocol::message::{Collection, Comparison, Membership, Message};
+use ringlab::store::protocol::message::{
+    AntiEntropyMessage, MembershipMessage, Message, TombstoneGcMessage,
+};
 
-use super::{Sabotage, Tampered};
+use super::{InjectedBug, Tampered};
 
 /// Extra copies of each hint in a hint storm.
 const STORM_COPIES: usize = 2_100;
 
-pub(super) fn tamper(bug: Sabotage, from: NodeId, to: NodeId, message: Message) -> Tampered {
+pub(super) fn tamper(bug: InjectedBug, from: NodeId, to: NodeId, message: Message) -> Tampered {
     let mut forged = Vec::new();
     let mut reply = |reply: Message| forged.push((to, from, reply));
     let delivered = match (bug, message) {
-        (Sabotage::ContextIgnored, mut message) => {
+        (InjectedBug::ContextIgnored, mut message) => {
             if let Message::Write { write, .. } = &mut message {
                 Arc::make_mut(write).context = VersionVector::default();
             }
             Some(message)
         }
-        (Sabotage::VersionAlone, mut message) => {
+        (InjectedBug::VersionAlone, mut message) => {
             if let Message::Replicate { siblings, .. } = &mut message {
                 *siblings = newest_only(siblings);
             }
             Some(message)
         }
-        (Sabotage::CopyNotStored, Message::Replicate { request, .. }) => {
+        (InjectedBug::CopyNotStored, Message::Replicate { request, .. }) => {
             reply(Message::Replicated { request });
             None
         }
-        (Sabotage::CopyAstray, message) => {
+        (InjectedBug::CopyAstray, message) => {
             if let Some(copy) = repair_from_later_layout(&message) {
                 forged.push((from, NodeId(to.0 ^ 1), copy));
             }
             Some(message)
         }
-        (Sabotage::ReplyMisread, Message::ReadReply { request, .. }) if to.0.is_multiple_of(2) => {
+        (InjectedBug::ReplyMisread, Message::ReadReply { request, .. })
+            if to.0.is_multiple_of(2) =>
+        {
             let siblings = Siblings::default();
             Some(Message::ReadReply { request, siblings })
         }
-        (Sabotage::HintsKept, Message::HandOver { .. }) => None,
-        (Sabotage::HintNotStored, Message::HandOver { hint, .. }) => {
+        (InjectedBug::HintsKept, Message::HandOver { .. }) => None,
+        (InjectedBug::HintNotStored, Message::HandOver { hint, .. }) => {
             reply(Message::HandedOver { hint });
             None
         }
-        (Sabotage::HintStorm, message @ Message::HandOver { .. }) => {
+        (InjectedBug::HintStorm, message @ Message::HandOver { .. }) => {
             forged.extend((0..STORM_COPIES).map(|_| (from, to, message.clone())));
             Some(message)
         }
-        (Sabotage::DownIsRemoved, message @ Message::Gossip { .. }) => {
+        (InjectedBug::DownIsRemoved, message @ Message::Gossip { .. }) => {
             if let Some(request) = removal_request(&message) {
                 reply(request);
             }
             Some(message)
         }
         (
-            Sabotage::DigestsMisread,
-            Message::AntiEntropy(Comparison::Digests {
+            InjectedBug::DigestsMisread,
+            Message::AntiEntropy(AntiEntropyMessage::Digests {
                 question,
                 height,
                 mut digests,
             }),
         ) => {
             digests.iter_mut().for_each(|(_, digest)| *digest ^= 1);
-            Some(Message::AntiEntropy(Comparison::Digests {
+            Some(Message::AntiEntropy(AntiEntropyMessage::Digests {
                 question,
                 height,
                 digests,
             }))
         }
-        (Sabotage::NothingElseSaid, Message::Collection(message)) => approve_purge(message, reply),
+        (InjectedBug::NothingElseSaid, Message::Collection(message)) => {
+            approve_purge(message, reply)
+        }
         (_, Message::Membership(message)) => tamper_membership(bug, to, message, reply),
         (_, message) => Some(message),
     };
@@ -85,52 +91,56 @@ pub(super) fn tamper(bug: Sabotage, from: NodeId, to: NodeId, message: Message) 
 }
 
 /// Answers a tombstone GC query on behalf of its receiver, approving every key.
-fn approve_purge(message: Collection, reply: impl FnOnce(Message)) -> Option<Message> {
-    let Collection::Ask { number, cells, .. } = message else {
+fn approve_purge(message: TombstoneGcMessage, reply: impl FnOnce(Message)) -> Option<Message> {
+    let TombstoneGcMessage::Ask { number, cells, .. } = message else {
         return Some(Message::Collection(message));
     };
     let places = (0..cells.len() as u32).collect();
-    let nothing_else = Collection::NothingElse { number, places };
+    let nothing_else = TombstoneGcMessage::NothingElse { number, places };
     reply(Message::Collection(nothing_else));
     None
 }
 
 /// Applies the bug to a membership message.
 fn tamper_membership(
-    bug: Sabotage,
+    bug: InjectedBug,
     to: NodeId,
-    message: Membership,
+    message: MembershipMessage,
     mut reply: impl FnMut(Message),
 ) -> Option<Message> {
     // Affects half of the nodes, and only after a takeover.
     let is_affected = |lead: &Lead| lead.term > 0 && lead.leader != to && to.0.is_multiple_of(2);
     match (bug, message) {
-        (Sabotage::StepNotTaken, Membership::Take(stage))
+        (InjectedBug::StepNotTaken, MembershipMessage::Take(stage))
             if stage.step == Step::Released && to.0.is_multiple_of(2) =>
         {
-            reply(Message::Membership(Membership::Taken(stage)));
+            reply(Message::Membership(MembershipMessage::Taken(stage)));
             None
         }
-        (Sabotage::StepsLost, Membership::Take(_)) => None,
-        (Sabotage::LeadNotHeeded, Membership::Lead(change, lead)) if is_affected(&lead) => {
-            reply(Message::Membership(Membership::Follows {
+        (InjectedBug::StepsLost, MembershipMessage::Take(_)) => None,
+        (InjectedBug::LeadNotHeeded, MembershipMessage::Lead(change, lead))
+            if is_affected(&lead) =>
+        {
+            reply(Message::Membership(MembershipMessage::Follows {
                 change,
                 term: lead.term,
                 step: Some(Step::Announced),
             }));
             None
         }
-        (Sabotage::LeadNotHeeded, Membership::Withdraw(change, lead)) if is_affected(&lead) => {
+        (InjectedBug::LeadNotHeeded, MembershipMessage::Withdraw(change, lead))
+            if is_affected(&lead) =>
+        {
             let (version, step) = (change.version, Step::Withdrawn);
-            reply(Message::Membership(Membership::Taken(Stage {
+            reply(Message::Membership(MembershipMessage::Taken(Stage {
                 version,
                 step,
             })));
             None
         }
-        (Sabotage::BatchNotStored, Membership::Batch(batch)) => {
+        (InjectedBug::BatchNotStored, MembershipMessage::Batch(batch)) => {
             let (version, number) = (batch.version, batch.number);
-            reply(Message::Membership(Membership::BatchStored {
+            reply(Message::Membership(MembershipMessage::BatchStored {
                 version,
                 number,
             }));
@@ -176,11 +186,13 @@ fn removal_request(message: &Message) -> Option<Message> {
     let Message::Gossip { rumours, .. } = message else {
         return None;
     };
-    let down = |update: &&Rumour| update.status.health == Health::Down;
+    let down = |update: &&GossipUpdate| update.status.health == Health::Down;
     let remove = vec![rumours.iter().find(down)?.node];
     let request = MembershipChange {
         remove,
         ..MembershipChange::default()
     };
-    Some(Message::Membership(Membership::Wanted(Arc::new(request))))
+    Some(Message::Membership(MembershipMessage::Wanted(Arc::new(
+        request,
+    ))))
 }

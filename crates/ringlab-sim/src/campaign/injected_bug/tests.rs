@@ -14,7 +14,7 @@ const SEEDS: u64 = 500;
 fn every_bug_is_caught() {
     for &(bug, check) in CAUGHT_BY {
         let catches = |seed| {
-            let verdict = run::sabotaged(&Script::of(seed), &Keep::All, bug);
+            let verdict = run::run_with_bug(&Script::from_seed(seed), &Keep::All, bug);
             let violations = verdict.violations.iter();
             violations
                 .map(|violation| violation.check)

@@ -4,7 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
-use crate::campaign::workload::What;
+use crate::campaign::workload::OperationData;
 
 const HEADER: &str = r#"{"regular":true,"exact":true,"settled":null,"loaded":{"key-0":"1"}}"#;
 const OPERATION: &str =
@@ -12,7 +12,7 @@ const OPERATION: &str =
 
 #[test]
 fn json_round_trip() {
-    let operation = |what, end| Deed {
+    let operation = |what, end| OperationRecord {
         began: 5,
         ended: 9,
         user: 3,
@@ -22,22 +22,28 @@ fn json_round_trip() {
         end,
     };
     let (value, replaced) = ("3.1".to_owned(), vec!["1".to_owned()]);
-    let history = Chronicle {
-        promises: Promises {
+    let history = OperationHistory {
+        promises: Guarantees {
             settled: Some(7),
             loaded: [("key-0".into(), "1".into())].into(),
-            ..Promises::default()
+            ..Guarantees::default()
         },
         deeds: vec![
-            operation(What::Read(Vec::new()), End::Done),
-            operation(What::Wrote { value, replaced }, End::Unknown),
-            operation(What::Deleted(vec!["3.1".into()]), End::Refused),
-            operation(What::Added("3.2".into()), End::Done),
+            operation(OperationData::Read(Vec::new()), OperationStatus::Done),
+            operation(
+                OperationData::Wrote { value, replaced },
+                OperationStatus::Unknown,
+            ),
+            operation(
+                OperationData::Deleted(vec!["3.1".into()]),
+                OperationStatus::Refused,
+            ),
+            operation(OperationData::Added("3.2".into()), OperationStatus::Done),
         ],
     };
     let text = history.write().unwrap();
     assert_eq!(text.lines().count(), 5);
-    assert_eq!(Chronicle::read(&text), Ok(history));
+    assert_eq!(OperationHistory::read(&text), Ok(history));
 }
 
 #[test]
@@ -93,7 +99,7 @@ fn parse_errors_give_position_and_expectation() {
             "expected 5 or later",
         ),
     ] {
-        let error = Chronicle::read(&text).expect_err(expected);
+        let error = OperationHistory::read(&text).expect_err(expected);
         assert_eq!(error.line, line, "{error}");
         assert!(error.what.contains(expected), "{error}");
         assert_eq!(error.column, column, "{error}");
@@ -108,13 +114,13 @@ fn parse_errors_give_position_and_expectation() {
 #[test]
 fn enforces_size_limits() {
     let long = format!("{HEADER}\n{}", " ".repeat(LINE_BYTES_MAX + 1));
-    let error = Chronicle::read(&long).unwrap_err();
+    let error = OperationHistory::read(&long).unwrap_err();
     assert_eq!(
         (error.line, error.column),
         (2, LINE_BYTES_MAX + 1),
         "{error}"
     );
-    let oversized = HEADER.to_owned() + &format!("\n{OPERATION}").repeat(DEEDS_MAX + 1);
-    let error = Chronicle::read(&oversized).unwrap_err();
-    assert_eq!(error.line, DEEDS_MAX + 2, "{error}");
+    let oversized = HEADER.to_owned() + &format!("\n{OPERATION}").repeat(OPERATIONS_MAX + 1);
+    let error = OperationHistory::read(&oversized).unwrap_err();
+    assert_eq!(error.line, OPERATIONS_MAX + 2, "{error}");
 }

@@ -38,15 +38,15 @@ fn three_writes() -> Oracle {
     for (number, read) in [(1, vec![]), (2, vec![]), (3, vec![0])] {
         let read: Writes = read.into_iter().collect();
         let when = (0, Instant::ZERO);
-        oracle.asked(id(number), when, (&key(), RequestKind::Put), &read);
-        oracle.named(id(number), dot(number)).unwrap();
+        oracle.record_request(id(number), when, (&key(), RequestKind::Put), &read);
+        oracle.record_dot(id(number), dot(number)).unwrap();
         let answer = Answer {
             siblings: record(&[number]),
             replicas: Vec::new(),
             fallbacks: Vec::new(),
         };
         assert_eq!(
-            oracle.acknowledged(id(number), &answer),
+            oracle.record_ack(id(number), &answer),
             Some(number as usize - 1)
         );
     }
@@ -56,7 +56,7 @@ fn three_writes() -> Oracle {
 #[test]
 fn finds_lost_superseded_and_unknown_writes() {
     let oracle = three_writes();
-    let flaws = |dots: &[u64]| oracle.past(&key()).unwrap().flaws(&record(dots));
+    let flaws = |dots: &[u64]| oracle.history(&key()).unwrap().flaws(&record(dots));
     assert_eq!(flaws(&[2, 3]), []);
     assert_eq!(flaws(&[3]), [Flaw::Lost(1)]);
     assert_eq!(flaws(&[1, 2]), [Flaw::Lost(2), Flaw::Replaced(0)]);
@@ -68,22 +68,22 @@ fn finds_lost_superseded_and_unknown_writes() {
 #[test]
 fn counts_dropped_writes() {
     let mut oracle = three_writes();
-    oracle.dropped(id(3), &[dot(2)]);
-    oracle.dropped(id(3), &[dot(2), dot(1)]);
-    let dropped = |dots: &[u64]| oracle.past(&key()).unwrap().dropped_from(&record(dots));
+    oracle.record_drop(id(3), &[dot(2)]);
+    oracle.record_drop(id(3), &[dot(2), dot(1)]);
+    let dropped = |dots: &[u64]| oracle.history(&key()).unwrap().dropped_from(&record(dots));
     assert_eq!((dropped(&[3]), dropped(&[2, 3])), (1, 0));
 }
 
 #[test]
 fn dots_are_unique_but_write_may_have_several() {
     let mut oracle = three_writes();
-    assert!(oracle.named(id(2), dot(1)).is_err());
+    assert!(oracle.record_dot(id(2), dot(1)).is_err());
     assert!(
-        oracle.named(id(9), dot(9)).is_err(),
+        oracle.record_dot(id(9), dot(9)).is_err(),
         "the request is unknown"
     );
-    oracle.named(id(1), dot(4)).unwrap();
-    let history = oracle.past(&key()).unwrap();
+    oracle.record_dot(id(1), dot(4)).unwrap();
+    let history = oracle.history(&key()).unwrap();
     assert_eq!(history.writes().len(), 3);
     assert_eq!(history.flaws(&record(&[2, 3, 4])), [Flaw::Replaced(0)]);
 }

@@ -6,8 +6,8 @@ use ringlab::store::protocol::layout::Layout;
 use ringlab::store::protocol::message::NodeState;
 
 use super::Run;
-use crate::campaign::fault::{Fault, Place};
-use crate::campaign::script::Move;
+use crate::campaign::fault::{Fault, NodeIndex};
+use crate::campaign::script::MembershipAction;
 use crate::world::cluster::Node;
 
 /// The most nodes that one scripted change removes.
@@ -19,7 +19,7 @@ impl Run<'_> {
     /// Faults that destroy data are redirected to a single victim per run, and are allowed only if
     /// every acknowledged write has at least two copies.
     pub(super) fn admit_fault(&mut self, fault: Fault) -> Option<Fault> {
-        let Some(Place(index)) = fault.damages() else {
+        let Some(NodeIndex(index)) = fault.data_loss_target() else {
             return Some(fault);
         };
         let corrupts = matches!(fault, Fault::FlippedBits(..) | Fault::MisdirectedWrites(..));
@@ -39,7 +39,7 @@ impl Run<'_> {
         });
         let copies = self
             .settings_bounds
-            .least(Setting::W)
+            .min(Setting::W)
             .min(stored_on.min()? as u64);
         if copies < 2 {
             return None;
@@ -53,7 +53,7 @@ impl Run<'_> {
             return None;
         }
         let index = nodes.iter().position(|&node| node == victim)?;
-        Some(fault.damaging(Place(u32::try_from(index).ok()?)))
+        Some(fault.with_data_loss_target(NodeIndex(u32::try_from(index).ok()?)))
     }
 
     /// Counts the storage nodes of `ring`, excluding any whose removal has been requested and may
@@ -76,15 +76,15 @@ impl Run<'_> {
     }
 
     /// Returns whether a membership action is safe given the victim's faulty disk.
-    pub(super) fn is_change_safe(&self, action: Move) -> bool {
+    pub(super) fn is_change_safe(&self, action: MembershipAction) -> bool {
         let Some(victim) = self.victim else {
             return true;
         };
         // The victim must not be left with the only copy of any data.
-        let is_last = action.takes_away() && self.healthy_nodes() <= 2;
+        let is_last = action.may_shrink() && self.healthy_nodes() <= 2;
         let may_become_leader = match action {
-            Move::LeadOn(_) => true,
-            _ => action.takes_away() && self.may_lead(victim, REMOVED_MAX),
+            MembershipAction::LeadOn(_) => true,
+            _ => action.may_shrink() && self.may_lead(victim, REMOVED_MAX),
         };
         !(is_last || may_become_leader && self.may_lose_synced_data(victim))
     }

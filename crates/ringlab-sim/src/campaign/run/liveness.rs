@@ -13,10 +13,10 @@ use ringlab::time::Instant;
 
 use super::{Run, trace};
 use crate::campaign::checker::Check;
-use crate::campaign::script::Half;
+use crate::campaign::script::Recipients;
 use crate::campaign::workload::{Operation, Size};
 use crate::world::cluster::Node;
-use crate::world::network::{End, Trouble, Ways};
+use crate::world::network::{Endpoint, LinkSelector, NetworkFault};
 
 /// How long the cluster may take to settle. Allows for six attempts by a leader and for
 /// rate-limited hint delivery.
@@ -41,21 +41,21 @@ impl Run<'_> {
         self.cluster.network_mut().heal();
         let nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
         for node in nodes {
-            self.cluster.set_clock_right(node);
+            self.cluster.reset_clock(node);
         }
         let arrival = self.cluster.last_arrival();
-        self.in_flight_until = arrival.max(self.cluster.last_judgement());
+        self.in_flight_until = arrival.max(self.cluster.last_probe_deadline());
         self.restart_all();
         self.process_observations();
-        self.restore_settings(|setting| !setting.is_of_the_layout());
+        self.restore_settings(|setting| !setting.is_layout_setting());
         let healed = self.cluster.now();
         self.emit_trace(|now| Some(trace::healed(now)));
         if !self.settle(healed) {
             return;
         }
         // Layout settings come last, because they are refused while another change is in progress.
-        if self.settings_bounds.resizes() {
-            self.restore_settings(Setting::is_of_the_layout);
+        if self.settings_bounds.changes_quorum() {
+            self.restore_settings(Setting::is_layout_setting);
         }
         let from = self.cluster.now();
         if !self.settle(from) {
@@ -87,19 +87,19 @@ impl Run<'_> {
             return true;
         }
         let nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
-        let isolated = End::Node(nodes[self.script.seed as usize % nodes.len()]);
-        let (ways, one_in) = (Ways::Of(isolated), 1);
+        let isolated = Endpoint::Node(nodes[self.script.seed as usize % nodes.len()]);
+        let (ways, one_in) = (LinkSelector::Of(isolated), 1);
         let network = self.cluster.network_mut();
-        network.begins(u32::MAX, Trouble::Loses { ways, one_in });
-        for key in 0..self.script.setup.mix.keys.many() {
+        network.add_fault(u32::MAX, NetworkFault::Loses { ways, one_in });
+        for key in 0..self.script.setup.mix.keys.count() {
             let delete = Operation::Delete(key);
             self.users
-                .operate(0, delete, &mut self.cluster, &mut self.oracle);
+                .submit(0, delete, &mut self.cluster, &mut self.oracle);
         }
         while !self.users.are_idle() {
             self.run_until(self.cluster.now() + POLL_INTERVAL);
         }
-        self.cluster.network_mut().ends(u32::MAX);
+        self.cluster.network_mut().remove_fault(u32::MAX);
         // A purge needs two confirmations a grace period apart, plus the rounds that request them.
         let now = self.cluster.now();
         self.run_until(now + grace * 5 / 2);
@@ -215,7 +215,7 @@ impl Run<'_> {
                 self.cluster.take_over(contact, &[dead]);
             }
         } else if layout.reads().node(dead).is_none() {
-            self.cluster.bury(dead);
+            self.cluster.destroy(dead);
             self.is_dead_removed = true;
         } else if let Some(replacement) = self.replacement(layout.reads()) {
             self.layout_changes = true;
@@ -262,14 +262,14 @@ impl Run<'_> {
         if self.cluster.now() <= self.in_flight_until {
             return Some("delayed messages or probe timeouts are pending".to_owned());
         }
-        if self.cluster.is_message_on_its_way() {
+        if self.cluster.has_messages_in_flight() {
             return Some("messages are in flight".to_owned());
         }
         if let Some(dead) = self.dead.filter(|_| !self.is_dead_removed) {
             return Some(format!("{dead:?} is dead and not replaced"));
         }
         let has_pending_change =
-            |node: &&Node| self.cluster.is_up(node.id()) && node.waiting_wish().is_some();
+            |node: &&Node| self.cluster.is_up(node.id()) && node.deferred_change().is_some();
         if let Some(node) = self.cluster.nodes().find(has_pending_change) {
             return Some(format!("a change request is pending at {:?}", node.id()));
         }
@@ -294,7 +294,7 @@ impl Run<'_> {
         if epochs.len() > 1 || !nodes().all(|node| self.has_target_settings(node)) {
             return Some(format!("settings have not converged: {epochs:?}"));
         }
-        if let Some(node) = nodes().find(|node| !node.is_well()) {
+        if let Some(node) = nodes().find(|node| !node.is_storage_healthy()) {
             return Some(format!("the storage of {:?} is unhealthy", node.id()));
         }
         // Include removed nodes: after a crash they may have to deliver their hints again.
@@ -322,25 +322,25 @@ impl Run<'_> {
     /// Has every user access every key. Invariant L1 requires all these requests to succeed.
     fn check_availability(&mut self) {
         self.healed = Some(self.cluster.now());
-        self.users.set_tries(0);
+        self.users.set_retries(0);
         let now = self.cluster.now();
         // Requests must succeed only if they start after `healed`.
         self.run_until(now + POLL_INTERVAL);
-        self.cluster.forget_strangers();
+        self.cluster.shut_down_non_members();
         let mix = &self.script.setup.mix;
-        for user in 0..self.users.many() {
-            for key in 0..mix.keys.many() {
+        for user in 0..self.users.count() {
+            for key in 0..mix.keys.count() {
                 let operation = match user {
                     0 => Operation::Modify(key, Size::Small),
                     _ => Operation::Get(key),
                 };
                 self.users
-                    .operate(user, operation, &mut self.cluster, &mut self.oracle);
+                    .submit(user, operation, &mut self.cluster, &mut self.oracle);
             }
             for set in 0..mix.sets {
                 let add = Operation::Add(set);
                 self.users
-                    .operate(user, add, &mut self.cluster, &mut self.oracle);
+                    .submit(user, add, &mut self.cluster, &mut self.oracle);
             }
         }
         let from = self.cluster.now();
@@ -351,11 +351,11 @@ impl Run<'_> {
     fn read_final_state(&mut self) {
         self.settled = Some(self.cluster.now());
         let mix = &self.script.setup.mix;
-        let keys = (0..mix.keys.many()).map(Operation::Get);
+        let keys = (0..mix.keys.count()).map(Operation::Get);
         let sets = (0..mix.sets).map(Operation::Elements);
         for operation in keys.chain(sets) {
             self.users
-                .operate(0, operation, &mut self.cluster, &mut self.oracle);
+                .submit(0, operation, &mut self.cluster, &mut self.oracle);
         }
         let from = self.cluster.now();
         self.settle(from);
@@ -367,13 +367,13 @@ impl Run<'_> {
         let config = AntiEntropy::new(REPAIR_INTERVAL, BUCKETS).expect("within the bounds of both");
         let nodes = self.cluster.nodes().count() as u32;
         self.target_settings.clear();
-        self.push_settings(&AntiEntropy::chosen(Some(config)), Half::All);
+        self.push_settings(&AntiEntropy::setting_values(Some(config)), Recipients::All);
         let now = self.cluster.now();
         self.run_until(now + REPAIR_INTERVAL * (nodes * REPAIR_ROUNDS));
         self.is_equal = verify_rounds > 0;
         let now = self.cluster.now();
         self.run_until(now + REPAIR_INTERVAL * (nodes * verify_rounds));
-        self.push_settings(&AntiEntropy::chosen(None), Half::All);
+        self.push_settings(&AntiEntropy::setting_values(None), Recipients::All);
         let from = self.cluster.now();
         self.run_until(from + POLL_INTERVAL);
         self.settle(from)

@@ -5,10 +5,10 @@ use ringlab::store::model::settings::Setting;
 use ringlab::store::protocol::layout::MembershipChange;
 use ringlab::store::protocol::message::NodeState;
 
-use crate::campaign::fault::Place;
-use crate::campaign::script::Move;
+use crate::campaign::fault::NodeIndex;
+use crate::campaign::script::MembershipAction;
 use crate::world::cluster::{Cluster, Node};
-use crate::world::origin::spec;
+use crate::world::origin::node_spec;
 
 /// The most nodes in a run, including those that have left.
 const NODES_MAX: u32 = 24;
@@ -29,24 +29,26 @@ impl Operator {
     }
 
     /// Submits a scripted membership action to a live node.
-    pub(super) fn request_change(&mut self, action: Move, cluster: &mut Cluster) {
+    pub(super) fn request_change(&mut self, action: MembershipAction, cluster: &mut Cluster) {
         let nodes: Vec<NodeId> = cluster.nodes().filter(is_live).map(Node::id).collect();
         if nodes.is_empty() {
             return;
         }
-        let node = |index: Place| nodes[index.0 as usize % nodes.len()];
-        let contact = |index: Place| nodes[(index.0 as usize + 1) % nodes.len()];
+        let node = |index: NodeIndex| nodes[index.0 as usize % nodes.len()];
+        let contact = |index: NodeIndex| nodes[(index.0 as usize + 1) % nodes.len()];
         match action {
-            Move::Join { nodes, weight } => {
+            MembershipAction::Join { nodes, weight } => {
                 let add = (0..nodes).filter_map(|_| self.new_node(weight)).collect();
                 let change = MembershipChange {
                     add,
                     ..MembershipChange::default()
                 };
-                cluster.admin(contact(Place(self.next_id)), change);
+                cluster.admin(contact(NodeIndex(self.next_id)), change);
             }
-            Move::Leave(index) => cluster.admin(contact(index), self.removal(node(index))),
-            Move::Replace(index) => {
+            MembershipAction::Leave(index) => {
+                cluster.admin(contact(index), self.removal(node(index)))
+            }
+            MembershipAction::Replace(index) => {
                 let add = self.new_node(1_000).into_iter().collect();
                 let change = MembershipChange {
                     add,
@@ -54,7 +56,7 @@ impl Operator {
                 };
                 cluster.admin(contact(index), change);
             }
-            Move::Reweigh(index, weight) => {
+            MembershipAction::Reweigh(index, weight) => {
                 let reweight = vec![(node(index), weight_of(weight))];
                 let change = MembershipChange {
                     reweight,
@@ -62,17 +64,19 @@ impl Operator {
                 };
                 cluster.admin(contact(index), change);
             }
-            Move::AddAgain(index) => cluster.admin(contact(index), addition(node(index))),
-            Move::Rejoin => {
+            MembershipAction::AddAgain(index) => {
+                cluster.admin(contact(index), addition(node(index)))
+            }
+            MembershipAction::Rejoin => {
                 if let Some(&id) = self.removed.last()
                     && cluster.node(id).is_none()
                 {
                     cluster.admin(nodes[0], addition(id));
                 }
             }
-            Move::Withdraw => cluster.withdraw(nodes[0], &[]),
-            Move::LeadOn(index) => cluster.take_over(node(index), &[]),
-            Move::Two(index) => {
+            MembershipAction::Withdraw => cluster.abort_change(nodes[0], &[]),
+            MembershipAction::LeadOn(index) => cluster.take_over(node(index), &[]),
+            MembershipAction::Two(index) => {
                 let add = self.new_node(1_000).into_iter().collect();
                 let addition = MembershipChange {
                     add,
@@ -88,7 +92,7 @@ impl Operator {
     pub(super) fn request_settings(&mut self, values: &[(Setting, u64)], cluster: &mut Cluster) {
         let contact = cluster.nodes().find(is_live).map(Node::id);
         if let Some(contact) = contact {
-            cluster.choose(contact, values);
+            cluster.request_settings(contact, values);
         }
     }
 
@@ -100,7 +104,7 @@ impl Operator {
     pub(super) fn new_node(&mut self, weight: u32) -> Option<NodeSpec> {
         let id = self.next_id;
         self.next_id = (id + 1).min(NODES_MAX);
-        (id < NODES_MAX).then(|| spec(id, weight_of(weight)))
+        (id < NODES_MAX).then(|| node_spec(id, weight_of(weight)))
     }
 
     fn removal(&mut self, node: NodeId) -> MembershipChange {
@@ -118,7 +122,7 @@ fn is_live(node: &&Node) -> bool {
 
 fn addition(id: NodeId) -> MembershipChange {
     MembershipChange {
-        add: vec![spec(id.0, Weight::ONE)],
+        add: vec![node_spec(id.0, Weight::ONE)],
         ..MembershipChange::default()
     }
 }

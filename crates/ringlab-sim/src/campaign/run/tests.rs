@@ -9,9 +9,9 @@ mod determinism_lints;
 use std::ops::Range;
 
 use super::*;
-use crate::campaign::injected_bug::Sabotage;
+use crate::campaign::injected_bug::InjectedBug;
 use crate::campaign::script::Step;
-use crate::campaign::workload::{Deed, End, What};
+use crate::campaign::workload::{OperationData, OperationRecord, OperationStatus};
 
 /// The recorded history digests of the first seeds, one per line.
 const HISTORIES: &str = include_str!("../../../data/histories.txt");
@@ -31,7 +31,7 @@ const SEEDS: u64 = {
 
 /// Runs a seed twice. Returns the verdict if both histories match each other and the recording.
 fn run_twice(seed: u64, mut run: impl FnMut(&Script) -> Verdict) -> Option<Verdict> {
-    let script = Script::of(seed);
+    let script = Script::from_seed(seed);
     let (first, second) = (run(&script), run(&script));
     let recorded = HISTORIES.lines().nth(seed as usize);
     let matches_recording =
@@ -51,7 +51,7 @@ fn check_seeds(seeds: Range<u64>) {
 /// Covers both a run that differs from its repetition and one that differs from the recording.
 #[test]
 fn catches_nondeterminism() {
-    let refuses = |script: &Script| sabotaged(script, &Keep::All, Sabotage::RefusesAtRandom);
+    let refuses = |script: &Script| run_with_bug(script, &Keep::All, InjectedBug::RefusesAtRandom);
     let mut runs = 0;
     let sometimes = |script: &Script| {
         runs += 1;
@@ -77,9 +77,9 @@ fn upper_seeds_are_deterministic_and_pass() {
 
 #[test]
 fn only_last_writer_wins_drops_writes() {
-    let enables_lww = |step: &Step| matches!(step.act, Act::Choose(Choice(values), _) if values.contains(&(Setting::Merge, 1)));
+    let enables_lww = |step: &Step| matches!(step.act, Action::Choose(Choice(values), _) if values.contains(&(Setting::Merge, 1)));
     let (mut with, mut without, mut dropped) = (0, 0, 0);
-    for script in (0..200).map(Script::of) {
+    for script in (0..200).map(Script::from_seed) {
         let may_drop = script.steps.iter().any(enables_lww);
         let runs = if may_drop { &mut with } else { &mut without };
         if *runs < SEEDS.min(20) {
@@ -95,17 +95,18 @@ fn only_last_writer_wins_drops_writes() {
 /// Some runs include a user who reads, writes and deletes through the client library.
 #[test]
 fn managed_client_completes_operations() {
-    let scripts = (0..SEEDS.min(20)).map(Script::of);
+    let scripts = (0..SEEDS.min(20)).map(Script::from_seed);
     let scripts = scripts.filter(|script| script.setup.has_patron);
     let mut done = [0; 3];
     for script in scripts {
         let operations = run(&script, &Keep::All).chronicle.deeds;
-        let is_managed =
-            |operation: &&Deed| operation.user == script.setup.users && operation.end == End::Done;
+        let is_managed = |operation: &&OperationRecord| {
+            operation.user == script.setup.users && operation.end == OperationStatus::Done
+        };
         for operation in operations.iter().filter(is_managed) {
             done[match operation.what {
-                What::Read(_) => 0,
-                What::Wrote { .. } => 1,
+                OperationData::Read(_) => 0,
+                OperationData::Wrote { .. } => 1,
                 _ => 2,
             }] += 1;
         }
@@ -122,7 +123,12 @@ fn recorded_histories_are_complete() {
     if std::env::var_os("RINGLAB_REWRITE").is_none() {
         return assert_eq!(HISTORIES.lines().count() as u64, RECORDED);
     }
-    let digest = |seed| format!("{:016x}\n", run(&Script::of(seed), &Keep::All).history.1);
+    let digest = |seed| {
+        format!(
+            "{:016x}\n",
+            run(&Script::from_seed(seed), &Keep::All).history.1
+        )
+    };
     let part = |part| (part * RECORDED / THREADS..(part + 1) * RECORDED / THREADS).map(digest);
     let histories: String = std::thread::scope(|scope| {
         let parts =

@@ -4,9 +4,9 @@ use ringlab::ring::NodeId;
 use ringlab::store::protocol::message::{Event, ExchangeEnd, Message, Outcome};
 use ringlab::time::Instant;
 
-use super::BEGINNING;
+use super::START_TIME;
 use crate::campaign::script::Step;
-use crate::world::cluster::Sight;
+use crate::world::cluster::Observation;
 
 /// Formats the start of a script step.
 pub(super) fn step(now: Instant, index: usize, step: &Step) -> String {
@@ -24,39 +24,43 @@ pub(super) fn healed(now: Instant) -> String {
 }
 
 /// Formats an observation, or returns `None` for routine activity.
-pub(super) fn observation(now: Instant, observation: &Sight) -> Option<String> {
+pub(super) fn observation(now: Instant, observation: &Observation) -> Option<String> {
     let text = match observation {
-        Sight::Event(_, Event::ExchangeBegan { .. }) => return None,
-        Sight::Event(_, Event::ExchangeEnded { end, tally, .. })
+        Observation::Event(_, Event::ExchangeBegan { .. }) => return None,
+        Observation::Event(_, Event::ExchangeEnded { end, tally, .. })
             if *end == ExchangeEnd::Done && tally.differing == 0 =>
         {
             return None;
         }
-        Sight::Event(NodeId(node), event) => format!("node {node}: {event:?}"),
-        Sight::Asked(NodeId(node), id, command) => {
+        Observation::Event(NodeId(node), event) => format!("node {node}: {event:?}"),
+        Observation::Asked(NodeId(node), id, command) => {
             format!("request {} to node {node}: {command:?}", id.number)
         }
-        Sight::Told(id, outcome) => format!("request {} returns {}", id.number, summarize(outcome)),
-        Sight::Sent(NodeId(from), NodeId(to), message) => match message {
+        Observation::Told(id, outcome) => {
+            format!("request {} returns {}", id.number, summarize(outcome))
+        }
+        Observation::Sent(NodeId(from), NodeId(to), message) => match message {
             Message::Gossip { .. } | Message::AntiEntropy(_) => return None,
             message => format!(
                 "node {from} to node {to}: {}",
                 truncate(&format!("{message:?}"))
             ),
         },
-        Sight::Wished(change) => format!("change requested: {}", truncate(&format!("{change:?}"))),
-        Sight::Resumed(NodeId(node), pause) => format!("node {node} resumes after {pause:?}"),
-        Sight::Crashed(NodeId(node)) => format!("node {node} crashes"),
-        Sight::Wiped(NodeId(node)) => format!("node {node} loses its data"),
-        Sight::Stored(NodeId(node), append) => format!("node {node} has stored {}", append.0),
-        Sight::Appended(NodeId(node), append, record) => {
+        Observation::Wished(change) => {
+            format!("change requested: {}", truncate(&format!("{change:?}")))
+        }
+        Observation::Resumed(NodeId(node), pause) => format!("node {node} resumes after {pause:?}"),
+        Observation::Crashed(NodeId(node)) => format!("node {node} crashes"),
+        Observation::Wiped(NodeId(node)) => format!("node {node} loses its data"),
+        Observation::Stored(NodeId(node), append) => format!("node {node} has stored {}", append.0),
+        Observation::Appended(NodeId(node), append, record) => {
             format!(
                 "node {node} stores {}: {}",
                 append.0,
                 truncate(&format!("{record:?}"))
             )
         }
-        Sight::Replied(..) => return None,
+        Observation::Replied(..) => return None,
     };
     Some(line(now, &text))
 }
@@ -76,13 +80,13 @@ fn summarize(outcome: &Outcome) -> String {
     match outcome {
         Outcome::Stored(answer) | Outcome::Values(answer) => {
             let dots: Vec<_> = answer.siblings.versions().iter().map(|v| v.dot).collect();
-            format!("{:?} {dots:?}", outcome.in_short())
+            format!("{:?} {dots:?}", outcome.summary())
         }
-        other => format!("{:?}", other.in_short()),
+        other => format!("{:?}", other.summary()),
     }
 }
 
 fn line(now: Instant, text: &str) -> String {
-    let micros = now.since(BEGINNING).as_micros();
+    let micros = now.since(START_TIME).as_micros();
     format!("{:>4}.{:06} {text}", micros / 1_000_000, micros % 1_000_000)
 }

@@ -4,7 +4,7 @@ use std::fmt;
 
 use ringlab::store::model::settings::Setting::{self, *};
 
-use crate::world::random::Chance;
+use crate::world::random::SimRng;
 
 /// Settings that an operator changes in one request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -141,7 +141,7 @@ pub struct Choices(Vec<Choice>);
 
 impl Choices {
     /// Enables a random subset of families. Excludes sloppy quorums unless `allow_hints` is set.
-    pub(super) fn draw(allow_hints: bool, rng: &mut Chance) -> Self {
+    pub(super) fn draw(allow_hints: bool, rng: &mut SimRng) -> Self {
         let families = FAMILIES
             .iter()
             .filter(|family| rng.up_to(family.one_in - 1) == 0);
@@ -156,7 +156,7 @@ impl Choices {
     }
 
     /// Picks a random choice, or returns `None` if none are enabled.
-    pub(super) fn choose(&self, rng: &mut Chance) -> Option<Choice> {
+    pub(super) fn choose(&self, rng: &mut SimRng) -> Option<Choice> {
         let last = u32::try_from(self.0.len()).ok()?.checked_sub(1)?;
         Some(self.0[rng.up_to(last) as usize])
     }

@@ -7,10 +7,10 @@ use ringlab::store::model::settings::{
     AntiEntropy, GossipSettings, HintSettings, ReadRepair, Settings, Strictness, TOMBSTONE_GRACE,
 };
 
-use super::{Act, Choices, Half, Move, Script, Setup, Step};
-use crate::campaign::fault::{Place, Swarm};
+use super::{Action, Choices, MembershipAction, Recipients, Script, Setup, Step};
+use crate::campaign::fault::{NodeIndex, Swarm};
 use crate::campaign::workload::Mix;
-use crate::world::random::Chance;
+use crate::world::random::SimRng;
 
 /// Salt for the separate RNG that enables the managed client, so that this draw affects no others.
 const MANAGED_CLIENT_SALT: u64 = 0x7061_7472_6f6e;
@@ -33,35 +33,35 @@ const QUORUMS: [(u32, u32, u32); 10] = [
 impl Script {
     /// Generates the script for `seed`.
     #[must_use]
-    pub fn of(seed: u64) -> Self {
-        let mut rng = Chance::new(seed);
+    pub fn from_seed(seed: u64) -> Self {
+        let mut rng = SimRng::new(seed);
         let mut setup = Setup::draw(&mut rng);
-        setup.has_patron = Chance::new(seed ^ MANAGED_CLIENT_SALT).up_to(2) == 0;
+        setup.has_patron = SimRng::new(seed ^ MANAGED_CLIENT_SALT).up_to(2) == 0;
         let mut steps = Vec::new();
         let operations = OPERATIONS_MIN + rng.up_to(OPERATIONS_MIN / 4);
         for _ in 0..operations {
             let user = rng.up_to(setup.users as u32 - 1) as usize;
             let operation = setup.mix.operation(&mut rng);
-            steps.push(setup.step(Act::Operate(user, operation), &mut rng));
+            steps.push(setup.step(Action::Operate(user, operation), &mut rng));
         }
         for _ in 0..rng.up_to(20) {
             if let Some((fault, duration)) = setup.swarm.fault(&mut rng) {
-                steps.push(setup.step(Act::Fault(fault, duration), &mut rng));
+                steps.push(setup.step(Action::Fault(fault, duration), &mut rng));
             }
         }
         // Half of the runs have no membership changes.
         let moves = rng.up_to(7).saturating_sub(3);
         for _ in 0..moves {
-            let change = Move::draw(&mut rng);
-            steps.push(setup.step(Act::Move(change), &mut rng));
+            let change = MembershipAction::draw(&mut rng);
+            steps.push(setup.step(Action::Move(change), &mut rng));
         }
         for _ in 0..rng.up_to(11) {
             let half = match rng.up_to(3) {
-                0 => Half::First,
-                _ => Half::All,
+                0 => Recipients::First,
+                _ => Recipients::All,
             };
             if let Some(choice) = setup.choices.choose(&mut rng) {
-                steps.push(setup.step(Act::Choose(choice, half), &mut rng));
+                steps.push(setup.step(Action::Choose(choice, half), &mut rng));
             }
         }
         // The sort is stable, so simultaneous steps run in the order they were generated.
@@ -71,18 +71,18 @@ impl Script {
 }
 
 impl Setup {
-    fn draw(rng: &mut Chance) -> Self {
+    fn draw(rng: &mut SimRng) -> Self {
         let quorum = rng.up_to(QUORUMS.len() as u32 - 1) as usize;
         let (n, r, w) = QUORUMS[quorum];
-        let one_in = |count: u32, rng: &mut Chance| rng.up_to(count - 1) == 0;
+        let one_in = |count: u32, rng: &mut SimRng| rng.up_to(count - 1) == 0;
         let swarm = if one_in(8, rng) {
-            Swarm::calm()
+            Swarm::empty()
         } else {
             Swarm::draw(rng)
         };
         // The grace period must exceed the longest possible message delay.
         let tombstone_grace = if one_in(3, rng) {
-            swarm.longest() * 3 + Duration::from_secs(2)
+            swarm.max_duration() * 3 + Duration::from_secs(2)
         } else {
             TOMBSTONE_GRACE
         };
@@ -133,15 +133,15 @@ impl Setup {
     }
 
     /// Schedules `action` at a random time in the run.
-    fn step(&self, action: Act, rng: &mut Chance) -> Step {
-        let at = Duration::from_micros(rng.micros_of(self.span).into());
+    fn step(&self, action: Action, rng: &mut SimRng) -> Step {
+        let at = Duration::from_micros(rng.micros_up_to(self.span).into());
         Step { at, act: action }
     }
 }
 
-impl Move {
-    fn draw(rng: &mut Chance) -> Self {
-        let index = Place(rng.up_to(63));
+impl MembershipAction {
+    fn draw(rng: &mut SimRng) -> Self {
+        let index = NodeIndex(rng.up_to(63));
         let weight = [500, 1_000, 1_000, 2_000][rng.up_to(3) as usize];
         match rng.up_to(11) {
             0..=2 => Self::Join {
@@ -160,7 +160,7 @@ impl Move {
     }
 }
 
-fn draw_gossip(rng: &mut Chance) -> GossipSettings {
+fn draw_gossip(rng: &mut SimRng) -> GossipSettings {
     let interval = [200, 500, 1_000][rng.up_to(2) as usize];
     GossipSettings {
         interval: Duration::from_millis(interval),
@@ -172,7 +172,7 @@ fn draw_gossip(rng: &mut Chance) -> GossipSettings {
 
 /// Picks a short interval and few buckets, so that a short run has many exchanges. Returns `None`,
 /// for no anti-entropy, in a third of the runs.
-fn draw_anti_entropy(rng: &mut Chance) -> Option<AntiEntropy> {
+fn draw_anti_entropy(rng: &mut SimRng) -> Option<AntiEntropy> {
     let interval = Duration::from_millis(100 + u64::from(rng.up_to(1_900)));
     let buckets = 1 << rng.up_to(6);
     let settings =

@@ -33,7 +33,7 @@ const STEPS_MAX: usize = 100_000;
 impl Keep {
     /// Returns whether the step at `index` is selected.
     #[must_use]
-    pub fn has(&self, index: usize) -> bool {
+    pub fn contains(&self, index: usize) -> bool {
         match self {
             Self::All => true,
             Self::Only(indices) => indices.contains(&index),

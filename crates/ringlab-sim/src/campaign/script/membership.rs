@@ -2,11 +2,11 @@
 
 use std::fmt;
 
-use crate::campaign::fault::Place;
+use crate::campaign::fault::NodeIndex;
 
 /// An operator's membership request. Targets are indices into the nodes that exist at the time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Move {
+pub enum MembershipAction {
     /// Adds nodes in one change.
     Join {
         /// The number of nodes.
@@ -15,26 +15,26 @@ pub enum Move {
         weight: u32,
     },
     /// Removes a node.
-    Leave(Place),
+    Leave(NodeIndex),
     /// Adds a node and removes the given one in a single change.
-    Replace(Place),
+    Replace(NodeIndex),
     /// Sets a node's weight, in thousandths.
-    Reweigh(Place, u32),
+    Reweigh(NodeIndex, u32),
     /// Tries to add an existing node again.
-    AddAgain(Place),
+    AddAgain(NodeIndex),
     /// Tries to add the most recently removed node under its old id.
     Rejoin,
     /// Aborts the change in progress.
     Withdraw,
     /// Makes a node take over as leader of the change in progress.
-    LeadOn(Place),
+    LeadOn(NodeIndex),
     /// Submits two changes to two nodes simultaneously.
-    Two(Place),
+    Two(NodeIndex),
 }
 
-impl Move {
+impl MembershipAction {
     /// Returns whether the request may remove a node or reduce its weight.
-    pub const fn takes_away(self) -> bool {
+    pub const fn may_shrink(self) -> bool {
         matches!(
             self,
             Self::Leave(_) | Self::Replace(_) | Self::Reweigh(..) | Self::Two(_)
@@ -42,7 +42,7 @@ impl Move {
     }
 }
 
-impl fmt::Display for Move {
+impl fmt::Display for MembershipAction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Join { nodes, weight } => write!(f, "add {nodes} nodes of weight {weight}"),

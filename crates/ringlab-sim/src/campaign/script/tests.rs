@@ -8,15 +8,15 @@ use super::*;
 #[test]
 fn scripts_are_deterministic_and_well_formed() {
     for seed in 0..50 {
-        let (once, again) = (Script::of(seed), Script::of(seed));
+        let (once, again) = (Script::from_seed(seed), Script::from_seed(seed));
         assert_eq!(once.steps, again.steps);
         let operations = once.steps.iter();
-        let operations = operations.filter(|step| matches!(step.act, Act::Operate(..)));
+        let operations = operations.filter(|step| matches!(step.act, Action::Operate(..)));
         assert!(operations.count() >= 200);
         assert!(once.steps.is_sorted_by_key(|step| step.at));
         assert!(once.steps.iter().all(|step| step.at <= once.setup.span));
     }
-    assert_ne!(Script::of(1).steps, Script::of(2).steps);
+    assert_ne!(Script::from_seed(1).steps, Script::from_seed(2).steps);
 }
 
 #[test]
@@ -26,8 +26,8 @@ fn step_list_round_trip() {
         assert_eq!(keep.to_string(), text);
     }
     let keep: Keep = " 3 - 5 , 7".parse().unwrap();
-    assert!(keep.has(4) && keep.has(7) && !keep.has(6));
-    assert!(Keep::All.has(0));
+    assert!(keep.contains(4) && keep.contains(7) && !keep.contains(6));
+    assert!(Keep::All.contains(0));
 }
 
 #[test]

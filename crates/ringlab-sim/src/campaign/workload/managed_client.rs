@@ -6,17 +6,17 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use ringlab::ring::NodeId;
-use ringlab::store::client::{Client, ClientEffect, Retries, Wish};
+use ringlab::store::client::{Client, ClientEffect, ClientRequest, Retries};
 use ringlab::store::model::pair::Key;
 use ringlab::store::protocol::message::{
     Answer, Certainty, Command, Options, Outcome, Refusal, RequestId, RequestKind,
 };
 use ringlab::time::Instant;
 
-use super::user::{names_of, random_options, value_of};
-use super::{Deed, End, Operation, What};
+use super::user::{make_value, random_options, value_names};
+use super::{Operation, OperationData, OperationRecord, OperationStatus};
 use crate::campaign::oracle::Writes;
-use crate::world::random::Chance;
+use crate::world::random::SimRng;
 
 /// Offset that keeps request numbers distinct from those of other users.
 const REQUEST_NUMBER_OFFSET: u64 = 1 << 40;
@@ -26,7 +26,7 @@ const REQUEST_NUMBER_OFFSET: u64 = 1 << 40;
 pub(super) struct ManagedClient {
     number: usize,
     client: Client,
-    rng: Chance,
+    rng: SimRng,
     waiting: VecDeque<Operation>,
     active: Option<ActiveOperation>,
     /// The writes that the client's context should cover, by key.
@@ -47,10 +47,10 @@ struct Known {
 #[derive(Clone, Debug)]
 struct ActiveOperation {
     began: Instant,
-    request: Wish,
+    request: ClientRequest,
     /// The unique name of the value to write, for a put.
     name: Option<String>,
-    what: What,
+    what: OperationData,
     writes: u32,
 }
 
@@ -73,18 +73,18 @@ pub(super) enum Action {
     /// Abandon a request that timed out.
     GiveUp(RequestId),
     /// Record a completed operation.
-    Complete(Deed),
+    Complete(OperationRecord),
 }
 
 impl ManagedClient {
     /// Creates a client for user `number`, with retries enabled.
     pub(super) fn new(number: usize, seed: u64) -> Self {
         let mut client = Client::default();
-        client.set_retries(Retries::USUAL);
+        client.set_retries(Retries::STANDARD);
         Self {
             number,
             client,
-            rng: Chance::new(seed),
+            rng: SimRng::new(seed),
             waiting: VecDeque::new(),
             active: None,
             known: BTreeMap::new(),
@@ -126,7 +126,7 @@ impl ManagedClient {
     }
 
     pub(super) fn awaits(&self, id: RequestId) -> bool {
-        self.client.awaits(id.number)
+        self.client.is_pending(id.number)
     }
 
     /// Returns the deadline of the earliest timer.
@@ -142,21 +142,21 @@ impl ManagedClient {
         let key = operation.key();
         let mut name = None;
         let request = match operation {
-            Operation::Delete(_) => Wish::Delete(key),
+            Operation::Delete(_) => ClientRequest::Delete(key),
             Operation::Put(_, size) | Operation::Modify(_, size) => {
                 self.written += 1;
                 let value_name = format!("{}.{}", self.number, self.written);
-                let value = value_of(&value_name, size);
+                let value = make_value(&value_name, size);
                 name = Some(value_name);
-                Wish::Put(key, value)
+                ClientRequest::Put(key, value)
             }
-            _ => Wish::Get(key),
+            _ => ClientRequest::Get(key),
         };
         self.active = Some(ActiveOperation {
             began: now,
             request: request.clone(),
             name,
-            what: What::Read(Vec::new()),
+            what: OperationData::Read(Vec::new()),
             writes: 0,
         });
         self.requests += 1;
@@ -165,7 +165,7 @@ impl ManagedClient {
         self.client.set_options(random_options(&mut self.rng));
         self.client.set_coordinators(coordinators.iter().copied());
         self.client
-            .ask(&mut self.rng, number, request, &mut effects);
+            .submit(&mut self.rng, number, request, &mut effects);
         self.apply_effects(effects, now)
     }
 
@@ -181,7 +181,7 @@ impl ManagedClient {
         let mut effects = Vec::new();
         self.client.set_coordinators(coordinators.iter().copied());
         self.client
-            .reply(&mut self.rng, id, outcome.clone(), &mut effects);
+            .handle_reply(&mut self.rng, id, outcome.clone(), &mut effects);
         // The client accepted the response if it finished or moved to the next leg instead of
         // retrying.
         let is_accepted = effects.iter().any(|effect| match effect {
@@ -204,7 +204,8 @@ impl ManagedClient {
                 Timer::Retry(number) => {
                     let mut effects = Vec::new();
                     self.client.set_coordinators(coordinators.iter().copied());
-                    self.client.waited(&mut self.rng, number, &mut effects);
+                    self.client
+                        .handle_backoff_elapsed(&mut self.rng, number, &mut effects);
                     actions.extend(self.apply_effects(effects, now));
                 }
                 Timer::Timeout(id) if self.awaits(id) => {
@@ -230,8 +231,8 @@ impl ManagedClient {
         let key = active.request.key();
         match outcome {
             Outcome::Values(answer) => {
-                if let What::Read(values) = &mut active.what {
-                    *values = names_of(answer).into_iter().collect();
+                if let OperationData::Read(values) = &mut active.what {
+                    *values = value_names(answer).into_iter().collect();
                 }
                 self.known.insert(key.clone(), Known::new(answer, read));
             }
@@ -291,25 +292,25 @@ impl ManagedClient {
             active.writes += 1;
             let replaced = known.values.into_iter().collect();
             active.what = match active.name.clone() {
-                Some(value) => What::Wrote { value, replaced },
-                None => What::Deleted(replaced),
+                Some(value) => OperationData::Wrote { value, replaced },
+                None => OperationData::Deleted(replaced),
             };
         }
         known.writes
     }
 
-    fn complete(&mut self, outcome: &Outcome, now: Instant) -> Option<Deed> {
+    fn complete(&mut self, outcome: &Outcome, now: Instant) -> Option<OperationRecord> {
         let active = self.active.take()?;
         let kind = match active.what {
-            What::Read(_) => RequestKind::Get,
+            OperationData::Read(_) => RequestKind::Get,
             _ => RequestKind::Put,
         };
         let end = match (outcome.certainty(kind), kind) {
-            (Certainty::Acknowledged, _) => End::Done,
-            (Certainty::Failed, RequestKind::Put) => End::Refused,
-            (Certainty::Failed | Certainty::Unknown, _) => End::Unknown,
+            (Certainty::Acknowledged, _) => OperationStatus::Done,
+            (Certainty::Failed, RequestKind::Put) => OperationStatus::Refused,
+            (Certainty::Failed | Certainty::Unknown, _) => OperationStatus::Unknown,
         };
-        Some(Deed {
+        Some(OperationRecord {
             began: active.began.0,
             ended: now.0,
             user: self.number,
@@ -323,7 +324,7 @@ impl ManagedClient {
 
 impl Known {
     fn new(answer: &Answer, writes: Writes) -> Self {
-        let values = names_of(answer).into_iter().collect();
+        let values = value_names(answer).into_iter().collect();
         Self { writes, values }
     }
 }

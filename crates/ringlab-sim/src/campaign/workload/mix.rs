@@ -1,7 +1,7 @@
 //! The distribution of operations and keys in a run.
 
 use super::{Operation, Size, Zipf};
-use crate::world::random::Chance;
+use crate::world::random::SimRng;
 
 /// A distribution over key numbers.
 #[derive(Clone, Debug)]
@@ -30,7 +30,7 @@ pub struct Mix {
 
 impl Mix {
     /// Generates a random mix. Gets and set additions have fixed weights.
-    pub fn draw(rng: &mut Chance) -> Self {
+    pub fn draw(rng: &mut SimRng) -> Self {
         let count = 1 + rng.up_to(11);
         let keys = match rng.up_to(2) {
             0 => Keys::Uniform(count),
@@ -53,7 +53,7 @@ impl Mix {
     }
 
     /// Generates an operation.
-    pub fn operation(&self, rng: &mut Chance) -> Operation {
+    pub fn operation(&self, rng: &mut SimRng) -> Operation {
         let total: u32 = self.weights.iter().sum();
         let mut point = rng.up_to(total.saturating_sub(1));
         let variant = self.weights.iter().position(|&weight| {
@@ -78,7 +78,7 @@ impl Mix {
 
 impl Keys {
     /// Samples a key number.
-    pub fn draw(&self, rng: &mut Chance) -> u32 {
+    pub fn draw(&self, rng: &mut SimRng) -> u32 {
         match self {
             Self::Uniform(count) => rng.up_to(count.saturating_sub(1)),
             Self::Zipf(zipf) => zipf.draw(rng),
@@ -91,10 +91,10 @@ impl Keys {
 
     /// Returns the number of keys.
     #[must_use]
-    pub fn many(&self) -> u32 {
+    pub fn count(&self) -> u32 {
         match self {
             Self::Uniform(count) | Self::Hot(count) => *count,
-            Self::Zipf(zipf) => zipf.many(),
+            Self::Zipf(zipf) => zipf.ranks(),
         }
     }
 }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 /// A completed operation, which is one line of a history.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Deed {
+pub struct OperationRecord {
     /// The start time, in microseconds.
     pub began: u64,
     /// The time of the final response or timeout, in microseconds.
@@ -15,16 +15,16 @@ pub struct Deed {
     /// The key operated on.
     pub key: String,
     /// The values read or written.
-    pub what: What,
+    pub what: OperationData,
     /// Number of times the write was sent, including retries.
     pub writes: u32,
     /// The outcome, as seen by the user.
-    pub end: End,
+    pub end: OperationStatus,
 }
 
 /// The values that an operation read or wrote.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum What {
+pub enum OperationData {
     /// A read that returned these values.
     Read(Vec<String>),
     /// A put that supersedes the values the user had read.
@@ -42,7 +42,7 @@ pub enum What {
 
 /// How an operation ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum End {
+pub enum OperationStatus {
     /// The operation succeeded.
     Done,
     /// The operation was rejected and had no effect.

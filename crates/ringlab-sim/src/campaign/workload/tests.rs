@@ -6,7 +6,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::collections::BTreeMap;
 
 use super::*;
-use crate::world::random::Chance;
+use crate::world::random::SimRng;
 
 const DRAWS: u32 = 60_000;
 
@@ -21,7 +21,7 @@ fn counts(draw: impl FnMut(u32) -> u32) -> BTreeMap<u32, u32> {
 #[test]
 fn zipf_frequency_is_inverse_to_rank() {
     let zipf = Zipf::new(10);
-    let mut rng = Chance::new(1);
+    let mut rng = SimRng::new(1);
     let counts = counts(|_| zipf.draw(&mut rng));
     assert_eq!(counts.len(), 10);
     for rank in 1..10 {
@@ -32,7 +32,7 @@ fn zipf_frequency_is_inverse_to_rank() {
 
 #[test]
 fn hot_key_gets_half_of_draws() {
-    let mut rng = Chance::new(1);
+    let mut rng = SimRng::new(1);
     let counts = counts(|_| Keys::Hot(10).draw(&mut rng));
     let expected = DRAWS / 2 + DRAWS / 20;
     assert!(counts[&0].abs_diff(expected) < DRAWS / 50, "{counts:?}");
@@ -46,7 +46,7 @@ fn operations_follow_weights() {
         weights: [3, 0, 0, 0, 0, 1, 2],
         huge_one_in: 0,
     };
-    let mut rng = Chance::new(1);
+    let mut rng = SimRng::new(1);
     let counts = counts(|_| match mix.operation(&mut rng) {
         Operation::Get(_) => 0,
         Operation::Delete(_) => 1,

@@ -12,9 +12,9 @@ use ringlab::store::protocol::message::{
 };
 use ringlab::time::Instant;
 
-use super::{Deed, End, HUGE_BYTES, Operation, Size, What};
+use super::{HUGE_BYTES, Operation, OperationData, OperationRecord, OperationStatus, Size};
 use crate::campaign::oracle::Writes;
-use crate::world::random::Chance;
+use crate::world::random::SimRng;
 
 /// Number of contexts saved per key. Stale puts use the oldest.
 const CONTEXTS_MAX: usize = 4;
@@ -54,7 +54,7 @@ pub(super) struct ActiveOperation {
     pub(super) retries: u32,
     context: Context,
     /// The write to send, or `None` while reading.
-    write: Option<(What, Option<Value>)>,
+    write: Option<(OperationData, Option<Value>)>,
     /// Number of times the write has been sent.
     writes: u32,
     /// Whether an earlier attempt may have taken effect.
@@ -66,7 +66,7 @@ pub(super) enum Next {
     /// Send the operation's next request.
     Send,
     /// Record the completed operation.
-    Complete(Deed),
+    Complete(OperationRecord),
 }
 
 impl User {
@@ -131,7 +131,7 @@ impl User {
                     matches!(active.operation, Operation::Get(_) | Operation::Elements(_));
                 self.save_context(context);
                 if only_reads {
-                    return Some(self.complete(End::Done, now));
+                    return Some(self.complete(OperationStatus::Done, now));
                 }
                 let active = self.active.take()?;
                 let write = Some(self.write(&active));
@@ -140,10 +140,10 @@ impl User {
             }
             Outcome::Stored(answer) => {
                 self.save_context(Context::new(answer, read));
-                Some(self.complete(End::Done, now))
+                Some(self.complete(OperationStatus::Done, now))
             }
             Outcome::QuorumUnreachable { .. } | Outcome::NoAnswer => {
-                Some(self.handle_failure(End::Unknown, now))
+                Some(self.handle_failure(OperationStatus::Unknown, now))
             }
             Outcome::Refused(_) => {
                 let kind = match active.write {
@@ -151,40 +151,44 @@ impl User {
                     None => RequestKind::Get,
                 };
                 let is_sure = outcome.certainty(kind) == Certainty::Failed;
-                let end = if is_sure { End::Refused } else { End::Unknown };
+                let end = if is_sure {
+                    OperationStatus::Refused
+                } else {
+                    OperationStatus::Unknown
+                };
                 Some(self.handle_failure(end, now))
             }
         }
     }
 
     /// Retries a failed request, or completes the operation if no retries remain.
-    pub(super) fn handle_failure(&mut self, end: End, now: Instant) -> Next {
+    pub(super) fn handle_failure(&mut self, end: OperationStatus, now: Instant) -> Next {
         let Some(active) = &mut self.active else {
             unreachable!("no operation is in progress");
         };
-        active.may_have_applied |= end == End::Unknown && active.write.is_some();
+        active.may_have_applied |= end == OperationStatus::Unknown && active.write.is_some();
         if active.retries > 0 {
             active.retries -= 1;
             return Next::Send;
         }
         let end = if active.may_have_applied {
-            End::Unknown
+            OperationStatus::Unknown
         } else {
             end
         };
         self.complete(end, now)
     }
 
-    fn complete(&mut self, end: End, now: Instant) -> Next {
+    fn complete(&mut self, end: OperationStatus, now: Instant) -> Next {
         let Some(active) = self.active.take() else {
             unreachable!("no operation is in progress");
         };
         let values = || active.context.values.iter().cloned().collect();
         let what = match active.write {
             Some((what, _)) => what,
-            None => What::Read(values()),
+            None => OperationData::Read(values()),
         };
-        Next::Complete(Deed {
+        Next::Complete(OperationRecord {
             began: active.began.0,
             ended: now.0,
             user: self.number,
@@ -196,27 +200,30 @@ impl User {
     }
 
     /// Builds an operation's write from the values the user has read.
-    fn write(&mut self, active: &ActiveOperation) -> (What, Option<Value>) {
+    fn write(&mut self, active: &ActiveOperation) -> (OperationData, Option<Value>) {
         self.written += 1;
         let name = format!("{}.{}", self.number, self.written);
         let replaced = active.context.values.iter().cloned().collect();
         match active.operation {
-            Operation::Delete(_) => (What::Deleted(replaced), None),
+            Operation::Delete(_) => (OperationData::Deleted(replaced), None),
             Operation::Add(_) => {
                 let mut elements: BTreeSet<&str> = BTreeSet::from([&*name]);
                 for value in &active.context.values {
                     elements.extend(value.split(',').filter(|element| !element.is_empty()));
                 }
                 let set = elements.into_iter().collect::<Vec<_>>().join(",");
-                (What::Added(name.clone()), Some(value(set.as_bytes())))
+                (
+                    OperationData::Added(name.clone()),
+                    Some(value(set.as_bytes())),
+                )
             }
             operation => {
                 let size = match operation {
                     Operation::Modify(_, size) | Operation::Put(_, size) => size,
                     _ => Size::Small,
                 };
-                let value = value_of(&name, size);
-                let wrote = What::Wrote {
+                let value = make_value(&name, size);
+                let wrote = OperationData::Wrote {
                     value: name,
                     replaced,
                 };
@@ -266,13 +273,13 @@ impl Context {
         Self {
             vector: answer.siblings.context(),
             read,
-            values: names_of(answer),
+            values: value_names(answer),
         }
     }
 }
 
 /// Returns default options, or occasionally overrides that can only strengthen the guarantees.
-pub(super) fn random_options(rng: &mut Chance) -> Options {
+pub(super) fn random_options(rng: &mut SimRng) -> Options {
     if rng.up_to(SAFE_OPTIONS_ONE_IN - 1) > 0 {
         return Options::default();
     }
@@ -285,7 +292,7 @@ pub(super) fn random_options(rng: &mut Chance) -> Options {
 }
 
 /// Returns the values in `answer` without their padding.
-pub(super) fn names_of(answer: &Answer) -> BTreeSet<String> {
+pub(super) fn value_names(answer: &Answer) -> BTreeSet<String> {
     let names = answer.siblings.values().map(|value| {
         let name = value.bytes().split(|byte| *byte == b' ').next();
         String::from_utf8_lossy(name.unwrap_or_default()).into_owned()
@@ -294,7 +301,7 @@ pub(super) fn names_of(answer: &Answer) -> BTreeSet<String> {
 }
 
 /// Builds a value from `name`, padded with spaces if it is huge.
-pub(super) fn value_of(name: &str, size: Size) -> Value {
+pub(super) fn make_value(name: &str, size: Size) -> Value {
     let mut bytes = name.as_bytes().to_vec();
     if size == Size::Huge {
         bytes.resize(HUGE_BYTES, b' ');

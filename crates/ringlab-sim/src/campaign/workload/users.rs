@@ -7,10 +7,10 @@ use ringlab::time::Instant;
 
 use super::managed_client::{Action, ManagedClient};
 use super::user::{Next, User, random_options};
-use super::{Deed, End, Operation};
+use super::{Operation, OperationRecord, OperationStatus};
 use crate::campaign::oracle::Oracle;
 use crate::world::cluster::Cluster;
-use crate::world::random::Chance;
+use crate::world::random::SimRng;
 
 /// Maximum number of queued operations per user. Further operations are dropped.
 const WAITING_MAX: usize = 1_000;
@@ -20,8 +20,8 @@ const WAITING_MAX: usize = 1_000;
 pub struct Users {
     users: Vec<User>,
     requests: u64,
-    deeds: Vec<Deed>,
-    rng: Chance,
+    operations: Vec<OperationRecord>,
+    rng: SimRng,
     /// Number of retries per operation.
     retries: u32,
     /// If present, runs the last user's supported operations through the library's client.
@@ -35,8 +35,8 @@ impl Users {
         Self {
             users: (0..count).map(User::new).collect(),
             requests: 0,
-            deeds: Vec::new(),
-            rng: Chance::new(seed),
+            operations: Vec::new(),
+            rng: SimRng::new(seed),
             retries,
             client: None,
         }
@@ -44,19 +44,19 @@ impl Users {
 
     /// Routes the last user's supported operations through the library's client.
     #[must_use]
-    pub fn with_patron(self, seed: u64) -> Self {
-        let client = Some(ManagedClient::new(self.many(), seed));
+    pub fn with_managed_client(self, seed: u64) -> Self {
+        let client = Some(ManagedClient::new(self.count(), seed));
         Self { client, ..self }
     }
 
     /// Returns the number of users.
     #[must_use]
-    pub fn many(&self) -> usize {
+    pub fn count(&self) -> usize {
         self.users.len()
     }
 
     /// Sets the retry limit for future operations. 0 also disables the managed client's retries.
-    pub const fn set_tries(&mut self, retries: u32) {
+    pub const fn set_retries(&mut self, retries: u32) {
         self.retries = retries;
         if let (0, Some(client)) = (retries, &mut self.client) {
             client.disable_retries();
@@ -64,7 +64,7 @@ impl Users {
     }
 
     /// Queues an operation for `user`, starting it immediately if the user is idle.
-    pub fn operate(
+    pub fn submit(
         &mut self,
         user: usize,
         operation: Operation,
@@ -88,7 +88,7 @@ impl Users {
     }
 
     /// Delivers a response to the user waiting for it, if any.
-    pub fn told(
+    pub fn handle_response(
         &mut self,
         id: RequestId,
         outcome: &Outcome,
@@ -115,7 +115,7 @@ impl Users {
     }
 
     /// Returns the earliest timeout or retry deadline. The caller must call
-    /// [`give_up`](Self::give_up) at that time.
+    /// [`give_up`](Self::handle_timeout) at that time.
     #[must_use]
     pub fn next_at(&self) -> Option<Instant> {
         let active = self.users.iter().filter_map(|user| user.active.as_ref());
@@ -124,7 +124,7 @@ impl Users {
     }
 
     /// Handles all timeouts and retries that are due.
-    pub fn give_up(&mut self, cluster: &mut Cluster, oracle: &mut Oracle) {
+    pub fn handle_timeout(&mut self, cluster: &mut Cluster, oracle: &mut Oracle) {
         let now = cluster.now();
         if let Some(client) = &mut self.client
             && client.next_at().is_some_and(|at| at <= now)
@@ -136,8 +136,8 @@ impl Users {
             if let Some(active) = &self.users[user].active
                 && active.deadline <= now
             {
-                cluster.give_up(active.id);
-                let next = self.users[user].handle_failure(End::Unknown, now);
+                cluster.abandon_request(active.id);
+                let next = self.users[user].handle_failure(OperationStatus::Unknown, now);
                 self.next(user, Some(next), cluster, oracle);
             }
         }
@@ -152,8 +152,8 @@ impl Users {
 
     /// Returns the completed operations.
     #[must_use]
-    pub fn deeds(&self) -> &[Deed] {
-        &self.deeds
+    pub fn operations(&self) -> &[OperationRecord] {
+        &self.operations
     }
 
     fn next(
@@ -166,7 +166,7 @@ impl Users {
         match next {
             Some(Next::Send) => self.send_request(user, cluster, oracle),
             Some(Next::Complete(operation)) => {
-                self.deeds.push(operation);
+                self.operations.push(operation);
                 self.start_next(user, cluster, oracle);
             }
             None => {}
@@ -196,12 +196,12 @@ impl Users {
                     read,
                 } => {
                     let target = (command.key(), command.kind());
-                    oracle.asked(id, (self.many(), cluster.now()), target, &read);
+                    oracle.record_request(id, (self.count(), cluster.now()), target, &read);
                     cluster.request_with(options, to, id, command);
                 }
-                Action::GiveUp(id) => cluster.give_up(id),
+                Action::GiveUp(id) => cluster.abandon_request(id),
                 Action::Complete(operation) => {
-                    self.deeds.push(operation);
+                    self.operations.push(operation);
                     self.start_client_operation(cluster, oracle);
                 }
             }
@@ -230,7 +230,7 @@ impl Users {
         active.start_request(RequestId { number, leg: 0 }, now);
         let (command, read) = active.command();
         let target = (command.key(), command.kind());
-        oracle.asked(active.id, (user.number, now), target, read);
+        oracle.record_request(active.id, (user.number, now), target, read);
         cluster.request_with(options, coordinator, active.id, command);
     }
 }

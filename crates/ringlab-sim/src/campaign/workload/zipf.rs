@@ -2,7 +2,7 @@
 
 use ringlab::store::protocol::message::Random;
 
-use crate::world::random::Chance;
+use crate::world::random::SimRng;
 
 /// The fixed-point weight of the first rank.
 const SCALE: u64 = 1 << 32;
@@ -30,12 +30,12 @@ impl Zipf {
 
     /// Returns the number of ranks.
     #[must_use]
-    pub fn many(&self) -> u32 {
+    pub fn ranks(&self) -> u32 {
         self.sums.len() as u32
     }
 
     /// Samples a zero-based rank, in O(log ranks).
-    pub fn draw(&self, rng: &mut Chance) -> u32 {
+    pub fn draw(&self, rng: &mut SimRng) -> u32 {
         let total = self.sums.last().copied().unwrap_or(1);
         let point = rng.next_u64() % total;
         self.sums.partition_point(|&sum| sum <= point) as u32

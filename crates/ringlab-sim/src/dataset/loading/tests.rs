@@ -8,12 +8,12 @@ use crate::engine::spec::Shape;
 
 #[test]
 fn reports_progress_through_all_stages() {
-    let spec = Population {
+    let spec = DatasetSpec {
         shape: Shape::Uniform,
         keys: 200_000,
         seed: 1,
     };
-    let mut loader = Loader::making(spec).unwrap();
+    let mut loader = Loader::generate(spec).unwrap();
     let mut seen = vec![loader.progress()];
     let loaded = loop {
         let loaded = loader.step();

@@ -7,7 +7,7 @@ use super::*;
 use crate::dataset::loading::{Loaded, Loader};
 
 fn generate(shape: Shape, keys: u32, seed: u64) -> Loaded {
-    Loader::making(Population { shape, keys, seed })
+    Loader::generate(DatasetSpec { shape, keys, seed })
         .unwrap()
         .finish()
 }
@@ -128,7 +128,7 @@ fn rejects_out_of_range_parameters() {
         ),
     ];
     for (shape, keys, text) in cases {
-        let result = Loader::making(Population {
+        let result = Loader::generate(DatasetSpec {
             shape,
             keys,
             seed: 1,

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ringlab::keyspace::{Load, Unevenness};
+use ringlab::keyspace::{Imbalance, Load};
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
 use ringlab::store::protocol::message::Phase;
@@ -10,13 +10,13 @@ use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::inspection::KeyLoad;
-use super::snapshot::Deed;
+use super::snapshot::UndoAction;
 
 /// A membership change and what it cost.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ChangeReport {
     /// The action that caused the change.
-    pub deed: Deed,
+    pub deed: UndoAction,
     /// When the change started.
     pub began: Instant,
     /// When the old layout was retired; `None` while data still moves.
@@ -39,7 +39,7 @@ pub struct ChangeReport {
     /// Keys with no live copy left.
     pub lost: Load,
     /// Possible data loss, or `None` if the change declares no node lost.
-    pub bereft: Option<Bereft>,
+    pub bereft: Option<PossibleDataLoss>,
     /// Fraction of the ring whose primary changed.
     pub share_moved: f64,
     /// The load that would move between two perfectly balanced rings, which is the total growth of
@@ -48,9 +48,9 @@ pub struct ChangeReport {
     /// What `hash mod n` would have moved, counted key by key; `None` until all are counted.
     pub modulo: Option<Load>,
     /// Key imbalance before and after.
-    pub keys: (Unevenness, Unevenness),
+    pub keys: (Imbalance, Imbalance),
     /// Request imbalance before and after.
-    pub requests: (Unevenness, Unevenness),
+    pub requests: (Imbalance, Imbalance),
     /// The node with the most requests after the change.
     pub hottest: Option<Hottest>,
     /// The largest transfers as (source, target, load), in descending order, up to [`LINKS_MAX`].
@@ -61,7 +61,7 @@ pub struct ChangeReport {
 
 /// Fractions of the ring that may have lost data because nodes were declared lost.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Bereft {
+pub struct PossibleDataLoss {
     /// Fraction that lost all its owners, and therefore all its data.
     pub of_all: f64,
     /// Fraction that lost at least W owners but not all. Writes acknowledged only by those owners

@@ -10,7 +10,7 @@ use ringlab::store::model::settings::{Setting, SettingError};
 use serde::{Deserialize, Serialize};
 
 use super::fault::Fault;
-use crate::engine::spec::{Situation, SituationError, WRITES_MAX};
+use crate::engine::spec::{ClusterSpec, SpecError, WRITES_MAX};
 
 /// Maximum number of layout changes queued behind the one in progress.
 pub const WAITING_MAX: usize = 64;
@@ -20,7 +20,7 @@ pub const WAITING_MAX: usize = 64;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Command {
     /// Rebuilds the cluster from a spec that uses the current dataset. Reports no data movement.
-    Open(Arc<Situation>),
+    Open(Arc<ClusterSpec>),
     /// Adds nodes in a single layout version.
     Add(Vec<NewNode>),
     /// Removes nodes after they have transferred their data.
@@ -119,7 +119,7 @@ pub enum Inspect {
 
 /// One poll of the engine: commands to apply, time to simulate and the revisions the caller has.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Ask {
+pub struct PollRequest {
     /// A sequence number, echoed in the snapshot.
     pub number: u64,
     /// Commands to apply, in order.
@@ -155,7 +155,7 @@ pub struct Refusal {
     /// The offending input, so that the dashboard can show the error next to it.
     pub subject: Subject,
     /// The reason for the rejection.
-    pub reason: Refused,
+    pub reason: CommandError,
 }
 
 /// The input that a refusal refers to.
@@ -191,7 +191,7 @@ pub enum Subject {
 
 /// The reason a command was rejected.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, thiserror::Error)]
-pub enum Refused {
+pub enum CommandError {
     /// The ring rejected the change.
     #[error(transparent)]
     Ring(RingError),
@@ -214,7 +214,7 @@ pub enum Refused {
     LastNode(NodeName),
     /// The resulting spec is invalid.
     #[error(transparent)]
-    Situation(SituationError),
+    Situation(SpecError),
     /// The spec names a dataset other than the loaded one.
     #[error("the cluster spec uses a different dataset: load that dataset first")]
     OtherKeys,

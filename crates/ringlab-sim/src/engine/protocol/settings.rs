@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 /// The cluster's current settings and how far they have propagated.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SettingsInForce {
+pub struct CurrentSettings {
     /// The latest settings epoch. The initial settings have epoch 0.
     pub epoch: u64,
     /// Number of nodes that have adopted that epoch, excluding the coordinator.
@@ -15,12 +15,12 @@ pub struct SettingsInForce {
     /// The layout version used for reads, which determines N, R, W and the spread.
     pub layout: u64,
     /// Every setting, in the order of [`TABLE`](super::TABLE).
-    pub all: Vec<SettingInForce>,
+    pub all: Vec<CurrentSetting>,
 }
 
 /// The current value of one setting on the coordinator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SettingInForce {
+pub struct CurrentSetting {
     /// The setting.
     pub setting: Setting,
     /// The value, in the setting's unit.

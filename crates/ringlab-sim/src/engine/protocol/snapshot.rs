@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use ringlab::keyspace::{Load, Unevenness};
+use ringlab::keyspace::{Imbalance, Load};
 use ringlab::ring::hash::Token;
 use ringlab::ring::{NodeId, NodeName, Weight, Zone};
 use ringlab::store::model::health::Health;
@@ -15,9 +15,9 @@ use super::change::{ChangeReport, Flight, TransferProgress};
 use super::command::{Refusal, Revisions};
 use super::fault::Condition;
 use super::inspection::Inspection;
-use super::settings::SettingsInForce;
+use super::settings::CurrentSettings;
 use super::trace::Trace;
-use crate::engine::spec::Situation;
+use crate::engine::spec::ClusterSpec;
 
 /// Above this many virtual nodes the ring is drawn in bins: an arc would be thinner than a pixel.
 pub const ARCS_MAX: usize = 2_500;
@@ -39,11 +39,11 @@ pub struct Snapshot {
     /// The revisions of all sections.
     pub revisions: Revisions,
     /// The cluster spec, as stored in a shareable link.
-    pub situation: Option<Arc<Situation>>,
+    pub situation: Option<Arc<ClusterSpec>>,
     /// Every node, by id.
     pub nodes: Option<NodeTable>,
     /// The current settings.
-    pub settings: Option<SettingsInForce>,
+    pub settings: Option<CurrentSettings>,
     /// The ring as it is drawn.
     pub ring: Option<RingPicture>,
     /// The last membership change and what it cost.
@@ -64,14 +64,14 @@ pub struct Snapshot {
     /// Commands rejected since the last snapshot.
     pub refusals: Vec<Refusal>,
     /// The action that undo would revert.
-    pub undo: Option<Deed>,
+    pub undo: Option<UndoAction>,
     /// The action that redo would reapply.
-    pub redo: Option<Deed>,
+    pub redo: Option<UndoAction>,
 }
 
 /// An action in the undo history.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum Deed {
+pub enum UndoAction {
     /// Added this many nodes. Includes the name if there was only one.
     Add(u32, Option<NodeName>),
     /// Removed this many nodes. Includes the name if there was only one.
@@ -104,9 +104,9 @@ pub struct NodeTable {
     /// Total load of all keys.
     pub total: Load,
     /// Imbalance of primary key counts.
-    pub keys: Unevenness,
+    pub keys: Imbalance,
     /// Imbalance of primary request counts.
-    pub requests: Unevenness,
+    pub requests: Imbalance,
     /// The current N, R and W, capped by the number of storage nodes.
     pub effective: (u32, u32, u32),
 }

@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use self::packed::{SpecV1, SpecV2};
-use super::{Situation, SituationError};
+use super::{ClusterSpec, SpecError};
 
 /// Longest fragment that is written or read, in bytes.
 pub const FRAGMENT_BYTES_MAX: usize = 64 * 1024;
@@ -41,10 +41,10 @@ pub enum FragmentError {
     Broken,
     /// The fragment decodes to an invalid spec.
     #[error(transparent)]
-    Impossible(SituationError),
+    Impossible(SpecError),
 }
 
-impl Situation {
+impl ClusterSpec {
     /// Encodes the spec as a URL fragment, without the leading `#`.
     ///
     /// # Errors
@@ -55,10 +55,10 @@ impl Situation {
     /// # Examples
     ///
     /// ```
-    /// use ringlab_sim::engine::spec::Situation;
-    /// let spec = Situation::fresh(7);
+    /// use ringlab_sim::engine::spec::ClusterSpec;
+    /// let spec = ClusterSpec::fresh(7);
     /// let fragment = spec.to_fragment()?;
-    /// assert_eq!(Situation::from_fragment(&fragment)?, spec);
+    /// assert_eq!(ClusterSpec::from_fragment(&fragment)?, spec);
     /// # Ok::<(), ringlab_sim::engine::spec::FragmentError>(())
     /// ```
     pub fn to_fragment(&self) -> Result<String, FragmentError> {
@@ -93,7 +93,7 @@ impl Situation {
             });
         }
         let (version, packed) = fragment.split_once('.').ok_or(FragmentError::Broken)?;
-        let spec: Result<Self, SituationError> = match version {
+        let spec: Result<Self, SpecError> = match version {
             VERSION => unpack::<SpecV2>(packed)?.try_into(),
             LEGACY_VERSION => unpack::<SpecV1>(packed)?.try_into(),
             other => return Err(FragmentError::Version(other.chars().take(16).collect())),

@@ -2,11 +2,11 @@
 
 use ringlab::ring::{Replication, Spread};
 use ringlab::sorted::SortedMap;
-use ringlab::store::model::quorum::Sizes;
+use ringlab::store::model::quorum::QuorumConfig;
 use ringlab::store::model::settings::{self, Setting, SettingError, TABLE};
 use serde::{Deserialize, Serialize};
 
-use super::{SituationError, VIRTUAL_NODES, VIRTUAL_NODES_MAX, within};
+use super::{SpecError, VIRTUAL_NODES, VIRTUAL_NODES_MAX, check_range};
 
 /// Settings of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -81,12 +81,12 @@ impl Settings {
     ///
     /// # Errors
     ///
-    /// Returns [`SituationError::OutOfBounds`] for the virtual node count, and
-    /// [`SituationError::Setting`] for a store setting.
-    pub fn check(&self) -> Result<(), SituationError> {
+    /// Returns [`SpecError::OutOfBounds`] for the virtual node count, and
+    /// [`SpecError::Setting`] for a store setting.
+    pub fn check(&self) -> Result<(), SpecError> {
         let max = VIRTUAL_NODES_MAX.into();
-        within(VIRTUAL_NODES, self.virtual_nodes.into(), 1, max)?;
-        self.store().map_err(SituationError::Setting)?;
+        check_range(VIRTUAL_NODES, self.virtual_nodes.into(), 1, max)?;
+        self.store().map_err(SpecError::Setting)?;
         Ok(())
     }
 
@@ -105,8 +105,8 @@ impl Settings {
 
     /// Returns the quorum config.
     #[must_use]
-    pub fn sizes(&self) -> Sizes {
-        Sizes {
+    pub fn quorum_config(&self) -> QuorumConfig {
+        QuorumConfig {
             replication: self.replication(),
             r: self.get(Setting::R) as u32,
             w: self.get(Setting::W) as u32,

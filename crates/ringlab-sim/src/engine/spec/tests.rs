@@ -16,13 +16,13 @@ fn fragment_of_bytes(bytes: &[u8]) -> String {
     format!("v2.{}", URL_SAFE_NO_PAD.encode(packed))
 }
 
-fn with(change: impl FnOnce(&mut Situation)) -> Situation {
-    let mut spec = Situation::fresh(1);
+fn with(change: impl FnOnce(&mut ClusterSpec)) -> ClusterSpec {
+    let mut spec = ClusterSpec::fresh(1);
     change(&mut spec);
     spec
 }
 
-fn thousand_nodes() -> Situation {
+fn thousand_nodes() -> ClusterSpec {
     with(|spec| {
         let first = spec.nodes[0].clone();
         spec.nodes = (1..=1_000)
@@ -61,9 +61,9 @@ fn fragment_round_trip() {
     let overrides: Vec<_> = overrides.map(non_default).collect();
     let set = with(|spec| spec.settings = spec.settings.with(&overrides).unwrap());
     assert_eq!(set.settings.chosen.len(), overrides.len());
-    for spec in [Situation::fresh(u64::MAX), thousand_nodes(), written, set] {
+    for spec in [ClusterSpec::fresh(u64::MAX), thousand_nodes(), written, set] {
         let fragment = spec.to_fragment().unwrap();
-        assert_eq!(Situation::from_fragment(&fragment).unwrap(), spec);
+        assert_eq!(ClusterSpec::from_fragment(&fragment).unwrap(), spec);
     }
 }
 
@@ -94,7 +94,7 @@ fn rejects_spec_too_large_for_link() {
 
 #[test]
 fn rejects_corrupt_fragments() {
-    let good = Situation::fresh(1).to_fragment().unwrap();
+    let good = ClusterSpec::fresh(1).to_fragment().unwrap();
     let long = format!("v2.{}", "A".repeat(FRAGMENT_BYTES_MAX));
     let bomb = fragment_of_bytes(&vec![0; 64 << 20]);
     for (fragment, expected) in [
@@ -123,7 +123,7 @@ fn rejects_corrupt_fragments() {
         ),
     ] {
         assert_eq!(
-            Situation::from_fragment(fragment),
+            ClusterSpec::from_fragment(fragment),
             Err(expected),
             "{:.40}",
             fragment
@@ -138,7 +138,7 @@ fn range_errors_name_the_field() {
             spec.settings.chosen.insert(setting, value);
         })
     };
-    let cases: [(&str, Situation); 9] = [
+    let cases: [(&str, ClusterSpec); 9] = [
         (
             "virtual nodes: 4000000000",
             with(|s| s.settings.virtual_nodes = 4_000_000_000),
@@ -154,7 +154,7 @@ fn range_errors_name_the_field() {
         (
             "keys: 0",
             with(|s| {
-                s.keys = KeySource::Generated(Population {
+                s.keys = KeySource::Generated(DatasetSpec {
                     shape: Shape::Uniform,
                     keys: 0,
                     seed: 1,
@@ -166,7 +166,7 @@ fn range_errors_name_the_field() {
     ];
     for (expected, spec) in cases {
         let fragment = spec.to_fragment().unwrap();
-        let error = Situation::from_fragment(&fragment).unwrap_err();
+        let error = ClusterSpec::from_fragment(&fragment).unwrap_err();
         assert!(error.to_string().contains(expected), "{expected}: {error}");
     }
 }
@@ -185,7 +185,7 @@ fn decodes_v1_link() {
     .concat();
     let packed = miniz_oxide::deflate::compress_to_vec(&bytes, 9);
     let link = format!("v1.{}", URL_SAFE_NO_PAD.encode(packed));
-    let spec = Situation::from_fragment(&link).unwrap();
+    let spec = ClusterSpec::from_fragment(&link).unwrap();
     let settings = &spec.settings;
     assert_eq!((spec.seed, settings.virtual_nodes), (7, 64));
     for (setting, value) in [
@@ -202,7 +202,7 @@ fn decodes_v1_link() {
     assert_eq!(spec.writes, [(b"k"[..].into(), None)]);
     let reencoded = spec.to_fragment().unwrap();
     assert!(reencoded.starts_with("v2."));
-    assert_eq!(Situation::from_fragment(&reencoded).unwrap(), spec);
+    assert_eq!(ClusterSpec::from_fragment(&reencoded).unwrap(), spec);
 }
 
 #[test]
@@ -213,22 +213,22 @@ fn rejects_unknown_setting() {
         vec![("number-of-things", 3_u64)],
         KeySource::Sample,
     );
-    let rest = (Situation::fresh(1).nodes, 9_u32, Vec::<Write>::new());
+    let rest = (ClusterSpec::fresh(1).nodes, 9_u32, Vec::<Write>::new());
     let bytes = postcard::to_stdvec(&(head, rest)).unwrap();
-    let error = Situation::from_fragment(&fragment_of_bytes(&bytes)).unwrap_err();
+    let error = ClusterSpec::from_fragment(&fragment_of_bytes(&bytes)).unwrap_err();
     assert_eq!(error.to_string(), "unknown setting \"number-of-things\"");
 }
 
 #[test]
 fn rejects_unallocated_id_and_zero_total_weight() {
     let unallocated = with(|spec| spec.next_id = 8);
-    assert_eq!(unallocated.check(), Err(SituationError::Id(NodeId(8))));
+    assert_eq!(unallocated.check(), Err(SpecError::Id(NodeId(8))));
     let weightless = with(|spec| {
         for node in &mut spec.nodes {
             node.weight = Weight::ZERO;
         }
     });
-    assert_eq!(weightless.check(), Err(SituationError::NoStorage));
+    assert_eq!(weightless.check(), Err(SpecError::NoStorage));
 }
 
 #[test]
@@ -236,7 +236,7 @@ fn rejects_invalid_and_duplicate_writes() {
     let write = |key: &[u8]| (key.into(), None);
     let checked = |writes: Vec<Write>| with(|spec| spec.writes = writes).check();
     assert_eq!(checked(vec![write(b"a"), write(b"b")]), Ok(()));
-    let error = |number| Err(SituationError::Write { number });
+    let error = |number| Err(SpecError::Write { number });
     assert_eq!(checked(vec![write(b"a"), write(b"a")]), error(1));
     assert_eq!(checked(vec![write(b"")]), error(0));
     assert_eq!(checked(vec![write(&[b'k'; KEY_BYTES_MAX + 1])]), error(0));
@@ -251,7 +251,7 @@ fn arbitrary_fragment_does_not_panic() {
         ..ProptestConfig::default()
     };
     proptest!(config, |(text in "v[12]\\.[A-Za-z0-9_-]{0,200}")| {
-        if let Ok(spec) = Situation::from_fragment(&text) {
+        if let Ok(spec) = ClusterSpec::from_fragment(&text) {
             prop_assert!(spec.check().is_ok());
         }
     });

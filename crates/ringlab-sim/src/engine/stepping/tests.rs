@@ -8,11 +8,11 @@ use std::sync::Arc;
 use ringlab::keyspace::Keyspace;
 
 use super::*;
-use crate::engine::protocol::{Answer, Command, Request, Situation, User};
+use crate::engine::protocol::{Answer, ClusterSpec, Command, Request, User};
 
 #[test]
 fn stepping_produces_same_history() {
-    let engine = || Engine::new(Situation::fresh(7), Arc::new(Keyspace::default()));
+    let engine = || Engine::new(ClusterSpec::fresh(7), Arc::new(Keyspace::default()));
     let (mut batched, mut stepped) = (engine().unwrap(), engine().unwrap());
     let request = Request::Put {
         key: b"cart".to_vec(),

@@ -114,7 +114,7 @@ fn setting_errors_include_bounds_and_unit() {
 #[test]
 fn rejects_other_dataset_and_empty_undo() {
     let mut engine = engine();
-    let other_keys = Command::Open(Arc::new(Situation::fresh(1)));
+    let other_keys = Command::Open(Arc::new(ClusterSpec::fresh(1)));
     assert_rejected(
         &mut engine,
         other_keys,
@@ -170,23 +170,23 @@ fn quorum_is_capped_by_node_count() {
 
 #[test]
 fn rejects_duplicate_and_reserved_names() {
-    let mut spec = Situation {
+    let mut spec = ClusterSpec {
         keys: own_keys(KEYS),
-        ..Situation::fresh(1)
+        ..ClusterSpec::fresh(1)
     };
     spec.nodes[1].name = spec.nodes[0].name.clone();
     let error = Engine::new(spec, keyspace(KEYS)).unwrap_err();
     assert!(matches!(
         error,
-        Refused::Situation(SituationError::NameTwice(_))
+        CommandError::Situation(SpecError::NameTwice(_))
     ));
-    let mut taken = Situation {
+    let mut taken = ClusterSpec {
         keys: own_keys(KEYS),
-        ..Situation::fresh(1)
+        ..ClusterSpec::fresh(1)
     };
     taken.nodes[0].name = COORDINATOR_NAME.parse().unwrap();
     let error = Engine::new(taken, keyspace(KEYS)).unwrap_err();
-    assert!(matches!(error, Refused::Ring(RingError::NameTaken(_))));
+    assert!(matches!(error, CommandError::Ring(RingError::NameTaken(_))));
 }
 
 #[test]

@@ -7,15 +7,15 @@ use ringlab::store::model::health::Health;
 use ringlab::store::protocol::message;
 
 use super::*;
-use crate::engine::protocol::{Bereft, Condition, Fault};
-use crate::world::network::End;
-use crate::world::random::Chance;
+use crate::engine::protocol::{Condition, Fault, PossibleDataLoss};
+use crate::world::network::Endpoint;
+use crate::world::random::SimRng;
 
 /// Long enough for failure detection to converge and hints to be delivered.
 const CONVERGENCE_TIME: Duration = Duration::from_secs(60);
 
 fn replicas(engine: &Engine, key: &str) -> Vec<NodeId> {
-    let replication = engine.situation.settings.replication();
+    let replication = engine.spec.settings.replication();
     let key = token(key.as_bytes());
     engine.ring.preference_list(key, replication).to_vec()
 }
@@ -116,7 +116,7 @@ fn crashed_node_restarts_with_its_data() {
     assert_eq!(row(&mut engine, node).health, Health::Down);
     engine.handle(Command::Fault(Fault::Pause(node)));
     let refused = full_snapshot(&mut engine).refusals.remove(0).reason;
-    assert_eq!(refused, Refused::Crashed(node));
+    assert_eq!(refused, CommandError::Crashed(node));
     fault(&mut engine, Fault::Restart(node));
     engine.advance(CONVERGENCE_TIME);
     assert_eq!(row(&mut engine, node), before);
@@ -157,14 +157,14 @@ fn replaces_crashed_node_without_data_loss() {
     engine.handle(replace.clone());
     let refused = &full_snapshot(&mut engine).refusals[0];
     assert_eq!(refused.subject, Subject::Replacement(vec![node]));
-    assert!(matches!(refused.reason, Refused::Runs(_)));
+    assert!(matches!(refused.reason, CommandError::Runs(_)));
 
     fault(&mut engine, Fault::Crash(node));
     let before = row(&mut engine, node);
     run(&mut engine, [replace]);
     let change = full_snapshot(&mut engine).change.unwrap();
     assert_eq!(change.lost, Load::default());
-    assert_eq!(change.bereft, Some(Bereft::default()));
+    assert_eq!(change.bereft, Some(PossibleDataLoss::default()));
     let rows = table(&mut engine).rows;
     assert!(
         rows.iter().all(|row| row.id != node),
@@ -211,8 +211,8 @@ fn replacing_several_nodes_reports_data_loss() {
     }
     run(&mut engine, [Command::Replace(lost)]);
     let change = full_snapshot(&mut engine).change.unwrap();
-    assert_eq!(change.deed, Deed::Replace(2, None));
-    let Some(Bereft {
+    assert_eq!(change.deed, UndoAction::Replace(2, None));
+    let Some(PossibleDataLoss {
         of_all,
         of_a_quorum,
     }) = change.bereft
@@ -241,7 +241,7 @@ fn blocked_change_must_be_undone_before_replacement() {
     engine.advance(Duration::from_secs(100));
     engine.handle(Command::Replace(vec![node]));
     let reason = full_snapshot(&mut engine).refusals.remove(0).reason;
-    assert!(matches!(reason, Refused::IsWaitedFor(_)), "{reason}");
+    assert!(matches!(reason, CommandError::IsWaitedFor(_)), "{reason}");
     run(&mut engine, [Command::Undo]);
     fault(&mut engine, Fault::Crash(node));
     run(&mut engine, [Command::Replace(vec![node])]);
@@ -329,7 +329,7 @@ fn rejects_fault_on_coordinator_or_unknown_node() {
     for node in [COORDINATOR, NodeId(99)] {
         engine.handle(Command::Fault(Fault::Pause(node)));
         let refusals = full_snapshot(&mut engine).refusals;
-        assert_eq!(refusals[0].reason, Refused::NoSuchNode(node));
+        assert_eq!(refusals[0].reason, CommandError::NoSuchNode(node));
     }
 }
 
@@ -386,8 +386,8 @@ fn joining_node_is_subject_to_partition() {
     let mut engine = engine();
     fault(&mut engine, Fault::Partition(vec![NodeId(3)]));
     engine.handle(add(1));
-    let link = (End::Node(NodeId(9)), End::Node(NodeId(3)));
-    let (now, mut rng) = (engine.now(), Chance::new(1));
+    let link = (Endpoint::Node(NodeId(9)), Endpoint::Node(NodeId(3)));
+    let (now, mut rng) = (engine.now(), SimRng::new(1));
     let network = engine.cluster.network_mut();
     assert_eq!(network.arrivals(link, 1, now, &mut rng), [None, None]);
 }

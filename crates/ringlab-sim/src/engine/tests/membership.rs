@@ -7,7 +7,7 @@ use super::*;
 
 /// Counts by brute force the keys that change primary and the copies that new owners need.
 fn count_moves(engine: &Engine, before: &Ring, after: &Ring) -> (u64, u64) {
-    let replication = engine.situation.settings.replication();
+    let replication = engine.spec.settings.replication();
     let keyspace = engine.contents.keyspace();
     let (mut moved, mut copies) = (0, 0);
     for row in 0..keyspace.len() {
@@ -96,11 +96,11 @@ fn keys_stay_readable_while_node_drains() {
     let mut phases = Vec::new();
     let mut key = 0;
     while engine.progress.is_some() {
-        let poll = Ask {
+        let poll = PollRequest {
             advance: Duration::from_micros(200),
-            ..Ask::default()
+            ..PollRequest::default()
         };
-        let snapshot = engine.answer(poll, || true);
+        let snapshot = engine.poll(poll, || true);
         phases.extend(snapshot.transfer.map(|transfer| transfer.phase));
         let row = snapshot
             .nodes
@@ -112,7 +112,7 @@ fn keys_stay_readable_while_node_drains() {
         if states.last() != Some(&row.state) {
             states.push(row.state);
         }
-        if engine.asked.is_empty() {
+        if engine.pending_requests.is_empty() {
             if key > 0
                 && let Some(trace) = &engine.trace
             {
@@ -158,9 +158,9 @@ fn queue_survives_reseed_but_not_undo() {
         engine.handle(add(1));
     }
     let current = full_snapshot(&mut engine).situation.unwrap();
-    engine.handle(Command::Open(Arc::new(Situation {
+    engine.handle(Command::Open(Arc::new(ClusterSpec {
         seed: 99,
-        ..Situation::clone(&current)
+        ..ClusterSpec::clone(&current)
     })));
     engine.handle(Command::Settle);
     assert_eq!(table(&mut engine).rows.len(), 11);
@@ -197,7 +197,7 @@ fn queued_changes_run_up_to_limit() {
     assert_eq!(full_snapshot(&mut engine).refusals, []);
     engine.handle(add(1));
     let refusals = full_snapshot(&mut engine).refusals;
-    assert_eq!(refusals[0].reason, Refused::TooManyWaiting);
+    assert_eq!(refusals[0].reason, CommandError::TooManyWaiting);
     assert_eq!(refusals[0].subject, Subject::NewNodes);
     engine.handle(Command::Settle);
     assert!(engine.is_settled(), "all queued changes completed");
@@ -206,9 +206,9 @@ fn queued_changes_run_up_to_limit() {
 
 #[test]
 fn grows_from_one_node_and_shrinks_back() {
-    let mut spec = Situation {
+    let mut spec = ClusterSpec {
         keys: own_keys(500),
-        ..Situation::fresh(3)
+        ..ClusterSpec::fresh(3)
     };
     spec.nodes.truncate(1);
     let mut engine = engine_with(spec, 500);
@@ -264,9 +264,9 @@ fn names_are_reused_but_ids_are_not() {
 
 #[test]
 fn scales_to_node_limit() {
-    let mut spec = Situation {
+    let mut spec = ClusterSpec {
         keys: own_keys(5_000),
-        ..Situation::fresh(1)
+        ..ClusterSpec::fresh(1)
     };
     let first = spec.nodes[0].clone();
     let node = |id| NodeSpec {

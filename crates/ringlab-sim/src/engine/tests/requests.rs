@@ -65,7 +65,7 @@ fn traces_put_to_quorum() {
     assert!(trace.steps.windows(2).all(|pair| pair[0].at <= pair[1].at));
     let owners = engine
         .ring
-        .preference_list(trace.token, engine.situation.settings.replication());
+        .preference_list(trace.token, engine.spec.settings.replication());
     let mut contacted: Vec<NodeId> = Vec::new();
     let mut quorums = Vec::new();
     for step in &trace.steps {
@@ -122,9 +122,9 @@ fn context_transfers_between_clients() {
     let (ada, cluster) = engine.client(User::Ada);
     let context = ada.context(&key, cluster);
     let (ben, _) = engine.client(User::Ben);
-    let truncated = ben.take_context(key.clone(), &context[1..], cluster);
+    let truncated = ben.import_context(key.clone(), &context[1..], cluster);
     assert_eq!(truncated, Err(ContextError::Corrupt));
-    assert_eq!(ben.take_context(key, &context, cluster), Ok(()));
+    assert_eq!(ben.import_context(key, &context, cluster), Ok(()));
     run(&mut engine, [by_ben("rice")]);
     assert_eq!(answer_to(&mut engine, get("cart")), values(&["rice"]));
 }
@@ -138,7 +138,7 @@ fn empty_context_supersedes_nothing() {
     let context = ada.context(&key, cluster);
     run(&mut engine, [put("cart", "tea")]);
     let (ben, _) = engine.client(User::Ben);
-    assert_eq!(ben.take_context(key, &context, cluster), Ok(()));
+    assert_eq!(ben.import_context(key, &context, cluster), Ok(()));
     let (key, value) = (b"cart".to_vec(), "milk".into());
     let milk = Command::Request(User::Ben, Request::Put { key, value });
     assert_eq!(answer_to(&mut engine, milk), Answer::Stored { beside: 1 });
@@ -189,7 +189,7 @@ fn rebuild_changes_cluster_id() {
 
 #[test]
 fn change_report_includes_written_keys() {
-    let mut engine = engine_with(Situation::fresh(7), 0);
+    let mut engine = engine_with(ClusterSpec::fresh(7), 0);
     run(&mut engine, [add(1)]);
     assert_eq!(
         full_snapshot(&mut engine).change.unwrap().hottest,

@@ -4,22 +4,22 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
-use crate::engine::protocol::{Fault, SettingInForce, SettingsInForce, TABLE};
+use crate::engine::protocol::{CurrentSetting, CurrentSettings, Fault, TABLE};
 
 /// Long enough for a setting to reach every node.
 const PROPAGATION_TIME: Duration = Duration::from_millis(20);
 
-fn current_settings(engine: &mut Engine) -> SettingsInForce {
+fn current_settings(engine: &mut Engine) -> CurrentSettings {
     full_snapshot(engine).settings.unwrap()
 }
 
-fn current_setting(engine: &mut Engine, setting: Setting) -> SettingInForce {
+fn current_setting(engine: &mut Engine, setting: Setting) -> CurrentSetting {
     current_settings(engine).all[setting as usize]
 }
 
 /// Returns a different value for `setting` that is consistent with the other settings.
 fn different_value(engine: &Engine, setting: Setting) -> u64 {
-    let current = engine.situation.settings.get(setting);
+    let current = engine.spec.settings.get(setting);
     let row = setting.row();
     match setting {
         Setting::BucketCount => 2 * current,
@@ -39,14 +39,14 @@ fn every_setting_changes_at_runtime() {
         let value = different_value(&engine, setting);
         run(&mut engine, [set(setting, value)]);
         engine.advance(PROPAGATION_TIME);
-        let since = if setting.is_of_the_layout() {
+        let since = if setting.is_layout_setting() {
             layout += 1;
             layout
         } else {
             epoch += 1;
             epoch
         };
-        let expected = SettingInForce {
+        let expected = CurrentSetting {
             setting,
             value,
             since,
@@ -67,7 +67,7 @@ fn every_setting_changes_at_runtime() {
         assert_eq!((current.taken, current.nodes), (8, 8), "{}", row.name);
         assert_eq!(
             full_snapshot(&mut engine).undo,
-            Some(Deed::Set(setting, value))
+            Some(UndoAction::Set(setting, value))
         );
         for node in engine.cluster.nodes() {
             assert_eq!(
@@ -92,7 +92,7 @@ fn every_setting_changes_at_runtime() {
 fn unchanged_setting_is_noop() {
     let mut engine = engine();
     for setting in [Setting::N, Setting::GossipInterval] {
-        let value = engine.situation.settings.get(setting);
+        let value = engine.spec.settings.get(setting);
         run(&mut engine, [set(setting, value)]);
     }
     let snapshot = full_snapshot(&mut engine);
@@ -154,7 +154,7 @@ fn raising_n_copies_data_while_serving_requests() {
     let nodes = snapshot.nodes.unwrap();
     assert_eq!(nodes.effective, (3, 2, 2), "reads use the old quorum");
     let report = snapshot.change.unwrap();
-    assert_eq!(report.deed, Deed::Set(Setting::N, 5));
+    assert_eq!(report.deed, UndoAction::Set(Setting::N, 5));
     assert_eq!(
         (report.moved.keys, report.to_copy.keys),
         (0, 2 * u64::from(KEYS))
@@ -242,7 +242,7 @@ fn undoes_setting_without_rebuild() {
 #[test]
 fn sloppy_quorum_accepts_write_that_strict_rejects() {
     let mut engine = engine();
-    let replication = engine.situation.settings.replication();
+    let replication = engine.spec.settings.replication();
     let replicas = engine
         .ring
         .preference_list(token(b"key-9"), replication)
@@ -330,7 +330,7 @@ fn traces_hedged_read() {
     for _ in 0..50 {
         run(&mut engine, [get("key-9")]);
     }
-    let replication = engine.situation.settings.replication();
+    let replication = engine.spec.settings.replication();
     let replicas = engine
         .ring
         .preference_list(token(b"key-9"), replication)

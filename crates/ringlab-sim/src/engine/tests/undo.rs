@@ -7,7 +7,7 @@ use super::*;
 use crate::engine::protocol::Fault;
 
 /// Returns the spec and each node's primary and stored load.
-fn visible_state(engine: &mut Engine) -> (Arc<Situation>, Vec<(NodeId, Load, Load)>) {
+fn visible_state(engine: &mut Engine) -> (Arc<ClusterSpec>, Vec<(NodeId, Load, Load)>) {
     let snapshot = full_snapshot(engine);
     let rows = snapshot.nodes.unwrap().rows.into_iter();
     let rows = rows.filter(|row| row.state != NodeState::Removed);
@@ -74,7 +74,7 @@ fn undo_keeps_one_previous_dataset() {
         values(&["1"]),
         "loading a dataset discards writes"
     );
-    assert_eq!(full_snapshot(&mut engine).undo, Some(Deed::Load));
+    assert_eq!(full_snapshot(&mut engine).undo, Some(UndoAction::Load));
     run(&mut engine, [Command::Undo]);
     assert_eq!(table(&mut engine).total.keys, u64::from(KEYS));
     assert_eq!(answer_to(&mut engine, get("key-1")), values(&["one"]));
@@ -86,7 +86,7 @@ fn undo_keeps_one_previous_dataset() {
     engine.handle(Command::Undo);
     assert_eq!(
         full_snapshot(&mut engine).refusals[0].reason,
-        Refused::NothingToUndo
+        CommandError::NothingToUndo
     );
 }
 

@@ -6,7 +6,7 @@ use ringlab::store::model::quorum::Fallback;
 use ringlab::store::model::version::{Dot, Siblings};
 use ringlab::store::protocol::layout::Step;
 use ringlab::store::protocol::message::{
-    Collection, Command, Comparison, Event, Membership, Message, Outcome,
+    AntiEntropyMessage, Command, Event, MembershipMessage, Message, Outcome, TombstoneGcMessage,
 };
 
 pub(super) fn command_label(command: &Command) -> String {
@@ -153,23 +153,23 @@ pub(super) fn event_label(event: &Event) -> Option<String> {
     })
 }
 
-fn membership_label(message: &Membership) -> String {
+fn membership_label(message: &MembershipMessage) -> String {
     match message {
-        Membership::Wanted(_) => "change request".to_owned(),
-        Membership::WithdrawWanted(_) => "abort request".to_owned(),
-        Membership::Withdraw(change, _) => {
+        MembershipMessage::Wanted(_) => "change request".to_owned(),
+        MembershipMessage::WithdrawWanted(_) => "abort request".to_owned(),
+        MembershipMessage::Withdraw(change, _) => {
             format!("abort layout {}", change.version)
         }
-        Membership::Lead(change, _) => {
+        MembershipMessage::Lead(change, _) => {
             format!("take over the change to layout {}", change.version)
         }
-        Membership::Follows { .. } => "leader accepted".to_owned(),
-        Membership::InForce { version, .. } => format!("layout {version} is current"),
-        Membership::Refused(_) => "refused".to_owned(),
-        Membership::Announce(change) => {
+        MembershipMessage::Follows { .. } => "leader accepted".to_owned(),
+        MembershipMessage::InForce { version, .. } => format!("layout {version} is current"),
+        MembershipMessage::Refused(_) => "refused".to_owned(),
+        MembershipMessage::Announce(change) => {
             format!("announce layout {}", change.version)
         }
-        Membership::Take(stage) => match stage.step {
+        MembershipMessage::Take(stage) => match stage.step {
             Step::Announced => "announce",
             Step::Withdrawn => "abort",
             Step::Committed => "commit",
@@ -177,15 +177,15 @@ fn membership_label(message: &Membership) -> String {
             Step::Released => "release unowned ranges",
         }
         .to_owned(),
-        Membership::TakenUp(_) => step_ack_label(Step::Announced),
-        Membership::Taken(stage) => step_ack_label(stage.step),
-        Membership::Stream { .. } => "start transfer".to_owned(),
-        Membership::Streaming { .. } => "transfer started".to_owned(),
-        Membership::Streamed { .. } => "transfer complete".to_owned(),
-        Membership::Batch(batch) => format!("batch of {}", keys(batch.load.keys)),
-        Membership::BatchStored { .. } => stored(),
-        Membership::Inquire { .. } => "poll stage".to_owned(),
-        Membership::Known { .. } => "current stage".to_owned(),
+        MembershipMessage::TakenUp(_) => step_ack_label(Step::Announced),
+        MembershipMessage::Taken(stage) => step_ack_label(stage.step),
+        MembershipMessage::Stream { .. } => "start transfer".to_owned(),
+        MembershipMessage::Streaming { .. } => "transfer started".to_owned(),
+        MembershipMessage::Streamed { .. } => "transfer complete".to_owned(),
+        MembershipMessage::Batch(batch) => format!("batch of {}", keys(batch.load.keys)),
+        MembershipMessage::BatchStored { .. } => stored(),
+        MembershipMessage::Inquire { .. } => "poll stage".to_owned(),
+        MembershipMessage::Known { .. } => "current stage".to_owned(),
     }
 }
 
@@ -199,41 +199,41 @@ fn step_ack_label(step: Step) -> String {
     .to_owned()
 }
 
-fn anti_entropy_label(message: &Comparison) -> String {
+fn anti_entropy_label(message: &AntiEntropyMessage) -> String {
     match message {
-        Comparison::Digests {
+        AntiEntropyMessage::Digests {
             height, digests, ..
         } => match digests.len() {
             1 => format!("1 digest at height {height}"),
             count => format!("{count} digests at height {height}"),
         },
-        Comparison::Differing { nodes, .. } => format!("{} differing", nodes.len()),
-        Comparison::Keys { keys: entries, .. } => {
+        AntiEntropyMessage::Differing { nodes, .. } => format!("{} differing", nodes.len()),
+        AntiEntropyMessage::Keys { keys: entries, .. } => {
             format!("digests of {}", keys(entries.len() as u64))
         }
-        Comparison::Cells { difference, .. } => format!(
+        AntiEntropyMessage::Cells { difference, .. } => format!(
             "send {}, request {}",
             records(difference.cells.len() as u64),
             difference.lacking.len()
         ),
-        Comparison::Push { cells: entries, .. } => {
+        AntiEntropyMessage::Push { cells: entries, .. } => {
             format!("push {}", records(entries.len() as u64))
         }
-        Comparison::Pushed { .. } => stored(),
-        Comparison::Fetch { .. } => "resync request".to_owned(),
-        Comparison::Fetched { cells: entries, .. } => records(entries.len() as u64),
-        Comparison::Refused { .. } => "refused".to_owned(),
+        AntiEntropyMessage::Pushed { .. } => stored(),
+        AntiEntropyMessage::Fetch { .. } => "resync request".to_owned(),
+        AntiEntropyMessage::Fetched { cells: entries, .. } => records(entries.len() as u64),
+        AntiEntropyMessage::Refused { .. } => "refused".to_owned(),
     }
 }
 
-fn tombstone_gc_label(message: &Collection) -> String {
+fn tombstone_gc_label(message: &TombstoneGcMessage) -> String {
     match message {
-        Collection::Ask { .. } => "safe to purge?".to_owned(),
-        Collection::NothingElse {
+        TombstoneGcMessage::Ask { .. } => "safe to purge?".to_owned(),
+        TombstoneGcMessage::NothingElse {
             places: indices, ..
         } if indices.is_empty() => "not safe".to_owned(),
-        Collection::NothingElse { .. } => "safe".to_owned(),
-        Collection::Forget { .. } => "purge".to_owned(),
+        TombstoneGcMessage::NothingElse { .. } => "safe".to_owned(),
+        TombstoneGcMessage::Forget { .. } => "purge".to_owned(),
     }
 }
 

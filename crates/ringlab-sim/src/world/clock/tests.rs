@@ -12,7 +12,7 @@ fn default_clock_is_exact() {
     let clock = Clock::default();
     for micros in [0, 1, 1_000_000, u64::MAX] {
         assert_eq!(clock.read(Instant(micros)), Instant(micros));
-        assert_eq!(clock.when(Instant(micros)), Instant(micros));
+        assert_eq!(clock.to_simulated_time(Instant(micros)), Instant(micros));
     }
 }
 
@@ -25,7 +25,7 @@ fn deadline_conversion_inverts_read() {
         clock.set_drift(now, drift);
         for ahead in [1, 999, 1_000_000, 123_456_789] {
             let local = clock.read(now) + Duration::from_micros(ahead);
-            let due = clock.when(local);
+            let due = clock.to_simulated_time(local);
             assert!(clock.read(due) >= local, "{jump} {drift} {ahead}");
             assert!(
                 clock.read(Instant(due.0 - 1)) < local,
@@ -40,7 +40,7 @@ fn past_deadline_is_due_immediately() {
     let now = Instant(10_000_000);
     let mut clock = Clock::default();
     clock.jump(now, 5_000_000);
-    assert_eq!(clock.when(Instant(12_000_000)), now);
+    assert_eq!(clock.to_simulated_time(Instant(12_000_000)), now);
 }
 
 #[test]

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
-use ringlab::store::client::{Client, ClientEffect, PATIENCE, Wish};
+use ringlab::store::client::{Client, ClientEffect, ClientRequest, DEFAULT_TIMEOUT};
 use ringlab::store::protocol::message::{Command, Input, Options, Outcome, RequestId};
 
-use super::{Cluster, ScheduledEvent, Sight, WishAnswered};
-use crate::world::network::End;
+use super::{Cluster, CompletedRequest, Observation, ScheduledEvent};
+use crate::world::network::Endpoint;
 
 /// The client timeout as a multiple of the coordinator's deadline, to allow for the round trip.
 const TIMEOUT_FACTOR: u32 = 2;
@@ -18,12 +18,12 @@ pub const USERS: usize = 2;
 impl Cluster {
     /// Submits a request through a user's client. `user` must be below [`USERS`] and `number` must
     /// be unique. The outcome appears in [`take_replies`](Self::take_replies).
-    pub fn ask(&mut self, user: usize, number: u64, request: Wish) {
+    pub fn submit(&mut self, user: usize, number: u64, request: ClientRequest) {
         let mut effects = Vec::new();
         let timeout = self.client_timeout();
         let client = &mut self.clients[user];
-        client.set_patience(timeout);
-        client.ask(&mut self.rng, number, request, &mut effects);
+        client.set_timeout(timeout);
+        client.submit(&mut self.rng, number, request, &mut effects);
         self.apply_client_effects(effects);
     }
 
@@ -33,7 +33,7 @@ impl Cluster {
     }
 
     /// Sends a request directly to a coordinator, without retries or a timeout. The reply, if any,
-    /// is observed as [`Sight::Told`]. `id` must not reuse a number passed to [`ask`](Self::ask).
+    /// is observed as [`Observation::Told`]. `id` must not reuse a number passed to [`submit`](Self::submit).
     pub fn request(&mut self, coordinator: NodeId, id: RequestId, command: Command) {
         self.request_with(Options::default(), coordinator, id, command);
     }
@@ -51,44 +51,46 @@ impl Cluster {
     }
 
     /// Stops waiting for the reply to a direct request.
-    pub fn give_up(&mut self, id: RequestId) {
+    pub fn abandon_request(&mut self, id: RequestId) {
         self.direct.remove(&id);
     }
 
     pub(super) fn handle_reply(&mut self, id: RequestId, outcome: Outcome) {
         if self.direct.remove(&id) {
-            return self.record(|| Sight::Told(id, outcome));
+            return self.record(|| Observation::Told(id, outcome));
         }
-        self.record(|| Sight::Told(id, outcome.clone()));
+        self.record(|| Observation::Told(id, outcome.clone()));
         self.notify_client(id, outcome);
     }
 
     /// Returns a timeout longer than the request deadline of any node.
     fn client_timeout(&self) -> Duration {
         let deadlines = self.nodes().map(|node| node.settings().request_deadline);
-        PATIENCE.max(deadlines.max().unwrap_or_default() * TIMEOUT_FACTOR)
+        DEFAULT_TIMEOUT.max(deadlines.max().unwrap_or_default() * TIMEOUT_FACTOR)
     }
 
     /// Returns whether a client still waits for this request.
     pub(super) fn is_awaited(&self, id: RequestId) -> bool {
-        self.clients.iter().any(|client| client.awaits(id.number))
+        self.clients
+            .iter()
+            .any(|client| client.is_pending(id.number))
     }
 
     /// Passes a reply or a timeout to the client that waits for it.
     pub(super) fn notify_client(&mut self, id: RequestId, outcome: Outcome) {
         let mut effects = Vec::new();
-        let is_waiting = |client: &&mut Client| client.awaits(id.number);
+        let is_waiting = |client: &&mut Client| client.is_pending(id.number);
         if let Some(client) = self.clients.iter_mut().find(is_waiting) {
-            client.reply(&mut self.rng, id, outcome, &mut effects);
+            client.handle_reply(&mut self.rng, id, outcome, &mut effects);
         }
         self.apply_client_effects(effects);
     }
 
     pub(super) fn retry_request(&mut self, number: u64) {
         let mut effects = Vec::new();
-        let is_waiting = |client: &&mut Client| client.awaits(number);
+        let is_waiting = |client: &&mut Client| client.is_pending(number);
         if let Some(client) = self.clients.iter_mut().find(is_waiting) {
-            client.waited(&mut self.rng, number, &mut effects);
+            client.handle_backoff_elapsed(&mut self.rng, number, &mut effects);
         }
         self.apply_client_effects(effects);
     }
@@ -112,7 +114,7 @@ impl Cluster {
                         .push(self.now + span, ScheduledEvent::ClientRetry(number));
                 }
                 ClientEffect::Answer { number, outcome } => {
-                    self.replies.push(WishAnswered {
+                    self.replies.push(CompletedRequest {
                         at: self.now,
                         number,
                         outcome,
@@ -133,14 +135,14 @@ impl Cluster {
             Some(interceptor) => interceptor.on_request(&command, options),
             None => options,
         };
-        self.record(|| Sight::Asked(coordinator, id, command.clone()));
+        self.record(|| Observation::Asked(coordinator, id, command.clone()));
         let bytes = request_bytes(&command);
         let input = Input::Request {
             id,
             command,
             options,
         };
-        let link = (End::Clients, End::Node(coordinator));
+        let link = (Endpoint::Clients, Endpoint::Node(coordinator));
         self.transmit(link, bytes, ScheduledEvent::Input(coordinator, input));
     }
 }

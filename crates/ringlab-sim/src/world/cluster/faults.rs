@@ -3,7 +3,7 @@
 use ringlab::ring::NodeId;
 use ringlab::store::protocol::message::Input;
 
-use super::{Cluster, ScheduledEvent, Sight};
+use super::{Cluster, Observation, ScheduledEvent};
 use crate::world::clock::Clock;
 use crate::world::network::Network;
 
@@ -23,15 +23,15 @@ impl Cluster {
     }
 
     /// Drops the messages in flight between two nodes, in both directions.
-    pub fn reset(&mut self, a: NodeId, b: NodeId) {
+    pub fn reset_connection(&mut self, a: NodeId, b: NodeId) {
         let is_lost = |event: &ScheduledEvent| match event {
             ScheduledEvent::Input(to, Input::Message { from, .. }) => {
                 [(a, b), (b, a)].contains(&(*from, *to))
             }
             _ => false,
         };
-        let lost = self.schedule.forget(is_lost);
-        self.network.lost(lost as u64);
+        let lost = self.schedule.remove_matching(is_lost);
+        self.network.record_lost(lost as u64);
     }
 
     /// Pauses a node. All its inputs are queued, including timers and disk syncs.
@@ -47,7 +47,7 @@ impl Cluster {
             return;
         };
         let duration = self.now.since(since);
-        self.record(|| Sight::Resumed(node, duration));
+        self.record(|| Observation::Resumed(node, duration));
         for input in queued {
             self.schedule
                 .push(self.now, ScheduledEvent::Input(node, input));
@@ -56,7 +56,7 @@ impl Cluster {
 
     /// Returns whether a node's clock is unmodified or has been reset.
     #[must_use]
-    pub fn is_clock_right(&self, node: NodeId) -> bool {
+    pub fn is_clock_accurate(&self, node: NodeId) -> bool {
         !self.clocks.contains_key(&node)
     }
 
@@ -75,7 +75,7 @@ impl Cluster {
     }
 
     /// Resets a node's clock to the simulated time.
-    pub fn set_clock_right(&mut self, node: NodeId) {
+    pub fn reset_clock(&mut self, node: NodeId) {
         if self.clocks.contains_key(&node) {
             self.set_clock(node, |clock| *clock = Clock::default());
             self.clocks.remove(&node);

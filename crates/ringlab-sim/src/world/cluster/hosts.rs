@@ -9,11 +9,11 @@ use ringlab::sorted::SortedMap;
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::Settings;
 use ringlab::store::model::version::Siblings;
-use ringlab::store::node::{Machine, OpenError};
+use ringlab::store::node::{NodeResources, OpenError};
 use ringlab::store::protocol::layout::Layout;
 use ringlab::store::protocol::message::{AppendId, Input, Record};
 
-use super::{Cluster, Node, NodeDisk, ScheduledEvent, Sight};
+use super::{Cluster, Node, NodeDisk, Observation, ScheduledEvent};
 use crate::world::disk::{DiskFaults, DiskOptions, SimulatedDisk};
 
 /// A simulated machine: a node and its disk.
@@ -59,7 +59,7 @@ impl Cluster {
         host.disk.borrow_mut().crash();
         self.paused.remove(&node);
         self.timers.retain(|owner| owner != node);
-        self.record(|| Sight::Crashed(node));
+        self.record(|| Observation::Crashed(node));
     }
 
     /// Restarts a crashed node from its disk. Does nothing for a running or unknown node.
@@ -91,12 +91,12 @@ impl Cluster {
         self.crash(node);
         if let Some(host) = self.hosts.get(&node) {
             host.disk.borrow_mut().wipe();
-            self.record(|| Sight::Wiped(node));
+            self.record(|| Observation::Wiped(node));
         }
     }
 
     /// Crashes a node and removes it from the simulation, along with its disk.
-    pub fn bury(&mut self, node: NodeId) {
+    pub fn destroy(&mut self, node: NodeId) {
         self.crash(node);
         self.remove_hosts(|other| other.id() == node);
     }
@@ -127,7 +127,7 @@ impl Cluster {
     ) -> Host {
         let disk = Rc::new(RefCell::new(image.copy(disk_seed(self.seed, id))));
         let machine = self.machine(disk.clone());
-        let node = Node::founded(id, self.settings, layout.clone(), machine)
+        let node = Node::bootstrap(id, self.settings, layout.clone(), machine)
             .expect("the cluster's settings must be valid");
         Host::new(node, disk)
     }
@@ -142,8 +142,8 @@ impl Cluster {
         Host::new(node, disk)
     }
 
-    fn machine(&self, disk: NodeDisk) -> Machine<NodeDisk> {
-        Machine {
+    fn machine(&self, disk: NodeDisk) -> NodeResources<NodeDisk> {
+        NodeResources {
             keyspace: Some(self.keyspace.clone()),
             store: self.store,
             disk,
@@ -155,7 +155,7 @@ impl Cluster {
             host.unsynced.bytes += DiskOptions::bytes_of(&record);
             host.unsynced.appends.push_back(id);
         }
-        self.record(|| Sight::Appended(node, id, record));
+        self.record(|| Observation::Appended(node, id, record));
     }
 
     /// Schedules a sync for when the disk will have written the pending bytes.
@@ -198,7 +198,7 @@ impl Cluster {
         };
         while let Some(id) = host.unsynced.appends.pop_front_if(|id| *id <= last) {
             if let Some(observations) = &mut self.observations {
-                observations.push(Sight::Stored(node, id));
+                observations.push(Observation::Stored(node, id));
             }
         }
     }

@@ -14,7 +14,7 @@ use super::Cluster;
 
 /// An event with its time and source.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Seen {
+pub struct TimedEvent {
     /// When the event was emitted.
     pub at: Instant,
     /// The node that emitted it.
@@ -25,7 +25,7 @@ pub struct Seen {
 
 /// An entry in the ordered record of cluster activity that checkers consume.
 #[derive(Clone, Debug)]
-pub enum Sight {
+pub enum Observation {
     /// A node emitted an event.
     Event(NodeId, Event),
     /// A client sent a request to a coordinator.
@@ -51,14 +51,14 @@ pub enum Sight {
 }
 
 impl Cluster {
-    /// Starts recording observations for [`Cluster::take_sights`]. They include events, which no
-    /// longer go to [`Cluster::take_seen`].
-    pub fn watch(&mut self) {
+    /// Starts recording observations for [`Cluster::take_observations`]. They include events, which no
+    /// longer go to [`Cluster::take_events`].
+    pub fn record_observations(&mut self) {
         self.observations.get_or_insert_default();
     }
 
     /// Takes the observations recorded since the last call.
-    pub fn take_sights(&mut self) -> Vec<Sight> {
+    pub fn take_observations(&mut self) -> Vec<Observation> {
         self.observations
             .as_mut()
             .map(std::mem::take)
@@ -67,7 +67,7 @@ impl Cluster {
 
     /// Moves the recorded observations into `buffer`, which must be empty, and returns whether
     /// there were any.
-    pub(crate) fn swap_sights(&mut self, buffer: &mut Vec<Sight>) -> bool {
+    pub(crate) fn swap_observations(&mut self, buffer: &mut Vec<Observation>) -> bool {
         debug_assert!(buffer.is_empty(), "leftover observations would be repeated");
         if let Some(observations) = &mut self.observations {
             std::mem::swap(observations, buffer);
@@ -76,7 +76,7 @@ impl Cluster {
     }
 
     /// Records an observation if recording is enabled.
-    pub(super) fn record(&mut self, observation: impl FnOnce() -> Sight) {
+    pub(super) fn record(&mut self, observation: impl FnOnce() -> Observation) {
         if let Some(observations) = &mut self.observations {
             observations.push(observation());
         }

@@ -6,7 +6,7 @@ use ringlab::ring::{NodeId, NodeSpec};
 use ringlab::store::protocol::layout::{Layout, MembershipChange};
 use ringlab::store::protocol::message::{Input, NodeState};
 
-use super::{Cluster, Node, Sight};
+use super::{Cluster, Node, Observation};
 
 impl Cluster {
     /// Submits a membership change to a node, after starting any nodes that it adds.
@@ -14,7 +14,7 @@ impl Cluster {
         for node in &change.add {
             self.start_joining_node(node.id);
         }
-        self.record(|| Sight::Wished(change.clone()));
+        self.record(|| Observation::Wished(change.clone()));
         self.handle(leader, Input::Admin(Arc::new(change)));
     }
 
@@ -40,7 +40,7 @@ impl Cluster {
 
     /// Asks `contact` to abort the change in progress without waiting for the `lost` nodes. A
     /// committed change cannot be aborted.
-    pub fn withdraw(&mut self, contact: NodeId, lost: &[NodeId]) {
+    pub fn abort_change(&mut self, contact: NodeId, lost: &[NodeId]) {
         self.handle(contact, Input::Withdraw(lost.into()));
     }
 
@@ -71,10 +71,10 @@ impl Cluster {
     ///
     /// A node without a layout is kept if another node's layout or pending change lists it: it has
     /// either lost its layout or not received it yet.
-    pub fn forget_strangers(&mut self) {
+    pub fn shut_down_non_members(&mut self) {
         self.shut_down_removed();
         let up = self.nodes().filter(|node| self.is_up(node.id()));
-        let pending = up.filter_map(Node::waiting_wish);
+        let pending = up.filter_map(Node::deferred_change);
         let awaited: Vec<NodeId> = pending
             .flat_map(|request| &request.add)
             .map(|node| node.id)

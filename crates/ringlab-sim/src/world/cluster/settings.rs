@@ -2,13 +2,13 @@
 
 use ringlab::ring::NodeId;
 use ringlab::store::model::settings::{Setting, SettingError};
-use ringlab::store::protocol::message::{Input, Message, NodeState, SettingsNews};
+use ringlab::store::protocol::message::{Input, Message, NodeState, SettingsMessage};
 
 use super::{Cluster, Node};
 
 impl Cluster {
     /// Asks `contact` to change settings, as an operator would.
-    pub fn choose(&mut self, contact: NodeId, values: &[(Setting, u64)]) {
+    pub fn request_settings(&mut self, contact: NodeId, values: &[(Setting, u64)]) {
         self.handle(contact, Input::Settings(values.into()));
     }
 
@@ -18,7 +18,7 @@ impl Cluster {
     /// # Errors
     ///
     /// Fails without delivering anything if the resulting settings are invalid.
-    pub fn decided(
+    pub fn push_settings(
         &mut self,
         recipients: &[NodeId],
         values: &[(Setting, u64)],
@@ -32,9 +32,9 @@ impl Cluster {
         };
         // The time stands in for a generation that no node reaches, so the epoch is unique.
         let author = (latest.id(), self.now.0);
-        let adopted = latest.adopted().next(author, values)?;
+        let adopted = latest.versioned_settings().next(author, values)?;
         for &from in recipients {
-            let message = Message::Settings(SettingsNews::Adopt(Box::new(adopted)));
+            let message = Message::Settings(SettingsMessage::Adopt(Box::new(adopted)));
             self.handle(from, Input::Message { from, message });
         }
         Ok(())

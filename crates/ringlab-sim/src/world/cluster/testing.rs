@@ -9,7 +9,7 @@ use ringlab::store::storage::LsmSettings;
 use ringlab::time::Instant;
 
 pub use super::interceptor::Interceptor;
-use super::{Cluster, Origin, ScheduledEvent, WorldOptions};
+use super::{Cluster, InitialState, ScheduledEvent, WorldOptions};
 
 #[doc(hidden)]
 impl Cluster {
@@ -20,7 +20,7 @@ impl Cluster {
     /// at that version would not be sent the current one.
     #[must_use]
     pub fn for_testing(
-        origin: Origin,
+        origin: InitialState,
         world: WorldOptions,
         store: LsmSettings,
         users: usize,

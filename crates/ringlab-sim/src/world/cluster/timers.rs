@@ -13,19 +13,19 @@ use ringlab::sorted::SortedMap;
 use ringlab::store::protocol::message::TimerId;
 use ringlab::time::Instant;
 
-use crate::world::schedule::Moment;
+use crate::world::schedule::Slot;
 
 /// Timers indexed by node and by due time.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Timers {
     by_node: SortedMap<NodeId, SortedMap<TimerId, Timer>>,
-    due: BTreeMap<Moment, (NodeId, TimerId)>,
+    due: BTreeMap<Slot, (NodeId, TimerId)>,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Timer {
     /// The deadline in simulated time.
-    due: Moment,
+    due: Slot,
     /// The deadline on the node's own clock.
     at: Instant,
 }
@@ -33,7 +33,7 @@ struct Timer {
 impl Timers {
     /// Sets or moves a timer. If the due time is unchanged, the timer keeps its order among
     /// simultaneous events. O(log timers + timers of the node).
-    pub(super) fn set(&mut self, node: NodeId, id: TimerId, due: Moment, at: Instant) {
+    pub(super) fn set(&mut self, node: NodeId, id: TimerId, due: Slot, at: Instant) {
         let timers = self.by_node.entry_near(node, node.index()).or_default();
         let timer = timers.entry(id).or_insert(Timer { due, at });
         timer.at = at;
@@ -53,12 +53,12 @@ impl Timers {
     }
 
     /// Returns when the earliest timer is due. O(log timers).
-    pub(super) fn next(&self) -> Option<Moment> {
+    pub(super) fn next(&self) -> Option<Slot> {
         self.due.first_key_value().map(|(&due, _)| due)
     }
 
     /// Removes and returns the earliest timer. O(log timers + timers of the node).
-    pub(super) fn pop(&mut self) -> Option<(Moment, NodeId, TimerId)> {
+    pub(super) fn pop(&mut self) -> Option<(Slot, NodeId, TimerId)> {
         let (due, (node, id)) = self.due.pop_first()?;
         if let Some(timers) = self.by_node.get_mut_near(&node, node.index()) {
             timers.remove(&id);

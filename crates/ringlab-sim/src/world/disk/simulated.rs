@@ -10,7 +10,7 @@ use ringlab::sorted::SortedMap;
 use ringlab::store::storage::disk::{Disk, DiskError, Operation, read_within};
 
 use super::DiskOptions;
-use crate::world::random::Chance;
+use crate::world::random::SimRng;
 
 /// Suffixes of files whose readers tolerate a torn tail. All other files are synced once and
 /// verified as a whole.
@@ -66,7 +66,7 @@ impl DiskFaults {
 
 /// Counts of the faults that have occurred on a disk.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct DiskFaultsSeen {
+pub struct DiskFaultCounts {
     /// Sectors lost at a crash.
     pub lost_sectors: u64,
     /// Bits flipped.
@@ -93,8 +93,8 @@ pub struct SimulatedDisk {
     options: DiskOptions,
     faults: DiskFaults,
     /// In a `RefCell` because reads take `&self` and also draw random numbers.
-    rng: RefCell<Chance>,
-    counts: RefCell<DiskFaultsSeen>,
+    rng: RefCell<SimRng>,
+    counts: RefCell<DiskFaultCounts>,
     busy: Duration,
     reads: Cell<u64>,
     /// The number of mutating operations left before a scheduled power cut.
@@ -135,7 +135,7 @@ impl SimulatedDisk {
             files: SortedMap::new(),
             options,
             faults,
-            rng: RefCell::new(Chance::new(seed)),
+            rng: RefCell::new(SimRng::new(seed)),
             counts: RefCell::default(),
             busy: Duration::ZERO,
             reads: Cell::new(0),
@@ -248,7 +248,7 @@ impl SimulatedDisk {
 
     /// Returns the counts of faults so far.
     #[must_use]
-    pub fn seen(&self) -> DiskFaultsSeen {
+    pub fn fault_counts(&self) -> DiskFaultCounts {
         *self.counts.borrow()
     }
 
@@ -452,11 +452,11 @@ impl Disk for SimulatedDisk {
     }
 }
 
-fn roll(rng: &mut Chance, ppm: u32) -> bool {
+fn roll(rng: &mut SimRng, ppm: u32) -> bool {
     ppm > 0 && rng.up_to(MILLION - 1) < ppm
 }
 
-fn up_to(rng: &mut Chance, max: usize) -> usize {
+fn up_to(rng: &mut SimRng, max: usize) -> usize {
     rng.up_to(u32::try_from(max).unwrap_or(u32::MAX)) as usize
 }
 

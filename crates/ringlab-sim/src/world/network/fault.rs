@@ -8,7 +8,7 @@ use ringlab::time::Instant;
 
 /// An endpoint of a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum End {
+pub enum Endpoint {
     /// A node.
     Node(NodeId),
     /// All clients, which share one endpoint.
@@ -17,45 +17,45 @@ pub enum End {
 
 /// Selects the links that a fault affects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ways {
+pub enum LinkSelector {
     /// Every link.
     All,
     /// Links between nodes only. Clients use connections, which deliver once or break.
     BetweenNodes,
     /// Links from and to one endpoint.
-    Of(End),
+    Of(Endpoint),
     /// The link from the first endpoint to the second, in that direction only.
-    From(End, End),
+    From(Endpoint, Endpoint),
 }
 
 /// A fault that affects the messages sent while it is active.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Trouble {
+pub enum NetworkFault {
     /// Drops messages at random.
     Loses {
         /// The affected links.
-        ways: Ways,
+        ways: LinkSelector,
         /// One message in this many is affected. At least 1.
         one_in: u32,
     },
     /// Duplicates messages at random.
     Doubles {
         /// The affected links.
-        ways: Ways,
+        ways: LinkSelector,
         /// One message in this many is affected. At least 1.
         one_in: u32,
     },
     /// Corrupts messages at random. They fail their checksum and are dropped.
     Spoils {
         /// The affected links.
-        ways: Ways,
+        ways: LinkSelector,
         /// One message in this many is affected. At least 1.
         one_in: u32,
     },
     /// Delays messages at random, which reorders them.
     Delays {
         /// The affected links.
-        ways: Ways,
+        ways: LinkSelector,
         /// One message in this many is affected. At least 1.
         one_in: u32,
         /// The upper bound of the uniformly distributed delay.
@@ -64,14 +64,14 @@ pub enum Trouble {
     /// Multiplies the latency of every message.
     Slows {
         /// The affected links.
-        ways: Ways,
+        ways: LinkSelector,
         /// The multiplier, at least 1.
         times: u32,
     },
     /// Holds messages back and releases them together.
     Clogs {
         /// The affected links.
-        ways: Ways,
+        ways: LinkSelector,
         /// When the messages are released.
         until: Instant,
     },
@@ -79,11 +79,11 @@ pub enum Trouble {
     Cuts(SortedSet<(NodeId, NodeId)>),
 }
 
-impl Ways {
-    pub(super) fn matches(self, from: End, to: End) -> bool {
+impl LinkSelector {
+    pub(super) fn matches(self, from: Endpoint, to: Endpoint) -> bool {
         match self {
             Self::All => true,
-            Self::BetweenNodes => from != End::Clients && to != End::Clients,
+            Self::BetweenNodes => from != Endpoint::Clients && to != Endpoint::Clients,
             Self::Of(end) => end == from || end == to,
             Self::From(first, second) => (first, second) == (from, to),
         }

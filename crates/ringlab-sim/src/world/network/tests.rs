@@ -10,7 +10,7 @@ mod faults;
 #[test]
 fn delays_follow_configured_distribution() {
     let link = Link::from(NetworkOptions::DATA_CENTRE);
-    let mut rng = Chance::new(1);
+    let mut rng = SimRng::new(1);
     let delays: Vec<_> = (0..100_000).map(|_| link.delay(0, &mut rng)).collect();
     let (quick, slow): (Vec<_>, Vec<_>) = delays.into_iter().partition(|delay| *delay <= 750);
     assert_eq!(quick.iter().min(), Some(&250));
@@ -29,6 +29,6 @@ fn delay_grows_with_size() {
         slow_one_in: u32::MAX,
         ..NetworkOptions::DATA_CENTRE
     };
-    let delay = Link::from(network).delay(1_250_000, &mut Chance::new(1));
+    let delay = Link::from(network).delay(1_250_000, &mut SimRng::new(1));
     assert!((1_250..=1_750).contains(&delay), "{delay}");
 }

@@ -32,7 +32,7 @@ fn removal_preserves_order() {
     for event in 0..20_u64 {
         schedule.push(Instant(event % 3), event);
     }
-    schedule.forget(|event| event.is_multiple_of(2));
+    schedule.remove_matching(|event| event.is_multiple_of(2));
     schedule.push(Instant(0), 21);
     let got: Vec<u64> = std::iter::from_fn(|| schedule.pop_until(Instant(9)))
         .map(|(_, event)| event)
@@ -46,7 +46,7 @@ fn pop_until_leaves_later_events() {
     schedule.push(Instant(5), "five");
     assert_eq!(schedule.pop_until(Instant(4)), None);
     let at = Instant(5);
-    assert_eq!(schedule.next(), Some(Moment { at, order: 0 }));
+    assert_eq!(schedule.next(), Some(Slot { at, order: 0 }));
     assert_eq!(schedule.pop_until(Instant(5)), Some((Instant(5), "five")));
     assert!(schedule.is_empty());
 }

@@ -5,7 +5,7 @@ use ringlab::store::model::settings::{AntiEntropy, Setting};
 use ringlab::store::protocol::layout::MembershipChange;
 use ringlab::store::protocol::message::TimerId;
 use ringlab_sim::world::disk::MILLION;
-use ringlab_sim::world::network::Trouble;
+use ringlab_sim::world::network::NetworkFault;
 
 use super::setup::{DISK_JITTER, TAIL_LATENCY, spec};
 use super::{Bug, Check, TestCluster};
@@ -48,7 +48,7 @@ impl TestCluster {
     }
 
     pub(crate) fn abort(&mut self, contact: NodeId, lost: &[NodeId]) {
-        self.drive(|cluster| cluster.withdraw(contact, lost));
+        self.drive(|cluster| cluster.abort_change(contact, lost));
     }
 
     pub(crate) fn take_over(&mut self, contact: NodeId, lost: &[NodeId]) {
@@ -56,27 +56,30 @@ impl TestCluster {
     }
 
     pub(crate) fn request_settings(&mut self, contact: NodeId, values: &[(Setting, u64)]) {
-        if values.iter().any(|(setting, _)| setting.is_of_the_layout()) {
+        if values
+            .iter()
+            .any(|(setting, _)| setting.is_layout_setting())
+        {
             self.checks.on_change_requested();
         }
-        self.drive(|cluster| cluster.choose(contact, values));
+        self.drive(|cluster| cluster.request_settings(contact, values));
     }
 
     /// Delivers new settings directly to `recipients`. Other nodes learn of them only by gossip.
     pub(crate) fn push_settings(&mut self, recipients: &[NodeId], values: &[(Setting, u64)]) {
-        self.drive(|cluster| cluster.decided(recipients, values).unwrap());
+        self.drive(|cluster| cluster.push_settings(recipients, values).unwrap());
     }
 
     pub(crate) fn set_anti_entropy(&mut self, node: NodeId, config: Option<AntiEntropy>) {
-        self.push_settings(&[node], &AntiEntropy::chosen(config));
+        self.push_settings(&[node], &AntiEntropy::setting_values(config));
     }
 
     /// Enables anti-entropy for about `exchanges` exchanges per node, then runs until idle.
     pub(crate) fn repair(&mut self, config: AntiEntropy, exchanges: u32) {
         let nodes: Vec<NodeId> = self.node_ids().collect();
-        self.push_settings(&nodes, &AntiEntropy::chosen(Some(config)));
+        self.push_settings(&nodes, &AntiEntropy::setting_values(Some(config)));
         self.run_for(config.interval() * exchanges);
-        self.push_settings(&nodes, &AntiEntropy::chosen(None));
+        self.push_settings(&nodes, &AntiEntropy::setting_values(None));
         self.run_until_idle();
     }
 
@@ -106,7 +109,7 @@ impl TestCluster {
 
     /// Removes a node from the simulation.
     pub(crate) fn destroy(&mut self, node: NodeId) {
-        self.drive(|cluster| cluster.bury(node));
+        self.drive(|cluster| cluster.destroy(node));
     }
 
     pub(crate) fn pause(&mut self, node: NodeId) {
@@ -129,8 +132,10 @@ impl TestCluster {
     /// Cuts a link in one direction.
     pub(crate) fn cut(&mut self, from: NodeId, to: NodeId) {
         self.cut_links.insert((from, to));
-        let fault = Trouble::Cuts(self.cut_links.iter().copied().collect());
-        self.inner.network_mut().begins(PARTITION_FAULT_ID, fault);
+        let fault = NetworkFault::Cuts(self.cut_links.iter().copied().collect());
+        self.inner
+            .network_mut()
+            .add_fault(PARTITION_FAULT_ID, fault);
     }
 
     /// Disconnects each of `nodes` from clients and existing nodes, and restores all other links.
@@ -152,7 +157,7 @@ impl TestCluster {
         self.isolated.clear();
         let network = self.inner.network_mut();
         network.heal();
-        network.begins(LATENCY_FAULT_ID, TAIL_LATENCY);
+        network.add_fault(LATENCY_FAULT_ID, TAIL_LATENCY);
         self.update_coordinators();
     }
 }

@@ -7,9 +7,9 @@ use ringlab::ring::NodeId;
 use ringlab::sorted::SortedMap;
 use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::layout::{Change, Stage, Step};
-use ringlab::store::protocol::message::{Comparison, Membership, Message};
+use ringlab::store::protocol::message::{AntiEntropyMessage, MembershipMessage, Message};
 use ringlab::store::storage::RangeSet;
-use ringlab_sim::campaign::injected_bug::Sabotage;
+use ringlab_sim::campaign::injected_bug::InjectedBug;
 use ringlab_sim::world::cluster::{Cluster, Node, Tampered};
 
 /// The lowest id of a joining node in tests that inject bugs.
@@ -121,12 +121,12 @@ impl Bug {
     }
 
     /// Returns the equivalent bug of the fault campaign, if there is one.
-    const fn campaign_bug(self) -> Option<Sabotage> {
+    const fn campaign_bug(self) -> Option<InjectedBug> {
         match self {
-            Self::BatchNotStored => Some(Sabotage::BatchNotStored),
-            Self::VersionAlone => Some(Sabotage::VersionAlone),
-            Self::DownIsRemoved => Some(Sabotage::DownIsRemoved),
-            Self::PurgeUnchecked => Some(Sabotage::NothingElseSaid),
+            Self::BatchNotStored => Some(InjectedBug::BatchNotStored),
+            Self::VersionAlone => Some(InjectedBug::VersionAlone),
+            Self::DownIsRemoved => Some(InjectedBug::DownIsRemoved),
+            Self::PurgeUnchecked => Some(InjectedBug::NothingElseSaid),
             _ => None,
         }
     }
@@ -135,43 +135,45 @@ impl Bug {
         self,
         from: NodeId,
         to: NodeId,
-        message: Membership,
+        message: MembershipMessage,
         mut forge: impl FnMut(NodeId, NodeId, Message),
     ) -> Option<Message> {
         match (self, &message) {
-            (Self::NothingCopied, &Membership::Stream { version }) => {
-                let streaming = Membership::Streaming { version };
+            (Self::NothingCopied, &MembershipMessage::Stream { version }) => {
+                let streaming = MembershipMessage::Streaming { version };
                 forge(to, from, Message::Membership(streaming));
-                let streamed = Membership::Streamed { version };
+                let streamed = MembershipMessage::Streamed { version };
                 forge(to, from, Message::Membership(streamed));
                 return None;
             }
-            (Self::NoBarrier, Membership::Announce(change)) => {
+            (Self::NoBarrier, MembershipMessage::Announce(change)) => {
                 let (version, step) = (change.version, Step::Announced);
-                let taken = Membership::Taken(Stage { version, step });
+                let taken = MembershipMessage::Taken(Stage { version, step });
                 forge(to, from, Message::Membership(taken));
             }
-            (Self::NoRetirement, Membership::Take(stage)) if stage.step == Step::Committed => {
+            (Self::NoRetirement, MembershipMessage::Take(stage))
+                if stage.step == Step::Committed =>
+            {
                 let version = stage.version;
                 for step in [Step::Retired, Step::Released] {
-                    let take = Membership::Take(Stage { version, step });
+                    let take = MembershipMessage::Take(Stage { version, step });
                     forge(from, to, Message::Membership(take));
                 }
             }
-            (Self::UndoneEarly, Membership::Withdraw(change, _)) => {
+            (Self::UndoneEarly, MembershipMessage::Withdraw(change, _)) => {
                 let (version, step) = (change.version, Step::Released);
-                let take = Membership::Take(Stage { version, step });
+                let take = MembershipMessage::Take(Stage { version, step });
                 forge(from, to, Message::Membership(take));
             }
-            (Self::FenceIsOpen, Membership::InForce { .. }) => return None,
+            (Self::FenceIsOpen, MembershipMessage::InForce { .. }) => return None,
             _ => {}
         }
         Some(Message::Membership(self.tamper_plan(message)))
     }
 
     /// Alters the transfer plan of an announced change.
-    fn tamper_plan(self, message: Membership) -> Membership {
-        let Membership::Announce(change) = message else {
+    fn tamper_plan(self, message: MembershipMessage) -> MembershipMessage {
+        let MembershipMessage::Announce(change) = message else {
             return message;
         };
         let change = match self {
@@ -181,24 +183,24 @@ impl Bug {
                 copies: SortedMap::new(),
                 ..(*change).clone()
             },
-            _ => return Membership::Announce(change),
+            _ => return MembershipMessage::Announce(change),
         };
-        Membership::Announce(Arc::new(change))
+        MembershipMessage::Announce(Arc::new(change))
     }
 
     fn tamper_anti_entropy(
         self,
-        message: Comparison,
+        message: AntiEntropyMessage,
         forge: impl FnOnce(Message),
     ) -> Option<Message> {
         let delivered = match (self, message) {
-            (Self::AllIsEqual, Comparison::Differing { number, .. }) => {
+            (Self::AllIsEqual, AntiEntropyMessage::Differing { number, .. }) => {
                 let nodes = Vec::new();
-                Comparison::Differing { number, nodes }
+                AntiEntropyMessage::Differing { number, nodes }
             }
-            (Self::PushNotStored, Comparison::Push { question, .. }) => {
+            (Self::PushNotStored, AntiEntropyMessage::Push { question, .. }) => {
                 let number = question.number;
-                forge(Message::AntiEntropy(Comparison::Pushed { number }));
+                forge(Message::AntiEntropy(AntiEntropyMessage::Pushed { number }));
                 return None;
             }
             (_, message) => message,

@@ -26,7 +26,7 @@ pub(crate) struct Causality {
 impl Causality {
     pub(crate) fn preload(&mut self, key: Key) {
         let writes = self.writes.entry(key).or_default();
-        writes.insert(Dot::LOADED, BTreeSet::new());
+        writes.insert(Dot::PRELOADED, BTreeSet::new());
     }
 
     pub(crate) fn on_request(&mut self, id: RequestId, client: usize, command: &Command) {

@@ -101,7 +101,7 @@ impl Checks {
         for row in 0..keyspace.len() {
             let key = Key::new(keyspace.key(row)).unwrap();
             causality.preload(key.clone());
-            acknowledged.insert(key, BTreeSet::from([Dot::LOADED]));
+            acknowledged.insert(key, BTreeSet::from([Dot::PRELOADED]));
         }
         Self {
             violations: Vec::new(),
@@ -282,7 +282,7 @@ impl Checks {
 
     pub(crate) fn after_step(&mut self, cluster: &Cluster) {
         let layouts = self.remaining(cluster).filter_map(Node::layout);
-        let sizes = layouts.map(|layout| layout.placement().sizes_in_force());
+        let sizes = layouts.map(|layout| layout.placement().effective_quorum());
         self.w = sizes.map(|sizes| sizes.w).min().unwrap_or(0);
         self.steps += 1;
         let should_scan = self.scan_due || self.steps.is_multiple_of(self.scan_interval);
@@ -363,7 +363,7 @@ impl Checks {
 
     fn check_quorums(&mut self, cluster: &Cluster) {
         for (stage, placement) in self.placements(cluster) {
-            if !placement.sizes_in_force().intersect() {
+            if !placement.effective_quorum().intersect() {
                 continue;
             }
             for (key, acknowledged) in &self.acknowledged {
@@ -438,7 +438,7 @@ impl Checks {
             let detail = format!("{id:?} holds {:?}, owns {owned:?}", storage.held());
             self.violate(Check::HeldIsOwned, detail);
         }
-        let cells = storage.try_cells().unwrap();
+        let cells = storage.try_records().unwrap();
         if let Some((key, _)) = cells.iter().find(|(key, _)| !owned.contains(key.token())) {
             let detail = format!("{id:?} still has {key:?}");
             self.violate(Check::HeldIsOwned, detail);
@@ -473,7 +473,7 @@ impl Checks {
 fn recount(storage: &Storage<Lsm<NodeDisk>>) -> ringlab::keyspace::Load {
     let mut load = ringlab::keyspace::Load::default();
     let written: BTreeSet<Key> = storage
-        .try_cells()
+        .try_records()
         .unwrap()
         .into_iter()
         .map(|(key, _)| key)

@@ -6,7 +6,7 @@ use ringlab::ring::NodeId;
 use ringlab::store::protocol::message::{Command, Message, Options, Random};
 use ringlab_sim::world::cluster::testing::Interceptor;
 use ringlab_sim::world::cluster::{Cluster, Tampered};
-use ringlab_sim::world::random::Chance;
+use ringlab_sim::world::random::SimRng;
 
 use super::{Bug, Setup};
 
@@ -20,7 +20,7 @@ pub(crate) struct Filter {
     /// See [`Setup::loss`].
     pub(super) loss: Cell<u64>,
     pub(super) bug: Bug,
-    rng: RefCell<Chance>,
+    rng: RefCell<SimRng>,
 }
 
 impl Filter {
@@ -31,7 +31,7 @@ impl Filter {
             write_options: Cell::default(),
             loss: Cell::new(setup.loss),
             bug: setup.bug,
-            rng: RefCell::new(Chance::new(seed)),
+            rng: RefCell::new(SimRng::new(seed)),
         }
     }
 }

@@ -11,7 +11,7 @@ use ringlab::store::model::settings::{
 use ringlab::store::storage::LsmSettings;
 use ringlab_sim::world::cluster::WorldOptions;
 use ringlab_sim::world::disk::{DiskFaults, DiskOptions, MILLION};
-use ringlab_sim::world::network::{NetworkOptions, Trouble, Ways};
+use ringlab_sim::world::network::{LinkSelector, NetworkFault, NetworkOptions};
 
 use super::Bug;
 
@@ -36,8 +36,8 @@ pub(crate) const HARDWARE: WorldOptions = WorldOptions {
 };
 
 /// Makes one message in eight take up to ten times as long.
-pub(super) const TAIL_LATENCY: Trouble = Trouble::Delays {
-    ways: Ways::BetweenNodes,
+pub(super) const TAIL_LATENCY: NetworkFault = NetworkFault::Delays {
+    ways: LinkSelector::BetweenNodes,
     one_in: 8,
     extra: Duration::from_millis(90),
 };

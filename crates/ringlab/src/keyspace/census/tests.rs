@@ -66,7 +66,7 @@ fn check_incremental(
         }
         let movement =
             Movement::between((&before, one_replica()), (&ring, one_replica()), |_| true);
-        census.follow(&filter_moves(movement.primaries()), keyspace);
+        census.apply_moves(&filter_moves(movement.primaries()), keyspace);
         prop_assert_eq!(&census, &Census::count(&ring, keyspace));
     }
     Ok(())
@@ -149,17 +149,17 @@ fn modulo_movement_matches_per_key_count() {
 #[test]
 fn imbalance_matches_definition() {
     let share = |amount| (amount, Weight::ONE);
-    let four = Unevenness::of([2, 4, 4, 6].map(share));
+    let four = Imbalance::of([2, 4, 4, 6].map(share));
     assert_eq!((four.max_over_mean, four.p99_over_mean), (1.5, 1.5));
     assert!((four.coefficient_of_variation - 0.5_f64.sqrt() / 2.0).abs() < 1e-15);
     // Of 200 nodes, two may have more than the 99th percentile.
-    let hundreds = Unevenness::of((0..200).map(|node| share(if node < 2 { 300 } else { 100 })));
+    let hundreds = Imbalance::of((0..200).map(|node| share(if node < 2 { 300 } else { 100 })));
     assert_eq!(hundreds.p99_over_mean, 100.0 / 102.0);
     assert_eq!(hundreds.max_over_mean, 300.0 / 102.0);
-    assert_eq!(Unevenness::of([(0, Weight::ONE)]), Unevenness::EVEN);
-    assert_eq!(Unevenness::of([(9, Weight::ZERO)]), Unevenness::EVEN);
+    assert_eq!(Imbalance::of([(0, Weight::ONE)]), Imbalance::EVEN);
+    assert_eq!(Imbalance::of([(9, Weight::ZERO)]), Imbalance::EVEN);
     assert_eq!(
-        Unevenness::of([(9, Weight::ZERO), share(1), share(1)]),
-        Unevenness::EVEN
+        Imbalance::of([(9, Weight::ZERO), share(1), share(1)]),
+        Imbalance::EVEN
     );
 }

@@ -2,7 +2,7 @@
 
 use super::strip_bom;
 
-/// A supported input format. See [`Self::of`].
+/// A supported input format. See [`Self::detect`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
     /// twemproxy YAML, parsed by [`twemproxy_pools`](super::twemproxy_pools).
@@ -40,11 +40,11 @@ impl Format {
     /// use ringlab::placement::import::Format;
     ///
     /// let text = "upstream cache {\n  hash $uri consistent;\n  server a:80;\n}\n";
-    /// assert_eq!(Format::of(text), Some(Format::Nginx));
-    /// assert_eq!(Format::of("what is this"), None);
+    /// assert_eq!(Format::detect(text), Some(Format::Nginx));
+    /// assert_eq!(Format::detect("what is this"), None);
     /// ```
     #[must_use]
-    pub fn of(text: &str) -> Option<Self> {
+    pub fn detect(text: &str) -> Option<Self> {
         strip_bom(text).lines().find_map(Self::detect_line)
     }
 

@@ -67,10 +67,10 @@ fn detects_format() {
             Format::Twemproxy,
         ),
     ] {
-        assert_eq!(Format::of(text), Some(format), "{text}");
+        assert_eq!(Format::detect(text), Some(format), "{text}");
     }
     for text in ["", "\n\n", "hello, world", "a\tb\tc", "user:1,2"] {
-        assert_eq!(Format::of(text), None, "{text:?}");
+        assert_eq!(Format::detect(text), None, "{text:?}");
     }
 }
 

@@ -61,7 +61,7 @@ impl<'a> Word<'a> {
 
     /// Creates a node named by this word.
     pub(super) fn node(self, weight: u32) -> Result<WeightedNode, ImportError> {
-        WeightedNode::weighing(self.text, weight).map_err(|error| self.error(error.to_string()))
+        WeightedNode::with_weight(self.text, weight).map_err(|error| self.error(error.to_string()))
     }
 }
 

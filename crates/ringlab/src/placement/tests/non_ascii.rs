@@ -10,7 +10,7 @@ use super::*;
 fn non_ascii_bytes_are_sign_extended() {
     let nodes = |weights: &[u32]| {
         let node = |(port, &weight): (u32, &u32)| {
-            WeightedNode::weighing(&format!("127.0.0.1:{port}"), weight).unwrap()
+            WeightedNode::with_weight(&format!("127.0.0.1:{port}"), weight).unwrap()
         };
         (19_001..).zip(weights).map(node).collect::<Vec<_>>()
     };

@@ -47,7 +47,7 @@ impl Vector {
     fn weighted(&self) -> Vec<WeightedNode> {
         let node = |columns: &Vec<&str>| {
             let weight = columns[1].parse().unwrap();
-            let mut node = WeightedNode::weighing(columns[0], weight).unwrap();
+            let mut node = WeightedNode::with_weight(columns[0], weight).unwrap();
             node.id = columns.get(2).and_then(|id| id.parse().ok());
             node
         };

@@ -164,7 +164,7 @@ struct Quota {
 
 impl Quota {
     fn new(before: &Ring, after: &Ring, replication: Replication) -> Self {
-        let replicas = replication.nodes_wanted();
+        let replicas = replication.replica_count();
         let needed = |count: fn(&Ring) -> usize| replicas.min(count(before).max(count(after)));
         Self {
             nodes: needed(Ring::storage_nodes),

@@ -6,26 +6,27 @@ use std::sync::Arc;
 use crate::ring::NodeId;
 use crate::store::model::pair::Key;
 use crate::store::model::settings::AntiEntropy;
-use crate::store::protocol::merkle::{Scope, Tree, of_cell};
+use crate::store::protocol::merkle::{Scope, Tree, record_digest};
 use crate::store::protocol::message::{
-    Comparison, Difference, Event, ExchangeEnd, ExchangeTally, Question, Unequal,
+    AntiEntropyMessage, Difference, Event, ExchangeEnd, ExchangeHeader, ExchangeRefusal,
+    ExchangeStats,
 };
 use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::Replica;
 use crate::store::storage::RangeSet;
 use crate::store::storage::disk::Disk;
 
-use super::{Answer, DIGESTS_MAX, Ground, keys};
+use super::{DIGESTS_MAX, RepairContext, Response, keys};
 
 #[derive(Clone, Debug)]
-pub(super) struct Asking {
+pub(super) struct Exchange {
     exchange: u64,
-    with: NodeId,
+    peer: NodeId,
     scope: Scope,
     /// The sequence number of the outstanding request.
     pending_request: u64,
     phase: Phase,
-    tally: ExchangeTally,
+    stats: ExchangeStats,
 }
 
 #[derive(Clone, Debug)]
@@ -49,12 +50,12 @@ enum Phase {
     },
 }
 
-impl Asking {
+impl Exchange {
     /// Starts at the root. `exchange` is also the sequence number of the first request.
     pub(super) fn begin(exchange: u64, peer: NodeId, tree: &Tree) -> Self {
         Self {
             exchange,
-            with: peer,
+            peer,
             scope: tree.scope(),
             pending_request: exchange,
             phase: Phase::Digests {
@@ -62,42 +63,44 @@ impl Asking {
                 remaining: VecDeque::from([0]),
                 differing: Vec::new(),
             },
-            tally: ExchangeTally::default(),
+            stats: ExchangeStats::default(),
         }
     }
 
     pub(super) fn awaits(&self, from: NodeId, number: u64) -> bool {
-        (from, number) == (self.with, self.pending_request)
+        (from, number) == (self.peer, self.pending_request)
     }
 
     pub(super) const fn scope(&self) -> Scope {
         self.scope
     }
 
-    pub(super) const fn with(&self) -> NodeId {
-        self.with
+    pub(super) const fn peer(&self) -> NodeId {
+        self.peer
     }
 
-    pub(super) const fn ended(&self, end: ExchangeEnd) -> Event {
+    pub(super) const fn end_event(&self, end: ExchangeEnd) -> Event {
         Event::ExchangeEnded {
             number: self.exchange,
-            with: self.with,
+            with: self.peer,
             end,
-            tally: self.tally,
+            tally: self.stats,
         }
     }
 
     /// Handles the response to the outstanding request.
-    pub(super) fn take<D: Disk>(
+    pub(super) fn handle_response<D: Disk>(
         &mut self,
-        response: Answer,
+        response: Response,
         replica: &mut Replica<D>,
         out: &mut Outbox<'_>,
-    ) -> Result<(), Unequal> {
+    ) -> Result<(), ExchangeRefusal> {
         match (response, &mut self.phase) {
-            (Answer::Refused(reason), _) => return Err(reason),
-            (Answer::Differing(nodes), Phase::Digests { differing, .. }) => differing.extend(nodes),
-            (Answer::Cells(difference), Phase::Keys { .. }) => {
+            (Response::Refused(reason), _) => return Err(reason),
+            (Response::Differing(nodes), Phase::Digests { differing, .. }) => {
+                differing.extend(nodes)
+            }
+            (Response::Cells(difference), Phase::Keys { .. }) => {
                 return self.apply_difference(difference, replica, out);
             }
             // The acknowledgement of a push carries no data.
@@ -107,30 +110,34 @@ impl Asking {
     }
 
     /// Returns the next request, or `None` if the exchange is complete.
-    pub(super) fn next<D: Disk>(
+    pub(super) fn next_request<D: Disk>(
         &mut self,
         number: u64,
         settings: Option<AntiEntropy>,
-        context: &mut Ground<'_, D>,
+        context: &mut RepairContext<'_, D>,
         local: NodeId,
-    ) -> Result<Option<Comparison>, Unequal> {
+    ) -> Result<Option<AntiEntropyMessage>, ExchangeRefusal> {
         self.pending_request = number;
-        let header = Question {
+        let header = ExchangeHeader {
             number,
             scope: self.scope,
         };
-        let tree = context.compared(local, self.with, settings, self.scope)?;
+        let tree = context.comparable_tree(local, self.peer, settings, self.scope)?;
         let request = match self.next_digest_request(header, tree) {
             Some(request) => Some(request),
             None => self.next_key_request(header, context.replica)?,
         };
-        self.tally.asked += u64::from(request.is_some());
+        self.stats.asked += u64::from(request.is_some());
         Ok(request)
     }
 
     /// Returns the next batch of digests. After the bucket level, switches to comparing keys and
     /// returns `None`.
-    fn next_digest_request(&mut self, header: Question, tree: &Tree) -> Option<Comparison> {
+    fn next_digest_request(
+        &mut self,
+        header: ExchangeHeader,
+        tree: &Tree,
+    ) -> Option<AntiEntropyMessage> {
         while let Phase::Digests {
             height,
             remaining,
@@ -141,23 +148,25 @@ impl Asking {
                 let nodes = remaining.drain(..remaining.len().min(DIGESTS_MAX));
                 let digests = nodes.filter_map(|node| Some((node, tree.digest(*height, node)?)));
                 let (height, digests) = (*height, Vec::from_iter(digests));
-                self.tally.digests += digests.len() as u64;
-                self.tally.compared += u64::from(height == 0) * digests.len() as u64;
-                return Some(Comparison::Digests {
+                self.stats.digests += digests.len() as u64;
+                self.stats.compared += u64::from(height == 0) * digests.len() as u64;
+                return Some(AntiEntropyMessage::Digests {
                     question: header,
                     height,
                     digests,
                 });
             }
             if *height == 0 {
-                self.tally.differing = differing.len() as u64;
+                self.stats.differing = differing.len() as u64;
                 self.phase = Phase::Keys {
                     remaining: tree.tokens(differing),
                     after_page: RangeSet::default(),
                     to_push: VecDeque::new(),
                 };
             } else {
-                let children = differing.iter().flat_map(|&node| tree.below(*height, node));
+                let children = differing
+                    .iter()
+                    .flat_map(|&node| tree.children(*height, node));
                 *remaining = children.collect();
                 differing.clear();
                 *height -= 1;
@@ -169,9 +178,9 @@ impl Asking {
     /// Returns the next push or page of keys. Pushes go first to keep their queue short.
     fn next_key_request<D: Disk>(
         &mut self,
-        header: Question,
+        header: ExchangeHeader,
         replica: &mut Replica<D>,
-    ) -> Result<Option<Comparison>, Unequal> {
+    ) -> Result<Option<AntiEntropyMessage>, ExchangeRefusal> {
         let Phase::Keys {
             remaining,
             after_page,
@@ -181,10 +190,12 @@ impl Asking {
             return Ok(None);
         };
         if !to_push.is_empty() {
-            let cells = keys::cells(replica.storage(), to_push);
-            let cells = replica.noted(cells).ok_or(Unequal::Unreadable)?;
-            self.tally.sent += cells.len() as u64;
-            return Ok(Some(Comparison::Push {
+            let cells = keys::take_records(replica.storage(), to_push);
+            let cells = replica
+                .ok_or_queue_error(cells)
+                .ok_or(ExchangeRefusal::Unreadable)?;
+            self.stats.sent += cells.len() as u64;
+            return Ok(Some(AntiEntropyMessage::Push {
                 question: header,
                 cells,
             }));
@@ -193,10 +204,12 @@ impl Asking {
             return Ok(None);
         }
         let page = keys::page(replica.storage(), remaining);
-        let (tokens, keys) = replica.noted(page).ok_or(Unequal::Unreadable)?;
+        let (tokens, keys) = replica
+            .ok_or_queue_error(page)
+            .ok_or(ExchangeRefusal::Unreadable)?;
         *after_page = remaining.difference(&tokens);
-        self.tally.keys += keys.len() as u64;
-        Ok(Some(Comparison::Keys {
+        self.stats.keys += keys.len() as u64;
+        Ok(Some(AntiEntropyMessage::Keys {
             question: header,
             tokens,
             keys,
@@ -208,7 +221,7 @@ impl Asking {
         difference: Difference,
         replica: &mut Replica<D>,
         out: &mut Outbox<'_>,
-    ) -> Result<(), Unequal> {
+    ) -> Result<(), ExchangeRefusal> {
         let Phase::Keys {
             remaining,
             after_page,
@@ -225,12 +238,12 @@ impl Asking {
         if difference.cells.is_empty() {
             return Ok(());
         }
-        self.tally.received += difference.cells.len() as u64;
+        self.stats.received += difference.cells.len() as u64;
         let cells: Arc<[_]> = difference.cells.into();
         replica.repair(cells.clone(), None, out);
         for (key, remote) in &*cells {
-            let local = replica.cell(key).ok_or(Unequal::Unreadable)?;
-            if of_cell(key, &local) != of_cell(key, remote) {
+            let local = replica.get(key).ok_or(ExchangeRefusal::Unreadable)?;
+            if record_digest(key, &local) != record_digest(key, remote) {
                 to_push.push_back(key.clone());
             }
         }

@@ -9,9 +9,9 @@ use crate::ring::hash::Token;
 use crate::sorted::SortedMap;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
-use crate::store::protocol::merkle::of_cell;
+use crate::store::protocol::merkle::record_digest;
 use crate::store::protocol::message::Difference;
-use crate::store::storage::{Cells, RangeSet, Storage};
+use crate::store::storage::{RangeSet, Storage, StorageEngine};
 
 use super::{BYTES_MAX, KEYS_MAX, RANGES_MAX};
 
@@ -25,13 +25,16 @@ pub(crate) fn up_to(token: Token) -> RangeSet {
 type Page = (RangeSet, Vec<(Key, u64)>);
 
 /// Returns the first page of key digests in `tokens`. Keys that share a token stay on one page.
-pub(super) fn page<C: Cells>(storage: &Storage<C>, tokens: &RangeSet) -> Result<Page, C::Error> {
+pub(super) fn page<C: StorageEngine>(
+    storage: &Storage<C>,
+    tokens: &RangeSet,
+) -> Result<Page, C::Error> {
     let ranges: Vec<TokenRange> = tokens.ranges().take(RANGES_MAX).collect();
     let mut keys = Vec::<(Key, u64)>::new();
     let until = fill(storage, ranges.iter().copied(), |budget, key, siblings| {
-        let digest = of_cell(key, siblings);
+        let digest = record_digest(key, siblings);
         if digest != 0 {
-            budget.take(key.bytes().len() as u64);
+            budget.charge(key.bytes().len() as u64);
             keys.push((key.clone(), digest));
         }
     })?;
@@ -44,7 +47,7 @@ pub(super) fn page<C: Cells>(storage: &Storage<C>, tokens: &RangeSet) -> Result<
 
 /// Compares the local records in `tokens` with a peer's key digests, until the result fills a
 /// message.
-pub(super) fn compare<C: Cells>(
+pub(super) fn compare<C: StorageEngine>(
     storage: &Storage<C>,
     tokens: &RangeSet,
     remote: &[(Key, u64)],
@@ -53,9 +56,9 @@ pub(super) fn compare<C: Cells>(
         remote.iter().map(|(key, digest)| (key, *digest)).collect();
     let mut cells = Vec::new();
     let until = fill(storage, tokens.ranges(), |budget, key, siblings| {
-        let digest = of_cell(key, siblings);
+        let digest = record_digest(key, siblings);
         if digest != 0 && missing.remove(key) != Some(digest) {
-            budget.take(key.bytes().len() as u64 + siblings.bytes());
+            budget.charge(key.bytes().len() as u64 + siblings.bytes());
             cells.push((key.clone(), siblings.clone()));
         }
     })?;
@@ -69,12 +72,12 @@ pub(super) fn compare<C: Cells>(
 
 /// Visits records until `visitor` has used up the budget. Returns the last token covered, or `None`
 /// if all ranges were visited.
-pub(super) fn fill<C: Cells>(
+pub(super) fn fill<C: StorageEngine>(
     storage: &Storage<C>,
     ranges: impl Iterator<Item = TokenRange>,
-    mut visitor: impl FnMut(&mut Room, &Key, &Siblings),
+    mut visitor: impl FnMut(&mut MessageBudget, &Key, &Siblings),
 ) -> Result<Option<Token>, C::Error> {
-    let mut budget = Room::default();
+    let mut budget = MessageBudget::default();
     let mut until = None;
     for range in ranges {
         storage.visit(range, &mut |key, siblings| {
@@ -82,7 +85,7 @@ pub(super) fn fill<C: Cells>(
             if until.is_some() {
                 return ControlFlow::Break(());
             }
-            visitor(&mut budget, key, &storage.with_row(key, siblings));
+            visitor(&mut budget, key, &storage.merge_preloaded(key, siblings));
             ControlFlow::Continue(())
         })?;
         if until.is_some() {
@@ -93,17 +96,17 @@ pub(super) fn fill<C: Cells>(
 }
 
 /// Pops keys from the front of `keys` and returns their records, until they fill a message.
-pub(super) fn cells<C: Cells>(
+pub(super) fn take_records<C: StorageEngine>(
     storage: &Storage<C>,
     keys: &mut VecDeque<Key>,
 ) -> Result<Arc<[(Key, Siblings)]>, C::Error> {
-    let mut budget = Room::default();
+    let mut budget = MessageBudget::default();
     let mut cells = Vec::new();
     while !budget.is_full()
         && let Some(key) = keys.pop_front()
     {
         let siblings = storage.try_get(&key)?;
-        budget.take(key.bytes().len() as u64 + siblings.bytes());
+        budget.charge(key.bytes().len() as u64 + siblings.bytes());
         cells.push((key, siblings));
     }
     Ok(cells.into())
@@ -111,15 +114,15 @@ pub(super) fn cells<C: Cells>(
 
 /// Tracks how much of a message's capacity is used.
 #[derive(Default)]
-pub(super) struct Room {
+pub(super) struct MessageBudget {
     keys: usize,
     bytes: u64,
     /// The token of the last key visited.
     last: Option<Token>,
 }
 
-impl Room {
-    pub(super) fn take(&mut self, bytes: u64) {
+impl MessageBudget {
+    pub(super) fn charge(&mut self, bytes: u64) {
         self.keys += 1;
         self.bytes += bytes;
     }

@@ -7,48 +7,53 @@ use crate::store::model::pair::Key;
 use crate::store::model::settings::AntiEntropy;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::merkle::Tree;
-use crate::store::protocol::message::{Comparison, Message, Question, Unequal};
+use crate::store::protocol::message::{
+    AntiEntropyMessage, ExchangeHeader, ExchangeRefusal, Message,
+};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::disk::Disk;
 
-use super::{Ground, keys};
+use super::{RepairContext, keys};
 
 /// Responds to a request. A push that cannot be stored gets no response, so the initiator times
 /// out.
 pub(super) fn respond<D: Disk>(
     from: NodeId,
-    request: Comparison,
+    request: AntiEntropyMessage,
     settings: Option<AntiEntropy>,
-    context: &mut Ground<'_, D>,
+    context: &mut RepairContext<'_, D>,
     out: &mut Outbox<'_>,
 ) {
     let local = out.id;
     let (number, response) = match request {
-        Comparison::Digests {
-            question: Question { number, scope },
+        AntiEntropyMessage::Digests {
+            question: ExchangeHeader { number, scope },
             height,
             digests,
         } => {
-            let tree = context.compared(local, from, settings, scope);
+            let tree = context.comparable_tree(local, from, settings, scope);
             let nodes = tree.map(|tree| differing(tree, height, &digests));
-            let response = nodes.map(|nodes| Some(Comparison::Differing { number, nodes }));
+            let response = nodes.map(|nodes| Some(AntiEntropyMessage::Differing { number, nodes }));
             (number, response)
         }
-        Comparison::Keys {
-            question: Question { number, scope },
+        AntiEntropyMessage::Keys {
+            question: ExchangeHeader { number, scope },
             tokens,
             keys,
         } => {
-            let tree = context.compared(local, from, settings, scope);
+            let tree = context.comparable_tree(local, from, settings, scope);
             let shared = tree.map(|tree| tree.ranges().intersection(&tokens));
             let response = shared.and_then(|shared| {
                 let compared = keys::compare(context.replica.storage(), &shared, &keys);
-                let difference = context.replica.noted(compared).ok_or(Unequal::Unreadable)?;
-                Ok(Some(Comparison::Cells { number, difference }))
+                let difference = context
+                    .replica
+                    .ok_or_queue_error(compared)
+                    .ok_or(ExchangeRefusal::Unreadable)?;
+                Ok(Some(AntiEntropyMessage::Cells { number, difference }))
             });
             (number, response)
         }
-        Comparison::Push {
+        AntiEntropyMessage::Push {
             question: header,
             cells,
         } => {
@@ -57,7 +62,7 @@ pub(super) fn respond<D: Disk>(
         }
         _ => return,
     };
-    let refused = |reason| Some(Comparison::Refused { number, reason });
+    let refused = |reason| Some(AntiEntropyMessage::Refused { number, reason });
     if let Some(response) = response.unwrap_or_else(refused) {
         out.send(from, Message::AntiEntropy(response));
     }
@@ -73,16 +78,16 @@ fn differing(tree: &Tree, height: u8, digests: &[(u32, u64)]) -> Vec<u32> {
 /// Stores pushed records and acknowledges them after the next sync.
 fn store<D: Disk>(
     from: NodeId,
-    header: Question,
+    header: ExchangeHeader,
     cells: Arc<[(Key, Siblings)]>,
     settings: Option<AntiEntropy>,
-    context: &mut Ground<'_, D>,
+    context: &mut RepairContext<'_, D>,
     out: &mut Outbox<'_>,
-) -> Result<(), Unequal> {
-    context.compared(out.id, from, settings, header.scope)?;
+) -> Result<(), ExchangeRefusal> {
+    context.comparable_tree(out.id, from, settings, header.scope)?;
     if context.replica.has_room(None) {
         let number = header.number;
-        let pushed = Message::AntiEntropy(Comparison::Pushed { number });
+        let pushed = Message::AntiEntropy(AntiEntropyMessage::Pushed { number });
         context.replica.repair(cells, Some((from, pushed)), out);
     }
     Ok(())

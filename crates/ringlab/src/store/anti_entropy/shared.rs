@@ -14,21 +14,21 @@ use crate::store::storage::RangeSet;
 
 /// Picks another replica of a random range that this node owns. Peers that share more ranges are
 /// picked more often.
-pub(super) fn partner(placement: &Placement, out: &mut Outbox<'_>) -> Option<NodeId> {
+pub(super) fn random_peer(placement: &Placement, out: &mut Outbox<'_>) -> Option<NodeId> {
     let ring = &placement.ring;
     let local = ring.node(out.id)?;
     let count = ring.virtual_nodes_of(local.id);
     if count == 0 {
         return None;
     }
-    let index = out.below(count.into()) as u32;
+    let index = out.random_below(count.into()) as u32;
     let token = virtual_token(local.name.as_str().as_bytes(), index);
     let list = placement.replicas(token);
     let others: Vec<NodeId> = list.iter().copied().filter(|&id| id != local.id).collect();
     if others.is_empty() {
         return None;
     }
-    let chosen = out.below(others.len() as u64) as usize;
+    let chosen = out.random_below(others.len() as u64) as usize;
     others.get(chosen).copied()
 }
 

@@ -19,7 +19,7 @@ use crate::store::node::{Node, held_ranges};
 use crate::store::protocol::layout::Placement;
 use crate::store::protocol::merkle::FAN_OUT;
 use crate::store::protocol::message::{
-    Effect, ExchangeTally, Input, NewVersion, RequestId, SettingsNews,
+    Effect, ExchangeStats, Input, NewVersion, RequestId, SettingsMessage,
 };
 use crate::store::storage::disk::MemoryDisk;
 use crate::store::storage::{Lsm, RangeSet, Storage};
@@ -103,7 +103,7 @@ fn storages(cells: &[KeyHistory]) -> [Storage; 2] {
 struct NodePair {
     nodes: [Node; 2],
     /// Modifies or drops each message in transit.
-    tamper: fn(Comparison) -> Option<Comparison>,
+    tamper: fn(AntiEntropyMessage) -> Option<AntiEntropyMessage>,
     events: Vec<Event>,
     messages: u64,
 }
@@ -117,7 +117,7 @@ impl NodePair {
         let nodes = storages.map(|storage| {
             id += 1;
             let settings = settings(2, Spread::Any);
-            let layout = Layout::settled(1, ring.clone(), settings.sizes());
+            let layout = Layout::settled(1, ring.clone(), settings.quorum_config());
             Node::restored(NodeId(id), settings, layout, storage)
         });
         let mut pair = Self {
@@ -134,9 +134,12 @@ impl NodePair {
 
     /// Changes one node's anti-entropy settings without notifying the other.
     fn configure(&mut self, node: usize, settings: Option<AntiEntropy>) {
-        let (from, values) = (self.nodes[node].id(), AntiEntropy::chosen(settings));
-        let adopted = self.nodes[node].adopted().next((from, 0), &values).unwrap();
-        let message = Message::Settings(SettingsNews::Adopt(adopted.into()));
+        let (from, values) = (self.nodes[node].id(), AntiEntropy::setting_values(settings));
+        let adopted = self.nodes[node]
+            .versioned_settings()
+            .next((from, 0), &values)
+            .unwrap();
+        let message = Message::Settings(SettingsMessage::Adopt(adopted.into()));
         self.handle(node, Input::Message { from, message });
     }
 
@@ -167,7 +170,7 @@ impl NodePair {
         }
     }
 
-    fn exchange(&mut self) -> (ExchangeEnd, ExchangeTally) {
+    fn exchange(&mut self) -> (ExchangeEnd, ExchangeStats) {
         self.messages = 0;
         self.handle(0, START_EXCHANGE);
         match self.events.last() {
@@ -177,7 +180,7 @@ impl NodePair {
     }
 
     fn cells(&self, node: usize) -> Vec<(Key, Siblings)> {
-        self.storage(node).try_cells().unwrap()
+        self.storage(node).try_records().unwrap()
     }
 
     fn storage(&self, node: usize) -> &Storage<Lsm<MemoryDisk>> {
@@ -186,7 +189,7 @@ impl NodePair {
 }
 
 fn keys_of(storages: &[Storage; 2]) -> BTreeSet<Key> {
-    let cells = storages.iter().flat_map(Storage::cells);
+    let cells = storages.iter().flat_map(Storage::records);
     cells.map(|(key, _)| key.clone()).collect()
 }
 
@@ -195,7 +198,7 @@ fn difference(storages: &[Storage; 2], buckets: u32) -> (u64, u64) {
     let whole = RangeSet::from(crate::ring::TokenRange::whole(Default::default()));
     let trees = [0, 1].map(|node: usize| {
         let buckets = crate::store::model::settings::BucketCount::new(buckets).unwrap();
-        Tree::of(&storages[node], 1, whole.clone(), buckets)
+        Tree::build(&storages[node], 1, whole.clone(), buckets)
     });
     let differing = trees[0].differing(&trees[1]).unwrap();
     let tokens = trees[0].tokens(&differing);
@@ -209,7 +212,7 @@ fn difference(storages: &[Storage; 2], buckets: u32) -> (u64, u64) {
 
 fn check_convergence(
     (cells, exponent): (Vec<KeyHistory>, u32),
-    tamper: fn(Comparison) -> Option<Comparison>,
+    tamper: fn(AntiEntropyMessage) -> Option<AntiEntropyMessage>,
 ) -> Result<(), TestCaseError> {
     let buckets = 1 << exponent;
     let before = storages(&cells);
@@ -277,45 +280,48 @@ fn one_exchange_converges_both_replicas() {
 
 #[test]
 fn catches_incomplete_and_wasteful_exchanges() {
-    let only_pulls: fn(Comparison) -> Option<Comparison> = |message| match message {
-        Comparison::Cells { number, difference } => {
+    let only_pulls: fn(AntiEntropyMessage) -> Option<AntiEntropyMessage> = |message| match message {
+        AntiEntropyMessage::Cells { number, difference } => {
             let lacking = Vec::new();
             let difference = Difference {
                 lacking,
                 ..difference
             };
-            Some(Comparison::Cells { number, difference })
+            Some(AntiEntropyMessage::Cells { number, difference })
         }
         other => Some(other),
     };
-    let only_pushes: fn(Comparison) -> Option<Comparison> = |message| match message {
-        Comparison::Cells { number, difference } => {
+    let only_pushes: fn(AntiEntropyMessage) -> Option<AntiEntropyMessage> = |message| match message
+    {
+        AntiEntropyMessage::Cells { number, difference } => {
             let cells = Vec::new();
             let difference = Difference {
                 cells,
                 ..difference
             };
-            Some(Comparison::Cells { number, difference })
+            Some(AntiEntropyMessage::Cells { number, difference })
         }
         other => Some(other),
     };
-    let first_bucket_only: fn(Comparison) -> Option<Comparison> = |message| match message {
-        Comparison::Differing { number, mut nodes } => {
-            nodes.truncate(1);
-            Some(Comparison::Differing { number, nodes })
-        }
-        other => Some(other),
-    };
-    let sends_duplicates: fn(Comparison) -> Option<Comparison> = |message| match message {
-        Comparison::Cells {
-            number,
-            mut difference,
-        } => {
-            difference.cells = vec![difference.cells; 3].concat();
-            Some(Comparison::Cells { number, difference })
-        }
-        other => Some(other),
-    };
+    let first_bucket_only: fn(AntiEntropyMessage) -> Option<AntiEntropyMessage> =
+        |message| match message {
+            AntiEntropyMessage::Differing { number, mut nodes } => {
+                nodes.truncate(1);
+                Some(AntiEntropyMessage::Differing { number, nodes })
+            }
+            other => Some(other),
+        };
+    let sends_duplicates: fn(AntiEntropyMessage) -> Option<AntiEntropyMessage> =
+        |message| match message {
+            AntiEntropyMessage::Cells {
+                number,
+                mut difference,
+            } => {
+                difference.cells = vec![difference.cells; 3].concat();
+                Some(AntiEntropyMessage::Cells { number, difference })
+            }
+            other => Some(other),
+        };
     for bug in [only_pulls, only_pushes, first_bucket_only, sends_duplicates] {
         assert!(is_broken(256, (cells(60), 0_u32..12), |input| {
             check_convergence(input, bug)
@@ -382,11 +388,13 @@ fn respects_message_byte_limit() {
 
 #[test]
 fn next_exchange_recovers_from_lost_message() {
-    let losses: [fn(Comparison) -> Option<Comparison>; 4] = [
-        |message| (!matches!(message, Comparison::Digests { height: 1, .. })).then_some(message),
-        |message| (!matches!(message, Comparison::Cells { .. })).then_some(message),
-        |message| (!matches!(message, Comparison::Push { .. })).then_some(message),
-        |message| (!matches!(message, Comparison::Pushed { .. })).then_some(message),
+    let losses: [fn(AntiEntropyMessage) -> Option<AntiEntropyMessage>; 4] = [
+        |message| {
+            (!matches!(message, AntiEntropyMessage::Digests { height: 1, .. })).then_some(message)
+        },
+        |message| (!matches!(message, AntiEntropyMessage::Cells { .. })).then_some(message),
+        |message| (!matches!(message, AntiEntropyMessage::Push { .. })).then_some(message),
+        |message| (!matches!(message, AntiEntropyMessage::Pushed { .. })).then_some(message),
     ];
     for loss in losses {
         let mut pair = NodePair::new(storages(&one_sided_keys(3, 0)), [64; 2]);
@@ -423,7 +431,7 @@ fn shared_ranges_equal_intersection_of_held_ranges() {
     ] {
         for spread in [Spread::Any, Spread::Zones] {
             let ring = Arc::new(ring(nodes, zones));
-            let sizes = settings(n, spread).sizes();
+            let sizes = settings(n, spread).quorum_config();
             let held = held_ranges(&ring, sizes.replication);
             let placement = Placement { ring, sizes };
             for one in (1..=nodes).map(NodeId) {

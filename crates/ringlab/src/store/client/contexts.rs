@@ -14,7 +14,7 @@ const USES_MAX: usize = 4 * CONTEXTS_MAX;
 
 /// An LRU cache of causal contexts by key.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Contexts {
+pub(super) struct ContextCache {
     by_key: BTreeMap<Key, CachedContext>,
     /// Uses of keys, oldest first. An entry is obsolete if its key has a later tick.
     uses: VecDeque<(u64, Key)>,
@@ -43,16 +43,16 @@ impl Client {
     /// let (key, cluster) = (Key::new(b"cart")?, ClusterId(7));
     /// let (reader, mut writer) = (Client::default(), Client::default());
     /// let context = reader.context(&key, cluster);
-    /// assert_eq!(writer.take_context(key.clone(), &context, cluster), Ok(()));
+    /// assert_eq!(writer.import_context(key.clone(), &context, cluster), Ok(()));
     ///
-    /// let foreign = writer.take_context(key, &context, ClusterId(8));
+    /// let foreign = writer.import_context(key, &context, ClusterId(8));
     /// assert!(matches!(foreign, Err(ContextError::OtherCluster { .. })));
     /// # Ok::<(), ringlab::keyspace::KeyError>(())
     /// ```
     #[must_use]
     pub fn context(&self, key: &Key, cluster: ClusterId) -> Vec<u8> {
         let empty = VersionVector::default();
-        self.contexts.of(key).unwrap_or(&empty).encode(cluster)
+        self.contexts.get(key).unwrap_or(&empty).encode(cluster)
     }
 
     /// Imports a context exported by [`Client::context`]. The next write to `key` supersedes
@@ -62,7 +62,7 @@ impl Client {
     ///
     /// Returns [`ContextError`] if the context is corrupt or belongs to another cluster. The client
     /// is then unchanged.
-    pub fn take_context(
+    pub fn import_context(
         &mut self,
         key: Key,
         context: &[u8],
@@ -87,8 +87,8 @@ impl Client {
     }
 }
 
-impl Contexts {
-    pub(super) fn of(&self, key: &Key) -> Option<&VersionVector> {
+impl ContextCache {
+    pub(super) fn get(&self, key: &Key) -> Option<&VersionVector> {
         self.by_key.get(key).map(|cached| &cached.context)
     }
 
@@ -101,7 +101,7 @@ impl Contexts {
     }
 
     /// Caches the context of an accepted read, even a stale one.
-    pub(super) fn was_shown(&mut self, key: Key, siblings: &Siblings) {
+    pub(super) fn record_read(&mut self, key: Key, siblings: &Siblings) {
         let (versions, is_deleted) = match self.by_key.get(&key) {
             Some(cached) if self.is_stale(&key, siblings) => {
                 (cached.versions.clone(), cached.is_deleted)
@@ -113,16 +113,16 @@ impl Contexts {
 
     /// Caches the context of a successful write. If the result has siblings, drops the context
     /// instead, so that the next write does not supersede versions it has not read.
-    pub(super) fn wrote(&mut self, key: Key, siblings: &Siblings) {
+    pub(super) fn record_write(&mut self, key: Key, siblings: &Siblings) {
         if siblings.versions().len() == 1 {
             let (versions, is_deleted) = versions_of(siblings);
             self.insert(key, siblings.context(), versions, is_deleted);
         } else {
-            self.forget(&key);
+            self.remove(&key);
         }
     }
 
-    pub(super) fn forget(&mut self, key: &Key) {
+    pub(super) fn remove(&mut self, key: &Key) {
         self.by_key.remove(key);
     }
 

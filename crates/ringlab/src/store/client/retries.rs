@@ -7,9 +7,9 @@ use crate::store::protocol::message::Random;
 use crate::time::doubled;
 
 /// Maximum number of retries that the budget can accumulate.
-pub const RETRIES_SAVED_MAX: u32 = 10;
+pub const RETRY_BUDGET_MAX: u32 = 10;
 /// Number of requests that add one retry to the budget.
-pub const WISHES_PER_RETRY: u32 = 10;
+pub const REQUESTS_PER_RETRY: u32 = 10;
 /// Maximum number of times the backoff doubles.
 const DOUBLINGS_MAX: u32 = 6;
 
@@ -30,34 +30,34 @@ impl Retries {
         after: Duration::ZERO,
     };
     /// Retries up to four times, with an initial backoff of a few round trips.
-    pub const USUAL: Self = Self {
+    pub const STANDARD: Self = Self {
         per_wish_max: 4,
         after: Duration::from_millis(50),
     };
 
     /// Returns the delay before retry number `retry`, counted from 0.
-    pub(super) fn wait(&self, retry: u32, rng: &mut dyn Random) -> Duration {
+    pub(super) fn backoff(&self, retry: u32, rng: &mut dyn Random) -> Duration {
         let max_delay = doubled(self.after, retry.min(DOUBLINGS_MAX)).as_micros() as u64;
         let jitter = rng.next_u64() % (max_delay / 2 + 1);
         Duration::from_micros(max_delay - max_delay / 2 + jitter)
     }
 }
 
-/// A token bucket for retries. Each request adds a credit, and a retry costs [`WISHES_PER_RETRY`].
+/// A token bucket for retries. Each request adds a credit, and a retry costs [`REQUESTS_PER_RETRY`].
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Budget {
+pub(super) struct RetryBudget {
     credits: u32,
 }
 
-impl Budget {
+impl RetryBudget {
     /// Adds the credit for one request.
-    pub(super) fn earn(&mut self) {
-        self.credits = (self.credits + 1).min(RETRIES_SAVED_MAX * WISHES_PER_RETRY);
+    pub(super) fn deposit(&mut self) {
+        self.credits = (self.credits + 1).min(RETRY_BUDGET_MAX * REQUESTS_PER_RETRY);
     }
 
     /// Pays for one retry. Returns `false` if the budget is exhausted.
-    pub(super) const fn spend(&mut self) -> bool {
-        match self.credits.checked_sub(WISHES_PER_RETRY) {
+    pub(super) const fn try_spend(&mut self) -> bool {
+        match self.credits.checked_sub(REQUESTS_PER_RETRY) {
             Some(remaining) => {
                 self.credits = remaining;
                 true
@@ -67,10 +67,10 @@ impl Budget {
     }
 }
 
-impl Default for Budget {
+impl Default for RetryBudget {
     fn default() -> Self {
         Self {
-            credits: RETRIES_SAVED_MAX * WISHES_PER_RETRY,
+            credits: RETRY_BUDGET_MAX * REQUESTS_PER_RETRY,
         }
     }
 }

@@ -31,22 +31,22 @@ fn client() -> Client {
     client
 }
 
-fn ask(client: &mut Client, number: u64, request: Wish) -> ClientEffect {
+fn ask(client: &mut Client, number: u64, request: ClientRequest) -> ClientEffect {
     let mut out = Vec::new();
-    client.ask(&mut || 1, number, request, &mut out);
+    client.submit(&mut || 1, number, request, &mut out);
     assert_eq!(out.len(), 1);
     out.remove(0)
 }
 
 fn reply(client: &mut Client, number: u64, leg: u8, outcome: Outcome) -> ClientEffect {
     let mut out = Vec::new();
-    client.reply(&mut || 1, RequestId { number, leg }, outcome, &mut out);
+    client.handle_reply(&mut || 1, RequestId { number, leg }, outcome, &mut out);
     assert_eq!(out.len(), 1);
     out.remove(0)
 }
 
-fn put(number: usize) -> Wish {
-    Wish::Put(key(number), Value::new(b"new").unwrap())
+fn put(number: usize) -> ClientRequest {
+    ClientRequest::Put(key(number), Value::new(b"new").unwrap())
 }
 
 fn context_of(effect: ClientEffect) -> VersionVector {
@@ -85,7 +85,7 @@ fn write_without_context_reads_first() {
     assert_eq!(context_of(then), cell(&[1, 2]).context());
     let last = reply(&mut client, 7, 1, stored(cell(&[3])));
     assert!(matches!(last, ClientEffect::Answer { number: 7, .. }));
-    let again = ask(&mut client, 8, Wish::Delete(key(1)));
+    let again = ask(&mut client, 8, ClientRequest::Delete(key(1)));
     assert!(context_of(again).includes(cell(&[3]).versions()[0].dot));
     assert_eq!(client.in_flight(), 1);
 }
@@ -106,7 +106,7 @@ fn concurrent_write_invalidates_context() {
 fn evicts_oldest_context() {
     let mut client = client();
     for number in 0..=CONTEXTS_MAX {
-        ask(&mut client, number as u64, Wish::Get(key(number)));
+        ask(&mut client, number as u64, ClientRequest::Get(key(number)));
         reply(&mut client, number as u64, 0, values(cell(&[1])));
     }
     assert_eq!(client.contexts(), CONTEXTS_MAX);
@@ -120,7 +120,7 @@ fn evicts_oldest_context() {
 #[test]
 fn sibling_limit_invalidates_context() {
     let mut client = client();
-    ask(&mut client, 1, Wish::Get(key(1)));
+    ask(&mut client, 1, ClientRequest::Get(key(1)));
     reply(&mut client, 1, 0, values(cell(&[1])));
     ask(&mut client, 2, put(1));
     let (siblings, limit) = (101, 100);
@@ -136,9 +136,9 @@ fn sibling_limit_invalidates_context() {
 #[test]
 fn write_uses_context_of_last_read_only() {
     let mut client = client();
-    ask(&mut client, 1, Wish::Get(key(1)));
+    ask(&mut client, 1, ClientRequest::Get(key(1)));
     reply(&mut client, 1, 0, values(cell(&[2])));
-    ask(&mut client, 2, Wish::Get(key(1)));
+    ask(&mut client, 2, ClientRequest::Get(key(1)));
     let stale = cell(&[1]);
     reply(&mut client, 2, 0, values(stale.clone()));
     let context = context_of(ask(&mut client, 3, put(1)));
@@ -153,7 +153,7 @@ fn write_uses_context_of_last_read_only() {
 fn hot_key_does_not_evict_other_contexts() {
     let mut client = client();
     let read = |client: &mut Client, request_number, number| {
-        ask(client, request_number, Wish::Get(key(number)));
+        ask(client, request_number, ClientRequest::Get(key(number)));
         reply(client, request_number, 0, values(cell(&[2])));
     };
     read(&mut client, 0, 0);
@@ -171,7 +171,7 @@ fn empty_answer_is_not_stale_after_delete() {
         counter: 2,
     };
     deleted.write(dot, deleted.context(), None);
-    ask(&mut client, 1, Wish::Get(key(1)));
+    ask(&mut client, 1, ClientRequest::Get(key(1)));
     reply(&mut client, 1, 0, values(deleted));
     assert!(client.is_ahead_of(&key(1), &answered(cell(&[1]))));
     assert!(!client.is_ahead_of(&key(1), &answered(Siblings::default())));
@@ -180,18 +180,22 @@ fn empty_answer_is_not_stale_after_delete() {
 #[test]
 fn rereads_context_evicted_during_backoff() {
     let mut client = client();
-    client.set_retries(Retries::USUAL);
+    client.set_retries(Retries::STANDARD);
     let mut numbers = 1_u64..;
     let mut read = |client: &mut Client, number| {
         let request_number = numbers.next().unwrap();
-        ask(client, request_number, Wish::Get(key(number)));
+        ask(client, request_number, ClientRequest::Get(key(number)));
         reply(client, request_number, 0, values(cell(&[2])));
     };
     (0..CONTEXTS_MAX).for_each(|number| read(&mut client, number));
     read(&mut client, 0);
     read(&mut client, CONTEXTS_MAX);
     let request_number = u64::MAX;
-    let context = context_of(ask(&mut client, request_number, Wish::Delete(key(0))));
+    let context = context_of(ask(
+        &mut client,
+        request_number,
+        ClientRequest::Delete(key(0)),
+    ));
     assert_eq!(
         context,
         cell(&[2]).context(),
@@ -202,7 +206,7 @@ fn rereads_context_evicted_during_backoff() {
     assert!(matches!(backoff, ClientEffect::Wait { .. }));
     (1..=CONTEXTS_MAX).for_each(|number| read(&mut client, number));
     let mut out = Vec::new();
-    client.waited(&mut || 1, request_number, &mut out);
+    client.handle_backoff_elapsed(&mut || 1, request_number, &mut out);
     let [
         ClientEffect::Request {
             command: Command::Get { .. },
@@ -220,7 +224,7 @@ fn rereads_context_evicted_during_backoff() {
 #[test]
 fn fails_over_when_coordinator_has_left() {
     let mut client = client();
-    ask(&mut client, 1, Wish::Get(key(1)));
+    ask(&mut client, 1, ClientRequest::Get(key(1)));
     let gone = || Outcome::Refused(Refusal::NotInCluster);
     let mut leg = 0;
     for _ in 1..ATTEMPTS_MAX {
@@ -242,14 +246,14 @@ fn fails_over_when_coordinator_has_left() {
 fn timeout_ends_request_and_ignores_late_reply() {
     let mut client = client();
     for (number, request, kind) in [
-        (1, Wish::Get(key(1)), RequestKind::Get),
+        (1, ClientRequest::Get(key(1)), RequestKind::Get),
         (2, put(1), RequestKind::Put),
     ] {
         let sent = ask(&mut client, number, request);
         assert!(matches!(
             sent,
             ClientEffect::Request {
-                patience: PATIENCE,
+                patience: DEFAULT_TIMEOUT,
                 ..
             }
         ));
@@ -265,7 +269,7 @@ fn timeout_ends_request_and_ignores_late_reply() {
         assert_eq!(client.in_flight(), 0);
         let mut out = Vec::new();
         let late = RequestId { number, leg: 0 };
-        client.reply(&mut || 1, late, values(cell(&[1])), &mut out);
+        client.handle_reply(&mut || 1, late, values(cell(&[1])), &mut out);
         assert_eq!(out, []);
     }
 }
@@ -294,14 +298,14 @@ fn retry_keeps_request_options() {
         ..Options::default()
     };
     client.set_options(one);
-    let first = ask(&mut client, 1, Wish::Get(key(1)));
+    let first = ask(&mut client, 1, ClientRequest::Get(key(1)));
     client.set_options(Options::default());
     assert!(matches!(first, ClientEffect::Request { options, .. } if options == one));
     reply(&mut client, 1, 0, unreachable());
     let mut out = Vec::new();
-    client.waited(&mut || 1, 1, &mut out);
+    client.handle_backoff_elapsed(&mut || 1, 1, &mut out);
     assert!(matches!(out[..], [ClientEffect::Request { options, .. }] if options == one));
-    let next = ask(&mut client, 2, Wish::Get(key(2)));
+    let next = ask(&mut client, 2, ClientRequest::Get(key(2)));
     assert!(matches!(next, ClientEffect::Request { options, .. } if options == Options::default()));
 }
 
@@ -309,17 +313,17 @@ fn retry_keeps_request_options() {
 fn requests_carry_configured_timeout() {
     let mut client = client();
     let timeout = Duration::from_secs(9);
-    client.set_patience(timeout);
-    let sent = ask(&mut client, 1, Wish::Get(key(1)));
+    client.set_timeout(timeout);
+    let sent = ask(&mut client, 1, ClientRequest::Get(key(1)));
     assert!(matches!(sent, ClientEffect::Request { patience, .. } if patience == timeout));
-    assert!(client.awaits(1) && !client.awaits(2));
+    assert!(client.is_pending(1) && !client.is_pending(2));
 }
 
 #[test]
 fn rejects_duplicate_excess_and_unroutable_requests() {
     let mut client = client();
     for number in 0..REQUESTS_MAX as u64 {
-        ask(&mut client, number, Wish::Get(key(1)));
+        ask(&mut client, number, ClientRequest::Get(key(1)));
     }
     let refusals = [
         (0, Refusal::RepeatedId),
@@ -327,19 +331,19 @@ fn rejects_duplicate_excess_and_unroutable_requests() {
     ];
     for (number, refusal) in refusals {
         let outcome = Outcome::Refused(refusal);
-        let answer = ask(&mut client, number, Wish::Get(key(1)));
+        let answer = ask(&mut client, number, ClientRequest::Get(key(1)));
         assert_eq!(answer, ClientEffect::Answer { number, outcome });
     }
     let mut unconfigured = Client::default();
     let outcome = Outcome::Refused(Refusal::NotInCluster);
     let number = 1;
-    let answer = ask(&mut unconfigured, number, Wish::Get(key(1)));
+    let answer = ask(&mut unconfigured, number, ClientRequest::Get(key(1)));
     assert_eq!(answer, ClientEffect::Answer { number, outcome });
 }
 
 fn retrying_client() -> Client {
     let mut client = client();
-    client.set_retries(Retries::USUAL);
+    client.set_retries(Retries::STANDARD);
     client
 }
 
@@ -358,8 +362,8 @@ fn finish_backoff(client: &mut Client, effect: ClientEffect) -> (RequestId, Comm
         panic!("{effect:?}");
     };
     let mut out = Vec::new();
-    client.waited(&mut || 1, number, &mut out);
-    client.waited(&mut || 1, number, &mut out);
+    client.handle_backoff_elapsed(&mut || 1, number, &mut out);
+    client.handle_backoff_elapsed(&mut || 1, number, &mut out);
     match &out[..] {
         [ClientEffect::Request { id, command, .. }] => (*id, command.clone()),
         other => panic!("{other:?}"),
@@ -369,14 +373,14 @@ fn finish_backoff(client: &mut Client, effect: ClientEffect) -> (RequestId, Comm
 #[test]
 fn retries_reads_with_exponential_backoff() {
     let mut client = retrying_client();
-    ask(&mut client, 1, Wish::Get(key(1)));
+    ask(&mut client, 1, ClientRequest::Get(key(1)));
     let mut leg = 0;
-    for retry in 0..Retries::USUAL.per_wish_max {
+    for retry in 0..Retries::STANDARD.per_wish_max {
         let effect = reply(&mut client, 1, leg, unreachable());
         let ClientEffect::Wait { span, .. } = effect else {
             panic!("{effect:?}");
         };
-        let max_delay = Retries::USUAL.after * 2_u32.pow(retry);
+        let max_delay = Retries::STANDARD.after * 2_u32.pow(retry);
         assert!(
             (max_delay / 2..=max_delay).contains(&span),
             "{span:?} of {max_delay:?}"
@@ -417,7 +421,7 @@ fn retries_write_only_if_nothing_was_stored() {
             Certainty::Unknown,
         ),
     ] {
-        ask(&mut client, 2, Wish::Get(key(1)));
+        ask(&mut client, 2, ClientRequest::Get(key(1)));
         let outcome = Outcome::Refused(refusal);
         assert_eq!(outcome.certainty(RequestKind::Put), certainty);
         let response = reply(&mut client, 2, 0, outcome.clone());
@@ -439,7 +443,7 @@ fn reads_its_own_writes() {
         1,
         Outcome::Stored(answered(written.clone())),
     );
-    ask(&mut client, 2, Wish::Get(key(1)));
+    ask(&mut client, 2, ClientRequest::Get(key(1)));
     let stale = answered(cell(&[1]));
     assert!(client.is_ahead_of(&key(1), &stale));
     let effect = reply(&mut client, 2, 0, Outcome::Values(stale));
@@ -454,7 +458,7 @@ fn budget_limits_retry_rate() {
     let mut client = retrying_client();
     let (mut retries, requests) = (0, 1_000);
     for number in 0..requests {
-        ask(&mut client, number, Wish::Get(key(1)));
+        ask(&mut client, number, ClientRequest::Get(key(1)));
         let mut leg = 0;
         while let effect @ ClientEffect::Wait { .. } =
             reply(&mut client, number, leg, unreachable())
@@ -463,6 +467,6 @@ fn budget_limits_retry_rate() {
             leg = finish_backoff(&mut client, effect).0.leg;
         }
     }
-    let earned = requests / u64::from(WISHES_PER_RETRY);
-    assert!(retries <= u64::from(RETRIES_SAVED_MAX) + earned && retries >= earned);
+    let earned = requests / u64::from(REQUESTS_PER_RETRY);
+    assert!(retries <= u64::from(RETRY_BUDGET_MAX) + earned && retries >= earned);
 }

@@ -7,7 +7,7 @@ use crate::store::model::pair::Key;
 use crate::store::model::quorum::{Quorum, State};
 use crate::store::protocol::layout::Layout;
 
-use super::View;
+use super::ClusterView;
 
 /// Number of fallback candidates considered beyond the maximum replica count.
 pub const FALLBACKS_MAX: usize = 8;
@@ -16,7 +16,7 @@ pub const FALLBACKS_MAX: usize = 8;
 const FALLBACK_STEPS_MAX: usize = 1_024;
 
 /// Returns whether the quorum cannot be reached without nodes that are marked down.
-pub(super) fn is_hopeless(quorum: &Quorum, view: View<'_>) -> bool {
+pub(super) fn is_quorum_impossible(quorum: &Quorum, view: ClusterView<'_>) -> bool {
     let is_down = |&node: &NodeId| (view.health)(node) == Health::Down;
     let down: Vec<NodeId> = quorum.voters().filter(is_down).collect();
     if down.is_empty() {
@@ -35,9 +35,9 @@ pub(super) fn is_hopeless(quorum: &Quorum, view: View<'_>) -> bool {
 /// Candidates are the owners in the ring used for reads, ordered by `rank` and then by health. New
 /// owners are excluded during a change because their data is incomplete. Fallbacks are used only if
 /// the quorum is sloppy and all owners are down.
-pub(super) fn namers<K: Ord>(
+pub(super) fn dot_issuers<K: Ord>(
     quorum: &Quorum,
-    view: View<'_>,
+    view: ClusterView<'_>,
     key: &Key,
     is_sloppy: bool,
     rank: impl Fn(NodeId) -> K,
@@ -61,7 +61,7 @@ pub(super) fn namers<K: Ord>(
 
 /// Returns the [`fallbacks`] that are not marked down.
 pub(super) fn fallbacks_up<'a>(
-    view: View<'a>,
+    view: ClusterView<'a>,
     key: &Key,
 ) -> impl Iterator<Item = NodeId> + use<'a> {
     let is_down = |node: &NodeId| (view.health)(*node) == Health::Down;

@@ -11,27 +11,27 @@ use crate::store::model::settings::{Merge, ReadRepair, Strictness};
 use crate::store::protocol::layout::Placement;
 use crate::store::protocol::message::{Options, Refusal};
 
-use super::View;
+use super::ClusterView;
 
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Terms {
+pub(super) struct RequestConfig {
     options: Options,
     pub(super) strictness: Strictness,
     pub(super) read_repair: ReadRepair,
     pub(super) merge: Merge,
     pub(super) hedge_percentile: u32,
     pub(super) deadline: Duration,
-    pub(super) patience: Duration,
+    pub(super) fallback_timeout: Duration,
 }
 
-impl Terms {
+impl RequestConfig {
     /// Applies `options` to the current settings. Fails if N, R or W is out of range.
-    pub(super) fn of(options: Options, view: View<'_>) -> Result<Self, Refusal> {
-        let View {
+    pub(super) fn resolve(options: Options, view: ClusterView<'_>) -> Result<Self, Refusal> {
+        let ClusterView {
             layout, settings, ..
         } = view;
         options
-            .sizes(layout.placement().sizes)
+            .quorum_config(layout.placement().sizes)
             .map_err(Refusal::Sizes)?;
         Ok(Self {
             options,
@@ -40,7 +40,7 @@ impl Terms {
             merge: options.merge.unwrap_or(settings.merge),
             hedge_percentile: settings.hedge_percentile,
             deadline: settings.request_deadline,
-            patience: settings.fallback_patience,
+            fallback_timeout: settings.fallback_patience,
         })
     }
 
@@ -48,16 +48,16 @@ impl Terms {
         self.strictness == Strictness::Sloppy
     }
 
-    pub(super) fn read_quorum(&self, view: View<'_>, key: &Key) -> Quorum {
+    pub(super) fn read_quorum(&self, view: ClusterView<'_>, key: &Key) -> Quorum {
         let (r, _, list) = self.quorum_params(view.layout.placement(), key);
         Quorum::new(r, &list)
     }
 
-    pub(super) fn write_quorum(&self, view: View<'_>, key: &Key) -> Quorum {
+    pub(super) fn write_quorum(&self, view: ClusterView<'_>, key: &Key) -> Quorum {
         let (placement, other) = view.layout.writes();
         let (_, w, list) = self.quorum_params(placement, key);
         match other.map(|other| self.quorum_params(other, key)) {
-            Some((_, other_w, other)) => Quorum::over_two((w, &list), (other_w, &other)),
+            Some((_, other_w, other)) => Quorum::joint((w, &list), (other_w, &other)),
             None => Quorum::new(w, &list),
         }
     }
@@ -76,7 +76,7 @@ impl Terms {
     }
 
     /// Returns whether hedging is enabled and the read has more replicas than it needs.
-    pub(super) fn holds_back(&self, quorum: &Quorum) -> bool {
+    pub(super) fn should_hedge(&self, quorum: &Quorum) -> bool {
         self.hedge_percentile > 0 && quorum.voters().count() > quorum.needed() as usize
     }
 }

@@ -71,13 +71,13 @@ impl Get {
     }
 
     /// Returns whether any replicas are still held back.
-    pub(super) const fn holds_back(&self) -> bool {
+    pub(super) const fn has_uncontacted_replicas(&self) -> bool {
         !self.held_back.is_empty()
     }
 
     /// Returns whether every contacted node has replied.
     pub(super) fn is_complete(&self) -> bool {
-        let mut pending = self.quorum.silent();
+        let mut pending = self.quorum.pending_voters();
         pending.all(|node| self.held_back.contains(&node))
     }
 
@@ -109,13 +109,13 @@ impl Get {
         }: Fallback,
         out: &mut Outbox<'_>,
     ) {
-        if self.quorum.stand_in(intended, node) {
+        if self.quorum.add_fallback(intended, node) {
             out.send(node, self.read_message(request, stage, Some(intended)));
         }
     }
 
     /// Handles a reply and returns whether it counted as a vote in the read quorum.
-    pub(super) fn add(
+    pub(super) fn handle_reply(
         &mut self,
         request: RequestId,
         stage: Stage,
@@ -124,7 +124,7 @@ impl Get {
         out: &mut Outbox<'_>,
     ) -> bool {
         let siblings = match reply {
-            Reply::Cell(siblings) => Some(siblings),
+            Reply::Record(siblings) => Some(siblings),
             Reply::Stored => {
                 self.handle_repair_ack(from);
                 return false;
@@ -157,7 +157,7 @@ impl Get {
 
     /// Returns the quorum that gates the response: the repair quorum during blocking read repair,
     /// otherwise the read quorum.
-    pub(super) fn deciding(&self) -> &Quorum {
+    pub(super) fn deciding_quorum(&self) -> &Quorum {
         match &self.blocking_repair {
             Some((_, quorum)) => quorum,
             None => &self.quorum,
@@ -180,8 +180,8 @@ impl Get {
     }
 
     /// Returns the contacted replicas that replied with stale data or not at all.
-    pub(super) fn behind(&self) -> Vec<NodeId> {
-        let replicas = self.quorum.own_places();
+    pub(super) fn stale_replicas(&self) -> Vec<NodeId> {
+        let replicas = self.quorum.replicas();
         replicas
             .filter(|node| !self.held_back.contains(node))
             .filter(|&node| self.reply_from(node) != Some(&self.merged))
@@ -232,7 +232,7 @@ impl Get {
         node: NodeId,
         out: &mut Outbox<'_>,
     ) -> bool {
-        let fallbacks = self.quorum.fallbacks_for_it();
+        let fallbacks = self.quorum.acked_fallbacks();
         let stand_in = fallbacks.filter(|fallback| fallback.node == node).last();
         let siblings = self.replies.iter().find(|entry| entry.0 == node);
         let (Some((answer, repair_quorum)), Some((_, siblings))) =
@@ -259,7 +259,7 @@ impl Get {
 
     /// Fixes the answer and repairs the nodes that have replied so far.
     fn start_blocking_repair(&mut self, request: RequestId, stage: Stage, out: &mut Outbox<'_>) {
-        self.blocking_repair = Some((self.merged_answer(), self.quorum.unanswered()));
+        self.blocking_repair = Some((self.merged_answer(), self.quorum.without_votes()));
         let replied: Vec<NodeId> = self.replies.iter().map(|(node, _)| *node).collect();
         let replicas: Vec<NodeId> = replied
             .into_iter()
@@ -273,8 +273,8 @@ impl Get {
     fn merged_answer(&self) -> Answer {
         Answer {
             siblings: self.merged.clone(),
-            replicas: self.quorum.for_it().collect(),
-            fallbacks: self.quorum.fallbacks_for_it().collect(),
+            replicas: self.quorum.acked_replicas().collect(),
+            fallbacks: self.quorum.acked_fallbacks().collect(),
         }
     }
 

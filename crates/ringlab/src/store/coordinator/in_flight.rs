@@ -11,16 +11,16 @@ use crate::store::protocol::outbox::Outbox;
 use crate::time::Instant;
 
 use super::candidates::fallbacks_up;
-use super::config::Terms;
+use super::config::RequestConfig;
 use super::get::Get;
 use super::put::Put;
-use super::{Reply, View};
+use super::{ClusterView, Reply};
 
 #[derive(Clone, Debug)]
 pub(super) struct InFlight {
     pub(super) stage: Stage,
-    pub(super) terms: Terms,
-    pub(super) began: Instant,
+    pub(super) config: RequestConfig,
+    pub(super) started_at: Instant,
     pub(super) answered: bool,
     /// Whether fallbacks may still be contacted.
     pub(super) is_sloppy: bool,
@@ -67,8 +67,8 @@ impl InFlight {
         mut answer: Answer,
         out: &mut Outbox<'_>,
     ) -> Answer {
-        if self.terms.merge == Merge::LastWriterWins {
-            let winner = answer.siblings.last_alone();
+        if self.config.merge == Merge::LastWriterWins {
+            let winner = answer.siblings.last_writer_wins();
             let all = answer.siblings.versions().iter().map(|version| version.dot);
             let is_winner = |dot: Dot| winner.versions().iter().any(|version| version.dot == dot);
             let versions: Vec<Dot> = all.filter(|&dot| !is_winner(dot)).collect();
@@ -84,9 +84,12 @@ impl InFlight {
     }
 
     /// Restarts the fallback timeout of a sloppy request. Call after contacting replicas.
-    pub(super) fn be_patient(&self, id: RequestId, out: &mut Outbox<'_>) {
+    pub(super) fn set_fallback_timer(&self, id: RequestId, out: &mut Outbox<'_>) {
         if self.is_sloppy {
-            out.set_timer(TimerId::Patience(id), out.now + self.terms.patience);
+            out.set_timer(
+                TimerId::Patience(id),
+                out.now + self.config.fallback_timeout,
+            );
         }
     }
 
@@ -100,12 +103,12 @@ impl InFlight {
     }
 
     pub(super) fn answer_unreachable(&mut self, id: RequestId, out: &mut Outbox<'_>) {
-        let quorum = self.request.deciding();
+        let quorum = self.request.deciding_quorum();
         let outcome = Outcome::QuorumUnreachable {
             needed: quorum.needed(),
             answered: quorum.counted(),
-            replicas: quorum.for_it().collect(),
-            fallbacks: quorum.fallbacks_for_it().collect(),
+            replicas: quorum.acked_replicas().collect(),
+            fallbacks: quorum.acked_fallbacks().collect(),
         };
         self.answer(id, outcome, out);
     }
@@ -117,17 +120,22 @@ impl InFlight {
         self.answered = true;
         out.observe(Event::Answered {
             request: id,
-            answer: outcome.in_short(),
+            answer: outcome.summary(),
         });
         out.reply(id, outcome);
     }
 
     /// Contacts one more fallback for each replica that has not replied. Returns whether it is
     /// worth waiting: a fallback was contacted or the quorum is still pending.
-    pub(super) fn ask_more(&mut self, id: RequestId, view: View<'_>, out: &mut Outbox<'_>) -> bool {
+    pub(super) fn ask_fallbacks(
+        &mut self,
+        id: RequestId,
+        view: ClusterView<'_>,
+        out: &mut Outbox<'_>,
+    ) -> bool {
         let stage = self.stage;
-        let mut missing: Vec<NodeId> = self.request.quorum().open_places().collect();
-        if matches!(&self.request, Request::Put(put) if !put.is_named()) {
+        let mut missing: Vec<NodeId> = self.request.quorum().unacked_replicas().collect();
+        if matches!(&self.request, Request::Put(put) if !put.has_dot()) {
             // There is nothing to replicate until the dot is assigned.
             return self.request.state() == State::Pending;
         }
@@ -165,7 +173,7 @@ impl InFlight {
 
 impl Request {
     /// Handles a reply and returns whether it counted as a vote.
-    pub(super) fn add(
+    pub(super) fn handle_reply(
         &mut self,
         id: RequestId,
         stage: Stage,
@@ -174,19 +182,19 @@ impl Request {
         out: &mut Outbox<'_>,
     ) -> bool {
         match self {
-            Self::Get(get) => get.add(id, stage, from, reply, out),
-            Self::Put(put) => put.add(id, stage, from, reply, out),
+            Self::Get(get) => get.handle_reply(id, stage, from, reply, out),
+            Self::Put(put) => put.handle_reply(id, stage, from, reply, out),
         }
     }
 
     pub(super) fn state(&self) -> State {
-        self.deciding().state()
+        self.deciding_quorum().state()
     }
 
     /// Returns the quorum that must be reached before responding.
-    pub(super) fn deciding(&self) -> &Quorum {
+    pub(super) fn deciding_quorum(&self) -> &Quorum {
         match self {
-            Self::Get(get) => get.deciding(),
+            Self::Get(get) => get.deciding_quorum(),
             Self::Put(put) => put.quorum(),
         }
     }
@@ -206,18 +214,18 @@ impl Request {
     }
 
     /// Returns the dot issuer whose reply is outstanding, if any.
-    pub(super) fn awaited_namer(&self) -> Option<NodeId> {
+    pub(super) fn pending_issuer(&self) -> Option<NodeId> {
         match self {
             Self::Get(_) => None,
-            Self::Put(put) => put.awaited_namer(),
+            Self::Put(put) => put.pending_issuer(),
         }
     }
 
     /// Returns whether some replicas have not been contacted yet.
-    pub(super) const fn holds_back(&self) -> bool {
+    pub(super) const fn has_uncontacted_replicas(&self) -> bool {
         match self {
-            Self::Get(get) => get.holds_back(),
-            Self::Put(put) => !put.is_named(),
+            Self::Get(get) => get.has_uncontacted_replicas(),
+            Self::Put(put) => !put.has_dot(),
         }
     }
 
@@ -229,10 +237,10 @@ impl Request {
         }
     }
 
-    pub(super) fn behind(&self) -> Vec<NodeId> {
+    pub(super) fn stale_replicas(&self) -> Vec<NodeId> {
         match self {
-            Self::Get(get) => get.behind(),
-            Self::Put(put) => put.behind(),
+            Self::Get(get) => get.stale_replicas(),
+            Self::Put(put) => put.stale_replicas(),
         }
     }
 }

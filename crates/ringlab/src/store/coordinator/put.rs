@@ -27,21 +27,21 @@ pub(super) struct Put {
     write: Arc<NewVersion>,
     quorum: Quorum,
     /// The remaining candidates, with the next one last.
-    issuers: Vec<Namer>,
+    issuers: Vec<DotIssuer>,
     /// The candidate that the write was last sent to.
-    current_issuer: Option<Namer>,
+    current_issuer: Option<DotIssuer>,
     /// The issuer's record, including the new version. `None` until the dot is assigned.
     written: Option<Siblings>,
 }
 
 /// A replica or fallback that can assign a dot.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Namer {
+pub(super) struct DotIssuer {
     pub(super) node: NodeId,
     /// The replica that `node` stands in for, if it is a fallback.
-    pub(super) place: Option<NodeId>,
+    pub(super) intended: Option<NodeId>,
     /// The node's last known process generation.
-    pub(super) life: u64,
+    pub(super) generation: u64,
 }
 
 impl Put {
@@ -52,7 +52,7 @@ impl Put {
         key: Key,
         write: NewVersion,
         quorum: Quorum,
-        mut issuers: Vec<Namer>,
+        mut issuers: Vec<DotIssuer>,
         out: &mut Outbox<'_>,
     ) -> Self {
         issuers.reverse();
@@ -80,7 +80,7 @@ impl Put {
         out: &mut Outbox<'_>,
     ) {
         if let Some(written) = &self.written
-            && self.quorum.stand_in(intended, node)
+            && self.quorum.add_fallback(intended, node)
         {
             out.send(
                 node,
@@ -90,7 +90,7 @@ impl Put {
     }
 
     /// Handles a reply and returns whether it counted as a vote.
-    pub(super) fn add(
+    pub(super) fn handle_reply(
         &mut self,
         request: RequestId,
         stage: Stage,
@@ -98,19 +98,19 @@ impl Put {
         reply: Reply,
         out: &mut Outbox<'_>,
     ) -> bool {
-        let from_issuer = self.awaited_namer() == Some(from);
+        let from_issuer = self.pending_issuer() == Some(from);
         let accepted = !matches!(reply, Reply::Declined);
         if from_issuer && !accepted {
             self.handle_issuer_declined(request, stage, out);
             return false;
         }
         // Before the dot exists, an acknowledgement must belong to an earlier request with this ID.
-        let is_early = !from_issuer && !self.is_named();
+        let is_early = !from_issuer && !self.has_dot();
         if is_early || !self.quorum.vote(from, accepted) {
             return false;
         }
         match reply {
-            Reply::Cell(siblings) if from_issuer => {
+            Reply::Record(siblings) if from_issuer => {
                 self.replicate(request, stage, from, &siblings, out);
                 self.written = Some(siblings);
             }
@@ -121,11 +121,7 @@ impl Put {
 
     /// Moves on to the next issuer, or fails the quorum if none is left.
     fn handle_issuer_declined(&mut self, request: RequestId, stage: Stage, out: &mut Outbox<'_>) {
-        if let Some(Namer {
-            node,
-            place: intended,
-            ..
-        }) = self.current_issuer
+        if let Some(DotIssuer { node, intended, .. }) = self.current_issuer
             && intended.is_some()
         {
             // A declining owner may still store a copy, but a fallback is not contacted again.
@@ -133,7 +129,7 @@ impl Put {
         }
         if !self.try_next_issuer(request, stage, out) {
             // Without a dot there is nothing to replicate.
-            self.quorum.give_up();
+            self.quorum.reject_pending();
         }
     }
 
@@ -146,13 +142,13 @@ impl Put {
     }
 
     /// Returns the issuer whose reply is outstanding, if any.
-    pub(super) fn awaited_namer(&self) -> Option<NodeId> {
+    pub(super) fn pending_issuer(&self) -> Option<NodeId> {
         let current_issuer = self.current_issuer.filter(|_| self.written.is_none());
         current_issuer.map(|current_issuer| current_issuer.node)
     }
 
     /// Returns whether the dot has been assigned.
-    pub(super) const fn is_named(&self) -> bool {
+    pub(super) const fn has_dot(&self) -> bool {
         self.written.is_some()
     }
 
@@ -162,15 +158,15 @@ impl Put {
             siblings: written
                 .expect("a write reaches its quorum only after its dot is assigned")
                 .clone(),
-            replicas: self.quorum.for_it().collect(),
-            fallbacks: self.quorum.fallbacks_for_it().collect(),
+            replicas: self.quorum.acked_replicas().collect(),
+            fallbacks: self.quorum.acked_fallbacks().collect(),
         }
     }
 
     /// Returns the replicas that have not acknowledged the write.
-    pub(super) fn behind(&self) -> Vec<NodeId> {
-        let stored: Vec<NodeId> = self.quorum.for_it().collect();
-        let replicas = self.quorum.own_places();
+    pub(super) fn stale_replicas(&self) -> Vec<NodeId> {
+        let stored: Vec<NodeId> = self.quorum.acked_replicas().collect();
+        let replicas = self.quorum.replicas();
         replicas.filter(|node| !stored.contains(node)).collect()
     }
 
@@ -180,8 +176,8 @@ impl Put {
         let Some(issuer) = self.current_issuer else {
             return false;
         };
-        if let Some(intended) = issuer.place {
-            self.quorum.stand_in(intended, issuer.node);
+        if let Some(intended) = issuer.intended {
+            self.quorum.add_fallback(intended, issuer.node);
         }
         out.observe(Event::Asked {
             request,
@@ -194,7 +190,7 @@ impl Put {
 
     /// Resends the write after the issuer reported a different generation. This is safe because the
     /// issuer assigns no dot to a write addressed to the wrong generation.
-    pub(super) fn ask_in_life(
+    pub(super) fn resend_to_generation(
         &mut self,
         request: RequestId,
         stage: Stage,
@@ -203,11 +199,11 @@ impl Put {
         out: &mut Outbox<'_>,
     ) {
         if let Some(current_issuer) = self.current_issuer
-            && self.awaited_namer() == Some(node)
-            && current_issuer.life != generation
+            && self.pending_issuer() == Some(node)
+            && current_issuer.generation != generation
         {
-            let current_issuer = Namer {
-                life: generation,
+            let current_issuer = DotIssuer {
+                generation,
                 ..current_issuer
             };
             self.current_issuer = Some(current_issuer);
@@ -219,11 +215,11 @@ impl Put {
         &self,
         request: RequestId,
         stage: Stage,
-        Namer {
+        DotIssuer {
             node,
-            place: intended,
-            life: generation,
-        }: Namer,
+            intended,
+            generation,
+        }: DotIssuer,
         out: &mut Outbox<'_>,
     ) {
         let write = Message::Write {
@@ -246,7 +242,7 @@ impl Put {
         written: &Siblings,
         out: &mut Outbox<'_>,
     ) {
-        let others = self.quorum.own_places().filter(|&node| node != issuer);
+        let others = self.quorum.replicas().filter(|&node| node != issuer);
         let replicas: Vec<NodeId> = others.collect();
         for &node in &replicas {
             out.send(node, self.replicate_message(request, stage, written, None));

@@ -39,7 +39,7 @@ fn disjoint_change() -> Layout {
         remove: (0..3).map(NodeId).collect(),
         ..MembershipChange::default()
     };
-    let mut layout = Layout::settled(1, ring, SETTINGS.sizes());
+    let mut layout = Layout::settled(1, ring, SETTINGS.quorum_config());
     let change = Change::plan(2, NodeId(0), layout.placement().clone(), &request);
     layout.announce(Arc::new(change.unwrap()));
     layout
@@ -56,8 +56,8 @@ fn run(
     effects
 }
 
-fn view(layout: &Layout) -> View<'_> {
-    View {
+fn view(layout: &Layout) -> ClusterView<'_> {
+    ClusterView {
         layout,
         settings: &SETTINGS,
         health: &|_| Health::Up,
@@ -80,7 +80,7 @@ fn begin(coordinator: &mut Coordinator, layout: &Layout) -> Vec<(NodeId, Message
 
 fn reply(coordinator: &mut Coordinator, from: NodeId, reply: Reply) -> Vec<Effect> {
     run(coordinator, |coordinator, out| {
-        coordinator.reply(from, ID, reply, out)
+        coordinator.handle_reply(from, ID, reply, out)
     })
 }
 
@@ -101,7 +101,7 @@ fn answer(effects: &[Effect]) -> Option<&Outcome> {
 
 fn record() -> Siblings {
     let mut record = Siblings::default();
-    record.write(Dot::LOADED, VersionVector::default(), None);
+    record.write(Dot::PRELOADED, VersionVector::default(), None);
     record
 }
 
@@ -114,7 +114,7 @@ fn write_needs_old_and_new_quorum_during_change() {
         panic!("{sent:?}");
     };
     assert!(issuer.0 < 3, "an old owner must assign the dot");
-    let others = sends(reply(&mut coordinator, *issuer, Reply::Cell(record())));
+    let others = sends(reply(&mut coordinator, *issuer, Reply::Record(record())));
     assert_eq!(others.len(), 5, "expected all other old and new owners");
     let (old, new): (Vec<_>, Vec<_>) = others.iter().map(|(to, _)| *to).partition(|to| to.0 < 3);
     let one_new = reply(&mut coordinator, new[0], Reply::Stored);
@@ -140,12 +140,12 @@ fn request_from_abandoned_change_blocks_next_change() {
     let mut coordinator = Coordinator::default();
     begin(&mut coordinator, &layout);
     let before = layout.before().stage();
-    coordinator.give_up(layout.stage(), before);
-    assert!(!coordinator.is_past(layout.stage()));
+    coordinator.reassign_stage(layout.stage(), before);
+    assert!(!coordinator.is_drained_before(layout.stage()));
     run(&mut coordinator, |coordinator, out| {
-        coordinator.deadline(ID, out)
+        coordinator.handle_deadline(ID, out)
     });
-    assert!(coordinator.is_past(layout.stage()));
+    assert!(coordinator.is_drained_before(layout.stage()));
 }
 
 #[test]
@@ -160,13 +160,16 @@ fn request_blocks_next_stage_until_all_replicas_reply() {
             ..layout.stage()
         },
     );
-    assert!(coordinator.is_past(now) && !coordinator.is_past(later));
-    let others = sends(reply(&mut coordinator, issuer, Reply::Cell(record())));
+    assert!(coordinator.is_drained_before(now) && !coordinator.is_drained_before(later));
+    let others = sends(reply(&mut coordinator, issuer, Reply::Record(record())));
     for (other, _) in &others {
-        assert!(!coordinator.is_past(later), "replies are outstanding");
+        assert!(
+            !coordinator.is_drained_before(later),
+            "replies are outstanding"
+        );
         reply(&mut coordinator, *other, Reply::Stored);
     }
-    assert!(coordinator.is_past(later) && coordinator.len() == 0);
+    assert!(coordinator.is_drained_before(later) && coordinator.len() == 0);
 }
 
 fn no_replies(needed: u32) -> Outcome {
@@ -199,12 +202,12 @@ fn write_fails_when_all_dot_issuers_decline() {
 #[test]
 fn declining_issuer_still_counts_towards_quorum() {
     let ring = Arc::new(Ring::with_nodes(4, (0..3).map(spec)).unwrap());
-    let layout = Layout::settled(1, ring, SETTINGS.sizes());
+    let layout = Layout::settled(1, ring, SETTINGS.quorum_config());
     let mut coordinator = Coordinator::default();
     let sent = begin(&mut coordinator, &layout);
     let first = sent[0].0;
     let sent = sends(reply(&mut coordinator, first, Reply::Declined));
-    let written = reply(&mut coordinator, sent[0].0, Reply::Cell(record()));
+    let written = reply(&mut coordinator, sent[0].0, Reply::Record(record()));
     assert_eq!(answer(&written), None, "only one replica has the write");
     let stored = reply(&mut coordinator, first, Reply::Stored);
     assert!(matches!(answer(&stored), Some(Outcome::Stored(_))));
@@ -214,18 +217,18 @@ fn declining_issuer_still_counts_towards_quorum() {
 #[test]
 fn unresponsive_issuer_is_tried_last_until_it_replies() {
     let ring = Arc::new(Ring::with_nodes(4, (0..3).map(spec)).unwrap());
-    let layout = Layout::settled(1, ring, SETTINGS.sizes());
+    let layout = Layout::settled(1, ring, SETTINGS.quorum_config());
     let mut coordinator = Coordinator::default();
     let unresponsive = begin(&mut coordinator, &layout)[0].0;
     run(&mut coordinator, |coordinator, out| {
-        coordinator.deadline(ID, out)
+        coordinator.handle_deadline(ID, out)
     });
     let other = begin(&mut coordinator, &layout)[0].0;
     assert_ne!(other, unresponsive);
-    reply(&mut coordinator, other, Reply::Cell(record()));
+    reply(&mut coordinator, other, Reply::Record(record()));
     reply(&mut coordinator, unresponsive, Reply::Stored);
     run(&mut coordinator, |coordinator, out| {
-        coordinator.deadline(ID, out)
+        coordinator.handle_deadline(ID, out)
     });
     assert_eq!(begin(&mut coordinator, &layout)[0].0, unresponsive);
 }
@@ -249,7 +252,7 @@ fn resends_write_once_per_new_generation() {
     assert_eq!(generation, 0);
     let mut report_generation = |generation| {
         sends(run(&mut coordinator, |coordinator, out| {
-            coordinator.in_life(issuer, (ID, generation), out);
+            coordinator.handle_generation_mismatch(issuer, (ID, generation), out);
         }))
     };
     assert_eq!(write_target(&report_generation(3)), (issuer, 3));
@@ -274,14 +277,14 @@ fn resends_write_once_per_new_generation() {
 #[test]
 fn generation_cache_is_bounded() {
     let mut coordinator = Coordinator::default();
-    for node in 0..LIVES_MAX as u32 + 10 {
+    for node in 0..TRACKED_PEERS_MAX as u32 + 10 {
         run(&mut coordinator, |coordinator, out| {
-            coordinator.in_life(NodeId(node), (ID, 7), out);
-            coordinator.in_life(NodeId(node), (ID, 8), out);
+            coordinator.handle_generation_mismatch(NodeId(node), (ID, 7), out);
+            coordinator.handle_generation_mismatch(NodeId(node), (ID, 8), out);
         });
-        assert_eq!(coordinator.lives[&NodeId(node)], 8);
+        assert_eq!(coordinator.generations[&NodeId(node)], 8);
     }
-    assert_eq!(coordinator.lives.len(), LIVES_MAX);
+    assert_eq!(coordinator.generations.len(), TRACKED_PEERS_MAX);
 }
 
 #[test]
@@ -303,7 +306,7 @@ fn rejects_requests_when_overloaded() {
 
 #[test]
 fn empty_ring_fails_immediately() {
-    let layout = Layout::settled(1, Arc::new(Ring::new(4).unwrap()), SETTINGS.sizes());
+    let layout = Layout::settled(1, Arc::new(Ring::new(4).unwrap()), SETTINGS.quorum_config());
     let mut coordinator = Coordinator::default();
     let effects = run(&mut coordinator, |coordinator, out| {
         coordinator.begin(ID, (put(), Options::default()), view(&layout), out);
@@ -314,14 +317,14 @@ fn empty_ring_fails_immediately() {
 #[test]
 fn skips_down_issuers_and_rejects_impossible_quorum() {
     let ring = Arc::new(Ring::with_nodes(4, (0..3).map(spec)).unwrap());
-    let layout = Layout::settled(1, ring, SETTINGS.sizes());
+    let layout = Layout::settled(1, ring, SETTINGS.quorum_config());
     let without = |down: &[NodeId]| {
         run(&mut Coordinator::default(), |coordinator, out| {
             let health = &|node| match down.contains(&node) {
                 true => Health::Down,
                 false => Health::Up,
             };
-            let view = View {
+            let view = ClusterView {
                 health,
                 ..view(&layout)
             };
@@ -339,7 +342,7 @@ fn skips_down_issuers_and_rejects_impossible_quorum() {
 #[test]
 fn finds_fallbacks_at_maximum_replication() {
     let ring = Arc::new(Ring::with_nodes(4, (0..20).map(spec)).unwrap());
-    let mut sizes = SETTINGS.sizes();
+    let mut sizes = SETTINGS.quorum_config();
     sizes.replication.n = REPLICAS_MAX as u32;
     let layout = Layout::settled(1, ring, sizes);
     for number in 0..100_u32 {
@@ -363,7 +366,7 @@ fn finds_fallbacks_at_maximum_replication() {
 #[test]
 fn ignores_acks_before_dot_is_assigned() {
     let ring = Arc::new(Ring::with_nodes(4, (0..3).map(spec)).unwrap());
-    let layout = Layout::settled(1, ring, SETTINGS.sizes());
+    let layout = Layout::settled(1, ring, SETTINGS.quorum_config());
     let mut coordinator = Coordinator::default();
     let sent = begin(&mut coordinator, &layout);
     let [(issuer, Message::Write { .. })] = sent[..] else {
@@ -372,7 +375,7 @@ fn ignores_acks_before_dot_is_assigned() {
     for other in (0..3).map(NodeId).filter(|&node| node != issuer) {
         assert!(reply(&mut coordinator, other, Reply::Stored).is_empty());
     }
-    let written = reply(&mut coordinator, issuer, Reply::Cell(record()));
+    let written = reply(&mut coordinator, issuer, Reply::Record(record()));
     assert_eq!(answer(&written), None, "only one replica has the write");
 }
 
@@ -380,7 +383,7 @@ fn ignores_acks_before_dot_is_assigned() {
 #[test]
 fn fallback_timeout_restarts_on_replication() {
     let ring = Arc::new(Ring::with_nodes(4, (0..5).map(spec)).unwrap());
-    let layout = Layout::settled(1, ring, SETTINGS.sizes());
+    let layout = Layout::settled(1, ring, SETTINGS.quorum_config());
     let options = Options {
         strictness: Some(crate::store::model::settings::Strictness::Sloppy),
         ..Options::default()
@@ -389,7 +392,7 @@ fn fallback_timeout_restarts_on_replication() {
     let sent = sends(run(&mut coordinator, |coordinator, out| {
         coordinator.begin(ID, (put(), options), view(&layout), out);
     }));
-    let effects = reply(&mut coordinator, sent[0].0, Reply::Cell(record()));
+    let effects = reply(&mut coordinator, sent[0].0, Reply::Record(record()));
     let waits = |effect: &Effect| {
         matches!(
             effect,

@@ -6,11 +6,11 @@ use crate::sorted::SortedMap;
 /// Counts how often each node's latest status change has been sent. The statuses themselves are
 /// looked up at send time.
 #[derive(Clone, Debug, Default)]
-pub(super) struct News {
+pub(super) struct BroadcastQueue {
     transmits: SortedMap<NodeId, u32>,
 }
 
-impl News {
+impl BroadcastQueue {
     /// Queues an update about `node`, replacing any older one.
     pub(super) fn add(&mut self, node: NodeId) {
         self.transmits.insert(node, 0);
@@ -18,7 +18,7 @@ impl News {
 
     /// Returns up to `limit` nodes to gossip about, least sent first. An update leaves the queue
     /// after `transmit_limit` transmissions.
-    pub(super) fn tell(&mut self, limit: usize, transmit_limit: u32) -> Vec<NodeId> {
+    pub(super) fn next_batch(&mut self, limit: usize, transmit_limit: u32) -> Vec<NodeId> {
         let transmits = self.transmits.iter();
         let mut next: Vec<_> = transmits
             .map(|(&node, &transmits)| (transmits, node))

@@ -9,7 +9,7 @@ use crate::store::model::health::{Health, Status};
 /// The latest known statuses. Nodes that were never suspected have no entry, so a healthy cluster
 /// of any size needs no memory.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Beliefs {
+pub(super) struct PeerStates {
     statuses: SortedMap<NodeId, Status>,
     /// Suspect and down nodes. The value counts the periods that a suspicion has lasted.
     unhealthy: SortedMap<NodeId, u32>,
@@ -17,13 +17,13 @@ pub(super) struct Beliefs {
     cursor: Option<NodeId>,
 }
 
-impl Beliefs {
+impl PeerStates {
     pub(super) fn status(&self, node: NodeId) -> Status {
         self.statuses.get(&node).copied().unwrap_or_default()
     }
 
     /// Records a status, which the caller has found to be newer.
-    pub(super) fn learn(&mut self, node: NodeId, status: Status) {
+    pub(super) fn set(&mut self, node: NodeId, status: Status) {
         self.statuses.insert(node, status);
         if status.health == Health::Up {
             self.unhealthy.remove(&node);
@@ -33,7 +33,7 @@ impl Beliefs {
     }
 
     /// Ages all suspicions by one period and returns the nodes that have reached `timeout` periods.
-    pub(super) fn age(&mut self, timeout: u32) -> Vec<NodeId> {
+    pub(super) fn age_suspects(&mut self, timeout: u32) -> Vec<NodeId> {
         let statuses = &self.statuses;
         let suspect = |node: &NodeId| {
             statuses
@@ -51,7 +51,7 @@ impl Beliefs {
     }
 
     /// Returns up to `limit` suspect or down nodes, in round-robin order.
-    pub(super) fn repeat(&mut self, limit: usize) -> Vec<NodeId> {
+    pub(super) fn next_unhealthy(&mut self, limit: usize) -> Vec<NodeId> {
         let after = self.cursor.map_or(Unbounded, Excluded);
         let later = self.unhealthy.range((after, Unbounded));
         let nodes = later.chain(&self.unhealthy).map(|(node, _)| *node);

@@ -10,7 +10,7 @@ use crate::store::protocol::outbox::Outbox;
 
 /// A shuffled round-robin over the cluster's members.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Round {
+pub(super) struct ProbeOrder {
     /// The peers, in this round's order.
     order: Vec<NodeId>,
     next: usize,
@@ -18,27 +18,27 @@ pub(super) struct Round {
     nodes: Arc<[NodeId]>,
 }
 
-impl Round {
+impl ProbeOrder {
     /// Replaces the members with the sorted list `nodes` and returns whether they changed.
     ///
     /// As in memberlist, each new peer takes a random position (one random draw), so it is probed
     /// by the end of the next round.
-    pub(super) fn follow(&mut self, nodes: Arc<[NodeId]>, out: &mut Outbox<'_>) -> bool {
+    pub(super) fn set_members(&mut self, nodes: Arc<[NodeId]>, out: &mut Outbox<'_>) -> bool {
         if Arc::ptr_eq(&self.nodes, &nodes) || self.nodes == nodes {
             return false;
         }
         let previous = std::mem::replace(&mut self.nodes, nodes);
         if difference(&previous, &self.nodes).next().is_some() {
             let probed = &self.order[..self.next];
-            self.next = probed.iter().filter(|&&node| self.has(node)).count();
+            self.next = probed.iter().filter(|&&node| self.contains(node)).count();
             let mut order = std::mem::take(&mut self.order);
-            order.retain(|&node| self.has(node));
+            order.retain(|&node| self.contains(node));
             self.order = order;
         }
         let local = out.id;
         for node in difference(&self.nodes, &previous).filter(|&node| node != local) {
             let last = self.order.len();
-            let position = out.below(last as u64 + 1) as usize;
+            let position = out.random_below(last as u64 + 1) as usize;
             self.order.push(node);
             self.order.swap(position, last);
         }
@@ -56,14 +56,14 @@ impl Round {
     }
 
     /// Iterates over all peers from a random starting position.
-    pub(super) fn in_some_order(&self, out: &mut Outbox<'_>) -> impl Iterator<Item = NodeId> {
-        let start = out.below(self.order.len().max(1) as u64) as usize;
+    pub(super) fn iter_from_random(&self, out: &mut Outbox<'_>) -> impl Iterator<Item = NodeId> {
+        let start = out.random_below(self.order.len().max(1) as u64) as usize;
         let (previous, from) = self.order.split_at(start);
         from.iter().chain(previous).copied()
     }
 
     /// Returns whether `node` is a member.
-    pub(super) fn has(&self, node: NodeId) -> bool {
+    pub(super) fn contains(&self, node: NodeId) -> bool {
         self.nodes.binary_search(&node).is_ok()
     }
 
@@ -75,7 +75,7 @@ impl Round {
     /// Starts a new round with a Fisher-Yates shuffle.
     fn shuffle(&mut self, out: &mut Outbox<'_>) {
         for last in (1..self.order.len()).rev() {
-            let other = out.below(last as u64 + 1) as usize;
+            let other = out.random_below(last as u64 + 1) as usize;
             self.order.swap(last, other);
         }
         self.next = 0;

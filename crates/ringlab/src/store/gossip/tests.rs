@@ -45,13 +45,13 @@ fn suspects(effects: &[Effect]) -> bool {
 fn with_pending_probe() -> Gossip {
     let mut gossip = Gossip::default();
     run_at(Instant::ZERO, &mut gossip, |gossip, out| {
-        gossip.follow(1, nodes(5), &SETTINGS(), out);
+        gossip.set_members(1, nodes(5), &SETTINGS(), out);
     });
     let due = gossip.due.unwrap();
     run_at(due, &mut gossip, |gossip, out| {
-        gossip.period(&SETTINGS(), out)
+        gossip.start_period(&SETTINGS(), out)
     });
-    assert!(gossip.asked.is_some());
+    assert!(gossip.pending_probe.is_some());
     gossip
 }
 
@@ -62,19 +62,19 @@ fn suspects_silent_peer_unless_locally_paused() {
         let mut gossip = with_pending_probe();
         let now = gossip.due.unwrap() + second * late;
         let effects = run_at(now, &mut gossip, |gossip, out| {
-            gossip.period(&SETTINGS(), out);
+            gossip.start_period(&SETTINGS(), out);
         });
         assert_eq!(suspects(&effects), suspected, "{late} s late");
     }
     // The period timer is punctual, but the probe timer fires too late for indirect probes.
     let mut gossip = with_pending_probe();
-    let (probe, period) = (gossip.asked.unwrap().due, gossip.due.unwrap());
+    let (probe, period) = (gossip.pending_probe.unwrap().due, gossip.due.unwrap());
     let late = run_at(probe + second / 5, &mut gossip, |gossip, out| {
-        gossip.probe_late(&SETTINGS(), out);
+        gossip.handle_probe_timeout(&SETTINGS(), out);
     });
     assert!(late.is_empty());
     let effects = run_at(period, &mut gossip, |gossip, out| {
-        gossip.period(&SETTINGS(), out);
+        gossip.start_period(&SETTINGS(), out);
     });
     assert!(!suspects(&effects));
 }
@@ -87,9 +87,9 @@ fn sends_configured_number_of_indirect_probes() {
             indirect_probes: count,
             ..SETTINGS()
         };
-        let probed = gossip.asked.unwrap();
+        let probed = gossip.pending_probe.unwrap();
         let effects = run_at(probed.due, &mut gossip, |gossip, out| {
-            gossip.probe_late(&settings, out);
+            gossip.handle_probe_timeout(&settings, out);
         });
         let helpers: BTreeSet<_> = effects.iter().map(indirect_prober(probed.node)).collect();
         assert_eq!(
@@ -121,7 +121,7 @@ fn indirect_prober(target: NodeId) -> impl Fn(&Effect) -> NodeId {
 #[test]
 fn ignores_ack_for_older_probe() {
     let mut gossip = with_pending_probe();
-    let number = gossip.asked.unwrap().number;
+    let number = gossip.pending_probe.unwrap().number;
     for (answered, still_pending) in [(number - 1, true), (number, false)] {
         let probe = Probe::Answer {
             node: NodeId(1),
@@ -131,7 +131,7 @@ fn ignores_ack_for_older_probe() {
         run_at(Instant::ZERO, &mut gossip, |gossip, out| {
             gossip.receive(NodeId(1), probe, (1, Vec::new()), out);
         });
-        assert_eq!(gossip.asked.is_some(), still_pending);
+        assert_eq!(gossip.pending_probe.is_some(), still_pending);
     }
 }
 
@@ -140,13 +140,13 @@ fn stops_when_alone_or_removed() {
     for view in [nodes(1), [NodeId(1), NodeId(2)].into()] {
         let mut gossip = with_pending_probe();
         let effects = run_at(Instant::ZERO, &mut gossip, |gossip, out| {
-            gossip.follow(2, view, &SETTINGS(), out);
+            gossip.set_members(2, view, &SETTINGS(), out);
         });
         let cancels = |effect: &Effect| matches!(effect, Effect::CancelTimer(_));
         assert!(effects.len() == 2 && effects.iter().all(cancels));
         let effects = run_at(Instant(u64::MAX), &mut gossip, |gossip, out| {
-            gossip.period(&SETTINGS(), out);
-            gossip.probe_late(&SETTINGS(), out);
+            gossip.start_period(&SETTINGS(), out);
+            gossip.handle_probe_timeout(&SETTINGS(), out);
         });
         assert!(effects.is_empty());
     }
@@ -176,32 +176,32 @@ fn reports_newer_layout_once() {
 #[test]
 fn tracks_members_only() {
     let mut gossip = with_pending_probe();
-    let down = Status::default().but(Health::Down);
+    let down = Status::default().with_health(Health::Down);
     for (node, expected) in [(NodeId(77), Health::Up), (NodeId(3), Health::Down)] {
         run_at(Instant::ZERO, &mut gossip, |gossip, out| {
-            gossip.hear(NodeId(1), Rumour { node, status: down }, out);
+            gossip.handle_update(NodeId(1), GossipUpdate { node, status: down }, out);
         });
         assert_eq!(gossip.health(node), expected);
     }
     run_at(Instant::ZERO, &mut gossip, |gossip, out| {
-        gossip.follow(2, nodes(3), &SETTINGS(), out);
+        gossip.set_members(2, nodes(3), &SETTINGS(), out);
     });
-    assert!(gossip.is_up(NodeId(3)) && !gossip.round.has(NodeId(3)));
+    assert!(gossip.is_up(NodeId(3)) && !gossip.probe_order.contains(NodeId(3)));
 }
 
 #[test]
 fn suspect_receives_its_own_status_first() {
     let mut gossip = Gossip::default();
     run_at(Instant::ZERO, &mut gossip, |gossip, out| {
-        gossip.follow(1, nodes(40), &SETTINGS(), out);
+        gossip.set_members(1, nodes(40), &SETTINGS(), out);
         for node in 1..40 {
-            gossip.accuse(NodeId(node), Health::Suspect, out);
+            gossip.mark(NodeId(node), Health::Suspect, out);
         }
     });
     for to in [1, 20, 39].map(NodeId) {
         let (asker, number) = (NodeId(0), 1);
         let effects = run_at(Instant::ZERO, &mut gossip, |gossip, out| {
-            gossip.say(to, Probe::Ask { asker, number }, &[], out);
+            gossip.send_probe(to, Probe::Ask { asker, number }, &[], out);
         });
         let [
             Effect::Send {
@@ -215,7 +215,10 @@ fn suspect_receives_its_own_status_first() {
         else {
             panic!("{effects:?}")
         };
-        assert_eq!((updates.len(), updates[0].node), (RUMOURS_MAX, to));
+        assert_eq!(
+            (updates.len(), updates[0].node),
+            (UPDATES_PER_MESSAGE_MAX, to)
+        );
     }
 }
 
@@ -224,8 +227,8 @@ fn each_round_probes_all_peers_in_new_order() {
     let mut effects = Vec::new();
     let mut random = HashRng(1);
     let out = &mut Outbox::new(NodeId(0), Instant::ZERO, &mut random, &mut effects);
-    let mut round = Round::default();
-    round.follow(nodes(20), out);
+    let mut round = ProbeOrder::default();
+    round.set_members(nodes(20), out);
     let mut orders = BTreeSet::new();
     for _ in 0..5 {
         let order: Vec<_> = (1..20).filter_map(|_| round.next(out)).collect();
@@ -234,7 +237,7 @@ fn each_round_probes_all_peers_in_new_order() {
         orders.insert(order);
     }
     assert_eq!(orders.len(), 5);
-    assert_eq!(Round::default().next(out), None);
+    assert_eq!(ProbeOrder::default().next(out), None);
 }
 
 #[test]
@@ -242,8 +245,8 @@ fn probes_every_peer_within_two_rounds_under_churn() {
     let mut effects = Vec::new();
     let mut random = HashRng(2);
     let out = &mut Outbox::new(NodeId(99), Instant::ZERO, &mut random, &mut effects);
-    let mut round = Round::default();
-    round.follow(nodes(8), out);
+    let mut round = ProbeOrder::default();
+    round.set_members(nodes(8), out);
     for turns in 0..60 {
         for _ in 0..turns % 7 {
             round.next(out);
@@ -252,7 +255,7 @@ fn probes_every_peer_within_two_rounds_under_churn() {
         let removed = NodeId(turns % 8);
         let members = (0..8 + turns % 5).map(NodeId);
         let members: Arc<[NodeId]> = members.filter(|&node| node != removed).collect();
-        round.follow(Arc::clone(&members), out);
+        round.set_members(Arc::clone(&members), out);
         let mut ahead = round.clone();
         let probed = (0..2 * members.len()).filter_map(|_| ahead.next(out));
         let probed: BTreeSet<NodeId> = probed.collect();
@@ -262,19 +265,19 @@ fn probes_every_peer_within_two_rounds_under_churn() {
 
 #[test]
 fn broadcasts_newest_first_up_to_transmit_limit() {
-    let mut queue = News::default();
+    let mut queue = BroadcastQueue::default();
     for node in 0..4 {
         queue.add(NodeId(node));
     }
     let mut sent = BTreeMap::<NodeId, u32>::new();
     for _ in 0..3 {
-        for node in queue.tell(3, 3) {
+        for node in queue.next_batch(3, 3) {
             *sent.entry(node).or_default() += 1;
         }
     }
     queue.add(NodeId(9));
-    assert_eq!(queue.tell(1, 3), [NodeId(9)]);
-    while let [node] = queue.tell(1, 3)[..] {
+    assert_eq!(queue.next_batch(1, 3), [NodeId(9)]);
+    while let [node] = queue.next_batch(1, 3)[..] {
         *sent.entry(node).or_default() += 1;
     }
     sent.entry(NodeId(9)).and_modify(|times| *times += 1);
@@ -286,12 +289,16 @@ fn broadcasts_newest_first_up_to_transmit_limit() {
 
 #[test]
 fn repeats_unhealthy_peers_round_robin() {
-    let mut states = Beliefs::default();
+    let mut states = PeerStates::default();
     for node in 0..5 {
-        states.learn(NodeId(node), Status::default().but(Health::Suspect));
+        states.set(NodeId(node), Status::default().with_health(Health::Suspect));
     }
-    states.learn(NodeId(2), Status::default());
-    let turns = [states.repeat(3), states.repeat(3), states.repeat(9)];
+    states.set(NodeId(2), Status::default());
+    let turns = [
+        states.next_unhealthy(3),
+        states.next_unhealthy(3),
+        states.next_unhealthy(9),
+    ];
     let ids = |ids: &[u32]| ids.iter().copied().map(NodeId).collect::<Vec<_>>();
     assert_eq!(
         turns,

@@ -6,7 +6,7 @@
 use crate::ring::NodeId;
 use crate::store::model::pair::Key;
 use crate::store::protocol::layout::{Layout, Placement, Stage, Step};
-use crate::store::protocol::message::{Membership, Message, NodeState};
+use crate::store::protocol::message::{MembershipMessage, Message, NodeState};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::Replica;
 use crate::store::replica::journal::Entry;
@@ -25,10 +25,10 @@ impl MembershipState {
             return;
         };
         let ring = layout.reads();
-        let index = out.below(ring.len().max(1) as u64) as usize;
+        let index = out.random_below(ring.len().max(1) as u64) as usize;
         if let Some(node) = ring.nodes().nth(index) {
-            let (generation, stage) = (replica.life(), layout.stage());
-            let inquire = Membership::Inquire {
+            let (generation, stage) = (replica.generation(), layout.stage());
+            let inquire = MembershipMessage::Inquire {
                 life: generation,
                 stage,
             };
@@ -40,7 +40,7 @@ impl MembershipState {
     pub(crate) fn send_layout(&self, node: NodeId, out: &mut Outbox<'_>) {
         let settled = |layout: &&Layout| layout.change().is_none();
         if let Some(layout) = self.layout.as_ref().filter(settled) {
-            let message = Membership::InForce {
+            let message = MembershipMessage::InForce {
                 version: layout.stage().version,
                 placement: layout.placement().clone(),
                 led_by: layout.ended_by(),
@@ -83,8 +83,8 @@ impl MembershipState {
             self.adopt_lost_layout(version, placement, cx, out);
         }
         if let (Some(layout), Some(leader)) = (&mut self.layout, led_by) {
-            layout.was_ended_by(led_by);
-            cx.replica.remember(&Entry::EndedBy(leader), out);
+            layout.set_ended_by(led_by);
+            cx.replica.write_journal(&Entry::EndedBy(leader), out);
         }
         // With gossip disabled, this node's followers would otherwise wait forever.
         for node in followers.into_iter().flatten() {
@@ -114,7 +114,7 @@ impl MembershipState {
         };
         if current < last {
             layout.take(last);
-            cx.replica.remember(&Entry::Step(last), out);
+            cx.replica.write_journal(&Entry::Step(last), out);
         }
         match last {
             Step::Withdrawn => self.roll_back(out),
@@ -137,8 +137,9 @@ impl MembershipState {
             return;
         };
         if version > layout.stage().version {
-            layout.goes_on_as(version, placement.clone());
-            cx.replica.remember(&Entry::Layout(version, placement), out);
+            layout.skip_to_version(version, placement.clone());
+            cx.replica
+                .write_journal(&Entry::Layout(version, placement), out);
             self.delete_unowned(cx.replica);
             self.update_gossip_peers(cx, out);
         }
@@ -157,8 +158,9 @@ impl MembershipState {
         self.acknowledged = Some(Stage { version, step });
         let layout = Layout::settled(version, placement.ring.clone(), placement.sizes);
         self.layout = Some(layout);
-        cx.replica.renew(version);
-        cx.replica.remember(&Entry::Layout(version, placement), out);
+        cx.replica.renew_actor(version);
+        cx.replica
+            .write_journal(&Entry::Layout(version, placement), out);
         self.update_gossip_peers(cx, out);
     }
 
@@ -178,7 +180,7 @@ impl MembershipState {
         let layout = Layout::settled(version, placement.ring.clone(), placement.sizes);
         self.layout = Some(layout);
         cx.replica
-            .remember(&Entry::Layout(version, placement.clone()), out);
+            .write_journal(&Entry::Layout(version, placement.clone()), out);
         if self.state != NodeState::Removed {
             self.enter_state(NodeState::Removed, out);
         }

@@ -4,12 +4,12 @@
 use std::sync::Arc;
 
 use crate::ring::NodeId;
-use crate::store::model::quorum::Sizes;
-use crate::store::protocol::event::LOST_RANGES_TOLD_MAX;
+use crate::store::model::quorum::QuorumConfig;
+use crate::store::protocol::event::LOST_RANGES_REPORTED_MAX;
 use crate::store::protocol::layout::{
-    Bereft, Change, ChangeError, Layout, MembershipChange, Stage, Step,
+    Change, ChangeError, Layout, MembershipChange, PossibleDataLoss, Stage, Step,
 };
-use crate::store::protocol::message::{Event, Membership, Message};
+use crate::store::protocol::message::{Event, MembershipMessage, Message};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::millionths;
 use crate::store::storage::RangeSet;
@@ -37,7 +37,7 @@ impl MembershipState {
             Err(reason) => return refuse(from, reason, out),
         };
         if claimant != self.id {
-            let message = Message::Membership(Membership::Wanted(request));
+            let message = Message::Membership(MembershipMessage::Wanted(request));
             return self.forward(from, claimant, message, out);
         }
         if let Err(reason) = self.start_or_defer(from, request, cx, out) {
@@ -93,7 +93,7 @@ impl MembershipState {
     /// Starts a change of N, R, W or the spread. The caller must check [`Self::needs_poll`] first.
     pub(crate) fn change_quorum(
         &mut self,
-        quorum: Sizes,
+        quorum: QuorumConfig,
         cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) -> Result<(), ChangeError> {
@@ -156,14 +156,14 @@ impl MembershipState {
             version: change.version,
             planned: planned.unwrap_or_default(),
         });
-        let Bereft {
+        let PossibleDataLoss {
             of_all,
             of_a_quorum,
-        } = change.bereft();
+        } = change.possible_data_loss();
         if !of_all.is_empty() || !of_a_quorum.is_empty() {
             out.observe(Event::RangesLost {
                 version: change.version,
-                ranges: of_all.ranges().take(LOST_RANGES_TOLD_MAX).collect(),
+                ranges: of_all.ranges().take(LOST_RANGES_REPORTED_MAX).collect(),
                 millionths: millionths(&of_all),
                 in_doubt: millionths(&of_a_quorum),
             });
@@ -242,6 +242,9 @@ pub(crate) fn refuse(origin: NodeId, reason: ChangeError, out: &mut Outbox<'_>) 
     if origin == out.id {
         out.observe(Event::ChangeRefused { reason });
     } else {
-        out.send(origin, Message::Membership(Membership::Refused(reason)));
+        out.send(
+            origin,
+            Message::Membership(MembershipMessage::Refused(reason)),
+        );
     }
 }

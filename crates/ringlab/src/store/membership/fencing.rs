@@ -47,7 +47,7 @@ impl MembershipState {
         match *message {
             Message::HandOver { .. } => return true,
             // A duplicate write: the reply to the first copy stands.
-            Message::Write { request, .. } if !replica.is_first(from, request) => {}
+            Message::Write { request, .. } if !replica.register_write(from, request) => {}
             Message::Read { request, .. }
             | Message::Write { request, .. }
             | Message::Replicate { request, .. } => {
@@ -103,7 +103,7 @@ fn is_two_behind(stage: Stage, layout: &Layout) -> bool {
     let local = layout.stage();
     let version = local.version;
     let at = |step| Stage { version, step };
-    let (settled, _) = layout.settled_in();
+    let (settled, _) = layout.last_settled();
     let is_final = matches!(stage.step, Step::Withdrawn | Step::Retired | Step::Released);
     match local.step {
         // A peer that has not seen the announcement uses the last settled layout.

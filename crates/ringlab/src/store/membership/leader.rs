@@ -16,7 +16,7 @@ use std::time::Duration;
 use crate::ring::{NodeId, NodeSpec};
 use crate::sorted::SortedSet;
 use crate::store::protocol::layout::{Change, ChangeError, Lead, Placement, Stage, Step};
-use crate::store::protocol::message::{Event, Membership, Message, Phase, TimerId};
+use crate::store::protocol::message::{Event, MembershipMessage, Message, Phase, TimerId};
 use crate::store::protocol::outbox::Outbox;
 use crate::time::doubled;
 
@@ -292,8 +292,10 @@ impl Leader {
         } else if stage < requested && self.waiting.contains(&node) && self.may_send {
             let message = match stage.step.next() {
                 _ if self.is_aborted && stage.step != Step::Withdrawn => self.abort_message(out.id),
-                Some(step) if stage.version == version => Membership::Take(Stage { version, step }),
-                _ => Membership::Announce(self.change.clone()),
+                Some(step) if stage.version == version => {
+                    MembershipMessage::Take(Stage { version, step })
+                }
+                _ => MembershipMessage::Announce(self.change.clone()),
             };
             out.send(node, Message::Membership(message));
         }
@@ -437,8 +439,8 @@ impl Leader {
         }
     }
 
-    fn abort_message(&self, leader: NodeId) -> Membership {
-        Membership::Withdraw(self.change.clone(), self.lead(leader))
+    fn abort_message(&self, leader: NodeId) -> MembershipMessage {
+        MembershipMessage::Withdraw(self.change.clone(), self.lead(leader))
     }
 
     fn send(&self, out: &mut Outbox<'_>) {
@@ -450,15 +452,17 @@ impl Leader {
     fn send_to(&self, nodes: SortedSet<NodeId>, out: &mut Outbox<'_>) {
         let doublings = self.retries.saturating_sub(STEP_RETRIES_MAX);
         let timeout = doubled(STEP_TIMEOUT, doublings.min(STEP_DOUBLINGS_MAX));
-        out.set_timer_patiently(TimerId::Step, timeout);
+        out.set_timer_with_jitter(TimerId::Step, timeout);
         let version = self.change.version;
         for node in nodes {
             let message = match (self.state, self.state.step()) {
-                (State::Gather, _) => Membership::Lead(self.change.clone(), self.lead(out.id)),
-                (State::Announce, _) => Membership::Announce(self.change.clone()),
+                (State::Gather, _) => {
+                    MembershipMessage::Lead(self.change.clone(), self.lead(out.id))
+                }
+                (State::Announce, _) => MembershipMessage::Announce(self.change.clone()),
                 (State::Abort, _) => self.abort_message(out.id),
-                (_, Some(step)) => Membership::Take(Stage { version, step }),
-                (_, None) => Membership::Stream { version },
+                (_, Some(step)) => MembershipMessage::Take(Stage { version, step }),
+                (_, None) => MembershipMessage::Stream { version },
             };
             out.send(node, Message::Membership(message));
         }

@@ -7,7 +7,7 @@ use crate::store::protocol::layout::{Layout, Placement, Stage, Step};
 use crate::store::protocol::message::NodeState;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::Replica;
-use crate::store::replica::handoff::Place;
+use crate::store::replica::handoff::HintKey;
 use crate::store::replica::journal::Entry;
 use crate::store::storage::RangeSet;
 use crate::store::storage::disk::Disk;
@@ -33,7 +33,7 @@ impl MembershipState {
         let owns = |layout: &Layout| layout.serves(self.id, key.token());
         if !layout.is_some_and(owns) {
             self.unowned_version = Some(stage.version);
-            replica.remember(&Entry::Strays(stage.version), out);
+            replica.write_journal(&Entry::UnownedRecords(stage.version), out);
         }
     }
 
@@ -45,7 +45,7 @@ impl MembershipState {
             return;
         };
         let Stage { version, step } = layout.stage();
-        let is_corrupt = !replica.damaged().is_empty();
+        let is_corrupt = !replica.corrupt_ranges().is_empty();
         let unowned_version = self.unowned_version.max(is_corrupt.then_some(version));
         let is_over = |until| until < version || (until == version && step == Step::Released);
         let deleted = unowned_version.is_some_and(is_over) && {
@@ -63,9 +63,9 @@ impl MembershipState {
             return false;
         };
         let is_leaving = self.state == NodeState::Leaving && step == Step::Retired;
-        let must_hand_off = |hint: &Place| is_leaving || is_second_copy(self.id, layout, hint);
+        let must_hand_off = |hint: &HintKey| is_leaving || is_second_copy(self.id, layout, hint);
         let hints = replica.hints();
-        matches!(step, Step::Announced | Step::Retired) && hints.keep_any(must_hand_off)
+        matches!(step, Step::Announced | Step::Retired) && hints.any(must_hand_off)
     }
 }
 
@@ -102,7 +102,7 @@ pub(crate) fn owned_ranges(id: NodeId, placement: &Placement) -> RangeSet {
 
 /// Returns the ranges a node may store: those it owns before or after the change in progress.
 pub(crate) fn allowed_ranges(id: NodeId, layout: &Layout) -> RangeSet {
-    let before = owned_ranges(id, layout.settled_in().1);
+    let before = owned_ranges(id, layout.last_settled().1);
     let after = layout
         .change()
         .map(|change| owned_ranges(id, &change.after));
@@ -111,7 +111,7 @@ pub(crate) fn allowed_ranges(id: NodeId, layout: &Layout) -> RangeSet {
 
 /// Returns whether the change in progress makes node `id` an owner of a hint's key while the
 /// intended replica remains one. Two copies of the write would then share a disk.
-pub(crate) fn is_second_copy(id: NodeId, layout: &Layout, (key, intended): &Place) -> bool {
+pub(crate) fn is_second_copy(id: NodeId, layout: &Layout, (key, intended): &HintKey) -> bool {
     let is_proceeding = layout.stage().step != Step::Withdrawn;
     let change = layout.change().filter(|_| is_proceeding);
     let gains = change.and_then(|change| change.gains.get(&id));
@@ -127,13 +127,13 @@ pub(crate) fn hold_preloaded(replica: &mut Replica<impl Disk>, ranges: &RangeSet
         .cloned()
         .is_none_or(|keyspace| {
             let result = replica.storage_mut().try_hold(&keyspace, ranges);
-            replica.noted(result).is_some()
+            replica.ok_or_queue_error(result).is_some()
         })
 }
 
 /// Deletes every record outside `ranges`. Returns `false` on a storage error.
 pub(super) fn retain_ranges(replica: &mut Replica<impl Disk>, ranges: &RangeSet) -> bool {
-    replica.fell_trees();
+    replica.clear_merkle_trees();
     let result = replica.storage_mut().try_release(&ranges.complement());
-    replica.noted(result).is_some()
+    replica.ok_or_queue_error(result).is_some()
 }

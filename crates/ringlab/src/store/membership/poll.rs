@@ -12,7 +12,7 @@ use crate::ring::NodeId;
 use crate::sorted::SortedSet;
 use crate::store::model::settings::SettingsChange;
 use crate::store::protocol::layout::{ChangeError, Layout, MembershipChange, Stage, Step};
-use crate::store::protocol::message::{Membership, Message, TimerId};
+use crate::store::protocol::message::{MembershipMessage, Message, TimerId};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::disk::Disk;
 
@@ -123,7 +123,7 @@ impl MembershipState {
         let peers = peers.filter(|node| *node != self.id && !request.lost().contains(node));
         let pending = Pending {
             origin,
-            generation: cx.replica.life(),
+            generation: cx.replica.generation(),
             version: layout.stage().version,
             waiting: peers.collect(),
             attempts: 0,
@@ -175,13 +175,13 @@ impl MembershipState {
         pending.attempts += 1;
         let (generation, stage) = (pending.generation, layout.stage());
         for &node in &pending.waiting {
-            let inquire = Membership::Inquire {
+            let inquire = MembershipMessage::Inquire {
                 life: generation,
                 stage,
             };
             out.send(node, Message::Membership(inquire));
         }
-        out.set_timer_patiently(TimerId::Inquiry, STEP_TIMEOUT);
+        out.set_timer_with_jitter(TimerId::Inquiry, STEP_TIMEOUT);
         None
     }
 
@@ -199,7 +199,7 @@ impl MembershipState {
         }
         out.send(
             from,
-            Message::Membership(Membership::Known {
+            Message::Membership(MembershipMessage::Known {
                 life: generation,
                 stage,
             }),

@@ -4,8 +4,8 @@ use crate::ring::NodeId;
 use crate::store::protocol::layout::{Layout, Placement, Step};
 use crate::store::protocol::message::{Event, NodeState, TimerId};
 use crate::store::protocol::outbox::Outbox;
-use crate::store::replica::journal::{Entry, Memory};
-use crate::store::replica::{REFETCH_PATIENCE, Replica};
+use crate::store::replica::journal::{Entry, RecoveredState};
+use crate::store::replica::{RESYNC_RETRY_INTERVAL, Replica};
 use crate::store::storage::RangeSet;
 use crate::store::storage::disk::Disk;
 
@@ -15,7 +15,7 @@ use super::ownership::{hold_preloaded, owned_ranges, retain_ranges};
 
 impl MembershipState {
     /// Restores the state from the journal. `layout` is the layout rebuilt from `recovered`.
-    pub(crate) fn recover(id: NodeId, layout: Option<Layout>, recovered: &Memory) -> Self {
+    pub(crate) fn recover(id: NodeId, layout: Option<Layout>, recovered: &RecoveredState) -> Self {
         let is_settled = |layout: &&Layout| layout.change().is_none();
         let change = layout.as_ref().and_then(Layout::change);
         Self {
@@ -23,8 +23,8 @@ impl MembershipState {
             // The last step of an unfinished change is acknowledged again, which is harmless.
             acknowledged: layout.as_ref().filter(is_settled).map(Layout::stage),
             received: recovered.received.clone(),
-            unowned_version: recovered.strays_of,
-            must_report_end: recovered.led == Some(id),
+            unowned_version: recovered.unowned_version,
+            must_report_end: recovered.last_leader == Some(id),
             interrupted_version: change.map(|change| change.version),
             layout,
             ..Self::new(id)
@@ -56,7 +56,7 @@ impl MembershipState {
     pub(crate) fn journal_entries(&self, settings: Option<Entry>) -> Vec<Entry> {
         let mut entries = Vec::new();
         if let Some(layout) = &self.layout {
-            let (version, placement) = layout.settled_in();
+            let (version, placement) = layout.last_settled();
             entries.push(Entry::Layout(version, placement.clone()));
             entries.extend(layout.ended_by().map(Entry::EndedBy));
             if let (Some(change), Some(lead)) = (layout.change(), layout.lead()) {
@@ -69,7 +69,7 @@ impl MembershipState {
             entries.push(Entry::Received(self.received.clone()));
         }
         entries.extend(settings);
-        entries.extend(self.unowned_version.map(Entry::Strays));
+        entries.extend(self.unowned_version.map(Entry::UnownedRecords));
         entries
     }
 
@@ -110,7 +110,7 @@ impl MembershipState {
         out: &mut Outbox<'_>,
     ) {
         let owned = owned_ranges(self.id, placement);
-        replica.begin_anew(&owned, reason, out);
+        replica.reset_after_data_loss(&owned, reason, out);
         // If corruption makes this fail, it is repeated when the resync completes.
         hold_preloaded(replica, &owned);
         // A disk that lost its journal may still hold records whose deletion was lost. Removing
@@ -127,7 +127,7 @@ fn recovered_state(id: NodeId, layout: Option<&Layout>) -> NodeState {
     let Some(layout) = layout else {
         return NodeState::Joining;
     };
-    let was_member = layout.settled_in().1.ring.node(id).is_some();
+    let was_member = layout.last_settled().1.ring.node(id).is_some();
     let step = layout.stage().step;
     match layout.change() {
         None if was_member => NodeState::Live,
@@ -163,11 +163,11 @@ pub(super) fn resync_copies(
 ) {
     if !copied.is_empty() {
         hold_preloaded(replica, copied);
-        replica.has_forgotten_copies(copied, out);
+        replica.mark_transfer_lost(copied, out);
     }
 }
 
 /// Sets the timer that starts or retries a resync.
 pub(crate) fn schedule_resync(out: &mut Outbox<'_>) {
-    out.set_timer_patiently(TimerId::Refetch, REFETCH_PATIENCE);
+    out.set_timer_with_jitter(TimerId::Refetch, RESYNC_RETRY_INTERVAL);
 }

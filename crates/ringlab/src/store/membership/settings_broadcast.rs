@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use crate::ring::NodeId;
 use crate::sorted::SortedSet;
-use crate::store::model::settings::{Adopted, Epoch};
-use crate::store::protocol::message::{Message, SettingsNews, TimerId};
+use crate::store::model::settings::{Epoch, VersionedSettings};
+use crate::store::protocol::message::{Message, SettingsMessage, TimerId};
 use crate::store::protocol::outbox::Outbox;
 use crate::time::doubled;
 
@@ -26,7 +26,12 @@ pub(crate) struct SettingsBroadcast {
 
 impl SettingsBroadcast {
     /// Starts a broadcast to `nodes`, replacing any earlier one.
-    pub(crate) fn start(&mut self, settings: &Adopted, nodes: &[NodeId], out: &mut Outbox<'_>) {
+    pub(crate) fn start(
+        &mut self,
+        settings: &VersionedSettings,
+        nodes: &[NodeId],
+        out: &mut Outbox<'_>,
+    ) {
         let peers = nodes.iter().copied().filter(|&node| node != out.id);
         (self.waiting, self.retries) = (peers.collect(), 0);
         self.send(settings, out);
@@ -52,20 +57,20 @@ impl SettingsBroadcast {
     }
 
     /// Resends the settings to the nodes that have not acknowledged them.
-    pub(crate) fn handle_timeout(&mut self, settings: &Adopted, out: &mut Outbox<'_>) {
+    pub(crate) fn handle_timeout(&mut self, settings: &VersionedSettings, out: &mut Outbox<'_>) {
         self.retries += 1;
         self.send(settings, out);
     }
 
-    fn send(&self, settings: &Adopted, out: &mut Outbox<'_>) {
+    fn send(&self, settings: &VersionedSettings, out: &mut Outbox<'_>) {
         if self.waiting.is_empty() {
             return out.cancel_timer(TimerId::Settings);
         }
         for &node in &self.waiting {
-            let message = SettingsNews::Adopt(Box::new(*settings));
+            let message = SettingsMessage::Adopt(Box::new(*settings));
             out.send(node, Message::Settings(message));
         }
         let timeout = doubled(ACK_TIMEOUT, self.retries.min(ACK_DOUBLINGS_MAX));
-        out.set_timer_patiently(TimerId::Settings, timeout);
+        out.set_timer_with_jitter(TimerId::Settings, timeout);
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::ring::NodeId;
 use crate::store::model::pair::Key;
 use crate::store::protocol::layout::{Change, ChangeError, Layout, Lead, Stage, Step};
-use crate::store::protocol::message::{Event, Membership, Message, NodeState};
+use crate::store::protocol::message::{Event, MembershipMessage, Message, NodeState};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::Replica;
 use crate::store::replica::journal::{Announced, Entry};
@@ -34,15 +34,15 @@ impl MembershipState {
         let Some(leader) = layout.lead().map(|lead| lead.leader) else {
             return false;
         };
-        let is_stored = |append| cx.replica.is_stored(append);
+        let is_stored = |append| cx.replica.is_durable(append);
         if !self.step_append.is_none_or(is_stored) {
             return false;
         }
         self.with_leader(out, |leader, out| leader.handle_step_synced(stage, out));
-        if self.acknowledged >= Some(stage) || !cx.coordinator.is_past(stage) {
+        if self.acknowledged >= Some(stage) || !cx.coordinator.is_drained_before(stage) {
             return false;
         }
-        if stage.step == Step::Announced && !cx.replica.damaged().is_empty() {
+        if stage.step == Step::Announced && !cx.replica.corrupt_ranges().is_empty() {
             // Finish the resync first: after the acknowledgement, peers copy and rely on this data.
             return false;
         }
@@ -63,8 +63,8 @@ impl MembershipState {
             stage == Stage { version, step }
         });
         let ack = match announced {
-            Some(change) => Membership::TakenUp(change.clone()),
-            None => Membership::Taken(stage),
+            Some(change) => MembershipMessage::TakenUp(change.clone()),
+            None => MembershipMessage::Taken(stage),
         };
         out.send(to, Message::Membership(ack));
     }
@@ -80,7 +80,7 @@ impl MembershipState {
         layout: &Layout,
         replica: &Replica<impl Disk>,
     ) -> Option<Layout> {
-        let is_stored = |append| replica.is_stored(append);
+        let is_stored = |append| replica.is_durable(append);
         if self.step_append.is_none_or(is_stored) {
             return None;
         }
@@ -131,7 +131,7 @@ impl MembershipState {
         }
         // Records resurrected by corruption must not be mistaken for data from this change.
         self.delete_unowned(cx.replica);
-        let needs_resync = !cx.replica.damaged().is_empty();
+        let needs_resync = !cx.replica.corrupt_ranges().is_empty();
         let mut announced = Announced::from(&*change);
         let is_member = change.before.ring.node(self.id).is_some();
         match &mut self.layout {
@@ -146,7 +146,7 @@ impl MembershipState {
                 let before = change.version - 1;
                 if is_member && layout.stage().version < before {
                     // This node missed some aborted changes and the node ids they allocated.
-                    layout.goes_on_as(before, change.before.clone());
+                    layout.skip_to_version(before, change.before.clone());
                     announced.before = Some(change.before.clone());
                 }
                 layout.announce(change.clone());
@@ -159,7 +159,7 @@ impl MembershipState {
                     } else {
                         self.recover_from_lost_layout(&change.before, cx.replica, out);
                     }
-                    cx.replica.renew(change.version);
+                    cx.replica.renew_actor(change.version);
                 }
                 announced.before = Some(change.before.clone());
                 self.layout = Some(Layout::announced(change.clone()));
@@ -167,7 +167,7 @@ impl MembershipState {
         }
         self.journal_step(&Entry::Announced(announced), stage, cx.replica, out);
         if change.targets.contains(&self.id) {
-            cx.replica.renew(change.version);
+            cx.replica.renew_actor(change.version);
         }
         out.observe(Event::StepTaken {
             version: stage.version,
@@ -258,12 +258,14 @@ impl MembershipState {
         let was_member = placement.ring.node(self.id).is_some();
         for step in [Step::Announced, Step::Withdrawn] {
             let version = change.version;
-            cx.coordinator.give_up(Stage { version, step }, stage);
+            cx.coordinator
+                .reassign_stage(Stage { version, step }, stage);
         }
         cx.replica
-            .remember(&Entry::Layout(stage.version, placement), out);
+            .write_journal(&Entry::Layout(stage.version, placement), out);
         // This node may have accepted writes for ranges it would have gained.
-        cx.replica.remember(&Entry::Strays(change.version), out);
+        cx.replica
+            .write_journal(&Entry::UnownedRecords(change.version), out);
         self.unowned_version = self.unowned_version.max(Some(change.version));
         (self.layout, self.acknowledged) = (Some(before), Some(stage));
         self.transfer = None;
@@ -308,7 +310,7 @@ impl MembershipState {
     ) {
         if self.state == NodeState::Removed {
             // A removed node has nothing to do, and must not hold up the change.
-            return out.send(from, Message::Membership(Membership::Taken(stage)));
+            return out.send(from, Message::Membership(MembershipMessage::Taken(stage)));
         }
         let Some(current) = self.layout.as_ref().map(Layout::stage) else {
             return;
@@ -326,7 +328,8 @@ impl MembershipState {
         if stage.step == Step::Released {
             return self.release(cx, out);
         }
-        let is_behind = self.acknowledged < Some(current) && !cx.replica.damaged().is_empty();
+        let is_behind =
+            self.acknowledged < Some(current) && !cx.replica.corrupt_ranges().is_empty();
         if stage.step == Step::Committed && is_behind {
             // This node lost the data it gained, and must resync before the old owners delete it.
             return;
@@ -375,7 +378,7 @@ impl MembershipState {
         replica: &mut Replica<impl Disk>,
         out: &mut Outbox<'_>,
     ) {
-        self.step_append = Some(replica.remember_step(entry, stage, out));
+        self.step_append = Some(replica.journal_step(entry, stage, out));
     }
 
     /// Acknowledges an earlier step again. If the sender is no longer the leader, tries to abort a
@@ -436,14 +439,14 @@ impl MembershipState {
             &change.drops
         };
         let dropped = dropped.get(&self.id).unwrap_or(&empty);
-        let ack = Message::Membership(Membership::Taken(Stage { version, step }));
+        let ack = Message::Membership(MembershipMessage::Taken(Stage { version, step }));
         let reply = Some((leader, ack));
         if !cx.replica.release(dropped, version, reply, out) {
             return;
         }
         layout.take(step);
         if is_aborting {
-            layout.keep_ids_of(&change);
+            layout.reserve_ids_of(&change);
         }
         let placement = layout.placement().clone();
         if !is_aborting && change.targets.contains(&self.id) {
@@ -457,7 +460,7 @@ impl MembershipState {
         let owners = |key: &Key| placement.replicas(key.token()).to_vec();
         cx.replica.retarget_hints(owners, out);
         let is_member = |node| placement.ring.node(node).is_some();
-        cx.replica.forget_coordinators(is_member);
+        cx.replica.retain_coordinators(is_member);
         let led_abort = is_aborting && leader == self.id;
         if led_abort || (!is_member(leader) && self.decider() == Ok(self.id)) {
             // Some members may have missed the previous decider's broadcast.

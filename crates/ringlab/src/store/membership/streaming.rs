@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::ring::NodeId;
 use crate::store::protocol::layout::{Change, Layout, Stage, Step};
-use crate::store::protocol::message::{Membership, Message};
+use crate::store::protocol::message::{MembershipMessage, Message};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::Replica;
 use crate::store::storage::Batch;
@@ -26,26 +26,26 @@ impl MembershipState {
             if self.was_ended_by_other(leader, version) {
                 self.send_layout(leader, out);
             } else if self.is_committed(version) {
-                let streaming = Membership::Streaming { version };
+                let streaming = MembershipMessage::Streaming { version };
                 out.send(leader, Message::Membership(streaming));
-                let streamed = Membership::Streamed { version };
+                let streamed = MembershipMessage::Streamed { version };
                 out.send(leader, Message::Membership(streamed));
             }
             return;
         };
         out.send(
             leader,
-            Message::Membership(Membership::Streaming { version }),
+            Message::Membership(MembershipMessage::Streaming { version }),
         );
         match &self.transfer {
             Some(transfer) if transfer.version() == version => {
                 if transfer.is_done() {
-                    let streamed = Membership::Streamed { version };
+                    let streamed = MembershipMessage::Streamed { version };
                     out.send(leader, Message::Membership(streamed));
                 }
             }
             _ => {
-                self.transfer = Some(Transfer::new(&change, replica.life(), out));
+                self.transfer = Some(Transfer::new(&change, replica.generation(), out));
                 self.send_batches(replica, out);
             }
         }
@@ -55,10 +55,10 @@ impl MembershipState {
     pub(crate) fn send_batches(&mut self, replica: &mut Replica<impl Disk>, out: &mut Outbox<'_>) {
         // Wait for the resync, or the target would mistake a partial copy for a complete one.
         if let Some(transfer) = &mut self.transfer
-            && replica.damaged().is_empty()
+            && replica.corrupt_ranges().is_empty()
         {
             let sent = transfer.send_batches(replica.storage(), out);
-            replica.noted(sent);
+            replica.ok_or_queue_error(sent);
         }
     }
 
@@ -107,7 +107,10 @@ impl MembershipState {
             && is_streaming
             && let Some(change) = self.announced_change(version)
         {
-            out.send(target, Message::Membership(Membership::Announce(change)));
+            out.send(
+                target,
+                Message::Membership(MembershipMessage::Announce(change)),
+            );
         }
     }
 
@@ -125,9 +128,9 @@ impl MembershipState {
             if let Some((_, held)) = &batch.loaded {
                 self.received = self.received.union(held);
             }
-            replica.receive(from, batch, out);
+            replica.receive_batch(from, batch, out);
         } else if self.is_committed(version) {
-            let stored = Membership::BatchStored { version, number };
+            let stored = MembershipMessage::BatchStored { version, number };
             out.send(from, Message::Membership(stored));
         } else if let Some(local) = self.layout.as_ref().map(Layout::stage) {
             let step = Step::Announced;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::ring::NodeId;
 use crate::store::protocol::layout::{Change, ChangeError, Layout, Lead, Stage, Step};
-use crate::store::protocol::message::{Event, Membership, Message, NodeState, TimerId};
+use crate::store::protocol::message::{Event, MembershipMessage, Message, NodeState, TimerId};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::Replica;
 use crate::store::replica::journal::Entry;
@@ -77,9 +77,9 @@ impl MembershipState {
             return self.send_newer_leader(from, change, lead, cx.replica, out);
         };
         let term = lead.term;
-        let follows = Membership::Follows { change, term, step };
+        let follows = MembershipMessage::Follows { change, term, step };
         cx.replica
-            .say_when_stored(lead.leader, Message::Membership(follows), out);
+            .send_after_sync(lead.leader, Message::Membership(follows), out);
     }
 
     /// Returns whether this node must outrank `competitor`, which peers follow. It must if the
@@ -118,8 +118,8 @@ impl MembershipState {
     ) {
         let current = self.layout.as_ref().and_then(Layout::lead);
         if let Some(current) = current.filter(|current| current.rank() > lead.rank()) {
-            let message = Message::Membership(Membership::Lead(change, current.clone()));
-            replica.say_when_stored(node, message, out);
+            let message = Message::Membership(MembershipMessage::Lead(change, current.clone()));
+            replica.send_after_sync(node, message, out);
         }
     }
 
@@ -134,8 +134,9 @@ impl MembershipState {
         let layout = self.layout.as_ref();
         let current = layout.and_then(|layout| Some((layout.change()?, layout.lead()?)));
         if let Some((change, lead)) = current.filter(|(_, lead)| lead.leader != requester) {
-            let message = Message::Membership(Membership::Lead(change.clone(), lead.clone()));
-            replica.say_when_stored(lead.leader, message, out);
+            let message =
+                Message::Membership(MembershipMessage::Lead(change.clone(), lead.clone()));
+            replica.send_after_sync(lead.leader, message, out);
         }
     }
 
@@ -152,7 +153,7 @@ impl MembershipState {
             return false;
         };
         if layout.follow(lead) {
-            replica.remember(&Entry::Lead(lead.clone()), out);
+            replica.write_journal(&Entry::Lead(lead.clone()), out);
             if lead.leader != self.id {
                 self.step_down(out);
             }

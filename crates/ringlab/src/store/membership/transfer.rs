@@ -11,9 +11,9 @@ use std::time::Duration;
 use crate::ring::{NodeId, TokenRange};
 use crate::sorted::SortedMap;
 use crate::store::protocol::layout::Change;
-use crate::store::protocol::message::{Event, Membership, Message, TimerId};
+use crate::store::protocol::message::{Event, MembershipMessage, Message, TimerId};
 use crate::store::protocol::outbox::Outbox;
-use crate::store::storage::{Batch, Cells, RangeSet, Storage};
+use crate::store::storage::{Batch, RangeSet, Storage, StorageEngine};
 use crate::time::doubled;
 
 /// The maximum number of preloaded rows, and of written records, in a batch. Small batches let
@@ -26,7 +26,7 @@ pub const BATCH_RANGES_MAX: usize = 4_096;
 /// The maximum number of targets that a source streams to at once.
 pub const STREAMS_MAX: usize = 4;
 /// How long a source waits for a batch to be acknowledged before resending it.
-pub const BATCH_PATIENCE: Duration = Duration::from_secs(10);
+pub const BATCH_TIMEOUT: Duration = Duration::from_secs(10);
 /// The number of resends before the change is reported as stuck. Resends then continue with
 /// backoff, so that a target that comes back can resume.
 pub const BATCH_RETRIES_MAX: u32 = 5;
@@ -87,7 +87,7 @@ impl Transfer {
         out.observe(Event::BatchConfirmed {
             to: target,
             load: batch.load,
-            at: batch.at(),
+            at: batch.first_token(),
         });
         if stream.remaining.is_empty() {
             self.streams.remove(&target);
@@ -112,14 +112,14 @@ impl Transfer {
         }
         let doublings = stream.retries.saturating_sub(BATCH_RETRIES_MAX - 1);
         stream.retries = stream.retries.saturating_add(1);
-        let timeout = doubled(BATCH_PATIENCE, doublings.min(BATCH_DOUBLINGS_MAX));
+        let timeout = doubled(BATCH_TIMEOUT, doublings.min(BATCH_DOUBLINGS_MAX));
         send(target, batch, timeout, out);
         false
     }
 
     /// Sends a batch on each idle stream among the first [`STREAMS_MAX`], or notifies the leader if
     /// all have finished. After a read error, the batch timer triggers a retry.
-    pub(crate) fn send_batches<C: Cells>(
+    pub(crate) fn send_batches<C: StorageEngine>(
         &mut self,
         storage: &Storage<C>,
         out: &mut Outbox<'_>,
@@ -129,19 +129,19 @@ impl Transfer {
                 continue;
             }
             // Set the timer first so that a failed read is retried. Sending resets it.
-            out.set_timer_patiently(TimerId::Batch(target), BATCH_PATIENCE);
+            out.set_timer_with_jitter(TimerId::Batch(target), BATCH_TIMEOUT);
             let batch = Arc::new(stream.next_batch(self.version, storage)?);
             stream.in_flight = Some(batch.clone());
             out.observe(Event::BatchSent {
                 to: target,
                 load: batch.load,
-                at: batch.at(),
+                at: batch.first_token(),
             });
-            send(target, batch, BATCH_PATIENCE, out);
+            send(target, batch, BATCH_TIMEOUT, out);
         }
         if self.streams.is_empty() {
             let version = self.version;
-            let streamed = Message::Membership(Membership::Streamed { version });
+            let streamed = Message::Membership(MembershipMessage::Streamed { version });
             out.send(self.leader, streamed);
         }
         Ok(())
@@ -149,8 +149,8 @@ impl Transfer {
 }
 
 fn send(target: NodeId, batch: Arc<Batch>, timeout: Duration, out: &mut Outbox<'_>) {
-    out.set_timer_patiently(TimerId::Batch(target), timeout);
-    out.send(target, Message::Membership(Membership::Batch(batch)));
+    out.set_timer_with_jitter(TimerId::Batch(target), timeout);
+    out.send(target, Message::Membership(MembershipMessage::Batch(batch)));
 }
 
 impl Stream {
@@ -165,7 +165,7 @@ impl Stream {
     }
 
     /// Reads the next batch, splitting its last range if needed. On error, no range is consumed.
-    fn next_batch<C: Cells>(
+    fn next_batch<C: StorageEngine>(
         &mut self,
         version: u64,
         storage: &Storage<C>,
@@ -173,7 +173,7 @@ impl Stream {
         let mut ranges = Vec::new();
         let result = self.take_ranges(storage, &mut ranges);
         let set = ranges.iter().copied().collect();
-        match result.and_then(|()| Batch::of(version, self.next, set, storage)) {
+        match result.and_then(|()| Batch::from_storage(version, self.next, set, storage)) {
             Ok(batch) => {
                 self.next += 1;
                 Ok(batch)
@@ -188,17 +188,19 @@ impl Stream {
     }
 
     /// Moves as many of the remaining ranges into `ranges` as fit in one batch.
-    fn take_ranges<C: Cells>(
+    fn take_ranges<C: StorageEngine>(
         &mut self,
         storage: &Storage<C>,
         ranges: &mut Vec<TokenRange>,
     ) -> Result<(), C::Error> {
         let (mut keys, mut bytes) = (BATCH_KEYS_MAX, BATCH_BYTES_MAX);
         while let Some(&range) = self.remaining.front() {
-            let mut prefix = storage.try_beginning(range, keys, bytes)?;
+            let mut prefix = storage.try_range_prefix(range, keys, bytes)?;
             if prefix.is_none() && ranges.is_empty() {
                 // Always send at least one key, however large.
-                prefix = storage.try_beginning(range, 1, u64::MAX)?.or(Some(range));
+                prefix = storage
+                    .try_range_prefix(range, 1, u64::MAX)?
+                    .or(Some(range));
             }
             let Some(part) = prefix else {
                 break;

@@ -23,7 +23,7 @@ pub enum Health {
 ///
 /// ```
 /// use ringlab::store::model::health::{Health, Status};
-/// let suspect = Status::default().but(Health::Suspect);
+/// let suspect = Status::default().with_health(Health::Suspect);
 /// // Only a refutation by the node itself clears the suspicion.
 /// assert_eq!(suspect.join(Status::default()), suspect);
 /// assert_eq!(suspect.join(suspect.refuted()).health, Health::Up);
@@ -38,7 +38,7 @@ pub struct Status {
 
 /// A gossiped status of one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Rumour {
+pub struct GossipUpdate {
     /// The node that the update describes.
     pub node: NodeId,
     /// The node's status.
@@ -54,7 +54,7 @@ impl Status {
 
     /// Returns a status with the same incarnation and the given health.
     #[must_use]
-    pub const fn but(self, health: Health) -> Self {
+    pub const fn with_health(self, health: Health) -> Self {
         Self { health, ..self }
     }
 

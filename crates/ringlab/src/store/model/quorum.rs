@@ -4,7 +4,7 @@ mod config;
 
 use crate::ring::NodeId;
 
-pub use self::config::{Sizes, SizesError};
+pub use self::config::{QuorumConfig, QuorumConfigError};
 
 /// A node that answers on behalf of an unreachable replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -76,7 +76,7 @@ impl Quorum {
 
     /// Creates a quorum that must be reached in both lists, each given with its required votes.
     #[must_use]
-    pub fn over_two(
+    pub fn joint(
         (required, list): (u32, &[NodeId]),
         (other_required, other): (u32, &[NodeId]),
     ) -> Self {
@@ -89,7 +89,7 @@ impl Quorum {
     ///
     /// Returns `false` and does nothing if `fallback` is already a voter, so that every counted
     /// vote comes from a different machine.
-    pub fn stand_in(&mut self, node: NodeId, fallback: NodeId) -> bool {
+    pub fn add_fallback(&mut self, node: NodeId, fallback: NodeId) -> bool {
         let is_new = !self.has_voter(fallback);
         if is_new {
             self.voters.push(Voter {
@@ -117,7 +117,7 @@ impl Quorum {
     }
 
     /// Records a no for every node that has not voted, for when those nodes will not be asked.
-    pub fn give_up(&mut self) {
+    pub fn reject_pending(&mut self) {
         for voter in &mut self.voters {
             voter.vote.get_or_insert(false);
         }
@@ -157,13 +157,13 @@ impl Quorum {
     }
 
     /// Returns the replicas that voted yes, excluding fallbacks.
-    pub fn for_it(&self) -> impl Iterator<Item = NodeId> {
+    pub fn acked_replicas(&self) -> impl Iterator<Item = NodeId> {
         let voted_yes = |voter: &&Voter| voter.vote == Some(true) && voter.replica == voter.node;
         self.voters.iter().filter(voted_yes).map(|voter| voter.node)
     }
 
     /// Returns the fallbacks that voted yes.
-    pub fn fallbacks_for_it(&self) -> impl Iterator<Item = Fallback> {
+    pub fn acked_fallbacks(&self) -> impl Iterator<Item = Fallback> {
         let voted_yes = |voter: &&Voter| voter.vote == Some(true) && voter.replica != voter.node;
         let fallback = |voter: &Voter| Fallback {
             node: voter.node,
@@ -179,7 +179,7 @@ impl Quorum {
     }
 
     /// Returns each replica on the lists once, excluding fallbacks.
-    pub fn own_places(&self) -> impl Iterator<Item = NodeId> {
+    pub fn replicas(&self) -> impl Iterator<Item = NodeId> {
         let replicas = self
             .voters
             .iter()
@@ -188,7 +188,7 @@ impl Quorum {
     }
 
     /// Returns the replicas that have no yes vote, either their own or a fallback's.
-    pub fn open_places(&self) -> impl Iterator<Item = NodeId> {
+    pub fn unacked_replicas(&self) -> impl Iterator<Item = NodeId> {
         let replicas = self
             .voters
             .iter()
@@ -205,7 +205,7 @@ impl Quorum {
 
     /// Returns a copy with the same voters and no votes.
     #[must_use]
-    pub fn unanswered(&self) -> Self {
+    pub fn without_votes(&self) -> Self {
         let mut quorum = self.clone();
         for voter in &mut quorum.voters {
             voter.vote = None;
@@ -214,7 +214,7 @@ impl Quorum {
     }
 
     /// Returns the voters that have not voted yet.
-    pub fn silent(&self) -> impl Iterator<Item = NodeId> {
+    pub fn pending_voters(&self) -> impl Iterator<Item = NodeId> {
         let pending = self.voters.iter().filter(|voter| voter.vote.is_none());
         pending.map(|voter| voter.node)
     }

@@ -20,14 +20,14 @@ mod unit;
 use std::time::Duration;
 
 use crate::ring::{Replication, Spread};
-use crate::store::model::quorum::Sizes;
+use crate::store::model::quorum::QuorumConfig;
 
 pub use anti_entropy::{
-    AntiEntropy, BUCKETS, BUCKETS_MAX, BucketCount, EXCHANGE_INTERVAL, EXCHANGE_INTERVAL_MAX,
-    EXCHANGE_INTERVAL_MIN, SettingsError,
+    AntiEntropy, AntiEntropySettingsError, BUCKETS, BUCKETS_MAX, BucketCount, EXCHANGE_INTERVAL,
+    EXCHANGE_INTERVAL_MAX, EXCHANGE_INTERVAL_MIN,
 };
 pub use bytes::DecodeError;
-pub use change::{Adopted, Epoch, SettingsChange};
+pub use change::{Epoch, SettingsChange, VersionedSettings};
 pub use error::SettingError;
 pub use gossip::GossipSettings;
 pub use hints::HintSettings;
@@ -41,7 +41,7 @@ pub const REQUEST_DEADLINE: Duration = Duration::from_secs(1);
 
 /// Default time that a coordinator waits for a replica before trying a fallback, with sloppy
 /// quorums. It spans several round trips so that a slow replica is not abandoned at once.
-pub const FALLBACK_PATIENCE: Duration = Duration::from_millis(100);
+pub const FALLBACK_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// Default minimum age of a tombstone before it is purged: one day, as in Garage. Cassandra's
 /// `gc_grace_seconds` is ten days, but Cassandra does not confirm with the other replicas.
@@ -153,7 +153,7 @@ impl Settings {
         merge: Merge::Siblings,
         hedge_percentile: 0,
         request_deadline: REQUEST_DEADLINE,
-        fallback_patience: FALLBACK_PATIENCE,
+        fallback_patience: FALLBACK_TIMEOUT,
         gossips: false,
         gossip: GossipSettings::DEFAULT,
         compares: false,
@@ -177,8 +177,8 @@ impl Settings {
 
     /// Returns the quorum configuration for the initial layout.
     #[must_use]
-    pub const fn sizes(&self) -> Sizes {
-        Sizes {
+    pub const fn quorum_config(&self) -> QuorumConfig {
+        QuorumConfig {
             replication: self.replication,
             r: self.r,
             w: self.w,
@@ -187,7 +187,7 @@ impl Settings {
 
     /// Returns these settings with the given quorum configuration.
     #[must_use]
-    pub const fn with_sizes(mut self, config: Sizes) -> Self {
+    pub const fn with_quorum_config(mut self, config: QuorumConfig) -> Self {
         (self.replication, self.r, self.w) = (config.replication, config.r, config.w);
         self
     }

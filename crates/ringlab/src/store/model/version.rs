@@ -23,7 +23,7 @@ use std::sync::Arc;
 use crate::store::model::pair::Value;
 
 pub use self::context::{ClusterId, ContextError};
-pub(crate) use self::vector::SINCE_OF_HINT;
+pub(crate) use self::vector::HINT_SINCE_MIN;
 pub use self::vector::{Actor, Dot, VersionVector};
 
 /// An immutable version of a key, created by one write.
@@ -67,10 +67,10 @@ pub struct Siblings {
 }
 
 impl Siblings {
-    /// Creates the record of a preloaded row: one version with [`Dot::LOADED`].
+    /// Creates the record of a preloaded row: one version with [`Dot::PRELOADED`].
     #[must_use]
-    pub fn loaded(value: Value) -> Self {
-        let (dot, context) = (Dot::LOADED, VersionVector::default());
+    pub fn preloaded(value: Value) -> Self {
+        let (dot, context) = (Dot::PRELOADED, VersionVector::default());
         Self {
             versions: Arc::new([Version {
                 dot,
@@ -163,7 +163,7 @@ impl Siblings {
     /// The highest counter wins, then the highest actor, so replicas with the same versions agree.
     /// Timestamps are not used, because skewed clocks cannot tell which write was last.
     #[must_use]
-    pub fn last_alone(&self) -> Self {
+    pub fn last_writer_wins(&self) -> Self {
         let versions = self.versions.iter();
         let winner = versions.max_by_key(|version| (version.dot.counter, version.dot.actor));
         let Some(winner) = winner else {

@@ -1,8 +1,8 @@
 //! Routes timers and messages to anti-entropy, and to resync, which shares its message type.
 
 use crate::ring::NodeId;
-use crate::store::anti_entropy::{Ground, Repair};
-use crate::store::protocol::message::Comparison;
+use crate::store::anti_entropy::{AntiEntropyState, RepairContext};
+use crate::store::protocol::message::AntiEntropyMessage;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::disk::Disk;
 
@@ -11,29 +11,31 @@ use super::Node;
 impl<D: Disk> Node<D> {
     pub(super) fn start_exchange(&mut self, out: &mut Outbox<'_>) {
         let (anti_entropy, context) = self.repair_context();
-        anti_entropy.due(context, out);
+        anti_entropy.start_exchange(context, out);
     }
 
     pub(super) fn receive_anti_entropy(
         &mut self,
         from: NodeId,
-        message: Comparison,
+        message: AntiEntropyMessage,
         out: &mut Outbox<'_>,
     ) {
         match message {
-            Comparison::Fetch { number, tokens } => {
+            AntiEntropyMessage::Fetch { number, tokens } => {
                 return self.handle_fetch(from, number, &tokens, out);
             }
-            Comparison::Fetched { .. } => return self.handle_fetch_reply(from, message, out),
+            AntiEntropyMessage::Fetched { .. } => {
+                return self.handle_fetch_reply(from, message, out);
+            }
             _ => {}
         }
         let (anti_entropy, context) = self.repair_context();
         anti_entropy.receive(from, message, context, out);
     }
 
-    fn repair_context(&mut self) -> (&mut Repair, Ground<'_, D>) {
+    fn repair_context(&mut self) -> (&mut AntiEntropyState, RepairContext<'_, D>) {
         let layout = self.membership.stable_layout();
-        let context = Ground {
+        let context = RepairContext {
             layout,
             replica: &mut self.replica,
         };

@@ -1,7 +1,7 @@
 //! Routes timers and messages to the gossip failure detector.
 
 use crate::ring::NodeId;
-use crate::store::model::health::{Health, Rumour};
+use crate::store::model::health::{GossipUpdate, Health};
 use crate::store::protocol::message::{NodeState, Probe, TimerId};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::disk::Disk;
@@ -13,7 +13,7 @@ impl<D: Disk> Node<D> {
     /// ownership.
     ///
     /// ```
-    /// use ringlab::store::model::health::{Health, Rumour, Status};
+    /// use ringlab::store::model::health::{Health, GossipUpdate, Status};
     /// use ringlab::store::protocol::message::{Input, Message, Probe};
     /// # use ringlab::{HashRing, store::protocol::layout::Layout, store::node::Node, ring::NodeId, store::model::settings::Settings, store::storage::Storage, time::Instant};
     /// # let ring = HashRing::builder().nodes(["amber", "birch", "cedar"]).build()?.ring().clone();
@@ -21,7 +21,7 @@ impl<D: Disk> Node<D> {
     /// # let layout = Layout::settled(1, ring.into(), settings.sizes());
     /// # let (from, probe) = (NodeId(1), Probe::Ask { asker: NodeId(1), number: 1 });
     /// let mut node = Node::restored(NodeId(0), settings, layout, Storage::default());
-    /// let rumours = vec![Rumour { node: NodeId(2), status: Status::default().but(Health::Suspect) }];
+    /// let rumours = vec![GossipUpdate { node: NodeId(2), status: Status::default().with_health(Health::Suspect) }];
     /// let message = Message::Gossip { probe, version: 1, waits: false, epoch: node.epoch(), rumours };
     /// for input in [Input::Start, Input::Message { from, message }] {
     ///     node.handle(Instant::ZERO, &mut || 0, input, &mut Vec::new());
@@ -39,8 +39,8 @@ impl<D: Disk> Node<D> {
         let settings = &self.settings.gossip;
         match timer {
             _ if !self.settings.gossips => self.gossip.stop(out),
-            TimerId::Probe => self.gossip.probe_late(settings, out),
-            _ => self.gossip.period(settings, out),
+            TimerId::Probe => self.gossip.handle_probe_timeout(settings, out),
+            _ => self.gossip.start_period(settings, out),
         }
     }
 
@@ -50,7 +50,7 @@ impl<D: Disk> Node<D> {
         probe: Probe,
         version: u64,
         is_waiting: bool,
-        updates: Vec<Rumour>,
+        updates: Vec<GossipUpdate>,
         out: &mut Outbox<'_>,
     ) {
         if self.membership.state() == NodeState::Removed
@@ -64,6 +64,7 @@ impl<D: Disk> Node<D> {
 
     /// Sets the gossip flag that asks peers for the outcome of the change in progress.
     fn update_waiting_flag(&mut self) {
-        self.gossip.tell_waits(self.membership.is_follower());
+        self.gossip
+            .set_awaiting_change(self.membership.is_follower());
     }
 }

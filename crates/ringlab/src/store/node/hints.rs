@@ -10,7 +10,7 @@ use crate::store::model::pair::Key;
 use crate::store::protocol::layout::{Change, Layout};
 use crate::store::protocol::message::{HintId, NodeState};
 use crate::store::protocol::outbox::Outbox;
-use crate::store::replica::handoff::{Place, is_orphan};
+use crate::store::replica::handoff::{HintKey, is_orphan};
 use crate::store::storage::disk::Disk;
 
 use super::Node;
@@ -22,11 +22,11 @@ impl<D: Disk> Node<D> {
             return;
         };
         let owners = |key: &Key| settled_owners(layout, key);
-        self.replica.take_own_orphans(owners, out);
+        self.replica.apply_own_orphans(owners, out);
         let local = self.id;
         let is_down = |node| self.gossip.health(node) == Health::Down;
         let can_receive = |key: &Key, node| !is_down(node) && layout.keeps(node, key.token());
-        let receivers = |hint: &Place| {
+        let receivers = |hint: &HintKey| {
             let mut receivers = owners(&hint.0);
             if !is_orphan(hint, &receivers) {
                 receivers = vec![hint.1];
@@ -35,7 +35,7 @@ impl<D: Disk> Node<D> {
             receivers
         };
         let is_leaving = self.membership.state() == NodeState::Leaving;
-        let successors = |hint: &Place| {
+        let successors = |hint: &HintKey| {
             if is_leaving || is_second_copy(local, layout, hint) {
                 successors(layout, &hint.0, hint.1, local, is_down)
             } else {
@@ -43,7 +43,8 @@ impl<D: Disk> Node<D> {
             }
         };
         let stage = layout.stage();
-        self.replica.hand_over(stage, receivers, successors, out);
+        self.replica
+            .deliver_hints(stage, receivers, successors, out);
         if self.membership.state() == NodeState::Removed && self.replica.hints().len() > 0 {
             self.membership.request_layout(&self.replica, out);
         }
@@ -53,7 +54,7 @@ impl<D: Disk> Node<D> {
     pub(super) fn handle_hint_ack(&mut self, from: NodeId, hint: HintId, out: &mut Outbox<'_>) {
         let layout = self.membership.layout();
         let owners = |key: &Key| layout.map_or_else(Vec::new, |layout| settled_owners(layout, key));
-        self.replica.hint_confirmed((from, hint), owners, out);
+        self.replica.handle_hint_ack((from, hint), owners, out);
     }
 }
 

@@ -9,9 +9,9 @@ use crate::store::model::pair::Key;
 use crate::store::model::settings::Epoch;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Stage, Step};
-use crate::store::protocol::message::{Event, Membership, Message, NodeState};
+use crate::store::protocol::message::{Event, MembershipMessage, Message, NodeState};
 use crate::store::protocol::outbox::Outbox;
-use crate::store::replica::handoff::Place;
+use crate::store::replica::handoff::HintKey;
 use crate::store::replica::journal::Entry;
 use crate::store::storage::disk::Disk;
 
@@ -52,8 +52,8 @@ impl<D: Disk> Node<D> {
                 // Ignore the hint limits, or a node holding hints for a dead peer could never
                 // leave.
                 Some(replica) => {
-                    let is_available =
-                        self.is_responsible(&key, intended, stage) && self.replica.is_well();
+                    let is_available = self.is_responsible(&key, intended, stage)
+                        && self.replica.is_storage_healthy();
                     is_available && self.may_inherit_hint(&(key.clone(), replica), &siblings)
                 }
                 None => self.accepts_write(&key, None, stage) && self.stays_owner(&key, stage),
@@ -63,7 +63,7 @@ impl<D: Disk> Node<D> {
                     .track_unowned(&key, intended, stage, &mut self.replica, out);
                 let (target, contents) = ((&key, intended), (&siblings, age));
                 self.replica
-                    .handed_over((from, hint), target, contents, out);
+                    .receive_hint((from, hint), target, contents, out);
             }
             Message::HandedOver { hint } => self.handle_hint_ack(from, hint, out),
             // A rejected repair is dropped, and a rejected hint stays with its sender.
@@ -97,7 +97,7 @@ impl<D: Disk> Node<D> {
                 place: intended,
                 life: generation,
             } => {
-                let local = self.replica.life();
+                let local = self.replica.generation();
                 if generation != local {
                     out.send(
                         from,
@@ -106,7 +106,7 @@ impl<D: Disk> Node<D> {
                             life: local,
                         },
                     );
-                } else if !self.replica.is_first(from, request) {
+                } else if !self.replica.register_write(from, request) {
                     // A duplicate write: the reply to the first copy stands.
                 } else if self.accepts_write(&key, intended, stage)
                     && self.has_complete_data(&key, intended)
@@ -170,7 +170,7 @@ impl<D: Disk> Node<D> {
 
     /// Returns whether this node may take over a hint from another fallback. It refuses a second
     /// copy of the same write as long as the sender can wait for the intended replica.
-    fn may_inherit_hint(&self, hint: &Place, siblings: &Siblings) -> bool {
+    fn may_inherit_hint(&self, hint: &HintKey, siblings: &Siblings) -> bool {
         let stays_replica = |layout: &Layout| layout.will_keep(hint.1, hint.0.token());
         let can_wait = self.membership.layout().is_some_and(stays_replica);
         !can_wait || !self.replica.hints().has_other_copy(hint, siblings)
@@ -189,7 +189,7 @@ impl<D: Disk> Node<D> {
     fn has_complete_data(&self, key: &Key, intended: Option<NodeId>) -> bool {
         let is_readable = match intended {
             Some(_) => self.replica.can_read(),
-            None => self.replica.speaks_for(key.token()),
+            None => self.replica.can_serve(key.token()),
         };
         self.membership.layout().is_some() && is_readable
     }
@@ -209,19 +209,19 @@ impl<D: Disk> Node<D> {
                 Message::Written { request, .. } | Message::Replicated { request } => {
                     out.observe(Event::Stored { request: *request });
                 }
-                Message::Membership(Membership::Taken(stage)) => {
+                Message::Membership(MembershipMessage::Taken(stage)) => {
                     self.membership.handle_release_synced(*stage, out)
                 }
                 _ => {}
             }
             out.send(to, message);
         }
-        if self.replica.journal_is_due(out.now) {
+        if self.replica.journal_needs_compaction(out.now) {
             let is_versioned = self.epoch > Epoch::default();
-            let settings = is_versioned.then(|| Entry::Settings(self.adopted()));
-            let mut entries = self.replica.entries(out.now);
+            let settings = is_versioned.then(|| Entry::Settings(self.versioned_settings()));
+            let mut entries = self.replica.journal_entries(out.now);
             entries.extend(self.membership.journal_entries(settings));
-            self.replica.renew_journal(&entries, out.now);
+            self.replica.compact_journal(&entries, out.now);
         }
     }
 }

@@ -11,7 +11,7 @@ use crate::store::anti_entropy;
 use crate::store::membership::ownership::{held_ranges, hold_preloaded, owned_ranges};
 use crate::store::membership::recovery::schedule_resync;
 use crate::store::protocol::layout::{Layout, Placement, Stage};
-use crate::store::protocol::message::{Comparison, Message, NodeState};
+use crate::store::protocol::message::{AntiEntropyMessage, Message, NodeState};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::RangeSet;
 use crate::store::storage::disk::Disk;
@@ -42,15 +42,15 @@ struct Source {
 impl<D: Disk> Node<D> {
     /// Starts a resync, or moves on to the next source after a timeout.
     pub(super) fn handle_resync_timeout(&mut self, out: &mut Outbox<'_>) {
-        self.replica.look_for_room(out);
-        let corrupt = self.replica.damaged();
+        self.replica.retry_salvage(out);
+        let corrupt = self.replica.corrupt_ranges();
         let Some(layout) = self.membership.layout() else {
             return;
         };
         if corrupt.is_empty() || self.membership.state() == NodeState::Removed {
             return;
         }
-        let scope = Some((layout.stage(), self.replica.life()));
+        let scope = Some((layout.stage(), self.replica.generation()));
         let is_member = |source: &Source| !layout.has_lost(source.node);
         self.resync.sources.retain(is_member);
         if self.resync.scope == scope {
@@ -89,9 +89,9 @@ impl<D: Disk> Node<D> {
         if self.membership.layout().is_none() || !self.replica.can_read() {
             return;
         }
-        let page = anti_entropy::all_of(self.replica.storage(), tokens);
-        if let Some((cells, until)) = self.replica.noted(page) {
-            let fetched = Comparison::Fetched {
+        let page = anti_entropy::record_page(self.replica.storage(), tokens);
+        if let Some((cells, until)) = self.replica.ok_or_queue_error(page) {
+            let fetched = AntiEntropyMessage::Fetched {
                 number,
                 cells,
                 until,
@@ -104,10 +104,10 @@ impl<D: Disk> Node<D> {
     pub(super) fn handle_fetch_reply(
         &mut self,
         from: NodeId,
-        reply: Comparison,
+        reply: AntiEntropyMessage,
         out: &mut Outbox<'_>,
     ) {
-        let Comparison::Fetched {
+        let AntiEntropyMessage::Fetched {
             number,
             cells,
             until,
@@ -140,14 +140,14 @@ impl<D: Disk> Node<D> {
         let Some(layout) = self.membership.layout() else {
             return;
         };
-        let generation = self.replica.life();
+        let generation = self.replica.generation();
         let scope = Some((layout.stage(), generation));
         let Some(source) = self.resync.sources.front_mut() else {
             if self.resync.scope != scope {
                 // More corruption was found in the meantime, or the owners changed.
                 return self.handle_resync_timeout(out);
             }
-            let owned = owned_ranges(self.id, layout.settled_in().1);
+            let owned = owned_ranges(self.id, layout.last_settled().1);
             if !hold_preloaded(&mut self.replica, &owned) {
                 // This uncovered more corruption.
                 return schedule_resync(out);
@@ -157,7 +157,7 @@ impl<D: Disk> Node<D> {
                 ..Resync::default()
             };
             self.membership.delete_unowned(&mut self.replica);
-            self.replica.is_whole(out);
+            self.replica.finish_resync(out);
             return self.membership.send_batches(&mut self.replica, out);
         };
         let number = source.pending.unwrap_or_else(|| {
@@ -165,7 +165,7 @@ impl<D: Disk> Node<D> {
             self.resync.number
         });
         source.pending = Some(number);
-        let fetch = Comparison::Fetch {
+        let fetch = AntiEntropyMessage::Fetch {
             number,
             tokens: source.tokens.clone(),
         };
@@ -178,7 +178,7 @@ impl<D: Disk> Node<D> {
 /// old owners still have data that was corrupted on a new owner.
 fn owners(layout: &Layout) -> SortedMap<NodeId, RangeSet> {
     let held = |placement: &Placement| held_ranges(&placement.ring, placement.sizes.replication);
-    let mut owners = held(layout.settled_in().1);
+    let mut owners = held(layout.last_settled().1);
     for (node, tokens) in layout
         .change()
         .into_iter()

@@ -10,9 +10,11 @@ use std::sync::Arc;
 use crate::ring::NodeId;
 use crate::store::membership::claimant::refuse;
 use crate::store::membership::poll::{AdminRequest, SettingsRequest};
-use crate::store::model::settings::{Adopted, AntiEntropy, Epoch, Settings, SettingsChange};
+use crate::store::model::settings::{
+    AntiEntropy, Epoch, Settings, SettingsChange, VersionedSettings,
+};
 use crate::store::protocol::layout::ChangeError;
-use crate::store::protocol::message::{Event, Message, NodeState, SettingsNews};
+use crate::store::protocol::message::{Event, Message, NodeState, SettingsMessage};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::journal::Entry;
 use crate::store::storage::disk::Disk;
@@ -45,7 +47,7 @@ impl<D: Disk> Node<D> {
             Err(reason) => return refuse(from, reason, out),
         };
         if decider != self.id {
-            let message = Message::Settings(SettingsNews::Wanted(change));
+            let message = Message::Settings(SettingsMessage::Wanted(change));
             return self.membership.forward(from, decider, message, out);
         }
         if let Err(reason) = self.decide(from, change, out) {
@@ -67,25 +69,25 @@ impl<D: Disk> Node<D> {
     pub(super) fn receive_settings(
         &mut self,
         from: NodeId,
-        message: SettingsNews,
+        message: SettingsMessage,
         out: &mut Outbox<'_>,
     ) {
         if self.membership.is_non_member(from) {
             return self.membership.send_layout(from, out);
         }
         match message {
-            SettingsNews::Wanted(change) => self.request_settings(from, change, out),
-            SettingsNews::Adopt(adopted) => {
+            SettingsMessage::Wanted(change) => self.request_settings(from, change, out),
+            SettingsMessage::Adopt(adopted) => {
                 // The decider also rebroadcasts settings that a previous decider chose.
                 let is_new = self.adopt(&adopted, out) && from != self.id;
                 if is_new && self.membership.decider() == Ok(self.id) {
                     self.with_membership(|membership, cx| membership.broadcast_settings(cx, out));
                 }
                 self.send_newer_settings(from, adopted.epoch, out);
-                let ack = Message::Settings(SettingsNews::Taken(self.epoch));
-                self.replica.say_when_stored(from, ack, out);
+                let ack = Message::Settings(SettingsMessage::Taken(self.epoch));
+                self.replica.send_after_sync(from, ack, out);
             }
-            SettingsNews::Taken(epoch) => self
+            SettingsMessage::Taken(epoch) => self
                 .settings_broadcast
                 .handle_ack(from, epoch, self.epoch, out),
         }
@@ -94,22 +96,22 @@ impl<D: Disk> Node<D> {
     /// Sends the current settings to `node` if its `epoch` is older.
     pub(super) fn send_newer_settings(&self, node: NodeId, epoch: Epoch, out: &mut Outbox<'_>) {
         if epoch < self.epoch {
-            let adopt = SettingsNews::Adopt(Box::new(self.adopted()));
+            let adopt = SettingsMessage::Adopt(Box::new(self.versioned_settings()));
             out.send(node, Message::Settings(adopt));
         }
     }
 
     /// Returns the current settings together with their epoch.
     #[must_use]
-    pub fn adopted(&self) -> Adopted {
-        Adopted {
+    pub fn versioned_settings(&self) -> VersionedSettings {
+        VersionedSettings {
             epoch: self.epoch,
             settings: self.settings(),
         }
     }
 
     pub(super) fn handle_broadcast_timeout(&mut self, out: &mut Outbox<'_>) {
-        let (adopted, mut nodes) = (self.adopted(), self.membership.members());
+        let (adopted, mut nodes) = (self.versioned_settings(), self.membership.members());
         if self.membership.state() == NodeState::Removed {
             // Peers ignore a removed node.
             nodes = Arc::default();
@@ -131,7 +133,7 @@ impl<D: Disk> Node<D> {
     }
 
     /// Adopts the given settings if they are newer and valid. Returns whether they were adopted.
-    fn adopt(&mut self, adopted: &Adopted, out: &mut Outbox<'_>) -> bool {
+    fn adopt(&mut self, adopted: &VersionedSettings, out: &mut Outbox<'_>) -> bool {
         if adopted.epoch <= self.epoch {
             return false;
         }
@@ -142,13 +144,14 @@ impl<D: Disk> Node<D> {
         }
         let before = std::mem::replace(&mut self.settings, adopted.settings);
         self.epoch = adopted.epoch;
-        self.replica.remember(&Entry::Settings(self.adopted()), out);
+        self.replica
+            .write_journal(&Entry::Settings(self.versioned_settings()), out);
         out.observe(Event::SettingsAdopted {
             epoch: adopted.epoch.number,
         });
         self.replica.configure(&self.settings);
         self.replica.set_work_timer(out);
-        self.gossip.tell_epoch(self.epoch);
+        self.gossip.set_epoch(self.epoch);
         match (before.gossips, self.settings.gossips) {
             (false, true) => {
                 self.with_membership(|membership, cx| membership.update_gossip_peers(cx, out))
@@ -183,11 +186,14 @@ impl<D: Disk> Node<D> {
         change: SettingsChange,
         out: &mut Outbox<'_>,
     ) -> Result<(), ChangeError> {
-        let current = self.adopted();
+        let current = self.versioned_settings();
         let next = current
-            .next((self.id, self.replica.life()), &change)
+            .next((self.id, self.replica.generation()), &change)
             .map_err(ChangeError::Setting)?;
-        let (quorum, before) = (next.settings.sizes(), current.settings.sizes());
+        let (quorum, before) = (
+            next.settings.quorum_config(),
+            current.settings.quorum_config(),
+        );
         if quorum != before {
             if self.membership.needs_poll() {
                 let request = AdminRequest::Settings(change);
@@ -199,7 +205,7 @@ impl<D: Disk> Node<D> {
             }
             self.with_membership(|membership, cx| membership.change_quorum(quorum, cx, out))?;
         }
-        if next.settings.with_sizes(before) != current.settings {
+        if next.settings.with_quorum_config(before) != current.settings {
             self.adopt(&next, out);
             self.with_membership(|membership, cx| membership.broadcast_settings(cx, out));
         } else if quorum == before {

@@ -8,22 +8,22 @@ use crate::store::membership::MembershipState;
 use crate::store::membership::ownership::{allowed_ranges, owned_ranges};
 use crate::store::membership::recovery::schedule_resync;
 use crate::store::model::pair::Key;
-use crate::store::model::settings::{Adopted, SettingError};
+use crate::store::model::settings::{SettingError, VersionedSettings};
 use crate::store::model::version::{Actor, Siblings};
 use crate::store::protocol::layout::{ChangeError, Layout};
 use crate::store::protocol::message::Event;
 use crate::store::protocol::outbox::Outbox;
-use crate::store::replica::journal::{Entry, Journal, JournalError, Memory};
-use crate::store::replica::{Replica, only, since, store_settings};
+use crate::store::replica::journal::{Entry, Journal, JournalError, RecoveredState};
+use crate::store::replica::{Replica, actor_epoch, lsm_settings, single_token};
 use crate::store::storage::disk::{Disk, DiskError, MemoryDisk};
-use crate::store::storage::{Cells, Lsm, LsmError, LsmSettings, RangeSet, Storage};
+use crate::store::storage::{Lsm, LsmError, LsmSettings, RangeSet, Storage, StorageEngine};
 use crate::store::tombstone_gc::Collector;
 
 use super::Node;
 
 /// The resources that a node runs on.
 #[derive(Clone, Debug)]
-pub struct Machine<D> {
+pub struct NodeResources<D> {
     /// The disk that holds the journal and the storage engine's files.
     pub disk: D,
     /// Storage engine options. The cluster settings override the memtable, log and filter options.
@@ -49,7 +49,7 @@ pub enum OpenError {
     Change(#[from] ChangeError),
 }
 
-impl<D: Disk> Machine<D> {
+impl<D: Disk> NodeResources<D> {
     /// Uses `disk` with [`LsmSettings::SMALL`] and no preloaded dataset.
     pub const fn new(disk: D) -> Self {
         Self {
@@ -71,7 +71,7 @@ pub fn format(disk: &mut impl Disk, layout: &Layout) -> Result<(), OpenError> {
     let placement = layout.placement().clone();
     Ok(Journal::format(
         disk,
-        &[Entry::Life(0), Entry::Layout(version, placement)],
+        &[Entry::Generation(0), Entry::Layout(version, placement)],
     )?)
 }
 
@@ -84,18 +84,18 @@ impl Node<MemoryDisk> {
     #[must_use]
     pub fn restored(
         id: NodeId,
-        settings: impl Into<Adopted>,
+        settings: impl Into<VersionedSettings>,
         layout: Layout,
         storage: Storage,
     ) -> Self {
-        let mut resources = Machine::new(MemoryDisk::default());
+        let mut resources = NodeResources::new(MemoryDisk::default());
         let result = format(&mut resources.disk, &layout)
-            .and_then(|()| Self::founded(id, settings, layout, resources))
+            .and_then(|()| Self::bootstrap(id, settings, layout, resources))
             .and_then(|mut node| {
                 let rows = storage
                     .keyspace()
                     .map(|keyspace| (keyspace, storage.held()));
-                node.stock(rows, storage.cells())?;
+                node.preload(rows, storage.records())?;
                 Ok(node)
             });
         result.expect("an in-memory node needs valid settings")
@@ -108,8 +108,8 @@ impl Node<MemoryDisk> {
     ///
     /// Panics if the settings are invalid.
     #[must_use]
-    pub fn joining(id: NodeId, settings: impl Into<Adopted>) -> Self {
-        let resources = Machine::new(MemoryDisk::default());
+    pub fn joining(id: NodeId, settings: impl Into<VersionedSettings>) -> Self {
+        let resources = NodeResources::new(MemoryDisk::default());
         Self::open(id, settings, resources).expect("an in-memory node needs valid settings")
     }
 }
@@ -123,23 +123,23 @@ impl<D: Disk> Node<D> {
     /// - [`OpenError::Settings`] if the settings are invalid.
     /// - [`OpenError::Journal`] if the disk fails or a node has already used it.
     /// - [`OpenError::Store`] if the storage engine cannot be opened.
-    pub fn founded(
+    pub fn bootstrap(
         id: NodeId,
-        settings: impl Into<Adopted>,
+        settings: impl Into<VersionedSettings>,
         layout: Layout,
-        resources: Machine<D>,
+        resources: NodeResources<D>,
     ) -> Result<Self, OpenError> {
         let settings = settings.into();
         settings.settings.check()?;
         let mut disk = resources.disk;
-        let journal = Journal::first(&mut disk)?;
-        let store = store_settings(resources.store, &settings.settings);
+        let journal = Journal::create(&mut disk)?;
+        let store = lsm_settings(resources.store, &settings.settings);
         let engine = Lsm::open(disk, store)?;
         let version = layout.stage().version;
-        let storage = Storage::of(engine)?;
+        let storage = Storage::new(engine)?;
         let actor = Actor {
             node: id,
-            since: since(0, version),
+            since: actor_epoch(0, version),
         };
         let replica = Replica::new(actor, 0, storage, journal, RangeSet::default());
         let membership = MembershipState::bootstrap(id, layout);
@@ -152,7 +152,7 @@ impl<D: Disk> Node<D> {
     /// # Errors
     ///
     /// Returns [`OpenError::Store`] if a write fails. Part of the data may have been stored.
-    pub fn stock<'a>(
+    pub fn preload<'a>(
         &mut self,
         rows: Option<(&Arc<Keyspace>, &RangeSet)>,
         cells: impl IntoIterator<Item = (&'a Key, &'a Siblings)>,
@@ -175,19 +175,19 @@ impl<D: Disk> Node<D> {
     /// previous generation had not synced are lost locally but may have been seen elsewhere.
     ///
     /// ```
-    /// use ringlab::{store::storage::disk::MemoryDisk, store::node::{Machine, Node, format}};
+    /// use ringlab::{store::storage::disk::MemoryDisk, store::node::{NodeResources, Node, format}};
     /// # use ringlab::{store::model::pair::{Key, Value}, store::model::version::Siblings};
     /// # use ringlab::{HashRing, store::protocol::layout::Layout, ring::NodeId, store::model::settings::Settings};
     /// # let ring = HashRing::builder().nodes(["amber"]).build()?.ring().clone();
     /// # let layout = Layout::settled(1, ring.into(), Settings::DEFAULT.sizes());
-    /// # let (key, cell) = (Key::new(b"left-pad")?, Siblings::loaded(Value::new(b"42")?));
+    /// # let (key, cell) = (Key::new(b"left-pad")?, Siblings::preloaded(Value::new(b"42")?));
     /// let disk = std::rc::Rc::new(std::cell::RefCell::new(MemoryDisk::default()));
     /// format(&mut disk.clone(), &layout)?;
-    /// let machine = Machine::new(disk.clone());
-    /// let mut first = Node::founded(NodeId(0), Settings::DEFAULT, layout, machine)?;
-    /// first.stock(None, [(&key, &cell)])?;
+    /// let machine = NodeResources::new(disk.clone());
+    /// let mut first = Node::bootstrap(NodeId(0), Settings::DEFAULT, layout, machine)?;
+    /// first.preload(None, [(&key, &cell)])?;
     /// drop(first);
-    /// let second = Node::open(NodeId(0), Settings::DEFAULT, Machine::new(disk))?;
+    /// let second = Node::open(NodeId(0), Settings::DEFAULT, NodeResources::new(disk))?;
     /// assert_eq!(second.cell(&key), Some(cell));
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
@@ -203,24 +203,24 @@ impl<D: Disk> Node<D> {
     /// - [`OpenError::Change`] if the membership change in the journal is invalid.
     pub fn open(
         id: NodeId,
-        settings: impl Into<Adopted>,
-        resources: Machine<D>,
+        settings: impl Into<VersionedSettings>,
+        resources: NodeResources<D>,
     ) -> Result<Self, OpenError> {
         let mut disk = resources.disk;
         let (mut journal, mut recovered) = match Journal::open(&mut disk)? {
             Some(existing) => existing,
             None => {
-                Journal::format(&mut disk, &[Entry::Life(0)])?;
-                (Journal::first(&mut disk)?, Memory::default())
+                Journal::format(&mut disk, &[Entry::Generation(0)])?;
+                (Journal::create(&mut disk)?, RecoveredState::default())
             }
         };
         let settings = latest_settings(settings.into(), recovered.settings.take());
         settings.settings.check()?;
-        let store = store_settings(resources.store, &settings.settings);
+        let store = lsm_settings(resources.store, &settings.settings);
         // Unreadable ranges are journaled so that they are resynced from other replicas.
         let mut record_corruption = |corrupt: RangeSet, disk: &mut D| {
-            recovered.damaged = recovered.damaged.union(&corrupt);
-            journal.write(&Entry::Damaged(corrupt));
+            recovered.corrupt_ranges = recovered.corrupt_ranges.union(&corrupt);
+            journal.write(&Entry::Corrupt(corrupt));
             journal.sync(disk)
         };
         let engine = Lsm::salvage(disk, store, |corrupt, disk| {
@@ -232,7 +232,7 @@ impl<D: Disk> Node<D> {
         let mut storage = count_records(engine, record_corruption)?;
         let layout = recovered.layout()?;
         let held = preloaded_ranges(id, &recovered, layout.as_ref());
-        let is_over = |layout: &&Layout| recovered.strays_of <= Some(layout.stage().version);
+        let is_over = |layout: &&Layout| recovered.unowned_version <= Some(layout.stage().version);
         if let Some(layout) = layout.as_ref().filter(is_over) {
             // A crash may have interrupted the deletion of unowned ranges.
             storage.try_release(&allowed_ranges(id, layout).complement())?;
@@ -243,10 +243,16 @@ impl<D: Disk> Node<D> {
         let version = layout.as_ref().map_or(0, |layout| layout.stage().version);
         let actor = Actor {
             node: id,
-            since: since(recovered.life, version),
+            since: actor_epoch(recovered.generation, version),
         };
         let membership = MembershipState::recover(id, layout, &recovered);
-        let mut replica = Replica::new(actor, recovered.life, storage, journal, recovered.damaged);
+        let mut replica = Replica::new(
+            actor,
+            recovered.generation,
+            storage,
+            journal,
+            recovered.corrupt_ranges,
+        );
         replica.hints_mut().restore(recovered.hints);
         Ok(Self::new(id, settings, membership, replica))
     }
@@ -257,10 +263,10 @@ impl<D: Disk> Node<D> {
         self.with_membership(|membership, cx| membership.update_gossip_peers(cx, out));
         self.apply_initial_settings(out);
         Collector::set_timer(self.settings.tombstone_grace, out);
-        self.replica.hints_mut().begin(out);
+        self.replica.hints_mut().start(out);
         // Every open flushes the log to a new table, so a compaction may be due.
-        self.replica.work_soon(out);
-        if !self.replica.damaged().is_empty() {
+        self.replica.schedule_work(out);
+        if !self.replica.corrupt_ranges().is_empty() {
             schedule_resync(out);
         }
         self.membership.resume_change(out);
@@ -283,12 +289,14 @@ fn count_records<D: Disk>(
                 while let Err(LsmError::Damaged(corruption)) = result {
                     record_corruption(corruption.range.into(), storage.engine_mut().disk_mut())?;
                     lost = lost.union(&corruption.range.into());
-                    result = storage.engine_mut().cut_out(&corruption.file, &lost);
+                    result = storage
+                        .engine_mut()
+                        .drop_corrupt_blocks(&corruption.file, &lost);
                 }
                 result?;
             }
             Err(LsmError::Malformed(token)) => {
-                record_corruption(only(token), storage.engine_mut().disk_mut())?;
+                record_corruption(single_token(token), storage.engine_mut().disk_mut())?;
                 storage.engine_mut().erase_malformed(token)?;
             }
             Err(error) => return Err(error),
@@ -297,7 +305,10 @@ fn count_records<D: Disk>(
 }
 
 /// Returns the settings with the later epoch, preferring `given` on a tie.
-fn latest_settings(given: Adopted, journaled: Option<Adopted>) -> Adopted {
+fn latest_settings(
+    given: VersionedSettings,
+    journaled: Option<VersionedSettings>,
+) -> VersionedSettings {
     match journaled {
         Some(journaled) if journaled.epoch > given.epoch => journaled,
         _ => given,
@@ -307,8 +318,8 @@ fn latest_settings(given: Adopted, journaled: Option<Adopted>) -> Adopted {
 /// Returns the ranges of the preloaded dataset that a recovered node holds: those it owns in the
 /// settled layout and those received since. During a change this includes every range it gains,
 /// because the disk may have lost batches that the node acknowledged.
-fn preloaded_ranges(id: NodeId, recovered: &Memory, layout: Option<&Layout>) -> RangeSet {
-    let owned = layout.map(|layout| owned_ranges(id, layout.settled_in().1));
+fn preloaded_ranges(id: NodeId, recovered: &RecoveredState, layout: Option<&Layout>) -> RangeSet {
+    let owned = layout.map(|layout| owned_ranges(id, layout.last_settled().1));
     let gains = layout.and_then(Layout::change);
     let gains = gains.and_then(|change| change.gains.get(&id).cloned());
     let held = owned.unwrap_or_default().union(&recovered.received);

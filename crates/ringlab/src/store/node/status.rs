@@ -33,7 +33,7 @@ impl<D: Disk> Node<D> {
     /// Returns the membership change that is on hold while this node, after a restart, polls its
     /// peers for changes it may have lost.
     #[must_use]
-    pub fn waiting_wish(&self) -> Option<&MembershipChange> {
+    pub fn deferred_change(&self) -> Option<&MembershipChange> {
         self.membership.deferred_change()
     }
 
@@ -52,8 +52,8 @@ impl<D: Disk> Node<D> {
 
     /// Returns the versions of `key` held as hints for unreachable replicas.
     #[must_use]
-    pub fn kept(&self, key: &Key) -> Siblings {
-        self.replica.hints().known(key)
+    pub fn hinted_versions(&self, key: &Key) -> Siblings {
+        self.replica.hints().merged_versions(key)
     }
 
     /// Returns the amount of data stored. O(1).
@@ -70,8 +70,8 @@ impl<D: Disk> Node<D> {
 
     /// Returns `false` if the disk is full or has failed, or if any range is waiting for a resync.
     #[must_use]
-    pub fn is_well(&self) -> bool {
-        self.replica.is_well() && self.replica.damaged().is_empty()
+    pub fn is_storage_healthy(&self) -> bool {
+        self.replica.is_storage_healthy() && self.replica.corrupt_ranges().is_empty()
     }
 
     /// Returns the number of requests that this node is coordinating.

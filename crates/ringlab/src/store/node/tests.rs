@@ -19,7 +19,9 @@ use crate::store::model::pair::{Key, Value};
 use crate::store::model::settings::{Merge, REQUEST_DEADLINE};
 use crate::store::model::version::{Siblings, VersionVector};
 use crate::store::protocol::layout::{Change, MembershipChange, Stage};
-use crate::store::protocol::message::{Answered, Event, Membership, NewVersion, Outcome};
+use crate::store::protocol::message::{
+    Event, MembershipMessage, NewVersion, Outcome, OutcomeSummary,
+};
 use crate::store::storage::{RangeSet, Storage};
 
 const SETTINGS: Settings = Settings::DEFAULT;
@@ -38,14 +40,14 @@ fn ring(nodes: u32) -> Arc<Ring> {
 }
 
 fn node(id: u32, nodes: u32) -> Node {
-    let layout = Layout::settled(1, ring(nodes), SETTINGS.sizes());
+    let layout = Layout::settled(1, ring(nodes), SETTINGS.quorum_config());
     Node::restored(NodeId(id), SETTINGS, layout, Storage::default())
 }
 
 /// Restarts `node` from its disk.
 fn reopened(mut node: Node) -> Node {
     let disk = std::mem::take(node.replica.storage_mut().engine_mut().disk_mut());
-    Node::open(node.id, SETTINGS, Machine::new(disk)).unwrap()
+    Node::open(node.id, SETTINGS, NodeResources::new(disk)).unwrap()
 }
 
 fn handle(node: &mut Node, input: Input) -> Vec<Effect> {
@@ -111,10 +113,10 @@ fn sends(effects: &[Effect]) -> Vec<(&NodeId, &Message)> {
 #[test]
 fn failed_sync_marks_storage_unhealthy() {
     let mut node = Node::joining(NodeId(7), SETTINGS);
-    assert!(node.is_well());
+    assert!(node.is_storage_healthy());
     *node.replica.storage_mut().engine_mut().disk_mut() = MemoryDisk::default();
     handle(&mut node, Input::Sync);
-    assert!(!node.is_well());
+    assert!(!node.is_storage_healthy());
 }
 
 #[test]
@@ -160,7 +162,7 @@ fn ignores_duplicate_of_declined_write() {
     handle(&mut node, from(2, write(foreign.clone(), 1)));
     let again = handle(&mut node, from(2, write(foreign, 2)));
     assert!(sends(&again).is_empty());
-    assert_eq!(node.storage().try_cells().unwrap().len(), 0);
+    assert_eq!(node.storage().try_records().unwrap().len(), 0);
 }
 
 /// A node does not know which writes an earlier generation accepted.
@@ -176,7 +178,7 @@ fn rejects_write_for_other_generation() {
         sends(&effects)[..],
         [(&NodeId(2), Message::OtherLife { life: 0, .. })]
     ));
-    assert_eq!(node.storage().try_cells().unwrap().len(), 0);
+    assert_eq!(node.storage().try_records().unwrap().len(), 0);
 }
 
 /// A context from a wiped cluster can cover dots that have not been issued yet. A write with such a
@@ -243,10 +245,10 @@ fn declines_unowned_key_unless_sender_is_ahead() {
         sends(&declined)[..],
         [(_, Message::Declined { .. })]
     ));
-    assert_eq!(node.storage().try_cells().unwrap().len(), 0);
+    assert_eq!(node.storage().try_records().unwrap().len(), 0);
     // Use another coordinator, or the write would count as a duplicate.
     handle(&mut node, from(3, write(foreign, 2)));
-    let cells = node.storage().try_cells().unwrap();
+    let cells = node.storage().try_records().unwrap();
     assert_eq!(cells.len(), 1, "a sender with a later layout is trusted");
 }
 
@@ -263,7 +265,7 @@ fn empty_node_accepts_writes_only_at_announced() {
             request: RequestId::default(),
             stage: Stage { version: 2, step },
             key: key_of(1, 5, true),
-            siblings: Siblings::loaded(Value::new(b"1").unwrap()),
+            siblings: Siblings::preloaded(Value::new(b"1").unwrap()),
             place: None,
         };
         let effects = handle(&mut node, from(2, message));
@@ -300,7 +302,7 @@ fn unanswered_request_fails_at_deadline() {
     assert_eq!(at, Instant::ZERO + REQUEST_DEADLINE);
     let effects = handle(&mut node, Input::Timer(timer));
     let (needed, answered) = (2, 0);
-    let answer = Answered::QuorumUnreachable { needed, answered };
+    let answer = OutcomeSummary::QuorumUnreachable { needed, answered };
     let is_answer = |effect: &Effect| matches!(effect, Effect::Observe(Event::Answered { answer: a, .. }) if *a == answer);
     assert!(effects.iter().any(is_answer));
     assert_eq!(node.requests_in_flight(), 0);
@@ -384,13 +386,17 @@ fn stuck_leader_reports_once_and_backs_off() {
         version: 2,
         step: Step::Announced,
     };
-    let taken = |node| from(node, Message::Membership(Membership::Taken(stage)));
+    let taken = |node| from(node, Message::Membership(MembershipMessage::Taken(stage)));
     for node in 1..=3 {
         handle(&mut leader, taken(node));
     }
     let streams = handle(&mut leader, Input::Timer(TimerId::Step));
-    let stream =
-        |message: &Message| matches!(message, Message::Membership(Membership::Stream { .. }));
+    let stream = |message: &Message| {
+        matches!(
+            message,
+            Message::Membership(MembershipMessage::Stream { .. })
+        )
+    };
     assert!(sends(&streams).iter().all(|(_, message)| stream(message)));
 }
 
@@ -417,16 +423,19 @@ fn leader_polls_streaming_sources() {
     handle(&mut leader, Input::Sync);
     let (version, step) = (2, Step::Announced);
     for id in 1..=3 {
-        let taken = Membership::Taken(Stage { version, step });
+        let taken = MembershipMessage::Taken(Stage { version, step });
         handle(&mut leader, from(id, Message::Membership(taken)));
     }
     for id in 1..3 {
-        let streaming = Membership::Streaming { version };
+        let streaming = MembershipMessage::Streaming { version };
         handle(&mut leader, from(id, Message::Membership(streaming)));
     }
     let stream_requests = |effects: &[Effect]| {
         let stream = |sent: &&(&NodeId, &Message)| {
-            matches!(sent.1, Message::Membership(Membership::Stream { .. }))
+            matches!(
+                sent.1,
+                Message::Membership(MembershipMessage::Stream { .. })
+            )
         };
         sends(effects).iter().filter(stream).count()
     };
@@ -440,7 +449,7 @@ fn leader_polls_streaming_sources() {
                 _ => None,
             }));
             for &id in responsive {
-                let streaming = Membership::Streaming { version };
+                let streaming = MembershipMessage::Streaming { version };
                 handle(leader, from(id, Message::Membership(streaming)));
             }
         }
@@ -471,24 +480,28 @@ fn repeats_ack_and_never_skips_steps() {
         &request,
     )
     .unwrap();
-    let announce = || Message::Membership(Membership::Announce(Arc::new(change.clone())));
+    let announce = || Message::Membership(MembershipMessage::Announce(Arc::new(change.clone())));
     let mut node = node(1, 3);
     for _ in 0..2 {
         let mut effects = handle(&mut node, from(0, announce()));
         effects.extend(handle(&mut node, Input::Sync));
-        let taken =
-            |message: &Message| matches!(message, Message::Membership(Membership::TakenUp(_)));
+        let taken = |message: &Message| {
+            matches!(message, Message::Membership(MembershipMessage::TakenUp(_)))
+        };
         assert!(matches!(sends(&effects)[..], [(_, message)] if taken(message)));
     }
     let stage = Stage {
         version: 2,
         step: Step::Released,
     };
-    let skip = Message::Membership(Membership::Take(stage));
+    let skip = Message::Membership(MembershipMessage::Take(stage));
     let effects = handle(&mut node, from(0, skip));
     let sent = sends(&effects);
     assert!(
-        matches!(sent[..], [(_, Message::Membership(Membership::TakenUp(_)))]),
+        matches!(
+            sent[..],
+            [(_, Message::Membership(MembershipMessage::TakenUp(_)))]
+        ),
         "expected a report of the current stage: {sent:?}"
     );
     assert_eq!(node.layout().unwrap().stage().step, Step::Announced);

@@ -6,55 +6,55 @@ use crate::ring::NodeId;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Stage};
-use crate::store::protocol::message::{Collection, Message};
+use crate::store::protocol::message::{Message, TombstoneGcMessage};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::Replica;
 use crate::store::storage::disk::Disk;
-use crate::store::tombstone_gc::{CELLS_PER_ROUND, Collector, Field};
+use crate::store::tombstone_gc::{Collector, GcContext, RECORDS_PER_ROUND};
 
 use super::Node;
 
 impl<D: Disk> Node<D> {
     pub(super) fn run_tombstone_gc(&mut self, out: &mut Outbox<'_>) {
         let (collector, context, replica) = self.gc_context();
-        let scan = |from| replica.tombstones(from, CELLS_PER_ROUND);
+        let scan = |from| replica.tombstones(from, RECORDS_PER_ROUND);
         collector.round(&context, scan, out);
     }
 
     pub(super) fn receive_tombstone_gc(
         &mut self,
         from: NodeId,
-        message: Collection,
+        message: TombstoneGcMessage,
         out: &mut Outbox<'_>,
     ) {
         match message {
-            Collection::Ask {
+            TombstoneGcMessage::Ask {
                 number,
                 stage,
                 cells: tombstones,
             } if self.is_settled_at(stage) => {
                 self.confirm_tombstones(from, number, &tombstones, out)
             }
-            Collection::NothingElse {
+            TombstoneGcMessage::NothingElse {
                 number,
                 places: indices,
             } => {
                 let (collector, context, _) = self.gc_context();
-                collector.nothing_else(from, (number, indices), &context, out);
+                collector.handle_confirmation(from, (number, indices), &context, out);
             }
-            Collection::Forget {
+            TombstoneGcMessage::Forget {
                 stage,
                 cells: tombstones,
             } if self.is_settled_at(stage) => {
-                self.replica.forget(&tombstones, out);
+                self.replica.purge_tombstones(&tombstones, out);
             }
             // A node at a different stage may disagree with the sender about who owns the keys.
-            Collection::Ask { .. } | Collection::Forget { .. } => {}
+            TombstoneGcMessage::Ask { .. } | TombstoneGcMessage::Forget { .. } => {}
         }
     }
 
-    fn gc_context(&mut self) -> (&mut Collector, Field<'_>, &mut Replica<D>) {
-        let context = Field {
+    fn gc_context(&mut self) -> (&mut Collector, GcContext<'_>, &mut Replica<D>) {
+        let context = GcContext {
             layout: self.membership.stable_layout(),
             grace: self.settings.tombstone_grace,
         };
@@ -82,12 +82,12 @@ impl<D: Disk> Node<D> {
             }
         }
         if !indices.is_empty() {
-            let reply = Collection::NothingElse {
+            let reply = TombstoneGcMessage::NothingElse {
                 number,
                 places: indices,
             };
             let reply = Message::Collection(reply);
-            self.replica.say_when_stored(from, reply, out);
+            self.replica.send_after_sync(from, reply, out);
         }
     }
 
@@ -96,7 +96,7 @@ impl<D: Disk> Node<D> {
         let owns = |layout: &Layout| layout.serves(self.id, key.token());
         let is_replica = self.membership.layout().is_some_and(owns);
         let is_identical = !is_replica || self.replica.has_exactly(key, record);
-        is_identical && self.replica.hints().known(key).is_empty()
+        is_identical && self.replica.hints().merged_versions(key).is_empty()
     }
 
     fn is_settled_at(&self, stage: Stage) -> bool {

@@ -6,13 +6,13 @@
 use crate::keyspace::Load;
 use crate::ring::hash::Token;
 use crate::ring::{NodeId, TokenRange};
-use crate::store::model::quorum::{Fallback, SizesError};
+use crate::store::model::quorum::{Fallback, QuorumConfigError};
 use crate::store::model::version::Dot;
 use crate::store::protocol::layout::{ChangeError, Step};
-use crate::store::protocol::merkle::Incomparable;
+use crate::store::protocol::merkle::ScopeMismatch;
 
 /// Maximum number of ranges listed in [`Event::RangesLost`]. Its totals always cover all ranges.
-pub const LOST_RANGES_TOLD_MAX: usize = 256;
+pub const LOST_RANGES_REPORTED_MAX: usize = 256;
 
 /// Identifies a request. The client assigns it and must never reuse it on a coordinator.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -89,7 +89,7 @@ pub enum Event {
         /// The request ID.
         request: RequestId,
         /// A summary of the response.
-        answer: Answered,
+        answer: OutcomeSummary,
     },
     /// The coordinator finished a request because every replica replied or the deadline passed.
     Finished {
@@ -203,7 +203,7 @@ pub enum Event {
     RangesLost {
         /// The layout version that reassigns the ranges.
         version: u64,
-        /// The first [`LOST_RANGES_TOLD_MAX`] ranges that lost every owner.
+        /// The first [`LOST_RANGES_REPORTED_MAX`] ranges that lost every owner.
         ranges: Vec<TokenRange>,
         /// The share of the ring that lost every owner, in parts per million.
         millionths: u64,
@@ -320,7 +320,7 @@ pub enum Event {
         /// The result of the exchange.
         end: ExchangeEnd,
         /// Counters for the work done.
-        tally: ExchangeTally,
+        tally: ExchangeStats,
     },
 }
 
@@ -331,7 +331,7 @@ pub enum ExchangeEnd {
     /// The replicas reconciled every difference that the exchange found.
     Done,
     /// The replicas cannot be compared at present.
-    Refused(Unequal),
+    Refused(ExchangeRefusal),
     /// A response timed out. A later exchange finds the remaining differences.
     Late,
 }
@@ -339,7 +339,7 @@ pub enum ExchangeEnd {
 /// The reason an anti-entropy exchange cannot proceed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub enum Unequal {
+pub enum ExchangeRefusal {
     /// A membership change is in progress, or one of the nodes is not live.
     Moving,
     /// Anti-entropy is disabled on one of the nodes.
@@ -347,7 +347,7 @@ pub enum Unequal {
     /// A storage read failed.
     Unreadable,
     /// The Merkle trees have different scopes.
-    Trees(Incomparable),
+    Trees(ScopeMismatch),
     /// The initiator's anti-entropy settings changed during the exchange.
     Reconfigured,
 }
@@ -355,7 +355,7 @@ pub enum Unequal {
 /// The initiator's counters for one anti-entropy exchange.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub struct ExchangeTally {
+pub struct ExchangeStats {
     /// Requests sent.
     pub asked: u64,
     /// Merkle tree digests sent.
@@ -387,7 +387,7 @@ pub enum RequestKind {
 /// The outcome of a request, without its values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub enum Answered {
+pub enum OutcomeSummary {
     /// Stored by W replicas.
     Stored,
     /// The number of values read, zero if the key is absent.
@@ -418,7 +418,7 @@ pub enum Refusal {
     /// A request with the same ID is already in flight.
     RepeatedId,
     /// The requested N, R or W is out of range.
-    Sizes(SizesError),
+    Sizes(QuorumConfigError),
     /// The value exceeds the cluster's size limit.
     ValueTooLarge {
         /// The size of the value in bytes.

@@ -67,9 +67,9 @@ use std::sync::Arc;
 
 use crate::ring::{NodeId, Ring};
 use crate::sorted::SortedSet;
-use crate::store::model::quorum::Sizes;
+use crate::store::model::quorum::QuorumConfig;
 
-pub use self::change::{Bereft, Change, ChangeError, MembershipChange};
+pub use self::change::{Change, ChangeError, MembershipChange, PossibleDataLoss};
 pub use self::placement::Placement;
 
 /// A step of a membership change, in protocol order. Between `Announced` and `Released`, a change
@@ -195,7 +195,7 @@ impl Step {
 impl Layout {
     /// Creates a layout with no change in progress.
     #[must_use]
-    pub const fn settled(version: u64, ring: Arc<Ring>, quorum: Sizes) -> Self {
+    pub const fn settled(version: u64, ring: Arc<Ring>, quorum: QuorumConfig) -> Self {
         Self {
             version,
             placement: Placement {
@@ -271,7 +271,7 @@ impl Layout {
 
     /// Returns the last settled version and its placement, ignoring any change in progress.
     #[must_use]
-    pub const fn settled_in(&self) -> (u64, &Placement) {
+    pub const fn last_settled(&self) -> (u64, &Placement) {
         (self.version, &self.placement)
     }
 
@@ -322,19 +322,19 @@ impl Layout {
     }
 
     /// Records the leader that produced the settled version.
-    pub(crate) const fn was_ended_by(&mut self, leader: Option<NodeId>) {
+    pub(crate) const fn set_ended_by(&mut self, leader: Option<NodeId>) {
         self.ended_by = leader;
     }
 
     /// Reserves the node ids of an aborted change, so that later changes do not reuse them.
     /// O(virtual nodes).
-    pub(crate) fn keep_ids_of(&mut self, change: &Change) {
-        self.placement = change.withdrawn();
+    pub(crate) fn reserve_ids_of(&mut self, change: &Change) {
+        self.placement = change.placement_after_abort();
     }
 
     /// Skips aborted changes that this node missed. `placement` equals the current one, but its
     /// ring also reserves the node ids that those changes allocated.
-    pub(crate) fn goes_on_as(&mut self, version: u64, placement: Placement) {
+    pub(crate) fn skip_to_version(&mut self, version: u64, placement: Placement) {
         debug_assert!(self.active.is_none() && version >= self.version);
         debug_assert!(self.placement == placement);
         (self.version, self.placement) = (version, placement);

@@ -19,11 +19,11 @@ use std::ops::ControlFlow;
 
 use crate::ring::hash::Token;
 use crate::store::model::settings::BucketCount;
-use crate::store::storage::{Cells, RangeSet, Storage};
+use crate::store::storage::{RangeSet, Storage, StorageEngine};
 
 use self::buckets::Buckets;
-pub(crate) use self::cache::Forest;
-pub(crate) use self::digest::of_cell;
+pub(crate) use self::cache::TreeCache;
+pub(crate) use self::digest::record_digest;
 
 /// Children per tree node. The largest tree has four levels below the root, and a node's children
 /// fit in one message.
@@ -44,7 +44,7 @@ pub struct Scope {
 /// The reason two trees cannot be compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub enum Incomparable {
+pub enum ScopeMismatch {
     /// The layout versions differ.
     #[error("cannot compare Merkle trees with different layout versions")]
     Version,
@@ -69,14 +69,14 @@ pub enum Incomparable {
 ///
 /// let everything = RangeSet::from(TokenRange::whole(Token(0)));
 /// let (many, few) = (BucketCount::new(64)?, BucketCount::new(32)?);
-/// let tree = |storage: &Storage, buckets| Tree::of(storage, 1, everything.clone(), buckets);
+/// let tree = |storage: &Storage, buckets| Tree::build(storage, 1, everything.clone(), buckets);
 /// let (mut one, other) = (Storage::default(), Storage::default());
 /// let mut cell = Siblings::default();
-/// let dot = Dot { counter: 7, ..Dot::LOADED };
+/// let dot = Dot { counter: 7, ..Dot::PRELOADED };
 /// cell.write(dot, VersionVector::default(), Some(Value::new(b"1.3.0")?));
 /// one.join(&Key::new(b"left-pad")?, &cell);
 /// assert_eq!(tree(&one, many).differing(&tree(&other, many))?.len(), 1);
-/// assert_eq!(tree(&one, many).differing(&tree(&one, few)), Err(Incomparable::Buckets));
+/// assert_eq!(tree(&one, many).differing(&tree(&one, few)), Err(ScopeMismatch::Buckets));
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -93,7 +93,7 @@ impl Tree {
     pub fn empty(version: u64, ranges: RangeSet, buckets: BucketCount) -> Self {
         let scope = Scope {
             version,
-            ranges: digest::of_ranges(&ranges),
+            ranges: digest::ranges_digest(&ranges),
             buckets,
         };
         let heights = 0..=buckets.exponent().div_ceil(FAN_OUT_EXPONENT);
@@ -110,17 +110,17 @@ impl Tree {
 
     /// Builds a tree from the records in `ranges`. O(buckets + n log n) for n ranges and records.
     #[must_use]
-    pub fn of(storage: &Storage, version: u64, ranges: RangeSet, buckets: BucketCount) -> Self {
-        let Ok(tree) = Self::try_of(storage, version, ranges, buckets);
+    pub fn build(storage: &Storage, version: u64, ranges: RangeSet, buckets: BucketCount) -> Self {
+        let Ok(tree) = Self::try_build(storage, version, ranges, buckets);
         tree
     }
 
-    /// Builds a tree like [`Tree::of`] from a fallible storage engine.
+    /// Builds a tree like [`Tree::build`] from a fallible storage engine.
     ///
     /// # Errors
     ///
     /// Returns any error from [`Storage::visit`].
-    pub fn try_of<C: Cells>(
+    pub fn try_build<C: StorageEngine>(
         storage: &Storage<C>,
         version: u64,
         ranges: RangeSet,
@@ -130,8 +130,8 @@ impl Tree {
         let ranges: Vec<_> = tree.buckets.ranges().ranges().collect();
         for range in ranges {
             storage.visit(range, &mut |key, cell| {
-                let digest = of_cell(key, &storage.with_row(key, cell));
-                tree.change(key.token(), 0, digest);
+                let digest = record_digest(key, &storage.merge_preloaded(key, cell));
+                tree.update(key.token(), 0, digest);
                 ControlFlow::Continue(())
             })?;
         }
@@ -140,8 +140,8 @@ impl Tree {
 
     /// Replaces the digest of a record at `token`, where 0 means "no record". Ignores tokens
     /// outside the tree's ranges. O(log ranges + height).
-    pub fn change(&mut self, token: Token, before: u64, after: u64) {
-        let Some(bucket) = self.buckets.of(token) else {
+    pub fn update(&mut self, token: Token, before: u64, after: u64) {
+        let Some(bucket) = self.buckets.bucket_of(token) else {
             return;
         };
         let mut node = bucket as usize;
@@ -181,7 +181,7 @@ impl Tree {
     /// # Panics
     ///
     /// Panics if `height` is 0 or exceeds the root's height by more than one.
-    pub fn below(&self, height: u8, node: u32) -> impl Iterator<Item = u32> + use<> {
+    pub fn children(&self, height: u8, node: u32) -> impl Iterator<Item = u32> + use<> {
         let nodes = self.sums[usize::from(height) - 1].len() as u32;
         node * FAN_OUT..(node * FAN_OUT + FAN_OUT).min(nodes)
     }
@@ -203,13 +203,15 @@ impl Tree {
     /// # Errors
     ///
     /// Returns [`Incomparable`] if the trees have different scopes.
-    pub fn differing(&self, other: &Self) -> Result<Vec<u32>, Incomparable> {
+    pub fn differing(&self, other: &Self) -> Result<Vec<u32>, ScopeMismatch> {
         self.scope.comparable(other.scope)?;
         let mut differing = vec![0];
         for height in (0..=self.height()).rev() {
             differing.retain(|&node| self.digest(height, node) != other.digest(height, node));
             if height > 0 {
-                let children = differing.iter().flat_map(|&node| self.below(height, node));
+                let children = differing
+                    .iter()
+                    .flat_map(|&node| self.children(height, node));
                 differing = children.collect();
             }
         }
@@ -223,13 +225,13 @@ impl Scope {
     /// # Errors
     ///
     /// Returns the first mismatch among version, bucket count and ranges.
-    pub fn comparable(self, other: Self) -> Result<(), Incomparable> {
+    pub fn comparable(self, other: Self) -> Result<(), ScopeMismatch> {
         if self.version != other.version {
-            Err(Incomparable::Version)
+            Err(ScopeMismatch::Version)
         } else if self.buckets != other.buckets {
-            Err(Incomparable::Buckets)
+            Err(ScopeMismatch::Buckets)
         } else if self.ranges != other.ranges {
-            Err(Incomparable::Ranges)
+            Err(ScopeMismatch::Ranges)
         } else {
             Ok(())
         }

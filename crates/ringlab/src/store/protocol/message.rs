@@ -21,7 +21,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::store::model::health::Rumour;
+use crate::store::model::health::GossipUpdate;
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::settings::{Epoch, Merge, SettingsChange};
 use crate::store::model::version::{Siblings, VersionVector};
@@ -29,16 +29,16 @@ use crate::store::protocol::layout::{MembershipChange, Stage};
 use crate::store::storage::Batch;
 use crate::time::Instant;
 
-pub use self::anti_entropy::{Comparison, Difference, Question};
+pub use self::anti_entropy::{AntiEntropyMessage, Difference, ExchangeHeader};
 pub use self::command::Command;
-pub use self::membership::Membership;
+pub use self::membership::MembershipMessage;
 pub use self::options::Options;
 pub use self::outcome::{Answer, Certainty, Outcome};
-pub use self::settings::SettingsNews;
-pub use self::tombstone_gc::Collection;
+pub use self::settings::SettingsMessage;
+pub use self::tombstone_gc::TombstoneGcMessage;
 pub use crate::store::protocol::event::{
-    Answered, Event, ExchangeEnd, ExchangeTally, NodeState, Phase, Refusal, RequestId, RequestKind,
-    Unequal,
+    Event, ExchangeEnd, ExchangeRefusal, ExchangeStats, NodeState, OutcomeSummary, Phase, Refusal,
+    RequestId, RequestKind,
 };
 
 /// Estimated size of a message excluding keys and values, in bytes.
@@ -311,7 +311,7 @@ pub enum Message {
         hint: HintId,
     },
     /// A message of the membership protocol.
-    Membership(Membership),
+    Membership(MembershipMessage),
     /// A failure-detection probe with piggybacked gossip.
     Gossip {
         /// The probe or its acknowledgement.
@@ -322,15 +322,15 @@ pub enum Message {
         waits: bool,
         /// The epoch of the sender's settings.
         epoch: Epoch,
-        /// Peer status updates, at most [`RUMOURS_MAX`](crate::store::gossip::RUMOURS_MAX).
-        rumours: Vec<Rumour>,
+        /// Peer status updates, at most [`UPDATES_PER_MESSAGE_MAX`](crate::store::gossip::UPDATES_PER_MESSAGE_MAX).
+        rumours: Vec<GossipUpdate>,
     },
     /// A message of the settings broadcast.
-    Settings(SettingsNews),
+    Settings(SettingsMessage),
     /// An anti-entropy or resync message.
-    AntiEntropy(Comparison),
+    AntiEntropy(AntiEntropyMessage),
     /// A tombstone GC message.
-    Collection(Collection),
+    Collection(TombstoneGcMessage),
 }
 
 /// A SWIM failure-detection message.
@@ -411,7 +411,7 @@ impl Message {
             | Self::OtherLife { .. }
             | Self::TooManySiblings { .. }
             | Self::HandedOver { .. } => 0,
-            Self::Membership(Membership::Batch(batch)) => batch.load.bytes,
+            Self::Membership(MembershipMessage::Batch(batch)) => batch.load.bytes,
             Self::Membership(_) | Self::Settings(_) => 0,
             Self::Gossip { rumours, .. } => rumours.len() as u64 * GOSSIP_UPDATE_BYTES,
             Self::AntiEntropy(message) => message.bytes(),

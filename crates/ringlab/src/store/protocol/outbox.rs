@@ -47,7 +47,7 @@ impl<'a> Outbox<'a> {
     }
 
     /// Pops the next message that the node sent to itself.
-    pub(crate) fn next_own(&mut self) -> Option<Message> {
+    pub(crate) fn next_loopback(&mut self) -> Option<Message> {
         self.loopback.pop_front()
     }
 
@@ -60,8 +60,8 @@ impl<'a> Outbox<'a> {
     }
 
     /// Sets a timer for `delay` plus up to 25% jitter, so that nodes do not retry in lockstep.
-    pub(crate) fn set_timer_patiently(&mut self, id: TimerId, delay: Duration) {
-        let jitter = self.below((delay.as_micros() as u64 / 4).max(1));
+    pub(crate) fn set_timer_with_jitter(&mut self, id: TimerId, delay: Duration) {
+        let jitter = self.random_below((delay.as_micros() as u64 / 4).max(1));
         let at = self.now + delay + Duration::from_micros(jitter);
         self.set_timer(id, at);
     }
@@ -71,7 +71,7 @@ impl<'a> Outbox<'a> {
     }
 
     /// Returns a random number in `0..limit`. `limit` must not be zero.
-    pub(crate) fn below(&mut self, limit: u64) -> u64 {
+    pub(crate) fn random_below(&mut self, limit: u64) -> u64 {
         self.rng.next_u64() % limit
     }
 

@@ -10,11 +10,11 @@ use crate::store::protocol::message::RequestId;
 
 /// Number of recent writes remembered per coordinator. It equals the coordinator's limit on
 /// in-flight requests.
-pub const NAMED_MAX: usize = 16_384;
+pub const DEDUP_WINDOW: usize = 16_384;
 
 /// The IDs of recent writes, by coordinator.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Named {
+pub(super) struct WriteDedup {
     windows: SortedMap<NodeId, Window>,
 }
 
@@ -26,7 +26,7 @@ struct Window {
     order: VecDeque<RequestId>,
 }
 
-impl Named {
+impl WriteDedup {
     /// Drops the windows of coordinators that have left the cluster.
     pub(super) fn retain(&mut self, is_member: impl Fn(NodeId) -> bool) {
         self.windows
@@ -34,7 +34,7 @@ impl Named {
     }
 
     /// Records a write and returns whether it is new. O(log writes).
-    pub(super) fn is_new(&mut self, coordinator: NodeId, request: RequestId) -> bool {
+    pub(super) fn insert(&mut self, coordinator: NodeId, request: RequestId) -> bool {
         let windows = &mut self.windows;
         let window = windows
             .entry_near(coordinator, coordinator.index())
@@ -43,7 +43,7 @@ impl Named {
             return false;
         }
         window.order.push_back(request);
-        if window.order.len() > NAMED_MAX
+        if window.order.len() > DEDUP_WINDOW
             && let Some(oldest) = window.order.pop_front()
         {
             window.writes.remove(&oldest);
@@ -61,20 +61,20 @@ mod tests {
 
     #[test]
     fn keeps_separate_window_per_coordinator() {
-        let mut dedup = Named::default();
+        let mut dedup = WriteDedup::default();
         let id = |number| RequestId { number, leg: 0 };
-        assert!(dedup.is_new(NodeId(1), id(0)));
-        for number in 0..2 * NAMED_MAX as u64 {
-            assert!(dedup.is_new(NodeId(2), id(number)));
+        assert!(dedup.insert(NodeId(1), id(0)));
+        for number in 0..2 * DEDUP_WINDOW as u64 {
+            assert!(dedup.insert(NodeId(2), id(number)));
         }
         assert!(
-            !dedup.is_new(NodeId(1), id(0)),
+            !dedup.insert(NodeId(1), id(0)),
             "another coordinator's writes must not evict it"
         );
-        for number in 1..=NAMED_MAX as u64 {
-            assert!(dedup.is_new(NodeId(1), id(number)));
+        for number in 1..=DEDUP_WINDOW as u64 {
+            assert!(dedup.insert(NodeId(1), id(number)));
         }
-        assert!(dedup.is_new(NodeId(1), id(0)));
+        assert!(dedup.insert(NodeId(1), id(0)));
         dedup.retain(|node| node == NodeId(2));
         assert_eq!(
             dedup.windows.len(),

@@ -21,7 +21,7 @@ use crate::store::protocol::message::{AppendId, Event, Message, Record, TimerId}
 use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::journal::{Entry, JournalError};
 use crate::store::storage::disk::{Disk, DiskError};
-use crate::store::storage::{Cells, Damage, LsmError, LsmSettings, RangeSet, Work};
+use crate::store::storage::{Corruption, LsmError, LsmSettings, RangeSet, StorageEngine, Work};
 use crate::time::{Instant, doubled};
 
 use super::{APPENDS_WAITING_MAX, Replica};
@@ -31,11 +31,11 @@ pub const WORK_BYTES: u64 = 64 << 10;
 /// The delay between slices of background work.
 pub const WORK_INTERVAL: Duration = Duration::from_millis(10);
 /// The delay before retrying a sync on a full disk.
-pub const FULL_PATIENCE: Duration = Duration::from_secs(1);
+pub const DISK_FULL_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum doublings of the backoff for salvaging a file on a full disk, reaching over an hour.
 const SALVAGE_DOUBLINGS_MAX: u32 = 12;
 /// The delay before a resync request is retried.
-pub const REFETCH_PATIENCE: Duration = Duration::from_secs(5);
+pub const RESYNC_RETRY_INTERVAL: Duration = Duration::from_secs(5);
 /// Maximum number of storage errors queued per input. Further ones are redundant and dropped.
 const QUEUED_ERRORS_MAX: usize = 16;
 /// Shares of the ring are reported in parts per million.
@@ -48,8 +48,8 @@ const GENERATION_SKIP_MAX: u64 = 1 << 20;
 
 /// The health of the replica's disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum State {
-    Well,
+pub(super) enum DiskState {
+    Healthy,
     /// Reads work, but writes are suspended.
     Full,
     /// The disk is unusable until the node restarts.
@@ -60,9 +60,10 @@ impl<D: Disk> Replica<D> {
     /// Applies new limits to the hints and the storage engine. They affect files created from now
     /// on, and a memtable that exceeds the new limit is flushed.
     pub(crate) fn configure(&mut self, settings: &Settings) {
-        self.hints.limit(settings.hints, settings.tombstone_grace);
+        self.hints
+            .set_limits(settings.hints, settings.tombstone_grace);
         let engine = self.storage.engine_mut();
-        let result = engine.set_settings(store_settings(engine.settings(), settings));
+        let result = engine.set_settings(lsm_settings(engine.settings(), settings));
         result.unwrap_or_else(|_| {
             unreachable!("validated settings are within the storage engine's bounds")
         });
@@ -70,93 +71,93 @@ impl<D: Disk> Replica<D> {
 
     /// Returns whether the replica can accept a write, or a hint if `intended` is set.
     pub(crate) fn has_room(&self, intended: Option<NodeId>) -> bool {
-        self.state == State::Well
-            && self.waiting.len() < APPENDS_WAITING_MAX
+        self.state == DiskState::Healthy
+            && self.pending_replies.len() < APPENDS_WAITING_MAX
             && (intended.is_none() || self.hints.has_room())
     }
 
     /// Returns whether the replica may serve reads and assign dots at `token`.
-    pub(crate) fn speaks_for(&self, token: Token) -> bool {
-        self.state != State::Failed && !self.damaged.contains(token)
+    pub(crate) fn can_serve(&self, token: Token) -> bool {
+        self.state != DiskState::Failed && !self.corrupt_ranges.contains(token)
     }
 
     /// Returns whether storage is readable, even if it is full.
     pub(crate) fn can_read(&self) -> bool {
-        self.state != State::Failed
+        self.state != DiskState::Failed
     }
 
     /// Returns whether storage is readable and writable.
-    pub(crate) fn is_well(&self) -> bool {
-        self.state == State::Well
+    pub(crate) fn is_storage_healthy(&self) -> bool {
+        self.state == DiskState::Healthy
     }
 
     /// Returns the ranges in which records may have been lost.
-    pub(crate) const fn damaged(&self) -> &RangeSet {
-        &self.damaged
+    pub(crate) const fn corrupt_ranges(&self) -> &RangeSet {
+        &self.corrupt_ranges
     }
 
     /// Commits all buffered writes. Returns the messages that were waiting for the commit, which
     /// the caller must send, or `None` if it failed.
     pub(crate) fn sync(&mut self, out: &mut Outbox<'_>) -> Option<VecDeque<(NodeId, Message)>> {
-        self.asked = false;
-        if self.state == State::Failed {
+        self.sync_requested = false;
+        if self.state == DiskState::Failed {
             return None;
         }
         if let Err(error) = self.commit() {
-            self.note(error);
+            self.queue_error(error);
             return None;
         }
-        if self.state == State::Full {
-            self.state = State::Well;
+        if self.state == DiskState::Full {
+            self.state = DiskState::Healthy;
             out.observe(Event::DiskHasRoom);
         }
         if let Some(last) = self.appends.checked_sub(1)
-            && self.stored < self.appends
+            && self.durable_appends < self.appends
         {
-            self.stored = self.appends;
+            self.durable_appends = self.appends;
             out.stored(AppendId(last));
         }
         self.unsynced.clear();
-        self.cut_out(out);
+        self.salvage_corrupt_files(out);
         self.set_work_timer(out);
-        Some(std::mem::take(&mut self.waiting))
+        Some(std::mem::take(&mut self.pending_replies))
     }
 
     /// Runs a slice of background storage work, or retries the sync if the disk was full.
-    pub(crate) fn work(&mut self, out: &mut Outbox<'_>) {
-        self.work_is_due = false;
+    pub(crate) fn run_background_work(&mut self, out: &mut Outbox<'_>) {
+        self.work_scheduled = false;
         match self.state {
-            State::Failed => {}
-            State::Full => {
+            DiskState::Failed => {}
+            DiskState::Full => {
                 // Discard partly written tables to free space for the log.
-                self.storage.engine_mut().abandon();
-                self.ask(out);
+                self.storage.engine_mut().abort_jobs();
+                self.request_sync(out);
             }
-            State::Well => {
+            DiskState::Healthy => {
                 let engine = self.storage.engine_mut();
                 let result = engine.work(WORK_BYTES);
                 let is_full = matches!(result, Err(LsmError::Disk(DiskError::Full)));
-                if is_full && !engine.puts_off() {
+                if is_full && !engine.has_pending_work() {
                     // Only a compaction failed. It can wait, and writes have as much space as
                     // before.
                     return;
                 }
                 // The engine discovers compactions only when polled, so keep polling.
-                if self.noted(result) == Some(Work::More) {
-                    self.work_soon(out);
+                if self.ok_or_queue_error(result) == Some(Work::More) {
+                    self.schedule_work(out);
                 }
             }
         }
     }
 
     /// Appends a journal entry and requests a sync.
-    pub(crate) fn remember(&mut self, entry: &Entry, out: &mut Outbox<'_>) {
+    pub(crate) fn write_journal(&mut self, entry: &Entry, out: &mut Outbox<'_>) {
         self.journal.write(entry);
-        self.ask(out);
+        self.request_sync(out);
     }
 
-    /// Journals a membership step. Returns an ID to check with [`Self::is_stored`].
-    pub(crate) fn remember_step(
+    /// Journals a membership step. Returns an ID to check with [`Self::is_durable`].
+    pub(crate) fn journal_step(
         &mut self,
         entry: &Entry,
         stage: Stage,
@@ -168,21 +169,22 @@ impl<D: Disk> Replica<D> {
     }
 
     /// Returns whether `append` has been synced.
-    pub(crate) const fn is_stored(&self, append: AppendId) -> bool {
-        append.0 < self.stored
+    pub(crate) const fn is_durable(&self, append: AppendId) -> bool {
+        append.0 < self.durable_appends
     }
 
     /// Returns whether the journal is too long or its hint ages are out of date.
-    pub(crate) fn journal_is_due(&self, now: Instant) -> bool {
-        self.journal.is_long() || self.hints.have_aged_since(self.ages_told, now)
+    pub(crate) fn journal_needs_compaction(&self, now: Instant) -> bool {
+        self.journal.needs_compaction()
+            || self.hints.have_aged_since(self.hint_ages_journaled_at, now)
     }
 
     /// Replaces the journal with a snapshot of `entries`.
-    pub(crate) fn renew_journal(&mut self, entries: &[Entry], now: Instant) {
-        self.ages_told = now;
+    pub(crate) fn compact_journal(&mut self, entries: &[Entry], now: Instant) {
+        self.hint_ages_journaled_at = now;
         let disk = self.storage.engine_mut().disk_mut();
-        if let Err(error) = self.journal.renew(disk, entries) {
-            self.note(match error {
+        if let Err(error) = self.journal.compact(disk, entries) {
+            self.queue_error(match error {
                 JournalError::Disk(error) => error.into(),
                 JournalError::Damaged { .. } | JournalError::Settings(_) => LsmError::Stopped,
             });
@@ -190,12 +192,12 @@ impl<D: Disk> Replica<D> {
     }
 
     /// Returns the replica's part of a journal snapshot: generation, hints and corrupt ranges.
-    pub(crate) fn entries(&self, now: Instant) -> Vec<Entry> {
-        let mut entries = vec![Entry::Life(self.life)];
-        let hints = self.hints.all(now);
+    pub(crate) fn journal_entries(&self, now: Instant) -> Vec<Entry> {
+        let mut entries = vec![Entry::Generation(self.generation)];
+        let hints = self.hints.snapshot_all(now);
         entries.extend(hints.map(|(hint_key, hint)| Entry::Hint(hint_key.clone(), hint)));
-        if !self.damaged.is_empty() {
-            entries.push(Entry::Damaged(self.damaged.clone()));
+        if !self.corrupt_ranges.is_empty() {
+            entries.push(Entry::Corrupt(self.corrupt_ranges.clone()));
         }
         entries
     }
@@ -204,17 +206,22 @@ impl<D: Disk> Replica<D> {
     ///
     /// The previous generation is unknown, so a random one is chosen to avoid reusing dots and hint
     /// IDs.
-    pub(crate) fn begin_anew(&mut self, owned: &RangeSet, reason: &str, out: &mut Outbox<'_>) {
-        self.life = match self.life {
+    pub(crate) fn reset_after_data_loss(
+        &mut self,
+        owned: &RangeSet,
+        reason: &str,
+        out: &mut Outbox<'_>,
+    ) {
+        self.generation = match self.generation {
             ..FIRST_GENERATION_AFTER_WIPE => {
-                FIRST_GENERATION_AFTER_WIPE + out.below(FIRST_GENERATION_AFTER_WIPE)
+                FIRST_GENERATION_AFTER_WIPE + out.random_below(FIRST_GENERATION_AFTER_WIPE)
             }
-            generation => generation + 1 + out.below(GENERATION_SKIP_MAX),
+            generation => generation + 1 + out.random_below(GENERATION_SKIP_MAX),
         };
-        self.hints.begin_life(self.life);
-        self.damaged = owned.clone();
-        self.journal.write(&Entry::Life(self.life));
-        self.journal.write(&Entry::Damaged(owned.clone()));
+        self.hints.start_generation(self.generation);
+        self.corrupt_ranges = owned.clone();
+        self.journal.write(&Entry::Generation(self.generation));
+        self.journal.write(&Entry::Corrupt(owned.clone()));
         out.observe(Event::Damaged {
             what: reason.into(),
             millionths: millionths(owned),
@@ -223,36 +230,36 @@ impl<D: Disk> Replica<D> {
     }
 
     /// Records that all corrupt ranges have been resynced.
-    pub(crate) fn is_whole(&mut self, out: &mut Outbox<'_>) {
-        self.damaged = RangeSet::default();
-        self.journal.write(&Entry::Whole);
+    pub(crate) fn finish_resync(&mut self, out: &mut Outbox<'_>) {
+        self.corrupt_ranges = RangeSet::default();
+        self.journal.write(&Entry::Resynced);
         self.append(Record::Cells([].into()), None, out);
         out.observe(Event::Whole);
     }
 
     /// Converts `result` to an `Option`, queueing any error to be handled after the current input.
-    pub(crate) fn noted<T>(&mut self, result: Result<T, LsmError>) -> Option<T> {
-        result.map_err(|error| self.note(error)).ok()
+    pub(crate) fn ok_or_queue_error<T>(&mut self, result: Result<T, LsmError>) -> Option<T> {
+        result.map_err(|error| self.queue_error(error)).ok()
     }
 
-    pub(super) fn note(&mut self, error: LsmError) {
-        note(&mut self.troubles, error);
+    pub(super) fn queue_error(&mut self, error: LsmError) {
+        push_error(&mut self.storage_errors, error);
     }
 
     /// Handles queued storage errors.
-    pub(crate) fn see_to_troubles(&mut self, out: &mut Outbox<'_>) {
-        if self.troubles.is_empty() {
+    pub(crate) fn handle_storage_errors(&mut self, out: &mut Outbox<'_>) {
+        if self.storage_errors.is_empty() {
             return;
         }
-        for queued in std::mem::take(&mut self.troubles) {
+        for queued in std::mem::take(&mut self.storage_errors) {
             match queued {
                 LsmError::Damaged(corruption) => self.handle_corruption(corruption, out),
                 LsmError::Malformed(token) if self.to_erase.insert(token) => {
                     let reason = LsmError::Malformed(token).to_string();
-                    self.mark_corrupt(&only(token), reason, out);
+                    self.mark_corrupt(&single_token(token), reason, out);
                 }
                 LsmError::Malformed(_) => {}
-                LsmError::Disk(DiskError::Full) => self.is_full(out),
+                LsmError::Disk(DiskError::Full) => self.handle_disk_full(out),
                 // A failed read may be transient, and no reply was based on it.
                 LsmError::Disk(error @ DiskError::Failed { .. }) if !self.is_uncertain(&error) => {}
                 error => self.mark_failed(&error, out),
@@ -269,15 +276,15 @@ impl<D: Disk> Replica<D> {
     ) {
         out.append(AppendId(self.appends), record);
         self.appends += 1;
-        if self.state != State::Failed {
-            self.waiting.extend(ack);
+        if self.state != DiskState::Failed {
+            self.pending_replies.extend(ack);
         }
-        self.ask(out);
+        self.request_sync(out);
     }
 
-    pub(super) fn ask(&mut self, out: &mut Outbox<'_>) {
-        if !self.asked {
-            self.asked = true;
+    pub(super) fn request_sync(&mut self, out: &mut Outbox<'_>) {
+        if !self.sync_requested {
+            self.sync_requested = true;
             out.sync();
         }
     }
@@ -291,25 +298,25 @@ impl<D: Disk> Replica<D> {
 
     /// Schedules background work if the engine has deferred any.
     pub(crate) fn set_work_timer(&mut self, out: &mut Outbox<'_>) {
-        if self.storage.engine().puts_off() {
-            self.work_soon(out);
+        if self.storage.engine().has_pending_work() {
+            self.schedule_work(out);
         }
     }
 
     /// Schedules background work unless it is already scheduled.
-    pub(crate) fn work_soon(&mut self, out: &mut Outbox<'_>) {
-        if !self.work_is_due {
-            self.work_is_due = true;
+    pub(crate) fn schedule_work(&mut self, out: &mut Outbox<'_>) {
+        if !self.work_scheduled {
+            self.work_scheduled = true;
             out.set_timer(TimerId::Disk, out.now + WORK_INTERVAL);
         }
     }
 
-    fn is_full(&mut self, out: &mut Outbox<'_>) {
-        if self.state == State::Well {
-            self.state = State::Full;
+    fn handle_disk_full(&mut self, out: &mut Outbox<'_>) {
+        if self.state == DiskState::Healthy {
+            self.state = DiskState::Full;
             out.observe(Event::DiskFull);
         }
-        out.set_timer(TimerId::Disk, out.now + FULL_PATIENCE);
+        out.set_timer(TimerId::Disk, out.now + DISK_FULL_RETRY_INTERVAL);
     }
 
     /// Returns whether `error` leaves the disk's contents uncertain.
@@ -321,17 +328,17 @@ impl<D: Disk> Replica<D> {
     }
 
     fn mark_failed(&mut self, error: &LsmError, out: &mut Outbox<'_>) {
-        if self.state != State::Failed {
-            self.state = State::Failed;
-            self.waiting.clear();
+        if self.state != DiskState::Failed {
+            self.state = DiskState::Failed;
+            self.pending_replies.clear();
             self.unsynced.clear();
             let reason = error.to_string();
             out.observe(Event::DiskFailed { reason });
         }
     }
 
-    fn handle_corruption(&mut self, corruption: Damage, out: &mut Outbox<'_>) {
-        if self.to_cut_out.insert(corruption.file.clone()) {
+    fn handle_corruption(&mut self, corruption: Corruption, out: &mut Outbox<'_>) {
+        if self.files_to_salvage.insert(corruption.file.clone()) {
             let range = corruption.range;
             self.mark_corrupt(
                 &range.into(),
@@ -344,11 +351,11 @@ impl<D: Disk> Replica<D> {
     /// Marks ranges as corrupt and switches to a new actor, because the lost records may include
     /// dots that this node assigned.
     fn mark_corrupt(&mut self, lost: &RangeSet, reason: String, out: &mut Outbox<'_>) {
-        self.damaged = self.damaged.union(lost);
-        self.life += 1;
-        self.renew(self.actor.since & u64::from(u32::MAX));
-        self.journal.write(&Entry::Life(self.life));
-        self.journal.write(&Entry::Damaged(lost.clone()));
+        self.corrupt_ranges = self.corrupt_ranges.union(lost);
+        self.generation += 1;
+        self.renew_actor(self.actor.since & u64::from(u32::MAX));
+        self.journal.write(&Entry::Generation(self.generation));
+        self.journal.write(&Entry::Corrupt(lost.clone()));
         self.append(Record::Cells([].into()), None, out);
         out.observe(Event::Damaged {
             what: reason,
@@ -357,7 +364,7 @@ impl<D: Disk> Replica<D> {
     }
 
     /// Schedules a resync of transferred ranges that the disk has lost.
-    pub(crate) fn has_forgotten_copies(&mut self, received: &RangeSet, out: &mut Outbox<'_>) {
+    pub(crate) fn mark_transfer_lost(&mut self, received: &RangeSet, out: &mut Outbox<'_>) {
         // History digests hash this text, so its wording is frozen.
         let reason = "the disk has forgotten what was copied to it";
         self.mark_corrupt(received, reason.to_owned(), out);
@@ -369,54 +376,60 @@ impl<D: Disk> Replica<D> {
     /// This runs after a sync, when the corruption is already journaled. Corruption found along the
     /// way is also journaled before it is removed. If the disk is full, the file stays in use and
     /// is retried with exponential backoff, because each attempt costs as much as copying it.
-    fn cut_out(&mut self, out: &mut Outbox<'_>) {
-        let backoff = match self.without_room {
+    fn salvage_corrupt_files(&mut self, out: &mut Outbox<'_>) {
+        let backoff = match self.salvage_failures {
             0 => Duration::ZERO,
-            failures => doubled(FULL_PATIENCE, failures.min(SALVAGE_DOUBLINGS_MAX)),
+            failures => doubled(
+                DISK_FULL_RETRY_INTERVAL,
+                failures.min(SALVAGE_DOUBLINGS_MAX),
+            ),
         };
-        let files = match *self.cuts_out_from.get_or_insert(out.now + backoff) {
+        let files = match *self.salvage_retry_at.get_or_insert(out.now + backoff) {
             from if out.now < from => SortedSet::new(),
-            _ => std::mem::take(&mut self.to_cut_out),
+            _ => std::mem::take(&mut self.files_to_salvage),
         };
         let mut is_changed = false;
         for file in files {
-            let salvaged = self.storage.engine_mut().cut_out(&file, &self.damaged);
+            let salvaged = self
+                .storage
+                .engine_mut()
+                .drop_corrupt_blocks(&file, &self.corrupt_ranges);
             if matches!(salvaged, Err(LsmError::Disk(DiskError::Full))) {
-                self.to_cut_out.insert(file);
-                (self.without_room, self.cuts_out_from) = (self.without_room + 1, None);
-                out.set_timer(TimerId::Refetch, out.now + REFETCH_PATIENCE);
+                self.files_to_salvage.insert(file);
+                (self.salvage_failures, self.salvage_retry_at) = (self.salvage_failures + 1, None);
+                out.set_timer(TimerId::Refetch, out.now + RESYNC_RETRY_INTERVAL);
                 continue;
             }
             is_changed = true;
-            self.noted(salvaged);
+            self.ok_or_queue_error(salvaged);
         }
-        if self.to_cut_out.is_empty() {
-            (self.without_room, self.cuts_out_from) = (0, None);
+        if self.files_to_salvage.is_empty() {
+            (self.salvage_failures, self.salvage_retry_at) = (0, None);
         }
         let tokens = std::mem::take(&mut self.to_erase);
         for &token in &tokens {
             let erased = self.storage.engine_mut().erase_malformed(token);
-            self.noted(erased);
-            self.ask(out);
+            self.ok_or_queue_error(erased);
+            self.request_sync(out);
         }
         if is_changed || !tokens.is_empty() {
             self.trees.clear();
             let counted = self.storage.recount();
-            self.noted(counted);
+            self.ok_or_queue_error(counted);
             out.set_timer(TimerId::Refetch, out.now + WORK_INTERVAL);
         }
     }
 
     /// Requests a sync, and with it another salvage attempt, if any corrupt files remain.
-    pub(crate) fn look_for_room(&mut self, out: &mut Outbox<'_>) {
-        if !self.to_cut_out.is_empty() {
-            self.ask(out);
+    pub(crate) fn retry_salvage(&mut self, out: &mut Outbox<'_>) {
+        if !self.files_to_salvage.is_empty() {
+            self.request_sync(out);
         }
     }
 }
 
 /// Returns the set that contains only `token`.
-pub(crate) fn only(token: Token) -> RangeSet {
+pub(crate) fn single_token(token: Token) -> RangeSet {
     let after = Token(token.0.wrapping_sub(1));
     TokenRange { after, to: token }.into()
 }
@@ -427,7 +440,7 @@ pub(crate) fn millionths(tokens: &RangeSet) -> u64 {
 }
 
 /// Overrides `base` with the engine options from the cluster settings.
-pub(crate) const fn store_settings(base: LsmSettings, settings: &Settings) -> LsmSettings {
+pub(crate) const fn lsm_settings(base: LsmSettings, settings: &Settings) -> LsmSettings {
     LsmSettings {
         memtable_bytes: settings.memtable_bytes,
         log_segment_bytes: settings.log_segment_bytes,
@@ -436,7 +449,7 @@ pub(crate) const fn store_settings(base: LsmSettings, settings: &Settings) -> Ls
     }
 }
 
-pub(super) fn note(errors: &mut Vec<LsmError>, error: LsmError) {
+pub(super) fn push_error(errors: &mut Vec<LsmError>, error: LsmError) {
     if errors.len() < QUEUED_ERRORS_MAX {
         errors.push(error);
     }

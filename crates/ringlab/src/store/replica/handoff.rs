@@ -15,11 +15,11 @@ use crate::ring::NodeId;
 use crate::sorted::{SortedMap, SortedSet};
 use crate::store::model::pair::Key;
 use crate::store::model::settings::{HintSettings, TOMBSTONE_GRACE};
-use crate::store::model::version::{Actor, SINCE_OF_HINT, Siblings};
+use crate::store::model::version::{Actor, HINT_SINCE_MIN, Siblings};
 use crate::store::protocol::layout::{Stage, Step};
 use crate::store::protocol::message::{Event, HintId, Message, TimerId};
 use crate::store::protocol::outbox::Outbox;
-use crate::store::replica::journal::KeptHint;
+use crate::store::replica::journal::StoredHint;
 use crate::time::Instant;
 
 /// Maximum value bytes that a holder sends to one replica per round, and that a replica accepts
@@ -32,7 +32,7 @@ const AGE_REFRESHES_PER_LIFETIME: u32 = 16;
 const AGE_REFRESH_INTERVAL_MIN: Duration = Duration::from_secs(1);
 
 /// Identifies a hint by its key and intended replica.
-pub(crate) type Place = (Key, NodeId);
+pub(crate) type HintKey = (Key, NodeId);
 
 /// The hints of one node.
 #[derive(Clone, Debug)]
@@ -42,13 +42,13 @@ pub(crate) struct Hints {
     limits: HintSettings,
     /// The minimum time that tombstones are retained.
     tombstone_grace: Duration,
-    hints: BTreeMap<Place, Hint>,
-    ids: BTreeMap<HintId, Place>,
+    hints: BTreeMap<HintKey, Hint>,
+    ids: BTreeMap<HintId, HintKey>,
     bytes: u64,
     /// The source of hint IDs and actors, incremented whenever a hint is created or updated.
     sequence: u64,
     /// The last hint sent. The next round resumes after it.
-    last_sent: Option<Place>,
+    last_sent: Option<HintKey>,
     last_round: Instant,
     timer_is_set: bool,
     received: ReceiveWindow,
@@ -120,8 +120,8 @@ impl Hint {
         self.age.saturating_add(now.since(self.since))
     }
 
-    fn kept(&self, now: Instant) -> KeptHint {
-        KeptHint {
+    fn kept(&self, now: Instant) -> StoredHint {
+        StoredHint {
             age: self.age(now),
             siblings: self.siblings.clone(),
         }
@@ -152,19 +152,19 @@ impl Hints {
     }
 
     /// Skips past the IDs of earlier generations after a wipe.
-    pub(crate) fn begin_life(&mut self, generation: u64) {
+    pub(crate) fn start_generation(&mut self, generation: u64) {
         self.sequence = self.sequence.max(generation << 32);
     }
 
     /// Sets new limits. Hints in excess of the count and size limits are not evicted.
-    pub(crate) const fn limit(&mut self, limits: HintSettings, tombstone_grace: Duration) {
+    pub(crate) const fn set_limits(&mut self, limits: HintSettings, tombstone_grace: Duration) {
         self.limits = limits;
         self.tombstone_grace = tombstone_grace;
     }
 
     /// Restores hints recovered from the journal.
-    pub(crate) fn restore(&mut self, stored: BTreeMap<Place, KeptHint>) {
-        for (hint_key, KeptHint { age, siblings }) in stored {
+    pub(crate) fn restore(&mut self, stored: BTreeMap<HintKey, StoredHint>) {
+        for (hint_key, StoredHint { age, siblings }) in stored {
             // Use a new actor, because dots assigned but not synced before the restart are lost.
             let actor = self.next_actor();
             self.sequence += 1;
@@ -178,7 +178,7 @@ impl Hints {
 
     /// Starts ageing the restored hints and schedules their delivery. The node cannot measure its
     /// downtime, so that time does not count towards their age.
-    pub(crate) fn begin(&mut self, out: &mut Outbox<'_>) {
+    pub(crate) fn start(&mut self, out: &mut Outbox<'_>) {
         for hint in self.hints.values_mut() {
             hint.since = hint.since.min(out.now);
         }
@@ -187,12 +187,15 @@ impl Hints {
     }
 
     /// Returns a hint in its durable form.
-    pub(crate) fn kept(&self, hint_key: &Place, now: Instant) -> Option<KeptHint> {
+    pub(crate) fn snapshot(&self, hint_key: &HintKey, now: Instant) -> Option<StoredHint> {
         self.hints.get(hint_key).map(|hint| hint.kept(now))
     }
 
     /// Returns all hints in their durable form.
-    pub(crate) fn all(&self, now: Instant) -> impl Iterator<Item = (&Place, KeptHint)> {
+    pub(crate) fn snapshot_all(
+        &self,
+        now: Instant,
+    ) -> impl Iterator<Item = (&HintKey, StoredHint)> {
         let hints = self.hints.iter();
         hints.map(move |(hint_key, hint)| (hint_key, hint.kept(now)))
     }
@@ -211,7 +214,7 @@ impl Hints {
     }
 
     /// Returns whether any hint matches `predicate`. O(hints).
-    pub(crate) fn keep_any(&self, predicate: impl Fn(&Place) -> bool) -> bool {
+    pub(crate) fn any(&self, predicate: impl Fn(&HintKey) -> bool) -> bool {
         self.hints.iter().any(|(hint_key, _)| predicate(hint_key))
     }
 
@@ -224,7 +227,7 @@ impl Hints {
     ///
     /// Per interval, a node accepts as much from all holders together as one may send. Holders
     /// resend whatever is dropped.
-    pub(crate) fn takes(&mut self, siblings: &Siblings, now: Instant) -> bool {
+    pub(crate) fn admit(&mut self, siblings: &Siblings, now: Instant) -> bool {
         let window = now.0 / self.limits.interval.as_micros() as u64;
         if self.received.window != window {
             self.received = ReceiveWindow {
@@ -242,7 +245,7 @@ impl Hints {
     }
 
     /// Returns the versions hinted for `intended` and the actor to use for new dots.
-    pub(crate) fn cell(&self, key: &Key, intended: NodeId) -> (Siblings, Actor) {
+    pub(crate) fn record_and_actor(&self, key: &Key, intended: NodeId) -> (Siblings, Actor) {
         match self.hints.get(&(key.clone(), intended)) {
             Some(hint) => (hint.siblings.clone(), hint.actor),
             None => (Siblings::default(), self.next_actor()),
@@ -250,7 +253,7 @@ impl Hints {
     }
 
     /// Merges the hints for `key` across all intended replicas.
-    pub(crate) fn known(&self, key: &Key) -> Siblings {
+    pub(crate) fn merged_versions(&self, key: &Key) -> Siblings {
         let mut merged = Siblings::default();
         for (_, hint) in self.hints_for(key) {
             merged.join(&hint.siblings);
@@ -260,7 +263,7 @@ impl Hints {
 
     /// Returns whether one of these versions is also hinted here for another replica. Taking over
     /// the hint would then put two copies on one disk.
-    pub(crate) fn has_other_copy(&self, (key, intended): &Place, siblings: &Siblings) -> bool {
+    pub(crate) fn has_other_copy(&self, (key, intended): &HintKey, siblings: &Siblings) -> bool {
         let mut others = self
             .hints_for(key)
             .filter(|((_, other), _)| other != intended);
@@ -270,23 +273,23 @@ impl Hints {
         })
     }
 
-    fn hints_for(&self, key: &Key) -> impl Iterator<Item = (&Place, &Hint)> {
+    fn hints_for(&self, key: &Key) -> impl Iterator<Item = (&HintKey, &Hint)> {
         let (first, last) = (NodeId(0), NodeId(u32::MAX));
         self.hints.range((key.clone(), first)..=(key.clone(), last))
     }
 
     /// Merges `siblings` into a hint, creating it if needed. `age` is the time they have already
     /// spent with other holders.
-    pub(crate) fn keep(
+    pub(crate) fn insert(
         &mut self,
-        hint_key: &Place,
+        hint_key: &HintKey,
         siblings: &Siblings,
         age: Duration,
         out: &mut Outbox<'_>,
     ) {
         let actor = self.next_actor();
         let new = || Hint::new(Siblings::default(), age, out.now, actor);
-        let mut hint = self.forget(hint_key).unwrap_or_else(new);
+        let mut hint = self.remove(hint_key).unwrap_or_else(new);
         hint.reset_acks();
         // The newest write gets its full lifetime, even if the existing hint is about to expire.
         (hint.age, hint.since) = (hint.age(out.now).min(age), out.now);
@@ -307,13 +310,13 @@ impl Hints {
     ///
     /// Drops expired hints, then sends a limited number of the rest to their `receivers`, and to
     /// their `successors` if this node must give them up. Later rounds resend unacknowledged hints.
-    pub(crate) fn round(
+    pub(crate) fn deliver(
         &mut self,
         stage: Stage,
-        receivers: impl Fn(&Place) -> Vec<NodeId>,
-        successors: impl Fn(&Place) -> Vec<NodeId>,
+        receivers: impl Fn(&HintKey) -> Vec<NodeId>,
+        successors: impl Fn(&HintKey) -> Vec<NodeId>,
         out: &mut Outbox<'_>,
-    ) -> Vec<Place> {
+    ) -> Vec<HintKey> {
         self.timer_is_set = false;
         self.slow_ageing_during_change(stage, out.now);
         let expired = self.expire(out);
@@ -371,12 +374,12 @@ impl Hints {
     /// A hint is removed once its intended replica, all its successors or, for an orphan, all
     /// owners have stored it. The acknowledgement is ignored if the hint has changed since it was
     /// sent.
-    pub(crate) fn confirmed(
+    pub(crate) fn handle_ack(
         &mut self,
         (from, hint): (NodeId, HintId),
         owners: impl Fn(&Key) -> Vec<NodeId>,
         out: &mut Outbox<'_>,
-    ) -> Option<Place> {
+    ) -> Option<HintKey> {
         let hint_key = self.ids.get(&hint)?.clone();
         let hint = self.hints.get_mut(&hint_key)?;
         if hint.successors.contains(&from) {
@@ -396,7 +399,7 @@ impl Hints {
     }
 
     /// Clears all delivery progress after ownership changed, since a successor may now be an owner.
-    pub(crate) fn forget_owners(&mut self) {
+    pub(crate) fn reset_acks(&mut self) {
         for hint in self.hints.values_mut() {
             hint.reset_acks();
         }
@@ -407,7 +410,7 @@ impl Hints {
         &self,
         owners: impl Fn(&Key) -> Vec<NodeId>,
     ) -> Vec<(HintId, Key, Siblings)> {
-        let is_own = |(hint_key, hint): &(&Place, &Hint)| {
+        let is_own = |(hint_key, hint): &(&HintKey, &Hint)| {
             let owners = owners(&hint_key.0);
             let is_unacked = !hint.owner_acks.contains(&self.holder);
             is_unacked && is_orphan(hint_key, &owners) && owners.contains(&self.holder)
@@ -417,8 +420,8 @@ impl Hints {
             .collect()
     }
 
-    fn remove_delivered(&mut self, hint_key: Place, out: &mut Outbox<'_>) -> Place {
-        self.forget(&hint_key);
+    fn remove_delivered(&mut self, hint_key: HintKey, out: &mut Outbox<'_>) -> HintKey {
+        self.remove(&hint_key);
         out.observe(Event::HintGone {
             place: hint_key.1,
             hints: self.hints.len() as u64,
@@ -427,7 +430,7 @@ impl Hints {
     }
 
     /// Iterates over all hints once, starting after the last one sent.
-    fn in_delivery_order(&self) -> impl Iterator<Item = (&Place, &Hint)> {
+    fn in_delivery_order(&self) -> impl Iterator<Item = (&HintKey, &Hint)> {
         let after = match &self.last_sent {
             Some(hint_key) => Bound::Excluded(hint_key),
             None => Bound::Unbounded,
@@ -457,13 +460,13 @@ impl Hints {
         }
     }
 
-    fn expire(&mut self, out: &mut Outbox<'_>) -> Vec<Place> {
+    fn expire(&mut self, out: &mut Outbox<'_>) -> Vec<HintKey> {
         let now = out.now;
         let is_old = |hint: &Hint| hint.age(now) >= self.limits.lifetime;
         let old = self.hints.iter().filter(|(_, hint)| is_old(hint));
-        let old: Vec<Place> = old.map(|(hint_key, _)| hint_key.clone()).collect();
+        let old: Vec<HintKey> = old.map(|(hint_key, _)| hint_key.clone()).collect();
         for hint_key in &old {
-            self.forget(hint_key);
+            self.remove(hint_key);
         }
         if !old.is_empty() {
             out.observe(Event::HintsExpired {
@@ -473,7 +476,7 @@ impl Hints {
         old
     }
 
-    fn forget(&mut self, hint_key: &Place) -> Option<Hint> {
+    fn remove(&mut self, hint_key: &HintKey) -> Option<Hint> {
         let hint = self.hints.remove(hint_key)?;
         self.bytes -= hint.siblings.bytes();
         self.ids.remove(&hint.id);
@@ -483,7 +486,7 @@ impl Hints {
     fn next_actor(&self) -> Actor {
         Actor {
             node: self.holder,
-            since: SINCE_OF_HINT | (self.sequence + 1),
+            since: HINT_SINCE_MIN | (self.sequence + 1),
         }
     }
 
@@ -497,14 +500,14 @@ impl Hints {
     pub(crate) fn set_timer(&mut self, out: &mut Outbox<'_>) {
         if !self.timer_is_set && !self.hints.is_empty() {
             self.timer_is_set = true;
-            out.set_timer_patiently(TimerId::Hints, self.limits.interval);
+            out.set_timer_with_jitter(TimerId::Hints, self.limits.interval);
         }
     }
 }
 
 /// Returns whether the hint's intended replica no longer owns its key. Empty `owners` means that
 /// ownership is unknown, and yields `false`.
-pub(crate) fn is_orphan(hint_key: &Place, owners: &[NodeId]) -> bool {
+pub(crate) fn is_orphan(hint_key: &HintKey, owners: &[NodeId]) -> bool {
     !owners.is_empty() && !owners.contains(&hint_key.1)
 }
 

@@ -8,7 +8,7 @@ use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::Stage;
 use crate::store::protocol::message::{HintId, Message, Record};
 use crate::store::protocol::outbox::Outbox;
-use crate::store::replica::handoff::Place;
+use crate::store::replica::handoff::HintKey;
 use crate::store::replica::journal::Entry;
 use crate::store::storage::disk::Disk;
 
@@ -16,45 +16,45 @@ use super::Replica;
 
 impl<D: Disk> Replica<D> {
     /// Stores a delivered hint: as a local record, or as a hint again if `intended` is set.
-    pub(crate) fn handed_over(
+    pub(crate) fn receive_hint(
         &mut self,
         (from, hint): (NodeId, HintId),
         (key, intended): (&Key, Option<NodeId>),
         (siblings, age): (&Siblings, Duration),
         out: &mut Outbox<'_>,
     ) {
-        if self.hints.takes(siblings, out.now)
-            && let Some(record) = self.keep_aged(key, intended, siblings, age, out)
+        if self.hints.admit(siblings, out.now)
+            && let Some(record) = self.store_with_age(key, intended, siblings, age, out)
         {
             self.append(record, Some((from, Message::HandedOver { hint })), out);
         }
     }
 
-    /// Runs a [delivery round](super::handoff::Hints::round) and journals the removed hints.
-    pub(crate) fn hand_over(
+    /// Runs a [delivery round](super::handoff::Hints::deliver) and journals the removed hints.
+    pub(crate) fn deliver_hints(
         &mut self,
         stage: Stage,
-        receivers: impl Fn(&Place) -> Vec<NodeId>,
-        successors: impl Fn(&Place) -> Vec<NodeId>,
+        receivers: impl Fn(&HintKey) -> Vec<NodeId>,
+        successors: impl Fn(&HintKey) -> Vec<NodeId>,
         out: &mut Outbox<'_>,
     ) {
-        for hint_key in self.hints.round(stage, receivers, successors, out) {
+        for hint_key in self.hints.deliver(stage, receivers, successors, out) {
             self.journal_hint_removal(hint_key, out);
         }
-        if self.journal_is_due(out.now) {
+        if self.journal_needs_compaction(out.now) {
             // The journal is compacted after a sync, which an idle node would never request.
-            self.ask(out);
+            self.request_sync(out);
         }
     }
 
     /// Handles the acknowledgement of a hint by a replica or successor.
-    pub(crate) fn hint_confirmed(
+    pub(crate) fn handle_hint_ack(
         &mut self,
         ack: (NodeId, HintId),
         owners: impl Fn(&Key) -> Vec<NodeId>,
         out: &mut Outbox<'_>,
     ) {
-        if let Some(hint_key) = self.hints.confirmed(ack, owners, out) {
+        if let Some(hint_key) = self.hints.handle_ack(ack, owners, out) {
             self.journal_hint_removal(hint_key, out);
         }
     }
@@ -65,43 +65,43 @@ impl<D: Disk> Replica<D> {
         owners: impl Fn(&Key) -> Vec<NodeId>,
         out: &mut Outbox<'_>,
     ) {
-        self.hints.forget_owners();
-        self.take_own_orphans(owners, out);
+        self.hints.reset_acks();
+        self.apply_own_orphans(owners, out);
     }
 
     /// Stores orphaned hints whose keys this node now owns. If storing fails, the hint is kept,
     /// because it may be the only copy of a write.
-    pub(crate) fn take_own_orphans(
+    pub(crate) fn apply_own_orphans(
         &mut self,
         owners: impl Fn(&Key) -> Vec<NodeId>,
         out: &mut Outbox<'_>,
     ) {
         for (hint, key, siblings) in self.hints.own_orphans(&owners) {
-            if let Some(record) = self.keep(&key, None, &siblings, out) {
+            if let Some(record) = self.store(&key, None, &siblings, out) {
                 self.append(record, None, out);
-                self.hint_confirmed((out.id, hint), &owners, out);
+                self.handle_hint_ack((out.id, hint), &owners, out);
             }
         }
     }
 
     /// Stores and journals a hint.
-    pub(super) fn keep_hint(
+    pub(super) fn store_hint(
         &mut self,
-        hint_key: Place,
+        hint_key: HintKey,
         siblings: &Siblings,
         age: Duration,
         out: &mut Outbox<'_>,
     ) -> Record {
         self.unsynced.insert(hint_key.0.token());
-        self.hints.keep(&hint_key, siblings, age, out);
-        if let Some(hint) = self.hints.kept(&hint_key, out.now) {
+        self.hints.insert(&hint_key, siblings, age, out);
+        if let Some(hint) = self.hints.snapshot(&hint_key, out.now) {
             self.journal.write(&Entry::Hint(hint_key.clone(), hint));
         }
         Record::Hint(hint_key, siblings.clone())
     }
 
-    fn journal_hint_removal(&mut self, hint_key: Place, out: &mut Outbox<'_>) {
-        self.journal.write(&Entry::HintGone(hint_key.clone()));
+    fn journal_hint_removal(&mut self, hint_key: HintKey, out: &mut Outbox<'_>) {
+        self.journal.write(&Entry::HintRemoved(hint_key.clone()));
         self.append(Record::HintGone(hint_key), None, out);
     }
 }

@@ -11,42 +11,42 @@ mod state;
 
 use std::fmt;
 
-use crate::codec::{Malformed, Reader, write_bytes, write_number};
+use crate::codec::{Malformed, Reader, write_bytes, write_varint};
 use crate::store::model::settings::{DecodeError, SettingError};
 use crate::store::storage::disk::checksum::{Address, seal, unseal};
 use crate::store::storage::disk::log::segment::Segment;
-use crate::store::storage::disk::log::{Family, Log};
+use crate::store::storage::disk::log::{Log, LogFormat};
 use crate::store::storage::disk::{Disk, DiskError};
 
-pub(crate) use self::entry::{Announced, Entry, KeptHint};
-pub(crate) use self::state::Memory;
+pub(crate) use self::entry::{Announced, Entry, StoredHint};
+pub(crate) use self::state::RecoveredState;
 
 /// The log size, excluding duplicate copies, that triggers compaction. If the snapshot is larger,
 /// its size is the threshold instead.
 pub const JOURNAL_BYTES_MAX: u64 = 1 << 20;
 
 /// The file name of the snapshot.
-const BASE: &str = "node";
+const SNAPSHOT: &str = "node";
 /// The file name of a snapshot while it is being written.
 const SNAPSHOT_TEMP: &str = "node.new";
 /// The version of the snapshot format.
 const FORMAT_VERSION: u64 = 1;
 /// The number of a node's first log.
-const FIRST: u64 = 1;
+const FIRST_LOG: u64 = 1;
 /// Generations reserved each time the journal is opened. The next open skips the whole block,
 /// because a disk that loses synced writes may have no trace of generations that were used.
-const LIVES_PER_OPENING: u64 = 1 << 10;
+const GENERATIONS_PER_OPEN: u64 = 1 << 10;
 /// The snapshot's checksum address, distinct from that of any log, table or manifest.
 const ADDRESS: Address = Address {
     file: u64::MAX - 1,
     offset: 0,
 };
 /// The journal's log files. Their numbers stay far below `mark`.
-const LOGS: Family = Family {
+const LOGS: LogFormat = LogFormat {
     suffix: ".journal",
-    mark: 1 << 62,
+    checksum_tag: 1 << 62,
     // Write every entry twice, because no peer can restore this node's membership progress.
-    twice: true,
+    duplicate_records: true,
 };
 
 /// An open journal. Each operation that needs the disk borrows it.
@@ -80,23 +80,25 @@ pub enum JournalError {
 impl Journal {
     /// Recovers the journal and starts a new generation. Returns `None` if the disk has no journal.
     /// O(bytes).
-    pub(crate) fn open(disk: &mut impl Disk) -> Result<Option<(Self, Memory)>, JournalError> {
+    pub(crate) fn open(
+        disk: &mut impl Disk,
+    ) -> Result<Option<(Self, RecoveredState)>, JournalError> {
         let names = disk.list()?;
         let logs: Vec<&String> = names
             .iter()
             .filter(|name| LOGS.number_of(name).is_some())
             .collect();
-        if !names.iter().any(|name| name == BASE) {
-            return logs.first().map_or(Ok(None), |_| Err(corrupt(BASE, 0)));
+        if !names.iter().any(|name| name == SNAPSHOT) {
+            return logs.first().map_or(Ok(None), |_| Err(corrupt(SNAPSHOT, 0)));
         }
         let (number, entries) = read_snapshot(disk)?;
-        let mut state = Memory::default();
-        entries.into_iter().for_each(|entry| state.take(entry));
+        let mut state = RecoveredState::default();
+        entries.into_iter().for_each(|entry| state.apply(entry));
         // The log is missing if the node crashed right after renaming the snapshot.
         if logs.contains(&&LOGS.file_name(number)) {
             replay(disk, number, &mut state)?;
         }
-        state.life = (state.life / LIVES_PER_OPENING + 1) * LIVES_PER_OPENING;
+        state.generation = (state.generation / GENERATIONS_PER_OPEN + 1) * GENERATIONS_PER_OPEN;
         // Start a new log, because the old one may end in a torn record.
         let snapshot_bytes = write_snapshot(disk, number + 1, &state.entries())?;
         for log in logs {
@@ -108,12 +110,12 @@ impl Journal {
 
     /// Writes the initial snapshot to an empty disk.
     pub(crate) fn format(disk: &mut impl Disk, entries: &[Entry]) -> Result<(), JournalError> {
-        write_snapshot(disk, FIRST, entries).map(drop)
+        write_snapshot(disk, FIRST_LOG, entries).map(drop)
     }
 
     /// Creates the first log on a disk prepared by [`Self::format`].
-    pub(crate) fn first(disk: &mut impl Disk) -> Result<Self, JournalError> {
-        Self::start_log(disk, FIRST, 0)
+    pub(crate) fn create(disk: &mut impl Disk) -> Result<Self, JournalError> {
+        Self::start_log(disk, FIRST_LOG, 0)
     }
 
     /// Buffers an entry until the next sync.
@@ -128,7 +130,7 @@ impl Journal {
 
     /// Returns whether the log is long enough to compact. The threshold ensures that compaction
     /// writes at most twice the data appended since the last one.
-    pub(crate) fn is_long(&self) -> bool {
+    pub(crate) fn needs_compaction(&self) -> bool {
         // The log stores every entry twice.
         self.log.bytes() / 2 > self.snapshot_bytes.max(JOURNAL_BYTES_MAX)
     }
@@ -137,7 +139,7 @@ impl Journal {
     ///
     /// On failure the old contents stay valid, unless only the deletion of the old log failed, in
     /// which case the new contents apply.
-    pub(crate) fn renew(
+    pub(crate) fn compact(
         &mut self,
         disk: &mut impl Disk,
         entries: &[Entry],
@@ -177,8 +179,8 @@ fn write_snapshot(
     entries: &[Entry],
 ) -> Result<u64, JournalError> {
     let mut bytes = Vec::new();
-    write_number(&mut bytes, FORMAT_VERSION);
-    write_number(&mut bytes, number);
+    write_varint(&mut bytes, FORMAT_VERSION);
+    write_varint(&mut bytes, number);
     for entry in entries {
         let mut encoded = Vec::new();
         entry.encode(&mut encoded);
@@ -189,7 +191,7 @@ fn write_snapshot(
     disk.create(SNAPSHOT_TEMP)?;
     disk.append(SNAPSHOT_TEMP, &bytes)?;
     disk.sync(SNAPSHOT_TEMP)?;
-    disk.rename(SNAPSHOT_TEMP, BASE)?;
+    disk.rename(SNAPSHOT_TEMP, SNAPSHOT)?;
     Ok(bytes.len() as u64)
 }
 
@@ -202,33 +204,33 @@ fn delete_if_exists(disk: &mut impl Disk, name: &str) -> Result<(), DiskError> {
 
 /// Returns the number of the active log and the snapshot's entries.
 fn read_snapshot(disk: &impl Disk) -> Result<(u64, Vec<Entry>), JournalError> {
-    let bytes = disk.read_all(BASE)?;
+    let bytes = disk.read_all(SNAPSHOT)?;
     let read = || {
         let bytes = unseal(ADDRESS, &bytes).ok_or(Malformed)?;
         let mut reader = Reader::new(bytes);
-        if reader.number()? != FORMAT_VERSION {
+        if reader.varint()? != FORMAT_VERSION {
             return Err(DecodeError::Malformed);
         }
-        let number = reader.number()?;
+        let number = reader.varint()?;
         let mut entries = Vec::new();
         while !reader.rest().is_empty() {
             entries.push(Entry::decode(reader.bytes()?)?);
         }
         Ok((number, entries))
     };
-    read().map_err(|error| decode_error(error, BASE))
+    read().map_err(|error| decode_error(error, SNAPSHOT))
 }
 
 /// Applies the entries of log `number` to `state`.
-fn replay(disk: &impl Disk, number: u64, state: &mut Memory) -> Result<(), JournalError> {
+fn replay(disk: &impl Disk, number: u64, state: &mut RecoveredState) -> Result<(), JournalError> {
     let segment = Segment::read(disk, LOGS, number)?;
-    let reading = segment.reading(segment.synced());
-    if let Some(&offset) = reading.damaged.first() {
+    let reading = segment.scan(segment.synced());
+    if let Some(&offset) = reading.corrupt.first() {
         return Err(corrupt(&segment.file(), offset));
     }
-    for encoded in segment.told(reading.records) {
+    for encoded in segment.payloads(reading.records) {
         let entry = Entry::decode(encoded).map_err(|error| decode_error(error, &segment.file()))?;
-        state.take(entry);
+        state.apply(entry);
     }
     Ok(())
 }

@@ -8,7 +8,7 @@ use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 
-use super::{Cells, RangeSet, Storage};
+use super::{RangeSet, Storage, StorageEngine};
 
 /// All of a replica's data in a set of token ranges.
 #[derive(Clone, Debug)]
@@ -33,7 +33,7 @@ impl Batch {
     /// # Errors
     ///
     /// Returns any error from [`Storage::visit`].
-    pub fn of<C: Cells>(
+    pub fn from_storage<C: StorageEngine>(
         version: u64,
         number: u64,
         ranges: RangeSet,
@@ -61,7 +61,7 @@ impl Batch {
 
     /// Returns the lowest token covered, or token 0 if the batch has no ranges.
     #[must_use]
-    pub fn at(&self) -> Token {
+    pub fn first_token(&self) -> Token {
         self.ranges.first().unwrap_or_default()
     }
 }

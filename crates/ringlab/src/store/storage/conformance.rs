@@ -10,7 +10,7 @@ use std::ops::ControlFlow;
 use proptest::collection::vec;
 use proptest::prelude::*;
 
-use super::{Cells, Lsm, LsmSettings, RangeSet, Ticket, Work};
+use super::{Lsm, LsmSettings, RangeSet, SequenceNumber, StorageEngine, Work};
 use crate::property::{holds, is_broken};
 use crate::ring::hash::Token;
 use crate::ring::{NodeId, TokenRange};
@@ -19,9 +19,9 @@ use crate::store::model::version::{Actor, Dot, Siblings, VersionVector};
 use crate::store::storage::disk::Disk;
 
 /// Opens and closes the engine under test, and keeps its persistent state in between.
-pub trait Ground {
+pub trait EngineFixture {
     /// The engine under test.
-    type Cells: Cells;
+    type Cells: StorageEngine;
 
     /// Opens the engine on the stored state.
     ///
@@ -43,23 +43,23 @@ pub trait Ground {
 /// and `test` is the name to print in the replay command.
 ///
 /// ```
-/// use ringlab::store::storage::conformance::{LsmGround, TINY, conforms};
+/// use ringlab::store::storage::conformance::{LsmFixture, TINY, conforms};
 /// use ringlab::store::storage::disk::MemoryDisk;
 ///
-/// conforms("lsm_conforms", 20, |_seed| LsmGround {
+/// conforms("lsm_conforms", 20, |_seed| LsmFixture {
 ///     disk: Some(MemoryDisk::default()),
 ///     settings: TINY,
 ///     crash: |_| {},
 /// });
 /// ```
-pub fn conforms<G: Ground>(test: &str, cases: u32, fixture: impl Fn(u64) -> G) {
+pub fn conforms<G: EngineFixture>(test: &str, cases: u32, fixture: impl Fn(u64) -> G) {
     holds(test, cases, inputs(), |(seed, ops)| {
         Run::new(fixture(seed))?.run(&ops)
     });
 }
 
 /// Returns whether the suite finds a bug in the engine within `cases` random cases.
-pub fn is_caught<G: Ground>(cases: u32, fixture: impl Fn(u64) -> G) -> bool {
+pub fn finds_bug<G: EngineFixture>(cases: u32, fixture: impl Fn(u64) -> G) -> bool {
     is_broken(cases, inputs(), |(seed, ops)| {
         Run::new(fixture(seed))?.run(&ops)
     })
@@ -67,7 +67,7 @@ pub fn is_caught<G: Ground>(cases: u32, fixture: impl Fn(u64) -> G) -> bool {
 
 /// A fixture for the LSM engine on any disk.
 #[derive(Debug)]
-pub struct LsmGround<D> {
+pub struct LsmFixture<D> {
     /// The disk, or `None` while the engine is open.
     pub disk: Option<D>,
     /// The settings to open the engine with.
@@ -76,7 +76,7 @@ pub struct LsmGround<D> {
     pub crash: fn(&mut D),
 }
 
-impl<D: Disk> Ground for LsmGround<D> {
+impl<D: Disk> EngineFixture for LsmFixture<D> {
     type Cells = Lsm<D>;
 
     fn open(&mut self) -> Result<Lsm<D>, String> {
@@ -118,7 +118,7 @@ pub fn key(number: u8) -> Key {
 
 /// One operation in a test case. Keys are given by their number.
 #[derive(Clone, Debug)]
-pub enum Act {
+pub enum EngineOp {
     /// Adds a version to a record.
     Write {
         /// The key to write.
@@ -148,34 +148,34 @@ pub enum Act {
     Crash,
 }
 
-fn inputs() -> impl Strategy<Value = (u64, Vec<Act>)> {
-    (any::<u64>(), vec(act(), 1..80))
+fn inputs() -> impl Strategy<Value = (u64, Vec<EngineOp>)> {
+    (any::<u64>(), vec(any_op(), 1..80))
 }
 
 /// Returns a strategy that generates random operations.
-pub fn act() -> impl Strategy<Value = Act> {
+pub fn any_op() -> impl Strategy<Value = EngineOp> {
     let key = || 0..KEYS;
     let length = prop_oneof![3 => Just(0_u16), 3 => 1_u16..30, 1 => Just(150), 1 => Just(700)];
     let value = proptest::option::weighted(0.8, (any::<u8>(), length));
     prop_oneof![
         16 => (key(), any::<bool>(), value)
-            .prop_map(|(key, blind, value)| Act::Write { key, blind, value }),
-        4 => (key(), any::<u8>()).prop_map(|(key, byte)| Act::Join(key, byte)),
-        2 => (key(), any::<bool>()).prop_map(|(key, same)| Act::Forget(key, same)),
-        1 => (key(), key()).prop_map(|(from, to)| Act::Remove(from, to)),
-        2 => (key(), key(), 0..KEYS).prop_map(|(from, to, keys)| Act::Visit(from, to, keys)),
-        4 => Just(Act::Sync),
-        4 => (0_u64..2_000).prop_map(Act::Work),
-        1 => Just(Act::Settle),
-        1 => Just(Act::Reopen),
-        2 => Just(Act::Crash),
+            .prop_map(|(key, blind, value)| EngineOp::Write { key, blind, value }),
+        4 => (key(), any::<u8>()).prop_map(|(key, byte)| EngineOp::Join(key, byte)),
+        2 => (key(), any::<bool>()).prop_map(|(key, same)| EngineOp::Forget(key, same)),
+        1 => (key(), key()).prop_map(|(from, to)| EngineOp::Remove(from, to)),
+        2 => (key(), key(), 0..KEYS).prop_map(|(from, to, keys)| EngineOp::Visit(from, to, keys)),
+        4 => Just(EngineOp::Sync),
+        4 => (0_u64..2_000).prop_map(EngineOp::Work),
+        1 => Just(EngineOp::Settle),
+        1 => Just(EngineOp::Reopen),
+        2 => Just(EngineOp::Crash),
     ]
 }
 
 type State = BTreeMap<Key, Siblings>;
 
 /// An engine under test and the model of its expected contents.
-struct Run<G: Ground> {
+struct Run<G: EngineFixture> {
     fixture: G,
     /// `None` only while the engine is being reopened.
     engine: Option<G::Cells>,
@@ -185,7 +185,7 @@ struct Run<G: Ground> {
     writes: u64,
 }
 
-impl<G: Ground> Run<G> {
+impl<G: EngineFixture> Run<G> {
     fn new(mut fixture: G) -> Result<Self, TestCaseError> {
         let engine = fixture.open().map_err(TestCaseError::fail)?;
         Ok(Self {
@@ -197,7 +197,7 @@ impl<G: Ground> Run<G> {
         })
     }
 
-    fn run(mut self, ops: &[Act]) -> Result<(), TestCaseError> {
+    fn run(mut self, ops: &[EngineOp]) -> Result<(), TestCaseError> {
         for op in ops {
             self.apply(op)?;
             let key = key(self.writes as u8 % KEYS);
@@ -209,25 +209,25 @@ impl<G: Ground> Run<G> {
         self.check_contents()
     }
 
-    fn apply(&mut self, op: &Act) -> Result<(), TestCaseError> {
+    fn apply(&mut self, op: &EngineOp) -> Result<(), TestCaseError> {
         match *op {
-            Act::Write {
+            EngineOp::Write {
                 key: number,
                 blind,
                 value,
             } => self.write(&key(number), blind, value),
-            Act::Join(number, byte) => self.join(&key(number), byte),
-            Act::Forget(number, same) => self.forget(&key(number), same),
-            Act::Remove(from, to) => self.remove(between(from, to)),
-            Act::Visit(from, to, keys) => self.visit(between(from, to), keys.into()),
-            Act::Sync => self.sync(),
-            Act::Work(budget) => or_fail(self.engine().work(budget)).map(|_| ()),
-            Act::Settle => {
+            EngineOp::Join(number, byte) => self.join(&key(number), byte),
+            EngineOp::Forget(number, same) => self.forget(&key(number), same),
+            EngineOp::Remove(from, to) => self.remove(between(from, to)),
+            EngineOp::Visit(from, to, keys) => self.visit(between(from, to), keys.into()),
+            EngineOp::Sync => self.sync(),
+            EngineOp::Work(budget) => or_fail(self.engine().work(budget)).map(|_| ()),
+            EngineOp::Settle => {
                 while or_fail(self.engine().work(u64::MAX))? == Work::More {}
                 Ok(())
             }
-            Act::Reopen => self.reopen(false),
-            Act::Crash => self.reopen(true),
+            EngineOp::Reopen => self.reopen(false),
+            EngineOp::Crash => self.reopen(true),
         }
     }
 
@@ -275,7 +275,7 @@ impl<G: Ground> Run<G> {
         let exists = self.state().contains_key(key);
         prop_assert_eq!(or_fail(self.engine().forget(key, &record))?, same && exists);
         if same && exists {
-            let sequence = Ticket(self.states.len() as u64);
+            let sequence = SequenceNumber(self.states.len() as u64);
             self.record_write(sequence, |state| {
                 state.remove(key);
             })?;
@@ -289,9 +289,9 @@ impl<G: Ground> Run<G> {
         let Some(last) = keys.len().checked_sub(1) else {
             return Ok(());
         };
-        prop_assert_eq!(sequence, Ticket((self.states.len() + last) as u64));
+        prop_assert_eq!(sequence, SequenceNumber((self.states.len() + last) as u64));
         for key in keys {
-            let sequence = Ticket(self.states.len() as u64);
+            let sequence = SequenceNumber(self.states.len() as u64);
             self.record_write(sequence, |state| {
                 state.remove(&key);
             })?;
@@ -319,7 +319,7 @@ impl<G: Ground> Run<G> {
     fn sync(&mut self) -> Result<(), TestCaseError> {
         let sequence = or_fail(self.engine().sync())?;
         self.synced = self.states.len() - 1;
-        prop_assert_eq!(sequence, Ticket(self.synced as u64));
+        prop_assert_eq!(sequence, SequenceNumber(self.synced as u64));
         prop_assert_eq!(self.engine().durable(), sequence);
         Ok(())
     }
@@ -375,10 +375,10 @@ impl<G: Ground> Run<G> {
 
     fn record_write(
         &mut self,
-        sequence: Ticket,
+        sequence: SequenceNumber,
         change: impl FnOnce(&mut State),
     ) -> Result<(), TestCaseError> {
-        prop_assert_eq!(sequence, Ticket(self.states.len() as u64));
+        prop_assert_eq!(sequence, SequenceNumber(self.states.len() as u64));
         let mut state = self.state().clone();
         change(&mut state);
         self.states.push(state);
@@ -417,7 +417,7 @@ impl<G: Ground> Run<G> {
 }
 
 /// Reads all records and checks that the engine returns them in order.
-fn content<C: Cells>(engine: &C) -> Result<State, TestCaseError> {
+fn content<C: StorageEngine>(engine: &C) -> Result<State, TestCaseError> {
     let mut records = Vec::new();
     let visited = engine.visit(TokenRange::whole(Token(u64::MAX)), &mut |key, record| {
         records.push((key.clone(), record.clone()));

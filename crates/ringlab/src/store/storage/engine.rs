@@ -14,7 +14,7 @@ const REMOVE_BATCH_KEYS: usize = 1_024;
 
 /// The position of a write among all writes since the engine was opened, starting at 1.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Ticket(pub u64);
+pub struct SequenceNumber(pub u64);
 
 /// The amount of data in an engine.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -30,7 +30,7 @@ pub struct Stats {
 pub enum Work {
     /// There is nothing to do.
     Idle,
-    /// The caller should call [`Cells::work`] again.
+    /// The caller should call [`StorageEngine::work`] again.
     More,
 }
 
@@ -39,7 +39,7 @@ pub enum Work {
 /// Writes are totally ordered. After a crash, an engine must recover a prefix of them that includes
 /// everything before the last successful [`sync`](Self::sync). See [`Lsm`](super::Lsm) for an
 /// example of use.
-pub trait Cells {
+pub trait StorageEngine {
     /// The error returned by the engine's operations.
     type Error: Debug;
 
@@ -58,7 +58,7 @@ pub trait Cells {
     /// # Errors
     ///
     /// Fails if the engine cannot accept writes.
-    fn put(&mut self, key: &Key, siblings: &Siblings) -> Result<Ticket, Self::Error>;
+    fn put(&mut self, key: &Key, siblings: &Siblings) -> Result<SequenceNumber, Self::Error>;
 
     /// Calls `visitor` on each record in `range`, in ascending token order, until it breaks.
     ///
@@ -76,10 +76,10 @@ pub trait Cells {
     /// # Errors
     ///
     /// Fails if the writes cannot be persisted. The caller must then acknowledge none of them.
-    fn sync(&mut self) -> Result<Ticket, Self::Error>;
+    fn sync(&mut self) -> Result<SequenceNumber, Self::Error>;
 
     /// Returns the sequence number up to which all writes survive a crash.
-    fn durable(&self) -> Ticket;
+    fn durable(&self) -> SequenceNumber;
 
     /// Returns the amount of data stored.
     fn stats(&self) -> Stats;
@@ -96,7 +96,7 @@ pub trait Cells {
     /// # Errors
     ///
     /// Returns any error from [`get`](Self::get) or [`put`](Self::put).
-    fn join(&mut self, key: &Key, siblings: &Siblings) -> Result<Ticket, Self::Error> {
+    fn join(&mut self, key: &Key, siblings: &Siblings) -> Result<SequenceNumber, Self::Error> {
         let joined = match self.get(key)? {
             Some(record) => {
                 let mut record = record.into_owned();
@@ -130,7 +130,7 @@ pub trait Cells {
     ///
     /// Returns any error from [`visit`](Self::visit) or [`put`](Self::put). Some keys may already
     /// have been removed.
-    fn remove(&mut self, range: TokenRange) -> Result<Ticket, Self::Error> {
+    fn remove(&mut self, range: TokenRange) -> Result<SequenceNumber, Self::Error> {
         let mut sequence = self.durable();
         for (mut first, last) in spans(range) {
             loop {

@@ -14,7 +14,7 @@ impl Storage {
     /// Creates storage with the rows of `keyspace` in `held` and no written records. O(ranges x log
     /// keys).
     #[must_use]
-    pub fn loaded(keyspace: Arc<Keyspace>, held: RangeSet) -> Self {
+    pub fn with_preloaded(keyspace: Arc<Keyspace>, held: RangeSet) -> Self {
         let mut storage = Self::default();
         storage.hold(&keyspace, &held);
         storage
@@ -40,8 +40,8 @@ impl Storage {
     }
 
     /// Purges `key` if its record still equals `siblings`, and returns whether it did.
-    pub fn forget(&mut self, key: &Key, siblings: &Siblings) -> bool {
-        let Ok(purged) = self.try_forget(key, siblings);
+    pub fn purge(&mut self, key: &Key, siblings: &Siblings) -> bool {
+        let Ok(purged) = self.try_purge(key, siblings);
         purged
     }
 
@@ -65,20 +65,20 @@ impl Storage {
     }
 
     /// Returns a prefix of `range` that fits the given limits. See
-    /// [`try_beginning`](Self::try_beginning).
+    /// [`try_range_prefix`](Self::try_range_prefix).
     #[must_use]
-    pub fn beginning(&self, range: TokenRange, keys: u64, bytes: u64) -> Option<TokenRange> {
-        let Ok(prefix) = self.try_beginning(range, keys, bytes);
+    pub fn range_prefix(&self, range: TokenRange, keys: u64, bytes: u64) -> Option<TokenRange> {
+        let Ok(prefix) = self.try_range_prefix(range, keys, bytes);
         prefix
     }
 
     /// Returns all written records in ring order.
-    pub fn cells(&self) -> impl Iterator<Item = (&Key, &Siblings)> {
+    pub fn records(&self) -> impl Iterator<Item = (&Key, &Siblings)> {
         self.engine.iter()
     }
 
     /// Returns the written records in `range`, in ascending token order.
-    pub fn cells_in(&self, range: TokenRange) -> impl Iterator<Item = (&Key, &Siblings)> {
+    pub fn records_in(&self, range: TokenRange) -> impl Iterator<Item = (&Key, &Siblings)> {
         self.engine.iter_in(range)
     }
 }

@@ -9,9 +9,9 @@ use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 
 use super::preloaded::PreloadedRow;
-use super::{Cells, RangeSet, Storage};
+use super::{RangeSet, Storage, StorageEngine};
 
-impl<C: Cells> Storage<C> {
+impl<C: StorageEngine> Storage<C> {
     /// Returns the total load: the keys that have a value, the request counts of the preloaded
     /// ones, and the bytes of keys and values. O(1).
     #[must_use]
@@ -23,7 +23,7 @@ impl<C: Cells> Storage<C> {
     ///
     /// # Errors
     ///
-    /// Returns any error from [`Cells::visit`].
+    /// Returns any error from [`StorageEngine::visit`].
     pub fn recount(&mut self) -> Result<(), C::Error> {
         self.load = self.try_load_in(TokenRange::whole(Token(0)))?;
         Ok(())
@@ -33,7 +33,7 @@ impl<C: Cells> Storage<C> {
     ///
     /// # Errors
     ///
-    /// Returns any error from [`Cells::visit`].
+    /// Returns any error from [`StorageEngine::visit`].
     pub fn try_load_in(&self, range: TokenRange) -> Result<Load, C::Error> {
         let mut load = self.preloaded.load_in(range);
         self.engine.visit(range, &mut |key, record| {
@@ -54,8 +54,8 @@ impl<C: Cells> Storage<C> {
     ///
     /// # Errors
     ///
-    /// Returns any error from [`Cells::visit`].
-    pub fn try_beginning(
+    /// Returns any error from [`StorageEngine::visit`].
+    pub fn try_range_prefix(
         &self,
         range: TokenRange,
         mut keys: u64,

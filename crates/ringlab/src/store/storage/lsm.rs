@@ -35,7 +35,7 @@ use crate::store::model::version::Siblings;
 use crate::store::storage::disk::log::{self, Log};
 use crate::store::storage::disk::{Disk, DiskError, checksum};
 
-use super::engine::{Cells, Stats, Ticket, Work, spans};
+use super::engine::{SequenceNumber, Stats, StorageEngine, Work, spans};
 use super::memory::keys_of;
 use cache::Cache;
 use compaction::Job;
@@ -44,8 +44,8 @@ use merge::{Merge, Source, Stored};
 use sstable::Table;
 use sstable::cursor::Cursor;
 
-pub use error::{Damage, LsmError, Part};
-pub use recovery::{Recovery, Torn};
+pub use error::{Corruption, LsmError, Part};
+pub use recovery::{Recovery, TornTail};
 pub use settings::{
     BLOCK_BYTES, CACHE_BYTES, FILTER_ONE_IN, LOG_SEGMENT_BYTES, LsmSettings, MEMTABLE_BYTES,
     MERGE_WIDTH, OutOfBounds,
@@ -53,11 +53,11 @@ pub use settings::{
 
 /// The format of the write-ahead log. Segments and tables are numbered independently, so checksums
 /// use even file numbers for segments and odd ones for tables.
-const WAL: log::Family = log::Family {
+const WAL: log::LogFormat = log::LogFormat {
     suffix: ".log",
-    mark: 0,
+    checksum_tag: 0,
     // Lost records can be restored from other replicas.
-    twice: false,
+    duplicate_records: false,
 };
 /// The first payload byte of a log record that holds a write.
 const KIND_WRITE: u8 = 1;
@@ -75,17 +75,17 @@ const STALL_BUDGET: u64 = 1 << 20;
 
 /// A log-structured storage engine on a [`Disk`].
 ///
-/// The engine has no threads. The caller must [`sync`](Cells::sync) before acknowledging a write,
-/// and should call [`work`](Cells::work) regularly; otherwise writes stall to flush and compact.
+/// The engine has no threads. The caller must [`sync`](StorageEngine::sync) before acknowledging a write,
+/// and should call [`work`](StorageEngine::work) regularly; otherwise writes stall to flush and compact.
 ///
 /// ```
 /// use ringlab::store::storage::disk::MemoryDisk;
 /// use ringlab::store::model::pair::{Key, Value};
-/// use ringlab::store::storage::{Cells, Lsm, LsmSettings};
+/// use ringlab::store::storage::{StorageEngine, Lsm, LsmSettings};
 /// use ringlab::store::model::version::Siblings;
 ///
 /// let mut lsm = Lsm::open(MemoryDisk::default(), LsmSettings::DEFAULT)?;
-/// let (key, record) = (Key::new(b"left-pad")?, Siblings::loaded(Value::new(b"42")?));
+/// let (key, record) = (Key::new(b"left-pad")?, Siblings::preloaded(Value::new(b"42")?));
 /// let sequence = lsm.put(&key, &record)?;
 /// assert!(lsm.durable() < sequence, "not durable until synced");
 /// assert_eq!(lsm.sync()?, sequence);
@@ -112,7 +112,7 @@ pub struct Lsm<D> {
     tables: Vec<Arc<Table>>,
     next_table: u64,
     /// Tables with a corrupt block. Compaction skips them, since it would fail again.
-    damaged: SortedSet<u64>,
+    corrupt_tables: SortedSet<u64>,
     job: Option<Job>,
     /// A stack of compactions paused in favour of flushes. The last one has the newest inputs and
     /// resumes first.
@@ -152,9 +152,9 @@ impl<D: Disk> Lsm<D> {
         &self.recovery
     }
 
-    /// Returns whether [`work`](Cells::work) has a pending flush or an unfinished compaction.
+    /// Returns whether [`work`](StorageEngine::work) has a pending flush or an unfinished compaction.
     #[must_use]
-    pub const fn puts_off(&self) -> bool {
+    pub const fn has_pending_work(&self) -> bool {
         self.job.is_some()
             || !self.paused_jobs.is_empty()
             || self.frozen.is_some()
@@ -260,7 +260,7 @@ impl<D: Disk> Lsm<D> {
         {
             self.rotate_log()?;
         }
-        if self.log.is_crowded() {
+        if self.log.is_buffer_full() {
             let written = self.log.write_out(&mut self.disk);
             self.stop_on_error(written.map_err(LsmError::from))?;
         }
@@ -318,14 +318,14 @@ impl<D> fmt::Debug for Lsm<D> {
 type EntryVisitor<'a> =
     dyn FnMut(Token, &[u8], Stored<'_>) -> Result<ControlFlow<()>, LsmError> + 'a;
 
-impl<D: Disk> Cells for Lsm<D> {
+impl<D: Disk> StorageEngine for Lsm<D> {
     type Error = LsmError;
 
     fn get(&self, key: &Key) -> Result<Option<Cow<'_, Siblings>>, LsmError> {
         self.find(key)
     }
 
-    fn put(&mut self, key: &Key, siblings: &Siblings) -> Result<Ticket, LsmError> {
+    fn put(&mut self, key: &Key, siblings: &Siblings) -> Result<SequenceNumber, LsmError> {
         self.ensure_running()?;
         self.make_room()?;
         encode(siblings, &mut self.encoded);
@@ -336,12 +336,12 @@ impl<D: Disk> Cells for Lsm<D> {
             out.extend_from_slice(encoded);
         });
         let entry = Entry {
-            cell: siblings.clone(),
+            record: siblings.clone(),
             bytes: self.encoded.len() as u64,
         };
         self.memtable.insert(key, entry);
         self.written += 1;
-        Ok(Ticket(self.written))
+        Ok(SequenceNumber(self.written))
     }
 
     fn visit(
@@ -358,7 +358,7 @@ impl<D: Disk> Cells for Lsm<D> {
         })
     }
 
-    fn sync(&mut self) -> Result<Ticket, LsmError> {
+    fn sync(&mut self) -> Result<SequenceNumber, LsmError> {
         self.ensure_running()?;
         let synced = self.log.sync(&mut self.disk);
         self.stop_on_error(synced.map_err(LsmError::from))?;
@@ -366,8 +366,8 @@ impl<D: Disk> Cells for Lsm<D> {
         Ok(self.durable())
     }
 
-    fn durable(&self) -> Ticket {
-        Ticket(self.durable)
+    fn durable(&self) -> SequenceNumber {
+        SequenceNumber(self.durable)
     }
 
     fn stats(&self) -> Stats {

@@ -10,18 +10,18 @@ use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 
-use super::engine::{Cells, Stats, Ticket, Work, spans};
+use super::engine::{SequenceNumber, Stats, StorageEngine, Work, spans};
 
 /// A storage engine backed by a sorted map. It persists nothing, so every write counts as durable
 /// immediately.
 #[derive(Clone, Debug, Default)]
-pub struct MemoryCells {
+pub struct MemoryEngine {
     records: BTreeMap<Key, Siblings>,
     written: u64,
     bytes: u64,
 }
 
-impl MemoryCells {
+impl MemoryEngine {
     /// Simulates reopening by resetting the sequence number.
     #[cfg(test)]
     pub(super) fn reopened(self) -> Self {
@@ -47,14 +47,14 @@ pub(super) fn keys_of(first: Token, last: Token) -> (Bound<Key>, Bound<Key>) {
     (Bound::Included(Key::lowest_at(first)), end)
 }
 
-impl Cells for MemoryCells {
+impl StorageEngine for MemoryEngine {
     type Error = Infallible;
 
     fn get(&self, key: &Key) -> Result<Option<Cow<'_, Siblings>>, Infallible> {
         Ok(self.records.get(key).map(Cow::Borrowed))
     }
 
-    fn put(&mut self, key: &Key, siblings: &Siblings) -> Result<Ticket, Infallible> {
+    fn put(&mut self, key: &Key, siblings: &Siblings) -> Result<SequenceNumber, Infallible> {
         let bytes = |record: &Siblings| key.bytes().len() as u64 + record.bytes();
         let before = if siblings.is_empty() {
             self.records.remove(key)
@@ -64,10 +64,10 @@ impl Cells for MemoryCells {
         };
         self.bytes -= before.as_ref().map_or(0, bytes);
         self.written += 1;
-        Ok(Ticket(self.written))
+        Ok(SequenceNumber(self.written))
     }
 
-    fn join(&mut self, key: &Key, siblings: &Siblings) -> Result<Ticket, Infallible> {
+    fn join(&mut self, key: &Key, siblings: &Siblings) -> Result<SequenceNumber, Infallible> {
         let Some(record) = self.records.get_mut(key) else {
             return self.put(key, siblings);
         };
@@ -75,7 +75,7 @@ impl Cells for MemoryCells {
         record.join(siblings);
         self.bytes = self.bytes - before + record.bytes();
         self.written += 1;
-        Ok(Ticket(self.written))
+        Ok(SequenceNumber(self.written))
     }
 
     fn visit(
@@ -89,12 +89,12 @@ impl Cells for MemoryCells {
         Ok(())
     }
 
-    fn sync(&mut self) -> Result<Ticket, Infallible> {
+    fn sync(&mut self) -> Result<SequenceNumber, Infallible> {
         Ok(self.durable())
     }
 
-    fn durable(&self) -> Ticket {
-        Ticket(self.written)
+    fn durable(&self) -> SequenceNumber {
+        SequenceNumber(self.written)
     }
 
     fn stats(&self) -> Stats {

@@ -3,7 +3,7 @@
 //! This optimisation lets a simulated cluster hold five million keys in a browser. The dataset is
 //! in memory once, and each replica stores only the token ranges that it holds.
 //!
-//! A row acts as a version with [`Dot::LOADED`]. A read merges the row with the key's written
+//! A row acts as a version with [`Dot::PRELOADED`]. A read merges the row with the key's written
 //! record, so a write hides the row by superseding that dot.
 
 use std::borrow::Cow;
@@ -62,7 +62,7 @@ impl PreloadedRows {
     /// Merges `record` with the row of `key`. Skips the lookup if the record already covers the row.
     pub(super) fn merge<'a>(&self, key: &Key, record: &'a Siblings) -> Cow<'a, Siblings> {
         if self.non_empty_keyspace().is_some()
-            && !record.knows(Dot::LOADED)
+            && !record.knows(Dot::PRELOADED)
             && let Some(row) = self.row(key)
         {
             row.merge(record)
@@ -109,7 +109,7 @@ impl PreloadedRow<'_> {
     pub(super) fn to_record(self) -> Siblings {
         let value = Value::new(&self.keyspace.value(self.index))
             .expect("a row's value is a short decimal number");
-        Siblings::loaded(value)
+        Siblings::preloaded(value)
     }
 
     /// Returns the load of the row alone.
@@ -125,7 +125,7 @@ impl PreloadedRow<'_> {
         }
         let row_load = self.load();
         let mut versions = merged.versions().iter();
-        let bytes = if versions.any(|version| version.dot == Dot::LOADED) {
+        let bytes = if versions.any(|version| version.dot == Dot::PRELOADED) {
             // Count the row at the size that its key file declares, which includes the key and
             // may be unrelated to the length of its value.
             merged.bytes() + row_load.bytes - self.keyspace.value(self.index).len() as u64
@@ -140,7 +140,7 @@ impl PreloadedRow<'_> {
     }
 
     fn merge(self, record: &Siblings) -> Cow<'_, Siblings> {
-        if record.knows(Dot::LOADED) {
+        if record.knows(Dot::PRELOADED) {
             return Cow::Borrowed(record);
         }
         let mut merged = record.clone();

@@ -78,7 +78,7 @@ impl Model {
     fn new() -> Self {
         let (dataset, held) = (dataset(), range(0, 5));
         Self {
-            storage: Storage::loaded(dataset.clone(), held.clone()),
+            storage: Storage::with_preloaded(dataset.clone(), held.clone()),
             dataset,
             written: BTreeMap::new(),
             held,
@@ -130,7 +130,7 @@ impl Model {
         let mut record = self.written.get(key).cloned().unwrap_or_default();
         if let Some(row) = self.row(key) {
             let value = Value::new(&self.dataset.value(row)).unwrap();
-            record.join(&Siblings::loaded(value));
+            record.join(&Siblings::preloaded(value));
         }
         record
     }
@@ -153,7 +153,7 @@ impl Model {
                 .as_ref()
                 .map_or(0, |value| value.bytes().len());
             bytes += match row {
-                Some(row) if version.dot == Dot::LOADED => row.bytes - key.bytes().len() as u64,
+                Some(row) if version.dot == Dot::PRELOADED => row.bytes - key.bytes().len() as u64,
                 _ => value as u64,
             };
         }
@@ -200,7 +200,7 @@ fn lsm_matches_memory_engine() {
     holds(test, 500, ops(), |ops| {
         let mut model = Model::new();
         let engine = Lsm::open(MemoryDisk::default(), conformance::TINY).unwrap();
-        let mut other = Storage::of(engine).unwrap();
+        let mut other = Storage::new(engine).unwrap();
         other.try_hold(&model.dataset, &model.held).unwrap();
         for op in &ops {
             model.apply(op);
@@ -222,8 +222,8 @@ fn lsm_matches_memory_engine() {
             prop_assert_eq!(other.try_get(&key).unwrap(), model.storage.get(&key));
         }
         let whole = TokenRange::whole(Token(u64::MAX));
-        let prefix = other.try_beginning(whole, 3, 5_000).unwrap();
-        prop_assert_eq!(prefix, model.storage.beginning(whole, 3, 5_000));
+        let prefix = other.try_range_prefix(whole, 3, 5_000).unwrap();
+        prop_assert_eq!(prefix, model.storage.range_prefix(whole, 3, 5_000));
         Ok(())
     });
 }
@@ -256,8 +256,8 @@ fn range_prefix_is_maximal_within_limits() {
         ops.iter().for_each(|op| model.apply(op));
         let whole = TokenRange::whole(Token(u64::MAX));
         let storage = &model.storage;
-        let Some(prefix) = storage.beginning(whole, keys, bytes) else {
-            let first = storage.beginning(whole, 1, u64::MAX).unwrap();
+        let Some(prefix) = storage.range_prefix(whole, keys, bytes) else {
+            let first = storage.range_prefix(whole, 1, u64::MAX).unwrap();
             prop_assert!(storage.load_in(first).bytes > bytes);
             return Ok(());
         };
@@ -266,7 +266,7 @@ fn range_prefix_is_maximal_within_limits() {
         if prefix.to != whole.to && storage.load_in(whole).bytes <= bytes {
             let rows = model.dataset.rows(prefix);
             let rows = rows.filter(|&row| model.held.contains(model.dataset.token(row)));
-            let (rows, records) = (rows.count(), storage.cells_in(prefix).count());
+            let (rows, records) = (rows.count(), storage.records_in(prefix).count());
             prop_assert_eq!(
                 rows.max(records) as u64,
                 keys,
@@ -279,12 +279,12 @@ fn range_prefix_is_maximal_within_limits() {
 
 #[test]
 fn removes_large_wrapping_range() {
-    let mut engine = MemoryCells::default();
+    let mut engine = MemoryEngine::default();
     let keys: Vec<Key> = (0..5_000)
         .map(|number| Key::new(format!("{number}").as_bytes()).unwrap())
         .collect();
     let mut record = Siblings::default();
-    record.write(Dot::LOADED, VersionVector::default(), None);
+    record.write(Dot::PRELOADED, VersionVector::default(), None);
     for key in &keys {
         engine.put(key, &record).unwrap();
     }

@@ -7,7 +7,7 @@ use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 
-use super::{Cells, Storage};
+use super::{Storage, StorageEngine};
 
 /// The result of one step of a tombstone scan.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,13 +19,13 @@ pub struct Tombstones {
     pub until: Option<Token>,
 }
 
-impl<C: Cells> Storage<C> {
+impl<C: StorageEngine> Storage<C> {
     /// Scans about `budget` records for tombstones, starting at `from` and without wrapping. Each
     /// KiB of values counts as one more record. O(records scanned + log records).
     ///
     /// # Errors
     ///
-    /// Returns any error from [`Cells::visit`].
+    /// Returns any error from [`StorageEngine::visit`].
     pub fn try_tombstones(&self, from: Token, budget: usize) -> Result<Tombstones, C::Error> {
         let mut found = Tombstones {
             cells: Vec::new(),
@@ -57,8 +57,8 @@ impl<C: Cells> Storage<C> {
     ///
     /// # Errors
     ///
-    /// Returns any error from [`Cells::get`] or [`Cells::forget`].
-    pub fn try_forget(&mut self, key: &Key, siblings: &Siblings) -> Result<bool, C::Error> {
+    /// Returns any error from [`StorageEngine::get`] or [`StorageEngine::forget`].
+    pub fn try_purge(&mut self, key: &Key, siblings: &Siblings) -> Result<bool, C::Error> {
         let before = self.load_of(key)?;
         let purged = self.engine.forget(key, siblings)?;
         self.load = self.load + self.load_of(key)? - before;

@@ -5,7 +5,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
 use crate::ring::{NodeSpec, Replication, Ring, Spread, Weight, Zone};
-use crate::store::model::quorum::Sizes;
+use crate::store::model::quorum::QuorumConfig;
 use crate::store::model::version::{Actor, Dot, VersionVector};
 use crate::store::protocol::message::Effect;
 
@@ -50,7 +50,7 @@ impl Fixture {
             collector.round(&context, |_| Some(found), out)
         });
         let checks = sent.into_iter().filter_map(|(to, message)| match message {
-            Collection::Ask { number, .. } => Some((to, number)),
+            TombstoneGcMessage::Ask { number, .. } => Some((to, number)),
             _ => None,
         });
         checks.collect()
@@ -60,7 +60,7 @@ impl Fixture {
     fn confirm(&mut self, from: NodeId, number: u64) -> Vec<NodeId> {
         let (collector, context) = (&mut self.collector, context(&self.layout));
         let sent = sent_by(self.primary, 101, |out| {
-            collector.nothing_else(from, (number, vec![0]), &context, out);
+            collector.handle_confirmation(from, (number, vec![0]), &context, out);
         });
         sent.into_iter().map(|(to, _)| to).collect()
     }
@@ -71,17 +71,17 @@ impl Fixture {
     }
 }
 
-fn quorum_config() -> Sizes {
+fn quorum_config() -> QuorumConfig {
     let spread = Spread::Any;
-    Sizes {
+    QuorumConfig {
         replication: Replication { n: 2, spread },
         r: 1,
         w: 1,
     }
 }
 
-fn context(layout: &Layout) -> Field<'_> {
-    Field {
+fn context(layout: &Layout) -> GcContext<'_> {
+    GcContext {
         layout: Some(layout),
         grace: GRACE,
     }
@@ -92,14 +92,14 @@ fn sent_by(
     node: NodeId,
     at: u64,
     action: impl FnOnce(&mut Outbox<'_>),
-) -> Vec<(NodeId, Collection)> {
+) -> Vec<(NodeId, TombstoneGcMessage)> {
     let mut effects = Vec::new();
     let now = Instant::ZERO + Duration::from_secs(at);
     let mut rng = || 0;
     let mut out = Outbox::new(node, now, &mut rng, &mut effects);
     action(&mut out);
     let mut own = Vec::new();
-    while let Some(message) = out.next_own() {
+    while let Some(message) = out.next_loopback() {
         own.push((node, message));
     }
     let sent = effects.into_iter().filter_map(|effect| match effect {
@@ -230,7 +230,7 @@ fn backlog_triggers_early_round() {
     let primary = fixture.primary;
     let keys = (0_u32..).map(|number| Key::new(&number.to_be_bytes()).unwrap());
     let is_own = |key: &Key| fixture.layout.reads().primary(key.token()) == Some(primary);
-    let own = keys.filter(is_own).take(TOMBSTONES_PER_QUESTION_MAX + 1);
+    let own = keys.filter(is_own).take(TOMBSTONES_PER_CHECK_MAX + 1);
     let mut cells: Vec<Tombstone> = own.map(|key| (key, tombstone(1))).collect();
     cells.sort();
     fixture.round(primary, 0, &cells);
@@ -239,9 +239,9 @@ fn backlog_triggers_early_round() {
     let (mut rng, mut effects) = (|| 0, Vec::new());
     let mut out = Outbox::new(primary, now, &mut rng, &mut effects);
     for node in (0..NODES).map(NodeId) {
-        let indices = (0..TOMBSTONES_PER_QUESTION_MAX as u32).collect();
+        let indices = (0..TOMBSTONES_PER_CHECK_MAX as u32).collect();
         let (collector, context) = (&mut fixture.collector, context(&fixture.layout));
-        collector.nothing_else(node, (number, indices), &context, &mut out);
+        collector.handle_confirmation(node, (number, indices), &context, &mut out);
     }
     let is_soon = |effect: &&Effect| {
         matches!(effect, Effect::SetTimer { id: TimerId::Collection, at }

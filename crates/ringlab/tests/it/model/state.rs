@@ -106,7 +106,7 @@ impl System {
         });
         let ring = Arc::new(Ring::with_nodes(1, specs).unwrap());
         let node = |id| {
-            let layout = Layout::settled(1, ring.clone(), settings.sizes());
+            let layout = Layout::settled(1, ring.clone(), settings.quorum_config());
             let node = Node::restored(id, settings, layout, Storage::default());
             (id, Hashed::new(node))
         };

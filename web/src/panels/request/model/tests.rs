@@ -6,7 +6,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
 use ringlab::time::Instant;
-use ringlab_sim::engine::protocol::{Deed, Request, Setting, Step};
+use ringlab_sim::engine::protocol::{Request, Setting, Step, UndoAction};
 
 use ringlab_sim::engine::protocol::User;
 
@@ -56,7 +56,7 @@ fn layout_change_outdates_trace() {
     assert!(is_current(&trace_at(250), Some(&after)));
     // Only the latest change is known, and a node may have joined before W was set.
     let quorum = ChangeReport {
-        deed: Deed::Set(Setting::W, 3),
+        deed: UndoAction::Set(Setting::W, 3),
         ..after
     };
     assert!(!is_current(&trace_at(50), Some(&quorum)));
@@ -77,8 +77,8 @@ fn detects_preloaded_value() {
         answer: Some(Answer::Values(values.iter().map(|v| v.to_vec()).collect())),
         ..trace_at(1)
     };
-    let fresh = Situation::fresh(1);
-    let written = Situation {
+    let fresh = ClusterSpec::fresh(1);
+    let written = ClusterSpec {
         writes: vec![(b"k".to_vec().into(), Some(b"mine".to_vec().into()))],
         ..fresh.clone()
     };

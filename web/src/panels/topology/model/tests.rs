@@ -4,7 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab::ring::{NodeId, NodeSpec, Weight, Zone};
-use ringlab_sim::engine::spec::SituationError;
+use ringlab_sim::engine::spec::SpecError;
 
 use super::*;
 
@@ -23,11 +23,11 @@ fn cluster(weights: &[Weight]) -> Cluster {
 
 #[test]
 fn replaces_only_nodes() {
-    let current = Situation::fresh(7);
+    let current = ClusterSpec::fresh(7);
     let imported = cluster(&[Weight::ONE, Weight::ZERO]);
     let spec = with_nodes(&current, &imported).expect("the cluster is valid");
     assert_eq!((&spec.nodes, spec.next_id), (&imported.nodes, 3));
-    let restored = Situation {
+    let restored = ClusterSpec {
         nodes: current.nodes.clone(),
         next_id: current.next_id,
         ..(*spec).clone()
@@ -37,9 +37,9 @@ fn replaces_only_nodes() {
 
 #[test]
 fn rejects_invalid_clusters() {
-    let current = Situation::fresh(7);
+    let current = ClusterSpec::fresh(7);
     let reason = with_nodes(&current, &cluster(&[Weight::ZERO])).expect_err("no node stores keys");
-    assert_eq!(reason, SituationError::NoStorage.to_string());
+    assert_eq!(reason, SpecError::NoStorage.to_string());
     let reason = with_nodes(&current, &cluster(&[Weight::ONE; 1_001])).expect_err("too many");
     assert!(reason.contains("1001"), "{reason}");
 }

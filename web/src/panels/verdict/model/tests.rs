@@ -3,7 +3,7 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::keyspace::{Load, Unevenness};
+use ringlab::keyspace::{Imbalance, Load};
 use ringlab::ring::hash::Token;
 use ringlab::ring::{NodeId, NodeName, Weight, Zone};
 use ringlab::time::Instant;
@@ -52,18 +52,18 @@ fn table() -> NodeTable {
             row(9, load(20_000, 100, 500_000)),
         ],
         total: load(50_000, 1_000, 1_200_000),
-        keys: Unevenness {
+        keys: Imbalance {
             max_over_mean: 1.2,
-            ..Unevenness::default()
+            ..Imbalance::default()
         },
         ..NodeTable::default()
     }
 }
 
 pub(crate) fn change() -> ChangeReport {
-    let evenness = (Unevenness::default(), Unevenness::default());
+    let evenness = (Imbalance::default(), Imbalance::default());
     ChangeReport {
-        deed: Deed::Add(1, Some("node-9".parse().expect("a short name"))),
+        deed: UndoAction::Add(1, Some("node-9".parse().expect("a short name"))),
         began: Instant(0),
         ended: Some(Instant(9)),
         total: load(50_000, 1_000, 1_280_000),
@@ -193,20 +193,20 @@ fn omits_inapplicable_modulo_baseline() {
         (plain(&verdict.details[0]), verdict.measures.len())
     };
     let name = || "node-9".parse().expect("a short name");
-    let (sentence, measures) = describe(Deed::Reweight(name()), 0);
+    let (sentence, measures) = describe(UndoAction::Reweight(name()), 0);
     assert!(
         sentence.ends_with("hash mod n knows no weights."),
         "{sentence}"
     );
     assert_eq!(measures, 2);
-    let (sentence, measures) = describe(Deed::Rezone(name()), 0);
+    let (sentence, measures) = describe(UndoAction::Rezone(name()), 0);
     assert!(
         sentence.ends_with("hash mod n knows no zones."),
         "{sentence}"
     );
     assert_eq!(measures, 2);
     // Reweighting to or from 0 changes the number of nodes that store keys.
-    let (sentence, measures) = describe(Deed::Reweight(name()), 44_444);
+    let (sentence, measures) = describe(UndoAction::Reweight(name()), 44_444);
     assert!(sentence.ends_with("would have moved 88.9 %."), "{sentence}");
     assert_eq!(measures, 3);
 }
@@ -224,7 +224,7 @@ fn omits_modulo_bar_until_computed() {
 
 #[test]
 fn truncates_long_key_in_action() {
-    let sentence = describe_action(&Deed::Put(vec![b'k'; 900]));
+    let sentence = describe_action(&UndoAction::Put(vec![b'k'; 900]));
     assert_eq!(sentence, format!("Putting {}…", "k".repeat(40)));
 }
 
@@ -232,8 +232,8 @@ fn truncates_long_key_in_action() {
 fn replacement_reports_data_loss() {
     let describe = |of_all, of_a_quorum| {
         let change = ChangeReport {
-            deed: Deed::Replace(1, Some(name(3))),
-            bereft: Some(Bereft {
+            deed: UndoAction::Replace(1, Some(name(3))),
+            bereft: Some(PossibleDataLoss {
                 of_all,
                 of_a_quorum,
             }),
@@ -281,7 +281,7 @@ fn reports_change_without_movement() {
 #[test]
 fn setting_change_reports_copies() {
     let set = |keys| ChangeReport {
-        deed: Deed::Set(Setting::HintLifetime, 3_600_000),
+        deed: UndoAction::Set(Setting::HintLifetime, 3_600_000),
         moved: Load::default(),
         to_copy: load(keys, 0, 90_000),
         ..change()

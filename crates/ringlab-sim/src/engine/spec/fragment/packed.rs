@@ -4,7 +4,7 @@ use ringlab::ring::NodeSpec;
 use ringlab::store::model::settings::Setting;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::spec::{KeySource, Settings, Situation, SituationError, Write};
+use crate::engine::spec::{ClusterSpec, KeySource, Settings, SpecError, Write};
 
 /// Version 1 holds four store settings. All others take their defaults.
 #[derive(Deserialize)]
@@ -38,9 +38,9 @@ pub(super) struct SpecV2 {
     writes: Vec<Write>,
 }
 
-impl From<&Situation> for SpecV2 {
-    fn from(spec: &Situation) -> Self {
-        let Situation {
+impl From<&ClusterSpec> for SpecV2 {
+    fn from(spec: &ClusterSpec) -> Self {
+        let ClusterSpec {
             seed,
             settings,
             keys,
@@ -61,15 +61,15 @@ impl From<&Situation> for SpecV2 {
     }
 }
 
-impl TryFrom<SpecV2> for Situation {
-    type Error = SituationError;
+impl TryFrom<SpecV2> for ClusterSpec {
+    type Error = SpecError;
 
-    fn try_from(v2: SpecV2) -> Result<Self, SituationError> {
-        let parse = |(name, value): (String, u64)| Ok((Setting::named(&name)?, value));
+    fn try_from(v2: SpecV2) -> Result<Self, SpecError> {
+        let parse = |(name, value): (String, u64)| Ok((Setting::from_name(&name)?, value));
         let values: Result<Vec<_>, _> = v2.settings.into_iter().map(parse).collect();
         Ok(Self {
             seed: v2.seed,
-            settings: with_overrides(v2.virtual_nodes, values.map_err(SituationError::Setting)?)?,
+            settings: with_overrides(v2.virtual_nodes, values.map_err(SpecError::Setting)?)?,
             keys: v2.keys,
             nodes: v2.nodes,
             next_id: v2.next_id,
@@ -78,10 +78,10 @@ impl TryFrom<SpecV2> for Situation {
     }
 }
 
-impl TryFrom<SpecV1> for Situation {
-    type Error = SituationError;
+impl TryFrom<SpecV1> for ClusterSpec {
+    type Error = SpecError;
 
-    fn try_from(v1: SpecV1) -> Result<Self, SituationError> {
+    fn try_from(v1: SpecV1) -> Result<Self, SpecError> {
         let SettingsV1 {
             virtual_nodes,
             n,
@@ -108,13 +108,10 @@ impl TryFrom<SpecV1> for Situation {
 }
 
 /// Applies `values` on top of the store's defaults.
-fn with_overrides(
-    virtual_nodes: u32,
-    values: Vec<(Setting, u64)>,
-) -> Result<Settings, SituationError> {
+fn with_overrides(virtual_nodes: u32, values: Vec<(Setting, u64)>) -> Result<Settings, SpecError> {
     let defaults = Settings {
         virtual_nodes,
         chosen: Default::default(),
     };
-    defaults.with(&values).map_err(SituationError::Setting)
+    defaults.with(&values).map_err(SpecError::Setting)
 }

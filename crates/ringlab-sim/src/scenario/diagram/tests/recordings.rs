@@ -14,8 +14,8 @@ use ringlab::store::protocol::layout::MembershipChange;
 use ringlab::store::protocol::message::{Command, Event, Outcome, RequestId};
 
 use super::Diagram;
-use crate::world::cluster::{Cluster, Origin, Sight, WorldOptions};
-use crate::world::origin::BEGINNING;
+use crate::world::cluster::{Cluster, InitialState, Observation, WorldOptions};
+use crate::world::origin::START_TIME;
 
 /// A diagram's name in the document and the function that records it.
 type Recording = (&'static str, fn() -> Diagram);
@@ -48,15 +48,15 @@ struct Recorder {
 impl Recorder {
     fn new(nodes: u32, settings: Settings) -> Self {
         let ring = Ring::with_nodes(8, (0..nodes).map(spec)).unwrap();
-        let origin = Origin {
+        let origin = InitialState {
             ring,
             settings,
             keyspace: Arc::new(KeyspaceBuilder::new(0).finish()),
             cells: Vec::new(),
             coordinators: Vec::new(),
         };
-        let mut cluster = Cluster::new(origin, WorldOptions::DATA_CENTRE, BEGINNING, SEED);
-        cluster.watch();
+        let mut cluster = Cluster::new(origin, WorldOptions::DATA_CENTRE, START_TIME, SEED);
+        cluster.record_observations();
         Self {
             cluster,
             diagram: Diagram::default(),
@@ -67,17 +67,17 @@ impl Recorder {
 
     /// Discards everything recorded so far.
     fn reset(&mut self) {
-        self.cluster.take_sights();
+        self.cluster.take_observations();
         self.diagram = Diagram::default();
     }
 
     /// Runs until an observation matches `predicate`.
-    fn run_until(&mut self, mut predicate: impl FnMut(&Sight) -> bool) {
+    fn run_until(&mut self, mut predicate: impl FnMut(&Observation) -> bool) {
         let end = self.cluster.now() + TIMEOUT;
         loop {
             let mut matched = false;
-            for observation in self.cluster.take_sights() {
-                self.diagram.see(self.cluster.now(), &observation);
+            for observation in self.cluster.take_observations() {
+                self.diagram.observe(self.cluster.now(), &observation);
                 matched |= predicate(&observation);
             }
             if matched {
@@ -91,8 +91,8 @@ impl Recorder {
     fn drain(&mut self) {
         let end = self.cluster.now() + DRAIN_TIME;
         loop {
-            for observation in self.cluster.take_sights() {
-                self.diagram.see(self.cluster.now(), &observation);
+            for observation in self.cluster.take_observations() {
+                self.diagram.observe(self.cluster.now(), &observation);
             }
             if !self.cluster.step(end) {
                 return;
@@ -110,7 +110,7 @@ impl Recorder {
         self.cluster.request(node, id, command);
         let mut read = None;
         self.run_until(|observation| match observation {
-            Sight::Told(answered, Outcome::Values(answer) | Outcome::Stored(answer))
+            Observation::Told(answered, Outcome::Values(answer) | Outcome::Stored(answer))
                 if *answered == id =>
             {
                 read = Some(answer.siblings.context());
@@ -191,8 +191,9 @@ fn sloppy_put() -> Diagram {
     recorder.put(recorder.non_replica(), "42");
     recorder.cluster.restart(crashed).unwrap();
     recorder.diagram.note(crashed, "restarts from disk");
-    recorder
-        .run_until(|observation| matches!(observation, Sight::Event(_, Event::HintGone { .. })));
+    recorder.run_until(|observation| {
+        matches!(observation, Observation::Event(_, Event::HintGone { .. }))
+    });
     recorder.diagram
 }
 
@@ -221,8 +222,12 @@ fn join() -> Diagram {
         ..MembershipChange::default()
     };
     recorder.cluster.admin(NodeId(1), change);
-    recorder
-        .run_until(|observation| matches!(observation, Sight::Event(_, Event::ChangeEnded { .. })));
+    recorder.run_until(|observation| {
+        matches!(
+            observation,
+            Observation::Event(_, Event::ChangeEnded { .. })
+        )
+    });
     recorder.diagram
 }
 
@@ -238,16 +243,19 @@ fn anti_entropy() -> Diagram {
     let mut recorder = Recorder::new(4, Settings::SMALL);
     recorder.put_with_replica_down("42");
     let config = AntiEntropy::new(Duration::from_secs(1), 16).unwrap();
-    let values: Vec<(Setting, u64)> = AntiEntropy::chosen(Some(config));
+    let values: Vec<(Setting, u64)> = AntiEntropy::setting_values(Some(config));
     recorder.reset();
-    recorder.cluster.choose(NodeId(0), &values);
+    recorder.cluster.request_settings(NodeId(0), &values);
     loop {
         recorder.run_until(|observation| {
-            matches!(observation, Sight::Event(_, Event::ExchangeBegan { .. }))
+            matches!(
+                observation,
+                Observation::Event(_, Event::ExchangeBegan { .. })
+            )
         });
         let mut repaired = 0;
         recorder.run_until(|observation| match observation {
-            Sight::Event(_, Event::ExchangeEnded { tally, .. }) => {
+            Observation::Event(_, Event::ExchangeEnded { tally, .. }) => {
                 repaired = tally.sent + tally.received;
                 true
             }
@@ -274,7 +282,7 @@ fn delete() -> Diagram {
     recorder.request(recorder.non_replica(), Command::Delete { key, context });
     let mut purged = BTreeSet::new();
     recorder.run_until(|observation| {
-        if let Sight::Event(node, Event::TombstonesForgotten { .. }) = observation {
+        if let Observation::Event(node, Event::TombstonesForgotten { .. }) = observation {
             purged.insert(*node);
         }
         purged.len() == 3

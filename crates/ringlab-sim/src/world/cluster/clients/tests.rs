@@ -14,7 +14,7 @@ use ringlab::store::protocol::message::Answer;
 use ringlab::time::Instant;
 
 use super::*;
-use crate::world::cluster::{Origin, WorldOptions};
+use crate::world::cluster::{InitialState, WorldOptions};
 
 #[test]
 fn wire_size_includes_value() {
@@ -36,7 +36,7 @@ fn wire_size_includes_value() {
         [3, 3, 100_003]
     );
     let answer = Answer {
-        siblings: Siblings::loaded(value),
+        siblings: Siblings::preloaded(value),
         replicas: Vec::new(),
         fallbacks: Vec::new(),
     };
@@ -59,7 +59,7 @@ fn request_times_out_when_coordinator_crashes() {
         weight: Weight::ONE,
         zone: Zone::default(),
     });
-    let origin = Origin {
+    let origin = InitialState {
         ring: Ring::with_nodes(8, specs).unwrap(),
         settings: Settings::SMALL,
         keyspace: Arc::new(KeyspaceBuilder::new(0).finish()),
@@ -68,27 +68,27 @@ fn request_times_out_when_coordinator_crashes() {
     };
     let mut cluster = Cluster::new(origin, WorldOptions::DATA_CENTRE, Instant::ZERO, 1);
     let key = Key::new(b"key").unwrap();
-    cluster.ask(0, 1, Wish::Get(key.clone()));
+    cluster.submit(0, 1, ClientRequest::Get(key.clone()));
     cluster.crash(NodeId(0));
-    cluster.run(PATIENCE - Duration::from_millis(1));
+    cluster.run(DEFAULT_TIMEOUT - Duration::from_millis(1));
     assert_eq!(cluster.take_replies(), []);
     cluster.run(Duration::from_millis(2));
     let replies = cluster.take_replies();
     assert!(matches!(
         &replies[..],
-        [WishAnswered {
+        [CompletedRequest {
             number: 1,
             outcome: Outcome::NoAnswer,
             ..
         }]
     ));
     cluster.restart(NodeId(0)).unwrap();
-    cluster.ask(0, 2, Wish::Get(key));
-    cluster.run(PATIENCE * 2);
+    cluster.submit(0, 2, ClientRequest::Get(key));
+    cluster.run(DEFAULT_TIMEOUT * 2);
     let replies = cluster.take_replies();
     assert!(matches!(
         &replies[..],
-        [WishAnswered {
+        [CompletedRequest {
             number: 2,
             outcome: Outcome::Values(_),
             ..

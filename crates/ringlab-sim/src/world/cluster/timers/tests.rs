@@ -5,8 +5,8 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
 
-fn slot(at: u64, order: u64) -> Moment {
-    Moment {
+fn slot(at: u64, order: u64) -> Slot {
+    Slot {
         at: Instant(at),
         order,
     }

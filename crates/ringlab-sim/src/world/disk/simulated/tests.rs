@@ -13,8 +13,8 @@ use ringlab::ring::TokenRange;
 use ringlab::ring::hash::Token;
 use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::version::Siblings;
-use ringlab::store::storage::conformance::{LsmGround, TINY, conforms, is_caught, key};
-use ringlab::store::storage::{Cells, Lsm, LsmError, LsmSettings, Work};
+use ringlab::store::storage::conformance::{LsmFixture, TINY, conforms, finds_bug, key};
+use ringlab::store::storage::{Lsm, LsmError, LsmSettings, StorageEngine, Work};
 
 use super::*;
 
@@ -27,8 +27,8 @@ fn disk(faults: DiskFaults, seed: u64) -> SimulatedDisk {
     SimulatedDisk::new(DiskOptions::SOLID_STATE, faults, seed)
 }
 
-fn fixture(seed: u64, faults: DiskFaults) -> LsmGround<SimulatedDisk> {
-    LsmGround {
+fn fixture(seed: u64, faults: DiskFaults) -> LsmFixture<SimulatedDisk> {
+    LsmFixture {
         disk: Some(disk(faults, seed)),
         settings: TINY,
         crash: SimulatedDisk::crash,
@@ -47,7 +47,7 @@ fn conformance_suite_catches_lying_sync() {
         lying_sync: MILLION / 2,
         ..DiskFaults::NONE
     };
-    assert!(is_caught(500, |seed| fixture(seed, lying)));
+    assert!(finds_bug(500, |seed| fixture(seed, lying)));
 }
 
 /// On a full disk, the log needs the space taken by a partially written table.
@@ -58,7 +58,7 @@ fn abandoning_flush_frees_space() {
         ..TINY
     };
     let mut lsm = Lsm::open(disk(DiskFaults::NONE, 1), in_memory).unwrap();
-    let value = |length| Siblings::loaded(Value::new(&vec![7; length]).unwrap());
+    let value = |length| Siblings::preloaded(Value::new(&vec![7; length]).unwrap());
     for number in 0..WRITES {
         lsm.put(&key(number), &value(20_000)).unwrap();
     }
@@ -77,7 +77,7 @@ fn abandoning_flush_frees_space() {
     lsm.disk_mut().set_faults(faults);
     lsm.put(&key(0), &value(100_000)).unwrap();
     assert_eq!(lsm.sync().unwrap_err(), LsmError::Disk(DiskError::Full));
-    lsm.abandon();
+    lsm.abort_jobs();
     lsm.sync().unwrap();
 }
 
@@ -97,7 +97,7 @@ fn counts_loss_of_synced_data() {
             }
             disk.append("log", &[7; 100]).unwrap();
             disk.crash();
-            disk.seen().broken_promises
+            disk.fault_counts().broken_promises
         };
         let broken: u64 = (0..20).map(broken).sum();
         assert_eq!(broken > 10, lies, "{broken} of 20");
@@ -105,7 +105,7 @@ fn counts_loss_of_synced_data() {
 }
 
 fn cell(number: u8) -> Siblings {
-    Siblings::loaded(Value::new(&vec![number; usize::from(number % 50)]).unwrap())
+    Siblings::preloaded(Value::new(&vec![number; usize::from(number % 50)]).unwrap())
 }
 
 fn content<D: Disk>(lsm: &Lsm<D>) -> Result<Content, LsmError> {
@@ -190,8 +190,12 @@ fn check_silent_losses(
         return Ok(());
     };
     let is_intact = states[synced..].contains(&content);
-    let is_counted = !inject_bug && shared.borrow().seen().broken_promises > 0;
-    prop_assert!(is_intact || is_counted, "{:?}", shared.borrow().seen());
+    let is_counted = !inject_bug && shared.borrow().fault_counts().broken_promises > 0;
+    prop_assert!(
+        is_intact || is_counted,
+        "{:?}",
+        shared.borrow().fault_counts()
+    );
     Ok(())
 }
 
@@ -229,7 +233,7 @@ fn only_intact_append_reveals_corruption() {
         }
         follow(&mut disk);
         disk.crash();
-        disk.seen().broken_promises
+        disk.fault_counts().broken_promises
     };
     let intact: fn(&mut SimulatedDisk) = |disk| {
         disk.append("1.log", &[7; 100]).unwrap();
@@ -308,7 +312,7 @@ fn check_reads((seed, faults): (u64, DiskFaults), inject_bug: bool) -> Result<()
             });
         }
     }
-    let counts = shared.borrow().seen();
+    let counts = shared.borrow().fault_counts();
     prop_assert!(
         !inject_bug || counts.flipped_bits == 0,
         "corrupt data would have been returned"
@@ -351,10 +355,10 @@ fn faults_are_counted_and_deterministic() {
         }
         disk.crash();
         let busy = disk.take_busy();
-        (disk.seen(), busy, disk.files["a"].bytes.clone())
+        (disk.fault_counts(), busy, disk.files["a"].bytes.clone())
     };
     let (counts, busy, bytes) = run(1);
-    let DiskFaultsSeen {
+    let DiskFaultCounts {
         lost_sectors,
         flipped_bits,
         misdirected,

@@ -7,16 +7,16 @@ use ringlab::ring::NodeId;
 
 use super::super::*;
 
-const A: End = End::Node(NodeId(1));
-const B: End = End::Node(NodeId(2));
+const A: Endpoint = Endpoint::Node(NodeId(1));
+const B: Endpoint = Endpoint::Node(NodeId(2));
 const MESSAGES: usize = 10_000;
 const NOW: Instant = Instant(7_000);
 
 /// Sends `MESSAGES` messages over `link` with one fault active, and returns their arrivals.
-fn send_all(fault: Trouble, link: (End, End)) -> Vec<Arrivals> {
+fn send_all(fault: NetworkFault, link: (Endpoint, Endpoint)) -> Vec<Arrivals> {
     let mut network = Network::new(NetworkOptions::STEADY);
-    network.begins(1, fault);
-    let mut rng = Chance::new(1);
+    network.add_fault(1, fault);
+    let mut rng = SimRng::new(1);
     let sends = (0..MESSAGES).map(|_| network.arrivals(link, 0, NOW, &mut rng));
     sends.collect()
 }
@@ -31,11 +31,11 @@ fn baseline() -> Arrivals {
 
 #[test]
 fn random_faults_match_their_rate() {
-    let (ways, one_in) = (Ways::From(A, B), 4);
+    let (ways, one_in) = (LinkSelector::From(A, B), 4);
     for (fault, expected) in [
-        (Trouble::Loses { ways, one_in }, MESSAGES * 3 / 4),
-        (Trouble::Spoils { ways, one_in }, MESSAGES * 3 / 4),
-        (Trouble::Doubles { ways, one_in }, MESSAGES * 5 / 4),
+        (NetworkFault::Loses { ways, one_in }, MESSAGES * 3 / 4),
+        (NetworkFault::Spoils { ways, one_in }, MESSAGES * 3 / 4),
+        (NetworkFault::Doubles { ways, one_in }, MESSAGES * 5 / 4),
     ] {
         let delivered = copies(&send_all(fault.clone(), (A, B)));
         assert!(
@@ -52,23 +52,26 @@ fn random_faults_match_their_rate() {
 
 #[test]
 fn cut_is_directional() {
-    let cut = Trouble::Cuts([(NodeId(1), NodeId(2))].into());
+    let cut = NetworkFault::Cuts([(NodeId(1), NodeId(2))].into());
     assert_eq!(copies(&send_all(cut.clone(), (A, B))), 0);
     assert_eq!(copies(&send_all(cut.clone(), (B, A))), MESSAGES);
-    assert_eq!(copies(&send_all(cut, (End::Clients, B))), MESSAGES);
+    assert_eq!(copies(&send_all(cut, (Endpoint::Clients, B))), MESSAGES);
 }
 
 #[test]
 fn clogged_and_slow_links_add_latency() {
-    let ways = Ways::Of(B);
+    let ways = LinkSelector::Of(B);
     let until = Instant(3_007_000);
-    let clogged = send_all(Trouble::Clogs { ways, until }, (A, B));
+    let clogged = send_all(NetworkFault::Clogs { ways, until }, (A, B));
     assert!(
         clogged
             .iter()
             .all(|&[first, _]| first == Some(until + Duration::from_millis(1)))
     );
-    let slow = send_all(Trouble::Slows { ways, times: 10 }, (B, End::Clients));
+    let slow = send_all(
+        NetworkFault::Slows { ways, times: 10 },
+        (B, Endpoint::Clients),
+    );
     assert!(
         slow.iter()
             .all(|&[first, _]| first == Some(NOW + Duration::from_millis(10)))
@@ -77,9 +80,9 @@ fn clogged_and_slow_links_add_latency() {
 
 #[test]
 fn random_delays_are_bounded() {
-    let (ways, extra) = (Ways::All, Duration::from_millis(50));
+    let (ways, extra) = (LinkSelector::All, Duration::from_millis(50));
     let late = send_all(
-        Trouble::Delays {
+        NetworkFault::Delays {
             ways,
             one_in: 3,
             extra,
@@ -102,17 +105,17 @@ fn random_delays_are_bounded() {
 #[test]
 fn heal_removes_faults() {
     let mut network = Network::new(NetworkOptions::STEADY);
-    network.begins(
+    network.add_fault(
         1,
-        Trouble::Loses {
-            ways: Ways::All,
+        NetworkFault::Loses {
+            ways: LinkSelector::All,
             one_in: 1,
         },
     );
-    let mut rng = Chance::new(1);
+    let mut rng = SimRng::new(1);
     let mut send = |network: &mut Network| network.arrivals((A, B), 0, NOW, &mut rng);
     assert_eq!(send(&mut network), [None, None]);
     network.heal();
     assert_eq!(send(&mut network), baseline());
-    assert_eq!(network.seen().lost, 1);
+    assert_eq!(network.fault_counts().lost, 1);
 }

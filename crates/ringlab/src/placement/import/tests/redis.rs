@@ -40,7 +40,7 @@ fn ignores_bom_and_trailing_whitespace() {
     let nodes = fixture!("redis-replicated-nodes.txt");
     let with_bom = format!("\u{feff}{nodes}");
     assert_eq!(redis_nodes(&with_bom), redis_nodes(nodes));
-    assert_eq!(Format::of(&with_bom), Some(Format::RedisNodes));
+    assert_eq!(Format::detect(&with_bom), Some(Format::RedisNodes));
     for groups in [
         fixture!("redis-equal-shards.txt"),
         fixture!("redis-equal-shards-terminal.txt"),

@@ -8,7 +8,7 @@ use super::*;
 /// Runs an exchange and returns whether a bucket count mismatch stopped it before any comparison.
 fn is_refused_for_buckets(pair: &mut NodePair) -> bool {
     let (end, tally) = pair.exchange();
-    let reason = Unequal::Trees(crate::store::protocol::merkle::Incomparable::Buckets);
+    let reason = ExchangeRefusal::Trees(crate::store::protocol::merkle::ScopeMismatch::Buckets);
     let compared = (tally.compared, tally.keys, tally.sent);
     end == ExchangeEnd::Refused(reason) && compared == (0, 0, 0)
 }
@@ -27,7 +27,7 @@ fn rejects_mismatched_bucket_counts() {
 fn catches_ignored_bucket_count_mismatch() {
     let mut pair = NodePair::new(storages(&one_sided_keys(3, 0)), [64, 128]);
     pair.tamper = |mut message| {
-        if let Comparison::Digests { question, .. } = &mut message {
+        if let AntiEntropyMessage::Digests { question, .. } = &mut message {
             question.scope.buckets = crate::store::model::settings::BucketCount::new(128).unwrap();
         }
         Some(message)
@@ -39,7 +39,10 @@ fn catches_ignored_bucket_count_mismatch() {
 fn disabled_node_neither_responds_nor_initiates() {
     let mut pair = NodePair::new(storages(&one_sided_keys(3, 0)), [64; 2]);
     pair.configure(1, None);
-    assert_eq!(pair.exchange().0, ExchangeEnd::Refused(Unequal::Off));
+    assert_eq!(
+        pair.exchange().0,
+        ExchangeEnd::Refused(ExchangeRefusal::Off)
+    );
     pair.configure(0, None);
     let before = pair.events.len();
     pair.handle(0, START_EXCHANGE);
@@ -55,12 +58,13 @@ fn reconfiguring_ends_stalled_exchange() {
     };
     let faster = |buckets| AntiEntropy::new(EXCHANGE_INTERVAL / 2, buckets).ok();
     for (settings, reason) in [
-        (None, Unequal::Off),
-        (faster(64), Unequal::Reconfigured),
-        (faster(32), Unequal::Reconfigured),
+        (None, ExchangeRefusal::Off),
+        (faster(64), ExchangeRefusal::Reconfigured),
+        (faster(32), ExchangeRefusal::Reconfigured),
     ] {
         let mut pair = NodePair::new(storages(&one_sided_keys(3, 0)), [64; 2]);
-        pair.tamper = |message| (!matches!(message, Comparison::Cells { .. })).then_some(message);
+        pair.tamper =
+            |message| (!matches!(message, AntiEntropyMessage::Cells { .. })).then_some(message);
         pair.handle(0, START_EXCHANGE);
         assert_eq!(ended(&pair), None);
         pair.tamper = |message| panic!("{message:?}");

@@ -7,12 +7,12 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::*;
-use crate::store::model::quorum::SizesError;
+use crate::store::model::quorum::QuorumConfigError;
 use crate::store::model::settings::{ReadRepair, Strictness};
 
 fn five_nodes() -> Layout {
     let ring = Arc::new(Ring::with_nodes(4, (0..5).map(spec)).unwrap());
-    Layout::settled(1, ring, SETTINGS.sizes())
+    Layout::settled(1, ring, SETTINGS.quorum_config())
 }
 
 fn get() -> Command {
@@ -40,12 +40,12 @@ impl Fixture {
 
     fn run(
         &mut self,
-        action: impl FnOnce(&mut Coordinator, View<'_>, &mut Outbox<'_>),
+        action: impl FnOnce(&mut Coordinator, ClusterView<'_>, &mut Outbox<'_>),
     ) -> Vec<Effect> {
         let mut effects = Vec::new();
         let mut zeros = || 0;
         let out = &mut Outbox::new(COORDINATOR, self.now, &mut zeros, &mut effects);
-        let view = View {
+        let view = ClusterView {
             layout: &self.layout,
             settings: &self.settings,
             health: &|_| Health::Up,
@@ -61,7 +61,7 @@ impl Fixture {
 
     fn reply(&mut self, number: u64, from: NodeId, reply: Reply) -> Vec<Effect> {
         let id = RequestId { number, leg: 0 };
-        self.run(|coordinator, _, out| coordinator.reply(from, id, reply, out))
+        self.run(|coordinator, _, out| coordinator.handle_reply(from, id, reply, out))
     }
 
     /// Collects latency samples from reads whose replicas reply `step_micros` apart.
@@ -71,7 +71,7 @@ impl Fixture {
             let recipients = recipients(&self.begin(number, get(), Options::default()));
             for (rank, node) in (1..).zip(recipients) {
                 self.now = Instant(number * 1_000_000 + rank * step_micros);
-                self.reply(number, node, Reply::Cell(record()));
+                self.reply(number, node, Reply::Record(record()));
             }
         }
         assert_eq!(self.coordinator.len(), 0);
@@ -94,35 +94,35 @@ fn rejects_out_of_range_quorum_overrides() {
                 n: Some(0),
                 ..options()
             },
-            SizesError::N { asked: 0, most: 3 },
+            QuorumConfigError::N { asked: 0, most: 3 },
         ),
         (
             Options {
                 n: Some(4),
                 ..options()
             },
-            SizesError::N { asked: 4, most: 3 },
+            QuorumConfigError::N { asked: 4, most: 3 },
         ),
         (
             Options {
                 r: Some(0),
                 ..options()
             },
-            SizesError::R { asked: 0, most: 3 },
+            QuorumConfigError::R { asked: 0, most: 3 },
         ),
         (
             Options {
                 r: Some(4),
                 ..options()
             },
-            SizesError::R { asked: 4, most: 3 },
+            QuorumConfigError::R { asked: 4, most: 3 },
         ),
         (
             Options {
                 w: Some(0),
                 ..options()
             },
-            SizesError::W { asked: 0, most: 3 },
+            QuorumConfigError::W { asked: 0, most: 3 },
         ),
         (
             Options {
@@ -130,7 +130,7 @@ fn rejects_out_of_range_quorum_overrides() {
                 w: Some(3),
                 ..options()
             },
-            SizesError::W { asked: 3, most: 2 },
+            QuorumConfigError::W { asked: 3, most: 2 },
         ),
     ];
     for (options, error) in rows {
@@ -156,7 +156,7 @@ fn honours_n_and_r_overrides() {
         let list = fixture.layout.placement().replicas(get().key().token());
         assert_eq!(replicas, list[..n as usize]);
         for (counted, &node) in (1..).zip(&replicas) {
-            let effects = fixture.reply(1, node, Reply::Cell(record()));
+            let effects = fixture.reply(1, node, Reply::Record(record()));
             assert_eq!(answer(&effects).is_some(), counted == r, "{n} {r}");
         }
     }
@@ -174,7 +174,8 @@ fn settings_change_does_not_affect_in_flight_request() {
     fixture.settings.strictness = Strictness::Strict;
     fixture.settings.fallback_patience = Duration::from_secs(9);
     let id = RequestId { number: 1, leg: 0 };
-    let effects = fixture.run(|coordinator, view, out| coordinator.patience(id, view, out));
+    let effects =
+        fixture.run(|coordinator, view, out| coordinator.handle_fallback_timeout(id, view, out));
     let next_timeout = effects.iter().find_map(|effect| match effect {
         Effect::SetTimer {
             id: TimerId::Patience(_),
@@ -256,13 +257,13 @@ fn hedged_read_contacts_fastest_replicas_first() {
         Some(fixture.now + Duration::from_millis(2)),
         "expected the median latency"
     );
-    fixture.reply(50, list[0], Reply::Cell(record()));
+    fixture.reply(50, list[0], Reply::Record(record()));
     let id = RequestId { number: 50, leg: 0 };
-    let late = fixture.run(|coordinator, _, out| coordinator.hedge(id, out));
+    let late = fixture.run(|coordinator, _, out| coordinator.handle_hedge_timeout(id, out));
     assert!(hedged(&late) && recipients(&late) == list[2..]);
-    let effects = fixture.reply(50, list[2], Reply::Cell(record()));
+    let effects = fixture.reply(50, list[2], Reply::Record(record()));
     assert!(matches!(answer(&effects), Some(Outcome::Values(_))));
-    fixture.reply(50, list[1], Reply::Cell(record()));
+    fixture.reply(50, list[1], Reply::Record(record()));
     assert_eq!(fixture.coordinator.len(), 0);
 }
 
@@ -273,8 +274,8 @@ fn fast_read_does_not_hedge() {
         fixture.settings.read_repair = repair;
         let recipients = recipients(&fixture.begin(50, get(), Options::default()));
         assert_eq!(recipients.len(), 2);
-        fixture.reply(50, recipients[0], Reply::Cell(record()));
-        let mut effects = fixture.reply(50, recipients[1], Reply::Cell(Siblings::default()));
+        fixture.reply(50, recipients[0], Reply::Record(record()));
+        let mut effects = fixture.reply(50, recipients[1], Reply::Record(Siblings::default()));
         if repair == ReadRepair::Blocking {
             assert_eq!(answer(&effects), None, "one replica is not repaired yet");
             effects = fixture.reply(50, recipients[1], Reply::Stored);

@@ -66,7 +66,7 @@ impl GossipCluster {
         for &id in &*ids {
             let settings = cluster.settings;
             cluster.with_node(id, |gossip, out| {
-                gossip.follow(1, Arc::clone(&ids), &settings, out)
+                gossip.set_members(1, Arc::clone(&ids), &settings, out)
             });
         }
         cluster
@@ -83,15 +83,15 @@ impl GossipCluster {
         self.crashed.remove(&id);
         self.nodes.insert(id, Gossip::default());
         let settings = self.settings;
-        self.with_node(id, |gossip, out| gossip.follow(1, ids, &settings, out));
+        self.with_node(id, |gossip, out| gossip.set_members(1, ids, &settings, out));
     }
 
     /// Delivers an update to `node` that claims it has the given health.
     pub(super) fn accuse(&mut self, node: u32, health: Health) {
         let node = NodeId(node);
-        let status = self.nodes[&node].beliefs.status(node).but(health);
+        let status = self.nodes[&node].states.status(node).with_health(health);
         self.with_node(node, |gossip, out| {
-            gossip.hear(NodeId(u32::MAX), Rumour { node, status }, out);
+            gossip.handle_update(NodeId(u32::MAX), GossipUpdate { node, status }, out);
         });
     }
 
@@ -129,12 +129,12 @@ impl GossipCluster {
 
     /// Returns the status of `node` as seen by `observer`.
     pub(super) fn status(&self, observer: u32, node: u32) -> Status {
-        self.nodes[&NodeId(observer)].beliefs.status(NodeId(node))
+        self.nodes[&NodeId(observer)].states.status(NodeId(node))
     }
 
     pub(super) fn all_see_status(&self, node: u32, status: Status) -> bool {
         self.alive()
-            .all(|(_, gossip)| gossip.beliefs.status(NodeId(node)) == status)
+            .all(|(_, gossip)| gossip.states.status(NodeId(node)) == status)
     }
 
     /// Runs until `condition` holds and returns the periods elapsed, or `None` after `limit`.
@@ -154,8 +154,8 @@ impl GossipCluster {
     fn timer(&mut self, node: NodeId, timer: TimerId) {
         let settings = self.settings;
         self.with_node(node, |gossip, out| match timer {
-            TimerId::Probe => gossip.probe_late(&settings, out),
-            _ => gossip.period(&settings, out),
+            TimerId::Probe => gossip.handle_probe_timeout(&settings, out),
+            _ => gossip.start_period(&settings, out),
         });
     }
 
@@ -169,10 +169,10 @@ impl GossipCluster {
         else {
             panic!("{message:?}")
         };
-        assert!(updates.len() <= RUMOURS_MAX);
+        assert!(updates.len() <= UPDATES_PER_MESSAGE_MAX);
         let subjects: Vec<NodeId> = updates.iter().map(|update| update.node).collect();
         let statuses = |cluster: &Self| -> Vec<Status> {
-            let states = &cluster.nodes[&to].beliefs;
+            let states = &cluster.nodes[&to].states;
             subjects.iter().map(|&node| states.status(node)).collect()
         };
         let before = statuses(self);

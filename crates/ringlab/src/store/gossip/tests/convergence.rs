@@ -24,7 +24,7 @@ fn dissemination_time(nodes: u32, seed: u64) -> u32 {
     let mut cluster = GossipCluster::new(nodes, seed);
     cluster.run(3);
     cluster.accuse(0, Health::Suspect);
-    let refuted = Status::default().but(Health::Suspect).refuted();
+    let refuted = Status::default().with_health(Health::Suspect).refuted();
     let converged = |cluster: &GossipCluster| cluster.all_see_status(0, refuted);
     cluster.periods_until(100, converged).unwrap()
 }
@@ -35,7 +35,7 @@ fn detection_time(nodes: u32, seed: u64) -> u32 {
     let mut cluster = GossipCluster::new(nodes, seed);
     cluster.run(3);
     cluster.crash(1);
-    let down = Status::default().but(Health::Down);
+    let down = Status::default().with_health(Health::Down);
     let converged = |cluster: &GossipCluster| cluster.all_see_status(1, down);
     let periods = cluster.periods_until(100, converged).unwrap();
     for (_, event) in cluster.events {

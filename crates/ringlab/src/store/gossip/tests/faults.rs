@@ -51,7 +51,7 @@ fn refutes_suspicions_caused_by_message_loss() {
         prop_assert!(cluster.periods_until(12, all_up).is_some());
         let suspected = suspected(&cluster);
         for (&node, gossip) in &cluster.nodes {
-            let own = gossip.beliefs.status(node);
+            let own = gossip.states.status(node);
             prop_assert_eq!(own.incarnation > 0, suspected.contains(&node));
         }
         Ok(())
@@ -159,7 +159,7 @@ fn new_settings_apply_from_next_period() {
         suspicion_multiplier: 2,
     };
     // The current period keeps its old length, which equals ten new periods.
-    let is_down = |cluster: &GossipCluster| cluster.all_see_status(4, UP.but(Health::Down));
+    let is_down = |cluster: &GossipCluster| cluster.all_see_status(4, UP.with_health(Health::Down));
     let periods = cluster.periods_until(10 + 15, is_down);
     assert!(periods.is_some());
 }

@@ -19,7 +19,7 @@ fn change() -> Arc<Change> {
         zone: Default::default(),
     };
     let ring = Ring::with_nodes(8, (0..4).map(spec)).unwrap().into();
-    let sizes = Settings::DEFAULT.sizes();
+    let sizes = Settings::DEFAULT.quorum_config();
     let request = MembershipChange {
         remove: vec![NodeId(3)],
         ..MembershipChange::default()

@@ -26,7 +26,7 @@ fn placement() -> Placement {
     };
     Placement {
         ring: Arc::new(Ring::with_nodes(1, [node]).unwrap()),
-        sizes: Settings::DEFAULT.sizes(),
+        sizes: Settings::DEFAULT.quorum_config(),
     }
 }
 
@@ -65,7 +65,7 @@ fn write_record(storage: &mut Storage, number: u64, bytes: usize) {
     let key = Key::new(format!("written {number}").as_bytes()).unwrap();
     let mut record = Siblings::default();
     let value = Value::new(&vec![1; bytes]).unwrap();
-    record.write(Dot::LOADED, VersionVector::default(), Some(value));
+    record.write(Dot::PRELOADED, VersionVector::default(), Some(value));
     storage.join(&key, &record);
 }
 
@@ -110,7 +110,7 @@ impl Run {
         let sent = self.effects.drain(..).filter_map(|effect| match effect {
             Effect::Send {
                 to,
-                message: Message::Membership(Membership::Batch(batch)),
+                message: Message::Membership(MembershipMessage::Batch(batch)),
             } => Some((to, batch)),
             _ => None,
         });
@@ -134,7 +134,7 @@ impl Run {
 #[test]
 fn batches_cover_ranges_once_within_limits() {
     let dataset = dataset(3 * BATCH_KEYS_MAX as u32);
-    let mut storage = Storage::loaded(dataset, whole());
+    let mut storage = Storage::with_preloaded(dataset, whole());
     for number in 0..100 {
         write_record(&mut storage, number, 100_000);
     }
@@ -155,7 +155,7 @@ fn batches_cover_ranges_once_within_limits() {
 
 #[test]
 fn target_matches_source_after_transfer() {
-    let mut storage = Storage::loaded(dataset(10_000), whole());
+    let mut storage = Storage::with_preloaded(dataset(10_000), whole());
     (0..50).for_each(|number| write_record(&mut storage, number, 10));
     let mut run = Run::start(storage.clone(), &change(&whole(), 1));
     let mut target = Storage::default();
@@ -168,7 +168,7 @@ fn target_matches_source_after_transfer() {
     }
     assert_eq!(target.load(), storage.load());
     assert_eq!(target.held(), storage.held());
-    assert!(target.cells().eq(storage.cells()));
+    assert!(target.records().eq(storage.records()));
 }
 
 #[test]
@@ -178,7 +178,7 @@ fn small_ranges_share_a_batch() {
         to: Token((number << 50) + 1_000),
     };
     let ranges: RangeSet = (0..1_000).map(range).collect();
-    let storage = Storage::loaded(dataset(1_000), whole());
+    let storage = Storage::with_preloaded(dataset(1_000), whole());
     let mut run = Run::start(storage, &change(&ranges, 1));
     let batches = run.confirm_all();
     assert_eq!(batches.len(), 1);
@@ -187,7 +187,7 @@ fn small_ranges_share_a_batch() {
 
 #[test]
 fn limits_batches_and_streams_in_flight() {
-    let storage = Storage::loaded(dataset(3 * BATCH_KEYS_MAX as u32), whole());
+    let storage = Storage::with_preloaded(dataset(3 * BATCH_KEYS_MAX as u32), whole());
     let targets = STREAMS_MAX as u32 + 2;
     let mut run = Run::start(storage, &change(&whole(), targets));
     let sent = run.sent();
@@ -201,7 +201,7 @@ fn limits_batches_and_streams_in_flight() {
 
 #[test]
 fn reports_stuck_batch_once_and_keeps_retrying() {
-    let storage = Storage::loaded(dataset(10), whole());
+    let storage = Storage::with_preloaded(dataset(10), whole());
     let mut run = Run::start(storage, &change(&whole(), 1));
     let target = run.sent()[0].0;
     for _ in 0..BATCH_RETRIES_MAX {
@@ -236,7 +236,7 @@ fn empty_transfer_finishes_immediately() {
         };
         let version = 2;
         *to == LEADER
-            && matches!(message, Message::Membership(Membership::Streamed { version: v }) if *v == version)
+            && matches!(message, Message::Membership(MembershipMessage::Streamed { version: v }) if *v == version)
     };
     assert!(run.effects.iter().any(streamed));
 }

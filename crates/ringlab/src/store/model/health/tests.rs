@@ -75,5 +75,8 @@ fn orders_by_incarnation_then_severity() {
         },
     );
     assert_eq!(down.join(up), up);
-    assert!(up < up.but(Health::Suspect) && up.but(Health::Suspect) < up.but(Health::Down));
+    assert!(
+        up < up.with_health(Health::Suspect)
+            && up.with_health(Health::Suspect) < up.with_health(Health::Down)
+    );
 }

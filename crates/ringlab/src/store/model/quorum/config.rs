@@ -1,6 +1,6 @@
 //! Quorum configuration: N, R and W, their validation and their overlap guarantees.
 
-use crate::codec::{Malformed, Reader, write_number};
+use crate::codec::{Malformed, Reader, write_varint};
 use crate::ring::{REPLICAS_MAX, Replication, Spread};
 
 /// The replication factor and the read and write quorum config.
@@ -9,17 +9,17 @@ use crate::ring::{REPLICAS_MAX, Replication, Spread};
 /// membership change.
 ///
 /// ```
-/// use ringlab::store::model::quorum::{Sizes, SizesError};
+/// use ringlab::store::model::quorum::{QuorumConfig, SizesError};
 /// use ringlab::ring::{Replication, Spread};
 /// let replication = Replication { n: 3, spread: Spread::Any };
-/// let config = Sizes { replication, r: 1, w: 3 };
+/// let config = QuorumConfig { replication, r: 1, w: 3 };
 /// assert!(config.check().is_ok() && config.intersect());
-/// let too_many = Sizes { r: 4, ..config };
-/// assert_eq!(too_many.check(), Err(SizesError::R { asked: 4, most: 3 }));
+/// let too_many = QuorumConfig { r: 4, ..config };
+/// assert_eq!(too_many.check(), Err(QuorumConfigError::R { asked: 4, most: 3 }));
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub struct Sizes {
+pub struct QuorumConfig {
     /// The replication factor N and the zone policy.
     pub replication: Replication,
     /// Replies required for a read, capped at the number of replicas.
@@ -31,7 +31,7 @@ pub struct Sizes {
 /// The error for an out-of-range N, R or W.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub enum SizesError {
+pub enum QuorumConfigError {
     /// N is out of range.
     #[error("N is {asked}; it must be from 1 to {most}")]
     N {
@@ -58,23 +58,23 @@ pub enum SizesError {
     },
 }
 
-impl Sizes {
+impl QuorumConfig {
     /// Checks that N is from 1 to [`REPLICAS_MAX`] and that R and W are from 1 to N.
     ///
     /// # Errors
     ///
     /// Returns a [`SizesError`] for the first value that is out of range.
-    pub const fn check(&self) -> Result<(), SizesError> {
+    pub const fn check(&self) -> Result<(), QuorumConfigError> {
         let (n, most) = (self.replication.n, REPLICAS_MAX as u32);
         if n == 0 || n > most {
-            Err(SizesError::N { asked: n, most })
+            Err(QuorumConfigError::N { asked: n, most })
         } else if self.r == 0 || self.r > n {
-            Err(SizesError::R {
+            Err(QuorumConfigError::R {
                 asked: self.r,
                 most: n,
             })
         } else if self.w == 0 || self.w > n {
-            Err(SizesError::W {
+            Err(QuorumConfigError::W {
                 asked: self.w,
                 most: n,
             })
@@ -85,8 +85,8 @@ impl Sizes {
 
     /// Returns the effective configuration for a cluster with `nodes` storage nodes.
     #[must_use]
-    pub fn among(mut self, nodes: usize) -> Self {
-        let n = (self.replication.nodes_wanted() as u32).min(nodes as u32);
+    pub fn limited_to(mut self, nodes: usize) -> Self {
+        let n = (self.replication.replica_count() as u32).min(nodes as u32);
         self.replication.n = n;
         self.r = self.r.min(n).max(1);
         self.w = self.w.min(n).max(1);
@@ -106,27 +106,27 @@ impl Sizes {
     /// write was acknowledged. If the quorums of `self` do not overlap, there is no guarantee to
     /// preserve and the result is `true`.
     ///
-    /// The caller must first limit both configurations with [`among`](Self::among).
+    /// The caller must first limit both configurations with [`limited_to`](Self::limited_to).
     ///
     /// ```
-    /// use ringlab::{store::model::quorum::Sizes, store::model::settings::Settings};
+    /// use ringlab::{store::model::quorum::QuorumConfig, store::model::settings::Settings};
     /// let before = Settings::DEFAULT.sizes();
-    /// assert!(before.meet_writes_of(&before));
+    /// assert!(before.sees_writes_of(&before));
     /// // R = 1 needs three copies, but earlier writes may have only two.
-    /// assert!(!Sizes { r: 1, w: 3, ..before }.meet_writes_of(&before));
+    /// assert!(!QuorumConfig { r: 1, w: 3, ..before }.sees_writes_of(&before));
     /// // Raising W first does not add copies of earlier writes.
-    /// let raised = Sizes { w: 3, ..before };
-    /// assert!(raised.meet_writes_of(&before) && !Sizes { r: 1, ..raised }.meet_writes_of(&raised));
+    /// let raised = QuorumConfig { w: 3, ..before };
+    /// assert!(raised.sees_writes_of(&before) && !QuorumConfig { r: 1, ..raised }.sees_writes_of(&raised));
     /// ```
     #[must_use]
-    pub fn meet_writes_of(&self, before: &Self) -> bool {
+    pub fn sees_writes_of(&self, before: &Self) -> bool {
         let min_n = self.replication.n.min(before.replication.n);
-        !self.intersect() || self.r + before.copies_least() > min_n
+        !self.intersect() || self.r + before.min_copies() > min_n
     }
 
     /// Returns the minimum number of copies of any acknowledged write. This is not W, which may
     /// have been lower at the time.
-    pub(crate) const fn copies_least(&self) -> u32 {
+    pub(crate) const fn min_copies(&self) -> u32 {
         if self.intersect() {
             self.replication.n - self.r + 1
         } else {
@@ -141,7 +141,7 @@ impl Sizes {
             Spread::Zones => 1,
         };
         for number in [self.replication.n, self.r, self.w, spread] {
-            write_number(out, number.into());
+            write_varint(out, number.into());
         }
     }
 
@@ -151,7 +151,7 @@ impl Sizes {
     ///
     /// Returns [`Malformed`] if the encoding is invalid or a value is out of range.
     pub fn decode(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
-        let mut next = || u32::try_from(reader.number()?).map_err(|_| Malformed);
+        let mut next = || u32::try_from(reader.varint()?).map_err(|_| Malformed);
         let (n, r, w) = (next()?, next()?, next()?);
         let spread = match next()? {
             0 => Spread::Any,

@@ -82,7 +82,7 @@ fn joint_quorum_matches_reference() {
             for number in 0..3_u32.pow(NODES) {
                 let (w, new_w) = required(number / 7);
                 let votes = votes(number);
-                let quorum = counted(Quorum::over_two((w, old), (new_w, new)), &votes);
+                let quorum = counted(Quorum::joint((w, old), (new_w, new)), &votes);
                 let expected = reference_state(&[(w, old), (new_w, new)], &votes);
                 assert_eq!(quorum.state(), expected, "{old:?} {new:?}: {votes:?}");
             }
@@ -118,20 +118,20 @@ fn ignores_duplicate_and_unknown_votes() {
 fn giving_up_rejects_pending_votes() {
     let mut quorum = Quorum::new(2, &[NodeId(0), NodeId(1)]);
     quorum.vote(NodeId(0), true);
-    assert!(!quorum.all_voted() && quorum.silent().eq([NodeId(1)]));
-    quorum.give_up();
+    assert!(!quorum.all_voted() && quorum.pending_voters().eq([NodeId(1)]));
+    quorum.reject_pending();
     assert!(quorum.all_voted());
     assert_eq!(quorum.state(), State::Impossible);
 }
 
 #[test]
 fn config_encoding_is_stable_and_validated() {
-    let config = Settings::DEFAULT.sizes();
+    let config = Settings::DEFAULT.quorum_config();
     let mut bytes = Vec::new();
     config.encode(&mut bytes);
     assert_eq!(bytes, [3, 2, 2, 0]);
-    assert_eq!(Sizes::decode(&mut Reader::new(&bytes)), Ok(config));
-    assert!(Sizes::decode(&mut Reader::new(&[3, 4, 3, 0])).is_err());
+    assert_eq!(QuorumConfig::decode(&mut Reader::new(&bytes)), Ok(config));
+    assert!(QuorumConfig::decode(&mut Reader::new(&[3, 4, 3, 0])).is_err());
 }
 
 #[test]
@@ -149,7 +149,9 @@ fn fallbacks_match_reference() {
     for number in 0..3_u32.pow(NODES) {
         let votes = votes(number);
         let mut quorum = Quorum::new(2, &list);
-        assert!(quorum.stand_in(NodeId(1), NodeId(3)) && quorum.stand_in(NodeId(2), NodeId(4)));
+        assert!(
+            quorum.add_fallback(NodeId(1), NodeId(3)) && quorum.add_fallback(NodeId(2), NodeId(4))
+        );
         let quorum = counted(quorum, &votes);
         let either = |own: usize, fallback: usize| match (votes[own], votes[fallback]) {
             (Some(true), _) | (_, Some(true)) => Some(true),
@@ -168,31 +170,42 @@ fn fallbacks_match_reference() {
 #[test]
 fn fallback_must_be_new_voter() {
     let mut quorum = Quorum::new(2, &[NodeId(0), NodeId(1), NodeId(2)]);
-    assert!(!quorum.stand_in(NodeId(2), NodeId(1)), "already a replica");
-    assert!(quorum.stand_in(NodeId(2), NodeId(3)));
-    assert!(!quorum.stand_in(NodeId(1), NodeId(3)), "already a fallback");
+    assert!(
+        !quorum.add_fallback(NodeId(2), NodeId(1)),
+        "already a replica"
+    );
+    assert!(quorum.add_fallback(NodeId(2), NodeId(3)));
+    assert!(
+        !quorum.add_fallback(NodeId(1), NodeId(3)),
+        "already a fallback"
+    );
     quorum.vote(NodeId(0), true);
     quorum.vote(NodeId(3), true);
-    assert_eq!(quorum.for_it().collect::<Vec<_>>(), [NodeId(0)]);
+    assert_eq!(quorum.acked_replicas().collect::<Vec<_>>(), [NodeId(0)]);
     let fallback = Fallback {
         node: NodeId(3),
         place: NodeId(2),
     };
-    assert_eq!(quorum.fallbacks_for_it().collect::<Vec<_>>(), [fallback]);
+    assert_eq!(quorum.acked_fallbacks().collect::<Vec<_>>(), [fallback]);
 }
 
 #[test]
 fn tracks_unacked_replicas() {
     let mut quorum = Quorum::new(2, &[NodeId(0), NodeId(1), NodeId(2)]);
-    let unacked = |quorum: &Quorum| quorum.open_places().map(|node| node.0).collect::<Vec<_>>();
+    let unacked = |quorum: &Quorum| {
+        quorum
+            .unacked_replicas()
+            .map(|node| node.0)
+            .collect::<Vec<_>>()
+    };
     assert_eq!(unacked(&quorum), [0, 1, 2]);
     quorum.vote(NodeId(0), true);
     quorum.vote(NodeId(1), false);
     assert_eq!(unacked(&quorum), [1, 2]);
-    quorum.stand_in(NodeId(1), NodeId(3));
+    quorum.add_fallback(NodeId(1), NodeId(3));
     assert_eq!(unacked(&quorum), [1, 2], "the fallback has not voted");
     assert!(quorum.has_fallback(NodeId(1)) && !quorum.has_fallback(NodeId(2)));
     quorum.vote(NodeId(3), true);
     assert_eq!(unacked(&quorum), [2]);
-    assert_eq!(unacked(&quorum.unanswered()), [0, 1, 2]);
+    assert_eq!(unacked(&quorum.without_votes()), [0, 1, 2]);
 }

@@ -46,7 +46,7 @@ impl Setting {
 
     /// Returns a one-line description of the setting.
     #[must_use]
-    pub const fn about(self) -> &'static str {
+    pub const fn description(self) -> &'static str {
         match self {
             Self::N => "number of replicas of each key",
             Self::R => "replies required for a read",

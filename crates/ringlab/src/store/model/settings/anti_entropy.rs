@@ -38,7 +38,7 @@ pub struct BucketCount {
 
 /// The error for invalid anti-entropy settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum SettingsError {
+pub enum AntiEntropySettingsError {
     /// The bucket count is not a power of two or exceeds [`BUCKETS_MAX`].
     #[error("the bucket count is {0}; it must be a power of two from 1 to {BUCKETS_MAX}")]
     Buckets(u32),
@@ -58,9 +58,9 @@ impl AntiEntropy {
     /// # Errors
     ///
     /// Returns a [`SettingsError`] if either value is invalid.
-    pub fn new(interval: Duration, buckets: u32) -> Result<Self, SettingsError> {
+    pub fn new(interval: Duration, buckets: u32) -> Result<Self, AntiEntropySettingsError> {
         if !(EXCHANGE_INTERVAL_MIN..=EXCHANGE_INTERVAL_MAX).contains(&interval) {
-            return Err(SettingsError::ExchangeInterval(interval));
+            return Err(AntiEntropySettingsError::ExchangeInterval(interval));
         }
         let buckets = BucketCount::new(buckets)?;
         Ok(Self { interval, buckets })
@@ -76,7 +76,7 @@ impl AntiEntropy {
 
     /// Returns the setting values that enable anti-entropy with `config`, or disable it for `None`.
     #[must_use]
-    pub fn chosen(config: Option<Self>) -> Vec<(Setting, u64)> {
+    pub fn setting_values(config: Option<Self>) -> Vec<(Setting, u64)> {
         let Some(config) = config else {
             return vec![(Setting::AntiEntropy, 0)];
         };
@@ -126,10 +126,10 @@ impl BucketCount {
     ///
     /// # Errors
     ///
-    /// Returns [`SettingsError::Buckets`] unless `count` is a power of two up to [`BUCKETS_MAX`].
-    pub const fn new(count: u32) -> Result<Self, SettingsError> {
+    /// Returns [`AntiEntropySettingsError::Buckets`] unless `count` is a power of two up to [`BUCKETS_MAX`].
+    pub const fn new(count: u32) -> Result<Self, AntiEntropySettingsError> {
         if !count.is_power_of_two() || count > BUCKETS_MAX {
-            return Err(SettingsError::Buckets(count));
+            return Err(AntiEntropySettingsError::Buckets(count));
         }
         let exponent = count.trailing_zeros() as u8;
         Ok(Self { exponent })

@@ -1,10 +1,10 @@
 //! The journal encoding of settings: the epoch, the number of values, then each value in table
 //! order.
 
-use crate::codec::{Malformed, Reader, write_number};
+use crate::codec::{Malformed, Reader, write_varint};
 use crate::ring::NodeId;
 
-use super::{Adopted, Epoch, SettingError, Settings, TABLE};
+use super::{Epoch, SettingError, Settings, TABLE, VersionedSettings};
 
 /// An error from decoding settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,15 +15,15 @@ pub enum DecodeError {
     Setting(SettingError),
 }
 
-impl Adopted {
+impl VersionedSettings {
     /// Appends the epoch and every setting to `out`. O(settings).
     pub fn encode(&self, out: &mut Vec<u8>) {
-        write_number(out, self.epoch.number);
-        write_number(out, self.epoch.by.0.into());
-        write_number(out, self.epoch.life);
-        write_number(out, TABLE.len() as u64);
+        write_varint(out, self.epoch.number);
+        write_varint(out, self.epoch.by.0.into());
+        write_varint(out, self.epoch.life);
+        write_varint(out, TABLE.len() as u64);
         for row in &TABLE {
-            write_number(out, (row.get)(&self.settings));
+            write_varint(out, (row.get)(&self.settings));
         }
     }
 
@@ -35,15 +35,15 @@ impl Adopted {
     /// settings.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let reader = &mut Reader::new(bytes);
-        let number = reader.number()?;
-        let by = NodeId(u32::try_from(reader.number()?).map_err(|_| Malformed)?);
-        let generation = reader.number()?;
+        let number = reader.varint()?;
+        let by = NodeId(u32::try_from(reader.varint()?).map_err(|_| Malformed)?);
+        let generation = reader.varint()?;
         if reader.length()? != TABLE.len() {
             return Err(DecodeError::Malformed);
         }
         let mut values = Vec::with_capacity(TABLE.len());
         for row in &TABLE {
-            values.push((row.setting, reader.number()?));
+            values.push((row.setting, reader.varint()?));
         }
         reader.end()?;
         let validated = Settings::DEFAULT.with(&values);

@@ -24,14 +24,14 @@ pub struct Epoch {
 
 /// Settings together with their epoch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Adopted {
+pub struct VersionedSettings {
     /// The version of the settings.
     pub epoch: Epoch,
     /// The values at that version.
     pub settings: Settings,
 }
 
-impl Adopted {
+impl VersionedSettings {
     /// Applies `values` and advances the epoch on behalf of node `by` in the given generation.
     ///
     /// # Errors
@@ -53,7 +53,7 @@ impl Adopted {
     }
 }
 
-impl From<Settings> for Adopted {
+impl From<Settings> for VersionedSettings {
     fn from(settings: Settings) -> Self {
         let epoch = Epoch::default();
         Self { epoch, settings }

@@ -83,7 +83,7 @@ impl Setting {
     /// # Errors
     ///
     /// Returns [`SettingError::Unknown`] if there is no such setting.
-    pub fn named(name: &str) -> Result<Self, SettingError> {
+    pub fn from_name(name: &str) -> Result<Self, SettingError> {
         let row = TABLE.iter().find(|row| row.name == name);
         row.map(|row| row.setting)
             .ok_or_else(|| SettingError::Unknown {
@@ -116,7 +116,7 @@ impl Setting {
     /// Returns whether the setting is part of the layout, and so changes in stages as membership
     /// does.
     #[must_use]
-    pub const fn is_of_the_layout(self) -> bool {
+    pub const fn is_layout_setting(self) -> bool {
         matches!(self, Self::N | Self::R | Self::W | Self::Spread)
     }
 }

@@ -26,10 +26,10 @@ fn non_default(row: &Row) -> u64 {
 fn table_matches_enum_and_names_are_unique() {
     for (index, row) in TABLE.iter().enumerate() {
         assert_eq!(row.setting as usize, index);
-        assert_eq!(Setting::named(row.name), Ok(row.setting));
-        assert!(!row.setting.about().is_empty() && !row.setting.source().is_empty());
+        assert_eq!(Setting::from_name(row.name), Ok(row.setting));
+        assert!(!row.setting.description().is_empty() && !row.setting.source().is_empty());
     }
-    let unknown = Setting::named("number-of-things").unwrap_err();
+    let unknown = Setting::from_name("number-of-things").unwrap_err();
     assert_eq!(unknown.to_string(), "unknown setting \"number-of-things\"");
 }
 
@@ -164,25 +164,36 @@ fn bounds_match_storage_engine() {
 fn anti_entropy_config_converts_to_values() {
     assert!(AntiEntropy::new(Duration::ZERO, 16).is_err());
     let config = AntiEntropy::new(Duration::from_secs(1), 16).unwrap();
-    let enabled = with(&AntiEntropy::chosen(Some(config))).unwrap();
+    let enabled = with(&AntiEntropy::setting_values(Some(config))).unwrap();
     assert!(enabled.compares && enabled.anti_entropy == config);
-    assert!(!enabled.with(&AntiEntropy::chosen(None)).unwrap().compares);
+    assert!(
+        !enabled
+            .with(&AntiEntropy::setting_values(None))
+            .unwrap()
+            .compares
+    );
 }
 
 #[test]
 fn round_trips_and_rejects_wrong_length() {
-    let mut versioned = Adopted::from(Settings::DEFAULT);
+    let mut versioned = VersionedSettings::from(Settings::DEFAULT);
     for row in &TABLE {
         let values = [(row.setting, non_default(row))];
         versioned = versioned.next((NodeId(3), 0), &values).unwrap_or(versioned);
         let mut bytes = Vec::new();
         versioned.encode(&mut bytes);
-        assert_eq!(Adopted::decode(&bytes), Ok(versioned));
+        assert_eq!(VersionedSettings::decode(&bytes), Ok(versioned));
         for end in 0..bytes.len() {
-            assert_eq!(Adopted::decode(&bytes[..end]), Err(DecodeError::Malformed));
+            assert_eq!(
+                VersionedSettings::decode(&bytes[..end]),
+                Err(DecodeError::Malformed)
+            );
         }
         bytes.push(0);
-        assert_eq!(Adopted::decode(&bytes), Err(DecodeError::Malformed));
+        assert_eq!(
+            VersionedSettings::decode(&bytes),
+            Err(DecodeError::Malformed)
+        );
     }
     assert!(versioned.epoch > Epoch::default());
 }
@@ -192,9 +203,12 @@ fn decode_rejects_invalid_settings() {
     let mut settings = Settings::DEFAULT;
     settings.hints.lifetime = settings.tombstone_grace;
     let mut bytes = Vec::new();
-    Adopted::from(settings).encode(&mut bytes);
+    VersionedSettings::from(settings).encode(&mut bytes);
     let error = settings.check().unwrap_err();
-    assert_eq!(Adopted::decode(&bytes), Err(DecodeError::Setting(error)));
+    assert_eq!(
+        VersionedSettings::decode(&bytes),
+        Err(DecodeError::Setting(error))
+    );
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! The canonical binary encoding of a record. Each record has exactly one valid encoding.
 
-use crate::codec::{Malformed, Reader, write_number};
+use crate::codec::{Malformed, Reader, write_varint};
 use crate::ring::NodeId;
 use crate::store::model::pair::Value;
 
@@ -14,13 +14,13 @@ const ENTRY_BYTES_MIN: usize = 3;
 impl Siblings {
     /// Appends each version's dot, context and value to `out`, in dot order. O(bytes).
     pub fn encode(&self, out: &mut Vec<u8>) {
-        write_number(out, self.versions.len() as u64);
+        write_varint(out, self.versions.len() as u64);
         for version in &*self.versions {
             write_dot(out, version.dot);
             write_context(out, &version.context);
             // The length is stored plus one, because 0 marks a tombstone.
             let value = version.value.as_ref().map(Value::bytes);
-            write_number(out, value.map_or(0, |value| value.len() as u64 + 1));
+            write_varint(out, value.map_or(0, |value| value.len() as u64 + 1));
             out.extend_from_slice(value.unwrap_or_default());
         }
     }
@@ -69,7 +69,7 @@ fn read_version(reader: &mut Reader<'_>) -> Result<Version, Malformed> {
 }
 
 pub(super) fn write_context(out: &mut Vec<u8>, context: &VersionVector) {
-    write_number(out, context.counters.len() as u64);
+    write_varint(out, context.counters.len() as u64);
     for &(actor, counter) in &context.counters {
         write_dot(out, Dot { actor, counter });
     }
@@ -90,15 +90,15 @@ pub(super) fn read_context(reader: &mut Reader<'_>) -> Result<VersionVector, Mal
 }
 
 fn write_dot(out: &mut Vec<u8>, dot: Dot) {
-    write_number(out, u64::from(dot.actor.node.0));
-    write_number(out, dot.actor.since);
-    write_number(out, dot.counter);
+    write_varint(out, u64::from(dot.actor.node.0));
+    write_varint(out, dot.actor.since);
+    write_varint(out, dot.counter);
 }
 
 fn read_dot(reader: &mut Reader<'_>) -> Result<Dot, Malformed> {
-    let node = NodeId(u32::try_from(reader.number()?).map_err(|_| Malformed)?);
-    let since = reader.number()?;
-    let counter = reader.number()?;
+    let node = NodeId(u32::try_from(reader.varint()?).map_err(|_| Malformed)?);
+    let since = reader.varint()?;
+    let counter = reader.varint()?;
     if counter == 0 {
         return Err(Malformed);
     }

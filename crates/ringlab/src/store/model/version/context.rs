@@ -8,7 +8,7 @@
 //! never supersedes dots that a replica assigns after seeing it, unless its counter is higher than
 //! any actor can reach.
 
-use crate::codec::{Malformed, Reader, write_number};
+use crate::codec::{Malformed, Reader, write_varint};
 use crate::ring::hash::token;
 
 use super::VersionVector;
@@ -43,7 +43,7 @@ impl VersionVector {
     #[must_use]
     pub fn encode(&self, cluster: ClusterId) -> Vec<u8> {
         let mut out = vec![FORMAT_VERSION];
-        write_number(&mut out, cluster.0);
+        write_varint(&mut out, cluster.0);
         super::bytes::write_context(&mut out, self);
         let checksum = token(&out).0;
         out.extend_from_slice(&checksum.to_le_bytes());
@@ -78,7 +78,7 @@ fn decode_payload(bytes: &[u8]) -> Result<(ClusterId, VersionVector), Malformed>
     if reader.take(1)? != [FORMAT_VERSION] {
         return Err(Malformed);
     }
-    let cluster = ClusterId(reader.number()?);
+    let cluster = ClusterId(reader.varint()?);
     let context = super::bytes::read_context(reader)?;
     reader.end()?;
     Ok((cluster, context))

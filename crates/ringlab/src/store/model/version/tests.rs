@@ -261,9 +261,9 @@ fn detects_faulty_joins() {
 
 #[test]
 fn tombstone_is_version_without_value() {
-    let mut record = Siblings::loaded(Value::new(b"1").unwrap());
+    let mut record = Siblings::preloaded(Value::new(b"1").unwrap());
     let actor = Actor::default();
     record.write(Dot { actor, counter: 1 }, record.context(), None);
     assert!(!record.is_empty() && record.values().next().is_none());
-    assert!(record.knows(Dot::LOADED) && record.context().includes(Dot::LOADED));
+    assert!(record.knows(Dot::PRELOADED) && record.context().includes(Dot::PRELOADED));
 }

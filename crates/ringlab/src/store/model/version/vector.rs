@@ -3,7 +3,7 @@
 use crate::ring::NodeId;
 
 /// The lowest [`Actor::since`] that denotes a hint's actor.
-pub(crate) const SINCE_OF_HINT: u64 = 1 << 63;
+pub(crate) const HINT_SINCE_MIN: u64 = 1 << 63;
 
 /// The highest plausible counter. No actor assigns this many dots.
 const COUNTER_MAX: u64 = 1 << 62;
@@ -24,7 +24,7 @@ impl Actor {
     /// Returns whether this actor belongs to a hint.
     #[must_use]
     pub const fn is_hint(self) -> bool {
-        self.since >= SINCE_OF_HINT
+        self.since >= HINT_SINCE_MIN
     }
 }
 
@@ -40,7 +40,7 @@ pub struct Dot {
 
 impl Dot {
     /// The dot of every preloaded row. Like the rows, it is the same on all replicas.
-    pub const LOADED: Self = Self {
+    pub const PRELOADED: Self = Self {
         actor: Actor {
             node: NodeId(u32::MAX),
             since: 0,
@@ -54,7 +54,7 @@ impl Dot {
 ///
 /// ```
 /// use ringlab::store::model::version::{Dot, VersionVector};
-/// let dot = |counter| Dot { counter, ..Dot::LOADED };
+/// let dot = |counter| Dot { counter, ..Dot::PRELOADED };
 /// let mut read = VersionVector::default();
 /// read.include(dot(2));
 /// // A dot implies all earlier dots of the same actor.
@@ -131,7 +131,7 @@ impl VersionVector {
         };
         let priority = |&(actor, counter): &(Actor, u64)| {
             (
-                actor == Dot::LOADED.actor,
+                actor == Dot::PRELOADED.actor,
                 replaced(actor),
                 actor == own,
                 !actor.is_hint(),

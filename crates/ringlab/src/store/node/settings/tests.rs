@@ -10,10 +10,10 @@ use crate::ring::{NodeSpec, Ring, Weight};
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::settings::{Merge, Setting};
 use crate::store::model::version::{Siblings, VersionVector};
-use crate::store::node::{Machine, OpenError};
+use crate::store::node::{NodeResources, OpenError};
 use crate::store::protocol::layout::{ChangeError, Layout, MembershipChange, Stage, Step};
 use crate::store::protocol::message::{
-    Effect, HintId, Input, Membership, NewVersion, RequestId, TimerId,
+    Effect, HintId, Input, MembershipMessage, NewVersion, RequestId, TimerId,
 };
 use crate::store::storage::Storage;
 use crate::store::storage::disk::MemoryDisk;
@@ -33,7 +33,7 @@ fn single_node() -> Node {
     };
     let ring = Arc::new(Ring::with_nodes(8, [amber]).unwrap());
     let settings = Settings::DEFAULT;
-    let layout = Layout::settled(1, ring, settings.sizes());
+    let layout = Layout::settled(1, ring, settings.quorum_config());
     Node::restored(ID, settings, layout, Storage::default())
 }
 
@@ -77,7 +77,7 @@ fn write(node: &mut Node, numbers: std::ops::Range<u64>) {
 
 /// Runs the storage engine's deferred work to completion.
 fn run_deferred_work(node: &mut Node) {
-    while node.storage().engine().puts_off() {
+    while node.storage().engine().has_pending_work() {
         handle(node, Input::Timer(TimerId::Disk));
     }
 }
@@ -107,7 +107,7 @@ fn segments(node: &mut Node) -> usize {
 
 /// Reopens the node from a copy of its disk.
 fn reopen(node: &mut Node) -> Node {
-    Node::open(ID, Settings::DEFAULT, Machine::new(disk(node))).unwrap()
+    Node::open(ID, Settings::DEFAULT, NodeResources::new(disk(node))).unwrap()
 }
 
 #[test]
@@ -221,7 +221,7 @@ fn shorter_intervals_reschedule_timers() {
             step: Step::Released,
         },
         key: key(1),
-        siblings: Siblings::loaded(Value::new(b"1").unwrap()),
+        siblings: Siblings::preloaded(Value::new(b"1").unwrap()),
         place: Some(intended),
         age: Default::default(),
     };
@@ -265,10 +265,10 @@ fn invalid_settings() -> (Settings, String) {
 #[test]
 fn open_rejects_invalid_settings() {
     let (settings, expected) = invalid_settings();
-    let resources = || Machine::new(MemoryDisk::default());
+    let resources = || NodeResources::new(MemoryDisk::default());
     let joining = Node::open(ID, settings, resources()).err().unwrap();
     let layout = single_node().layout().unwrap().clone();
-    let bootstrapped = Node::founded(ID, settings, layout, resources())
+    let bootstrapped = Node::bootstrap(ID, settings, layout, resources())
         .err()
         .unwrap();
     for error in [joining, bootstrapped] {
@@ -282,7 +282,7 @@ fn rejects_invalid_settings_from_peer() {
     let mut node = single_node();
     let (settings, expected) = invalid_settings();
     let (number, by) = (7, NodeId(3));
-    let adopted = Adopted {
+    let adopted = VersionedSettings {
         epoch: Epoch {
             number,
             by,
@@ -290,7 +290,7 @@ fn rejects_invalid_settings_from_peer() {
         },
         settings,
     };
-    let message = Message::Settings(SettingsNews::Adopt(Box::new(adopted)));
+    let message = Message::Settings(SettingsMessage::Adopt(Box::new(adopted)));
     let effects = handle(&mut node, Input::Message { from: ID, message });
     let refused = effects.iter().find_map(|effect| match effect {
         Effect::Observe(Event::ChangeRefused { reason }) => Some(reason.to_string()),
@@ -312,16 +312,16 @@ fn forwards_request_at_most_once() {
     };
     let ring = Arc::new(Ring::with_nodes(8, [spec(0), spec(1), spec(2)]).unwrap());
     let settings = Settings::DEFAULT;
-    let layout = Layout::settled(4, ring, settings.sizes());
+    let layout = Layout::settled(4, ring, settings.quorum_config());
     let node = Node::restored(NodeId(1), settings, layout, Storage::default());
-    let change = SettingsNews::Wanted([(Setting::GossipInterval, 700)].into());
+    let change = SettingsMessage::Wanted([(Setting::GossipInterval, 700)].into());
     let removal = MembershipChange {
         remove: vec![NodeId(2)],
         ..MembershipChange::default()
     };
     let requests = [
         Message::Settings(change),
-        Message::Membership(Membership::Wanted(removal.into())),
+        Message::Membership(MembershipMessage::Wanted(removal.into())),
     ];
     for request in &requests {
         for from in [NodeId(0), NodeId(2)] {
@@ -334,7 +334,7 @@ fn forwards_request_at_most_once() {
 fn assert_refused(node: &mut Node, from: NodeId, request: &Message) {
     let message = request.clone();
     let effects = handle(node, Input::Message { from, message });
-    let sent: Vec<&Membership> = effects
+    let sent: Vec<&MembershipMessage> = effects
         .iter()
         .filter_map(|effect| match effect {
             Effect::Send {
@@ -347,7 +347,7 @@ fn assert_refused(node: &mut Node, from: NodeId, request: &Message) {
         .collect();
     let refusal = ChangeError::DecidedElsewhere;
     assert!(
-        matches!(&sent[..], [Membership::InForce { version: 4, .. }, Membership::Refused(reason)] if *reason == refusal),
+        matches!(&sent[..], [MembershipMessage::InForce { version: 4, .. }, MembershipMessage::Refused(reason)] if *reason == refusal),
         "{sent:?}"
     );
 }

@@ -17,7 +17,7 @@ fn aborted_change_reserves_node_ids() {
         add: vec![spec(NODES)],
         ..MembershipChange::default()
     };
-    let is_to_joiner = |_, to: u32, _: &Membership| to == NODES;
+    let is_to_joiner = |_, to: u32, _: &MembershipMessage| to == NODES;
     deliver_all(
         &mut nodes,
         forwarded(Arc::new(addition.clone())),
@@ -31,7 +31,7 @@ fn aborted_change_reserves_node_ids() {
     );
     deliver_all(&mut nodes, queue, is_to_joiner);
     // The joining node reports that it was removed, so the leader stops waiting for it.
-    let refused = Membership::Refused(ChangeError::WasRemoved(NodeId(NODES)));
+    let refused = MembershipMessage::Refused(ChangeError::WasRemoved(NodeId(NODES)));
     deliver_all(&mut nodes, [(NODES, 0, refused)].into(), is_to_joiner);
     for node in &nodes {
         let layout = node.layout().unwrap();
@@ -56,18 +56,18 @@ fn joiner_of_abandoned_change_refuses_next_one() {
     let lost = plan(VERSION, 0, first, &addition);
     let next = plan(VERSION + 1, 1, without_leader, &addition);
     let mut receive = |leader, change| {
-        let announce = Membership::Announce(Arc::new(change));
+        let announce = MembershipMessage::Announce(Arc::new(change));
         drive(&mut joiner, from(leader, Message::Membership(announce)))
     };
     let sent = receive(0, lost);
     assert!(
-        matches!(sent[..], [(0, Membership::TakenUp(_))]),
+        matches!(sent[..], [(0, MembershipMessage::TakenUp(_))]),
         "{sent:?}"
     );
     let sent = receive(1, next);
     let removed = ChangeError::WasRemoved(NodeId(NODES));
     assert!(
-        matches!(&sent[..], [(1, Membership::Refused(reason))] if *reason == removed),
+        matches!(&sent[..], [(1, MembershipMessage::Refused(reason))] if *reason == removed),
         "{sent:?}"
     );
 }

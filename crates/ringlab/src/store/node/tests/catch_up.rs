@@ -7,13 +7,13 @@ use super::*;
 use crate::keyspace::KeyspaceBuilder;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::Lead;
-use crate::store::protocol::message::Comparison;
+use crate::store::protocol::message::AntiEntropyMessage;
 use crate::store::storage::disk::MemoryDisk;
 
 pub(super) const VERSION: u64 = 2;
 
 /// Membership messages with their recipients.
-pub(super) type Sent = Vec<(u32, Membership)>;
+pub(super) type Sent = Vec<(u32, MembershipMessage)>;
 
 /// Handles `input` and the syncs that follow, and returns the membership messages sent.
 pub(super) fn drive(node: &mut Node, input: Input) -> Sent {
@@ -37,12 +37,12 @@ const fn at(step: Step) -> Stage {
 }
 
 fn ack(node: u32, stage: Stage) -> Input {
-    from(node, Message::Membership(Membership::Taken(stage)))
+    from(node, Message::Membership(MembershipMessage::Taken(stage)))
 }
 
 fn requested_steps(sent: &Sent) -> Vec<(u32, Step)> {
     let requested = sent.iter().filter_map(|(to, message)| match message {
-        Membership::Take(stage) => Some((*to, stage.step)),
+        MembershipMessage::Take(stage) => Some((*to, stage.step)),
         _ => None,
     });
     requested.collect()
@@ -61,14 +61,14 @@ fn leader_at(step: Step, removed: u32) -> Node {
     }
     for id in 0..3 {
         let version = VERSION;
-        let streamed = Message::Membership(Membership::Streamed { version });
+        let streamed = Message::Membership(MembershipMessage::Streamed { version });
         drive(&mut leader, from(id, streamed));
-        let streaming = Message::Membership(Membership::Streaming { version });
+        let streaming = Message::Membership(MembershipMessage::Streaming { version });
         drive(&mut leader, from(id, streaming));
     }
     for reached in [Step::Committed, Step::Retired] {
         if reached <= step {
-            let take = Message::Membership(Membership::Take(at(reached)));
+            let take = Message::Membership(MembershipMessage::Take(at(reached)));
             drive(&mut leader, from(0, take));
             for id in 0..3 {
                 drive(&mut leader, ack(id, at(reached)));
@@ -82,7 +82,7 @@ fn settled_layout(leader: &Node, led_by: Option<NodeId>) -> Input {
     let change = leader.layout().and_then(Layout::change);
     let placement = change.map(|change| change.after.clone()).unwrap();
     let version = VERSION;
-    let report = Membership::InForce {
+    let report = MembershipMessage::InForce {
         version,
         placement,
         led_by,
@@ -94,7 +94,7 @@ fn settled_layout(leader: &Node, led_by: Option<NodeId>) -> Input {
 fn leader_repeats_lost_step() {
     let mut leader = leader_at(Step::Announced, 2);
     drive(&mut leader, ack(1, at(Step::Committed)));
-    let take = Message::Membership(Membership::Take(at(Step::Committed)));
+    let take = Message::Membership(MembershipMessage::Take(at(Step::Committed)));
     drive(&mut leader, from(0, take));
     // Advance to the next step, so that the leader waits for node 1 again.
     for id in [0, 2] {
@@ -110,7 +110,7 @@ fn leader_repeats_lost_step() {
     };
     let sent = drive(&mut leader, ack(1, before));
     assert!(
-        matches!(sent[..], [(1, Membership::Announce(_))]),
+        matches!(sent[..], [(1, MembershipMessage::Announce(_))]),
         "expected a repeated announcement: {sent:?}"
     );
 }
@@ -124,15 +124,16 @@ fn source_repeats_announcement_to_target() {
     let mut source = node(3, 4);
     let before = source.layout().unwrap().placement().clone();
     let change = Change::plan(VERSION, NodeId(0), before, &request).unwrap();
-    let announce = Message::Membership(Membership::Announce(Arc::new(change)));
+    let announce = Message::Membership(MembershipMessage::Announce(Arc::new(change)));
     drive(&mut source, from(0, announce));
-    let stream = Message::Membership(Membership::Stream { version: VERSION });
+    let stream = Message::Membership(MembershipMessage::Stream { version: VERSION });
     let sent = drive(&mut source, from(0, stream));
-    let is_batch = |(_, sent): &(u32, Membership)| matches!(sent, Membership::Batch(_));
+    let is_batch =
+        |(_, sent): &(u32, MembershipMessage)| matches!(sent, MembershipMessage::Batch(_));
     let (target, batch) = sent.into_iter().find(is_batch).unwrap();
     let mut target_node = node(target, 4);
     let sent = drive(&mut target_node, from(3, Message::Membership(batch)));
-    let [(3, Membership::Taken(known))] = sent[..] else {
+    let [(3, MembershipMessage::Taken(known))] = sent[..] else {
         panic!("expected a report of the current stage: {sent:?}");
     };
     assert!(known < at(Step::Announced));
@@ -151,7 +152,12 @@ fn stale_ack_is_answered_with_layout() {
         step: Step::Retired,
     };
     let sent = drive(&mut settled, ack(1, before));
-    let is_layout = |sent: &Sent| matches!(sent[..], [(1, Membership::InForce { version: 1, .. })]);
+    let is_layout = |sent: &Sent| {
+        matches!(
+            sent[..],
+            [(1, MembershipMessage::InForce { version: 1, .. })]
+        )
+    };
     assert!(is_layout(&sent), "{sent:?}");
     let same = Stage {
         version: 1,
@@ -164,7 +170,7 @@ fn stale_ack_is_answered_with_layout() {
 fn leader_of_settled_change_releases_last() {
     for led_by in [None, Some(NodeId(0))] {
         let mut leader = leader_at(Step::Committed, 0);
-        let take = Message::Membership(Membership::Take(at(Step::Retired)));
+        let take = Message::Membership(MembershipMessage::Take(at(Step::Retired)));
         drive(&mut leader, from(0, take));
         let report = settled_layout(&leader, led_by);
         let sent = drive(&mut leader, report);
@@ -174,7 +180,7 @@ fn leader_of_settled_change_releases_last() {
         for id in 1..3 {
             drive(&mut leader, ack(id, at(Step::Released)));
         }
-        let take = Message::Membership(Membership::Take(at(Step::Released)));
+        let take = Message::Membership(MembershipMessage::Take(at(Step::Released)));
         drive(&mut leader, from(0, take));
         assert_eq!(leader.layout().unwrap().stage(), at(Step::Released));
         assert_eq!(leader.state(), NodeState::Removed);
@@ -192,10 +198,11 @@ fn superseded_leader_sends_outcome_to_followers() {
         ..MembershipChange::default()
     };
     let next = Change::plan(VERSION + 1, NodeId(1), before, &request).unwrap();
-    let announce = Message::Membership(Membership::Announce(Arc::new(next)));
+    let announce = Message::Membership(MembershipMessage::Announce(Arc::new(next)));
     let sent = drive(&mut leader, from(1, announce));
-    let is_layout = |(to, sent): &(u32, Membership)| {
-        *to == 2 && matches!(sent, Membership::InForce { version, .. } if *version == VERSION)
+    let is_layout = |(to, sent): &(u32, MembershipMessage)| {
+        *to == 2
+            && matches!(sent, MembershipMessage::InForce { version, .. } if *version == VERSION)
     };
     assert!(sent.iter().any(is_layout), "{sent:?}");
 }
@@ -203,7 +210,7 @@ fn superseded_leader_sends_outcome_to_followers() {
 #[test]
 fn leader_stops_when_another_ended_change() {
     let mut leader = leader_at(Step::Committed, 2);
-    let take = Message::Membership(Membership::Take(at(Step::Retired)));
+    let take = Message::Membership(MembershipMessage::Take(at(Step::Retired)));
     drive(&mut leader, from(0, take));
     let report = settled_layout(&leader, Some(NodeId(1)));
     let sent = drive(&mut leader, report);
@@ -215,13 +222,13 @@ fn leader_stops_when_another_ended_change() {
 #[test]
 fn takeover_completes_partly_released_change() {
     let mut leader = leader_at(Step::Retired, 2);
-    let take = Message::Membership(Membership::Take(at(Step::Retired)));
+    let take = Message::Membership(MembershipMessage::Take(at(Step::Retired)));
     drive(&mut leader, from(0, take));
     drive(&mut leader, Input::TakeOver([].into()));
     let change = leader.layout().and_then(Layout::change).cloned().unwrap();
     let follows = |node, step| {
         let (change, term, step) = (change.clone(), 1, Some(step));
-        let follows = Membership::Follows { change, term, step };
+        let follows = MembershipMessage::Follows { change, term, step };
         from(node, Message::Membership(follows))
     };
     drive(&mut leader, follows(0, Step::Retired));
@@ -271,14 +278,14 @@ fn source_sends_layout_to_stale_leader() {
         leader: NodeId(2),
         lost: [NodeId(0)].into(),
     };
-    let withdraw = Membership::Withdraw(change, lead);
+    let withdraw = MembershipMessage::Withdraw(change, lead);
     drive(&mut source, from(2, Message::Membership(withdraw)));
-    let take = Membership::Take(at(Step::Released));
+    let take = MembershipMessage::Take(at(Step::Released));
     drive(&mut source, from(2, Message::Membership(take)));
-    let stream = Membership::Stream { version: VERSION };
+    let stream = MembershipMessage::Stream { version: VERSION };
     let sent = drive(&mut source, from(0, Message::Membership(stream)));
     assert!(
-        matches!(sent[..], [(0, Membership::InForce { .. })]),
+        matches!(sent[..], [(0, MembershipMessage::InForce { .. })]),
         "{sent:?}"
     );
 }
@@ -292,22 +299,22 @@ fn resyncs_lost_batches() {
     let before = node(0, 3).layout().unwrap().placement().clone();
     let change = Change::plan(VERSION, NodeId(0), before, &request).unwrap();
     let copied = change.copied_to(NodeId(3));
-    let mut machine = Machine::new(MemoryDisk::default());
+    let mut machine = NodeResources::new(MemoryDisk::default());
     machine.keyspace = Some(Arc::new(KeyspaceBuilder::new(0).finish()));
     let mut joining = Node::open(NodeId(3), SETTINGS, machine).unwrap();
-    let announce = Message::Membership(Membership::Announce(Arc::new(change)));
+    let announce = Message::Membership(MembershipMessage::Announce(Arc::new(change)));
     drive(&mut joining, from(0, announce));
     // Sending no batches simulates a disk that lost them after the sync.
     for step in [Step::Committed, Step::Retired, Step::Released] {
         assert!(joining.storage().held().is_empty());
-        let take = Message::Membership(Membership::Take(at(step)));
+        let take = Message::Membership(MembershipMessage::Take(at(step)));
         drive(&mut joining, from(0, take));
     }
     assert_eq!(joining.storage().held(), &copied);
-    assert_eq!(joining.replica.damaged(), &copied);
+    assert_eq!(joining.replica.corrupt_ranges(), &copied);
     let effects = handle(&mut joining, Input::Timer(TimerId::Refetch));
     let fetches = sends(&effects).into_iter().any(|(_, message)| {
-        let Message::AntiEntropy(Comparison::Fetch { tokens, .. }) = message else {
+        let Message::AntiEntropy(AntiEntropyMessage::Fetch { tokens, .. }) = message else {
             return false;
         };
         !tokens.is_empty()
@@ -329,7 +336,7 @@ fn aborting_leader() -> Node {
     handle(&mut leader, Input::Withdraw([].into()));
     let change = leader.layout().and_then(Layout::change).cloned().unwrap();
     let lead = leader.layout().and_then(Layout::lead).cloned().unwrap();
-    let withdraw = Message::Membership(Membership::Withdraw(change, lead));
+    let withdraw = Message::Membership(MembershipMessage::Withdraw(change, lead));
     handle(&mut leader, from(0, withdraw));
     assert_eq!(leader.layout().unwrap().stage(), at(Step::Withdrawn));
     leader
@@ -342,13 +349,13 @@ fn leader_sends_abort_only_after_sync() {
     assert!(sends(&effects).is_empty(), "{effects:?}");
     let notified: Vec<u32> = drive(&mut leader, Input::Sync)
         .into_iter()
-        .filter(|(_, message)| matches!(message, Membership::Withdraw(..)))
+        .filter(|(_, message)| matches!(message, MembershipMessage::Withdraw(..)))
         .map(|(to, _)| to)
         .collect();
     assert_eq!(notified, [1, 2]);
     let sent = drive(&mut leader, ack(2, at(Step::Announced)));
     assert!(
-        matches!(sent[..], [(2, Membership::Withdraw(..))]),
+        matches!(sent[..], [(2, MembershipMessage::Withdraw(..))]),
         "{sent:?}"
     );
 }
@@ -383,7 +390,7 @@ fn previous_release_does_not_remove_leaving_node() {
         remove: vec![NodeId(id)],
         ..MembershipChange::default()
     };
-    let before = Layout::settled(1, ring(4), SETTINGS.sizes());
+    let before = Layout::settled(1, ring(4), SETTINGS.quorum_config());
     let before = before.placement().clone();
     let first = Change::plan(VERSION, NodeId(0), before, &remove(1)).unwrap();
     let next = Change::plan(VERSION + 1, NodeId(0), first.after.clone(), &remove(2)).unwrap();
@@ -391,21 +398,21 @@ fn previous_release_does_not_remove_leaving_node() {
     let announce = |change| {
         from(
             0,
-            Message::Membership(Membership::Announce(Arc::new(change))),
+            Message::Membership(MembershipMessage::Announce(Arc::new(change))),
         )
     };
     drive(&mut leaving, announce(first));
     for step in [Step::Committed, Step::Retired] {
-        let take = Membership::Take(at(step));
+        let take = MembershipMessage::Take(at(step));
         drive(&mut leaving, from(0, Message::Membership(take)));
     }
     drive(&mut leaving, announce(next));
     assert_eq!(leaving.state(), NodeState::Leaving);
     let version = VERSION + 1;
-    let stream = Message::Membership(Membership::Stream { version });
+    let stream = Message::Membership(MembershipMessage::Stream { version });
     let sent = drive(&mut leaving, from(0, stream));
-    let streams = |(to, message): &(u32, Membership)| {
-        let streaming = matches!(message, Membership::Streaming { .. });
+    let streams = |(to, message): &(u32, MembershipMessage)| {
+        let streaming = matches!(message, MembershipMessage::Streaming { .. });
         *to == 0 && streaming
     };
     assert!(sent.iter().any(streams), "{sent:?}");
@@ -415,20 +422,20 @@ fn previous_release_does_not_remove_leaving_node() {
 #[test]
 fn wiped_node_deletes_unowned_records() {
     let mut wiped = Node::joining(NodeId(2), SETTINGS);
-    let record = Siblings::loaded(Value::new(b"1").unwrap());
+    let record = Siblings::preloaded(Value::new(b"1").unwrap());
     let [own, foreign] = [true, false].map(|owned| key_of(2, 5, owned));
     for key in [&own, &foreign] {
         let storage = wiped.replica.storage_mut();
         storage.try_join(key, &record).unwrap();
     }
-    let before = Layout::settled(1, ring(5), SETTINGS.sizes());
+    let before = Layout::settled(1, ring(5), SETTINGS.quorum_config());
     let before = before.placement().clone();
     let remove = MembershipChange {
         remove: vec![NodeId(4)],
         ..MembershipChange::default()
     };
     let change = Arc::new(Change::plan(VERSION, NodeId(0), before, &remove).unwrap());
-    let announce = Message::Membership(Membership::Announce(change));
+    let announce = Message::Membership(MembershipMessage::Announce(change));
     drive(&mut wiped, from(0, announce));
     assert_eq!(wiped.state(), NodeState::Live);
     assert_eq!(wiped.cell(&own), Some(record));
@@ -460,10 +467,10 @@ fn with_unowned_record(version: u64) -> (Node, Arc<Change>, Key) {
 }
 
 fn complete_change(node: &mut Node, change: &Arc<Change>) {
-    let announce = Membership::Announce(change.clone());
+    let announce = MembershipMessage::Announce(change.clone());
     drive(node, from(0, Message::Membership(announce)));
     for step in [Step::Committed, Step::Retired, Step::Released] {
-        let take = Membership::Take(at(step));
+        let take = MembershipMessage::Take(at(step));
         drive(node, from(0, Message::Membership(take)));
     }
     assert_eq!(node.layout().unwrap().stage(), at(Step::Released));

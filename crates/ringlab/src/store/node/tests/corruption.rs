@@ -7,7 +7,7 @@ use super::*;
 use crate::keyspace::KeyspaceBuilder;
 use crate::ring::hash::Token;
 use crate::store::model::version::Siblings;
-use crate::store::protocol::message::Comparison;
+use crate::store::protocol::message::AntiEntropyMessage;
 use crate::store::storage::disk::MemoryDisk;
 
 /// Handles `input` and the syncs that follow, and returns all effects.
@@ -20,7 +20,7 @@ fn handle_and_sync(node: &mut Node, input: Input) -> Vec<Effect> {
 }
 
 fn cell() -> Siblings {
-    Siblings::loaded(Value::new(b"1").unwrap())
+    Siblings::preloaded(Value::new(b"1").unwrap())
 }
 
 /// Returns one of two replicas of the test key.
@@ -74,13 +74,13 @@ fn assert_resyncs(node: &mut Node) {
     let requested = sends(&requested)
         .into_iter()
         .find_map(|(_, message)| match message {
-            Message::AntiEntropy(Comparison::Fetch { number, tokens }) => {
+            Message::AntiEntropy(AntiEntropyMessage::Fetch { number, tokens }) => {
                 assert!(tokens.contains(key_one().token()));
                 Some(*number)
             }
             _ => None,
         });
-    let fetched = Comparison::Fetched {
+    let fetched = AntiEntropyMessage::Fetched {
         number: requested.expect("the node fetches from its peer"),
         cells: [(key_one(), cell())].into(),
         until: None,
@@ -97,14 +97,14 @@ fn resyncs_malformed_record() {
     let mut node = holder();
     let plant = |node: &mut Node| {
         let engine = node.replica.storage_mut().engine_mut();
-        engine.plant_malformed(&key_one());
+        engine.inject_malformed(&key_one());
     };
     plant(&mut node);
-    let generation = node.replica.life();
+    let generation = node.replica.generation();
     assert_eq!(read(&mut node), None, "must not be read as a value");
     assert_eq!(read(&mut node), None, "must not be read as absent");
     assert_eq!(
-        node.replica.life(),
+        node.replica.generation(),
         generation + 1,
         "the corruption is counted once"
     );
@@ -112,7 +112,7 @@ fn resyncs_malformed_record() {
     // Repeat with corruption that is first found on restart.
     plant(&mut node);
     let disk = node.replica.storage_mut().engine_mut().disk_mut().clone();
-    let mut node = Node::open(NodeId(0), SETTINGS, Machine::new(disk)).unwrap();
+    let mut node = Node::open(NodeId(0), SETTINGS, NodeResources::new(disk)).unwrap();
     handle(&mut node, Input::Start);
     assert_eq!(read(&mut node), None);
     assert_resyncs(&mut node);
@@ -122,10 +122,10 @@ fn resyncs_malformed_record() {
 #[test]
 fn marks_every_corrupt_block_for_resync() {
     const KEYS: u64 = 40;
-    let large = Siblings::loaded(Value::new(&[7; 3_000]).unwrap());
+    let large = Siblings::preloaded(Value::new(&[7; 3_000]).unwrap());
     let keys: Vec<Key> = (0..KEYS).map(key).collect();
     let disk_of = |node: &mut Node| node.replica.storage_mut().engine_mut().disk_mut().clone();
-    let open = |disk| Node::open(NodeId(0), SETTINGS, Machine::new(disk)).unwrap();
+    let open = |disk| Node::open(NodeId(0), SETTINGS, NodeResources::new(disk)).unwrap();
     let corrupt = |disk: &mut MemoryDisk| {
         let names = disk.list().unwrap();
         let table = names.iter().find(|name| name.ends_with(".table")).unwrap();
@@ -140,11 +140,11 @@ fn marks_every_corrupt_block_for_resync() {
         let lost: Vec<&Key> = keys.iter().filter(lost).collect();
         assert!(lost.len() >= 2, "{lost:?}");
         lost.iter()
-            .all(|key| node.replica.damaged().contains(key.token()))
+            .all(|key| node.replica.corrupt_ranges().contains(key.token()))
     };
 
     let mut node = node(0, 2);
-    node.stock(None, keys.iter().map(|key| (key, &large)))
+    node.preload(None, keys.iter().map(|key| (key, &large)))
         .unwrap();
     handle_and_sync(&mut node, Input::Sync);
     let intact = disk_of(&mut open(disk_of(&mut node)));
@@ -162,7 +162,7 @@ fn marks_every_corrupt_block_for_resync() {
             place: None,
         };
         handle_and_sync(&mut node, from(1, read));
-        if !node.replica.damaged().is_empty() {
+        if !node.replica.corrupt_ranges().is_empty() {
             break;
         }
     }
@@ -183,29 +183,29 @@ fn resyncs_from_old_owners_during_change() {
     let before = node.layout().unwrap().placement().clone();
     let change = Change::plan(2, NodeId(0), before, &request).unwrap();
     let gained = change.gains[&NodeId(1)].clone();
-    let announce = Message::Membership(Membership::Announce(Arc::new(change)));
+    let announce = Message::Membership(MembershipMessage::Announce(Arc::new(change)));
     handle_and_sync(&mut node, from(0, announce));
     let (mut effects, mut rng) = (Vec::new(), || 0);
     let out = &mut Outbox::new(NodeId(1), Instant::ZERO, &mut rng, &mut effects);
-    node.replica.has_forgotten_copies(&gained, out);
+    node.replica.mark_transfer_lost(&gained, out);
     let effects = handle(&mut node, Input::Timer(TimerId::Refetch));
     let requested = sends(&effects).into_iter().any(|(_, message)| {
-        matches!(message, Message::AntiEntropy(Comparison::Fetch { tokens, .. }) if !tokens.is_empty())
+        matches!(message, Message::AntiEntropy(AntiEntropyMessage::Fetch { tokens, .. }) if !tokens.is_empty())
     });
     assert!(requested, "{effects:?}");
-    assert_eq!(node.replica.damaged(), &gained);
+    assert_eq!(node.replica.corrupt_ranges(), &gained);
 }
 
 /// A wiped disk corrupts a record before the node has rejoined.
 #[test]
 fn wiped_node_restores_preloaded_rows_despite_corruption() {
-    let mut machine = Machine::new(MemoryDisk::default());
+    let mut machine = NodeResources::new(MemoryDisk::default());
     let mut dataset = KeyspaceBuilder::new(1);
     dataset.push(b"a", 1, None).unwrap();
     machine.keyspace = Some(Arc::new(dataset.finish()));
     let mut wiped = Node::open(NodeId(1), SETTINGS, machine).unwrap();
     let engine = wiped.replica.storage_mut().engine_mut();
-    engine.plant_malformed(&key_of(1, 5, true));
+    engine.inject_malformed(&key_of(1, 5, true));
     let request = MembershipChange {
         remove: vec![NodeId(4)],
         ..MembershipChange::default()
@@ -213,7 +213,7 @@ fn wiped_node_restores_preloaded_rows_despite_corruption() {
     let before = node(0, 5).layout().unwrap().placement().clone();
     let owned = held_ranges(&before.ring, before.sizes.replication)[&NodeId(1)].clone();
     let change = Change::plan(2, NodeId(0), before, &request).unwrap();
-    let announce = Message::Membership(Membership::Announce(Arc::new(change)));
+    let announce = Message::Membership(MembershipMessage::Announce(Arc::new(change)));
     let effects = handle_and_sync(&mut wiped, from(0, announce));
     assert!(wiped.storage().held().is_empty());
     answer_fetches(&mut wiped, effects, usize::MAX);
@@ -223,18 +223,20 @@ fn wiped_node_restores_preloaded_rows_despite_corruption() {
 /// Answers up to `answers` fetch requests with empty pages, and returns the peers contacted.
 fn answer_fetches(node: &mut Node, mut effects: Vec<Effect>, answers: usize) -> Vec<u32> {
     let mut requested = Vec::new();
-    while !node.replica.damaged().is_empty() && requested.len() < answers {
+    while !node.replica.corrupt_ranges().is_empty() && requested.len() < answers {
         let request = sends(&effects)
             .into_iter()
             .find_map(|(to, message)| match message {
-                Message::AntiEntropy(Comparison::Fetch { number, .. }) => Some((to.0, *number)),
+                Message::AntiEntropy(AntiEntropyMessage::Fetch { number, .. }) => {
+                    Some((to.0, *number))
+                }
                 _ => None,
             });
         effects = match request {
             Some((to, number)) => {
                 requested.push(to);
                 let (cells, until) = (Vec::new().into(), None);
-                let fetched = Comparison::Fetched {
+                let fetched = AntiEntropyMessage::Fetched {
                     number,
                     cells,
                     until,
@@ -250,7 +252,7 @@ fn answer_fetches(node: &mut Node, mut effects: Vec<Effect>, answers: usize) -> 
 fn lose_ranges(node: &mut Node, lost: &RangeSet) -> Vec<Effect> {
     let (mut effects, mut rng) = (Vec::new(), || 0);
     let out = &mut Outbox::new(node.id, Instant::ZERO, &mut rng, &mut effects);
-    node.replica.has_forgotten_copies(lost, out);
+    node.replica.mark_transfer_lost(lost, out);
     handle_and_sync(node, Input::Timer(TimerId::Refetch))
 }
 
@@ -274,7 +276,7 @@ fn resync_rotates_past_silent_source() {
     let requested = |effects: Vec<Effect>| {
         let mut sends = sends(&effects).into_iter();
         sends.find_map(|(to, message)| match message {
-            Message::AntiEntropy(Comparison::Fetch { number, .. }) => Some((*to, *number)),
+            Message::AntiEntropy(AntiEntropyMessage::Fetch { number, .. }) => Some((*to, *number)),
             _ => None,
         })
     };
@@ -300,9 +302,9 @@ fn resyncs_gained_ranges_after_losing_change() {
     let before = node.layout().unwrap().placement().clone();
     let change = Arc::new(Change::plan(2, NodeId(0), before, &request).unwrap());
     let (version, step) = (2, Step::Committed);
-    let take = Membership::Take(Stage { version, step });
+    let take = MembershipMessage::Take(Stage { version, step });
     handle_and_sync(&mut node, from(0, Message::Membership(take)));
-    let announce = Membership::Announce(change.clone());
+    let announce = MembershipMessage::Announce(change.clone());
     handle_and_sync(&mut node, from(0, Message::Membership(announce)));
-    assert_eq!(node.replica.damaged(), &change.copied_to(NodeId(1)));
+    assert_eq!(node.replica.corrupt_ranges(), &change.copied_to(NodeId(1)));
 }

@@ -18,17 +18,17 @@ fn loss_change() -> Arc<Change> {
         lost: vec![NodeId(LOST)],
         ..MembershipChange::default()
     };
-    let layout = Layout::settled(1, ring(5), SETTINGS.sizes());
+    let layout = Layout::settled(1, ring(5), SETTINGS.quorum_config());
     let before = layout.placement().clone();
     Arc::new(Change::plan(2, NodeId(0), before, &request).unwrap())
 }
 
 fn announce(change: &Arc<Change>) -> Message {
-    Message::Membership(Membership::Announce(change.clone()))
+    Message::Membership(MembershipMessage::Announce(change.clone()))
 }
 
 fn take(version: u64, step: Step) -> Message {
-    Message::Membership(Membership::Take(stage(version, step)))
+    Message::Membership(MembershipMessage::Take(stage(version, step)))
 }
 
 /// Handles `input`, syncs, and returns the messages sent.
@@ -42,12 +42,15 @@ pub(super) fn drive(node: &mut Node, input: Input) -> Vec<(NodeId, Message)> {
 }
 
 fn is_ack(message: &Message) -> bool {
-    use Membership::{Taken, TakenUp};
+    use MembershipMessage::{Taken, TakenUp};
     matches!(message, Message::Membership(Taken(_) | TakenUp(_)))
 }
 
 fn is_layout(message: &Message) -> bool {
-    matches!(message, Message::Membership(Membership::InForce { .. }))
+    matches!(
+        message,
+        Message::Membership(MembershipMessage::InForce { .. })
+    )
 }
 
 fn is_declined(message: &Message) -> bool {
@@ -158,7 +161,7 @@ fn excluded_node_deletes_data_and_stays_removed() {
     let mut lost = node(LOST, 5);
     let placement = loss_change().after.clone();
     let version = 2;
-    let layout = Membership::InForce {
+    let layout = MembershipMessage::InForce {
         version,
         placement,
         led_by: Some(NodeId(0)),
@@ -173,16 +176,16 @@ fn excluded_node_deletes_data_and_stays_removed() {
     );
     let before = loss_change().after.clone();
     let request = MembershipChange {
-        sizes: Some(crate::store::model::quorum::Sizes {
+        sizes: Some(crate::store::model::quorum::QuorumConfig {
             w: 3,
-            ..SETTINGS.sizes()
+            ..SETTINGS.quorum_config()
         }),
         ..MembershipChange::default()
     };
     let next = Arc::new(Change::plan(3, NodeId(0), before, &request).unwrap());
     let sent = drive(&mut lost, from(0, announce(&next)));
     let removed = ChangeError::WasRemoved(NodeId(LOST));
-    let refuses = |message: &Message| matches!(message, Message::Membership(Membership::Refused(reason)) if *reason == removed);
+    let refuses = |message: &Message| matches!(message, Message::Membership(MembershipMessage::Refused(reason)) if *reason == removed);
     assert!(sent.iter().any(|(_, message)| refuses(message)), "{sent:?}");
 }
 
@@ -195,7 +198,7 @@ fn just_removed_node_does_not_rejoin() {
             add: vec![spec(JOINED)],
             ..MembershipChange::default()
         };
-        let layout = Layout::settled(1, ring(5), SETTINGS.sizes());
+        let layout = Layout::settled(1, ring(5), SETTINGS.quorum_config());
         let before = layout.placement().clone();
         Arc::new(Change::plan(version, NodeId(0), before, &request).unwrap())
     };
@@ -205,7 +208,7 @@ fn just_removed_node_does_not_rejoin() {
     handle(&mut node, from(0, take(2, Step::Released)));
     let sent = drive(&mut node, from(0, announce(&joins(3))));
     let removed = ChangeError::WasRemoved(NodeId(JOINED));
-    let refuses = |message: &Message| matches!(message, Message::Membership(Membership::Refused(reason)) if *reason == removed);
+    let refuses = |message: &Message| matches!(message, Message::Membership(MembershipMessage::Refused(reason)) if *reason == removed);
     assert!(sent.iter().any(|(_, message)| refuses(message)), "{sent:?}");
     assert_eq!(node.state(), NodeState::Removed);
 }
@@ -222,10 +225,10 @@ fn aborts_change_that_adds_removed_node() {
         });
         let mut leader = node(0, 5);
         drive(&mut leader, Input::Admin(request));
-        let refused = Membership::Refused(ChangeError::WasRemoved(NodeId(REMOVED)));
+        let refused = MembershipMessage::Refused(ChangeError::WasRemoved(NodeId(REMOVED)));
         let sent = drive(&mut leader, from(REMOVED, Message::Membership(refused)));
         let notified = sent.iter().filter_map(|(to, message)| match message {
-            Message::Membership(Membership::Withdraw(..)) => Some(to.0),
+            Message::Membership(MembershipMessage::Withdraw(..)) => Some(to.0),
             _ => None,
         });
         assert_eq!(notified.collect::<Vec<_>>(), expected, "{sent:?}");
@@ -241,16 +244,16 @@ fn removed_node_polls_for_hint_owners() {
         request: RequestId::default(),
         stage: stage(1, Step::Released),
         key: key.clone(),
-        siblings: Siblings::loaded(Value::new(b"1").unwrap()),
+        siblings: Siblings::preloaded(Value::new(b"1").unwrap()),
         place: Some(owner),
     };
     let mut lost = node(LOST, 5);
     drive(&mut lost, from(1, hint));
     let layout_message = |version, ring| {
-        let placement = Layout::settled(version, ring, SETTINGS.sizes());
+        let placement = Layout::settled(version, ring, SETTINGS.quorum_config());
         let placement = placement.placement().clone();
         let led_by = Some(owner);
-        Message::Membership(Membership::InForce {
+        Message::Membership(MembershipMessage::InForce {
             version,
             placement,
             led_by,
@@ -266,12 +269,15 @@ fn removed_node_polls_for_hint_owners() {
     );
     assert_eq!((lost.state(), lost.hints()), (NodeState::Removed, 1));
     let is_poll = |(_, message): &(NodeId, Message)| {
-        matches!(message, Message::Membership(Membership::Inquire { .. }))
+        matches!(
+            message,
+            Message::Membership(MembershipMessage::Inquire { .. })
+        )
     };
     let sent = drive(&mut lost, Input::Timer(TimerId::Hints));
     let (_, poll) = sent.into_iter().find(is_poll).unwrap();
     let last = without(&[NodeId(LOST), owner]);
-    let layout = Layout::settled(3, last, SETTINGS.sizes());
+    let layout = Layout::settled(3, last, SETTINGS.quorum_config());
     let mut peer = Node::restored(NodeId(1), SETTINGS, layout, Storage::default());
     for (_, answer) in drive(&mut peer, from(LOST, poll)) {
         drive(&mut lost, from(1, answer));
@@ -348,7 +354,7 @@ fn ignores_conflicting_change_and_abort_after_commit() {
         leader: NodeId(0),
         lost: Default::default(),
     };
-    let withdraw = Message::Membership(Membership::Withdraw(loss_change(), lead));
+    let withdraw = Message::Membership(MembershipMessage::Withdraw(loss_change(), lead));
     let sent = drive(&mut node, from(0, withdraw));
     assert!(!sent.iter().any(|(_, message)| is_ack(message)), "{sent:?}");
     assert_eq!(node.layout().unwrap().stage(), stage(2, Step::Committed));
@@ -361,13 +367,13 @@ fn follows_highest_ranked_leader() {
         let lost = [NodeId(0)].into();
         let leader = NodeId(leader);
         let lead = Lead { term, leader, lost };
-        Message::Membership(Membership::Lead(loss_change(), lead))
+        Message::Membership(MembershipMessage::Lead(loss_change(), lead))
     };
     let follows = |sent: &[(NodeId, Message)]| {
         let follows = |message: &Message| {
             matches!(
                 message,
-                Message::Membership(Membership::Follows {
+                Message::Membership(MembershipMessage::Follows {
                     step: Some(Step::Announced),
                     ..
                 })
@@ -427,14 +433,14 @@ fn wiped_node_acknowledges_after_resync() {
     let mut queue = drive(&mut wiped, Input::Timer(TimerId::Refetch));
     let mut replies = Vec::new();
     while let Some((to, message)) = queue.pop() {
-        if let Message::AntiEntropy(crate::store::protocol::message::Comparison::Fetch {
+        if let Message::AntiEntropy(crate::store::protocol::message::AntiEntropyMessage::Fetch {
             number,
             ..
         }) = message
         {
             assert_ne!(to, NodeId(LOST), "lost nodes are not contacted");
             let (cells, until) = (Vec::new().into(), None);
-            let fetched = crate::store::protocol::message::Comparison::Fetched {
+            let fetched = crate::store::protocol::message::AntiEntropyMessage::Fetched {
                 number,
                 cells,
                 until,
@@ -469,7 +475,7 @@ fn source_fences_coordinator_that_lost_announcement() {
         !declines(&sent),
         "the announcement may still be in transit: {sent:?}"
     );
-    let stream = Membership::Stream { version: 2 };
+    let stream = MembershipMessage::Stream { version: 2 };
     drive(&mut source, from(0, Message::Membership(stream)));
     let sent = drive(&mut source, from(3, write(key(), 1)));
     assert!(declines(&sent), "{sent:?}");

@@ -25,15 +25,16 @@ fn new_owner_delivers_hints_before_acknowledging() {
             step: Step::Released,
         },
         key: gained.clone(),
-        siblings: Siblings::loaded(Value::new(b"1").unwrap()),
+        siblings: Siblings::preloaded(Value::new(b"1").unwrap()),
         place: intended,
     };
     drive(&mut node, from(2, hint));
-    assert!(!node.kept(&gained).is_empty());
+    assert!(!node.hinted_versions(&gained).is_empty());
     assert_eq!(node.hints(), 1);
-    let is_ack =
-        |(_, sent): &(NodeId, Message)| matches!(sent, Message::Membership(Membership::TakenUp(_)));
-    let announce = Message::Membership(Membership::Announce(Arc::new(change)));
+    let is_ack = |(_, sent): &(NodeId, Message)| {
+        matches!(sent, Message::Membership(MembershipMessage::TakenUp(_)))
+    };
+    let announce = Message::Membership(MembershipMessage::Announce(Arc::new(change)));
     let sent = drive(&mut node, from(0, announce));
     assert!(!sent.iter().any(is_ack), "{sent:?}");
     let sent = drive(&mut node, Input::Timer(TimerId::Hints));

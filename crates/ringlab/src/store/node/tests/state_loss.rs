@@ -9,7 +9,7 @@ use super::catch_up::{Sent, VERSION, drive};
 use super::*;
 use crate::ring::hash::Token;
 use crate::sorted::SortedSet;
-use crate::store::model::quorum::Sizes;
+use crate::store::model::quorum::QuorumConfig;
 use crate::store::model::settings::Setting;
 use crate::store::protocol::layout::{ChangeError, Lead};
 
@@ -18,7 +18,7 @@ pub(super) const NODES: u32 = 3;
 const MESSAGES_MAX: usize = 1_000;
 
 /// Messages as `(sender, recipient, message)`, in delivery order.
-pub(super) type MessageQueue = VecDeque<(u32, u32, Membership)>;
+pub(super) type MessageQueue = VecDeque<(u32, u32, MembershipMessage)>;
 
 /// Returns a cluster in which node 0 has restarted.
 pub(super) fn cluster() -> Vec<Node> {
@@ -28,9 +28,9 @@ pub(super) fn cluster() -> Vec<Node> {
 }
 
 fn set_r(r: u32) -> Arc<MembershipChange> {
-    let sizes = Sizes {
+    let sizes = QuorumConfig {
         r,
-        ..SETTINGS.sizes()
+        ..SETTINGS.quorum_config()
     };
     Arc::new(MembershipChange {
         sizes: Some(sizes),
@@ -47,7 +47,7 @@ pub(super) fn without(node: u32) -> Arc<MembershipChange> {
 
 /// Returns a queue in which node 1 forwards `request` to node 0.
 pub(super) fn forwarded(request: Arc<MembershipChange>) -> MessageQueue {
-    MessageQueue::from([(1, 0, Membership::Wanted(request))])
+    MessageQueue::from([(1, 0, MembershipMessage::Wanted(request))])
 }
 
 /// Delivers messages until none remain, except those that `should_drop` selects. Returns every
@@ -55,7 +55,7 @@ pub(super) fn forwarded(request: Arc<MembershipChange>) -> MessageQueue {
 pub(super) fn deliver_all(
     nodes: &mut [Node],
     mut queue: MessageQueue,
-    should_drop: impl Fn(u32, u32, &Membership) -> bool,
+    should_drop: impl Fn(u32, u32, &MembershipMessage) -> bool,
 ) -> MessageQueue {
     let mut all = MessageQueue::new();
     for _ in 0..MESSAGES_MAX {
@@ -78,8 +78,8 @@ pub(super) fn enqueue(sender: u32, sent: Sent, queue: &mut MessageQueue) {
 /// Returns a cluster in which node 0 announced a change of R to node 1 only, and then lost it.
 fn cluster_with_lost_change() -> Vec<Node> {
     let mut nodes = cluster();
-    let should_drop = |sender, to, sent: &Membership| {
-        sender != 0 && to == 0 && matches!(sent, Membership::TakenUp(_))
+    let should_drop = |sender, to, sent: &MembershipMessage| {
+        sender != 0 && to == 0 && matches!(sent, MembershipMessage::TakenUp(_))
             || to == 2 && !is_poll(sent)
     };
     deliver_all(&mut nodes, forwarded(set_r(3)), should_drop);
@@ -88,13 +88,16 @@ fn cluster_with_lost_change() -> Vec<Node> {
     nodes
 }
 
-const fn is_poll(sent: &Membership) -> bool {
-    matches!(sent, Membership::Inquire { .. } | Membership::Known { .. })
+const fn is_poll(sent: &MembershipMessage) -> bool {
+    matches!(
+        sent,
+        MembershipMessage::Inquire { .. } | MembershipMessage::Known { .. }
+    )
 }
 
 fn refusals(sent: &MessageQueue) -> Vec<ChangeError> {
     let refused = sent.iter().filter_map(|sent| match sent {
-        (0, 1, Membership::Refused(reason)) => Some(reason.clone()),
+        (0, 1, MembershipMessage::Refused(reason)) => Some(reason.clone()),
         _ => None,
     });
     refused.collect()
@@ -109,11 +112,12 @@ fn version_and_r(node: &Node) -> (u64, u32) {
 fn polls_peers_once_before_planning() {
     let mut nodes = cluster();
     let sent = deliver_all(&mut nodes, forwarded(set_r(3)), |_, _, _| false);
-    let position =
-        |predicate: fn(&Membership) -> bool| sent.iter().position(|(_, _, sent)| predicate(sent));
-    let announced = position(|sent| matches!(sent, Membership::Announce(_))).unwrap();
+    let position = |predicate: fn(&MembershipMessage) -> bool| {
+        sent.iter().position(|(_, _, sent)| predicate(sent))
+    };
+    let announced = position(|sent| matches!(sent, MembershipMessage::Announce(_))).unwrap();
     let earlier = sent.range(..announced);
-    let replies = earlier.filter(|(_, _, sent)| matches!(sent, Membership::Known { .. }));
+    let replies = earlier.filter(|(_, _, sent)| matches!(sent, MembershipMessage::Known { .. }));
     assert_eq!(replies.count(), 2, "{sent:?}");
     assert!(nodes.iter().all(|node| version_and_r(node) == (VERSION, 3)));
     let sent = deliver_all(&mut nodes, forwarded(set_r(1)), |_, _, _| false);
@@ -156,7 +160,7 @@ fn poll_recovers_lost_layout() {
             .all(|node| version_and_r(node) == (VERSION + 1, 3))
     );
     let mut announced = sent.iter().filter_map(|(_, _, sent)| match sent {
-        Membership::Announce(change) => Some(change.version),
+        MembershipMessage::Announce(change) => Some(change.version),
         _ => None,
     });
     assert!(announced.all(|version| version == VERSION + 1), "{sent:?}");
@@ -183,13 +187,13 @@ fn settings_request_applies_to_recovered_quorum() {
     );
     let sent = deliver_all(&mut nodes, queue, |_, _, _| false);
     let planned = sent.iter().filter_map(|(_, _, sent)| match sent {
-        Membership::Announce(change) => Some((change.version, change.after.sizes)),
+        MembershipMessage::Announce(change) => Some((change.version, change.after.sizes)),
         _ => None,
     });
-    let sizes = Sizes {
+    let sizes = QuorumConfig {
         r: 3,
         w: 3,
-        ..SETTINGS.sizes()
+        ..SETTINGS.quorum_config()
     };
     let planned: Vec<_> = planned.collect();
     assert!(!planned.is_empty(), "{:?}", nodes[0].membership);
@@ -206,7 +210,7 @@ fn settings_request_applies_to_recovered_quorum() {
 fn abort_cancels_deferred_request() {
     let mut nodes = cluster();
     deliver_all(&mut nodes, forwarded(set_r(3)), |_, to, _| to == 2);
-    assert_eq!(nodes[0].waiting_wish(), Some(&*set_r(3)));
+    assert_eq!(nodes[0].deferred_change(), Some(&*set_r(3)));
     let mut queue = MessageQueue::new();
     enqueue(
         0,
@@ -220,7 +224,7 @@ fn abort_cancels_deferred_request() {
 #[test]
 fn poll_retries_then_refuses_request() {
     let mut nodes = cluster();
-    let is_to_node_2 = |_, to: u32, _: &Membership| to == 2;
+    let is_to_node_2 = |_, to: u32, _: &MembershipMessage| to == 2;
     deliver_all(&mut nodes, forwarded(set_r(3)), is_to_node_2);
     let sent = deliver_all(&mut nodes, forwarded(set_r(1)), is_to_node_2);
     assert_eq!(refusals(&sent), [ChangeError::AnotherWaits]);
@@ -232,10 +236,10 @@ fn poll_retries_then_refuses_request() {
     assert_eq!(refusals(&sent), [ChangeError::TakenBack]);
     assert!(
         sent.iter()
-            .any(|(_, _, sent)| matches!(sent, Membership::Announce(_)))
+            .any(|(_, _, sent)| matches!(sent, MembershipMessage::Announce(_)))
     );
     let sent = drive(&mut nodes[0], Input::Timer(TimerId::Inquiry));
-    assert!(matches!(sent[..], [(2, Membership::Inquire { .. })]));
+    assert!(matches!(sent[..], [(2, MembershipMessage::Inquire { .. })]));
     let mut queue = MessageQueue::new();
     enqueue(
         0,
@@ -258,7 +262,7 @@ fn poll_skips_lost_nodes_and_stale_replies() {
     let [
         (
             1,
-            Membership::Inquire {
+            MembershipMessage::Inquire {
                 life: generation, ..
             },
         ),
@@ -270,7 +274,7 @@ fn poll_skips_lost_nodes_and_stale_replies() {
     let known = |generation| {
         from(
             1,
-            Message::Membership(Membership::Known {
+            Message::Membership(MembershipMessage::Known {
                 life: generation,
                 stage,
             }),
@@ -279,7 +283,7 @@ fn poll_skips_lost_nodes_and_stale_replies() {
     assert!(drive(&mut nodes[0], known(generation + 1)).is_empty());
     let sent = drive(&mut nodes[0], known(generation));
     assert!(
-        matches!(sent[..], [(1, Membership::Announce(_))]),
+        matches!(sent[..], [(1, MembershipMessage::Announce(_))]),
         "{sent:?}"
     );
 }
@@ -287,8 +291,8 @@ fn poll_skips_lost_nodes_and_stale_replies() {
 #[test]
 fn followers_remind_leader_of_lost_term() {
     let mut nodes = cluster();
-    let is_lost = |sender, to, sent: &Membership| {
-        sender != 0 && to == 0 && matches!(sent, Membership::TakenUp(_))
+    let is_lost = |sender, to, sent: &MembershipMessage| {
+        sender != 0 && to == 0 && matches!(sent, MembershipMessage::TakenUp(_))
     };
     deliver_all(&mut nodes, forwarded(set_r(3)), is_lost);
     let mut queue = MessageQueue::new();
@@ -314,7 +318,7 @@ fn ignores_second_change_to_same_version() {
     let mut nodes = cluster_with_lost_change();
     let before = nodes[0].layout().unwrap().placement().clone();
     let other = Change::plan(VERSION, NodeId(0), before, &without(2)).unwrap();
-    let announce = Membership::Announce(Arc::new(other));
+    let announce = MembershipMessage::Announce(Arc::new(other));
     let sent = deliver_all(&mut nodes, [(0, 1, announce)].into(), |_, _, _| false);
     assert_eq!(sent.len(), 1, "expected no reply: {sent:?}");
 }
@@ -328,7 +332,7 @@ fn abandons_change_of_lost_leader() {
         if is_withdrawn {
             let abandoned = nodes[1].layout().unwrap();
             let lead = abandoned.lead().unwrap().clone();
-            let withdrawn = Membership::Withdraw(abandoned.change().unwrap().clone(), lead);
+            let withdrawn = MembershipMessage::Withdraw(abandoned.change().unwrap().clone(), lead);
             drive(&mut nodes[1], from(0, Message::Membership(withdrawn)));
             let step = nodes[1].layout().unwrap().stage().step;
             assert_eq!(step, Step::Withdrawn);
@@ -347,18 +351,18 @@ fn abandons_change_of_lost_leader() {
             let sent = drive(&mut nodes[1].clone(), from(2, Message::Membership(sent)));
             sent.into_iter().map(|(_, sent)| sent).collect::<Vec<_>>()
         };
-        let sent = receive(Membership::Announce(next.clone()));
-        let [Membership::TakenUp(taken_up)] = &sent[..] else {
+        let sent = receive(MembershipMessage::Announce(next.clone()));
+        let [MembershipMessage::TakenUp(taken_up)] = &sent[..] else {
             panic!("expected an ack of the new change: {sent:?}");
         };
         assert!(taken_up.is_same(&next));
         // If the announcement is dropped, the first message may be an abort or a takeover.
-        let sent = receive(Membership::Withdraw(next.clone(), lead.clone()));
-        let withdrawn = |sent: &Membership| matches!(sent, Membership::Taken(stage) if stage.step == Step::Withdrawn);
+        let sent = receive(MembershipMessage::Withdraw(next.clone(), lead.clone()));
+        let withdrawn = |sent: &MembershipMessage| matches!(sent, MembershipMessage::Taken(stage) if stage.step == Step::Withdrawn);
         assert!(sent.iter().any(withdrawn), "{sent:?}");
-        let sent = receive(Membership::Lead(next.clone(), lead));
+        let sent = receive(MembershipMessage::Lead(next.clone(), lead));
         assert!(
-            matches!(sent[..], [Membership::Follows { step: None, .. }]),
+            matches!(sent[..], [MembershipMessage::Follows { step: None, .. }]),
             "{sent:?}"
         );
     }
@@ -371,14 +375,14 @@ fn ignores_takeover_of_conflicting_change() {
     let next = Arc::new(Change::plan(VERSION, NodeId(0), before, &set_r(1)).unwrap());
     drive(
         &mut nodes[2],
-        from(0, Message::Membership(Membership::Announce(next))),
+        from(0, Message::Membership(MembershipMessage::Announce(next))),
     );
     let mut queue = MessageQueue::new();
     let take_over = Input::TakeOver([].into());
     enqueue(1, drive(&mut nodes[1], take_over), &mut queue);
     let sent = deliver_all(&mut nodes, queue, |_, to, _| to == 0);
-    let follows = |(sender, _, sent): &(u32, u32, Membership)| {
-        *sender == 2 && matches!(sent, Membership::Follows { .. })
+    let follows = |(sender, _, sent): &(u32, u32, MembershipMessage)| {
+        *sender == 2 && matches!(sent, MembershipMessage::Follows { .. })
     };
     assert!(!sent.iter().any(follows), "{sent:?}");
     let lead = nodes[2].layout().and_then(Layout::lead).unwrap();
@@ -388,14 +392,15 @@ fn ignores_takeover_of_conflicting_change() {
 #[test]
 fn ack_of_conflicting_change_does_not_count() {
     let mut nodes = cluster();
-    let is_announced =
-        |_, to: u32, sent: &Membership| to != 0 && matches!(sent, Membership::Announce(_));
+    let is_announced = |_, to: u32, sent: &MembershipMessage| {
+        to != 0 && matches!(sent, MembershipMessage::Announce(_))
+    };
     let mut delayed = deliver_all(&mut nodes, forwarded(set_r(3)), is_announced);
     delayed.retain(|(sender, to, sent)| *to == 2 && is_announced(*sender, *to, sent));
     assert_eq!(delayed.len(), 1, "{delayed:?}");
     nodes[0] = cluster().swap_remove(0);
     // The announcement from before the restart arrives first.
-    let is_third = |sender, to, sent: &Membership| to == 2 && is_announced(sender, to, sent);
+    let is_third = |sender, to, sent: &MembershipMessage| to == 2 && is_announced(sender, to, sent);
     deliver_all(&mut nodes, forwarded(set_r(1)), is_third);
     deliver_all(&mut nodes, delayed, |_, _, _| false);
     let mut queue = MessageQueue::new();
@@ -410,7 +415,7 @@ fn ack_of_conflicting_change_does_not_count() {
     enqueue(0, drive(&mut nodes[0], withdraw), &mut queue);
     deliver_all(&mut nodes, queue, |_, _, _| false);
     let settled = nodes[1].layout().unwrap();
-    let layout = Membership::InForce {
+    let layout = MembershipMessage::InForce {
         version: settled.stage().version,
         placement: settled.placement().clone(),
         led_by: settled.ended_by(),
@@ -443,7 +448,7 @@ fn hint_dots_stay_unique_after_corruption() {
             unreachable!("expected a write");
         };
         (request.number, *place) = (number, Some(NodeId(0)));
-        *generation = node.replica.life();
+        *generation = node.replica.generation();
         Arc::make_mut(write).context = read.context();
         handle(node, from(2, message));
         let sent = handle(node, Input::Sync);
@@ -458,7 +463,7 @@ fn hint_dots_stay_unique_after_corruption() {
     let mut rng = || 0;
     let mut out = Outbox::new(NodeId(1), Instant::ZERO, &mut rng, &mut effects);
     let everything = RangeSet::from(TokenRange::whole(Token(0)));
-    node.replica.has_forgotten_copies(&everything, &mut out);
+    node.replica.mark_transfer_lost(&everything, &mut out);
     let second = write_hint(&mut node, 3, &first);
     assert_ne!(first.versions()[0].dot, second.versions()[0].dot);
     let mut bytes = Vec::new();
@@ -478,11 +483,14 @@ fn answers_finished_announcement_with_layout() {
         ..MembershipChange::default()
     };
     let change = Change::plan(version, NodeId(0), before, &request).unwrap();
-    let announce = Membership::Announce(Arc::new(change));
+    let announce = MembershipMessage::Announce(Arc::new(change));
     let effects = handle(&mut node, from(0, Message::Membership(announce)));
     assert!(matches!(
         sends(&effects)[..],
-        [(&NodeId(0), Message::Membership(Membership::InForce { .. }))]
+        [(
+            &NodeId(0),
+            Message::Membership(MembershipMessage::InForce { .. })
+        )]
     ));
 }
 
@@ -504,14 +512,17 @@ fn wiped_node_resyncs_writes_accepted_early() {
                 request: RequestId::default(),
                 stage: Stage { version, step },
                 key: gained.clone(),
-                siblings: Siblings::loaded(Value::new(b"1").unwrap()),
+                siblings: Siblings::preloaded(Value::new(b"1").unwrap()),
                 place: None,
             };
             let sent = drive(&mut node, from(2, copy));
             assert!(sent.is_empty(), "the write must not be declined: {sent:?}");
         }
-        let announce = Membership::Announce(change.clone());
+        let announce = MembershipMessage::Announce(change.clone());
         drive(&mut node, from(0, Message::Membership(announce)));
-        assert_eq!(node.replica.damaged().contains(gained.token()), accepted);
+        assert_eq!(
+            node.replica.corrupt_ranges().contains(gained.token()),
+            accepted
+        );
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::ring::movement::{Movement, exchanges};
 use crate::ring::{NodeId, NodeName, NodeSpec, Ring, RingError, TokenRange, Weight, Zone};
 use crate::sorted::{SortedMap, SortedSet};
-use crate::store::model::quorum::{Sizes, SizesError};
+use crate::store::model::quorum::{QuorumConfig, QuorumConfigError};
 use crate::store::model::settings::SettingError;
 use crate::store::storage::RangeSet;
 
@@ -26,7 +26,7 @@ pub struct MembershipChange {
     /// New zones for existing nodes.
     pub rezone: Vec<(NodeId, Zone)>,
     /// A new N, R, W or spread.
-    pub sizes: Option<Sizes>,
+    pub sizes: Option<QuorumConfig>,
 }
 
 /// The reason that a request to start, abort or take over a change was refused.
@@ -39,7 +39,7 @@ pub enum ChangeError {
     Ring(#[from] RingError),
     /// N, R or W is out of range.
     #[error("{0}")]
-    Sizes(#[source] SizesError),
+    Sizes(#[source] QuorumConfigError),
     /// A setting is invalid.
     #[error("{0}")]
     Setting(#[source] SettingError),
@@ -137,7 +137,7 @@ pub struct Change {
 
 /// The token ranges whose data may have existed only on lost nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Bereft {
+pub struct PossibleDataLoss {
     /// Ranges that lost every replica, and therefore their data.
     pub of_all: RangeSet,
     /// Ranges that still have a replica, but lost enough of them that an acknowledged write may be
@@ -190,11 +190,15 @@ impl Change {
     ) -> Self {
         let request = MembershipChange::between(&before, &after, &lost);
         let survives = |node| !lost.contains(&node);
-        let movement = Movement::between(before.lists(), after.lists(), survives);
-        let mut copied = if after.reads_meet_writes_of(&before) {
+        let movement = Movement::between(
+            before.ring_and_replication(),
+            after.ring_and_replication(),
+            survives,
+        );
+        let mut copied = if after.reads_overlap_writes_of(&before) {
             movement.copies().to_vec()
         } else {
-            exchanges(before.lists(), after.lists())
+            exchanges(before.ring_and_replication(), after.ring_and_replication())
         };
         copied.retain(|copy| survives(copy.from));
         let mut copies = SortedMap::<_, SortedMap<_, Vec<_>>>::new();
@@ -234,9 +238,9 @@ impl Change {
 
     /// Returns the placement after an abort: `before`, with the ids of the added nodes reserved.
     #[must_use]
-    pub fn withdrawn(&self) -> Placement {
+    pub fn placement_after_abort(&self) -> Placement {
         let mut ring = Ring::clone(&self.before.ring);
-        ring.keep_ids_of(&self.after.ring);
+        ring.reserve_ids_of(&self.after.ring);
         Placement {
             ring: Arc::new(ring),
             sizes: self.before.sizes,
@@ -246,11 +250,11 @@ impl Change {
     /// Returns the ranges that may lose data with the lost nodes. O(virtual nodes) if there are
     /// any.
     #[must_use]
-    pub fn bereft(&self) -> Bereft {
+    pub fn possible_data_loss(&self) -> PossibleDataLoss {
         if self.lost.is_empty() {
-            return Bereft::default();
+            return PossibleDataLoss::default();
         }
-        let copies = self.before.sizes_in_force().copies_least() as usize;
+        let copies = self.before.effective_quorum().min_copies() as usize;
         let (mut all_lost, mut quorum_lost) = (Vec::new(), Vec::new());
         for (range, _) in self.before.ring.ranges() {
             let owners = self.before.replicas(range.to);
@@ -261,7 +265,7 @@ impl Change {
                 _ => {}
             }
         }
-        Bereft {
+        PossibleDataLoss {
             of_all: all_lost.into_iter().collect(),
             of_a_quorum: quorum_lost.into_iter().collect(),
         }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::ring::hash::Token;
 use crate::ring::{NodeId, PreferenceList, Replication, Ring};
-use crate::store::model::quorum::Sizes;
+use crate::store::model::quorum::QuorumConfig;
 
 use super::{ActiveChange, Layout, Step};
 
@@ -14,7 +14,7 @@ pub struct Placement {
     /// The nodes and their tokens.
     pub ring: Arc<Ring>,
     /// N, R and W.
-    pub sizes: Sizes,
+    pub sizes: QuorumConfig,
 }
 
 impl Placement {
@@ -40,18 +40,18 @@ impl Placement {
 
     /// Returns N, R and W, reduced to fit the number of storage nodes.
     #[must_use]
-    pub fn sizes_in_force(&self) -> Sizes {
-        self.sizes.among(self.ring.storage_nodes())
+    pub fn effective_quorum(&self) -> QuorumConfig {
+        self.sizes.limited_to(self.ring.storage_nodes())
     }
 
     /// Returns whether read quorums of this placement intersect write quorums of `before`. If not,
     /// a change has to copy data between all the owners.
-    pub(super) fn reads_meet_writes_of(&self, before: &Self) -> bool {
-        let before = before.sizes_in_force();
-        self.sizes_in_force().meet_writes_of(&before)
+    pub(super) fn reads_overlap_writes_of(&self, before: &Self) -> bool {
+        let before = before.effective_quorum();
+        self.effective_quorum().sees_writes_of(&before)
     }
 
-    pub(super) fn lists(&self) -> (&Ring, Replication) {
+    pub(super) fn ring_and_replication(&self) -> (&Ring, Replication) {
         (&self.ring, self.sizes.replication)
     }
 }

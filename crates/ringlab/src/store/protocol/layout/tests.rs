@@ -7,7 +7,7 @@ use super::*;
 use crate::ring::hash::Token;
 use crate::ring::{NodeSpec, Replication, RingError, Spread, Weight, Zone};
 
-const QUORUM: Sizes = Sizes {
+const QUORUM: QuorumConfig = QuorumConfig {
     replication: Replication {
         n: 3,
         spread: Spread::Any,
@@ -152,8 +152,8 @@ fn lost_ranges_are_copied_from_all_survivors() {
         }
     }
     assert_eq!(
-        change.bereft(),
-        Bereft::default(),
+        change.possible_data_loss(),
+        PossibleDataLoss::default(),
         "two of three replicas survive"
     );
 }
@@ -165,7 +165,7 @@ fn reports_ranges_that_lost_a_quorum() {
         lost: lost.to_vec(),
         ..MembershipChange::default()
     });
-    let loss = change.bereft();
+    let loss = change.possible_data_loss();
     let mut seen = [0; 4];
     for token in tokens() {
         let owners = change.before.replicas(token);
@@ -284,5 +284,5 @@ fn reports_possible_loss_with_fewer_than_w_lost() {
         ..MembershipChange::default()
     };
     let change = Change::plan(2, NodeId(0), before, &request).unwrap();
-    assert!(!change.bereft().of_a_quorum.is_empty());
+    assert!(!change.possible_data_loss().of_a_quorum.is_empty());
 }

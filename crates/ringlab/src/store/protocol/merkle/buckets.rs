@@ -38,7 +38,7 @@ impl Buckets {
     }
 
     /// Returns the bucket of `token`, or `None` if it is outside the ranges. O(log ranges).
-    pub(super) fn of(&self, token: Token) -> Option<u32> {
+    pub(super) fn bucket_of(&self, token: Token) -> Option<u32> {
         let index = self.offsets.partition_point(|(_, range)| range.to < token);
         let &(start, range) = self.offsets.get(index).filter(|(_, r)| r.contains(token))?;
         let first = Token(range.after.0.wrapping_add(1));

@@ -6,7 +6,7 @@
 use crate::ring::NodeId;
 use crate::ring::hash::Token;
 use crate::store::model::settings::BucketCount;
-use crate::store::storage::{Cells, RangeSet, Storage};
+use crate::store::storage::{RangeSet, Storage, StorageEngine};
 
 use super::Tree;
 
@@ -14,14 +14,14 @@ use super::Tree;
 pub(crate) const TREES_MAX: usize = 8;
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Forest {
+pub(crate) struct TreeCache {
     /// Least recently used first.
     trees: Vec<(NodeId, Tree)>,
 }
 
-impl Forest {
+impl TreeCache {
     /// Returns the tree for `peer`. On a miss, builds it over the shared ranges given by `ranges`.
-    pub(crate) fn tree<C: Cells>(
+    pub(crate) fn get_or_build<C: StorageEngine>(
         &mut self,
         peer: NodeId,
         version: u64,
@@ -38,7 +38,7 @@ impl Forest {
         let tree = cached.filter(is_current);
         let tree = match tree {
             Some(tree) => tree,
-            None => Tree::try_of(storage, version, ranges(), buckets)?,
+            None => Tree::try_build(storage, version, ranges(), buckets)?,
         };
         if self.trees.len() == TREES_MAX {
             self.trees.remove(0);
@@ -48,9 +48,9 @@ impl Forest {
     }
 
     /// Replaces a record's digest in every cached tree. O(trees).
-    pub(crate) fn change(&mut self, token: Token, before: u64, after: u64) {
+    pub(crate) fn update(&mut self, token: Token, before: u64, after: u64) {
         for (_, tree) in &mut self.trees {
-            tree.change(token, before, after);
+            tree.update(token, before, after);
         }
     }
 

@@ -7,9 +7,9 @@ use crate::store::storage::RangeSet;
 
 /// Hashes a key with all its versions. Returns 0 for a record that never needs repair: one that is
 /// empty or holds only its preloaded row.
-pub(crate) fn of_cell(key: &Key, siblings: &Siblings) -> u64 {
+pub(crate) fn record_digest(key: &Key, siblings: &Siblings) -> u64 {
     let versions = siblings.versions();
-    if versions.is_empty() || matches!(versions, [only] if only.dot == Dot::LOADED) {
+    if versions.is_empty() || matches!(versions, [only] if only.dot == Dot::PRELOADED) {
         return 0;
     }
     let dots = versions.iter().map(|version| 1 + version.context.len());
@@ -24,7 +24,7 @@ pub(crate) fn of_cell(key: &Key, siblings: &Siblings) -> u64 {
 }
 
 /// Hashes a set of token ranges.
-pub(super) fn of_ranges(ranges: &RangeSet) -> u64 {
+pub(super) fn ranges_digest(ranges: &RangeSet) -> u64 {
     let mut bytes = Vec::new();
     for range in ranges.ranges() {
         put_u64(&mut bytes, range.after.0);

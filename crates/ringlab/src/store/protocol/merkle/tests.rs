@@ -59,7 +59,11 @@ fn key(number: u8) -> Key {
 type UpdateTree = fn(&mut Tree, &Key, &Siblings, &Siblings);
 
 fn update_tree(tree: &mut Tree, key: &Key, before: &Siblings, after: &Siblings) {
-    tree.change(key.token(), of_cell(key, before), of_cell(key, after));
+    tree.update(
+        key.token(),
+        record_digest(key, before),
+        record_digest(key, after),
+    );
 }
 
 struct Store {
@@ -76,7 +80,7 @@ impl Store {
     }
 
     fn contents(&self) -> BTreeMap<Key, Siblings> {
-        let cells = self.storage.cells();
+        let cells = self.storage.records();
         let within = cells.filter(|(key, _)| self.tree.ranges().contains(key.token()));
         within
             .map(|(key, cell)| (key.clone(), cell.clone()))
@@ -139,7 +143,7 @@ fn check_matches_rebuild(
     update_tree: UpdateTree,
 ) -> Result<(), TestCaseError> {
     for store in stores(&ops, shape.clone(), update_tree) {
-        let rebuilt = Tree::of(&store.storage, 1, shape.0.clone(), shape.1);
+        let rebuilt = Tree::build(&store.storage, 1, shape.0.clone(), shape.1);
         prop_assert_eq!(store.tree, rebuilt);
     }
     Ok(())
@@ -156,7 +160,7 @@ fn incremental_tree_matches_rebuild() {
 #[test]
 fn catches_update_that_keeps_old_digest() {
     let only_adds: UpdateTree =
-        |tree, key, _, after| tree.change(key.token(), 0, of_cell(key, after));
+        |tree, key, _, after| tree.update(key.token(), 0, record_digest(key, after));
     assert!(is_broken(512, (ops(), shapes()), |input| {
         check_matches_rebuild(input, only_adds)
     }));
@@ -176,7 +180,7 @@ fn check_differing_buckets(
         .into_iter()
         .filter(|key| cell(&left, key) != cell(&right, key));
     let buckets: BTreeSet<u32> = different
-        .map(|key| one.tree.buckets.of(key.token()).unwrap())
+        .map(|key| one.tree.buckets.bucket_of(key.token()).unwrap())
         .collect();
     prop_assert_eq!(one.tree.root() == other.tree.root(), buckets.is_empty());
     let reported = one.tree.differing(&other.tree).unwrap();
@@ -196,15 +200,15 @@ fn reports_exactly_the_differing_buckets() {
 fn catches_incomplete_record_digests() {
     let keys_only: UpdateTree = |tree, key, before, after| {
         let digest = |cell: &Siblings| u64::from(!cell.is_empty()) * key.token().0;
-        tree.change(key.token(), digest(before), digest(after));
+        tree.update(key.token(), digest(before), digest(after));
     };
     let values_only: UpdateTree = |tree, key, before, after| {
         let digest = |cell: &Siblings| cell.values().map(|value| u64::from(value.bytes()[0])).sum();
-        tree.change(key.token(), digest(before), digest(after));
+        tree.update(key.token(), digest(before), digest(after));
     };
     let counts_only: UpdateTree = |tree, key, before, after| {
         let digest = |cell: &Siblings| cell.versions().len() as u64;
-        tree.change(key.token(), digest(before), digest(after));
+        tree.update(key.token(), digest(before), digest(after));
     };
     for bug in [keys_only, values_only, counts_only] {
         assert!(is_broken(512, (ops(), shapes()), |input| {
@@ -226,7 +230,7 @@ fn buckets_partition_the_ranges() {
             prop_assert_eq!(&tree.tokens(&buckets), &shape.0);
             let ends = shape.0.ranges().flat_map(|range| [range.after, range.to]);
             for token in ends.chain(tokens.into_iter().map(Token)) {
-                let bucket = tree.buckets.of(token);
+                let bucket = tree.buckets.bucket_of(token);
                 prop_assert_eq!(bucket.is_some(), shape.0.contains(token));
                 for &each in &buckets {
                     let within = tree.tokens(&[each]).contains(token);
@@ -250,9 +254,12 @@ fn rejects_mismatched_scopes() {
     let buckets = |count| BucketCount::new(count).unwrap();
     let tree = Tree::empty(3, whole(), buckets(64));
     for (other, reason) in [
-        (Tree::empty(4, whole(), buckets(64)), Incomparable::Version),
-        (Tree::empty(3, whole(), buckets(128)), Incomparable::Buckets),
-        (Tree::empty(3, part(), buckets(64)), Incomparable::Ranges),
+        (Tree::empty(4, whole(), buckets(64)), ScopeMismatch::Version),
+        (
+            Tree::empty(3, whole(), buckets(128)),
+            ScopeMismatch::Buckets,
+        ),
+        (Tree::empty(3, part(), buckets(64)), ScopeMismatch::Ranges),
     ] {
         assert_eq!(tree.differing(&other), Err(reason));
     }
@@ -263,10 +270,10 @@ fn rejects_mismatched_scopes() {
 fn levels_follow_the_fan_out() {
     let whole = RangeSet::from(TokenRange::whole(Token(0)));
     let mut tree = Tree::empty(1, whole, BucketCount::new(64).unwrap());
-    tree.change(Token(7), 0, 42);
+    tree.update(Token(7), 0, 42);
     assert_eq!((tree.height(), tree.root()), (2, 42));
-    assert!(tree.below(2, 0).eq(0..2));
-    assert!(tree.below(1, 1).eq(32..64));
+    assert!(tree.children(2, 0).eq(0..2));
+    assert!(tree.children(1, 1).eq(32..64));
     assert_eq!((tree.digest(0, 0), tree.digest(0, 64)), (Some(42), None));
 }
 
@@ -275,38 +282,38 @@ fn equal_digests_do_not_cancel() {
     let whole = RangeSet::from(TokenRange::whole(Token(0)));
     let mut tree = Tree::empty(1, whole, BucketCount::default());
     for _ in 0..2 {
-        tree.change(Token(9), 0, 77);
+        tree.update(Token(9), 0, 77);
     }
     assert_ne!(tree.root(), 0);
 }
 
 #[test]
 fn unmodified_preloaded_row_has_zero_digest() {
-    let row = Siblings::loaded(Value::new(b"7").unwrap());
-    assert_eq!(of_cell(&key(1), &row), 0);
-    assert_eq!(of_cell(&key(1), &Siblings::default()), 0);
+    let row = Siblings::preloaded(Value::new(b"7").unwrap());
+    assert_eq!(record_digest(&key(1), &row), 0);
+    assert_eq!(record_digest(&key(1), &Siblings::default()), 0);
     let mut written = row;
     let dot = Dot {
         counter: 2,
-        ..Dot::LOADED
+        ..Dot::PRELOADED
     };
     written.write(dot, VersionVector::default(), None);
-    assert_ne!(of_cell(&key(1), &written), 0);
+    assert_ne!(record_digest(&key(1), &written), 0);
 }
 
 #[test]
 fn cache_evicts_least_recently_used_tree() {
-    let mut cache = Forest::default();
+    let mut cache = TreeCache::default();
     let storage: Storage = Storage::default();
     let buckets = BucketCount::default();
     let whole = || RangeSet::from(TokenRange::whole(Token(0)));
-    let built = |cache: &mut Forest, node| {
+    let built = |cache: &mut TreeCache, node| {
         let mut built = false;
         let ranges = || {
             built = true;
             whole()
         };
-        let Ok(_) = cache.tree(NodeId(node), 1, buckets, ranges, &storage);
+        let Ok(_) = cache.get_or_build(NodeId(node), 1, buckets, ranges, &storage);
         built
     };
     for node in 0..cache::TREES_MAX as u32 {
@@ -315,6 +322,6 @@ fn cache_evicts_least_recently_used_tree() {
     assert!(!built(&mut cache, 0), "the tree should be cached");
     assert!(built(&mut cache, 99), "a new peer needs a new tree");
     assert!(!built(&mut cache, 0) && built(&mut cache, 1));
-    let Ok(other) = cache.tree(NodeId(0), 2, buckets, whole, &storage);
+    let Ok(other) = cache.get_or_build(NodeId(0), 2, buckets, whole, &storage);
     assert_eq!(other.scope().version, 2);
 }

@@ -5,18 +5,18 @@ use std::sync::Arc;
 use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
-use crate::store::protocol::event::Unequal;
+use crate::store::protocol::event::ExchangeRefusal;
 use crate::store::protocol::merkle::Scope;
 use crate::store::storage::RangeSet;
 
 /// An anti-entropy message. The initiator sends one request at a time, and the responder keeps no
 /// exchange state between them.
 #[derive(Clone, Debug)]
-pub enum Comparison {
+pub enum AntiEntropyMessage {
     /// Asks the responder to compare Merkle digests at one level of the tree.
     Digests {
         /// The request header.
-        question: Question,
+        question: ExchangeHeader,
         /// The tree level. Buckets are at height 0.
         height: u8,
         /// Tree node indices and the initiator's digests for them.
@@ -32,7 +32,7 @@ pub enum Comparison {
     /// Asks the responder to compare individual keys.
     Keys {
         /// The request header.
-        question: Question,
+        question: ExchangeHeader,
         /// The ranges that `keys` covers completely.
         tokens: RangeSet,
         /// The initiator's written keys and their record digests, in key order.
@@ -48,7 +48,7 @@ pub enum Comparison {
     /// Asks the responder to merge records.
     Push {
         /// The request header.
-        question: Question,
+        question: ExchangeHeader,
         /// Records that are missing or stale on the responder.
         cells: Arc<[(Key, Siblings)]>,
     },
@@ -78,13 +78,13 @@ pub enum Comparison {
         /// The sequence number of the request.
         number: u64,
         /// The reason for the rejection.
-        reason: Unequal,
+        reason: ExchangeRefusal,
     },
 }
 
 /// The header of each request in an exchange.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Question {
+pub struct ExchangeHeader {
     /// The request's sequence number, unique per initiator.
     pub number: u64,
     /// The scope of the initiator's Merkle tree.
@@ -102,7 +102,7 @@ pub struct Difference {
     pub lacking: Vec<Key>,
 }
 
-impl Comparison {
+impl AntiEntropyMessage {
     /// Estimates the payload size in bytes.
     pub(super) fn bytes(&self) -> u64 {
         match self {

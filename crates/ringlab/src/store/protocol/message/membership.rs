@@ -10,7 +10,7 @@ use crate::store::storage::Batch;
 
 /// A message of the membership protocol.
 #[derive(Clone, Debug)]
-pub enum Membership {
+pub enum MembershipMessage {
     /// Forwards an operator's change request to the claimant.
     Wanted(Arc<MembershipChange>),
     /// The claimant's rejection of a change request.

@@ -1,7 +1,7 @@
 //! Per-request overrides of cluster settings.
 
 use crate::ring::{REPLICAS_MAX, Replication, Spread};
-use crate::store::model::quorum::{Sizes, SizesError};
+use crate::store::model::quorum::{QuorumConfig, QuorumConfigError};
 use crate::store::model::settings::{
     Merge, ReadRepair, Setting, SettingError, Settings, Strictness,
 };
@@ -48,13 +48,13 @@ impl Options {
     /// ```
     /// use ringlab::store::protocol::message::Options;
     /// use ringlab::store::model::settings::{Merge, Setting, SettingError};
-    /// let options = Options::of(&[(Setting::R, 1), (Setting::Merge, 1)])?;
+    /// let options = Options::from_settings(&[(Setting::R, 1), (Setting::Merge, 1)])?;
     /// assert_eq!((options.r, options.merge), (Some(1), Some(Merge::LastWriterWins)));
-    /// let error = Options::of(&[(Setting::HintsMax, 9)]).unwrap_err();
+    /// let error = Options::from_settings(&[(Setting::HintsMax, 9)]).unwrap_err();
     /// assert_eq!(error, SettingError::OfTheCluster { setting: Setting::HintsMax });
     /// # Ok::<(), ringlab::store::model::settings::SettingError>(())
     /// ```
-    pub fn of(settings: &[(Setting, u64)]) -> Result<Self, SettingError> {
+    pub fn from_settings(settings: &[(Setting, u64)]) -> Result<Self, SettingError> {
         let mut options = Self::default();
         for &(setting, value) in settings {
             let validated = PERMISSIVE.with(&[(setting, value)]);
@@ -77,11 +77,11 @@ impl Options {
     /// # Errors
     ///
     /// Returns [`SizesError`] if an override is zero or too large.
-    pub fn sizes(&self, cluster: Sizes) -> Result<Sizes, SizesError> {
+    pub fn quorum_config(&self, cluster: QuorumConfig) -> Result<QuorumConfig, QuorumConfigError> {
         let max_n = cluster.replication.n;
         let n = self.n.unwrap_or(max_n);
         if n == 0 || n > max_n {
-            return Err(SizesError::N {
+            return Err(QuorumConfigError::N {
                 asked: n,
                 most: max_n,
             });

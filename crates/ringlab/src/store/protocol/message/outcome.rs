@@ -5,7 +5,7 @@ use std::fmt;
 use crate::ring::NodeId;
 use crate::store::model::quorum::Fallback;
 use crate::store::model::version::Siblings;
-use crate::store::protocol::event::{Answered, Refusal, RequestKind};
+use crate::store::protocol::event::{OutcomeSummary, Refusal, RequestKind};
 
 /// The result of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -85,15 +85,15 @@ impl Outcome {
 
     /// Summarizes the outcome without its values.
     #[must_use]
-    pub fn in_short(&self) -> Answered {
+    pub fn summary(&self) -> OutcomeSummary {
         match self {
-            Self::Stored(_) => Answered::Stored,
-            Self::Values(answer) => Answered::Values(answer.siblings.values().count() as u32),
+            Self::Stored(_) => OutcomeSummary::Stored,
+            Self::Values(answer) => OutcomeSummary::Values(answer.siblings.values().count() as u32),
             &Self::QuorumUnreachable {
                 needed, answered, ..
-            } => Answered::QuorumUnreachable { needed, answered },
-            &Self::Refused(refusal) => Answered::Refused(refusal),
-            Self::NoAnswer => Answered::NoAnswer,
+            } => OutcomeSummary::QuorumUnreachable { needed, answered },
+            &Self::Refused(refusal) => OutcomeSummary::Refused(refusal),
+            Self::NoAnswer => OutcomeSummary::NoAnswer,
         }
     }
 }
@@ -120,7 +120,7 @@ impl fmt::Display for Refusal {
 impl Refusal {
     /// Returns whether the same request may succeed later or on another coordinator.
     #[must_use]
-    pub const fn may_pass(self) -> bool {
+    pub const fn is_retryable(self) -> bool {
         match self {
             Self::NotInCluster | Self::Overloaded | Self::TooFewReplicasUp => true,
             Self::RepeatedId

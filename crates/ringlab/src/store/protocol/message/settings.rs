@@ -1,14 +1,14 @@
 //! Messages that distribute cluster settings.
 
-use crate::store::model::settings::{Adopted, Epoch, SettingsChange};
+use crate::store::model::settings::{Epoch, SettingsChange, VersionedSettings};
 
 /// A message of the settings broadcast.
 #[derive(Clone, Debug)]
-pub enum SettingsNews {
+pub enum SettingsMessage {
     /// Forwards an operator's request to the node that decides on settings.
     Wanted(SettingsChange),
     /// Distributes settings. The receiver applies them unless it has a newer epoch.
-    Adopt(Box<Adopted>),
+    Adopt(Box<VersionedSettings>),
     /// Acknowledges `Adopt`: the sender has applied this epoch or a newer one.
     Taken(Epoch),
 }

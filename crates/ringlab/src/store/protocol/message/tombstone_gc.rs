@@ -8,7 +8,7 @@ use crate::store::protocol::layout::Stage;
 
 /// A message of the [tombstone GC](crate::store::tombstone_gc) protocol.
 #[derive(Clone, Debug)]
-pub enum Collection {
+pub enum TombstoneGcMessage {
     /// The primary's request that every node confirm it holds no other version of these keys.
     Ask {
         /// The primary's sequence number for this check.
@@ -16,7 +16,7 @@ pub enum Collection {
         /// The sender's membership stage.
         stage: Stage,
         /// Keys with their tombstones: at most
-        /// [`TOMBSTONES_PER_QUESTION_MAX`](crate::store::tombstone_gc::TOMBSTONES_PER_QUESTION_MAX).
+        /// [`TOMBSTONES_PER_CHECK_MAX`](crate::store::tombstone_gc::TOMBSTONES_PER_CHECK_MAX).
         cells: Arc<[(Key, Siblings)]>,
     },
     /// The response to `Ask`, listing the keys for which the sender has no other version in memory
@@ -36,7 +36,7 @@ pub enum Collection {
     },
 }
 
-impl Collection {
+impl TombstoneGcMessage {
     /// Estimates the payload size in bytes from keys and indices. Tombstones have no values.
     pub(super) fn bytes(&self) -> u64 {
         match self {

@@ -21,7 +21,7 @@ fn hints() -> Hints {
     Hints::new(HOLDER, 0)
 }
 
-fn hint_key(number: u16, node: u32) -> Place {
+fn hint_key(number: u16, node: u32) -> HintKey {
     let key = Key::new(&number.to_be_bytes()).unwrap();
     (key, NodeId(node))
 }
@@ -41,9 +41,9 @@ fn run_at<T>(now: Instant, action: impl FnOnce(&mut Outbox<'_>) -> T) -> (T, Vec
     (result, effects)
 }
 
-fn keep(hints: &mut Hints, hint_key: &Place, counter: u64) {
+fn keep(hints: &mut Hints, hint_key: &HintKey, counter: u64) {
     run_at(Instant::ZERO, |out| {
-        hints.keep(hint_key, &cell(counter), Duration::ZERO, out);
+        hints.insert(hint_key, &cell(counter), Duration::ZERO, out);
     });
 }
 
@@ -51,10 +51,11 @@ fn keep(hints: &mut Hints, hint_key: &Place, counter: u64) {
 fn round(
     hints: &mut Hints,
     now: Instant,
-    is_reachable: impl Fn(&Place) -> bool,
-) -> Vec<(HintId, Place)> {
-    let receivers = |hint_key: &Place| Vec::from_iter(is_reachable(hint_key).then_some(hint_key.1));
-    let (_, effects) = run_at(now, |out| hints.round(STAGE, receivers, |_| vec![], out));
+    is_reachable: impl Fn(&HintKey) -> bool,
+) -> Vec<(HintId, HintKey)> {
+    let receivers =
+        |hint_key: &HintKey| Vec::from_iter(is_reachable(hint_key).then_some(hint_key.1));
+    let (_, effects) = run_at(now, |out| hints.deliver(STAGE, receivers, |_| vec![], out));
     let sent = effects.into_iter().filter_map(|effect| match effect {
         Effect::Send {
             to,
@@ -71,7 +72,7 @@ fn rate_limits_incoming_hints() {
     let mut admitted = |at: Instant| {
         let small = cell(1);
         (0..3 * PER_ROUND)
-            .filter(|_| hints.takes(&small, at))
+            .filter(|_| hints.admit(&small, at))
             .count()
     };
     let start = Instant(10_000_000);
@@ -89,8 +90,8 @@ fn rate_limits_incoming_hints() {
 fn rate_limit_counts_bytes() {
     let mut hints = hints();
     let large =
-        Siblings::loaded(Value::new(&vec![0; HINT_BYTES_PER_ROUND_MAX as usize / 4]).unwrap());
-    let admitted = (0..PER_ROUND).filter(|_| hints.takes(&large, Instant::ZERO));
+        Siblings::preloaded(Value::new(&vec![0; HINT_BYTES_PER_ROUND_MAX as usize / 4]).unwrap());
+    let admitted = (0..PER_ROUND).filter(|_| hints.admit(&large, Instant::ZERO));
     assert_eq!(admitted.count(), 4);
 }
 
@@ -104,7 +105,7 @@ fn change_extends_lifetime_up_to_tombstone_grace() {
     let expired = |hints: &mut Hints, halves: u32, step| {
         let stage = Stage { step, ..STAGE };
         let now = Instant::ZERO + lifetime / 2 * halves;
-        run_at(now, |out| hints.round(stage, |_| vec![], |_| vec![], out)).0
+        run_at(now, |out| hints.deliver(stage, |_| vec![], |_| vec![], out)).0
     };
     let mut partitioned = hints.clone();
     assert_eq!(expired(&mut hints, 1, Step::Released), []);
@@ -130,7 +131,7 @@ fn ignores_ack_for_outdated_hint() {
     let owners = |_: &Key| vec![NodeId(1)];
     let ack = |hints: &mut Hints, id| {
         run_at(Instant::ZERO, |out| {
-            hints.confirmed((NodeId(1), id), owners, out)
+            hints.handle_ack((NodeId(1), id), owners, out)
         })
         .0
     };
@@ -192,13 +193,13 @@ fn delivers_orphan_to_all_owners() {
     assert_eq!((key, siblings), (&hint_key(1, 1).0, &cell(1)));
     let confirmed = |hints: &mut Hints, from| {
         run_at(Instant::ZERO, |out| {
-            hints.confirmed((from, *id), owners_of, out)
+            hints.handle_ack((from, *id), owners_of, out)
         })
         .0
     };
     let sent = |hints: &mut Hints| {
         let (_, effects) = run_at(Instant::ZERO, |out| {
-            hints.round(
+            hints.deliver(
                 STAGE,
                 |(_, node)| {
                     if *node == NodeId(1) {
@@ -225,7 +226,7 @@ fn delivers_orphan_to_all_owners() {
     assert_eq!(sent(&mut hints), [NodeId(3)]);
     // An orphan stays a single hint regardless of the number of owners.
     assert_eq!(hints.len(), 2);
-    hints.forget_owners();
+    hints.reset_acks();
     assert_eq!(sent(&mut hints), [NodeId(2), NodeId(3)]);
     for owner in [HOLDER, NodeId(2)] {
         assert_eq!(confirmed(&mut hints, owner), None);
@@ -233,7 +234,7 @@ fn delivers_orphan_to_all_owners() {
     assert_eq!(confirmed(&mut hints, NodeId(3)), Some(hint_key(1, 1)));
     assert_eq!(hints.len(), 1);
     let old = Instant::ZERO + HintSettings::DEFAULT.lifetime;
-    let (expired, _) = run_at(old, |out| hints.round(STAGE, |_| vec![], |_| vec![], out));
+    let (expired, _) = run_at(old, |out| hints.deliver(STAGE, |_| vec![], |_| vec![], out));
     assert_eq!(expired, [hint_key(2, 2)]);
     assert_eq!(hints.len(), 0);
 }
@@ -246,7 +247,7 @@ fn non_orphan_needs_ack_from_replica_or_all_successors() {
     let id = *hints.ids.first_key_value().unwrap().0;
     let confirmed = |hints: &mut Hints, from, owners: &[NodeId]| {
         run_at(Instant::ZERO, |out| {
-            hints.confirmed((from, id), |_| owners.to_vec(), out)
+            hints.handle_ack((from, id), |_| owners.to_vec(), out)
         })
         .0
     };
@@ -254,7 +255,7 @@ fn non_orphan_needs_ack_from_replica_or_all_successors() {
         assert_eq!(confirmed(&mut hints, NodeId(2), owners), None);
     }
     run_at(Instant::ZERO, |out| {
-        hints.round(STAGE, |_| vec![], |_| vec![NodeId(5)], out)
+        hints.deliver(STAGE, |_| vec![], |_| vec![NodeId(5)], out)
     });
     assert_eq!(
         confirmed(&mut hints, NodeId(5), &[NodeId(1)]),
@@ -264,13 +265,13 @@ fn non_orphan_needs_ack_from_replica_or_all_successors() {
     keep(&mut hints, &hint_key(1, 1), 1);
     let id = *hints.ids.first_key_value().unwrap().0;
     run_at(Instant::ZERO, |out| {
-        let successors = |_: &Place| vec![NodeId(5), NodeId(6)];
-        hints.round(STAGE, |_| vec![], successors, out)
+        let successors = |_: &HintKey| vec![NodeId(5), NodeId(6)];
+        hints.deliver(STAGE, |_| vec![], successors, out)
     });
     let mut confirmed = |from| {
         let owners = |_: &Key| vec![NodeId(1)];
         run_at(Instant::ZERO, |out| {
-            hints.confirmed((from, id), owners, out)
+            hints.handle_ack((from, id), owners, out)
         })
         .0
     };
@@ -285,16 +286,16 @@ fn skips_acked_and_former_successors() {
     let id = *hints.ids.first_key_value().unwrap().0;
     let round = |hints: &mut Hints, successors: &[u32]| {
         let successors: Vec<NodeId> = successors.iter().copied().map(NodeId).collect();
-        let successors = |_: &Place| successors.clone();
+        let successors = |_: &HintKey| successors.clone();
         let round = run_at(Instant::ZERO, |out| {
-            hints.round(STAGE, |_| vec![], successors, out)
+            hints.deliver(STAGE, |_| vec![], successors, out)
         });
         (round.0, receivers_of(round.1))
     };
     let (removed, recipients) = round(&mut hints, &[5, 6]);
     assert_eq!((removed, recipients), (vec![], vec![NodeId(5), NodeId(6)]));
     let confirmed = run_at(Instant::ZERO, |out| {
-        hints.confirmed((NodeId(5), id), |_| vec![NodeId(1)], out)
+        hints.handle_ack((NodeId(5), id), |_| vec![NodeId(1)], out)
     });
     assert_eq!(confirmed.0, None);
     assert_eq!(round(&mut hints, &[5, 6]), (vec![], vec![NodeId(6)]));
@@ -315,21 +316,21 @@ fn receivers_of(effects: Vec<Effect>) -> Vec<NodeId> {
 fn age_survives_restart_and_handoff() {
     let lifetime = HintSettings::DEFAULT.lifetime;
     let expired = |hints: &mut Hints, now| {
-        run_at(now, |out| hints.round(STAGE, |_| vec![], |_| vec![], out)).0
+        run_at(now, |out| hints.deliver(STAGE, |_| vec![], |_| vec![], out)).0
     };
     let mut first = hints();
     keep(&mut first, &hint_key(1, 1), 1);
     let half = Instant::ZERO + lifetime / 2;
     let kept = |hints: &Hints, now| {
         let all = hints
-            .all(now)
+            .snapshot_all(now)
             .map(|(hint_key, kept)| (hint_key.clone(), kept));
         all.collect::<BTreeMap<_, _>>()
     };
     for start in [Instant::ZERO, Instant(7), Instant(u64::MAX / 2)] {
         let mut second = Hints::new(HOLDER, 1);
         second.restore(kept(&first, half));
-        run_at(start, |out| second.begin(out));
+        run_at(start, |out| second.start(out));
         assert_eq!(
             expired(
                 &mut second,
@@ -341,7 +342,7 @@ fn age_survives_restart_and_handoff() {
         assert_eq!(expired(&mut second, start + lifetime / 2), [hint_key(1, 1)]);
     }
     let (_, effects) = run_at(half, |out| {
-        first.round(STAGE, |_| vec![], |_| vec![NodeId(3)], out)
+        first.deliver(STAGE, |_| vec![], |_| vec![NodeId(3)], out)
     });
     let handoff = effects.into_iter().find_map(|effect| match effect {
         Effect::Send {
@@ -353,7 +354,7 @@ fn age_survives_restart_and_handoff() {
     let (siblings, age) = handoff.expect("the hint should be sent to the successor");
     let mut successor = Hints::new(NodeId(3), 0);
     run_at(Instant(9), |out| {
-        successor.keep(&hint_key(1, 1), &siblings, age, out)
+        successor.insert(&hint_key(1, 1), &siblings, age, out)
     });
     assert_eq!(expired(&mut successor, Instant(8) + lifetime / 2), []);
     assert_eq!(
@@ -365,15 +366,21 @@ fn age_survives_restart_and_handoff() {
 #[test]
 fn each_hint_has_its_own_actor() {
     let mut hints = hints();
-    let (_, first) = hints.cell(&hint_key(1, 1).0, NodeId(1));
+    let (_, first) = hints.record_and_actor(&hint_key(1, 1).0, NodeId(1));
     keep(&mut hints, &hint_key(1, 1), 1);
-    assert_eq!(hints.cell(&hint_key(1, 1).0, NodeId(1)).1, first);
-    let (_, second) = hints.cell(&hint_key(1, 2).0, NodeId(2));
+    assert_eq!(
+        hints.record_and_actor(&hint_key(1, 1).0, NodeId(1)).1,
+        first
+    );
+    let (_, second) = hints.record_and_actor(&hint_key(1, 2).0, NodeId(2));
     assert_ne!(second, first);
-    hints.forget(&hint_key(1, 1));
-    assert_ne!(hints.cell(&hint_key(1, 1).0, NodeId(1)).1, first);
+    hints.remove(&hint_key(1, 1));
+    assert_ne!(
+        hints.record_and_actor(&hint_key(1, 1).0, NodeId(1)).1,
+        first
+    );
     let restarted = Hints::new(HOLDER, 1);
-    let (_, third) = restarted.cell(&hint_key(1, 1).0, NodeId(1));
+    let (_, third) = restarted.record_and_actor(&hint_key(1, 1).0, NodeId(1));
     assert!(third != first && third != second);
 }
 
@@ -386,9 +393,9 @@ fn new_write_resets_hint_age() {
     let lifetime = HintSettings::DEFAULT.lifetime;
     let again = Instant::ZERO + lifetime * 3 / 4;
     run_at(again, |out| {
-        hints.keep(&hint_key, &cell(2), Duration::ZERO, out)
+        hints.insert(&hint_key, &cell(2), Duration::ZERO, out)
     });
-    let mut expired = |now| run_at(now, |out| hints.round(STAGE, |_| vec![], |_| vec![], out)).0;
+    let mut expired = |now| run_at(now, |out| hints.deliver(STAGE, |_| vec![], |_| vec![], out)).0;
     assert_eq!(expired(Instant::ZERO + lifetime), []);
     assert_eq!(expired(again + lifetime), [hint_key]);
 }

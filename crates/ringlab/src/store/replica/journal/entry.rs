@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::codec::{Malformed, Reader, write_bytes, write_number};
+use crate::codec::{Malformed, Reader, write_bytes, write_varint};
 use crate::ring::hash::Token;
 use crate::ring::{NodeId, NodeSpec, Ring, TokenRange, Weight};
 use crate::store::model::pair::Key;
-use crate::store::model::quorum::Sizes;
-use crate::store::model::settings::{Adopted, DecodeError};
+use crate::store::model::quorum::QuorumConfig;
+use crate::store::model::settings::{DecodeError, VersionedSettings};
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Lead, MembershipChange, Placement, Step};
 use crate::store::storage::RangeSet;
@@ -32,7 +32,7 @@ const UNOWNED_RECORDS: u8 = 13;
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Entry {
     /// The node's process generation, which keeps its dots distinct from earlier ones.
-    Life(u64),
+    Generation(u64),
     /// A committed layout and its version.
     Layout(u64, Placement),
     /// The next layout was announced.
@@ -46,23 +46,23 @@ pub(crate) enum Entry {
     /// Ranges of preloaded rows received from an old owner.
     Received(RangeSet),
     /// A hint, identified by its key and intended replica.
-    Hint((Key, NodeId), KeptHint),
+    Hint((Key, NodeId), StoredHint),
     /// The removal of a hint.
-    HintGone((Key, NodeId)),
+    HintRemoved((Key, NodeId)),
     /// Ranges in which records may have been lost.
-    Damaged(RangeSet),
+    Corrupt(RangeSet),
     /// All corrupt ranges have been resynced.
-    Whole,
+    Resynced,
     /// The current settings and their epoch.
-    Settings(Adopted),
+    Settings(VersionedSettings),
     /// The node accepted records that it will own in this layout version, which it has not seen
     /// yet.
-    Strays(u64),
+    UnownedRecords(u64),
 }
 
 /// The durable form of a hint.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct KeptHint {
+pub(crate) struct StoredHint {
     /// The hint's age when it was journaled. An instant would be meaningless after a restart.
     pub(crate) age: Duration,
     /// The hinted versions.
@@ -77,7 +77,7 @@ pub(crate) struct Announced {
     /// The node that planned the change.
     pub(crate) leader: NodeId,
     /// The requested modifications to the ring.
-    pub(crate) wanted: MembershipChange,
+    pub(crate) request: MembershipChange,
     /// The previous placement, for a joining node that has no layout yet.
     pub(crate) before: Option<Placement>,
 }
@@ -85,13 +85,13 @@ pub(crate) struct Announced {
 impl Entry {
     pub(super) fn encode(&self, out: &mut Vec<u8>) {
         match self {
-            Self::Life(generation) => {
+            Self::Generation(generation) => {
                 out.push(GENERATION);
-                write_number(out, *generation);
+                write_varint(out, *generation);
             }
             Self::Layout(version, placement) => {
                 out.push(LAYOUT);
-                write_number(out, *version);
+                write_varint(out, *version);
                 write_placement(out, placement);
             }
             Self::Announced(announced) => {
@@ -105,7 +105,7 @@ impl Entry {
             }
             Self::EndedBy(leader) => {
                 out.push(ENDED_BY);
-                write_number(out, leader.0.into());
+                write_varint(out, leader.0.into());
             }
             Self::Received(ranges) => {
                 out.push(RECEIVED);
@@ -114,25 +114,25 @@ impl Entry {
             Self::Hint(hint_key, hint) => {
                 out.push(HINT);
                 write_hint_key(out, hint_key);
-                write_number(out, micros(hint.age));
+                write_varint(out, micros(hint.age));
                 hint.siblings.encode(out);
             }
-            Self::HintGone(hint_key) => {
+            Self::HintRemoved(hint_key) => {
                 out.push(HINT_REMOVED);
                 write_hint_key(out, hint_key);
             }
-            Self::Damaged(ranges) => {
+            Self::Corrupt(ranges) => {
                 out.push(CORRUPT);
                 write_ranges(out, ranges);
             }
-            Self::Whole => out.push(RESYNCED),
+            Self::Resynced => out.push(RESYNCED),
             Self::Settings(settings) => {
                 out.push(SETTINGS);
                 settings.encode(out);
             }
-            Self::Strays(version) => {
+            Self::UnownedRecords(version) => {
                 out.push(UNOWNED_RECORDS);
-                write_number(out, *version);
+                write_varint(out, *version);
             }
         }
     }
@@ -141,8 +141,8 @@ impl Entry {
         let (&kind, rest) = bytes.split_first().ok_or(Malformed)?;
         let reader = &mut Reader::new(rest);
         let entry = match kind {
-            GENERATION => Self::Life(reader.number()?),
-            LAYOUT => Self::Layout(reader.number()?, read_placement(reader)?),
+            GENERATION => Self::Generation(reader.varint()?),
+            LAYOUT => Self::Layout(reader.varint()?, read_placement(reader)?),
             ANNOUNCED => Self::Announced(read_announced(reader)?),
             STEP => Self::Step(decode_step(reader.take(1)?[0])?),
             LEAD => Self::Lead(read_lead(reader)?),
@@ -150,16 +150,18 @@ impl Entry {
             RECEIVED => Self::Received(read_ranges(reader)?),
             HINT => {
                 let hint_key = read_hint_key(reader)?;
-                let age = Duration::from_micros(reader.number()?);
+                let age = Duration::from_micros(reader.varint()?);
                 let siblings = Siblings::decode(reader.take(reader.rest().len())?)?;
-                let hint = KeptHint { age, siblings };
+                let hint = StoredHint { age, siblings };
                 Self::Hint(hint_key, hint)
             }
-            HINT_REMOVED => Self::HintGone(read_hint_key(reader)?),
-            CORRUPT => Self::Damaged(read_ranges(reader)?),
-            RESYNCED => Self::Whole,
-            SETTINGS => Self::Settings(Adopted::decode(reader.take(reader.rest().len())?)?),
-            UNOWNED_RECORDS => Self::Strays(reader.number()?),
+            HINT_REMOVED => Self::HintRemoved(read_hint_key(reader)?),
+            CORRUPT => Self::Corrupt(read_ranges(reader)?),
+            RESYNCED => Self::Resynced,
+            SETTINGS => Self::Settings(VersionedSettings::decode(
+                reader.take(reader.rest().len())?,
+            )?),
+            UNOWNED_RECORDS => Self::UnownedRecords(reader.varint()?),
             _ => return Err(DecodeError::Malformed),
         };
         reader.end()?;
@@ -190,7 +192,7 @@ fn decode_step(byte: u8) -> Result<Step, Malformed> {
 
 fn write_hint_key(out: &mut Vec<u8>, (key, node): &(Key, NodeId)) {
     write_bytes(out, key.bytes());
-    write_number(out, node.0.into());
+    write_varint(out, node.0.into());
 }
 
 fn read_hint_key(reader: &mut Reader<'_>) -> Result<(Key, NodeId), Malformed> {
@@ -199,22 +201,22 @@ fn read_hint_key(reader: &mut Reader<'_>) -> Result<(Key, NodeId), Malformed> {
 }
 
 fn read_node(reader: &mut Reader<'_>) -> Result<NodeId, Malformed> {
-    let id = u32::try_from(reader.number()?).map_err(|_| Malformed)?;
+    let id = u32::try_from(reader.varint()?).map_err(|_| Malformed)?;
     Ok(NodeId(id))
 }
 
 fn write_lead(out: &mut Vec<u8>, lead: &Lead) {
-    write_number(out, lead.term);
-    write_number(out, lead.leader.0.into());
-    write_number(out, lead.lost.len() as u64);
+    write_varint(out, lead.term);
+    write_varint(out, lead.leader.0.into());
+    write_varint(out, lead.lost.len() as u64);
     lead.lost
         .iter()
-        .for_each(|id| write_number(out, id.0.into()));
+        .for_each(|id| write_varint(out, id.0.into()));
 }
 
 fn read_lead(reader: &mut Reader<'_>) -> Result<Lead, Malformed> {
     Ok(Lead {
-        term: reader.number()?,
+        term: reader.varint()?,
         leader: read_node(reader)?,
         lost: read_list(reader, read_node)?.into_iter().collect(),
     })
@@ -230,16 +232,16 @@ fn write_ranges(out: &mut Vec<u8>, ranges: &RangeSet) {
 fn read_ranges(reader: &mut Reader<'_>) -> Result<RangeSet, Malformed> {
     let mut ranges = Vec::new();
     while !reader.rest().is_empty() {
-        let (after, to) = (Token(reader.word()?), Token(reader.word()?));
+        let (after, to) = (Token(reader.fixed_u64()?), Token(reader.fixed_u64()?));
         ranges.push(TokenRange { after, to });
     }
     Ok(ranges.into_iter().collect())
 }
 
 fn write_spec(out: &mut Vec<u8>, spec: &NodeSpec) {
-    write_number(out, spec.id.0.into());
+    write_varint(out, spec.id.0.into());
     write_bytes(out, spec.name.as_str().as_bytes());
-    write_number(out, spec.weight.thousandths().into());
+    write_varint(out, spec.weight.thousandths().into());
     write_bytes(out, spec.zone.as_str().as_bytes());
 }
 
@@ -257,7 +259,7 @@ fn read_text<'a>(reader: &mut Reader<'a>) -> Result<&'a str, Malformed> {
 }
 
 fn read_weight(reader: &mut Reader<'_>) -> Result<Weight, Malformed> {
-    let thousandths = u32::try_from(reader.number()?).map_err(|_| Malformed)?;
+    let thousandths = u32::try_from(reader.varint()?).map_err(|_| Malformed)?;
     Weight::from_thousandths(thousandths).map_err(|_| Malformed)
 }
 
@@ -267,29 +269,29 @@ fn write_placement(out: &mut Vec<u8>, placement: &Placement) {
 }
 
 fn read_placement(reader: &mut Reader<'_>) -> Result<Placement, Malformed> {
-    let sizes = Sizes::decode(reader)?;
+    let sizes = QuorumConfig::decode(reader)?;
     let ring = Arc::new(Ring::decode(reader)?);
     Ok(Placement { ring, sizes })
 }
 
 fn write_announced(out: &mut Vec<u8>, announced: &Announced) {
-    let request = &announced.wanted;
-    write_number(out, announced.version);
-    write_number(out, announced.leader.0.into());
-    write_number(out, request.add.len() as u64);
+    let request = &announced.request;
+    write_varint(out, announced.version);
+    write_varint(out, announced.leader.0.into());
+    write_varint(out, request.add.len() as u64);
     request.add.iter().for_each(|spec| write_spec(out, spec));
     for ids in [&request.remove, &request.lost] {
-        write_number(out, ids.len() as u64);
-        ids.iter().for_each(|id| write_number(out, id.0.into()));
+        write_varint(out, ids.len() as u64);
+        ids.iter().for_each(|id| write_varint(out, id.0.into()));
     }
-    write_number(out, request.reweight.len() as u64);
+    write_varint(out, request.reweight.len() as u64);
     for (id, weight) in &request.reweight {
-        write_number(out, id.0.into());
-        write_number(out, weight.thousandths().into());
+        write_varint(out, id.0.into());
+        write_varint(out, weight.thousandths().into());
     }
-    write_number(out, request.rezone.len() as u64);
+    write_varint(out, request.rezone.len() as u64);
     for (id, zone) in &request.rezone {
-        write_number(out, id.0.into());
+        write_varint(out, id.0.into());
         write_bytes(out, zone.as_str().as_bytes());
     }
     out.push(u8::from(request.sizes.is_some()));
@@ -302,7 +304,7 @@ fn write_announced(out: &mut Vec<u8>, announced: &Announced) {
 }
 
 fn read_announced(reader: &mut Reader<'_>) -> Result<Announced, Malformed> {
-    let (version, leader) = (reader.number()?, read_node(reader)?);
+    let (version, leader) = (reader.varint()?, read_node(reader)?);
     let add = read_list(reader, read_spec)?;
     let remove = read_list(reader, read_node)?;
     let lost = read_list(reader, read_node)?;
@@ -314,13 +316,15 @@ fn read_announced(reader: &mut Reader<'_>) -> Result<Announced, Malformed> {
         Ok((id, read_text(reader)?.parse().map_err(|_| Malformed)?))
     })?;
     let has_sizes = reader.take(1)? == [1];
-    let sizes = has_sizes.then(|| Sizes::decode(reader)).transpose()?;
+    let sizes = has_sizes
+        .then(|| QuorumConfig::decode(reader))
+        .transpose()?;
     let has_before = !reader.rest().is_empty();
     let before = has_before.then(|| read_placement(reader)).transpose()?;
     Ok(Announced {
         version,
         leader,
-        wanted: MembershipChange {
+        request: MembershipChange {
             add,
             remove,
             lost,
@@ -336,6 +340,6 @@ fn read_list<T>(
     reader: &mut Reader<'_>,
     read: impl Fn(&mut Reader<'_>) -> Result<T, Malformed>,
 ) -> Result<Vec<T>, Malformed> {
-    let count = reader.number()?;
+    let count = reader.varint()?;
     (0..count).map(|_| read(reader)).collect()
 }

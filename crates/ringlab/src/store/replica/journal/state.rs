@@ -5,17 +5,17 @@ use std::sync::Arc;
 
 use crate::ring::{NodeId, Ring};
 use crate::store::model::pair::Key;
-use crate::store::model::settings::Adopted;
+use crate::store::model::settings::VersionedSettings;
 use crate::store::protocol::layout::{Change, ChangeError, Layout, Lead, Placement, Step};
 use crate::store::storage::RangeSet;
 
-use super::{Announced, Entry, KeptHint};
+use super::{Announced, Entry, StoredHint};
 
 /// The accumulated effect of a sequence of journal entries.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct Memory {
+pub(crate) struct RecoveredState {
     /// The node's process generation.
-    pub(crate) life: u64,
+    pub(crate) generation: u64,
     /// The committed layout, excluding any change in progress.
     settled: Option<(u64, Placement)>,
     /// The change in progress and its last completed step.
@@ -26,23 +26,23 @@ pub(crate) struct Memory {
     ended_by: Option<NodeId>,
     /// The leader of the last change completed during replay. If it is this node, the end of the
     /// change may not have been announced.
-    pub(crate) led: Option<NodeId>,
+    pub(crate) last_leader: Option<NodeId>,
     /// Ranges of preloaded rows received during the change in progress.
     pub(crate) received: RangeSet,
     /// Hints by key and intended replica.
-    pub(crate) hints: BTreeMap<(Key, NodeId), KeptHint>,
+    pub(crate) hints: BTreeMap<(Key, NodeId), StoredHint>,
     /// The latest journaled settings, if any.
-    pub(crate) settings: Option<Adopted>,
+    pub(crate) settings: Option<VersionedSettings>,
     /// Ranges in which records may have been lost.
-    pub(crate) damaged: RangeSet,
+    pub(crate) corrupt_ranges: RangeSet,
     /// The highest layout version for which the node accepted records it does not own yet.
-    pub(crate) strays_of: Option<u64>,
+    pub(crate) unowned_version: Option<u64>,
 }
 
-impl Memory {
-    pub(super) fn take(&mut self, entry: Entry) {
+impl RecoveredState {
+    pub(super) fn apply(&mut self, entry: Entry) {
         match entry {
-            Entry::Life(generation) => self.life = generation,
+            Entry::Generation(generation) => self.generation = generation,
             Entry::Layout(version, placement) => {
                 self.settled = Some((version, placement));
                 (self.in_progress, self.lead) = (None, None);
@@ -68,19 +68,21 @@ impl Memory {
             Entry::Hint(hint_key, hint) => {
                 self.hints.insert(hint_key, hint);
             }
-            Entry::HintGone(hint_key) => {
+            Entry::HintRemoved(hint_key) => {
                 self.hints.remove(&hint_key);
             }
-            Entry::Damaged(ranges) => self.damaged = self.damaged.union(&ranges),
-            Entry::Whole => self.damaged = RangeSet::default(),
+            Entry::Corrupt(ranges) => self.corrupt_ranges = self.corrupt_ranges.union(&ranges),
+            Entry::Resynced => self.corrupt_ranges = RangeSet::default(),
             Entry::Settings(settings) => self.settings = Some(settings),
-            Entry::Strays(version) => self.strays_of = self.strays_of.max(Some(version)),
+            Entry::UnownedRecords(version) => {
+                self.unowned_version = self.unowned_version.max(Some(version))
+            }
         }
     }
 
     /// Returns a compact sequence of entries for a snapshot of this state.
     pub(crate) fn entries(&self) -> Vec<Entry> {
-        let mut entries = vec![Entry::Life(self.life)];
+        let mut entries = vec![Entry::Generation(self.generation)];
         if let Some((version, placement)) = &self.settled {
             entries.push(Entry::Layout(*version, placement.clone()));
         }
@@ -97,11 +99,11 @@ impl Memory {
         }
         let hints = self.hints.iter();
         entries.extend(hints.map(|(hint_key, hint)| Entry::Hint(hint_key.clone(), hint.clone())));
-        if !self.damaged.is_empty() {
-            entries.push(Entry::Damaged(self.damaged.clone()));
+        if !self.corrupt_ranges.is_empty() {
+            entries.push(Entry::Corrupt(self.corrupt_ranges.clone()));
         }
         entries.extend(self.settings.map(Entry::Settings));
-        entries.extend(self.strays_of.map(Entry::Strays));
+        entries.extend(self.unowned_version.map(Entry::UnownedRecords));
         entries
     }
 
@@ -111,12 +113,12 @@ impl Memory {
             return Ok(None);
         };
         let mut layout = Layout::settled(*version, placement.ring.clone(), placement.sizes);
-        layout.was_ended_by(self.ended_by);
+        layout.set_ended_by(self.ended_by);
         if let Some((announced, step)) = &self.in_progress {
             let Announced {
                 version,
                 leader,
-                wanted: request,
+                request,
                 ..
             } = announced;
             let change = Change::plan(*version, *leader, placement.clone(), request)?;
@@ -135,14 +137,14 @@ impl Memory {
         let Some((announced, step)) = self.in_progress.take() else {
             return;
         };
-        let request = &announced.wanted;
+        let request = &announced.request;
         if let Some((version, placement)) = &mut self.settled
             && let Ok(mut ring) = request.applied_to(&placement.ring)
         {
             *version = announced.version;
             if step == Step::Withdrawn {
                 let after = std::mem::replace(&mut ring, Ring::clone(&placement.ring));
-                ring.keep_ids_of(&after);
+                ring.reserve_ids_of(&after);
             } else {
                 placement.sizes = request.sizes.unwrap_or(placement.sizes);
             }
@@ -150,7 +152,7 @@ impl Memory {
         }
         let lead = self.lead.take();
         let leader = lead.map_or(announced.leader, |lead| lead.leader);
-        (self.led, self.ended_by) = (Some(leader), Some(leader));
+        (self.last_leader, self.ended_by) = (Some(leader), Some(leader));
         self.received = RangeSet::default();
     }
 }
@@ -161,7 +163,7 @@ impl From<&Change> for Announced {
         Self {
             version: change.version,
             leader: change.leader,
-            wanted: change.wanted.clone(),
+            request: change.wanted.clone(),
             before: None,
         }
     }

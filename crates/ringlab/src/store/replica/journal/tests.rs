@@ -9,8 +9,8 @@ use std::time::Duration;
 use super::*;
 use crate::ring::{NodeId, NodeSpec, Ring, TokenRange, Weight};
 use crate::store::model::pair::{Key, Value};
-use crate::store::model::quorum::Sizes;
-use crate::store::model::settings::{Adopted, Epoch, Settings};
+use crate::store::model::quorum::QuorumConfig;
+use crate::store::model::settings::{Epoch, Settings, VersionedSettings};
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Lead, MembershipChange, Placement, Step};
 use crate::store::storage::disk::MemoryDisk;
@@ -27,11 +27,11 @@ fn spec(id: u32) -> NodeSpec {
 /// Returns a valid sequence that covers most entry kinds.
 fn entries() -> Vec<Entry> {
     let ring = Arc::new(Ring::with_nodes(8, (0..4).map(spec)).unwrap());
-    let sizes = Settings::DEFAULT.sizes();
+    let sizes = Settings::DEFAULT.quorum_config();
     let placement = Placement { ring, sizes };
     let number = 4;
     let by = NodeId(0);
-    let versioned = Adopted {
+    let versioned = VersionedSettings {
         epoch: Epoch {
             number,
             by,
@@ -40,7 +40,7 @@ fn entries() -> Vec<Entry> {
         settings: Settings::DEFAULT,
     };
     let request = MembershipChange {
-        sizes: Some(Sizes { w: 1, ..sizes }),
+        sizes: Some(QuorumConfig { w: 1, ..sizes }),
         add: vec![spec(4)],
         remove: vec![NodeId(1)],
         lost: vec![NodeId(3)],
@@ -53,9 +53,9 @@ fn entries() -> Vec<Entry> {
         lost: [NodeId(0), NodeId(1)].into(),
     };
     let hint_key = |node| (Key::new(b"left-pad").unwrap(), NodeId(node));
-    let hint = KeptHint {
+    let hint = StoredHint {
         age: Duration::from_micros(77),
-        siblings: Siblings::loaded(Value::new(b"42").unwrap()),
+        siblings: Siblings::preloaded(Value::new(b"42").unwrap()),
     };
     let range = TokenRange {
         after: crate::ring::hash::Token(5),
@@ -69,25 +69,25 @@ fn entries() -> Vec<Entry> {
         Entry::Announced(Announced {
             version: 7,
             leader: NodeId(0),
-            wanted: request,
+            request,
             before: None,
         }),
         Entry::Lead(lead),
         Entry::Received(range.into()),
         Entry::Step(Step::Committed),
-        Entry::HintGone(hint_key(1)),
-        Entry::Damaged(range.into()),
-        Entry::Strays(8),
+        Entry::HintRemoved(hint_key(1)),
+        Entry::Corrupt(range.into()),
+        Entry::UnownedRecords(8),
     ]
 }
 
-fn state_after(entries: &[Entry]) -> Memory {
-    let mut state = Memory::default();
-    entries.iter().cloned().for_each(|entry| state.take(entry));
+fn state_after(entries: &[Entry]) -> RecoveredState {
+    let mut state = RecoveredState::default();
+    entries.iter().cloned().for_each(|entry| state.apply(entry));
     state
 }
 
-fn recover(disk: &mut MemoryDisk) -> Memory {
+fn recover(disk: &mut MemoryDisk) -> RecoveredState {
     Journal::open(disk).unwrap().unwrap().1
 }
 
@@ -98,8 +98,8 @@ fn synced_entries_survive_restarts() {
         Journal::open(&mut disk).unwrap().is_none(),
         "an empty disk has no journal"
     );
-    Journal::format(&mut disk, &[Entry::Life(0)]).unwrap();
-    let mut journal = Journal::first(&mut disk).unwrap();
+    Journal::format(&mut disk, &[Entry::Generation(0)]).unwrap();
+    let mut journal = Journal::create(&mut disk).unwrap();
     for entry in entries() {
         journal.write(&entry);
     }
@@ -107,7 +107,7 @@ fn synced_entries_survive_restarts() {
     for restarts in 1..4 {
         let state = recover(&mut disk);
         let mut expected = state_after(&entries());
-        expected.life = restarts * LIVES_PER_OPENING;
+        expected.generation = restarts * GENERATIONS_PER_OPEN;
         assert_eq!(state, expected);
     }
 }
@@ -115,15 +115,15 @@ fn synced_entries_survive_restarts() {
 #[test]
 fn generation_is_not_reused_after_lost_sync() {
     let mut disk = MemoryDisk::default();
-    Journal::format(&mut disk, &[Entry::Life(0)]).unwrap();
+    Journal::format(&mut disk, &[Entry::Generation(0)]).unwrap();
     let (mut journal, state) = Journal::open(&mut disk).unwrap().unwrap();
     // Corruption starts a generation at run time, and the disk loses the sync that records it.
-    let generation = state.life + 1;
-    journal.write(&Entry::Life(generation));
+    let generation = state.generation + 1;
+    journal.write(&Entry::Generation(generation));
     let lost_sync = disk.clone();
     journal.sync(&mut disk).unwrap();
     for mut disk in [disk, lost_sync] {
-        let next = recover(&mut disk).life;
+        let next = recover(&mut disk).generation;
         assert!(
             next > generation,
             "generation {next} should exceed {generation}"
@@ -184,7 +184,7 @@ fn aborted_change_keeps_old_ring_and_reserves_ids() {
 fn new_layout_ends_pending_change() {
     let mut all = entries();
     let ring = Arc::new(Ring::with_nodes(8, [spec(2)]).unwrap());
-    let sizes = Settings::DEFAULT.sizes();
+    let sizes = Settings::DEFAULT.quorum_config();
     all.push(Entry::Layout(9, Placement { ring, sizes }));
     let layout = state_after(&all).layout().unwrap().unwrap();
     assert!(layout.change().is_none());
@@ -194,26 +194,26 @@ fn new_layout_ends_pending_change() {
 #[test]
 fn torn_log_recovers_prefix_including_synced_entries() {
     let mut disk = MemoryDisk::default();
-    Journal::format(&mut disk, &[Entry::Life(0)]).unwrap();
-    let mut journal = Journal::first(&mut disk).unwrap();
+    Journal::format(&mut disk, &[Entry::Generation(0)]).unwrap();
+    let mut journal = Journal::create(&mut disk).unwrap();
     let all = entries();
     for entry in &all[..4] {
         journal.write(entry);
     }
     journal.sync(&mut disk).unwrap();
-    let name = LOGS.file_name(FIRST);
+    let name = LOGS.file_name(FIRST_LOG);
     let synced = disk.file_mut(&name).unwrap().len();
     for entry in &all[4..] {
         journal.write(entry);
     }
     journal.sync(&mut disk).unwrap();
     let end = disk.file_mut(&name).unwrap().len();
-    let states: Vec<Memory> = (4..=all.len()).map(|n| state_after(&all[..n])).collect();
+    let states: Vec<RecoveredState> = (4..=all.len()).map(|n| state_after(&all[..n])).collect();
     for cut in synced..=end {
         let mut disk = disk.clone();
         disk.file_mut(&name).unwrap().truncate(cut);
         let mut state = recover(&mut disk);
-        state.life = 0;
+        state.generation = 0;
         assert!(states.contains(&state), "cut at {cut}");
     }
 }
@@ -221,8 +221,8 @@ fn torn_log_recovers_prefix_including_synced_entries() {
 /// Syncs after every entry, so that each record proves that its predecessors were synced.
 fn written_one_by_one() -> MemoryDisk {
     let mut disk = MemoryDisk::default();
-    Journal::format(&mut disk, &[Entry::Life(0)]).unwrap();
-    let mut journal = Journal::first(&mut disk).unwrap();
+    Journal::format(&mut disk, &[Entry::Generation(0)]).unwrap();
+    let mut journal = Journal::create(&mut disk).unwrap();
     for entry in entries() {
         journal.write(&entry);
         journal.sync(&mut disk).unwrap();
@@ -234,7 +234,7 @@ fn recover_with_flips(
     disk: &MemoryDisk,
     file: &str,
     bits: &[usize],
-) -> Result<Memory, JournalError> {
+) -> Result<RecoveredState, JournalError> {
     let mut disk = disk.clone();
     for bit in bits {
         disk.file_mut(file).unwrap()[bit / 8] ^= 1 << (bit % 8);
@@ -246,7 +246,7 @@ fn recover_with_flips(
 fn log_tolerates_any_single_bit_flip() {
     let mut disk = written_one_by_one();
     let expected = recover(&mut disk.clone());
-    let log = LOGS.file_name(FIRST);
+    let log = LOGS.file_name(FIRST_LOG);
     for bit in 0..disk.file_mut(&log).unwrap().len() * 8 {
         let state = recover_with_flips(&disk, &log, &[bit]);
         assert_eq!(state.as_ref(), Ok(&expected), "{bit}");
@@ -256,10 +256,10 @@ fn log_tolerates_any_single_bit_flip() {
 #[test]
 fn reports_unrecoverable_corruption() {
     let mut disk = written_one_by_one();
-    let log = LOGS.file_name(FIRST);
-    let segment = Segment::read(&disk, LOGS, FIRST).unwrap();
-    let base = disk.file_mut(BASE).unwrap().len();
-    let mut corruptions: Vec<_> = (0..base * 8).map(|bit| (BASE, vec![bit])).collect();
+    let log = LOGS.file_name(FIRST_LOG);
+    let segment = Segment::read(&disk, LOGS, FIRST_LOG).unwrap();
+    let base = disk.file_mut(SNAPSHOT).unwrap().len();
+    let mut corruptions: Vec<_> = (0..base * 8).map(|bit| (SNAPSHOT, vec![bit])).collect();
     // Skip the last record, where corruption is indistinguishable from a torn write.
     for record in segment.offsets().windows(2) {
         let copy = record[0] + (record[1] - record[0]) / 2;
@@ -279,10 +279,10 @@ fn rejects_invalid_settings_in_snapshot_and_log() {
     settings.hints.lifetime = settings.tombstone_grace;
     let entry = Entry::Settings(settings.into());
     let mut in_base = MemoryDisk::default();
-    Journal::format(&mut in_base, &[Entry::Life(0), entry.clone()]).unwrap();
+    Journal::format(&mut in_base, &[Entry::Generation(0), entry.clone()]).unwrap();
     let mut in_log = MemoryDisk::default();
-    Journal::format(&mut in_log, &[Entry::Life(0)]).unwrap();
-    let mut journal = Journal::first(&mut in_log).unwrap();
+    Journal::format(&mut in_log, &[Entry::Generation(0)]).unwrap();
+    let mut journal = Journal::create(&mut in_log).unwrap();
     journal.write(&entry);
     journal.sync(&mut in_log).unwrap();
     for mut disk in [in_base, in_log] {
@@ -304,21 +304,21 @@ fn rejects_invalid_settings_in_snapshot_and_log() {
 #[test]
 fn compaction_preserves_state() {
     let mut disk = MemoryDisk::default();
-    Journal::format(&mut disk, &[Entry::Life(0)]).unwrap();
-    let mut journal = Journal::first(&mut disk).unwrap();
+    Journal::format(&mut disk, &[Entry::Generation(0)]).unwrap();
+    let mut journal = Journal::create(&mut disk).unwrap();
     let all = entries();
-    while !journal.is_long() {
+    while !journal.needs_compaction() {
         all.iter().for_each(|entry| journal.write(entry));
         journal.sync(&mut disk).unwrap();
     }
     let state = state_after(&all);
-    journal.renew(&mut disk, &state.entries()).unwrap();
-    assert!(!journal.is_long());
-    journal.write(&Entry::Whole);
+    journal.compact(&mut disk, &state.entries()).unwrap();
+    assert!(!journal.needs_compaction());
+    journal.write(&Entry::Resynced);
     journal.sync(&mut disk).unwrap();
     let mut expected = state;
-    expected.life = LIVES_PER_OPENING;
-    expected.damaged = Default::default();
+    expected.generation = GENERATIONS_PER_OPEN;
+    expected.corrupt_ranges = Default::default();
     assert_eq!(recover(&mut disk), expected);
 }
 
@@ -374,18 +374,22 @@ fn stays_usable_after_failed_compaction() {
     let mut failed = 0;
     for ops_left in 0..8 {
         let mut disk = MemoryDisk::default();
-        Journal::format(&mut disk, &[Entry::Life(0)]).unwrap();
-        let mut journal = Journal::first(&mut disk).unwrap();
+        Journal::format(&mut disk, &[Entry::Generation(0)]).unwrap();
+        let mut journal = Journal::create(&mut disk).unwrap();
         let mut filling = FillingDisk { disk, ops_left };
         for _ in 0..2 {
-            failed += u32::from(journal.renew(&mut filling, &[Entry::Life(0)]).is_err());
+            failed += u32::from(
+                journal
+                    .compact(&mut filling, &[Entry::Generation(0)])
+                    .is_err(),
+            );
         }
         let mut disk = filling.disk;
-        journal.write(&Entry::Life(2 * LIVES_PER_OPENING));
+        journal.write(&Entry::Generation(2 * GENERATIONS_PER_OPEN));
         journal.sync(&mut disk).unwrap();
         assert_eq!(
-            recover(&mut disk).life,
-            3 * LIVES_PER_OPENING,
+            recover(&mut disk).generation,
+            3 * GENERATIONS_PER_OPEN,
             "disk full after {ops_left} operations"
         );
     }
@@ -397,14 +401,14 @@ fn stays_usable_after_failed_compaction() {
 fn compaction_rewrites_at_most_twice_the_appended_data() {
     let mut disk = MemoryDisk::default();
     Journal::format(&mut disk, &[]).unwrap();
-    let mut journal = Journal::first(&mut disk).unwrap();
+    let mut journal = Journal::create(&mut disk).unwrap();
     let value = Value::new(&vec![7; JOURNAL_BYTES_MAX as usize / 4]).unwrap();
     let mut entries = Vec::new();
     let (mut written, mut rewritten) = (0, 0);
     for number in 0_u64..200 {
-        let hint = KeptHint {
+        let hint = StoredHint {
             age: Duration::ZERO,
-            siblings: Siblings::loaded(value.clone()),
+            siblings: Siblings::preloaded(value.clone()),
         };
         let hint_key = (Key::new(&number.to_le_bytes()).unwrap(), NodeId(1));
         let entry = Entry::Hint(hint_key, hint);
@@ -412,8 +416,8 @@ fn compaction_rewrites_at_most_twice_the_appended_data() {
         journal.sync(&mut disk).unwrap();
         entries.push(entry);
         written += 1;
-        if journal.is_long() {
-            journal.renew(&mut disk, &entries).unwrap();
+        if journal.needs_compaction() {
+            journal.compact(&mut disk, &entries).unwrap();
             rewritten += entries.len();
         }
     }

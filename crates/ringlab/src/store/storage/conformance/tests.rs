@@ -3,27 +3,27 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use super::super::{MemoryCells, Stats};
+use super::super::{MemoryEngine, Stats};
 use super::*;
 use crate::store::storage::disk::MemoryDisk;
 
 /// Keeps the in-memory engine's records across restarts.
-struct MemoryFixture(MemoryCells);
+struct MemoryFixture(MemoryEngine);
 
-impl Ground for MemoryFixture {
-    type Cells = MemoryCells;
+impl EngineFixture for MemoryFixture {
+    type Cells = MemoryEngine;
 
-    fn open(&mut self) -> Result<MemoryCells, String> {
+    fn open(&mut self) -> Result<MemoryEngine, String> {
         Ok(std::mem::take(&mut self.0).reopened())
     }
 
-    fn close(&mut self, engine: MemoryCells) {
+    fn close(&mut self, engine: MemoryEngine) {
         self.0 = engine;
     }
 }
 
-fn lsm(_seed: u64) -> LsmGround<MemoryDisk> {
-    LsmGround {
+fn lsm(_seed: u64) -> LsmFixture<MemoryDisk> {
+    LsmFixture {
         disk: Some(MemoryDisk::default()),
         settings: TINY,
         crash: |_| {},
@@ -33,7 +33,7 @@ fn lsm(_seed: u64) -> LsmGround<MemoryDisk> {
 #[test]
 fn memory_engine_conforms() {
     let test = "storage::conformance::tests::memory_engine_conforms";
-    conforms(test, 500, |_| MemoryFixture(MemoryCells::default()));
+    conforms(test, 500, |_| MemoryFixture(MemoryEngine::default()));
 }
 
 #[test]
@@ -69,12 +69,12 @@ struct BuggyEngine<C> {
 }
 
 struct BuggyFixture {
-    fixture: LsmGround<MemoryDisk>,
+    fixture: LsmFixture<MemoryDisk>,
     bug: Bug,
     last: Option<Key>,
 }
 
-impl Ground for BuggyFixture {
+impl EngineFixture for BuggyFixture {
     type Cells = BuggyEngine<Lsm<MemoryDisk>>;
 
     fn open(&mut self) -> Result<Self::Cells, String> {
@@ -100,7 +100,7 @@ impl Ground for BuggyFixture {
     }
 }
 
-impl<C: Cells> Cells for BuggyEngine<C> {
+impl<C: StorageEngine> StorageEngine for BuggyEngine<C> {
     type Error = C::Error;
 
     fn get(&self, key: &Key) -> Result<Option<Cow<'_, Siblings>>, C::Error> {
@@ -108,7 +108,7 @@ impl<C: Cells> Cells for BuggyEngine<C> {
         Ok(self.inner.get(key)?.filter(|_| !filtered_out))
     }
 
-    fn put(&mut self, key: &Key, siblings: &Siblings) -> Result<Ticket, C::Error> {
+    fn put(&mut self, key: &Key, siblings: &Siblings) -> Result<SequenceNumber, C::Error> {
         let before = self.inner.get(key)?.map(Cow::into_owned);
         if let Some(before) = before {
             self.last = Some((key.clone(), before));
@@ -126,13 +126,13 @@ impl<C: Cells> Cells for BuggyEngine<C> {
         self.inner.visit(TokenRange { to, ..range }, visitor)
     }
 
-    fn sync(&mut self) -> Result<Ticket, C::Error> {
+    fn sync(&mut self) -> Result<SequenceNumber, C::Error> {
         self.inner.sync()
     }
 
-    fn durable(&self) -> Ticket {
+    fn durable(&self) -> SequenceNumber {
         let more = u64::from(self.bug == Bug::SyncLies);
-        Ticket(self.inner.durable().0 + more)
+        SequenceNumber(self.inner.durable().0 + more)
     }
 
     fn stats(&self) -> Stats {
@@ -172,7 +172,7 @@ impl<C: Cells> Cells for BuggyEngine<C> {
 #[test]
 fn detects_injected_bugs() {
     let caught = |bug| {
-        is_caught(300, |seed| BuggyFixture {
+        finds_bug(300, |seed| BuggyFixture {
             fixture: lsm(seed),
             bug,
             last: None,

@@ -23,19 +23,19 @@ const KIND_BEGIN: u8 = 0;
 
 /// The file naming and format of one kind of log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Family {
+pub(crate) struct LogFormat {
     /// The suffix of segment file names.
     pub(crate) suffix: &'static str,
     /// A tag mixed into checksums to distinguish this log's files from all others.
-    pub(crate) mark: u64,
+    pub(crate) checksum_tag: u64,
     /// Whether each record is followed by a copy, which is used if the original is unreadable.
-    pub(crate) twice: bool,
+    pub(crate) duplicate_records: bool,
 }
 
 /// The writer of a log's active segment.
 #[derive(Clone, Debug)]
 pub(crate) struct Log {
-    family: Family,
+    format: LogFormat,
     number: u64,
     name: String,
     /// Number of bytes appended to the file.
@@ -51,14 +51,14 @@ impl Log {
     /// none.
     pub(crate) fn create(
         disk: &mut impl Disk,
-        format: Family,
+        format: LogFormat,
         number: u64,
         previous: u64,
     ) -> Result<Self, DiskError> {
         let name = format.file_name(number);
         disk.create(&name)?;
         let mut log = Self {
-            family: format,
+            format,
             number,
             name,
             written: 0,
@@ -73,7 +73,7 @@ impl Log {
     }
 
     /// Returns whether the buffer is large enough to be written out.
-    pub(crate) const fn is_crowded(&self) -> bool {
+    pub(crate) const fn is_buffer_full(&self) -> bool {
         self.pending.len() >= PENDING_BYTES_MAX
     }
 
@@ -113,7 +113,7 @@ impl Log {
 
     /// Buffers a record. `encode` must append a non-empty payload that does not start with 0.
     pub(crate) fn append(&mut self, encode: impl FnOnce(&mut Vec<u8>)) {
-        let address = self.family.address(self.number, self.bytes());
+        let address = self.format.address(self.number, self.bytes());
         let from = self.pending.len();
         self.pending.extend_from_slice(&[0; HEADER_BYTES]);
         encode(&mut self.pending);
@@ -123,13 +123,13 @@ impl Log {
         record[12..16].copy_from_slice(&(self.synced as u32).to_le_bytes());
         let sum = checksum(address, &record[CHECKSUM_BYTES..]);
         record[..CHECKSUM_BYTES].copy_from_slice(&sum.to_le_bytes());
-        if self.family.twice {
+        if self.format.duplicate_records {
             self.pending.extend_from_within(from..);
         }
     }
 }
 
-impl Family {
+impl LogFormat {
     /// Returns the file name of segment `number`.
     pub(crate) fn file_name(self, number: u64) -> String {
         format!("{number:012}{}", self.suffix)
@@ -142,7 +142,7 @@ impl Family {
 
     const fn address(self, number: u64, offset: u64) -> Address {
         Address {
-            file: number << 1 | self.mark,
+            file: number << 1 | self.checksum_tag,
             offset,
         }
     }

@@ -4,7 +4,7 @@
 //! derived from two hashes (Kirsch and Mitzenmacher, 2006). Sizing uses integer arithmetic so that
 //! filters are identical on every platform.
 
-use crate::codec::{Malformed, Reader, write_number};
+use crate::codec::{Malformed, Reader, write_varint};
 use crate::ring::hash::{Token, virtual_token_of};
 
 /// Bits per token needed to halve the false positive rate, in thousandths: 1 / ln 2.
@@ -56,8 +56,8 @@ impl Bloom {
 
     /// Appends the encoded filter to `out`.
     pub(super) fn encode(&self, out: &mut Vec<u8>) {
-        write_number(out, u64::from(self.probes));
-        write_number(out, self.words.len() as u64);
+        write_varint(out, u64::from(self.probes));
+        write_varint(out, self.words.len() as u64);
         for word in &self.words {
             out.extend_from_slice(&word.to_le_bytes());
         }
@@ -66,7 +66,7 @@ impl Bloom {
     /// Decodes a filter written by `encode`.
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, Malformed> {
         let mut reader = Reader::new(bytes);
-        let probes = reader.number()?;
+        let probes = reader.varint()?;
         let words = reader.length()?;
         let (chunks, rest) = reader.rest().as_chunks();
         if !(1..=PROBES_MAX).contains(&probes) || words == 0 || words != chunks.len() {

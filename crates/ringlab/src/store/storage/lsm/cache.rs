@@ -45,7 +45,7 @@ impl Cache {
     }
 
     /// Evicts all blocks of `table`.
-    pub(super) fn forget(&mut self, table: u64) {
+    pub(super) fn evict_table(&mut self, table: u64) {
         let blocks = self.tables.remove(&table).unwrap_or_default();
         let bytes = blocks
             .iter()

@@ -115,7 +115,7 @@ impl Job {
                         *after = last.cloned();
                         return Ok(false);
                     }
-                    encode(&entry.cell, &mut value);
+                    encode(&entry.record, &mut value);
                     self.writer.add(disk, key.token(), key.bytes(), &value)?;
                     remaining = remaining.saturating_sub((key.bytes().len() + value.len()) as u64);
                     last = Some(key);

@@ -10,7 +10,7 @@ use super::settings::OutOfBounds;
 
 /// The location and extent of corrupt data on disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Damage {
+pub struct Corruption {
     /// The name of the corrupt file.
     pub file: String,
     /// The byte offset of the corrupt structure.
@@ -38,7 +38,7 @@ pub enum Part {
     Block,
 }
 
-impl fmt::Display for Damage {
+impl fmt::Display for Corruption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let part = match self.part {
             Part::Record => "record",
@@ -64,7 +64,7 @@ pub enum LsmError {
     Disk(#[from] DiskError),
     /// Stored data is corrupt.
     #[error("{0}")]
-    Damaged(Damage),
+    Damaged(Corruption),
     /// A record at this token has a valid checksum but cannot be decoded. It was not written by
     /// this version of Ringlab.
     #[error("cannot decode the record at token {}", .0.0)]
@@ -77,8 +77,8 @@ pub enum LsmError {
     Settings(#[from] OutOfBounds),
 }
 
-impl From<Damage> for LsmError {
-    fn from(corruption: Damage) -> Self {
+impl From<Corruption> for LsmError {
+    fn from(corruption: Corruption) -> Self {
         Self::Damaged(corruption)
     }
 }

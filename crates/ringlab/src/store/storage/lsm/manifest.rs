@@ -1,13 +1,13 @@
 //! The manifest, which lists the live tables and log segments. It is replaced atomically by writing
 //! a temporary file and renaming it.
 
-use crate::codec::{Malformed, Reader, write_number};
+use crate::codec::{Malformed, Reader, write_varint};
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
 use crate::store::storage::disk::Disk;
 
 use super::checksum::{Address, seal, unseal};
-use super::error::{Damage, LsmError, Part};
+use super::error::{Corruption, LsmError, Part};
 
 /// Name of the manifest file.
 pub(super) const MANIFEST: &str = "manifest";
@@ -62,19 +62,19 @@ impl Manifest {
             self.tables.len() as u64,
         ];
         for &number in head.iter().chain(&self.tables) {
-            write_number(out, number);
+            write_varint(out, number);
         }
     }
 
     fn decode(bytes: &[u8]) -> Result<Self, Malformed> {
         let mut reader = Reader::new(bytes);
-        if reader.number()? != FORMAT {
+        if reader.varint()? != FORMAT {
             return Err(Malformed);
         }
-        let (first_log, next_table) = (reader.number()?, reader.number()?);
-        let count = reader.number()?;
+        let (first_log, next_table) = (reader.varint()?, reader.varint()?);
+        let count = reader.varint()?;
         let tables = (0..count)
-            .map(|_| reader.number())
+            .map(|_| reader.varint())
             .collect::<Result<_, _>>()?;
         reader.end()?;
         Ok(Self {
@@ -86,8 +86,8 @@ impl Manifest {
 }
 
 /// Returns the corruption report for an unreadable manifest.
-pub(super) fn corruption() -> Damage {
-    Damage {
+pub(super) fn corruption() -> Corruption {
+    Corruption {
         file: MANIFEST.into(),
         offset: 0,
         part: Part::Manifest,

@@ -23,7 +23,7 @@ pub(super) struct Memtable {
 /// A record and its encoded size.
 #[derive(Clone, Debug)]
 pub(super) struct Entry {
-    pub(super) cell: Siblings,
+    pub(super) record: Siblings,
     pub(super) bytes: u64,
 }
 
@@ -46,7 +46,7 @@ impl Memtable {
 
     /// Returns the record of `key`, which may be a deletion marker.
     pub(super) fn get(&self, key: &Key) -> Option<&Siblings> {
-        self.entries.get(key).map(|entry| &entry.cell)
+        self.entries.get(key).map(|entry| &entry.record)
     }
 
     /// Returns the entries in `keys`, in order.

@@ -63,7 +63,7 @@ impl Source<'_> {
         match self {
             Self::Memory(entries) => {
                 let (key, entry) = entries.peek()?;
-                let stored = Stored::Memory(key, &entry.cell);
+                let stored = Stored::Memory(key, &entry.record);
                 Some((key.token(), key.bytes(), stored))
             }
             Self::Table(cursor) => {

@@ -15,7 +15,7 @@ use crate::store::storage::disk::log::segment::Segment;
 use crate::store::storage::disk::{Disk, DiskError};
 
 use super::compaction::Job;
-use super::error::{Damage, LsmError, Part};
+use super::error::{Corruption, LsmError, Part};
 use super::manifest::{MANIFEST, Manifest, corruption};
 use super::memtable::{Entry, Memtable};
 use super::settings::LsmSettings;
@@ -30,14 +30,14 @@ pub struct Recovery {
     /// Where a crash tore the log, if it did. All data known to be synced precedes this point.
     /// However, if no write followed the last sync, corruption of a record in that sync is
     /// indistinguishable from a torn write.
-    pub torn: Option<Torn>,
+    pub torn: Option<TornTail>,
     /// Synced data that is unreadable. Empty unless the engine was opened with [`Lsm::salvage`].
-    pub damaged: Vec<Damage>,
+    pub damaged: Vec<Corruption>,
 }
 
 /// The start of an incomplete log tail, which recovery discards.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Torn {
+pub struct TornTail {
     /// The name of the segment file.
     pub file: String,
     /// The byte offset at which the tail starts.
@@ -78,7 +78,7 @@ impl<D: Disk> Lsm<D> {
     pub fn salvage(
         disk: D,
         settings: LsmSettings,
-        on_corruption: impl FnOnce(&[Damage], &mut D) -> Result<(), DiskError>,
+        on_corruption: impl FnOnce(&[Corruption], &mut D) -> Result<(), DiskError>,
     ) -> Result<Self, LsmError> {
         let mut on_corruption = Some(on_corruption);
         open(
@@ -93,7 +93,7 @@ impl<D: Disk> Lsm<D> {
 }
 
 /// A callback that receives the corruption found, before recovery writes anything.
-type CorruptionHandler<'a, D> = dyn FnMut(&[Damage], &mut D) -> Result<(), LsmError> + 'a;
+type CorruptionHandler<'a, D> = dyn FnMut(&[Corruption], &mut D) -> Result<(), LsmError> + 'a;
 
 fn open<D: Disk>(
     mut disk: D,
@@ -144,7 +144,7 @@ fn open<D: Disk>(
         logged: 0,
         tables,
         next_table,
-        damaged: SortedSet::new(),
+        corrupt_tables: SortedSet::new(),
         job: None,
         paused_jobs: Vec::new(),
         cache: RefCell::new(Cache::default()),
@@ -222,16 +222,16 @@ fn replay(disk: &impl Disk, logs: &[u64], recovery: &mut Recovery) -> Result<Mem
             // A segment with a successor was fully synced, even if its recorded length is lost.
             |next| next.previous().unwrap_or(segment.len()),
         );
-        let scan = segment.reading(synced);
-        for offset in scan.damaged {
+        let scan = segment.scan(synced);
+        for offset in scan.corrupt {
             let corruption = whole_ring_corruption(segment.file(), offset, Part::Record);
             recovery.damaged.push(corruption);
         }
-        recovery.torn = scan.torn.map(|offset| Torn {
+        recovery.torn = scan.torn.map(|offset| TornTail {
             file: segment.file(),
             offset,
         });
-        for record in segment.told(scan.records).map(decode_write) {
+        for record in segment.payloads(scan.records).map(decode_write) {
             match record {
                 Ok((key, entry)) => memtable.insert(&key, entry),
                 Err(Malformed) => {
@@ -258,18 +258,12 @@ fn decode_write(payload: &[u8]) -> Result<(Key, Entry), Malformed> {
         bytes => Siblings::decode(bytes)?,
     };
     let bytes = reader.rest().len() as u64;
-    Ok((
-        key,
-        Entry {
-            cell: record,
-            bytes,
-        },
-    ))
+    Ok((key, Entry { record, bytes }))
 }
 
 /// Builds a report of corruption that may affect any key.
-pub(super) fn whole_ring_corruption(file: String, offset: u64, part: Part) -> Damage {
-    Damage {
+pub(super) fn whole_ring_corruption(file: String, offset: u64, part: Part) -> Corruption {
+    Corruption {
         file,
         offset,
         part,

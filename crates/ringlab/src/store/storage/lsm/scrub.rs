@@ -3,7 +3,7 @@
 use crate::store::storage::disk::Disk;
 use crate::store::storage::disk::log::segment::Segment;
 
-use super::error::{Damage, LsmError, Part};
+use super::error::{Corruption, LsmError, Part};
 use super::manifest::Manifest;
 use super::recovery::whole_ring_corruption;
 use super::sstable::Table;
@@ -15,7 +15,7 @@ impl<D: Disk> Lsm<D> {
     /// # Errors
     ///
     /// Returns [`LsmError::Disk`] if a file cannot be read. Corruption is not treated as an error.
-    pub fn scrub(&self) -> Result<Vec<Damage>, LsmError> {
+    pub fn scrub(&self) -> Result<Vec<Corruption>, LsmError> {
         let mut found = Vec::new();
         collect_corruption(&mut found, Manifest::read(&self.disk))?;
         for number in self.first_log..=self.log.number() {
@@ -26,7 +26,7 @@ impl<D: Disk> Lsm<D> {
             } else {
                 segment.len()
             };
-            let damaged = segment.reading(synced).damaged.into_iter();
+            let damaged = segment.scan(synced).corrupt.into_iter();
             found.extend(
                 damaged.map(|offset| whole_ring_corruption(segment.file(), offset, Part::Record)),
             );
@@ -42,7 +42,7 @@ impl<D: Disk> Lsm<D> {
 }
 
 fn collect_corruption<T>(
-    found: &mut Vec<Damage>,
+    found: &mut Vec<Corruption>,
     result: Result<T, LsmError>,
 ) -> Result<(), LsmError> {
     match result {

@@ -9,7 +9,7 @@ pub(super) mod writer;
 use std::ops::Range;
 use std::sync::Arc;
 
-use crate::codec::{Malformed, Reader, write_number};
+use crate::codec::{Malformed, Reader, write_varint};
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
@@ -17,7 +17,7 @@ use crate::store::storage::disk::{Disk, DiskError};
 
 use super::bloom::Bloom;
 use super::checksum::{Address, CHECKSUM_BYTES, unseal};
-use super::error::{Damage, LsmError, Part};
+use super::error::{Corruption, LsmError, Part};
 
 /// Length of the footer: the five fields of [`Footer`], the magic number and a checksum.
 const FOOTER_BYTES: usize = 6 * 8 + CHECKSUM_BYTES;
@@ -67,7 +67,7 @@ impl Table {
     pub(super) fn open(disk: &impl Disk, number: u64) -> Result<Self, LsmError> {
         let name = file_name(number);
         let length = disk.length(&name)?;
-        let part = |part, offset| Damage {
+        let part = |part, offset| Corruption {
             file: name.clone(),
             offset,
             part,
@@ -178,13 +178,13 @@ impl Table {
         self.blocks.partition_point(|block| block.last < token)
     }
 
-    pub(super) fn corruption(&self, index: usize) -> Damage {
+    pub(super) fn corruption(&self, index: usize) -> Corruption {
         let block = &self.blocks[index];
         let range = TokenRange {
             after: Token(block.first.0.wrapping_sub(1)),
             to: block.last,
         };
-        Damage {
+        Corruption {
             file: self.name.clone(),
             offset: block.offset,
             part: Part::Block,
@@ -278,34 +278,34 @@ impl Footer {
     fn decode(bytes: &[u8]) -> Result<Self, Malformed> {
         let mut reader = Reader::new(bytes);
         let footer = Self {
-            index_bytes: reader.word()?,
-            filter_bytes: reader.word()?,
-            entries: reader.word()?,
-            deletions: reader.word()?,
-            stored_bytes: reader.word()?,
+            index_bytes: reader.fixed_u64()?,
+            filter_bytes: reader.fixed_u64()?,
+            entries: reader.fixed_u64()?,
+            deletions: reader.fixed_u64()?,
+            stored_bytes: reader.fixed_u64()?,
         };
-        let magic = reader.word()?;
+        let magic = reader.fixed_u64()?;
         (magic == MAGIC).then_some(footer).ok_or(Malformed)
     }
 }
 
 fn encode_index(blocks: &[Block], out: &mut Vec<u8>) {
-    write_number(out, blocks.len() as u64);
+    write_varint(out, blocks.len() as u64);
     for block in blocks {
         out.extend_from_slice(&block.first.0.to_le_bytes());
         out.extend_from_slice(&block.last.0.to_le_bytes());
-        write_number(out, block.bytes.into());
+        write_varint(out, block.bytes.into());
     }
 }
 
 /// Decodes the block index. The blocks must exactly cover the file up to offset `end`.
 fn decode_index(bytes: &[u8], end: u64) -> Result<Vec<Block>, Malformed> {
     let mut reader = Reader::new(bytes);
-    let count = reader.number()?;
+    let count = reader.varint()?;
     let (mut blocks, mut offset) = (Vec::new(), 0);
     for _ in 0..count {
-        let (first, last) = (Token(reader.word()?), Token(reader.word()?));
-        let bytes = u32::try_from(reader.number()?).map_err(|_| Malformed)?;
+        let (first, last) = (Token(reader.fixed_u64()?), Token(reader.fixed_u64()?));
+        let bytes = u32::try_from(reader.varint()?).map_err(|_| Malformed)?;
         blocks.push(Block {
             first,
             last,

@@ -23,7 +23,7 @@ const LOG_ONLY: LsmSettings = LsmSettings {
 
 impl<D: Disk> Lsm<D> {
     /// Writes a table in which `key` has a valid checksum but an undecodable record.
-    pub(crate) fn plant_malformed(&mut self, key: &Key) {
+    pub(crate) fn inject_malformed(&mut self, key: &Key) {
         if self.memtable.len() > 0 {
             self.freeze().unwrap();
             settle(self);
@@ -43,7 +43,7 @@ impl<D: Disk> Lsm<D> {
 type Content = BTreeMap<Key, Siblings>;
 
 fn record(number: u8) -> Siblings {
-    Siblings::loaded(Value::new(&vec![number; usize::from(number % 40)]).unwrap())
+    Siblings::preloaded(Value::new(&vec![number; usize::from(number % 40)]).unwrap())
 }
 
 fn content<D: Disk>(lsm: &Lsm<D>) -> Result<Content, LsmError> {
@@ -117,10 +117,10 @@ fn abort_deletes_partial_table() {
     lsm.freeze().unwrap();
     lsm.work(1).unwrap();
     let name = largest_file(&lsm.disk, ".table");
-    lsm.abandon();
-    assert!(lsm.disk.length(&name).is_err() && lsm.puts_off());
+    lsm.abort_jobs();
+    assert!(lsm.disk.length(&name).is_err() && lsm.has_pending_work());
     settle(&mut lsm);
-    assert!(lsm.tables() == 1 && !lsm.puts_off());
+    assert!(lsm.tables() == 1 && !lsm.has_pending_work());
 }
 
 #[test]
@@ -272,7 +272,7 @@ fn flush_preempts_compaction() {
 fn reports_and_erases_malformed_record() {
     let (mut lsm, mut state) = settled();
     let key = key(3);
-    lsm.plant_malformed(&key);
+    lsm.inject_malformed(&key);
     let malformed = LsmError::Malformed(key.token());
     assert_eq!(lsm.get(&key).unwrap_err(), malformed);
     assert_eq!(content(&lsm).unwrap_err(), malformed);
@@ -332,7 +332,7 @@ fn limits_segment_count() {
     let value = Value::new(&[7; 500]).unwrap();
     for number in 0_u32..1_500 {
         let key = Key::new(&number.to_le_bytes()).unwrap();
-        lsm.put(&key, &Siblings::loaded(value.clone())).unwrap();
+        lsm.put(&key, &Siblings::preloaded(value.clone())).unwrap();
     }
     let names = lsm.disk.list().unwrap();
     let segments = names.iter().filter(|name| name.ends_with(".log")).count() as u64;
@@ -340,7 +340,7 @@ fn limits_segment_count() {
     // The active segment stays bounded even if the memtable does not grow.
     let key = Key::new(b"left-pad").unwrap();
     for _ in 0..10_000 {
-        lsm.put(&key, &Siblings::loaded(value.clone())).unwrap();
+        lsm.put(&key, &Siblings::preloaded(value.clone())).unwrap();
     }
     let bytes = lsm.log.bytes();
     assert!(

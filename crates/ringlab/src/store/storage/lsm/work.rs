@@ -11,7 +11,7 @@ use crate::store::model::version::Siblings;
 use crate::store::storage::disk::{Disk, DiskError};
 
 use super::super::RangeSet;
-use super::super::engine::{Cells, Work};
+use super::super::engine::{StorageEngine, Work};
 use super::compaction::{Job, JobInput, choose, cursors};
 use super::error::{LsmError, Part};
 use super::manifest::Manifest;
@@ -35,13 +35,13 @@ impl<D: Disk> Lsm<D> {
     ///   the caller must record the additional loss before retrying.
     /// - [`LsmError::Stopped`] if the disk failed earlier.
     /// - [`LsmError::Disk`] if a disk operation fails.
-    pub fn cut_out(&mut self, file: &str, lost: &RangeSet) -> Result<(), LsmError> {
+    pub fn drop_corrupt_blocks(&mut self, file: &str, lost: &RangeSet) -> Result<(), LsmError> {
         self.ensure_running()?;
         let number = sstable::number_of(file);
         let Some(index) = self.tables.iter().position(|t| Some(t.number()) == number) else {
             return Ok(());
         };
-        self.abandon();
+        self.abort_jobs();
         let table = self.tables[index].clone();
         let (number, entries) = (table.number(), table.entries());
         let cursor = Cursor::new(table, Token(0)).skipping_lost(lost.clone());
@@ -63,8 +63,8 @@ impl<D: Disk> Lsm<D> {
     }
 
     /// Aborts all unfinished flushes and compactions and frees their disk space. They restart on
-    /// later calls to [`work`](Cells::work).
-    pub fn abandon(&mut self) {
+    /// later calls to [`work`](StorageEngine::work).
+    pub fn abort_jobs(&mut self) {
         for job in self
             .job
             .take()
@@ -82,7 +82,7 @@ impl<D: Disk> Lsm<D> {
     ///
     /// # Errors
     ///
-    /// Returns any error from [`Cells::visit`] or [`Cells::put`].
+    /// Returns any error from [`StorageEngine::visit`] or [`StorageEngine::put`].
     pub fn erase_malformed(&mut self, token: Token) -> Result<(), LsmError> {
         let after = Token(token.0.wrapping_sub(1));
         let mut malformed = Vec::new();
@@ -137,7 +137,7 @@ impl<D: Disk> Lsm<D> {
         }
         let newer = self.first_table_after_paused();
         let bytes = |table: &Arc<Table>| {
-            let is_intact = !self.damaged.contains(&table.number());
+            let is_intact = !self.corrupt_tables.contains(&table.number());
             is_intact.then(|| table.bytes())
         };
         let bytes: Vec<_> = self.tables[newer..].iter().map(bytes).collect();
@@ -187,7 +187,7 @@ impl<D: Disk> Lsm<D> {
             |count: fn(&Table) -> u64| self.tables.iter().map(|table| count(table)).sum::<u64>();
         let (deletions, entries) = (sum(Table::deletions), sum(Table::entries));
         let is_worthwhile = deletions > 0 && deletions.saturating_mul(DELETIONS_ONE_IN) >= entries;
-        (is_worthwhile && self.damaged.is_empty()).then_some(0..self.tables.len())
+        (is_worthwhile && self.corrupt_tables.is_empty()).then_some(0..self.tables.len())
     }
 
     /// Commits the current job's table to the manifest and deletes the job's inputs.
@@ -222,7 +222,7 @@ impl<D: Disk> Lsm<D> {
             // The old manifest is still valid. Free the space used by this table and by paused
             // jobs.
             let _ = self.disk.delete(&name);
-            self.abandon();
+            self.abort_jobs();
         }
         self.stop_on_error(written)?;
         self.tables = tables;
@@ -231,8 +231,8 @@ impl<D: Disk> Lsm<D> {
             self.frozen = None;
         }
         for number in &inputs {
-            self.damaged.remove(number);
-            self.cache.get_mut().forget(*number);
+            self.corrupt_tables.remove(number);
+            self.cache.get_mut().evict_table(*number);
         }
         let inputs = inputs.into_iter().map(sstable::file_name);
         for name in logs
@@ -263,11 +263,12 @@ impl<D: Disk> Lsm<D> {
 
     /// Aborts all jobs after `error`, and excludes a corrupt table from future compactions.
     fn fail_job(&mut self, error: LsmError) -> LsmError {
-        self.abandon();
+        self.abort_jobs();
         if let LsmError::Damaged(corruption) = &error
             && corruption.part == Part::Block
         {
-            self.damaged.extend(sstable::number_of(&corruption.file));
+            self.corrupt_tables
+                .extend(sstable::number_of(&corruption.file));
         }
         error
     }

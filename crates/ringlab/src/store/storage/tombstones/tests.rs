@@ -53,7 +53,7 @@ fn scan_finds_each_tombstone_once() {
                 storage.join(&key(number), &record(counter as u64 + 1, value));
             }
             let is_tombstone = |record: &Siblings| record.values().next().is_none();
-            let all = storage.cells().filter(|(_, record)| is_tombstone(record));
+            let all = storage.records().filter(|(_, record)| is_tombstone(record));
             let all: Vec<_> = all
                 .map(|(key, record)| (key.clone(), record.clone()))
                 .collect();
@@ -68,7 +68,7 @@ fn scan_skips_tombstone_over_preloaded_row() {
     let mut builder = KeyspaceBuilder::new(1);
     builder.push(key(1).bytes(), 1, None).unwrap();
     let everything = RangeSet::from(TokenRange::whole(Token(0)));
-    let mut storage = Storage::loaded(Arc::new(builder.finish()), everything);
+    let mut storage = Storage::with_preloaded(Arc::new(builder.finish()), everything);
     for number in [1, 2] {
         let mut deleted = storage.get(&key(number));
         let (actor, counter) = (Actor::default(), u64::from(number));
@@ -86,8 +86,8 @@ fn purges_only_unchanged_record() {
     let (first, second) = (record(1, None), record(2, None));
     storage.join(&key(1), &first);
     storage.join(&key(1), &second);
-    assert!(!storage.forget(&key(1), &first));
+    assert!(!storage.purge(&key(1), &first));
     let both = storage.get(&key(1));
-    assert!(storage.forget(&key(1), &both));
+    assert!(storage.purge(&key(1), &both));
     assert!(storage.get(&key(1)).is_empty());
 }

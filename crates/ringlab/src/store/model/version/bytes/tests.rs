@@ -109,7 +109,7 @@ fn encoding_is_stable() {
         node: NodeId(node),
         since,
     };
-    let mut record = Siblings::loaded(Value::new(b"42").unwrap());
+    let mut record = Siblings::preloaded(Value::new(b"42").unwrap());
     let blind = VersionVector::default();
     let dot = Dot {
         actor: actor(7, 300),

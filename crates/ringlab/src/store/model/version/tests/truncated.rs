@@ -190,7 +190,7 @@ fn drops_hint_actors_then_oldest() {
         node: NodeId(node),
         since,
     };
-    let hint = actor(1, SINCE_OF_HINT | 7);
+    let hint = actor(1, HINT_SINCE_MIN | 7);
     let mut vector = VersionVector::default();
     for (actor, counter) in [
         (actor(1, 1), 9),
@@ -219,14 +219,14 @@ fn keeps_actors_of_replaced_versions() {
         node: NodeId(node),
         since,
     };
-    let hint = actor(1, SINCE_OF_HINT | 7);
+    let hint = actor(1, HINT_SINCE_MIN | 7);
     let dot = |actor| Dot { actor, counter: 1 };
-    let mut record = Siblings::loaded(Value::new(b"1.3.0").unwrap());
+    let mut record = Siblings::preloaded(Value::new(b"1.3.0").unwrap());
     for counter in 1..=9 {
         let (before, actor) = (record.clone(), actor(counter as u32 % 3, 5));
         record.write_with(Dot { actor, counter }, record.context(), None, 2);
         assert!(
-            record.knows(Dot::LOADED),
+            record.knows(Dot::PRELOADED),
             "the preloaded row reappeared after {counter} writes"
         );
         let mut stale = before;
@@ -261,7 +261,7 @@ fn last_writer_is_deterministic_and_covers_siblings() {
                 record.write(Dot { actor, counter }, context, None);
             }
         }
-        let last = record.last_alone();
+        let last = record.last_writer_wins();
         let mut bytes = Vec::new();
         last.encode(&mut bytes);
         prop_assert_eq!(Siblings::decode(&bytes), Ok(last.clone()));

@@ -4,12 +4,12 @@ use std::ops::Range;
 
 use super::super::checksum::{CHECKSUM_BYTES, checksum};
 use super::super::{Disk, DiskError};
-use super::{Family, HEADER_BYTES, KIND_BEGIN};
+use super::{HEADER_BYTES, KIND_BEGIN, LogFormat};
 
 /// A parsed segment file.
 #[derive(Debug)]
 pub(crate) struct Segment {
-    family: Family,
+    format: LogFormat,
     number: u64,
     bytes: Vec<u8>,
     /// The valid records, in file order.
@@ -28,18 +28,22 @@ struct Record {
 
 /// The result of checking a segment against its synced length.
 #[derive(Debug, Default)]
-pub(crate) struct Reading {
+pub(crate) struct SegmentScan {
     /// Number of valid records before the torn tail.
     pub(crate) records: usize,
     /// Offsets of data that was synced but is unreadable.
-    pub(crate) damaged: Vec<u64>,
+    pub(crate) corrupt: Vec<u64>,
     /// Offset of the torn tail, if any. Everything after it is discarded.
     pub(crate) torn: Option<u64>,
 }
 
 impl Segment {
     /// Reads and parses a segment file.
-    pub(crate) fn read(disk: &impl Disk, format: Family, number: u64) -> Result<Self, DiskError> {
+    pub(crate) fn read(
+        disk: &impl Disk,
+        format: LogFormat,
+        number: u64,
+    ) -> Result<Self, DiskError> {
         let bytes = disk.read_all(&format.file_name(number))?;
         let (mut records, mut gaps) = (Vec::new(), Vec::new());
         let mut at = 0;
@@ -57,11 +61,11 @@ impl Segment {
                 let length = HEADER_BYTES + record.payload.len();
                 let end = record.offset as usize + length;
                 records.push(record);
-                end + if format.twice { length } else { 0 }
+                end + if format.duplicate_records { length } else { 0 }
             });
         }
         Ok(Self {
-            family: format,
+            format,
             number,
             bytes,
             records,
@@ -91,7 +95,7 @@ impl Segment {
     }
 
     /// Classifies unreadable regions as corrupt or torn, given that `synced` bytes were durable.
-    pub(crate) fn reading(&self, synced: u64) -> Reading {
+    pub(crate) fn scan(&self, synced: u64) -> SegmentScan {
         let torn = self.gaps.iter().copied().find(|&gap| gap >= synced);
         let mut corrupt: Vec<u64> = self
             .gaps
@@ -103,15 +107,15 @@ impl Segment {
             corrupt.push(self.len());
         }
         let before = |record: &Record| torn.is_none_or(|torn| record.offset < torn);
-        Reading {
+        SegmentScan {
             records: self.records.iter().filter(|record| before(record)).count(),
-            damaged: corrupt,
+            corrupt,
             torn,
         }
     }
 
     /// Returns the payloads of the first `records` records, skipping the segment's opening record.
-    pub(crate) fn told(&self, records: usize) -> impl Iterator<Item = &[u8]> {
+    pub(crate) fn payloads(&self, records: usize) -> impl Iterator<Item = &[u8]> {
         self.records[..records]
             .iter()
             .map(|record| &self.bytes[record.payload.clone()])
@@ -129,7 +133,7 @@ impl Segment {
 
     /// Returns the file name.
     pub(crate) fn file(&self) -> String {
-        self.family.file_name(self.number)
+        self.format.file_name(self.number)
     }
 }
 
@@ -137,7 +141,7 @@ impl Segment {
 /// either the record itself or the copy directly after it.
 fn parse_record(
     bytes: &[u8],
-    format: Family,
+    format: LogFormat,
     number: u64,
     offset: usize,
     position: usize,

@@ -37,7 +37,7 @@ fn helper_detects_silent_corruption() {
     let (lsm, state) = settled();
     let mut disk = lsm.disk.clone();
     for table in &lsm.tables {
-        let blocks: Vec<Damage> = (0..table.blocks()).map(|at| table.corruption(at)).collect();
+        let blocks: Vec<Corruption> = (0..table.blocks()).map(|at| table.corruption(at)).collect();
         for pair in blocks.windows(2) {
             let (offset, end) = (pair[0].offset, pair[1].offset);
             let file = table.number() << 1 | 1;
@@ -154,7 +154,7 @@ fn detects_misdirected_writes() {
     let name = largest_file(&disk, ".table");
     let lsm = Lsm::open(disk.clone(), TINY).unwrap();
     let table = lsm.tables.iter().max_by_key(|table| table.bytes()).unwrap();
-    let corruption: Vec<Damage> = (0..2).map(|at| table.corruption(at)).collect();
+    let corruption: Vec<Corruption> = (0..2).map(|at| table.corruption(at)).collect();
     let (from, to) = (corruption[0].offset as usize, corruption[1].offset as usize);
     let mut misdirected = disk.clone();
     let file = misdirected.file_mut(&name).unwrap();
@@ -201,7 +201,9 @@ fn compaction_reports_corruption_once() {
         }
     }
     let before = lsm.tables.len();
-    let error = lsm.cut_out(&name, &RangeSet::default()).unwrap_err();
+    let error = lsm
+        .drop_corrupt_blocks(&name, &RangeSet::default())
+        .unwrap_err();
     let LsmError::Damaged(corruption) = error else {
         panic!("{error}")
     };
@@ -210,7 +212,8 @@ fn compaction_reports_corruption_once() {
         before,
         "nothing is dropped before the loss is recorded"
     );
-    lsm.cut_out(&name, &corruption.range.into()).unwrap();
+    lsm.drop_corrupt_blocks(&name, &corruption.range.into())
+        .unwrap();
     settle(&mut lsm);
     assert_eq!(lsm.scrub().unwrap(), []);
     assert_eq!(count_unreadable(&lsm, &state), 0);
@@ -313,10 +316,10 @@ fn full_disk_rejects_writes_then_recovers() {
         "buffering is bounded"
     );
     assert_eq!(lsm.sync(), Err(LsmError::Disk(DiskError::Full)));
-    assert_eq!(lsm.durable(), Ticket(1));
+    assert_eq!(lsm.durable(), SequenceNumber(1));
     assert_eq!(content(&lsm).unwrap(), state);
     lsm.disk_mut().error = None;
-    assert!(lsm.sync().unwrap() > Ticket(1));
+    assert!(lsm.sync().unwrap() > SequenceNumber(1));
     settle(&mut lsm);
     let disk = lsm.into_disk();
     assert_eq!(content(&Lsm::open(disk, TINY).unwrap()).unwrap(), state);
@@ -329,7 +332,7 @@ fn partial_release_keeps_load_accurate() {
         lsm.put(&key(number), &record(number)).unwrap();
     }
     settle(&mut lsm);
-    let mut storage = Storage::of(lsm).unwrap();
+    let mut storage = Storage::new(lsm).unwrap();
     let before = storage.load();
     storage.engine_mut().disk_mut().error = Some(DiskError::Full);
     let everything = RangeSet::from(TokenRange::whole(crate::ring::hash::Token(0)));
@@ -359,7 +362,7 @@ fn failed_sync_stops_engine() {
     );
     assert_eq!(lsm.put(&key(1), &record(1)), Err(LsmError::Stopped));
     assert_eq!(lsm.work(1), Err(LsmError::Stopped));
-    assert_eq!(lsm.durable(), Ticket(0));
+    assert_eq!(lsm.durable(), SequenceNumber(0));
     assert_eq!(lsm.get(&key(0)).unwrap().as_deref(), Some(&record(5)));
 }
 
@@ -383,7 +386,7 @@ fn treats_read_error_as_corruption() {
         let mut lsm = salvaged.unwrap();
         for corruption in lsm.scrub().unwrap() {
             lost = lost.union(&corruption.range.into());
-            lsm.cut_out(&corruption.file, &lost).unwrap();
+            lsm.drop_corrupt_blocks(&corruption.file, &lost).unwrap();
         }
         assert!(!lost.is_empty());
         let remaining = content(&lsm).unwrap();
