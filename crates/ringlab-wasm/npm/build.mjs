@@ -20,7 +20,7 @@ const target = resolve(root, process.env.CARGO_TARGET_DIR ?? 'target');
 const made = join(target, 'npm');
 
 // What each module has beside the ring, and how it is built.
-// A ring is built for speed, beside placements for the speed of lookups, all else small. Each
+// Ring and placements are built for speed, all else small. Each
 // holds all that its entry has: those who read no configuration do not load its readers, half as much
 // again as the placements.
 const MODULES = [
@@ -33,7 +33,7 @@ const MODULES = [
     optimise: ['-Oz'],
   },
   {
-    name: 'placement', features: 'placement', profile: 'brisk', exported: 'placements.mjs', types: 'placement.d.ts',
+    name: 'placement', features: 'placement', profile: 'release', exported: 'placements.mjs', types: 'placement.d.ts',
     optimise: ['-Oz'],
   },
   {

@@ -1,6 +1,4 @@
-//! Every step of the tests: what it runs, how the results are added up and told.
-//!
-//! Knows in which order; how a tool comes to the machine is told in `tools`, `node`, `browser`.
+//! The steps of `cargo xtask test`, and the runner that totals their results.
 
 use std::process::Command;
 use std::sync::OnceLock;
@@ -12,7 +10,7 @@ use crate::process::{self, Failure};
 use crate::tally::Tally;
 use crate::{node, tidy, tools};
 
-/// One step of the tests. It can be run alone: none needs an earlier one.
+/// A test step. Steps are independent, so each can run alone.
 #[derive(Debug)]
 pub(crate) struct Step {
     pub(crate) name: &'static str,
@@ -22,7 +20,7 @@ pub(crate) struct Step {
     run: fn(&Checkout) -> Result<Tally, Failure>,
 }
 
-/// In the order in which they run: what fails fastest comes first.
+/// All steps in execution order, with the quickest to fail first.
 pub(crate) const STEPS: &[Step] = &[
     Step {
         name: "fmt",
@@ -32,7 +30,7 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "tidy",
-        about: "the house rules that no linter knows",
+        about: "layering and version pins",
         quick: true,
         run: tidy,
     },
@@ -44,43 +42,49 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "native",
-        about: "tests and examples on this machine",
+        about: "native tests and doc examples",
         quick: true,
         run: native,
     },
     Step {
+        name: "lint-js",
+        about: "ESLint and tsc on JavaScript",
+        quick: false,
+        run: lint_js,
+    },
+    Step {
         name: "package",
-        about: "documentation, and the crate as crates.io would take it",
+        about: "library documentation and the packaged core crate",
         quick: false,
         run: package,
     },
     Step {
         name: "lint-wasm",
-        about: "clippy on what runs in a page, as wasm32",
+        about: "clippy on the libraries as wasm32",
         quick: false,
         run: lint_wasm,
     },
     Step {
         name: "lint-bench",
-        about: "clippy on the benchmark, which is a workspace of its own",
+        about: "clippy on the benchmarks",
         quick: false,
         run: lint_bench,
     },
     Step {
         name: "native-bench",
-        about: "tests of what the benchmark measures by",
+        about: "tests of the benchmarks",
         quick: false,
         run: native_bench,
     },
     Step {
         name: "wasm",
-        about: "the same tests as wasm32, in Node and in headless Chromium at once",
+        about: "library tests as wasm32, in Node and Chromium",
         quick: false,
         run: wasm,
     },
     Step {
         name: "build",
-        about: "the page's release build, and its size",
+        about: "the dashboard's release build and its size",
         quick: false,
         run: build,
     },
@@ -92,35 +96,30 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "npm",
-        about: "the npm package, packed, and used in Node, bundlers, browsers and runtimes",
+        about: "the packed npm package in runtimes, bundlers and browsers",
         quick: false,
         run: npm,
     },
 ];
 
-/// Crates with a workspace of their own; cargo does not reach them by `--workspace`.
+/// Crates in separate workspaces, which `--workspace` does not reach.
 const TOOLS_CRATE: &str = "crates/xtask/tools/Cargo.toml";
 const BENCH_CRATE: &str = "crates/ringlab-bench/Cargo.toml";
 
-/// The crates whose tests run as wasm32. Node and Chromium get the same list, and so the same
-/// binaries: a crate more or less changes features and compiles everything twice.
-const WASM_CRATES: [&str; 10] = [
-    "--package",
-    "ringlab",
-    "--package",
-    "ringlab-disk",
-    "--package",
-    "ringlab-sim",
-    "--package",
-    "ringlab-wasm",
-    "--package",
-    "ringlab-web",
+/// Selects the library crates. Using one list everywhere keeps their features, and so their builds,
+/// identical between commands.
+const LIBRARIES: [&str; 4] = [
+    "--package=ringlab",
+    "--package=ringlab-disk",
+    "--package=ringlab-sim",
+    "--package=ringlab-wasm",
 ];
+/// Selects the tests of the JavaScript bindings, which include a recorded cluster history.
+const BINDING_TESTS: [&str; 2] = ["--test=bindings", "--test=same_history"];
 /// A simulated cluster in a debug build takes longer than the runner's 20 seconds.
 const WASM_TIMEOUT_SECONDS: &str = "600";
 
-/// Runs the steps, goes on after a failed one, and closes with what all of them counted.
-/// Returns whether all passed.
+/// Runs every step, even after a failure, and prints the totals. Returns `true` if all passed.
 pub(crate) fn run(checkout: &Checkout, steps: &[&Step]) -> bool {
     let mut total = Tally::default();
     let mut lines = Vec::new();
@@ -143,7 +142,7 @@ pub(crate) fn run(checkout: &Checkout, steps: &[&Step]) -> bool {
     total.failed == 0
 }
 
-/// Everything that any step needs, installed.
+/// Installs the tools for all steps.
 pub(crate) fn setup(checkout: &Checkout) -> Result<(), Failure> {
     tools::wasm_target(checkout)?;
     tools::wasm_bindgen(checkout)?;
@@ -153,10 +152,10 @@ pub(crate) fn setup(checkout: &Checkout) -> Result<(), Failure> {
     browser::browser(checkout).map(|_| ())
 }
 
-/// The args after the numbers keep it from being taken for the closing line.
+/// Formats a step's result. The prefix distinguishes it from the final total.
 fn summary(step: &Step, took: Duration, tally: Tally) -> String {
     format!(
-        "-- {:<10} {:>6.1} s   {tally}",
+        "-- {:<12} {:>6.1} s   {tally}",
         step.name,
         took.as_secs_f64()
     )
@@ -165,13 +164,11 @@ fn summary(step: &Step, took: Duration, tally: Tally) -> String {
 fn fmt(checkout: &Checkout) -> Result<Tally, Failure> {
     let mut clean = true;
     for manifest in ["Cargo.toml", TOOLS_CRATE, BENCH_CRATE] {
-        if checkout.path(manifest).is_file() {
-            let args = ["fmt", "--all", "--check", "--manifest-path", manifest];
-            clean &= check(checkout.cargo().args(args)).passed == 1;
-        }
+        let args = ["fmt", "--all", "--check", "--manifest-path", manifest];
+        clean &= check(checkout.cargo().args(args)).passed == 1;
     }
     if !clean {
-        println!("`cargo fmt --all` repairs it; add --manifest-path for a workspace of its own");
+        println!("run `cargo fmt --all`, with --manifest-path for a separate workspace");
     }
     Ok(Tally::one(clean))
 }
@@ -196,6 +193,18 @@ fn native(checkout: &Checkout) -> Result<Tally, Failure> {
     )
 }
 
+fn lint_js(checkout: &Checkout) -> Result<Tally, Failure> {
+    node::packages(checkout)?;
+    let mut tally = Tally::default();
+    for script in [
+        "node_modules/eslint/bin/eslint.js",
+        "node_modules/typescript/bin/tsc",
+    ] {
+        tally += check(checkout.command("node").arg(script));
+    }
+    Ok(tally)
+}
+
 fn package(checkout: &Checkout) -> Result<Tally, Failure> {
     let args = ["doc", "--workspace", "--no-deps"];
     let mut tally = check(
@@ -204,7 +213,7 @@ fn package(checkout: &Checkout) -> Result<Tally, Failure> {
             .args(args)
             .env("RUSTDOCFLAGS", "-D warnings"),
     );
-    // Built from what was packed, with no feature and no other crate of ours beside it.
+    // Builds the packaged sources on their own, without features.
     let args = ["package", "--package", "ringlab", "--allow-dirty"];
     tally += check(checkout.cargo().args(args));
     Ok(tally)
@@ -212,15 +221,13 @@ fn package(checkout: &Checkout) -> Result<Tally, Failure> {
 
 fn lint_wasm(checkout: &Checkout) -> Result<Tally, Failure> {
     tools::wasm_target(checkout)?;
-    let mut args = vec!["--all-targets", "--target", tools::WASM_TARGET];
-    args.extend(WASM_CRATES);
+    let mut args = vec!["--lib", "--target", tools::WASM_TARGET];
+    args.extend(LIBRARIES);
+    args.extend(BINDING_TESTS);
     Ok(clippy(checkout, &args))
 }
 
 fn lint_bench(checkout: &Checkout) -> Result<Tally, Failure> {
-    if !checkout.path(BENCH_CRATE).is_file() {
-        return Ok(Tally::default());
-    }
     let target = checkout.path("target");
     let target = target.to_string_lossy();
     Ok(clippy(
@@ -236,9 +243,6 @@ fn lint_bench(checkout: &Checkout) -> Result<Tally, Failure> {
 }
 
 fn native_bench(checkout: &Checkout) -> Result<Tally, Failure> {
-    if !checkout.path(BENCH_CRATE).is_file() {
-        return Ok(Tally::default());
-    }
     process::count(
         checkout
             .cargo()
@@ -252,15 +256,13 @@ fn wasm(checkout: &Checkout) -> Result<Tally, Failure> {
     tools::wasm_bindgen(checkout)?;
     node::node(checkout)?;
     let browser = browser::browser(checkout)?;
-    process::run(wasm_tests(checkout, &browser).arg("--no-run"))?;
-    // Each runs its tests one after the other. In Chromium in a worker, as the page's engine does: on a
-    // page of its own a long test would keep the driver from its stdout for longer than it waits.
-    println!("-- in Node, and then what was tested in Chromium meanwhile");
-    let (mut tally, in_chromium) = process::count_both(
-        wasm_tests(checkout, &browser).env("WASM_BINDGEN_TEST_ONLY_NODE", "1"),
-        wasm_tests(checkout, &browser).env("WASM_BINDGEN_USE_DEDICATED_WORKER", "1"),
-    )?;
-    tally += in_chromium;
+    let mut in_node = wasm_tests(checkout, &browser);
+    in_node.arg("--lib").env("WASM_BINDGEN_TEST_ONLY_NODE", "1");
+    // Node and Chromium share a wasm engine, so only the tests that call JavaScript run in both.
+    let mut in_chromium = wasm_tests(checkout, &browser);
+    in_chromium.env("WASM_BINDGEN_USE_DEDICATED_WORKER", "1");
+    let (mut tally, chromium_tally) = process::count_both(&mut in_node, &mut in_chromium)?;
+    tally += chromium_tally;
     Ok(tally)
 }
 
@@ -297,7 +299,7 @@ fn npm(checkout: &Checkout) -> Result<Tally, Failure> {
     )
 }
 
-/// The page as it is published, in dist/: built once a run, as trunk optimises anew every time.
+/// Builds the dashboard into `dist/`, at most once per process: Trunk reruns wasm-opt every time.
 pub(crate) fn release_build(checkout: &Checkout) -> Result<(), Failure> {
     static BUILT: OnceLock<()> = OnceLock::new();
     if BUILT.get().is_some() {
@@ -307,15 +309,14 @@ pub(crate) fn release_build(checkout: &Checkout) -> Result<(), Failure> {
     tools::trunk(checkout)?;
     tools::wasm_bindgen(checkout)?;
     node::packages(checkout)?;
-    // Page and worker at once, each on a core of its own: Trunk has them linked one after the other,
-    // and finds them here.
+    // Link the app and the worker in parallel. Trunk would link them in turn, but reuses these.
     process::run(
         checkout
             .cargo()
             .args(["build", "--package", "ringlab-web", "--bins"])
             .args(["--profile", "web", "--target", tools::WASM_TARGET]),
     )?;
-    // Trunk takes NO_COLOR for an option with a value, and stops at the usual `1`.
+    // Trunk parses NO_COLOR as a boolean and rejects the conventional `1`.
     process::run(
         checkout
             .command("trunk")
@@ -326,7 +327,7 @@ pub(crate) fn release_build(checkout: &Checkout) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Playwright on one of the projects of its configuration.
+/// Creates the command that runs one Playwright project.
 pub(crate) fn playwright(checkout: &Checkout, browser: &Browser, project: &str) -> Command {
     let mut command = checkout.command("node");
     command
@@ -343,16 +344,10 @@ pub(crate) fn playwright(checkout: &Checkout, browser: &Browser, project: &str) 
 
 fn wasm_tests(checkout: &Checkout, browser: &Browser) -> Command {
     let mut command = checkout.cargo();
-    // `--tests` leaves out the examples in the documentation, which have no wasm runner.
     command
-        .args([
-            "test",
-            "--tests",
-            "--no-fail-fast",
-            "--target",
-            tools::WASM_TARGET,
-        ])
-        .args(WASM_CRATES)
+        .args(["test", "--no-fail-fast", "--target", tools::WASM_TARGET])
+        .args(LIBRARIES)
+        .args(BINDING_TESTS)
         .env("WASM_BINDGEN_TEST_TIMEOUT", WASM_TIMEOUT_SECONDS)
         .env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", &browser.settings)
         .env("CHROMEDRIVER", &browser.driver);
@@ -369,7 +364,7 @@ fn clippy(checkout: &Checkout, args: &[&str]) -> Tally {
     )
 }
 
-/// A command that passes or fails as a whole.
+/// Runs a command that counts as a single check.
 fn check(command: &mut Command) -> Tally {
     let outcome = process::run(command);
     if let Err(failure) = &outcome {
