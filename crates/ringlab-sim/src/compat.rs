@@ -152,8 +152,8 @@ pub mod shrink {
 
 #[cfg_attr(not(semver_checks), doc(hidden))]
 pub mod situation {
-    pub use crate::engine::spec::*;
-    pub use crate::engine::spec::{
+    pub use crate::spec::*;
+    pub use crate::spec::{
         ClusterSpec as Situation, DatasetSpec as Population, SpecError as SituationError,
     };
 }

@@ -8,7 +8,6 @@
 //! do most undo and redo steps. A rebuild is not reported as data movement.
 
 pub mod protocol;
-pub mod spec;
 
 mod events;
 mod stepping;
@@ -53,7 +52,7 @@ use crate::engine::protocol::{
     ChangeReport, ClusterSpec, Command, CommandError, Flight, Inspect, KeySource, PollRequest,
     Refusal, Revisions, Snapshot, Subject, Trace, UndoAction, WAITING_MAX,
 };
-use crate::engine::spec::Write;
+use crate::spec::Write;
 use crate::world::cluster::{Cluster, TimedEvent};
 
 #[cfg(test)]

@@ -4,11 +4,13 @@
 //! on a simulated network, disks and clocks, and [`dataset`] loads or generates their keys. Three
 //! drivers build on them:
 //!
-//! - [`engine`] takes interactive commands from the dashboard and the npm package.
+//! - [`engine`] takes interactive commands from the dashboard and the npm package, starting from a
+//!   cluster [`spec`].
 //! - [`scenario`] runs text scripts and compares their output.
 //! - [`campaign`] injects random faults and checks the store's invariants.
 
 pub mod world;
+pub mod spec;
 pub mod dataset;
 pub mod engine;
 pub mod scenario;

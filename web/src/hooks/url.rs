@@ -7,7 +7,7 @@ use std::sync::Arc;
 use gloo::events::EventListener;
 use gloo::timers::callback::Timeout;
 use ringlab_sim::engine::protocol::{ClusterSpec, Command, KeySource};
-use ringlab_sim::engine::spec::{FragmentError, Write};
+use ringlab_sim::spec::{FragmentError, Write};
 use wasm_bindgen::JsValue;
 use web_sys::window;
 use yew::{Callback, UseStateHandle, hook, use_callback, use_effect_with, use_mut_ref, use_state};

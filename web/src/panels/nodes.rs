@@ -9,7 +9,7 @@ use std::rc::Rc;
 
 use ringlab::ring::NodeId;
 use ringlab_sim::engine::protocol::{NodeRow as Row, NodeState, NodeTable};
-use ringlab_sim::engine::spec::NODES_MAX;
+use ringlab_sim::spec::NODES_MAX;
 use web_sys::{Element, Event, FocusEvent, MouseEvent};
 use yew::{
     AttrValue, Callback, Html, NodeRef, Properties, classes, component, hook, html,

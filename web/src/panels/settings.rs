@@ -9,7 +9,7 @@ use std::sync::Arc;
 use ringlab_sim::engine::protocol::{
     ClusterSpec, Command, CurrentSettings, NodeTable, Setting, Subject,
 };
-use ringlab_sim::engine::spec::VIRTUAL_NODES_MAX;
+use ringlab_sim::spec::VIRTUAL_NODES_MAX;
 use web_sys::MouseEvent;
 use yew::{Callback, Html, Properties, component, html};
 

@@ -4,7 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab_sim::engine::protocol::{Answer, CommandError, KeySource, Request, Setting};
-use ringlab_sim::engine::spec::{ClusterSpec, SpecError};
+use ringlab_sim::spec::{ClusterSpec, SpecError};
 
 use crate::panels::comparison::text as comparison_text;
 use crate::panels::inspect::text as inspect_text;
@@ -71,7 +71,7 @@ fn reason_preserves_case_of_node_name() {
 #[test]
 fn bad_link_notice_uses_sentences() {
     let broken = ClusterSpec::from_fragment("v1.x").expect_err("the fragment is truncated");
-    let impossible = ringlab_sim::engine::spec::FragmentError::Impossible(SpecError::NoStorage);
+    let impossible = ringlab_sim::spec::FragmentError::Impossible(SpecError::NoStorage);
     for error in [broken, impossible] {
         let sentence = ui_text::bad_link(&error);
         assert!(sentence.matches(':').count() < 2, "{sentence}");

@@ -20,8 +20,8 @@ use crate::campaign::workload::{Keys, Operation, OperationRecord, Users, Zipf};
 use crate::dataset::loading::Loader;
 use crate::engine::Engine;
 use crate::engine::protocol::{PollRequest, Snapshot};
-use crate::engine::spec::{DatasetSpec, SpecError};
 use crate::scenario::diagram::Diagram;
+use crate::spec::{DatasetSpec, SpecError};
 use crate::world::clock::Clock;
 use crate::world::cluster::{Cluster, Observation, TimedEvent};
 use crate::world::disk::{DiskFaultCounts, SimulatedDisk};
@@ -317,7 +317,7 @@ impl Engine {
     }
 }
 
-impl crate::engine::spec::Settings {
+impl crate::spec::Settings {
     #[doc(hidden)]
     #[deprecated(note = "renamed to `quorum_config`")]
     pub fn sizes(&self) -> QuorumConfig {

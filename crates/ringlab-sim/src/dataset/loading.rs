@@ -15,7 +15,7 @@ pub use self::report::{
 };
 
 use crate::dataset::population::Generator;
-use crate::engine::spec::{DatasetSpec, KEYS_MAX, SpecError};
+use crate::spec::{DatasetSpec, KEYS_MAX, SpecError};
 
 /// A sample key file: 50,000 npm packages and their monthly downloads. It is linked only into
 /// programs that use it.
@@ -96,7 +96,7 @@ impl Loader {
     ///
     /// ```
     /// use ringlab_sim::dataset::loading::Loader;
-    /// use ringlab_sim::engine::spec::{DatasetSpec, Shape};
+    /// use ringlab_sim::spec::{DatasetSpec, Shape};
     /// let population = DatasetSpec { shape: Shape::Uniform, keys: 1_000, seed: 7 };
     /// let mut loader = Loader::generate(population)?;
     /// let loaded = loop {
@@ -105,7 +105,7 @@ impl Loader {
     ///     }
     /// };
     /// assert_eq!(loaded.keyspace.len(), 1_000);
-    /// # Ok::<(), ringlab_sim::engine::spec::SpecError>(())
+    /// # Ok::<(), ringlab_sim::spec::SpecError>(())
     /// ```
     pub fn step(&mut self) -> Option<Loaded> {
         match &mut self.state {

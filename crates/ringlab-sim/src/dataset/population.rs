@@ -9,7 +9,7 @@ use rand_core::{RngCore, SeedableRng};
 use ringlab::keyspace::KeyspaceBuilder;
 
 use crate::dataset::loading::builder;
-use crate::engine::spec::{DatasetSpec, KeySource, Shape, SpecError};
+use crate::spec::{DatasetSpec, KeySource, Shape, SpecError};
 
 /// Requests per key in a uniform dataset.
 pub const REQUESTS_EACH: u64 = 100;

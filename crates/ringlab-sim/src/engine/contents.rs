@@ -9,7 +9,7 @@ use ringlab::ring::TokenRange;
 use ringlab::ring::hash::{Token, token};
 use ringlab::sorted::SortedMap;
 
-use crate::engine::spec::Write;
+use crate::spec::Write;
 
 /// A preloaded dataset with an overlay of client writes.
 #[derive(Clone, Debug)]

@@ -8,7 +8,7 @@ use ringlab::store::protocol::layout::MembershipChange;
 
 use super::COORDINATOR_NAME;
 use crate::engine::protocol::{ClusterSpec, Command, CommandError, NewNode, SpecError, UndoAction};
-use crate::engine::spec::numbered_name;
+use crate::spec::numbered_name;
 
 /// A validated layout change and the spec that results from it.
 #[derive(Clone, Debug)]

@@ -29,6 +29,6 @@ pub use ringlab::store::model::quorum::Fallback;
 pub use ringlab::store::model::settings::{Setting, SettingError, TABLE, Unit};
 pub use ringlab::store::protocol::message::{NodeState, Phase, Refusal as NotTried};
 
-pub use crate::engine::spec::{
+pub use crate::spec::{
     ClusterSpec, DatasetSpec, KeySource, NODES_MAX, Settings, Shape, SpecError, WRITES_MAX,
 };

@@ -8,7 +8,7 @@ use ringlab::time::Instant;
 use super::contents::Contents;
 use super::{COORDINATOR, COORDINATOR_NAME};
 use crate::engine::protocol::ClusterSpec;
-use crate::engine::spec::Write;
+use crate::spec::Write;
 use crate::world::cluster::{Cluster, InitialState, WorldOptions};
 
 /// Builds the spec's ring and adds the coordinator.

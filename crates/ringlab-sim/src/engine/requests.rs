@@ -6,7 +6,7 @@ use ringlab::store::model::version::ClusterId;
 
 use super::{COORDINATOR, Engine};
 use crate::engine::protocol::{CommandError, Request, Trace, User};
-use crate::engine::spec::WRITES_MAX;
+use crate::spec::WRITES_MAX;
 
 impl Engine {
     /// Returns a user's client and the cluster id, for exporting and importing causal contexts.

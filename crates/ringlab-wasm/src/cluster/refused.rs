@@ -2,7 +2,7 @@
 
 use ringlab::store::model::settings::SettingError;
 use ringlab_sim::engine::protocol::{CommandError, SpecError};
-use ringlab_sim::engine::spec::{NODE_POINTS, VIRTUAL_NODES};
+use ringlab_sim::spec::{NODE_POINTS, VIRTUAL_NODES};
 use wasm_bindgen::JsValue;
 
 use crate::errors::{error, key_error, ring_error};

@@ -12,7 +12,7 @@ const SHARED: &[&str] = &[
     "ringlab::time",
     "ringlab_sim::dataset::loading",
     "ringlab_sim::engine::protocol",
-    "ringlab_sim::engine::spec",
+    "ringlab_sim::spec",
 ];
 
 pub(super) fn check(repository: &Repository) -> Vec<Violation> {

@@ -37,6 +37,7 @@ const CRATES: &[(&str, &[&str])] = &[
         "crates/ringlab-sim/src/",
         &[
             "world",
+            "spec",
             "dataset",
             "engine",
             "campaign",

@@ -4,7 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
-use crate::engine::spec::Shape;
+use crate::spec::Shape;
 
 #[test]
 fn reports_progress_through_all_stages() {

@@ -140,7 +140,7 @@ fn rejects_out_of_range_parameters() {
 #[test]
 fn largest_datasets_stay_within_load_limit() {
     // Compute only the totals, without generating the keys.
-    let keys = crate::engine::spec::KEYS_MAX;
+    let keys = crate::spec::KEYS_MAX;
     let zipf: u64 = (1..=keys).map(|rank| zipf(rank, 1)).sum();
     let hot = hot(keys, 99);
     assert!(zipf < ringlab::keyspace::LOAD_MAX, "{zipf}");

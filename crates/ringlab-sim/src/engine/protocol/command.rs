@@ -10,7 +10,7 @@ use ringlab::store::model::settings::{Setting, SettingError};
 use serde::{Deserialize, Serialize};
 
 use super::fault::Fault;
-use crate::engine::spec::{ClusterSpec, SpecError, WRITES_MAX};
+use crate::spec::{ClusterSpec, SpecError, WRITES_MAX};
 
 /// Maximum number of layout changes queued behind the one in progress.
 pub const WAITING_MAX: usize = 64;

@@ -17,7 +17,7 @@ use super::fault::Condition;
 use super::inspection::Inspection;
 use super::settings::CurrentSettings;
 use super::trace::Trace;
-use crate::engine::spec::ClusterSpec;
+use crate::spec::ClusterSpec;
 
 /// Above this many virtual nodes the ring is drawn in bins: an arc would be thinner than a pixel.
 pub const ARCS_MAX: usize = 2_500;

@@ -271,7 +271,7 @@ fn scales_to_node_limit() {
     let first = spec.nodes[0].clone();
     let node = |id| NodeSpec {
         id: NodeId(id),
-        name: crate::engine::spec::numbered_name(id),
+        name: crate::spec::numbered_name(id),
         ..first.clone()
     };
     spec.nodes = (1..=990).map(node).collect();

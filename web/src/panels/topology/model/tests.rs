@@ -4,7 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab::ring::{NodeId, NodeSpec, Weight, Zone};
-use ringlab_sim::engine::spec::SpecError;
+use ringlab_sim::spec::SpecError;
 
 use super::*;
 

@@ -4,7 +4,7 @@ use ringlab::ring::NodeSpec;
 use ringlab::store::model::settings::Setting;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::spec::{ClusterSpec, KeySource, Settings, SpecError, Write};
+use crate::spec::{ClusterSpec, KeySource, Settings, SpecError, Write};
 
 /// Version 1 holds four store settings. All others take their defaults.
 #[derive(Deserialize)]
