@@ -9,8 +9,8 @@
 //!    the new owners.
 //! 2. A read queries the replicas and merges their versions (`get.rs`). A write goes to one
 //!    replica, which assigns its dot, and is then copied to the others (`put.rs`).
-//! 3. `Coordinator::handle_reply` counts the replies, and responds to the client once R or W have arrived
-//!    or the quorum has become impossible (`in_flight.rs`).
+//! 3. `Coordinator::handle_reply` counts the replies, and responds to the client once R or W have
+//!    arrived or the quorum has become impossible (`in_flight.rs`).
 //! 4. The request stays in flight until all replicas have replied or its deadline passes. A read
 //!    then repairs the stale replicas it found.
 //!
@@ -103,7 +103,8 @@ impl Coordinator {
     pub(crate) fn begin(
         &mut self,
         id: RequestId,
-        (command, options): (Command, Options),
+        command: Command,
+        options: Options,
         view: ClusterView<'_>,
         out: &mut Outbox<'_>,
     ) {
@@ -341,7 +342,8 @@ impl Coordinator {
     pub(crate) fn handle_generation_mismatch(
         &mut self,
         node: NodeId,
-        (id, generation): (RequestId, u64),
+        id: RequestId,
+        generation: u64,
         out: &mut Outbox<'_>,
     ) {
         if self.generations.len() >= TRACKED_PEERS_MAX && !self.generations.contains_key(&node) {

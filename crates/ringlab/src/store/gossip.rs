@@ -163,7 +163,8 @@ impl Gossip {
         &mut self,
         from: NodeId,
         probe: Probe,
-        (version, updates): (u64, Vec<GossipUpdate>),
+        version: u64,
+        updates: Vec<GossipUpdate>,
         out: &mut Outbox<'_>,
     ) {
         if version > self.version.max(self.newest_version) {

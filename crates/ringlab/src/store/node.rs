@@ -253,7 +253,7 @@ impl<D: Disk> Node<D> {
             }
             Message::OtherLife { request, life } => {
                 self.coordinator
-                    .handle_generation_mismatch(from, (request, life), out);
+                    .handle_generation_mismatch(from, request, life, out);
             }
             Message::Read { .. }
             | Message::Write { .. }
@@ -320,7 +320,7 @@ impl<D: Disk> Node<D> {
                     settings: &self.settings,
                     health: &|node| health(&self.gossip, layout, self.id, node),
                 };
-                self.coordinator.begin(id, (command, options), view, out);
+                self.coordinator.begin(id, command, options, view, out);
             }
             _ => refuse(id, Refusal::NotInCluster, out),
         }

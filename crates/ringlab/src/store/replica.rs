@@ -10,7 +10,7 @@ pub mod journal;
 
 mod dedup;
 mod durability;
-mod hint_storage;
+pub(super) mod hint_storage;
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -162,7 +162,8 @@ impl<D: Disk> Replica<D> {
         &mut self,
         from: NodeId,
         request: RequestId,
-        (key, intended): (&Key, Option<NodeId>),
+        key: &Key,
+        intended: Option<NodeId>,
         out: &mut Outbox<'_>,
     ) {
         let siblings = match intended {
@@ -202,7 +203,8 @@ impl<D: Disk> Replica<D> {
         &mut self,
         from: NodeId,
         request: RequestId,
-        (key, intended): (&Key, Option<NodeId>),
+        key: &Key,
+        intended: Option<NodeId>,
         write: &NewVersion,
         out: &mut Outbox<'_>,
     ) {
@@ -258,7 +260,8 @@ impl<D: Disk> Replica<D> {
         &mut self,
         from: NodeId,
         request: RequestId,
-        (key, intended): (&Key, Option<NodeId>),
+        key: &Key,
+        intended: Option<NodeId>,
         siblings: &Siblings,
         out: &mut Outbox<'_>,
     ) {

@@ -161,7 +161,8 @@ impl Collector {
     pub(crate) fn handle_confirmation(
         &mut self,
         from: NodeId,
-        (number, indices): (u64, Vec<u32>),
+        number: u64,
+        indices: Vec<u32>,
         context: &GcContext<'_>,
         out: &mut Outbox<'_>,
     ) {

@@ -74,7 +74,7 @@ fn put() -> Command {
 
 fn begin(coordinator: &mut Coordinator, layout: &Layout) -> Vec<(NodeId, Message)> {
     sends(run(coordinator, |coordinator, out| {
-        coordinator.begin(ID, (put(), Options::default()), view(layout), out);
+        coordinator.begin(ID, put(), Options::default(), view(layout), out);
     }))
 }
 
@@ -252,7 +252,7 @@ fn resends_write_once_per_new_generation() {
     assert_eq!(generation, 0);
     let mut report_generation = |generation| {
         sends(run(&mut coordinator, |coordinator, out| {
-            coordinator.handle_generation_mismatch(issuer, (ID, generation), out);
+            coordinator.handle_generation_mismatch(issuer, ID, generation, out);
         }))
     };
     assert_eq!(write_target(&report_generation(3)), (issuer, 3));
@@ -269,7 +269,7 @@ fn resends_write_once_per_new_generation() {
     reply(&mut coordinator, issuer, Reply::Declined);
     let next = RequestId { number: 7, leg: 0 };
     let sent = run(&mut coordinator, |coordinator, out| {
-        coordinator.begin(next, (put(), Options::default()), view(&layout), out);
+        coordinator.begin(next, put(), Options::default(), view(&layout), out);
     });
     assert_eq!(write_target(&sends(sent)), (issuer, 3));
 }
@@ -279,8 +279,8 @@ fn generation_cache_is_bounded() {
     let mut coordinator = Coordinator::default();
     for node in 0..TRACKED_PEERS_MAX as u32 + 10 {
         run(&mut coordinator, |coordinator, out| {
-            coordinator.handle_generation_mismatch(NodeId(node), (ID, 7), out);
-            coordinator.handle_generation_mismatch(NodeId(node), (ID, 8), out);
+            coordinator.handle_generation_mismatch(NodeId(node), ID, 7, out);
+            coordinator.handle_generation_mismatch(NodeId(node), ID, 8, out);
         });
         assert_eq!(coordinator.generations[&NodeId(node)], 8);
     }
@@ -294,7 +294,7 @@ fn rejects_requests_when_overloaded() {
     let mut ask = |number| {
         let id = RequestId { number, leg: 0 };
         run(&mut coordinator, |coordinator, out| {
-            coordinator.begin(id, (put(), Options::default()), view(&layout), out);
+            coordinator.begin(id, put(), Options::default(), view(&layout), out);
         })
     };
     for number in 0..REQUESTS_IN_FLIGHT_MAX as u64 {
@@ -309,7 +309,7 @@ fn empty_ring_fails_immediately() {
     let layout = Layout::settled(1, Arc::new(Ring::new(4).unwrap()), SETTINGS.quorum_config());
     let mut coordinator = Coordinator::default();
     let effects = run(&mut coordinator, |coordinator, out| {
-        coordinator.begin(ID, (put(), Options::default()), view(&layout), out);
+        coordinator.begin(ID, put(), Options::default(), view(&layout), out);
     });
     assert_eq!(answer(&effects), Some(&no_replies(1)));
 }
@@ -328,7 +328,7 @@ fn skips_down_issuers_and_rejects_impossible_quorum() {
                 health,
                 ..view(&layout)
             };
-            coordinator.begin(ID, (put(), Options::default()), view, out);
+            coordinator.begin(ID, put(), Options::default(), view, out);
         })
     };
     let issuer = |effects| sends(effects)[0].0;
@@ -390,7 +390,7 @@ fn fallback_timeout_restarts_on_replication() {
     };
     let mut coordinator = Coordinator::default();
     let sent = sends(run(&mut coordinator, |coordinator, out| {
-        coordinator.begin(ID, (put(), options), view(&layout), out);
+        coordinator.begin(ID, put(), options, view(&layout), out);
     }));
     let effects = reply(&mut coordinator, sent[0].0, Reply::Record(record()));
     let waits = |effect: &Effect| {

@@ -129,7 +129,7 @@ fn ignores_ack_for_older_probe() {
             number: answered,
         };
         run_at(Instant::ZERO, &mut gossip, |gossip, out| {
-            gossip.receive(NodeId(1), probe, (1, Vec::new()), out);
+            gossip.receive(NodeId(1), probe, 1, Vec::new(), out);
         });
         assert_eq!(gossip.pending_probe.is_some(), still_pending);
     }
@@ -162,7 +162,7 @@ fn reports_newer_layout_once() {
     let mut behind = Vec::new();
     for version in [1, 3, 2, 3, 4] {
         let effects = run_at(Instant::ZERO, &mut gossip, |gossip, out| {
-            gossip.receive(NodeId(1), probe, (version, Vec::new()), out);
+            gossip.receive(NodeId(1), probe, version, Vec::new(), out);
         });
         behind.extend(effects.into_iter().filter_map(|effect| match effect {
             Effect::Observe(event) => Some(event),

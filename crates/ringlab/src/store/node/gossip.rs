@@ -59,7 +59,7 @@ impl<D: Disk> Node<D> {
             return;
         }
         self.update_waiting_flag();
-        self.gossip.receive(from, probe, (version, updates), out);
+        self.gossip.receive(from, probe, version, updates, out);
     }
 
     /// Sets the gossip flag that asks peers for the outcome of the change in progress.

@@ -54,7 +54,7 @@ impl<D: Disk> Node<D> {
     pub(super) fn handle_hint_ack(&mut self, from: NodeId, hint: HintId, out: &mut Outbox<'_>) {
         let layout = self.membership.layout();
         let owners = |key: &Key| layout.map_or_else(Vec::new, |layout| settled_owners(layout, key));
-        self.replica.handle_hint_ack((from, hint), owners, out);
+        self.replica.handle_hint_ack(from, hint, owners, out);
     }
 }
 

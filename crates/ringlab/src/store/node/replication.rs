@@ -12,6 +12,7 @@ use crate::store::protocol::layout::{Layout, Stage, Step};
 use crate::store::protocol::message::{Event, MembershipMessage, Message, NodeState};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::handoff::HintKey;
+use crate::store::replica::hint_storage::HintDelivery;
 use crate::store::replica::journal::Entry;
 use crate::store::storage::disk::Disk;
 
@@ -61,9 +62,14 @@ impl<D: Disk> Node<D> {
             {
                 self.membership
                     .track_unowned(&key, intended, stage, &mut self.replica, out);
-                let (target, contents) = ((&key, intended), (&siblings, age));
-                self.replica
-                    .receive_hint((from, hint), target, contents, out);
+                let delivery = HintDelivery {
+                    hint,
+                    key: &key,
+                    intended,
+                    siblings: &siblings,
+                    age,
+                };
+                self.replica.receive_hint(from, delivery, out);
             }
             Message::HandedOver { hint } => self.handle_hint_ack(from, hint, out),
             // A rejected repair is dropped, and a rejected hint stays with its sender.
@@ -84,7 +90,7 @@ impl<D: Disk> Node<D> {
                 if self.is_responsible(&key, intended, stage)
                     && self.has_complete_data(&key, intended)
                 {
-                    self.replica.read(from, request, (&key, intended), out);
+                    self.replica.read(from, request, &key, intended, out);
                 } else {
                     out.send(from, Message::Declined { request });
                 }
@@ -114,7 +120,7 @@ impl<D: Disk> Node<D> {
                     self.membership
                         .track_unowned(&key, intended, stage, &mut self.replica, out);
                     self.replica
-                        .write(from, request, (&key, intended), &write, out);
+                        .write(from, request, &key, intended, &write, out);
                 } else {
                     out.send(from, Message::Declined { request });
                 }
@@ -129,9 +135,8 @@ impl<D: Disk> Node<D> {
                 if self.accepts_write(&key, intended, stage) {
                     self.membership
                         .track_unowned(&key, intended, stage, &mut self.replica, out);
-                    let target = (&key, intended);
                     self.replica
-                        .replicate(from, request, target, &siblings, out);
+                        .replicate(from, request, &key, intended, &siblings, out);
                 } else {
                     out.send(from, Message::Declined { request });
                 }

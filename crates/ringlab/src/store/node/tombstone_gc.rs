@@ -40,7 +40,7 @@ impl<D: Disk> Node<D> {
                 places: indices,
             } => {
                 let (collector, context, _) = self.gc_context();
-                collector.handle_confirmation(from, (number, indices), &context, out);
+                collector.handle_confirmation(from, number, indices, &context, out);
             }
             TombstoneGcMessage::Forget {
                 stage,

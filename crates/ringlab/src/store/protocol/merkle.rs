@@ -202,7 +202,7 @@ impl Tree {
     ///
     /// # Errors
     ///
-    /// Returns [`Incomparable`] if the trees have different scopes.
+    /// Returns [`ScopeMismatch`] if the trees have different scopes.
     pub fn differing(&self, other: &Self) -> Result<Vec<u32>, ScopeMismatch> {
         self.scope.comparable(other.scope)?;
         let mut differing = vec![0];

@@ -376,7 +376,8 @@ impl Hints {
     /// sent.
     pub(crate) fn handle_ack(
         &mut self,
-        (from, hint): (NodeId, HintId),
+        from: NodeId,
+        hint: HintId,
         owners: impl Fn(&Key) -> Vec<NodeId>,
         out: &mut Outbox<'_>,
     ) -> Option<HintKey> {

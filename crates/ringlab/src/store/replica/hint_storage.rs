@@ -14,15 +14,33 @@ use crate::store::storage::disk::Disk;
 
 use super::Replica;
 
+/// A hint received in a [`Message::HandOver`].
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct HintDelivery<'a> {
+    /// The sender's ID for the hint, echoed in the acknowledgement.
+    pub(crate) hint: HintId,
+    pub(crate) key: &'a Key,
+    /// The intended replica, if it is not the receiver.
+    pub(crate) intended: Option<NodeId>,
+    pub(crate) siblings: &'a Siblings,
+    pub(crate) age: Duration,
+}
+
 impl<D: Disk> Replica<D> {
     /// Stores a delivered hint: as a local record, or as a hint again if `intended` is set.
     pub(crate) fn receive_hint(
         &mut self,
-        (from, hint): (NodeId, HintId),
-        (key, intended): (&Key, Option<NodeId>),
-        (siblings, age): (&Siblings, Duration),
+        from: NodeId,
+        delivery: HintDelivery<'_>,
         out: &mut Outbox<'_>,
     ) {
+        let HintDelivery {
+            hint,
+            key,
+            intended,
+            siblings,
+            age,
+        } = delivery;
         if self.hints.admit(siblings, out.now)
             && let Some(record) = self.store_with_age(key, intended, siblings, age, out)
         {
@@ -50,11 +68,12 @@ impl<D: Disk> Replica<D> {
     /// Handles the acknowledgement of a hint by a replica or successor.
     pub(crate) fn handle_hint_ack(
         &mut self,
-        ack: (NodeId, HintId),
+        from: NodeId,
+        hint: HintId,
         owners: impl Fn(&Key) -> Vec<NodeId>,
         out: &mut Outbox<'_>,
     ) {
-        if let Some(hint_key) = self.hints.handle_ack(ack, owners, out) {
+        if let Some(hint_key) = self.hints.handle_ack(from, hint, owners, out) {
             self.journal_hint_removal(hint_key, out);
         }
     }
@@ -79,7 +98,7 @@ impl<D: Disk> Replica<D> {
         for (hint, key, siblings) in self.hints.own_orphans(&owners) {
             if let Some(record) = self.store(&key, None, &siblings, out) {
                 self.append(record, None, out);
-                self.handle_hint_ack((out.id, hint), &owners, out);
+                self.handle_hint_ack(out.id, hint, &owners, out);
             }
         }
     }

@@ -60,7 +60,7 @@ impl Fixture {
     fn confirm(&mut self, from: NodeId, number: u64) -> Vec<NodeId> {
         let (collector, context) = (&mut self.collector, context(&self.layout));
         let sent = sent_by(self.primary, 101, |out| {
-            collector.handle_confirmation(from, (number, vec![0]), &context, out);
+            collector.handle_confirmation(from, number, vec![0], &context, out);
         });
         sent.into_iter().map(|(to, _)| to).collect()
     }
@@ -241,7 +241,7 @@ fn backlog_triggers_early_round() {
     for node in (0..NODES).map(NodeId) {
         let indices = (0..TOMBSTONES_PER_CHECK_MAX as u32).collect();
         let (collector, context) = (&mut fixture.collector, context(&fixture.layout));
-        collector.handle_confirmation(node, (number, indices), &context, &mut out);
+        collector.handle_confirmation(node, number, indices, &context, &mut out);
     }
     let is_soon = |effect: &&Effect| {
         matches!(effect, Effect::SetTimer { id: TimerId::Collection, at }

@@ -56,7 +56,7 @@ impl Fixture {
 
     fn begin(&mut self, number: u64, command: Command, options: Options) -> Vec<Effect> {
         let id = RequestId { number, leg: 0 };
-        self.run(|coordinator, view, out| coordinator.begin(id, (command, options), view, out))
+        self.run(|coordinator, view, out| coordinator.begin(id, command, options, view, out))
     }
 
     fn reply(&mut self, number: u64, from: NodeId, reply: Reply) -> Vec<Effect> {

@@ -177,7 +177,7 @@ impl GossipCluster {
         };
         let before = statuses(self);
         self.with_node(to, |gossip, out| {
-            gossip.receive(from, probe, (version, updates), out);
+            gossip.receive(from, probe, version, updates, out);
         });
         let after = statuses(self);
         let is_monotonic = before

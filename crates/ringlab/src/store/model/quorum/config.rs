@@ -63,7 +63,7 @@ impl QuorumConfig {
     ///
     /// # Errors
     ///
-    /// Returns a [`SizesError`] for the first value that is out of range.
+    /// Returns a [`QuorumConfigError`] for the first value that is out of range.
     pub const fn check(&self) -> Result<(), QuorumConfigError> {
         let (n, most) = (self.replication.n, REPLICAS_MAX as u32);
         if n == 0 || n > most {

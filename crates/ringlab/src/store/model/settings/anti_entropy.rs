@@ -57,7 +57,7 @@ impl AntiEntropy {
     ///
     /// # Errors
     ///
-    /// Returns a [`SettingsError`] if either value is invalid.
+    /// Returns an [`AntiEntropySettingsError`] if either value is invalid.
     pub fn new(interval: Duration, buckets: u32) -> Result<Self, AntiEntropySettingsError> {
         if !(EXCHANGE_INTERVAL_MIN..=EXCHANGE_INTERVAL_MAX).contains(&interval) {
             return Err(AntiEntropySettingsError::ExchangeInterval(interval));

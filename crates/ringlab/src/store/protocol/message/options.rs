@@ -76,7 +76,7 @@ impl Options {
     ///
     /// # Errors
     ///
-    /// Returns [`SizesError`] if an override is zero or too large.
+    /// Returns [`QuorumConfigError`] if an override is zero or too large.
     pub fn quorum_config(&self, cluster: QuorumConfig) -> Result<QuorumConfig, QuorumConfigError> {
         let max_n = cluster.replication.n;
         let n = self.n.unwrap_or(max_n);

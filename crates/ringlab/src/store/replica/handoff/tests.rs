@@ -131,7 +131,7 @@ fn ignores_ack_for_outdated_hint() {
     let owners = |_: &Key| vec![NodeId(1)];
     let ack = |hints: &mut Hints, id| {
         run_at(Instant::ZERO, |out| {
-            hints.handle_ack((NodeId(1), id), owners, out)
+            hints.handle_ack(NodeId(1), id, owners, out)
         })
         .0
     };
@@ -193,7 +193,7 @@ fn delivers_orphan_to_all_owners() {
     assert_eq!((key, siblings), (&hint_key(1, 1).0, &cell(1)));
     let confirmed = |hints: &mut Hints, from| {
         run_at(Instant::ZERO, |out| {
-            hints.handle_ack((from, *id), owners_of, out)
+            hints.handle_ack(from, *id, owners_of, out)
         })
         .0
     };
@@ -247,7 +247,7 @@ fn non_orphan_needs_ack_from_replica_or_all_successors() {
     let id = *hints.ids.first_key_value().unwrap().0;
     let confirmed = |hints: &mut Hints, from, owners: &[NodeId]| {
         run_at(Instant::ZERO, |out| {
-            hints.handle_ack((from, id), |_| owners.to_vec(), out)
+            hints.handle_ack(from, id, |_| owners.to_vec(), out)
         })
         .0
     };
@@ -270,10 +270,7 @@ fn non_orphan_needs_ack_from_replica_or_all_successors() {
     });
     let mut confirmed = |from| {
         let owners = |_: &Key| vec![NodeId(1)];
-        run_at(Instant::ZERO, |out| {
-            hints.handle_ack((from, id), owners, out)
-        })
-        .0
+        run_at(Instant::ZERO, |out| hints.handle_ack(from, id, owners, out)).0
     };
     assert_eq!(confirmed(NodeId(5)), None, "one successor is outstanding");
     assert_eq!(confirmed(NodeId(6)), Some(hint_key(1, 1)));
@@ -295,7 +292,7 @@ fn skips_acked_and_former_successors() {
     let (removed, recipients) = round(&mut hints, &[5, 6]);
     assert_eq!((removed, recipients), (vec![], vec![NodeId(5), NodeId(6)]));
     let confirmed = run_at(Instant::ZERO, |out| {
-        hints.handle_ack((NodeId(5), id), |_| vec![NodeId(1)], out)
+        hints.handle_ack(NodeId(5), id, |_| vec![NodeId(1)], out)
     });
     assert_eq!(confirmed.0, None);
     assert_eq!(round(&mut hints, &[5, 6]), (vec![], vec![NodeId(6)]));
