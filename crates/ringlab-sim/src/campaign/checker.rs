@@ -37,7 +37,7 @@ pub(crate) use lost_updates::PAIRS_MAX;
 /// Maximum number of violations recorded per invariant and run. More would be repetitive.
 const VIOLATIONS_MAX: usize = 5;
 
-/// An invariant of the store. Labels such as D1 refer to the list in `docs/tests.md`.
+/// An invariant of the store. Labels such as D1 refer to the list in `docs/invariants.md`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Check {
     /// D1: at an acknowledgement, W nodes have the write on disk.

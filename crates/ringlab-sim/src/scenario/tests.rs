@@ -86,10 +86,10 @@ fn scenarios_produce_expected_output() {
     }
 }
 
-/// Returns the backticked names, except paths, in the guide's sections that have a scenario column.
+/// Returns the backticked names, except paths, in the guide's "Scenarios" section.
 fn documented() -> Vec<&'static str> {
     let sections = DOCUMENT.split("\n## ");
-    let sections = sections.filter(|section| section.contains(" | scenario | "));
+    let sections = sections.filter(|section| section.starts_with("Scenarios\n"));
     let quoted = sections.flat_map(|section| section.split('`').skip(1).step_by(2));
     quoted.filter(|name| !name.contains(['/', '.'])).collect()
 }

@@ -28,7 +28,7 @@ fn every_bug_is_caught() {
     }
 }
 
-const DOCUMENT: &str = include_str!("../../../../../docs/tests.md");
+const DOCUMENT: &str = include_str!("../../../../../docs/invariants.md");
 
 /// The number of invariants in each lettered group.
 const INVARIANTS: [(char, u32); 10] = [
@@ -47,7 +47,7 @@ const INVARIANTS: [(char, u32); 10] = [
 #[test]
 fn docs_list_every_invariant_in_order() {
     let lines = DOCUMENT.lines();
-    let table = lines.skip_while(|line| !line.starts_with("| invariant |"));
+    let table = lines.skip_while(|line| !line.starts_with("| Invariant |"));
     let rows = table.skip(2).take_while(|line| line.starts_with('|'));
     let labels = rows.filter_map(|row| row.trim_start_matches("| ").split_once(':'));
     let mut labels: Vec<String> = labels.map(|(label, _)| label.to_owned()).collect();
@@ -62,10 +62,10 @@ fn docs_list_every_invariant_in_order() {
 #[test]
 fn docs_pair_every_bug_with_its_check() {
     for (bug, check) in CAUGHT_BY {
-        let (bug, check) = (format!("`{bug:?}`"), format!("| `{check:?}` |"));
+        let (bug, check) = (format!("`{bug:?}`"), format!("[`{check:?}`]"));
         let mut lines = DOCUMENT.lines();
         let is_listed = lines.any(|line| line.contains(&check) && line.contains(&bug));
-        assert!(is_listed, "docs/tests.md: {check} {bug}");
+        assert!(is_listed, "docs/invariants.md: {check} {bug}");
     }
 }
 

@@ -1,5 +1,5 @@
-//! Placement invariants, labelled R1 to R6 as in `docs/tests.md`. Nodes are compared by name, so
-//! that any dependence on ids is caught.
+//! Placement invariants, labelled R1 to R6 as in `docs/invariants.md`. Nodes are compared by name,
+//! so that any dependence on ids is caught.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
