@@ -336,7 +336,7 @@ fn redis_validates_slots() {
     );
     let mut cluster = RedisCluster::new(&duplicate[..1]).unwrap();
     assert_eq!(cluster.slots_without_master(), 16_284);
-    assert_eq!(redis_slot(b"{}{a}"), redis_slot(b"{}{a}"));
+    assert_eq!(redis_slot(b"{}{a}"), 13_650, "the whole key is hashed");
     assert_ne!(
         redis_slot(b"{}{a}"),
         redis_slot(b"a"),

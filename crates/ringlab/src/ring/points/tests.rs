@@ -93,7 +93,7 @@ fn most_lookups_need_one_line() {
         let misses = misses.count();
         assert!(misses < 4_000, "{nodes} nodes: {misses} of 100,000");
         assert!(
-            !ring.points.spilled.is_empty() || nodes < 1_000,
+            ring.points.spilled.iter().any(|map| !map.is_empty()) || nodes < 1_000,
             "large rings must exercise spilling"
         );
     }
