@@ -1,6 +1,6 @@
 //! The interactive simulator behind the dashboard and the npm package.
 //!
-//! An [`Engine`] builds a cluster from a [`Situation`], applies commands to it and reports
+//! An [`Engine`] builds a cluster from a [`ClusterSpec`], applies commands to it and reports
 //! snapshots. The types it exchanges with its caller are in [`protocol`].
 //!
 //! Membership and store settings change through the cluster's own protocols, message by message.
@@ -124,8 +124,8 @@ impl Engine {
     ///
     /// # Errors
     ///
-    /// Returns [`CommandError::Situation`] if the spec fails [`Situation::check`], or [`CommandError::Ring`]
-    /// if its nodes do not form a valid ring.
+    /// Returns [`CommandError::Situation`] if the spec fails [`ClusterSpec::check`], or
+    /// [`CommandError::Ring`] if its nodes do not form a valid ring.
     pub fn new(spec: ClusterSpec, keyspace: Arc<Keyspace>) -> Result<Self, CommandError> {
         spec.check().map_err(CommandError::Situation)?;
         let spec = Arc::new(spec);

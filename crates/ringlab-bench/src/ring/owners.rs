@@ -8,7 +8,8 @@ use super::metric::Metric;
 /// Number of keys compared between instances. Kept small because some crates are slow.
 const COMPARED: usize = 1_000;
 
-/// Returns no samples unless [`Competitor::owner`] is implemented. Balance is measured only for rings.
+/// Returns no samples unless [`Competitor::owner`] is implemented. Balance is measured only for
+/// rings.
 pub(crate) fn samples(
     entry: &Entry,
     competitor: &dyn Competitor,

@@ -61,7 +61,7 @@ pub enum Fault {
     MisdirectedWrites(NodeIndex, OneIn),
     /// Makes syncs report success without persisting data, then cuts the power.
     LyingSyncs(NodeIndex),
-    /// Stops a node for good and erases its disk.
+    /// Stops a node permanently and erases its disk.
     Wipe(NodeIndex),
     /// Shifts a node's clock by a signed number of microseconds.
     Skew(NodeIndex, i64),

@@ -366,7 +366,7 @@ impl<'a> Run<'a> {
     }
 
     /// Returns the guarantees that hold under the weakest settings used in the run.
-    fn promises(&self) -> Guarantees {
+    fn guarantees(&self) -> Guarantees {
         let bounds = &self.settings_bounds;
         let quorums_overlap = bounds.quorums_overlap() && !bounds.is_sloppy() && !self.ever_lost;
         let keeps_siblings = !bounds.may_drop_writes();
@@ -402,7 +402,7 @@ impl<'a> Run<'a> {
             violations: self.findings.violations().to_vec(),
             history: (history.events(), history.digest()),
             chronicle: OperationHistory {
-                promises: self.promises(),
+                promises: self.guarantees(),
                 deeds: self.users.operations().to_vec(),
             },
             dropped,

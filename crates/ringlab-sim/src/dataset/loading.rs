@@ -97,8 +97,8 @@ impl Loader {
     /// ```
     /// use ringlab_sim::dataset::loading::Loader;
     /// use ringlab_sim::spec::{DatasetSpec, Shape};
-    /// let population = DatasetSpec { shape: Shape::Uniform, keys: 1_000, seed: 7 };
-    /// let mut loader = Loader::generate(population)?;
+    /// let spec = DatasetSpec { shape: Shape::Uniform, keys: 1_000, seed: 7 };
+    /// let mut loader = Loader::generate(spec)?;
     /// let loaded = loop {
     ///     if let Some(loaded) = loader.step() {
     ///         break loaded;

@@ -1,10 +1,10 @@
 //! Node generators and helpers shared by the ring tests.
 
 pub(crate) mod collision;
+mod injected_bugs;
 mod invariants;
 mod lookup;
 pub(crate) mod model;
-mod planted;
 mod validation;
 mod vectors;
 

@@ -52,8 +52,8 @@ impl Fault {
     /// Starts the fault for `duration`. `number` must be unique among faults.
     ///
     /// Returns a deadline and the active fault. At the deadline the caller must call
-    /// [`Ongoing::next_cycle`], followed by [`Ongoing::end`] if that returns `None`. Returns `None` if
-    /// the fault needs no cleanup or the cluster has no nodes.
+    /// [`ActiveFault::next_cycle`], followed by [`ActiveFault::end`] if that returns `None`.
+    /// Returns `None` if the fault needs no cleanup or the cluster has no nodes.
     pub fn begin(
         self,
         cluster: &mut Cluster,

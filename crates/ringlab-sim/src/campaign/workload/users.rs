@@ -115,7 +115,7 @@ impl Users {
     }
 
     /// Returns the earliest timeout or retry deadline. The caller must call
-    /// [`give_up`](Self::handle_timeout) at that time.
+    /// [`handle_timeout`](Self::handle_timeout) at that time.
     #[must_use]
     pub fn next_at(&self) -> Option<Instant> {
         let active = self.users.iter().filter_map(|user| user.active.as_ref());

@@ -28,7 +28,7 @@ pub const UNDO_MAX: usize = 100;
 /// An engine's state at one instant. Sections that the caller already has are `None`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Snapshot {
-    /// The [`Ask::number`](super::Ask::number) that this answers.
+    /// The [`PollRequest::number`](super::PollRequest::number) that this answers.
     pub number: u64,
     /// Simulated time.
     pub now: Instant,

@@ -33,7 +33,8 @@ impl Cluster {
     }
 
     /// Sends a request directly to a coordinator, without retries or a timeout. The reply, if any,
-    /// is observed as [`Observation::Told`]. `id` must not reuse a number passed to [`submit`](Self::submit).
+    /// is observed as [`Observation::Told`]. `id` must not reuse a number passed to
+    /// [`submit`](Self::submit).
     pub fn request(&mut self, coordinator: NodeId, id: RequestId, command: Command) {
         self.request_with(Options::default(), coordinator, id, command);
     }

@@ -51,8 +51,8 @@ pub enum Observation {
 }
 
 impl Cluster {
-    /// Starts recording observations for [`Cluster::take_observations`]. They include events, which no
-    /// longer go to [`Cluster::take_events`].
+    /// Starts recording observations for [`Cluster::take_observations`]. They include events, which
+    /// no longer go to [`Cluster::take_events`].
     pub fn record_observations(&mut self) {
         self.observations.get_or_insert_default();
     }

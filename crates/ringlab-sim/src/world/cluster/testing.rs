@@ -16,8 +16,8 @@ impl Cluster {
     /// Creates a cluster with custom storage settings and `users` clients, in which removed nodes
     /// keep running. The caller must set the coordinators of each client.
     ///
-    /// The first layout has version 1. Gossip treats version 0 as "no layout", so a node left behind
-    /// at that version would not be sent the current one.
+    /// The first layout has version 1. Gossip treats version 0 as "no layout", so a node left
+    /// behind at that version would not be sent the current one.
     #[must_use]
     pub fn for_testing(
         origin: InitialState,
