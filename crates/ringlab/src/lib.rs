@@ -13,6 +13,8 @@
 //! | use another algorithm, or reproduce nginx, Redis or Cassandra | [`placement`] |
 //! | run the store: client, coordinator and replicas | [`store`] |
 
+#![doc(test(attr(deny(deprecated))))]
+
 pub mod ring;
 pub mod keyspace;
 pub mod placement;

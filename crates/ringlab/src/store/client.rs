@@ -103,7 +103,7 @@ pub enum ClientEffect {
 ///
 /// ```
 /// use ringlab::ring::NodeId;
-/// use ringlab::store::client::{Client, ClientEffect, Wish};
+/// use ringlab::store::client::{Client, ClientEffect, ClientRequest};
 /// use ringlab::store::model::pair::Key;
 /// use ringlab::store::protocol::message::Outcome;
 ///

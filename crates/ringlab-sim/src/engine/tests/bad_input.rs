@@ -68,7 +68,11 @@ fn rejects_invalid_keys_and_values() {
     let mut refuses =
         |command, subject, reason| assert_rejected(&mut engine, command, subject, reason);
     refuses(get(""), Subject::Key, "key is empty");
-    refuses(get(&"k".repeat(65_537)), Subject::Key, "65537 bytes; 65536");
+    refuses(
+        get(&"k".repeat(65_537)),
+        Subject::Key,
+        "65537 bytes; the limit is 65536",
+    );
     refuses(
         put("k", &"v".repeat(1_048_577)),
         Subject::Value,

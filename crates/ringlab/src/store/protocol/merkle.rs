@@ -59,7 +59,7 @@ pub enum ScopeMismatch {
 /// A Merkle tree over the written records in a set of ranges.
 ///
 /// ```
-/// use ringlab::store::protocol::merkle::{Incomparable, Tree};
+/// use ringlab::store::protocol::merkle::{ScopeMismatch, Tree};
 /// use ringlab::store::model::pair::{Key, Value};
 /// use ringlab::ring::TokenRange;
 /// use ringlab::ring::hash::Token;

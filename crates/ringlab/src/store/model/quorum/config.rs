@@ -9,7 +9,7 @@ use crate::ring::{REPLICAS_MAX, Replication, Spread};
 /// membership change.
 ///
 /// ```
-/// use ringlab::store::model::quorum::{QuorumConfig, SizesError};
+/// use ringlab::store::model::quorum::{QuorumConfig, QuorumConfigError};
 /// use ringlab::ring::{Replication, Spread};
 /// let replication = Replication { n: 3, spread: Spread::Any };
 /// let config = QuorumConfig { replication, r: 1, w: 3 };
