@@ -2,15 +2,24 @@
 
 const PACKAGES = ['consistent-hash 1.2.2', 'node-hashring 1.0.2', 'effect 4.2.1', 'ketama 1.0.0', 'hashring 3.2.0'];
 
-// Compares an uncached lookup with the fastest other package.
+/** @typedef {{ count: number, rows: { name: string, time: number }[] }} Table */
+
+/**
+ * Compares an uncached lookup with the fastest other package.
+ * @param {Table} table
+ */
 function lookupTarget({ count, rows }) {
-  const time = (name) => rows.find((row) => row.name === name).time;
+  /** @param {string} name */
+  const time = (name) => rows.find((row) => row.name === name)?.time ?? NaN;
   const fastest = PACKAGES.reduce((best, name) => (time(name) < time(best) ? name : best));
   const figure = time(fastest) / time('ringlab');
   return { what: `lookup, ${count} nodes: speedup over ${fastest}`, figure, limit: '> 1', met: figure > 1 };
 }
 
-// `tables` holds the lookup times. `mismatches` counts the test vector keys whose owners differ.
+/**
+ * @param {Table[]} tables Lookup times for each node count.
+ * @param {number} mismatches The number of test vector keys whose owners differ.
+ */
 export function targets(tables, mismatches) {
   return [
     ...tables.map(lookupTarget),
