@@ -35,7 +35,7 @@ test('every setting of the store is listed with what there is to say of it', asy
     'from the start',
     '3 h',
     '1 ms – 365 d',
-    'how long a hint is kept; below tombstone-grace',
+    'how long a hint is kept; less than tombstone-grace',
     "Cassandra's max_hint_window",
   ]);
   await expect(ringlab.setting('hint-lifetime')).toHaveValue('3 h');

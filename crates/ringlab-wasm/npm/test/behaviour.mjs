@@ -364,7 +364,7 @@ function cluster({ Cluster, Keyspace }) {
     assert.deepEqual(cluster.get('k', { r: 1 }).texts, ['v']);
     const ben = cluster.client('ben');
     assert.equal(ben.put('k', 'w', { r: 1, w: 1, merge: 'last-writer-wins' }).outcome, 'stored');
-    assert.match(cluster.get('k', { r: 4 }).reason, /4 is asked for/);
+    assert.match(cluster.get('k', { r: 4 }).reason, /R is 4; it must be from 1/);
     assert.throws(() => cluster.get('k', { r: 9 }), refusal('BAD_SETTING', 'it must be from 1 to 8'));
     assert.throws(() => cluster.get('k', { gossip: 'off' }), refusal('BAD_SETTING', 'cluster-wide'));
   });
