@@ -2,21 +2,31 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::fs::{self, File, OpenOptions};
-use std::io::{self, ErrorKind, Write};
+use std::fs::{self, File, OpenOptions, TryLockError};
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use ringlab::store::storage::disk::{Disk, DiskError, Operation};
 
 /// Name of the file that is locked while the directory is in use.
 const LOCK_FILE: &str = ".lock";
+/// The reason given when the lock is taken.
+const LOCKED: &str =
+    "the directory is in use by another process; stop it, or use another directory";
 
 /// A [`Disk`] that stores its files in one directory, which it locks until it is dropped.
+///
+/// Running out of file descriptors is reported as [`DiskError::Full`], so a node retries.
+///
+/// Only Unix can sync a directory. Elsewhere a power failure may undo a create, rename or delete,
+/// and with it acknowledged writes.
 #[derive(Debug)]
 pub struct Directory {
     path: PathBuf,
     /// Cached file handles, by name.
     files: RefCell<BTreeMap<String, OpenFile>>,
+    /// The directory itself, kept open so that syncing it needs no free descriptor.
+    handle: Option<File>,
     /// Holds the directory lock. Closing the file releases it.
     _lock: File,
 }
@@ -36,17 +46,36 @@ impl Directory {
     /// [`DiskError`] if it cannot be created.
     pub fn open(path: impl AsRef<Path>) -> Result<Self, DiskError> {
         let path = path.as_ref().to_path_buf();
-        let lock_error = |error| to_disk_error(Operation::Name, LOCK_FILE, &error);
+        let lock_error = |error| {
+            if is_out_of_descriptors(&error) {
+                indeterminate(Operation::Name, LOCK_FILE, &error)
+            } else {
+                to_disk_error(Operation::Name, LOCK_FILE, &error)
+            }
+        };
         make_directory(&path).map_err(lock_error)?;
         let mut options = OpenOptions::new();
         options.create(true).truncate(false).write(true);
         let lock = options.open(path.join(LOCK_FILE)).map_err(lock_error)?;
-        lock.try_lock().map_err(|error| lock_error(error.into()))?;
-        Ok(Self {
+        lock.try_lock().map_err(|error| match error {
+            TryLockError::WouldBlock => lock_error(io::Error::other(LOCKED)),
+            TryLockError::Error(error) => lock_error(error),
+        })?;
+        let directory = Self {
+            handle: open_directory(&path).map_err(lock_error)?,
             path,
             files: RefCell::default(),
             _lock: lock,
-        })
+        };
+        // A killed process may have left a rename unsynced, and recovery deletes files based on it.
+        directory.sync_names(LOCK_FILE, Ok(()))?;
+        Ok(directory)
+    }
+
+    /// Returns whether `error`, from [`Directory::open`], means that the directory is already open.
+    #[must_use]
+    pub fn is_locked_error(error: &DiskError) -> bool {
+        matches!(error, DiskError::Failed { reason, .. } if reason == LOCKED)
     }
 
     /// Runs `action` on the file `name`, opening the file on first use.
@@ -60,7 +89,7 @@ impl Directory {
         if !files.contains_key(name) {
             let opened = OpenOptions::new()
                 .read(true)
-                .append(true)
+                .write(true)
                 .open(self.path.join(name));
             let opened = opened.and_then(|file| {
                 let length = file.metadata()?.len();
@@ -77,14 +106,15 @@ impl Directory {
     /// unknown which names will survive a crash.
     fn sync_names(&self, name: &str, changed: io::Result<()>) -> Result<(), DiskError> {
         changed.map_err(|error| to_disk_error(Operation::Name, name, &error))?;
-        sync_directory(&self.path).map_err(|error| indeterminate(Operation::Name, name, &error))
+        let synced = self.handle.iter().try_for_each(File::sync_all);
+        synced.map_err(|error| indeterminate(Operation::Name, name, &error))
     }
 }
 
 impl Disk for Directory {
     fn create(&mut self, name: &str) -> Result<(), DiskError> {
         let mut options = OpenOptions::new();
-        options.create_new(true).read(true).append(true);
+        options.create_new(true).read(true).write(true);
         let created = options.open(self.path.join(name));
         let file = created.map_err(|error| to_disk_error(Operation::Name, name, &error))?;
         let open = OpenFile { file, length: 0 };
@@ -94,7 +124,7 @@ impl Disk for Directory {
 
     fn append(&mut self, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
         self.with_file(name, Operation::Append, |open| {
-            let written = open.file.write_all(bytes);
+            let written = write_at(&open.file, open.length, bytes);
             if let Err(error) = written {
                 if is_full(&error) {
                     // `Full` guarantees an unchanged file, so a failed rollback is a different
@@ -120,7 +150,11 @@ impl Disk for Directory {
     }
 
     fn length(&self, name: &str) -> Result<u64, DiskError> {
-        self.with_file(name, Operation::Read, |open| Ok(open.length))
+        if let Some(open) = self.files.borrow().get(name) {
+            return Ok(open.length);
+        }
+        let length = fs::metadata(self.path.join(name)).map(|metadata| metadata.len());
+        length.map_err(|error| to_disk_error(Operation::Read, name, &error))
     }
 
     fn rename(&mut self, from: &str, to: &str) -> Result<(), DiskError> {
@@ -181,7 +215,7 @@ fn to_disk_error(operation: Operation, name: &str, error: &io::Error) -> DiskErr
         ErrorKind::NotFound => DiskError::Missing { name: name.into() },
         ErrorKind::AlreadyExists => DiskError::Exists { name: name.into() },
         ErrorKind::UnexpectedEof => DiskError::PastEnd { name: name.into() },
-        _ if is_full(error) => DiskError::Full,
+        _ if is_full(error) || is_out_of_descriptors(error) => DiskError::Full,
         _ => indeterminate(operation, name, error),
     }
 }
@@ -203,6 +237,26 @@ fn is_full(error: &io::Error) -> bool {
     )
 }
 
+fn is_out_of_descriptors(error: &io::Error) -> bool {
+    // These have no `ErrorKind`. The numbers are the same on Linux, macOS and the BSDs.
+    const ENFILE: i32 = 23;
+    const EMFILE: i32 = 24;
+    cfg!(unix) && matches!(error.raw_os_error(), Some(ENFILE | EMFILE))
+}
+
+#[cfg(unix)]
+fn write_at(file: &File, offset: u64, bytes: &[u8]) -> io::Result<()> {
+    std::os::unix::fs::FileExt::write_all_at(file, bytes, offset)
+}
+
+/// Seeks instead of using append mode, in which Windows cannot truncate a partial write.
+#[cfg(not(unix))]
+fn write_at(mut file: &File, offset: u64, bytes: &[u8]) -> io::Result<()> {
+    use std::io::{Seek, SeekFrom, Write};
+    file.seek(SeekFrom::Start(offset))?;
+    file.write_all(bytes)
+}
+
 #[cfg(unix)]
 fn read_at(file: &File, offset: u64, bytes: &mut [u8]) -> io::Result<()> {
     std::os::unix::fs::FileExt::read_exact_at(file, bytes, offset)
@@ -215,15 +269,13 @@ fn read_at(mut file: &File, offset: u64, bytes: &mut [u8]) -> io::Result<()> {
     file.read_exact(bytes)
 }
 
-#[cfg(unix)]
-fn sync_directory(path: &Path) -> io::Result<()> {
-    File::open(path)?.sync_all()
+/// Opens a directory for syncing, which only Unix supports.
+fn open_directory(path: &Path) -> io::Result<Option<File>> {
+    cfg!(unix).then(|| File::open(path)).transpose()
 }
 
-/// Does nothing: platforms that cannot sync a directory persist the entry with the file.
-#[cfg(not(unix))]
-fn sync_directory(_path: &Path) -> io::Result<()> {
-    Ok(())
+fn sync_directory(path: &Path) -> io::Result<()> {
+    open_directory(path)?.iter().try_for_each(File::sync_all)
 }
 
 #[cfg(test)]
