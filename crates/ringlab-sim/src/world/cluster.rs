@@ -363,6 +363,10 @@ impl Cluster {
             .get(&id)
             .map_or(self.now, |clock| clock.read(self.now));
         host.node.handle(now, &mut self.rng, input, &mut effects);
+        if !host.node.unrecoverable_ranges().is_empty() {
+            // The simulated operator has no backup to restore.
+            host.node.accept_data_loss(now, &mut self.rng, &mut effects);
+        }
         let loses_power = host.disk.borrow().is_off();
         if loses_power {
             // Nothing leaves a node that has lost power, but its events are still recorded.

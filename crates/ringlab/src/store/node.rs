@@ -3,14 +3,20 @@
 //! Start with [`Node::handle`], which describes how a driver runs a node.
 
 mod anti_entropy;
+mod downtime;
 mod gossip;
 mod hints;
+mod identity;
+mod options;
+mod rejoin;
 mod replication;
 mod resync;
 mod settings;
 mod startup;
 mod status;
 mod tombstone_gc;
+
+use std::time::Duration;
 
 use crate::ring::NodeId;
 use crate::store::anti_entropy::AntiEntropyState;
@@ -30,6 +36,9 @@ use crate::store::storage::disk::{Disk, MemoryDisk};
 use crate::store::tombstone_gc::Collector;
 use crate::time::Instant;
 
+use self::downtime::Downtime;
+pub use self::identity::Identity;
+pub use self::options::{StartError, StartOptions};
 use self::resync::Resync;
 pub use self::startup::{NodeResources, OpenError, format};
 pub use crate::store::membership::ownership::held_ranges;
@@ -82,6 +91,12 @@ pub struct Node<D = MemoryDisk> {
     anti_entropy: AntiEntropyState,
     tombstone_gc: Collector,
     resync: Resync,
+    /// Present if the node was started by [`Node::create`] or [`Node::recover`].
+    options: Option<StartOptions>,
+    /// When [`Input::Start`] was handled.
+    started_at: Instant,
+    /// Present while hints from before the restart may remain.
+    downtime: Option<Downtime>,
 }
 
 impl<D: Disk> Node<D> {
@@ -107,6 +122,9 @@ impl<D: Disk> Node<D> {
             anti_entropy: AntiEntropyState::default(),
             tombstone_gc: Collector::default(),
             resync: Resync::default(),
+            options: None,
+            started_at: Instant::ZERO,
+            downtime: None,
         }
     }
 
@@ -118,7 +136,9 @@ impl<D: Disk> Node<D> {
     /// - Never let `now` go backwards, and supply uniformly distributed numbers through `rng`.
     /// - Carry out the effects in order. This method does not clear `out`.
     /// - Deliver each [`Effect::Send`] to its recipient as an [`Input::Message`]. Messages may be
-    ///   lost, delayed, reordered or duplicated, but their contents and sender are trusted.
+    ///   lost, delayed, reordered or duplicated, but their contents and sender are trusted. Never
+    ///   resend one after reconnecting: a write that arrives both before and after its recipient
+    ///   restarts can be stored twice, and so outlive its deletion.
     /// - Return each [`Effect::Reply`] to the client that made the request.
     /// - Pass [`Input::Timer`] when a timer from [`Effect::SetTimer`] expires. Setting the same
     ///   timer again replaces its deadline, and [`Effect::CancelTimer`] removes it.
@@ -143,6 +163,11 @@ impl<D: Disk> Node<D> {
     ) {
         let out = &mut Outbox::new(self.id, now, rng, out);
         self.dispatch(input, out);
+        self.finish_input(out);
+    }
+
+    /// Handles the loopback messages, acknowledgements and storage errors that an input caused.
+    fn finish_input(&mut self, out: &mut Outbox<'_>) {
         loop {
             while let Some(message) = out.next_loopback() {
                 self.receive(self.id, message, out);
@@ -153,6 +178,12 @@ impl<D: Disk> Node<D> {
             }
         }
         self.replica.handle_storage_errors(out);
+    }
+
+    /// Converts `now` to the time since the Unix epoch, if the driver supplied that at startup.
+    fn unix_time(&self, now: Instant) -> Option<Duration> {
+        let at_start = self.options.as_ref()?.unix_time;
+        Some(at_start.saturating_add(now.since(self.started_at)))
     }
 
     /// Lends the other components to the membership state machine for one call.
@@ -274,6 +305,8 @@ impl<D: Disk> Node<D> {
     fn receive_background(&mut self, from: NodeId, message: Message, out: &mut Outbox<'_>) {
         match message {
             Message::Membership(message) => {
+                self.rejoin_if_listed(&message, out);
+                self.record_confirmation(from, &message);
                 let ready = self.with_membership(|membership, cx| {
                     membership.handle_message(from, message, cx, out)
                 });

@@ -59,6 +59,8 @@ pub(crate) struct Replica<D> {
     /// The process generation. It advances on restart and after data loss.
     generation: u64,
     actor: Actor,
+    /// A random offset of the layout version in `actor`. See [`Self::randomize_actors`].
+    actor_salt: u64,
     /// The last dot counter assigned. It is shared by all actors and never reset, because hints
     /// keep their actors when the node's own actor changes.
     counter: u64,
@@ -104,6 +106,7 @@ impl<D: Disk> Replica<D> {
             trees: TreeCache::default(),
             generation,
             actor,
+            actor_salt: 0,
             counter: 0,
             dedup: WriteDedup::default(),
             pending_replies: VecDeque::new(),
@@ -129,7 +132,20 @@ impl<D: Disk> Replica<D> {
     /// Switches to a new actor before receiving ranges. The transferred data may lack dots that
     /// this node assigned when it last owned them.
     pub(crate) const fn renew_actor(&mut self, version: u64) {
-        self.actor.since = actor_epoch(self.generation, version);
+        self.actor.since = actor_epoch(self.generation, version + self.actor_salt);
+    }
+
+    /// Adds 31 random bits to this run's actors. An older copy of the disk repeats generations, and
+    /// would otherwise repeat their dots. Call this once, before storing anything.
+    pub(crate) const fn randomize_actors(&mut self, entropy: u64) {
+        self.actor_salt = entropy % (1 << 31);
+        self.actor.since += self.actor_salt;
+        self.hints.skip_ids(self.actor_salt);
+    }
+
+    /// Makes the counters of all later dots exceed `floor`.
+    pub(crate) fn advance_counter(&mut self, floor: u64) {
+        self.counter = self.counter.max(floor);
     }
 
     pub(crate) const fn storage_mut(&mut self) -> &mut Storage<Lsm<D>> {

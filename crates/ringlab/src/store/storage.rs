@@ -34,6 +34,7 @@ use preloaded::{PreloadedRow, PreloadedRows};
 
 pub use batch::Batch;
 pub use engine::{SequenceNumber, Stats, StorageEngine, Work};
+pub(crate) use lsm::is_engine_file;
 pub use lsm::{
     BLOCK_BYTES, CACHE_BYTES, Corruption, FILTER_ONE_IN, LOG_SEGMENT_BYTES, Lsm, LsmError,
     LsmSettings, MEMTABLE_BYTES, MERGE_WIDTH, OutOfBounds, Part, Recovery, TABLES_MAX, TornTail,

@@ -27,13 +27,21 @@ impl MembershipState {
         let ring = layout.reads();
         let index = out.random_below(ring.len().max(1) as u64) as usize;
         if let Some(node) = ring.nodes().nth(index) {
-            let (generation, stage) = (replica.generation(), layout.stage());
-            let inquire = MembershipMessage::Inquire {
-                life: generation,
-                stage,
-            };
-            out.send(node.id, Message::Membership(inquire));
+            self.inquire(node.id, replica, out);
         }
+    }
+
+    /// Asks `peer` for its stage, and for its layout if that is newer.
+    pub(crate) fn inquire(&self, peer: NodeId, replica: &Replica<impl Disk>, out: &mut Outbox<'_>) {
+        let earliest = Stage {
+            version: 0,
+            step: Step::Announced,
+        };
+        let inquire = MembershipMessage::Inquire {
+            life: replica.generation(),
+            stage: self.layout.as_ref().map_or(earliest, Layout::stage),
+        };
+        out.send(peer, Message::Membership(inquire));
     }
 
     /// Sends the settled layout to `node`. Does nothing during a change.
@@ -82,13 +90,23 @@ impl MembershipState {
         } else {
             self.adopt_lost_layout(version, placement, cx, out);
         }
-        if let (Some(layout), Some(leader)) = (&mut self.layout, led_by) {
-            layout.set_ended_by(led_by);
-            cx.replica.write_journal(&Entry::EndedBy(leader), out);
-        }
+        self.record_ended_by(led_by, cx.replica, out);
         // With gossip disabled, this node's followers would otherwise wait forever.
         for node in followers.into_iter().flatten() {
             self.send_layout(node, out);
+        }
+    }
+
+    /// Records the leader of the change that produced an adopted layout, if it is known.
+    pub(crate) fn record_ended_by(
+        &mut self,
+        led_by: Option<NodeId>,
+        replica: &mut Replica<impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        if let (Some(layout), Some(leader)) = (&mut self.layout, led_by) {
+            layout.set_ended_by(led_by);
+            replica.write_journal(&Entry::EndedBy(leader), out);
         }
     }
 
@@ -146,14 +164,17 @@ impl MembershipState {
     }
 
     /// Adopts a layout that needed this node's acknowledgement but is missing from its disk.
-    fn adopt_lost_layout(
+    pub(crate) fn adopt_lost_layout(
         &mut self,
         version: u64,
         placement: Placement,
         cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) {
-        self.recover_from_lost_layout(&placement, cx.replica, out);
+        match self.layout {
+            Some(_) => self.recover_from_lost_layout(&placement, cx.replica, out),
+            None => self.recover_from_wipe(&placement, cx.replica, out),
+        }
         let step = Step::Released;
         self.acknowledged = Some(Stage { version, step });
         let layout = Layout::settled(version, placement.ring.clone(), placement.sizes);

@@ -161,7 +161,7 @@ impl Siblings {
     /// Resolves the siblings to one version whose context covers all the others.
     ///
     /// The highest counter wins, then the highest actor, so replicas with the same versions agree.
-    /// Timestamps are not used, because skewed clocks cannot tell which write was last.
+    /// Nodes that know the wall-clock time use it as the counter of such writes.
     #[must_use]
     pub fn last_writer_wins(&self) -> Self {
         let versions = self.versions.iter();

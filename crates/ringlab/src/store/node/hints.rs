@@ -18,12 +18,15 @@ use super::Node;
 impl<D: Disk> Node<D> {
     /// Runs one round of hint delivery.
     pub(super) fn deliver_hints(&mut self, out: &mut Outbox<'_>) {
+        self.resolve_downtime(out);
         let Some(layout) = self.membership.layout() else {
             return;
         };
         let owners = |key: &Key| settled_owners(layout, key);
         self.replica.apply_own_orphans(owners, out);
         let local = self.id;
+        let downtime = self.downtime.as_ref();
+        let is_allowed = |node| downtime.is_none_or(|downtime| downtime.allows(node));
         let is_down = |node| self.gossip.health(node) == Health::Down;
         let can_receive = |key: &Key, node| !is_down(node) && layout.keeps(node, key.token());
         let receivers = |hint: &HintKey| {
@@ -31,16 +34,19 @@ impl<D: Disk> Node<D> {
             if !is_orphan(hint, &receivers) {
                 receivers = vec![hint.1];
             }
-            receivers.retain(|&node| node != local && can_receive(&hint.0, node));
+            receivers
+                .retain(|&node| node != local && is_allowed(node) && can_receive(&hint.0, node));
             receivers
         };
         let is_leaving = self.membership.state() == NodeState::Leaving;
         let successors = |hint: &HintKey| {
             if is_leaving || is_second_copy(local, layout, hint) {
-                successors(layout, &hint.0, hint.1, local, is_down)
-            } else {
-                Vec::new()
+                let chosen = successors(layout, &hint.0, hint.1, local, is_down);
+                if chosen.iter().copied().all(is_allowed) {
+                    return chosen;
+                }
             }
+            Vec::new()
         };
         let stage = layout.stage();
         self.replica

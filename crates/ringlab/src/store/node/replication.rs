@@ -6,7 +6,7 @@
 
 use crate::ring::NodeId;
 use crate::store::model::pair::Key;
-use crate::store::model::settings::Epoch;
+use crate::store::model::settings::{Epoch, Merge};
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Stage, Step};
 use crate::store::protocol::message::{Event, MembershipMessage, Message, NodeState};
@@ -15,6 +15,7 @@ use crate::store::replica::handoff::HintKey;
 use crate::store::replica::hint_storage::HintDelivery;
 use crate::store::replica::journal::Entry;
 use crate::store::storage::disk::Disk;
+use crate::time::{Instant, micros};
 
 use super::Node;
 
@@ -117,6 +118,7 @@ impl<D: Disk> Node<D> {
                 } else if self.accepts_write(&key, intended, stage)
                     && self.has_complete_data(&key, intended)
                 {
+                    self.timestamp_next_dot(write.merge, out.now);
                     self.membership
                         .track_unowned(&key, intended, stage, &mut self.replica, out);
                     self.replica
@@ -143,6 +145,16 @@ impl<D: Disk> Node<D> {
             }
             // The callers handle all other messages.
             _ => {}
+        }
+    }
+
+    /// Makes the next dot's counter a timestamp under last-writer-wins, which ranks concurrent
+    /// versions by their counters. Otherwise the busier node's write would win, however old.
+    fn timestamp_next_dot(&mut self, merge: Merge, now: Instant) {
+        if merge == Merge::LastWriterWins
+            && let Some(time) = self.unix_time(now)
+        {
+            self.replica.advance_counter(micros(time));
         }
     }
 
@@ -209,6 +221,10 @@ impl<D: Disk> Node<D> {
         let Some(replies) = self.replica.sync(out) else {
             return;
         };
+        if self.options.is_some() {
+            let confirmed = self.replica.storage_mut().engine_mut().confirm_sync();
+            self.replica.ok_or_queue_error(confirmed);
+        }
         for (to, message) in replies {
             match &message {
                 Message::Written { request, .. } | Message::Replicated { request } => {
@@ -226,6 +242,7 @@ impl<D: Disk> Node<D> {
             let settings = is_versioned.then(|| Entry::Settings(self.versioned_settings()));
             let mut entries = self.replica.journal_entries(out.now);
             entries.extend(self.membership.journal_entries(settings));
+            entries.extend(self.heartbeat(out.now));
             self.replica.compact_journal(&entries, out.now);
         }
     }

@@ -1,22 +1,28 @@
 //! Resync: restores token ranges that were lost to corruption or a wiped disk.
 //!
 //! The node cannot tell which records it lost, so it fetches the affected ranges from every other
-//! replica, and serves them again only after all have replied.
+//! replica, and serves them again only after all have replied. A range of which no replica has an
+//! intact copy stays unavailable until an operator accepts the loss.
 
 use std::collections::VecDeque;
 
 use crate::ring::NodeId;
+use crate::ring::hash::Token;
 use crate::sorted::SortedMap;
 use crate::store::anti_entropy;
 use crate::store::membership::ownership::{held_ranges, hold_preloaded, owned_ranges};
 use crate::store::membership::recovery::schedule_resync;
-use crate::store::protocol::layout::{Layout, Placement, Stage};
-use crate::store::protocol::message::{AntiEntropyMessage, Message, NodeState};
+use crate::store::protocol::layout::{Layout, Placement, Stage, Step};
+use crate::store::protocol::message::{AntiEntropyMessage, Effect, Message, NodeState, Random};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::RangeSet;
-use crate::store::storage::disk::Disk;
+use crate::store::storage::disk::{Disk, DiskError};
+use crate::time::Instant;
 
 use super::Node;
+
+/// Set in the number of a fetch reply whose sender has corruption in the same ranges.
+const INCOMPLETE: u64 = 1 << 63;
 
 /// The progress of a resync.
 #[derive(Clone, Debug, Default)]
@@ -28,6 +34,12 @@ pub(super) struct Resync {
     sources: VecDeque<Source>,
     /// The number of the latest request, unique across generations.
     number: u64,
+    /// Owned, corrupt ranges of which no intact copy has been received.
+    missing: RangeSet,
+    /// What remained of `missing` after all sources had replied.
+    unrecoverable: RangeSet,
+    /// Ranges whose loss an operator has accepted.
+    accepted: RangeSet,
 }
 
 #[derive(Clone, Debug)]
@@ -35,17 +47,62 @@ struct Source {
     node: NodeId,
     /// Ranges not yet received from this replica.
     tokens: RangeSet,
+    /// The ranges of which this replica should have a full copy.
+    complete: RangeSet,
     /// The number of the unanswered request, if any. Retries reuse it.
     pending: Option<u64>,
 }
 
 impl<D: Disk> Node<D> {
+    /// Returns the ranges in which this node may have lost records. It serves no reads there.
+    #[must_use]
+    pub const fn corrupt_ranges(&self) -> &RangeSet {
+        self.replica.corrupt_ranges()
+    }
+
+    /// Returns the corrupt ranges of which no other replica had an intact copy. They stay
+    /// unavailable, and block membership changes, until [`Node::accept_data_loss`] is called.
+    #[must_use]
+    pub const fn unrecoverable_ranges(&self) -> &RangeSet {
+        &self.resync.unrecoverable
+    }
+
+    /// Returns the names of the corrupt files that were set aside. The node never deletes them.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the disk's files cannot be listed.
+    pub fn quarantined_files(&self) -> Result<Vec<String>, DiskError> {
+        self.storage().engine().quarantined_files()
+    }
+
+    /// Serves the [unrecoverable ranges](Node::unrecoverable_ranges) again, although keys in them may
+    /// be missing or outdated. Returns `false` if there are none.
+    ///
+    /// The driver must carry out the effects, as for [`Node::handle`].
+    pub fn accept_data_loss(
+        &mut self,
+        now: Instant,
+        rng: &mut dyn Random,
+        out: &mut Vec<Effect>,
+    ) -> bool {
+        let lost = std::mem::take(&mut self.resync.unrecoverable);
+        if lost.is_empty() {
+            return false;
+        }
+        self.resync.accepted = self.resync.accepted.union(&lost);
+        let out = &mut Outbox::new(self.id, now, rng, out);
+        self.fetch_next(out);
+        self.finish_input(out);
+        true
+    }
+
     /// Starts a resync, or moves on to the next source after a timeout.
     pub(super) fn handle_resync_timeout(&mut self, out: &mut Outbox<'_>) {
         self.replica.retry_salvage(out);
         let corrupt = self.replica.corrupt_ranges();
         let Some(layout) = self.membership.layout() else {
-            return;
+            return self.poll_for_layout(out);
         };
         if corrupt.is_empty() || self.membership.state() == NodeState::Removed {
             return;
@@ -64,14 +121,18 @@ impl<D: Disk> Node<D> {
             let peers = owners
                 .into_iter()
                 .filter(|(node, _)| !layout.has_lost(*node));
+            let mut complete = complete_copies(layout);
             let shared = peers.map(|(node, tokens)| Source {
                 node,
                 tokens: tokens.intersection(&missing),
+                complete: complete.remove(&node).unwrap_or_default(),
                 pending: None,
             });
             let sources = shared.filter(|source| !source.tokens.is_empty());
             self.resync.sources = sources.collect();
             self.resync.scope = scope;
+            self.resync.missing = missing;
+            self.resync.unrecoverable = RangeSet::default();
         }
         self.fetch_next(out);
     }
@@ -91,8 +152,9 @@ impl<D: Disk> Node<D> {
         }
         let page = anti_entropy::record_page(self.replica.storage(), tokens);
         if let Some((cells, until)) = self.replica.ok_or_queue_error(page) {
+            let lost = page_tokens(tokens, until).intersection(self.replica.corrupt_ranges());
             let fetched = AntiEntropyMessage::Fetched {
-                number,
+                number: number | if lost.is_empty() { 0 } else { INCOMPLETE },
                 cells,
                 until,
             };
@@ -115,15 +177,19 @@ impl<D: Disk> Node<D> {
         else {
             return;
         };
+        let (is_intact, number) = (number & INCOMPLETE == 0, number & !INCOMPLETE);
         let mut sources = self.resync.sources.iter_mut();
         let source = sources.find(|source| (source.node, source.pending) == (from, Some(number)));
         let Some(source) = source.filter(|_| self.membership.state() != NodeState::Removed) else {
             return;
         };
         source.pending = None;
-        source.tokens = until.map_or_else(RangeSet::default, |until| {
-            source.tokens.difference(&anti_entropy::up_to(until))
-        });
+        let received = page_tokens(&source.tokens, until);
+        source.tokens = source.tokens.difference(&received);
+        if is_intact {
+            let restored = received.intersection(&source.complete);
+            self.resync.missing = self.resync.missing.difference(&restored);
+        }
         self.resync
             .sources
             .retain(|source| !source.tokens.is_empty());
@@ -152,6 +218,11 @@ impl<D: Disk> Node<D> {
                 // This uncovered more corruption.
                 return schedule_resync(out);
             }
+            self.resync.unrecoverable = self.resync.missing.difference(&self.resync.accepted);
+            if !self.resync.unrecoverable.is_empty() {
+                let remaining = self.resync.unrecoverable.clone();
+                return self.replica.narrow_corrupt_ranges(remaining);
+            }
             self.resync = Resync {
                 number: self.resync.number,
                 ..Resync::default()
@@ -172,6 +243,25 @@ impl<D: Disk> Node<D> {
         out.send(source.node, Message::AntiEntropy(fetch));
         schedule_resync(out);
     }
+}
+
+/// Returns the part of the requested `tokens` that a page ending at `until` covers.
+fn page_tokens(tokens: &RangeSet, until: Option<Token>) -> RangeSet {
+    match until {
+        Some(until) => tokens.intersection(&anti_entropy::up_to(until)),
+        None => tokens.clone(),
+    }
+}
+
+/// Returns the ranges of which each node should have a full copy. A new owner has one from the
+/// commit on, and an old owner until its placement is retired.
+fn complete_copies(layout: &Layout) -> SortedMap<NodeId, RangeSet> {
+    let placement = match (layout.stage().step, layout.change()) {
+        (Step::Committed, _) => return owners(layout),
+        (Step::Retired, Some(change)) => &change.after,
+        _ => layout.last_settled().1,
+    };
+    held_ranges(&placement.ring, placement.sizes.replication)
 }
 
 /// Returns the ranges that each node replicates. During a change both placements count, because the

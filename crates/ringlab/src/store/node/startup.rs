@@ -8,18 +8,27 @@ use crate::store::membership::MembershipState;
 use crate::store::membership::ownership::{allowed_ranges, owned_ranges};
 use crate::store::membership::recovery::schedule_resync;
 use crate::store::model::pair::Key;
-use crate::store::model::settings::{SettingError, VersionedSettings};
+use crate::store::model::settings::{Epoch, SettingError, VersionedSettings};
 use crate::store::model::version::{Actor, Siblings};
 use crate::store::protocol::layout::{ChangeError, Layout};
-use crate::store::protocol::message::Event;
+use crate::store::protocol::message::{Event, TimerId};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::journal::{Entry, Journal, JournalError, RecoveredState};
-use crate::store::replica::{Replica, actor_epoch, lsm_settings, single_token};
+use crate::store::replica::{Replica, actor_epoch, lsm_settings, millionths, single_token};
 use crate::store::storage::disk::{Disk, DiskError, MemoryDisk};
 use crate::store::storage::{Lsm, LsmError, LsmSettings, RangeSet, Storage, StorageEngine};
 use crate::store::tombstone_gc::Collector;
 
-use super::Node;
+use super::identity::{Identity, check_unused, to_open_error};
+use super::{Node, StartError, StartOptions};
+
+/// The epoch of stored founding settings. It outranks the settings passed to a later start, and
+/// precedes every change.
+const FOUNDING_EPOCH: Epoch = Epoch {
+    number: 0,
+    by: NodeId(0),
+    life: 1,
+};
 
 /// The resources that a node runs on.
 #[derive(Clone, Debug)]
@@ -35,7 +44,8 @@ pub struct NodeResources<D> {
 /// An error from creating or opening a node.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum OpenError {
-    /// The journal cannot be read or written. If it is corrupt, wipe the disk and replace the node.
+    /// The journal cannot be read or written, or the disk was refused (see [`StartError`]). If the
+    /// journal is corrupt, wipe the disk and replace the node.
     #[error("{0}")]
     Journal(#[from] JournalError),
     /// The settings are invalid.
@@ -65,14 +75,21 @@ impl<D: Disk> NodeResources<D> {
 ///
 /// # Errors
 ///
-/// Returns [`OpenError::Journal`] if the disk fails.
+/// Returns [`OpenError::Journal`] if the disk fails or a node has already used it.
 pub fn format(disk: &mut impl Disk, layout: &Layout) -> Result<(), OpenError> {
-    let version = layout.stage().version;
-    let placement = layout.placement().clone();
-    Ok(Journal::format(
-        disk,
-        &[Entry::Generation(0), Entry::Layout(version, placement)],
-    )?)
+    format_with(disk, layout, None).map_err(to_open_error)
+}
+
+fn format_with(
+    disk: &mut impl Disk,
+    layout: &Layout,
+    settings: Option<VersionedSettings>,
+) -> Result<(), StartError> {
+    check_unused(disk)?;
+    let layout = Entry::Layout(layout.stage().version, layout.placement().clone());
+    let mut entries = vec![Entry::Generation(0), layout];
+    entries.extend(settings.map(Entry::Settings));
+    Ok(Journal::format(disk, &entries).map_err(OpenError::from)?)
 }
 
 impl Node<MemoryDisk> {
@@ -115,8 +132,60 @@ impl Node<MemoryDisk> {
 }
 
 impl<D: Disk> Node<D> {
+    /// Creates a founding member of a new cluster on an unused disk, and stores its identity, layout
+    /// and settings there. Use [`Node::recover`] for every later start, even if the disk was wiped.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`StartError::AlreadyUsed`] if a node has run on the disk, or [`StartError::Open`] if
+    /// the settings are invalid or the disk fails.
+    pub fn create(
+        options: &StartOptions,
+        settings: impl Into<VersionedSettings>,
+        layout: Layout,
+        mut resources: NodeResources<D>,
+    ) -> Result<Self, StartError> {
+        let mut settings = settings.into();
+        settings.settings.check().map_err(OpenError::from)?;
+        settings.epoch = settings.epoch.max(FOUNDING_EPOCH);
+        format_with(&mut resources.disk, &layout, Some(settings))?;
+        let mut node = Self::found(options.identity(), settings, layout, resources)?;
+        node.replica.randomize_actors(options.entropy);
+        node.options = Some(options.clone());
+        Ok(node)
+    }
+
+    /// Recovers a node like [`Node::open`], with the safeguards that need [`StartOptions`]. Use this
+    /// for real disks.
+    ///
+    /// - A disk from another cluster is refused.
+    /// - An older copy of the disk does not reuse dots.
+    /// - A wiped member refills itself from its peers.
+    /// - A node that was removed while down does not deliver expired hints.
+    /// - Last-writer-wins orders concurrent writes by time.
+    /// - Corruption is detected in the last records of the log too, and reported at startup.
+    ///
+    /// # Errors
+    ///
+    /// Returns any error from [`StartOptions::check`], or one from [`Node::open`] as
+    /// [`StartError::Open`].
+    pub fn recover(
+        options: &StartOptions,
+        settings: impl Into<VersionedSettings>,
+        mut resources: NodeResources<D>,
+    ) -> Result<Self, StartError> {
+        resources.disk = options.identity().claim(resources.disk)?;
+        Ok(Self::replay(
+            options.node,
+            settings.into(),
+            resources,
+            Some(options),
+        )?)
+    }
+
     /// Creates an empty founding member of a cluster. The disk must have been prepared by
     /// [`format`](fn@format) with the same layout. Use [`Node::open`] for every later start.
+    /// The settings are not stored; prefer [`Node::create`] for real disks.
     ///
     /// # Errors
     ///
@@ -131,7 +200,19 @@ impl<D: Disk> Node<D> {
     ) -> Result<Self, OpenError> {
         let settings = settings.into();
         settings.settings.check()?;
-        let mut disk = resources.disk;
+        check_unused(&resources.disk).map_err(to_open_error)?;
+        Self::found(Identity::without_cluster(id), settings, layout, resources)
+    }
+
+    /// Creates a founding member on a freshly formatted disk.
+    fn found(
+        identity: Identity,
+        settings: VersionedSettings,
+        layout: Layout,
+        resources: NodeResources<D>,
+    ) -> Result<Self, OpenError> {
+        let (id, mut disk) = (identity.node, resources.disk);
+        identity.write(&mut disk).map_err(JournalError::from)?;
         let journal = Journal::create(&mut disk)?;
         let store = lsm_settings(resources.store, &settings.settings);
         let engine = Lsm::open(disk, store)?;
@@ -172,7 +253,8 @@ impl<D: Disk> Node<D> {
     /// found in the journal replace `settings` if their epoch is later.
     ///
     /// The node starts a new generation and issues dots as a new actor, because dots that the
-    /// previous generation had not synced are lost locally but may have been seen elsewhere.
+    /// previous generation had not synced are lost locally but may have been seen elsewhere. An older
+    /// copy of a disk repeats generations, so it must be opened with [`Node::recover`].
     ///
     /// ```
     /// use ringlab::{store::storage::disk::MemoryDisk, store::node::{NodeResources, Node, format}};
@@ -194,8 +276,8 @@ impl<D: Disk> Node<D> {
     ///
     /// # Errors
     ///
-    /// - [`OpenError::Journal`] if the disk fails, or the journal is corrupt or holds invalid
-    ///   settings.
+    /// - [`OpenError::Journal`] if the disk fails, belongs to another node or has a newer format,
+    ///   or if the journal is corrupt or holds invalid settings.
     /// - [`OpenError::Settings`] if `settings` is invalid.
     /// - [`OpenError::Store`] if the storage engine cannot be opened. Corrupt data is resynced from
     ///   other replicas instead, unless a log cannot be read at all or there is no space to rewrite
@@ -204,7 +286,19 @@ impl<D: Disk> Node<D> {
     pub fn open(
         id: NodeId,
         settings: impl Into<VersionedSettings>,
+        mut resources: NodeResources<D>,
+    ) -> Result<Self, OpenError> {
+        let claimed = Identity::without_cluster(id).claim(resources.disk);
+        resources.disk = claimed.map_err(to_open_error)?;
+        Self::replay(id, settings.into(), resources, None)
+    }
+
+    /// Recovers a node from a disk that is known to belong to it.
+    fn replay(
+        id: NodeId,
+        settings: VersionedSettings,
         resources: NodeResources<D>,
+        options: Option<&StartOptions>,
     ) -> Result<Self, OpenError> {
         let mut disk = resources.disk;
         let (mut journal, mut recovered) = match Journal::open(&mut disk)? {
@@ -214,7 +308,7 @@ impl<D: Disk> Node<D> {
                 (Journal::create(&mut disk)?, RecoveredState::default())
             }
         };
-        let settings = latest_settings(settings.into(), recovered.settings.take());
+        let settings = latest_settings(settings, recovered.settings.take());
         settings.settings.check()?;
         let store = lsm_settings(resources.store, &settings.settings);
         // Unreadable ranges are journaled so that they are resynced from other replicas.
@@ -223,6 +317,10 @@ impl<D: Disk> Node<D> {
             journal.write(&Entry::Corrupt(corrupt));
             journal.sync(disk)
         };
+        if options.is_some_and(|options| options.stale) {
+            let everything = RangeSet::default().complement();
+            record_corruption(everything, &mut disk).map_err(JournalError::from)?;
+        }
         let engine = Lsm::salvage(disk, store, |corrupt, disk| {
             record_corruption(
                 corrupt.iter().map(|corruption| corruption.range).collect(),
@@ -253,12 +351,19 @@ impl<D: Disk> Node<D> {
             journal,
             recovered.corrupt_ranges,
         );
+        replica.randomize_actors(options.map_or(0, |options| options.entropy));
         replica.hints_mut().restore(recovered.hints);
-        Ok(Self::new(id, settings, membership, replica))
+        let mut node = Self::new(id, settings, membership, replica);
+        if let Some(options) = options {
+            node.measure_downtime(recovered.heartbeat, options.unix_time);
+            node.options = Some(options.clone());
+        }
+        Ok(node)
     }
 
     /// Starts the background protocols and resumes work that a restart interrupted.
     pub(super) fn start(&mut self, out: &mut Outbox<'_>) {
+        self.started_at = out.now;
         out.observe(Event::State(self.membership.state()));
         self.with_membership(|membership, cx| membership.update_gossip_peers(cx, out));
         self.apply_initial_settings(out);
@@ -267,9 +372,27 @@ impl<D: Disk> Node<D> {
         // Every open flushes the log to a new table, so a compaction may be due.
         self.replica.schedule_work(out);
         if !self.replica.corrupt_ranges().is_empty() {
-            schedule_resync(out);
+            self.resume_resync(out);
         }
         self.membership.resume_change(out);
+        self.poll_for_layout(out);
+        if let Some(heartbeat) = self.heartbeat(out.now) {
+            self.replica.write_journal(&heartbeat, out);
+        }
+    }
+
+    /// Schedules the resync of the ranges that recovery found to be incomplete.
+    fn resume_resync(&self, out: &mut Outbox<'_>) {
+        if self.options.is_none() {
+            return schedule_resync(out);
+        }
+        let what = match self.storage().engine().recovery().damaged.first() {
+            Some(corruption) => corruption.to_string(),
+            None => "some ranges are corrupt or incomplete".into(),
+        };
+        let millionths = millionths(self.corrupt_ranges());
+        out.observe(Event::Damaged { what, millionths });
+        out.set_timer(TimerId::Refetch, out.now);
     }
 }
 

@@ -229,6 +229,12 @@ impl<D: Disk> Replica<D> {
         out.set_timer(TimerId::Refetch, out.now + WORK_INTERVAL);
     }
 
+    /// Serves all ranges again except `remaining`. This is not journaled, so a restart may resync
+    /// the others once more.
+    pub(crate) fn narrow_corrupt_ranges(&mut self, remaining: RangeSet) {
+        self.corrupt_ranges = remaining;
+    }
+
     /// Records that all corrupt ranges have been resynced.
     pub(crate) fn finish_resync(&mut self, out: &mut Outbox<'_>) {
         self.corrupt_ranges = RangeSet::default();
@@ -353,7 +359,7 @@ impl<D: Disk> Replica<D> {
     fn mark_corrupt(&mut self, lost: &RangeSet, reason: String, out: &mut Outbox<'_>) {
         self.corrupt_ranges = self.corrupt_ranges.union(lost);
         self.generation += 1;
-        self.renew_actor(self.actor.since & u64::from(u32::MAX));
+        self.renew_actor((self.actor.since & u64::from(u32::MAX)) - self.actor_salt);
         self.journal.write(&Entry::Generation(self.generation));
         self.journal.write(&Entry::Corrupt(lost.clone()));
         self.append(Record::Cells([].into()), None, out);

@@ -156,6 +156,18 @@ impl Hints {
         self.sequence = self.sequence.max(generation << 32);
     }
 
+    /// Skips `count` IDs and actors. Call this before restoring any hint.
+    pub(crate) const fn skip_ids(&mut self, count: u64) {
+        self.sequence += count;
+    }
+
+    /// Adds `downtime` to the age of every hint.
+    pub(crate) fn age_by(&mut self, downtime: Duration) {
+        for hint in self.hints.values_mut() {
+            hint.age = hint.age.saturating_add(downtime);
+        }
+    }
+
     /// Sets new limits. Hints in excess of the count and size limits are not evicted.
     pub(crate) const fn set_limits(&mut self, limits: HintSettings, tombstone_grace: Duration) {
         self.limits = limits;
@@ -176,8 +188,8 @@ impl Hints {
         }
     }
 
-    /// Starts ageing the restored hints and schedules their delivery. The node cannot measure its
-    /// downtime, so that time does not count towards their age.
+    /// Starts ageing the restored hints and schedules their delivery. Downtime counts only if it is
+    /// passed to [`Self::age_by`].
     pub(crate) fn start(&mut self, out: &mut Outbox<'_>) {
         for hint in self.hints.values_mut() {
             hint.since = hint.since.min(out.now);

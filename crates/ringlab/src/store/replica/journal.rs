@@ -16,7 +16,7 @@ use crate::store::model::settings::{DecodeError, SettingError};
 use crate::store::storage::disk::checksum::{Address, seal, unseal};
 use crate::store::storage::disk::log::segment::Segment;
 use crate::store::storage::disk::log::{Log, LogFormat};
-use crate::store::storage::disk::{Disk, DiskError};
+use crate::store::storage::disk::{Disk, DiskError, exists, replace_file};
 
 pub(crate) use self::entry::{Announced, Entry, StoredHint};
 pub(crate) use self::state::RecoveredState;
@@ -27,8 +27,6 @@ pub const JOURNAL_BYTES_MAX: u64 = 1 << 20;
 
 /// The file name of the snapshot.
 const SNAPSHOT: &str = "node";
-/// The file name of a snapshot while it is being written.
-const SNAPSHOT_TEMP: &str = "node.new";
 /// The version of the snapshot format.
 const FORMAT_VERSION: u64 = 1;
 /// The number of a node's first log.
@@ -83,29 +81,47 @@ impl Journal {
     pub(crate) fn open(
         disk: &mut impl Disk,
     ) -> Result<Option<(Self, RecoveredState)>, JournalError> {
+        let Some((number, mut state)) = Self::read(disk)? else {
+            return Ok(None);
+        };
+        state.generation = (state.generation / GENERATIONS_PER_OPEN + 1) * GENERATIONS_PER_OPEN;
+        // Start a new log, because the old one may end in a torn record.
+        let snapshot_bytes = write_snapshot(disk, number + 1, &state.entries())?;
+        for name in disk.list()? {
+            if LOGS.number_of(&name).is_some() {
+                disk.delete(&name)?;
+            }
+        }
+        let journal = Self::start_log(disk, number + 1, snapshot_bytes)?;
+        Ok(Some((journal, state)))
+    }
+
+    /// Returns the number of the active log and the recorded state, without writing.
+    pub(crate) fn read(disk: &impl Disk) -> Result<Option<(u64, RecoveredState)>, JournalError> {
         let names = disk.list()?;
-        let logs: Vec<&String> = names
-            .iter()
-            .filter(|name| LOGS.number_of(name).is_some())
-            .collect();
         if !names.iter().any(|name| name == SNAPSHOT) {
-            return logs.first().map_or(Ok(None), |_| Err(corrupt(SNAPSHOT, 0)));
+            let log = names.iter().find_map(|name| LOGS.number_of(name));
+            return log.map_or(Ok(None), |_| Err(corrupt(SNAPSHOT, 0)));
         }
         let (number, entries) = read_snapshot(disk)?;
         let mut state = RecoveredState::default();
         entries.into_iter().for_each(|entry| state.apply(entry));
         // The log is missing if the node crashed right after renaming the snapshot.
-        if logs.contains(&&LOGS.file_name(number)) {
+        if names.contains(&LOGS.file_name(number)) {
             replay(disk, number, &mut state)?;
         }
-        state.generation = (state.generation / GENERATIONS_PER_OPEN + 1) * GENERATIONS_PER_OPEN;
-        // Start a new log, because the old one may end in a torn record.
-        let snapshot_bytes = write_snapshot(disk, number + 1, &state.entries())?;
-        for log in logs {
-            disk.delete(log)?;
+        Ok(Some((number, state)))
+    }
+
+    /// Returns whether `name` is a journal file other than the one that [`Self::format`] leaves.
+    pub(crate) fn shows_use(disk: &impl Disk, name: &str) -> bool {
+        if name != SNAPSHOT {
+            return LOGS.number_of(name).is_some();
         }
-        let journal = Self::start_log(disk, number + 1, snapshot_bytes)?;
-        Ok(Some((journal, state)))
+        // The entries are not read, because they include the whole ring.
+        let mut header = [0; 2];
+        let read = disk.read(SNAPSHOT, 0, &mut header);
+        read.is_err() || header.map(u64::from) != [FORMAT_VERSION, FIRST_LOG]
     }
 
     /// Writes the initial snapshot to an empty disk.
@@ -148,7 +164,9 @@ impl Journal {
         let number = self.number + 1;
         let name = LOGS.file_name(number);
         // A failed compaction may have left this file behind.
-        delete_if_exists(disk, &name)?;
+        if exists(disk, &name)? {
+            disk.delete(&name)?;
+        }
         let next = Self::start_log(disk, number, 0)?;
         let snapshot_bytes = write_snapshot(disk, number, entries)?;
         *self = Self {
@@ -187,19 +205,8 @@ fn write_snapshot(
         write_bytes(&mut bytes, &encoded);
     }
     seal(ADDRESS, &mut bytes, 0);
-    delete_if_exists(disk, SNAPSHOT_TEMP)?;
-    disk.create(SNAPSHOT_TEMP)?;
-    disk.append(SNAPSHOT_TEMP, &bytes)?;
-    disk.sync(SNAPSHOT_TEMP)?;
-    disk.rename(SNAPSHOT_TEMP, SNAPSHOT)?;
+    replace_file(disk, SNAPSHOT, &bytes)?;
     Ok(bytes.len() as u64)
-}
-
-fn delete_if_exists(disk: &mut impl Disk, name: &str) -> Result<(), DiskError> {
-    match disk.length(name) {
-        Ok(_) => disk.delete(name),
-        Err(_) => Ok(()),
-    }
 }
 
 /// Returns the number of the active log and the snapshot's entries.

@@ -120,6 +120,30 @@ pub trait Disk {
     }
 }
 
+/// Returns whether the file `name` exists.
+pub(crate) fn exists(disk: &impl Disk, name: &str) -> Result<bool, DiskError> {
+    match disk.length(name) {
+        Err(DiskError::Missing { .. }) => Ok(false),
+        length => length.map(|_| true),
+    }
+}
+
+/// Atomically and durably replaces the file `name`, by way of `name.new`.
+pub(crate) fn replace_file(
+    disk: &mut impl Disk,
+    name: &str,
+    bytes: &[u8],
+) -> Result<(), DiskError> {
+    let temporary = format!("{name}.new");
+    if exists(disk, &temporary)? {
+        disk.delete(&temporary)?;
+    }
+    disk.create(&temporary)?;
+    disk.append(&temporary, bytes)?;
+    disk.sync(&temporary)?;
+    disk.rename(&temporary, name)
+}
+
 /// A shared handle, which lets a disk outlive the node that writes to it.
 impl<D: Disk> Disk for Rc<RefCell<D>> {
     fn create(&mut self, name: &str) -> Result<(), DiskError> {
@@ -200,7 +224,8 @@ pub enum DiskError {
         /// The file name.
         name: String,
     },
-    /// The disk is out of space.
+    /// The disk is out of space, or of another resource such as file descriptors. Nothing was
+    /// changed, and the operation can be retried.
     #[error("the disk is full")]
     Full,
     /// Any other I/O error.

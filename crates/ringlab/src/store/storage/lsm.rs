@@ -18,6 +18,7 @@ mod manifest;
 mod compaction;
 mod work;
 mod recovery;
+mod quarantine;
 mod scrub;
 
 use std::borrow::Cow;
@@ -45,6 +46,7 @@ use sstable::Table;
 use sstable::cursor::Cursor;
 
 pub use error::{Corruption, LsmError, Part};
+pub(crate) use recovery::is_engine_file;
 pub use recovery::{Recovery, TornTail};
 pub use settings::{
     BLOCK_BYTES, CACHE_BYTES, FILTER_ONE_IN, LOG_SEGMENT_BYTES, LsmSettings, MEMTABLE_BYTES,
@@ -199,6 +201,13 @@ impl<D: Disk> Lsm<D> {
     #[must_use]
     pub fn into_disk(self) -> D {
         self.disk
+    }
+
+    /// Records in the log that the last sync completed. See [`Log::confirm_sync`].
+    pub(crate) fn confirm_sync(&mut self) -> Result<(), LsmError> {
+        self.ensure_running()?;
+        let written = self.log.confirm_sync(&mut self.disk);
+        self.stop_on_error(written.map_err(LsmError::from))
     }
 
     fn find(&self, key: &Key) -> Result<Option<Cow<'_, Siblings>>, LsmError> {

@@ -66,7 +66,8 @@ pub enum AntiEntropyMessage {
     },
     /// The response to `Fetch`.
     Fetched {
-        /// The sequence number of the request.
+        /// The sequence number of the request. The top bit is set if the sender may itself have
+        /// lost records that belong on this page.
         number: u64,
         /// One page of records.
         cells: Arc<[(Key, Siblings)]>,

@@ -27,6 +27,7 @@ const SETTINGS: u8 = 10;
 const LEAD: u8 = 11;
 const ENDED_BY: u8 = 12;
 const UNOWNED_RECORDS: u8 = 13;
+const HEARTBEAT: u8 = 14;
 
 /// A durable update to a node's metadata.
 #[derive(Clone, Debug, PartialEq)]
@@ -58,6 +59,8 @@ pub(crate) enum Entry {
     /// The node accepted records that it will own in this layout version, which it has not seen
     /// yet.
     UnownedRecords(u64),
+    /// The Unix time up to which the ages of the journaled hints have been counted.
+    Heartbeat(Duration),
 }
 
 /// The durable form of a hint.
@@ -130,6 +133,10 @@ impl Entry {
                 out.push(SETTINGS);
                 settings.encode(out);
             }
+            Self::Heartbeat(time) => {
+                out.push(HEARTBEAT);
+                write_varint(out, micros(*time));
+            }
             Self::UnownedRecords(version) => {
                 out.push(UNOWNED_RECORDS);
                 write_varint(out, *version);
@@ -161,6 +168,7 @@ impl Entry {
             SETTINGS => Self::Settings(VersionedSettings::decode(
                 reader.take(reader.rest().len())?,
             )?),
+            HEARTBEAT => Self::Heartbeat(Duration::from_micros(reader.varint()?)),
             UNOWNED_RECORDS => Self::UnownedRecords(reader.varint()?),
             _ => return Err(DecodeError::Malformed),
         };

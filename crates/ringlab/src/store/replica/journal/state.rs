@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use crate::ring::{NodeId, Ring};
 use crate::store::model::pair::Key;
@@ -31,6 +32,8 @@ pub(crate) struct RecoveredState {
     pub(crate) received: RangeSet,
     /// Hints by key and intended replica.
     pub(crate) hints: BTreeMap<(Key, NodeId), StoredHint>,
+    /// The Unix time up to which the ages of the hints have been counted.
+    pub(crate) heartbeat: Option<Duration>,
     /// The latest journaled settings, if any.
     pub(crate) settings: Option<VersionedSettings>,
     /// Ranges in which records may have been lost.
@@ -72,6 +75,7 @@ impl RecoveredState {
                 self.hints.remove(&hint_key);
             }
             Entry::Corrupt(ranges) => self.corrupt_ranges = self.corrupt_ranges.union(&ranges),
+            Entry::Heartbeat(time) => self.heartbeat = Some(time),
             Entry::Resynced => self.corrupt_ranges = RangeSet::default(),
             Entry::Settings(settings) => self.settings = Some(settings),
             Entry::UnownedRecords(version) => {
@@ -104,6 +108,7 @@ impl RecoveredState {
         }
         entries.extend(self.settings.map(Entry::Settings));
         entries.extend(self.unowned_version.map(Entry::UnownedRecords));
+        entries.extend(self.heartbeat.map(Entry::Heartbeat));
         entries
     }
 

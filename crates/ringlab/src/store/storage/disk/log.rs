@@ -18,7 +18,7 @@ pub(crate) const HEADER_BYTES: usize = CHECKSUM_BYTES + 8;
 /// Buffer size at which records should be written to the disk without waiting for a sync.
 pub(crate) const PENDING_BYTES_MAX: usize = 1 << 18;
 
-/// The first payload byte of a segment's first record. No other payload may start with it.
+/// The first payload byte of the log's own records: a segment's first record and sync confirmations.
 const KIND_BEGIN: u8 = 0;
 
 /// The file naming and format of one kind of log.
@@ -42,6 +42,8 @@ pub(crate) struct Log {
     written: u64,
     /// Number of bytes known to be durable.
     synced: u64,
+    /// The end of the last record written by [`Self::confirm_sync`].
+    confirmed: u64,
     /// Buffered records that have not been appended to the file.
     pending: Vec<u8>,
 }
@@ -63,6 +65,7 @@ impl Log {
             name,
             written: 0,
             synced: 0,
+            confirmed: 0,
             pending: Vec::new(),
         };
         log.append(|out| {
@@ -95,6 +98,17 @@ impl Log {
             self.synced = self.written;
         }
         Ok(())
+    }
+
+    /// Writes a record that carries only the synced length, so that recovery cannot mistake
+    /// corruption of the last synced records for a torn tail. The record itself is not synced.
+    pub(crate) fn confirm_sync(&mut self, disk: &mut impl Disk) -> Result<(), DiskError> {
+        if self.synced <= self.confirmed {
+            return Ok(());
+        }
+        self.append(|out| out.push(KIND_BEGIN));
+        self.confirmed = self.bytes();
+        self.write_out(disk)
     }
 
     pub(crate) const fn number(&self) -> u64 {
@@ -137,7 +151,8 @@ impl LogFormat {
 
     /// Parses the segment number from a file name, if the file belongs to this log.
     pub(crate) fn number_of(self, name: &str) -> Option<u64> {
-        name.strip_suffix(self.suffix)?.parse().ok()
+        let number = name.strip_suffix(self.suffix)?.parse().ok()?;
+        (self.file_name(number) == name).then_some(number)
     }
 
     const fn address(self, number: u64, offset: u64) -> Address {

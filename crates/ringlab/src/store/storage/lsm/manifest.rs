@@ -4,15 +4,13 @@
 use crate::codec::{Malformed, Reader, write_varint};
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
-use crate::store::storage::disk::Disk;
+use crate::store::storage::disk::{Disk, replace_file};
 
 use super::checksum::{Address, seal, unseal};
 use super::error::{Corruption, LsmError, Part};
 
 /// Name of the manifest file.
 pub(super) const MANIFEST: &str = "manifest";
-/// Name of the temporary file.
-pub(super) const MANIFEST_NEW: &str = "manifest.new";
 /// The format version.
 const FORMAT: u64 = 1;
 /// The checksum address, with a file number that no segment or table uses.
@@ -45,13 +43,7 @@ impl Manifest {
         let mut bytes = Vec::new();
         self.encode(&mut bytes);
         seal(ADDRESS, &mut bytes, 0);
-        if disk.length(MANIFEST_NEW).is_ok() {
-            disk.delete(MANIFEST_NEW)?;
-        }
-        disk.create(MANIFEST_NEW)?;
-        disk.append(MANIFEST_NEW, &bytes)?;
-        disk.sync(MANIFEST_NEW)?;
-        Ok(disk.rename(MANIFEST_NEW, MANIFEST)?)
+        Ok(replace_file(disk, MANIFEST, &bytes)?)
     }
 
     fn encode(&self, out: &mut Vec<u8>) {

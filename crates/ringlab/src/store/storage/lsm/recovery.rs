@@ -12,7 +12,7 @@ use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::storage::disk::log::Log;
 use crate::store::storage::disk::log::segment::Segment;
-use crate::store::storage::disk::{Disk, DiskError};
+use crate::store::storage::disk::{Disk, DiskError, MemoryDisk};
 
 use super::compaction::Job;
 use super::error::{Corruption, LsmError, Part};
@@ -20,7 +20,7 @@ use super::manifest::{MANIFEST, Manifest, corruption};
 use super::memtable::{Entry, Memtable};
 use super::settings::LsmSettings;
 use super::sstable::{self, Table};
-use super::{Cache, KIND_WRITE, Lsm, WAL};
+use super::{Cache, KIND_WRITE, Lsm, WAL, quarantine};
 
 /// A report of the recovery that ran when the engine was opened.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -66,9 +66,9 @@ impl<D: Disk> Lsm<D> {
     /// Affected keys may revert to an earlier state. The caller must resync them from other
     /// replicas and assign future dots as a new actor.
     ///
-    /// Salvaging removes all evidence of the loss, so `on_corruption` must record it durably. The
-    /// callback runs only if there is corruption, and before any write. If it fails, nothing is
-    /// written.
+    /// Corrupt files are renamed to `*.corrupt`. Later opens do not report the loss again, so
+    /// `on_corruption` must record it durably. The callback runs only if there is corruption, and
+    /// before any write. If it fails, nothing is written.
     ///
     /// # Errors
     ///
@@ -90,6 +90,23 @@ impl<D: Disk> Lsm<D> {
             },
         )
     }
+
+    /// Opens the readable part of the store without changing the disk. The engine rejects writes.
+    pub(crate) fn inspect(disk: D) -> Result<Self, LsmError> {
+        let names = disk.list()?;
+        let manifest = read_manifest(&disk, &names)?;
+        let mut recovery = Recovery::default();
+        let tables = open_tables(&disk, &manifest, &mut recovery)?;
+        let logs = live_segments(&names, &manifest, &mut recovery);
+        let memtable = replay(&disk, &logs, &mut recovery)?;
+        let unused_log = Log::create(&mut MemoryDisk::default(), WAL, 0, 0)?;
+        Ok(Self {
+            memtable,
+            tables,
+            stopped: true,
+            ..empty(disk, LsmSettings::SMALL, unused_log)
+        })
+    }
 }
 
 /// A callback that receives the corruption found, before recovery writes anything.
@@ -109,6 +126,9 @@ fn open<D: Disk>(
     let memtable = replay(&disk, &logs, &mut recovery)?;
     if !recovery.damaged.is_empty() {
         on_corruption(&recovery.damaged, &mut disk)?;
+    }
+    for corruption in &recovery.damaged {
+        quarantine::mark(&mut disk, &corruption.file)?;
     }
     delete_obsolete_files(&mut disk, &manifest)?;
     let highest = names
@@ -133,8 +153,20 @@ fn open<D: Disk>(
     // Commit before creating a segment, or the torn one would appear to have been fully synced.
     manifest.write(&mut disk)?;
     delete_obsolete_files(&mut disk, &manifest)?;
+    let log = Log::create(&mut disk, WAL, first_log, 0)?;
     Ok(Lsm {
-        log: Log::create(&mut disk, WAL, first_log, 0)?,
+        tables,
+        next_table,
+        recovery,
+        ..empty(disk, settings, log)
+    })
+}
+
+/// Builds an engine without any data that appends to `log`.
+fn empty<D>(disk: D, settings: LsmSettings, log: Log) -> Lsm<D> {
+    let first_log = log.number();
+    Lsm {
+        log,
         disk,
         settings,
         memtable: Memtable::default(),
@@ -142,8 +174,8 @@ fn open<D: Disk>(
         first_log,
         memtable_log: first_log,
         logged: 0,
-        tables,
-        next_table,
+        tables: Vec::new(),
+        next_table: 1,
         corrupt_tables: SortedSet::new(),
         job: None,
         paused_jobs: Vec::new(),
@@ -151,17 +183,21 @@ fn open<D: Disk>(
         written: 0,
         durable: 0,
         stopped: false,
-        recovery,
+        recovery: Recovery::default(),
         encoded: Vec::new(),
-    })
+    }
+}
+
+/// Returns whether `name` is the manifest, a log segment or a table.
+pub(crate) fn is_engine_file(name: &str) -> bool {
+    name == MANIFEST || WAL.number_of(name).or(sstable::number_of(name)).is_some()
 }
 
 fn read_manifest(disk: &impl Disk, names: &[String]) -> Result<Manifest, LsmError> {
     if names.iter().any(|name| name == MANIFEST) {
         return Manifest::read(disk);
     }
-    let file_number = |name: &String| WAL.number_of(name).or(sstable::number_of(name));
-    if names.iter().any(|name| file_number(name).is_some()) {
+    if names.iter().any(|name| is_engine_file(name)) {
         return Err(corruption().into());
     }
     Ok(Manifest {
@@ -280,7 +316,7 @@ fn delete_obsolete_files(disk: &mut impl Disk, manifest: &Manifest) -> Result<()
             .is_some_and(|log| log < manifest.first_log);
         let table = sstable::number_of(&name);
         if log || table.is_some_and(|table| !manifest.tables.contains(&table)) {
-            disk.delete(&name)?;
+            quarantine::discard(disk, &name)?;
         }
     }
     Ok(())

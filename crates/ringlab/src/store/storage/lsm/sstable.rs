@@ -325,7 +325,8 @@ pub(super) fn file_name(number: u64) -> String {
 
 /// Parses the table number from a file name, if the file is a table.
 pub(super) fn number_of(name: &str) -> Option<u64> {
-    name.strip_suffix(".table")?.parse().ok()
+    let number = name.strip_suffix(".table")?.parse().ok()?;
+    (file_name(number) == name).then_some(number)
 }
 
 /// Returns a table's file number for checksums. It is odd, so that it differs from that of the log

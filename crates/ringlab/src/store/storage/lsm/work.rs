@@ -17,7 +17,7 @@ use super::error::{LsmError, Part};
 use super::manifest::Manifest;
 use super::merge::Stored;
 use super::sstable::cursor::Cursor;
-use super::{Lsm, TABLES_MAX, Table, WAL, sstable};
+use super::{Lsm, TABLES_MAX, Table, WAL, quarantine, sstable};
 use crate::ring::hash::Token;
 
 /// A full compaction starts when at least one entry in this many is a deletion marker.
@@ -41,6 +41,7 @@ impl<D: Disk> Lsm<D> {
         let Some(index) = self.tables.iter().position(|t| Some(t.number()) == number) else {
             return Ok(());
         };
+        quarantine::mark(&mut self.disk, file)?;
         self.abort_jobs();
         let table = self.tables[index].clone();
         let (number, entries) = (table.number(), table.entries());
@@ -240,7 +241,7 @@ impl<D: Disk> Lsm<D> {
             .chain(inputs)
             .chain(is_empty.then_some(name))
         {
-            self.disk.delete(&name)?;
+            quarantine::discard(&mut self.disk, &name)?;
         }
         Ok(())
     }

@@ -114,7 +114,7 @@ impl Segment {
         }
     }
 
-    /// Returns the payloads of the first `records` records, skipping the segment's opening record.
+    /// Returns the payloads of the first `records` records, skipping the log's own records.
     pub(crate) fn payloads(&self, records: usize) -> impl Iterator<Item = &[u8]> {
         self.records[..records]
             .iter()
