@@ -7,12 +7,16 @@
 //! Only one message per exchange is in flight. If it is lost, the exchange times out and a later
 //! one finds the remaining differences. A node initiates one exchange at a time, and none during a
 //! membership change.
+//!
+//! Large trees are built in slices, and an exchange waits for them on both sides. If the initiator
+//! times out meanwhile, the responder still finishes its tree, ready for the next exchange.
 
 mod responder;
 mod initiator;
 mod keys;
 mod shared;
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -22,7 +26,7 @@ use crate::store::model::pair::Key;
 use crate::store::model::settings::AntiEntropy;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::Layout;
-use crate::store::protocol::merkle::{Scope, Tree};
+use crate::store::protocol::merkle::{Scope, TREES_MAX, Tree};
 use crate::store::protocol::message::{
     AntiEntropyMessage, Difference, Event, ExchangeEnd, ExchangeRefusal, Message, TimerId,
 };
@@ -53,6 +57,16 @@ pub(crate) struct AntiEntropyState {
     exchange: Option<Exchange>,
     /// The sequence number of the next request.
     next_request: u64,
+    /// Exchanges that wait for a tree, at most [`TREES_MAX`]. The first one's tree is being built.
+    waiting: VecDeque<Waiting>,
+}
+
+/// An exchange that waits for the local tree.
+#[derive(Clone, Debug)]
+struct Waiting {
+    peer: NodeId,
+    /// The peer's request, or `None` if this node is the initiator.
+    request: Option<AntiEntropyMessage>,
 }
 
 /// The node state that anti-entropy borrows for one call.
@@ -85,19 +99,98 @@ impl AntiEntropyState {
     /// Schedules the next exchange, and starts one now unless one is already in progress.
     pub(crate) fn start_exchange<D: Disk>(
         &mut self,
-        mut context: RepairContext<'_, D>,
+        context: RepairContext<'_, D>,
         out: &mut Outbox<'_>,
     ) {
         let Some(settings) = self.settings else {
             return;
         };
         out.set_timer_with_jitter(TimerId::AntiEntropy, settings.interval());
-        if self.exchange.is_some() {
+        let is_starting = self.waiting.iter().any(|waiting| waiting.request.is_none());
+        if self.exchange.is_some() || is_starting {
             return;
         }
-        let Some(peer) = context.random_peer(out) else {
+        if let Some(peer) = context.random_peer(out) {
+            self.run_or_queue(
+                Waiting {
+                    peer,
+                    request: None,
+                },
+                context,
+                out,
+            );
+        }
+    }
+
+    /// Builds a slice of the first awaited tree, and continues its exchange if that completes it.
+    pub(crate) fn resume<D: Disk>(
+        &mut self,
+        mut context: RepairContext<'_, D>,
+        out: &mut Outbox<'_>,
+    ) {
+        if let Some(first) = self.waiting.pop_front()
+            && let Some(first) = self.try_run(first, &mut context, out)
+        {
+            self.waiting.push_front(first);
+        }
+        if !self.waiting.is_empty() {
+            context.replica.schedule_slice(out);
+        }
+    }
+
+    /// Continues an exchange now or once its tree is built. If the queue is full, it is dropped.
+    fn run_or_queue<D: Disk>(
+        &mut self,
+        new: Waiting,
+        mut context: RepairContext<'_, D>,
+        out: &mut Outbox<'_>,
+    ) {
+        let Some(new) = self.try_run(new, &mut context, out) else {
             return;
         };
+        let is_superseded =
+            |old: &Waiting| old.peer == new.peer && old.request.is_some() == new.request.is_some();
+        match self.waiting.iter().position(is_superseded) {
+            Some(index) => self.waiting[index] = new,
+            None if self.waiting.len() < TREES_MAX => self.waiting.push_back(new),
+            None => {}
+        }
+        context.replica.schedule_slice(out);
+    }
+
+    /// Continues an exchange, or returns it if its tree needs more slices.
+    fn try_run<D: Disk>(
+        &mut self,
+        waiting: Waiting,
+        context: &mut RepairContext<'_, D>,
+        out: &mut Outbox<'_>,
+    ) -> Option<Waiting> {
+        let peer = waiting.peer;
+        let built = context.tree(out.id, peer, self.settings).map(drop);
+        if built == Err(ExchangeRefusal::Unreadable) && context.replica.is_building_tree(peer) {
+            return Some(waiting);
+        }
+        match (built, waiting.request) {
+            (Ok(()), None) => self.begin(peer, context, out),
+            (Ok(()), Some(request)) => {
+                responder::respond(peer, request, self.settings, context, out)
+            }
+            (Err(reason), Some(AntiEntropyMessage::Digests { question, .. })) => {
+                let number = question.number;
+                let refused = AntiEntropyMessage::Refused { number, reason };
+                out.send(peer, Message::AntiEntropy(refused));
+            }
+            (Err(_), _) => {}
+        }
+        None
+    }
+
+    fn begin<D: Disk>(
+        &mut self,
+        peer: NodeId,
+        context: &mut RepairContext<'_, D>,
+        out: &mut Outbox<'_>,
+    ) {
         let Ok(tree) = context.tree(out.id, peer, self.settings) else {
             return;
         };
@@ -126,6 +219,11 @@ impl AntiEntropyState {
             }
             AntiEntropyMessage::Pushed { number } => (number, Response::Pushed),
             AntiEntropyMessage::Refused { number, reason } => (number, Response::Refused(reason)),
+            // Only digests may wait. A delayed record could outlive the tombstone that covers it.
+            request @ AntiEntropyMessage::Digests { .. } => {
+                let (peer, request) = (from, Some(request));
+                return self.run_or_queue(Waiting { peer, request }, context, out);
+            }
             request => {
                 return responder::respond(from, request, self.settings, &mut context, out);
             }
@@ -136,7 +234,7 @@ impl AntiEntropyState {
         };
         match context.comparable_tree(out.id, from, self.settings, exchange.scope()) {
             Ok(_) => match exchange.handle_response(response, context.replica, out) {
-                Ok(()) => self.proceed(context, out),
+                Ok(()) => self.proceed(&mut context, out),
                 Err(reason) => self.end(ExchangeEnd::Refused(reason), out),
             },
             Err(reason) => self.end(ExchangeEnd::Refused(reason), out),
@@ -144,13 +242,13 @@ impl AntiEntropyState {
     }
 
     /// Sends the next request, or ends the exchange if it is complete.
-    fn proceed<D: Disk>(&mut self, mut context: RepairContext<'_, D>, out: &mut Outbox<'_>) {
+    fn proceed<D: Disk>(&mut self, context: &mut RepairContext<'_, D>, out: &mut Outbox<'_>) {
         let Some(exchange) = &mut self.exchange else {
             return;
         };
         let number = self.next_request;
         self.next_request += 1;
-        match exchange.next_request(number, self.settings, &mut context, out.id) {
+        match exchange.next_request(number, self.settings, context, out.id) {
             Ok(Some(request)) => {
                 out.set_timer(TimerId::Exchange, out.now + EXCHANGE_TIMEOUT);
                 out.send(exchange.peer(), Message::AntiEntropy(request));

@@ -10,6 +10,7 @@ pub(crate) mod claimant;
 pub(crate) mod leader;
 mod steps;
 mod streaming;
+mod sweep;
 pub mod transfer;
 mod abort;
 mod takeover;
@@ -69,6 +70,8 @@ pub(crate) struct MembershipState {
     unowned_version: Option<u64>,
     /// The version of a change whose steps or writes this node accepted but no longer has on disk.
     missed_version: Option<u64>,
+    /// Messages that wait for released ranges to be deleted: the latest of each kind.
+    held_messages: Vec<(NodeId, MembershipMessage)>,
 }
 
 /// The components of a node that a membership transition acts on, borrowed for one call.
@@ -104,6 +107,7 @@ impl MembershipState {
             must_report_end: false,
             unowned_version: None,
             missed_version: None,
+            held_messages: Vec::new(),
         }
     }
 
@@ -129,7 +133,7 @@ impl MembershipState {
         cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) -> Option<SettingsRequest> {
-        match message {
+        match self.hold_until_swept(from, message, cx.replica, out)? {
             MembershipMessage::Wanted(request) => self.request_change(from, request, cx, out),
             MembershipMessage::Refused(reason) => self.handle_refusal(from, reason, out),
             MembershipMessage::WithdrawWanted(lost) => self.request_abort(from, lost, out),

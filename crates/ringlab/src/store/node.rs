@@ -150,8 +150,9 @@ impl<D: Disk> Node<D> {
     /// # Blocking
     ///
     /// This method calls the [`Disk`] synchronously. Any input may read or write files,
-    /// [`Input::Sync`] waits for them to become durable, and [`TimerId::Disk`] runs flushes and
-    /// compactions. With a real disk, run the node on a dedicated thread, not on an async executor.
+    /// [`Input::Sync`] waits for them to become durable, and [`TimerId::Disk`] runs one slice of
+    /// background work, such as compaction or building a Merkle tree. With a real disk, run the node
+    /// on a dedicated thread, not on an async executor.
     ///
     /// Storage errors are reported as events and through [`Node::is_storage_healthy`].
     pub fn handle(
@@ -254,8 +255,17 @@ impl<D: Disk> Node<D> {
                 let ready = self.with_membership(|membership, cx| membership.poll_peers(cx, out));
                 self.resume_settings_request(ready, out);
             }
-            TimerId::Disk => self.replica.run_background_work(out),
+            TimerId::Disk => self.run_background_work(out),
             TimerId::Refetch => self.handle_resync_timeout(out),
+        }
+    }
+
+    /// Runs one slice of each unfinished background task.
+    fn run_background_work(&mut self, out: &mut Outbox<'_>) {
+        self.replica.run_background_work(out);
+        self.resume_exchanges(out);
+        for (from, message) in self.membership.take_held_messages() {
+            self.receive(from, Message::Membership(message), out);
         }
     }
 

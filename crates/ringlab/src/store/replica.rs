@@ -31,7 +31,9 @@ use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::handoff::Hints;
 use crate::store::replica::journal::{Entry, Journal};
 use crate::store::storage::disk::Disk;
-use crate::store::storage::{Batch, Lsm, LsmError, RangeSet, Storage, Tombstones};
+use crate::store::storage::{
+    Batch, Lsm, LsmError, RangeSet, SLICE_BYTES, Storage, TombstoneScan, Tombstones, Work,
+};
 use crate::time::Instant;
 
 pub use self::dedup::DEDUP_WINDOW;
@@ -40,7 +42,7 @@ use self::durability::DiskState;
 pub use self::durability::{
     DISK_FULL_RETRY_INTERVAL, RESYNC_RETRY_INTERVAL, WORK_BYTES, WORK_INTERVAL,
 };
-pub(crate) use self::durability::{lsm_settings, millionths, single_token};
+pub(crate) use self::durability::{SLICE_INTERVAL, lsm_settings, millionths, single_token};
 
 /// Maximum number of replies waiting for a sync. At the limit, the replica declines writes.
 pub const APPENDS_WAITING_MAX: usize = 65_536;
@@ -56,6 +58,8 @@ pub(crate) struct Replica<D> {
     hint_ages_journaled_at: Instant,
     /// Cached Merkle trees for anti-entropy.
     trees: TreeCache,
+    /// The unfinished scan of the current tombstone GC round.
+    tombstone_scan: Option<TombstoneScan>,
     /// The process generation. It advances on restart and after data loss.
     generation: u64,
     actor: Actor,
@@ -85,6 +89,8 @@ pub(crate) struct Replica<D> {
     salvage_failures: u32,
     /// When to retry. Set on the sync after a failure, so the attempt's own duration is excluded.
     salvage_retry_at: Option<Instant>,
+    /// Whether the next disk timer should continue a salvage.
+    salvage_paused: bool,
     /// Tokens of malformed records to erase once the corruption is journaled.
     to_erase: SortedSet<Token>,
     work_scheduled: bool,
@@ -104,6 +110,7 @@ impl<D: Disk> Replica<D> {
             hints: Hints::new(actor.node, generation),
             hint_ages_journaled_at: Instant::ZERO,
             trees: TreeCache::default(),
+            tombstone_scan: None,
             generation,
             actor,
             actor_salt: 0,
@@ -120,6 +127,7 @@ impl<D: Disk> Replica<D> {
             files_to_salvage: SortedSet::new(),
             salvage_failures: 0,
             salvage_retry_at: None,
+            salvage_paused: false,
             to_erase: SortedSet::new(),
             work_scheduled: false,
         }
@@ -328,8 +336,9 @@ impl<D: Disk> Replica<D> {
         true
     }
 
-    /// Returns the Merkle tree for `peer`, or `None` after a storage error. On a cache miss,
-    /// `shared` supplies the ranges that both nodes hold in layout `version`.
+    /// Returns the Merkle tree for `peer`, or `None` after a storage error or if one more slice did
+    /// not complete it. On a cache miss, `shared` supplies the ranges that both nodes hold in layout
+    /// `version`.
     pub(crate) fn tree(
         &mut self,
         peer: NodeId,
@@ -339,14 +348,19 @@ impl<D: Disk> Replica<D> {
     ) -> Option<&Tree> {
         match self
             .trees
-            .get_or_build(peer, version, buckets, shared, &self.storage)
+            .get_or_build(peer, version, buckets, shared, &self.storage, SLICE_BYTES)
         {
-            Ok(tree) => Some(tree),
+            Ok(tree) => tree,
             Err(error) => {
                 durability::push_error(&mut self.storage_errors, error);
                 None
             }
         }
+    }
+
+    /// Returns whether the tree for `peer` needs more calls to [`Self::tree`].
+    pub(crate) fn is_building_tree(&self, peer: NodeId) -> bool {
+        self.trees.is_building(peer)
     }
 
     /// Drops all cached Merkle trees.
@@ -355,9 +369,21 @@ impl<D: Disk> Replica<D> {
     }
 
     /// Scans up to `limit` records starting at `from` and returns the tombstones among them.
+    /// Returns `None` after a storage error, or if the call must be repeated for another slice.
     pub(crate) fn tombstones(&mut self, from: Token, limit: usize) -> Option<Tombstones> {
-        let found = self.storage.try_tombstones(from, limit);
-        self.ok_or_queue_error(found)
+        let scan = self.tombstone_scan.take();
+        let mut scan = scan.unwrap_or_else(|| TombstoneScan::new(from, limit));
+        let advanced = scan.advance(&self.storage, SLICE_BYTES);
+        if self.ok_or_queue_error(advanced)? == Work::Idle {
+            return Some(scan.finish());
+        }
+        self.tombstone_scan = Some(scan);
+        None
+    }
+
+    /// Returns whether [`Self::tombstones`] has a scan to continue.
+    pub(crate) const fn is_scanning_tombstones(&self) -> bool {
+        self.tombstone_scan.is_some()
     }
 
     /// Returns whether `key` is intact and has exactly these versions, counting any preloaded row.
@@ -395,6 +421,18 @@ impl<D: Disk> Replica<D> {
             out.observe(Event::TombstonesForgotten { keys });
             self.append(Record::Forgotten(records.clone()), None, out);
         }
+    }
+
+    /// Deletes a slice of `ranges`. Returns [`Work::Idle`] once releasing them takes no more than a
+    /// slice, or `None` after a storage error.
+    pub(crate) fn sweep(&mut self, ranges: &RangeSet, out: &mut Outbox<'_>) -> Option<Work> {
+        if self.storage.fits_in(SLICE_BYTES) {
+            return Some(Work::Idle);
+        }
+        self.trees.clear();
+        let swept = self.storage.sweep(ranges, SLICE_BYTES);
+        self.set_work_timer(out);
+        self.ok_or_queue_error(swept)
     }
 
     /// Deletes ranges that the node does not own in layout `version`, and sends `ack` after the

@@ -17,20 +17,23 @@ mod lsm;
 mod memory;
 mod preloaded;
 mod ranges;
+mod release;
+mod scan;
 mod tombstones;
 
 use std::borrow::Cow;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use crate::keyspace::{Keyspace, Load};
+use crate::keyspace::Keyspace;
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 
-use load::load_of;
+use load::{LoadCounter, load_of};
 use preloaded::{PreloadedRow, PreloadedRows};
+use release::Sweep;
 
 pub use batch::Batch;
 pub use engine::{SequenceNumber, Stats, StorageEngine, Work};
@@ -41,6 +44,8 @@ pub use lsm::{
 };
 pub use memory::MemoryEngine;
 pub use ranges::RangeSet;
+pub(crate) use scan::{PAGE_BYTES, SLICE_BYTES};
+pub(crate) use tombstones::TombstoneScan;
 pub use tombstones::Tombstones;
 
 /// A replica's data: written records layered over preloaded rows.
@@ -67,7 +72,8 @@ pub struct Storage<C = MemoryEngine> {
     /// Stores the written records.
     engine: C,
     /// Total load, updated on every change.
-    load: Load,
+    load: LoadCounter,
+    sweep: Sweep,
 }
 
 impl<C: StorageEngine> Storage<C> {
@@ -88,7 +94,8 @@ impl<C: StorageEngine> Storage<C> {
         Self {
             preloaded: PreloadedRows::default(),
             engine,
-            load: Load::default(),
+            load: LoadCounter::default(),
+            sweep: Sweep::default(),
         }
     }
 
@@ -129,7 +136,8 @@ impl<C: StorageEngine> Storage<C> {
         };
         let load_after = load_of(key, row, Some(&joined));
         let sequence = self.engine.put(key, &joined)?;
-        self.load = self.load + load_after - load_before;
+        self.load.replace_key(key, load_before, load_after);
+        self.sweep.track_write(key);
         Ok(sequence)
     }
 
@@ -150,34 +158,13 @@ impl<C: StorageEngine> Storage<C> {
         let before = self.load_within(&new)?;
         self.preloaded.hold(&new);
         match self.load_within(&new) {
-            Ok(after) => self.load = self.load + after - before,
+            Ok(after) => self.load.replace_ranges(before, after),
             Err(error) => {
                 self.preloaded.release(&new);
                 return Err(error);
             }
         }
         Ok(())
-    }
-
-    /// Removes all records and rows in `ranges` and returns their load. O(ranges x log keys +
-    /// records in them).
-    ///
-    /// # Errors
-    ///
-    /// Returns any error from [`StorageEngine::visit`] or [`StorageEngine::remove`]. Some records may already have
-    /// been removed.
-    pub fn try_release(&mut self, ranges: &RangeSet) -> Result<Load, C::Error> {
-        let released = self.load_within(ranges)?;
-        let remove = |range| self.engine.remove(range).map(drop);
-        if let Err(error) = ranges.ranges().try_for_each(remove) {
-            let remaining = self.load_within(ranges)?;
-            self.load -= released;
-            self.load += remaining;
-            return Err(error);
-        }
-        self.load -= released;
-        self.preloaded.release(ranges);
-        Ok(released)
     }
 
     /// Returns the ranges in which this replica holds preloaded rows.

@@ -11,7 +11,7 @@ use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::merkle::record_digest;
 use crate::store::protocol::message::Difference;
-use crate::store::storage::{RangeSet, Storage, StorageEngine};
+use crate::store::storage::{PAGE_BYTES, RangeSet, Storage, StorageEngine};
 
 use super::{BYTES_MAX, KEYS_MAX, RANGES_MAX};
 
@@ -70,8 +70,8 @@ pub(super) fn compare<C: StorageEngine>(
     })
 }
 
-/// Visits records until `visitor` has used up the budget. Returns the last token covered, or `None`
-/// if all ranges were visited.
+/// Visits records until `visitor` has filled a message or [`PAGE_BYTES`] have been read. Returns the
+/// last token covered, or `None` if all ranges were visited.
 pub(super) fn fill<C: StorageEngine>(
     storage: &Storage<C>,
     ranges: impl Iterator<Item = TokenRange>,
@@ -79,20 +79,16 @@ pub(super) fn fill<C: StorageEngine>(
 ) -> Result<Option<Token>, C::Error> {
     let mut budget = MessageBudget::default();
     let mut until = None;
-    for range in ranges {
-        storage.visit(range, &mut |key, siblings| {
-            until = budget.ends_before(key);
-            if until.is_some() {
-                return ControlFlow::Break(());
-            }
-            visitor(&mut budget, key, &storage.merge_preloaded(key, siblings));
-            ControlFlow::Continue(())
-        })?;
+    let mut read_budget = PAGE_BYTES;
+    let next = storage.scan_ranges(ranges, &mut read_budget, &mut |key, siblings| {
+        until = budget.ends_before(key);
         if until.is_some() {
-            break;
+            return ControlFlow::Break(());
         }
-    }
-    Ok(until)
+        visitor(&mut budget, key, &storage.merge_preloaded(key, siblings));
+        ControlFlow::Continue(())
+    })?;
+    Ok(until.or(next.map(|next| Token(next.0.wrapping_sub(1)))))
 }
 
 /// Pops keys from the front of `keys` and returns their records, until they fill a message.

@@ -9,8 +9,8 @@ use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::Replica;
 use crate::store::replica::handoff::HintKey;
 use crate::store::replica::journal::Entry;
-use crate::store::storage::RangeSet;
 use crate::store::storage::disk::Disk;
+use crate::store::storage::{RangeSet, Work};
 
 use super::MembershipState;
 
@@ -44,15 +44,38 @@ impl MembershipState {
         let Some(layout) = &self.layout else {
             return;
         };
-        let Stage { version, step } = layout.stage();
-        let is_corrupt = !replica.corrupt_ranges().is_empty();
-        let unowned_version = self.unowned_version.max(is_corrupt.then_some(version));
+        let stage = layout.stage();
+        let deleted = self.is_cleanup_due(stage, replica)
+            && retain_ranges(replica, &allowed_ranges(self.id, layout));
+        self.unowned_version = self.cleanup_version(stage, replica).filter(|_| !deleted);
+    }
+
+    /// Does a slice of the work of [`Self::delete_unowned`]. Returns `None` after a storage error.
+    pub(crate) fn sweep_unowned(
+        &self,
+        replica: &mut Replica<impl Disk>,
+        out: &mut Outbox<'_>,
+    ) -> Option<Work> {
+        match &self.layout {
+            Some(layout) if self.is_cleanup_due(layout.stage(), replica) => {
+                replica.sweep(&allowed_ranges(self.id, layout).complement(), out)
+            }
+            _ => Some(Work::Idle),
+        }
+    }
+
+    /// Returns whether unowned records may exist and can be deleted at `stage`.
+    pub(super) fn is_cleanup_due(&self, stage: Stage, replica: &Replica<impl Disk>) -> bool {
+        let Stage { version, step } = stage;
         let is_over = |until| until < version || (until == version && step == Step::Released);
-        let deleted = unowned_version.is_some_and(is_over) && {
-            let held = allowed_ranges(self.id, layout);
-            retain_ranges(replica, &held)
-        };
-        self.unowned_version = unowned_version.filter(|_| !deleted);
+        self.cleanup_version(stage, replica).is_some_and(is_over)
+    }
+
+    /// Returns the version whose change must end before unowned records are deleted.
+    fn cleanup_version(&self, stage: Stage, replica: &Replica<impl Disk>) -> Option<u64> {
+        let is_corrupt = !replica.corrupt_ranges().is_empty();
+        self.unowned_version
+            .max(is_corrupt.then_some(stage.version))
     }
 
     /// Returns whether hints must be handed off before `step` is acknowledged. This applies to

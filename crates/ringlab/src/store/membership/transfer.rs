@@ -5,15 +5,17 @@
 //! directly, because all writes go to both old and new owners after the announcement.
 
 use std::collections::VecDeque;
+use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::ring::hash::Token;
 use crate::ring::{NodeId, TokenRange};
 use crate::sorted::SortedMap;
 use crate::store::protocol::layout::Change;
 use crate::store::protocol::message::{Event, MembershipMessage, Message, TimerId};
 use crate::store::protocol::outbox::Outbox;
-use crate::store::storage::{Batch, RangeSet, Storage, StorageEngine};
+use crate::store::storage::{Batch, PAGE_BYTES, RangeSet, Storage, StorageEngine};
 use crate::time::doubled;
 
 /// The maximum number of preloaded rows, and of written records, in a batch. Small batches let
@@ -187,6 +189,26 @@ impl Stream {
         }
     }
 
+    /// Returns the last token that the next batch may cover. The load alone does not bound the
+    /// reading: it omits tombstones and obsolete entries, and is known only afterwards.
+    fn read_limit<C: StorageEngine>(&self, storage: &Storage<C>) -> Result<Token, C::Error> {
+        if storage.fits_in(PAGE_BYTES) {
+            return Ok(Token(u64::MAX));
+        }
+        let (mut budget, mut records, mut last) = (PAGE_BYTES, 0, None);
+        let ranges = self.remaining.iter().copied().take(BATCH_RANGES_MAX);
+        let next = storage.scan_ranges(ranges, &mut budget, &mut |key, _| {
+            records += 1;
+            let is_new_token = last.replace(key.token()) != Some(key.token());
+            if records > BATCH_KEYS_MAX && is_new_token {
+                ControlFlow::Break(())
+            } else {
+                ControlFlow::Continue(())
+            }
+        })?;
+        Ok(Token(next.map_or(u64::MAX, |next| next.0.wrapping_sub(1))))
+    }
+
     /// Moves as many of the remaining ranges into `ranges` as fit in one batch.
     fn take_ranges<C: StorageEngine>(
         &mut self,
@@ -194,13 +216,21 @@ impl Stream {
         ranges: &mut Vec<TokenRange>,
     ) -> Result<(), C::Error> {
         let (mut keys, mut bytes) = (BATCH_KEYS_MAX, BATCH_BYTES_MAX);
+        let limit = self.read_limit(storage)?;
         while let Some(&range) = self.remaining.front() {
-            let mut prefix = storage.try_range_prefix(range, keys, bytes)?;
+            if Token(range.after.0.wrapping_add(1)) > limit {
+                break;
+            }
+            let readable = TokenRange {
+                to: range.to.min(limit),
+                ..range
+            };
+            let mut prefix = storage.try_range_prefix(readable, keys, bytes)?;
             if prefix.is_none() && ranges.is_empty() {
                 // Always send at least one key, however large.
                 prefix = storage
-                    .try_range_prefix(range, 1, u64::MAX)?
-                    .or(Some(range));
+                    .try_range_prefix(readable, 1, u64::MAX)?
+                    .or(Some(readable));
             }
             let Some(part) = prefix else {
                 break;

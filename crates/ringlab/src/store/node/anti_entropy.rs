@@ -14,6 +14,11 @@ impl<D: Disk> Node<D> {
         anti_entropy.start_exchange(context, out);
     }
 
+    pub(super) fn resume_exchanges(&mut self, out: &mut Outbox<'_>) {
+        let (anti_entropy, context) = self.repair_context();
+        anti_entropy.resume(context, out);
+    }
+
     pub(super) fn receive_anti_entropy(
         &mut self,
         from: NodeId,

@@ -13,10 +13,13 @@ use crate::store::anti_entropy;
 use crate::store::membership::ownership::{held_ranges, hold_preloaded, owned_ranges};
 use crate::store::membership::recovery::schedule_resync;
 use crate::store::protocol::layout::{Layout, Placement, Stage, Step};
-use crate::store::protocol::message::{AntiEntropyMessage, Effect, Message, NodeState, Random};
+use crate::store::protocol::message::{
+    AntiEntropyMessage, Effect, Message, NodeState, Random, TimerId,
+};
 use crate::store::protocol::outbox::Outbox;
-use crate::store::storage::RangeSet;
+use crate::store::replica::SLICE_INTERVAL;
 use crate::store::storage::disk::{Disk, DiskError};
+use crate::store::storage::{RangeSet, Work};
 use crate::time::Instant;
 
 use super::Node;
@@ -212,6 +215,13 @@ impl<D: Disk> Node<D> {
             if self.resync.scope != scope {
                 // More corruption was found in the meantime, or the owners changed.
                 return self.handle_resync_timeout(out);
+            }
+            if self.replica.storage().engine().is_salvaging() {
+                // The rewrite is about to drop blocks, which is safe only in corrupt ranges.
+                return schedule_resync(out);
+            }
+            if self.membership.sweep_unowned(&mut self.replica, out) == Some(Work::More) {
+                return out.set_timer(TimerId::Refetch, out.now + SLICE_INTERVAL);
             }
             let owned = owned_ranges(self.id, layout.last_settled().1);
             if !hold_preloaded(&mut self.replica, &owned) {

@@ -6,9 +6,9 @@ use crate::ring::NodeId;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Stage};
-use crate::store::protocol::message::{Message, TombstoneGcMessage};
+use crate::store::protocol::message::{Message, TimerId, TombstoneGcMessage};
 use crate::store::protocol::outbox::Outbox;
-use crate::store::replica::Replica;
+use crate::store::replica::{Replica, SLICE_INTERVAL};
 use crate::store::storage::disk::Disk;
 use crate::store::tombstone_gc::{Collector, GcContext, RECORDS_PER_ROUND};
 
@@ -19,6 +19,9 @@ impl<D: Disk> Node<D> {
         let (collector, context, replica) = self.gc_context();
         let scan = |from| replica.tombstones(from, RECORDS_PER_ROUND);
         collector.round(&context, scan, out);
+        if context.layout.is_some() && replica.is_scanning_tombstones() {
+            out.set_timer(TimerId::Collection, out.now + SLICE_INTERVAL);
+        }
     }
 
     pub(super) fn receive_tombstone_gc(

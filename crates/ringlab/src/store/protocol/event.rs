@@ -344,7 +344,7 @@ pub enum ExchangeRefusal {
     Moving,
     /// Anti-entropy is disabled on one of the nodes.
     Off,
-    /// A storage read failed.
+    /// A storage read failed, or the Merkle tree has to be rebuilt first.
     Unreadable,
     /// The Merkle trees have different scopes.
     Trees(ScopeMismatch),

@@ -15,14 +15,12 @@ mod buckets;
 mod digest;
 mod cache;
 
-use std::ops::ControlFlow;
-
 use crate::ring::hash::Token;
 use crate::store::model::settings::BucketCount;
 use crate::store::storage::{RangeSet, Storage, StorageEngine};
 
 use self::buckets::Buckets;
-pub(crate) use self::cache::TreeCache;
+pub(crate) use self::cache::{TREES_MAX, TreeCache};
 pub(crate) use self::digest::record_digest;
 
 /// Children per tree node. The largest tree has four levels below the root, and a node's children
@@ -126,16 +124,24 @@ impl Tree {
         ranges: RangeSet,
         buckets: BucketCount,
     ) -> Result<Self, C::Error> {
+        let mut unscanned = ranges.clone();
         let mut tree = Self::empty(version, ranges, buckets);
-        let ranges: Vec<_> = tree.buckets.ranges().ranges().collect();
-        for range in ranges {
-            storage.visit(range, &mut |key, cell| {
-                let digest = record_digest(key, &storage.merge_preloaded(key, cell));
-                tree.update(key.token(), 0, digest);
-                ControlFlow::Continue(())
-            })?;
-        }
+        tree.add_records(storage, &mut unscanned, u64::MAX)?;
         Ok(tree)
+    }
+
+    /// Adds about `budget` bytes of records from the start of `unscanned`, and removes their tokens
+    /// from it. The tree must be discarded after an error.
+    fn add_records<C: StorageEngine>(
+        &mut self,
+        storage: &Storage<C>,
+        unscanned: &mut RangeSet,
+        mut budget: u64,
+    ) -> Result<(), C::Error> {
+        storage.try_scan(unscanned, &mut budget, &mut |key, record| {
+            let digest = record_digest(key, &storage.merge_preloaded(key, record));
+            self.update(key.token(), 0, digest);
+        })
     }
 
     /// Replaces the digest of a record at `token`, where 0 means "no record". Ignores tokens

@@ -21,15 +21,19 @@ use crate::store::protocol::message::{AppendId, Event, Message, Record, TimerId}
 use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::journal::{Entry, JournalError};
 use crate::store::storage::disk::{Disk, DiskError};
-use crate::store::storage::{Corruption, LsmError, LsmSettings, RangeSet, StorageEngine, Work};
+use crate::store::storage::{
+    Corruption, LsmError, LsmSettings, RangeSet, SLICE_BYTES, StorageEngine, Work,
+};
 use crate::time::{Instant, doubled};
 
 use super::{APPENDS_WAITING_MAX, Replica};
 
-/// Bytes processed per slice of background storage work, about a millisecond's worth.
+/// Bytes processed per slice of a flush or compaction. A backlog multiplies it.
 pub const WORK_BYTES: u64 = 64 << 10;
-/// The delay between slices of background work.
+/// The delay between slices of background work when there is no backlog.
 pub const WORK_INTERVAL: Duration = Duration::from_millis(10);
+/// The delay between the slices of a long task.
+pub(crate) const SLICE_INTERVAL: Duration = Duration::from_millis(1);
 /// The delay before retrying a sync on a full disk.
 pub const DISK_FULL_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum doublings of the backoff for salvaging a file on a full disk, reaching over an hour.
@@ -134,8 +138,12 @@ impl<D: Disk> Replica<D> {
                 self.request_sync(out);
             }
             DiskState::Healthy => {
+                if std::mem::take(&mut self.salvage_paused) {
+                    self.retry_salvage(out);
+                }
+                self.continue_recount(out);
                 let engine = self.storage.engine_mut();
-                let result = engine.work(WORK_BYTES);
+                let result = engine.work(WORK_BYTES * engine.urgency().unwrap_or(1));
                 let is_full = matches!(result, Err(LsmError::Disk(DiskError::Full)));
                 if is_full && !engine.has_pending_work() {
                     // Only a compaction failed. It can wait, and writes have as much space as
@@ -304,16 +312,33 @@ impl<D: Disk> Replica<D> {
 
     /// Schedules background work if the engine has deferred any.
     pub(crate) fn set_work_timer(&mut self, out: &mut Outbox<'_>) {
-        if self.storage.engine().has_pending_work() {
+        if self.storage.engine().has_pending_work() || self.storage.is_recounting() {
             self.schedule_work(out);
         }
     }
 
     /// Schedules background work unless it is already scheduled.
     pub(crate) fn schedule_work(&mut self, out: &mut Outbox<'_>) {
+        let urgency = self.storage.engine().urgency();
+        self.schedule_after(urgency.map_or(WORK_INTERVAL, |_| SLICE_INTERVAL), out);
+    }
+
+    /// Schedules the next slice of a long task, unless background work is already scheduled.
+    pub(crate) fn schedule_slice(&mut self, out: &mut Outbox<'_>) {
+        self.schedule_after(SLICE_INTERVAL, out);
+    }
+
+    fn schedule_after(&mut self, delay: Duration, out: &mut Outbox<'_>) {
         if !self.work_scheduled {
             self.work_scheduled = true;
-            out.set_timer(TimerId::Disk, out.now + WORK_INTERVAL);
+            out.set_timer(TimerId::Disk, out.now + delay);
+        }
+    }
+
+    fn continue_recount(&mut self, out: &mut Outbox<'_>) {
+        let counted = self.storage.continue_recount(SLICE_BYTES);
+        if self.ok_or_queue_error(counted) == Some(Work::More) {
+            self.schedule_slice(out);
         }
     }
 
@@ -382,6 +407,7 @@ impl<D: Disk> Replica<D> {
     /// This runs after a sync, when the corruption is already journaled. Corruption found along the
     /// way is also journaled before it is removed. If the disk is full, the file stays in use and
     /// is retried with exponential backoff, because each attempt costs as much as copying it.
+    /// A large file takes many calls, one slice each.
     fn salvage_corrupt_files(&mut self, out: &mut Outbox<'_>) {
         let backoff = match self.salvage_failures {
             0 => Duration::ZERO,
@@ -395,11 +421,18 @@ impl<D: Disk> Replica<D> {
             _ => std::mem::take(&mut self.files_to_salvage),
         };
         let mut is_changed = false;
-        for file in files {
-            let salvaged = self
-                .storage
-                .engine_mut()
-                .drop_corrupt_blocks(&file, &self.corrupt_ranges);
+        let mut files = files.into_iter();
+        while let Some(file) = files.next() {
+            let salvaged =
+                self.storage
+                    .engine_mut()
+                    .salvage_step(&file, &self.corrupt_ranges, SLICE_BYTES);
+            if salvaged == Ok(Work::More) {
+                self.files_to_salvage.extend(files.chain([file]));
+                self.salvage_paused = true;
+                self.schedule_slice(out);
+                break;
+            }
             if matches!(salvaged, Err(LsmError::Disk(DiskError::Full))) {
                 self.files_to_salvage.insert(file);
                 (self.salvage_failures, self.salvage_retry_at) = (self.salvage_failures + 1, None);
@@ -420,8 +453,8 @@ impl<D: Disk> Replica<D> {
         }
         if is_changed || !tokens.is_empty() {
             self.trees.clear();
-            let counted = self.storage.recount();
-            self.ok_or_queue_error(counted);
+            self.storage.start_recount();
+            self.continue_recount(out);
             out.set_timer(TimerId::Refetch, out.now + WORK_INTERVAL);
         }
     }

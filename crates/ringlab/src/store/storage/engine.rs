@@ -11,6 +11,8 @@ use crate::store::model::version::Siblings;
 
 /// Maximum number of keys that `remove` buffers at once.
 const REMOVE_BATCH_KEYS: usize = 1_024;
+/// The fixed cost of processing an entry, in bytes of budget.
+pub(super) const ENTRY_COST_BYTES: u64 = 64;
 
 /// The position of a write among all writes since the engine was opened, starting at 1.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,6 +34,12 @@ pub enum Work {
     Idle,
     /// The caller should call [`StorageEngine::work`] again.
     More,
+}
+
+impl Work {
+    pub(crate) const fn more_if(has_more: bool) -> Self {
+        if has_more { Self::More } else { Self::Idle }
+    }
 }
 
 /// A map from keys to records, sorted in ring order. A key with no versions is absent.
@@ -70,6 +78,36 @@ pub trait StorageEngine {
         range: TokenRange,
         visitor: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
     ) -> Result<(), Self::Error>;
+
+    /// Visits like [`visit`](Self::visit), subtracting the bytes read from `budget`. Once that is
+    /// spent, stops before the next token, but never before the first.
+    ///
+    /// Returns the token at which the budget or `visitor` stopped the scan, or `None` if it reached
+    /// the end of `range`. An engine that reads obsolete entries should override this to count them.
+    ///
+    /// # Errors
+    ///
+    /// Fails if stored data cannot be read. Some records may already have been visited.
+    fn visit_bounded(
+        &self,
+        range: TokenRange,
+        budget: &mut u64,
+        visitor: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
+    ) -> Result<Option<Token>, Self::Error> {
+        let (mut last, mut stopped) = (None, None);
+        self.visit(range, &mut |key, record| {
+            let token = key.token();
+            let is_new_token = last.replace(token).is_some_and(|last| last != token);
+            if (*budget == 0 && is_new_token) || visitor(key, record).is_break() {
+                stopped = Some(token);
+                return ControlFlow::Break(());
+            }
+            let bytes = key.bytes().len() as u64 + record.bytes();
+            *budget = budget.saturating_sub(bytes + ENTRY_COST_BYTES);
+            ControlFlow::Continue(())
+        })?;
+        Ok(stopped)
+    }
 
     /// Makes all earlier writes durable and returns the sequence number of the last one.
     ///

@@ -9,14 +9,57 @@ use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 
 use super::preloaded::PreloadedRow;
-use super::{RangeSet, Storage, StorageEngine};
+use super::{RangeSet, Storage, StorageEngine, Work};
+
+/// A running total of the load, which can be recounted while writes continue.
+#[derive(Clone, Debug, Default)]
+pub(super) struct LoadCounter {
+    total: Load,
+    recount: Option<Recount>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Recount {
+    counted: RangeSet,
+    /// The current load in `counted`.
+    load: Load,
+}
+
+impl LoadCounter {
+    /// Accounts for a change to one key.
+    pub(super) fn replace_key(&mut self, key: &Key, before: Load, after: Load) {
+        self.total = replaced(self.total, before, after);
+        if let Some(recount) = &mut self.recount
+            && recount.counted.contains(key.token())
+        {
+            recount.load = replaced(recount.load, before, after);
+        }
+    }
+
+    /// Accounts for a change to whole ranges. A recount in progress starts over.
+    pub(super) fn replace_ranges(&mut self, before: Load, after: Load) {
+        self.total = replaced(self.total, before, after);
+        if let Some(recount) = &mut self.recount {
+            *recount = Recount::default();
+        }
+    }
+}
+
+/// Replaces a part of `total`. Saturates, because a total that awaits a recount may be too low.
+const fn replaced(total: Load, before: Load, after: Load) -> Load {
+    Load {
+        keys: (total.keys + after.keys).saturating_sub(before.keys),
+        requests: (total.requests + after.requests).saturating_sub(before.requests),
+        bytes: (total.bytes + after.bytes).saturating_sub(before.bytes),
+    }
+}
 
 impl<C: StorageEngine> Storage<C> {
     /// Returns the total load: the keys that have a value, the request counts of the preloaded
     /// ones, and the bytes of keys and values. O(1).
     #[must_use]
     pub const fn load(&self) -> Load {
-        self.load
+        self.load.total
     }
 
     /// Recomputes the total load with a full scan. O(records).
@@ -25,8 +68,45 @@ impl<C: StorageEngine> Storage<C> {
     ///
     /// Returns any error from [`StorageEngine::visit`].
     pub fn recount(&mut self) -> Result<(), C::Error> {
-        self.load = self.try_load_in(TokenRange::whole(Token(0)))?;
-        Ok(())
+        self.start_recount();
+        self.continue_recount(u64::MAX).map(drop)
+    }
+
+    /// Starts recomputing the load after records were changed through the engine. The old total is
+    /// reported until the recount completes.
+    pub(crate) fn start_recount(&mut self) {
+        self.sweep.restart();
+        self.load.recount = Some(Recount::default());
+    }
+
+    /// Advances the recount, if any, by about `budget` bytes. An error abandons it.
+    pub(crate) fn continue_recount(&mut self, mut budget: u64) -> Result<Work, C::Error> {
+        let Some(Recount { counted, mut load }) = self.load.recount.take() else {
+            return Ok(Work::Idle);
+        };
+        let mut remaining = counted.complement();
+        let mut hidden_rows = Load::default();
+        self.try_scan(&mut remaining, &mut budget, &mut |key, record| {
+            let row = self.preloaded.row(key);
+            load += load_of(key, row, Some(record));
+            hidden_rows += load_of(key, row, None);
+        })?;
+        for range in remaining.union(&counted).complement().ranges() {
+            load += self.preloaded.load_in(range);
+        }
+        load -= hidden_rows;
+        if remaining.is_empty() {
+            self.load.total = load;
+            return Ok(Work::Idle);
+        }
+        let counted = remaining.complement();
+        self.load.recount = Some(Recount { counted, load });
+        Ok(Work::More)
+    }
+
+    /// Returns whether a recount is in progress.
+    pub(crate) const fn is_recounting(&self) -> bool {
+        self.load.recount.is_some()
     }
 
     /// Returns the load in `range`. O(log keys + records in the range).

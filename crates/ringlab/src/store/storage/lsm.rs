@@ -16,6 +16,8 @@ mod cache;
 mod merge;
 mod manifest;
 mod compaction;
+mod garbage;
+mod pacing;
 mod work;
 mod recovery;
 mod quarantine;
@@ -36,10 +38,11 @@ use crate::store::model::version::Siblings;
 use crate::store::storage::disk::log::{self, Log};
 use crate::store::storage::disk::{Disk, DiskError, checksum};
 
-use super::engine::{SequenceNumber, Stats, StorageEngine, Work, spans};
+use super::engine::{ENTRY_COST_BYTES, SequenceNumber, Stats, StorageEngine, Work, spans};
 use super::memory::keys_of;
 use cache::Cache;
 use compaction::Job;
+use garbage::Garbage;
 use memtable::{Entry, Memtable};
 use merge::{Merge, Source, Stored};
 use sstable::Table;
@@ -119,6 +122,9 @@ pub struct Lsm<D> {
     /// A stack of compactions paused in favour of flushes. The last one has the newest inputs and
     /// resumes first.
     paused_jobs: Vec<Job>,
+    /// The rewrite of a corrupt table, which runs alongside the other jobs.
+    salvage_job: Option<Job>,
+    garbage: Garbage,
     cache: RefCell<Cache>,
     written: u64,
     durable: u64,
@@ -160,14 +166,20 @@ impl<D: Disk> Lsm<D> {
         self.job.is_some()
             || !self.paused_jobs.is_empty()
             || self.frozen.is_some()
+            || !self.garbage.is_empty()
             || self.is_full()
     }
 
     /// Returns whether the memtable or its log is large enough to require a flush.
     const fn is_full(&self) -> bool {
-        let limit = self.settings.memtable_bytes;
-        let logged = self.logged + self.log.bytes();
-        self.memtable.bytes() >= limit || logged >= limit.saturating_mul(LOG_SIZE_FACTOR_MAX)
+        self.fill_bytes() >= self.settings.memtable_bytes
+    }
+
+    /// Returns how much of the memtable's size limit is used, by the memtable or by its log.
+    const fn fill_bytes(&self) -> u64 {
+        let logged = (self.logged + self.log.bytes()) / LOG_SIZE_FACTOR_MAX;
+        let bytes = self.memtable.bytes();
+        if bytes > logged { bytes } else { logged }
     }
 
     /// Returns whether the engine rejects writes because an error left the disk in an unknown
@@ -233,7 +245,14 @@ impl<D: Disk> Lsm<D> {
     }
 
     /// Calls `visitor` on the newest entry of each key in `range`, skipping deletion markers.
-    fn entries(&self, range: TokenRange, visitor: &mut EntryVisitor<'_>) -> Result<(), LsmError> {
+    /// The budget and the result are those of [`StorageEngine::visit_bounded`].
+    fn entries(
+        &self,
+        range: TokenRange,
+        budget: &mut u64,
+        visitor: &mut EntryVisitor<'_>,
+    ) -> Result<Option<Token>, LsmError> {
+        let mut last = None;
         for (from, to) in spans(range) {
             let memory = [Some(&self.memtable), self.frozen.as_ref()];
             let memory = memory.into_iter().flatten();
@@ -246,13 +265,20 @@ impl<D: Disk> Lsm<D> {
                 if token > to {
                     break;
                 }
-                if !stored.is_deletion() && visitor(token, key, stored)?.is_break() {
-                    return Ok(());
+                let is_new_token = last.replace(token).is_some_and(|last| last != token);
+                if (*budget == 0 && is_new_token)
+                    || (!stored.is_deletion() && visitor(token, key, stored)?.is_break())
+                {
+                    return Ok(Some(token));
                 }
-                merge.advance(&self.disk, newest)?;
+                let bytes = merge.advance(&self.disk, newest)?;
+                *budget = budget.saturating_sub(bytes + ENTRY_COST_BYTES);
             }
+            // The seek is charged last, or with many tables it would leave nothing for the entries.
+            let block_bytes = |table: &Arc<Table>| table.bytes() / table.blocks().max(1) as u64;
+            *budget = budget.saturating_sub(self.tables.iter().map(block_bytes).sum());
         }
-        Ok(())
+        Ok(None)
     }
 
     /// Makes room for a write in the memtable and the log, stalling on background work if needed.
@@ -336,8 +362,9 @@ impl<D: Disk> StorageEngine for Lsm<D> {
 
     fn put(&mut self, key: &Key, siblings: &Siblings) -> Result<SequenceNumber, LsmError> {
         self.ensure_running()?;
-        self.make_room()?;
         encode(siblings, &mut self.encoded);
+        self.throttle((key.bytes().len() + self.encoded.len()) as u64)?;
+        self.make_room()?;
         let encoded = &self.encoded;
         self.log.append(|out| {
             out.push(KIND_WRITE);
@@ -358,7 +385,17 @@ impl<D: Disk> StorageEngine for Lsm<D> {
         range: TokenRange,
         visitor: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
     ) -> Result<(), LsmError> {
-        self.entries(range, &mut |token, key, stored| match stored {
+        let mut unlimited = u64::MAX;
+        self.visit_bounded(range, &mut unlimited, visitor).map(drop)
+    }
+
+    fn visit_bounded(
+        &self,
+        range: TokenRange,
+        budget: &mut u64,
+        visitor: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
+    ) -> Result<Option<Token>, LsmError> {
+        self.entries(range, budget, &mut |token, key, stored| match stored {
             Stored::Memory(key, record) => Ok(visitor(key, record)),
             Stored::Table(bytes) => {
                 let key = Key::new(key).map_err(|_| LsmError::Malformed(token))?;
@@ -396,6 +433,10 @@ impl<D: Disk> StorageEngine for Lsm<D> {
 
     fn work(&mut self, budget: u64) -> Result<Work, LsmError> {
         self.ensure_running()?;
+        if !self.garbage.is_empty() {
+            self.garbage.free_some(&mut self.disk, budget)?;
+            return Ok(Work::More);
+        }
         self.pause_compaction_for_flush();
         self.work_step(budget)
     }

@@ -2,12 +2,12 @@
 
 use std::ops::ControlFlow;
 
-use crate::ring::TokenRange;
 use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 
-use super::{Storage, StorageEngine};
+use super::scan::starting_at;
+use super::{Storage, StorageEngine, Work};
 
 /// The result of one step of a tombstone scan.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,6 +19,64 @@ pub struct Tombstones {
     pub until: Option<Token>,
 }
 
+/// A search for [`Tombstones`] that can be spread over several calls.
+#[derive(Clone, Debug)]
+pub(crate) struct TombstoneScan {
+    next: Token,
+    /// The number of records left to scan.
+    remaining: usize,
+    found: Tombstones,
+}
+
+impl TombstoneScan {
+    /// Prepares to scan about `records` records, starting at `from`.
+    pub(crate) const fn new(from: Token, records: usize) -> Self {
+        let found = Tombstones {
+            cells: Vec::new(),
+            until: None,
+        };
+        Self {
+            next: from,
+            remaining: records,
+            found,
+        }
+    }
+
+    /// Reads about `budget` bytes. The scan must be discarded after an error.
+    pub(crate) fn advance<C: StorageEngine>(
+        &mut self,
+        storage: &Storage<C>,
+        mut budget: u64,
+    ) -> Result<Work, C::Error> {
+        let Self {
+            next,
+            remaining,
+            found,
+        } = self;
+        let stopped =
+            storage.scan_ranges([starting_at(*next)], &mut budget, &mut |key, record| {
+                // Never stop between keys that share a token.
+                if found.until.is_some_and(|until| key.token() > until) {
+                    return ControlFlow::Break(());
+                }
+                if record.values().next().is_none() && storage.preloaded.row(key).is_none() {
+                    found.cells.push((key.clone(), record.clone()));
+                }
+                *remaining = remaining.saturating_sub(1 + (record.bytes() >> 10) as usize);
+                if *remaining == 0 {
+                    found.until = Some(key.token());
+                }
+                ControlFlow::Continue(())
+            })?;
+        *next = stopped.unwrap_or(*next);
+        Ok(Work::more_if(stopped.is_some() && found.until.is_none()))
+    }
+
+    pub(crate) fn finish(self) -> Tombstones {
+        self.found
+    }
+}
+
 impl<C: StorageEngine> Storage<C> {
     /// Scans about `budget` records for tombstones, starting at `from` and without wrapping. Each
     /// KiB of values counts as one more record. O(records scanned + log records).
@@ -27,30 +85,9 @@ impl<C: StorageEngine> Storage<C> {
     ///
     /// Returns any error from [`StorageEngine::visit`].
     pub fn try_tombstones(&self, from: Token, budget: usize) -> Result<Tombstones, C::Error> {
-        let mut found = Tombstones {
-            cells: Vec::new(),
-            until: None,
-        };
-        let mut remaining = budget;
-        let range = TokenRange {
-            after: Token(from.0.wrapping_sub(1)),
-            to: Token(u64::MAX),
-        };
-        self.engine.visit(range, &mut |key, record| {
-            // Never stop between keys that share a token.
-            if found.until.is_some_and(|until| key.token() > until) {
-                return ControlFlow::Break(());
-            }
-            if record.values().next().is_none() && self.preloaded.row(key).is_none() {
-                found.cells.push((key.clone(), record.clone()));
-            }
-            remaining = remaining.saturating_sub(1 + (record.bytes() >> 10) as usize);
-            if remaining == 0 {
-                found.until = Some(key.token());
-            }
-            ControlFlow::Continue(())
-        })?;
-        Ok(found)
+        let mut scan = TombstoneScan::new(from, budget);
+        scan.advance(self, u64::MAX)?;
+        Ok(scan.finish())
     }
 
     /// Purges `key` if its record still equals `siblings`, and returns whether it did.
@@ -61,7 +98,8 @@ impl<C: StorageEngine> Storage<C> {
     pub fn try_purge(&mut self, key: &Key, siblings: &Siblings) -> Result<bool, C::Error> {
         let before = self.load_of(key)?;
         let purged = self.engine.forget(key, siblings)?;
-        self.load = self.load + self.load_of(key)? - before;
+        let after = self.load_of(key)?;
+        self.load.replace_key(key, before, after);
         Ok(purged)
     }
 }

@@ -2,6 +2,8 @@
 //!
 //! Every write updates the cached trees, so the next exchange need not rescan storage. In a small
 //! cluster all peers fit. In a large one a miss is cheap, because two nodes share few ranges.
+//!
+//! A tree is built in slices. Writes behind the scan update it, and the scan finds those ahead.
 
 use crate::ring::NodeId;
 use crate::ring::hash::Token;
@@ -16,11 +18,20 @@ pub(crate) const TREES_MAX: usize = 8;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TreeCache {
     /// Least recently used first.
-    trees: Vec<(NodeId, Tree)>,
+    trees: Vec<CachedTree>,
+}
+
+#[derive(Clone, Debug)]
+struct CachedTree {
+    peer: NodeId,
+    tree: Tree,
+    /// The tokens whose records are not in the tree yet.
+    unscanned: RangeSet,
 }
 
 impl TreeCache {
     /// Returns the tree for `peer`. On a miss, builds it over the shared ranges given by `ranges`.
+    /// Returns `None` if the tree is still incomplete after reading `budget` bytes.
     pub(crate) fn get_or_build<C: StorageEngine>(
         &mut self,
         peer: NodeId,
@@ -28,29 +39,50 @@ impl TreeCache {
         buckets: BucketCount,
         ranges: impl FnOnce() -> RangeSet,
         storage: &Storage<C>,
-    ) -> Result<&Tree, C::Error> {
-        let index = self.trees.iter().position(|(node, _)| *node == peer);
-        let cached = index.map(|index| self.trees.remove(index).1);
-        let is_current = |tree: &Tree| {
-            let scope = tree.scope();
+        budget: u64,
+    ) -> Result<Option<&Tree>, C::Error> {
+        let index = self.trees.iter().position(|cached| cached.peer == peer);
+        let cached = index.map(|index| self.trees.remove(index));
+        let is_current = |cached: &CachedTree| {
+            let scope = cached.tree.scope();
             (scope.version, scope.buckets) == (version, buckets)
         };
-        let tree = cached.filter(is_current);
-        let tree = match tree {
-            Some(tree) => tree,
-            None => Tree::try_build(storage, version, ranges(), buckets)?,
-        };
+        let mut cached = cached.filter(is_current).unwrap_or_else(|| {
+            let unscanned = ranges();
+            let tree = Tree::empty(version, unscanned.clone(), buckets);
+            CachedTree {
+                peer,
+                tree,
+                unscanned,
+            }
+        });
+        cached
+            .tree
+            .add_records(storage, &mut cached.unscanned, budget)?;
         if self.trees.len() == TREES_MAX {
             self.trees.remove(0);
         }
-        self.trees.push((peer, tree));
-        Ok(&self.trees[self.trees.len() - 1].1)
+        self.trees.push(cached);
+        let complete = self
+            .trees
+            .last()
+            .filter(|cached| cached.unscanned.is_empty());
+        Ok(complete.map(|cached| &cached.tree))
+    }
+
+    /// Returns whether the tree for `peer` is partly built.
+    pub(crate) fn is_building(&self, peer: NodeId) -> bool {
+        self.trees
+            .iter()
+            .any(|cached| cached.peer == peer && !cached.unscanned.is_empty())
     }
 
     /// Replaces a record's digest in every cached tree. O(trees).
     pub(crate) fn update(&mut self, token: Token, before: u64, after: u64) {
-        for (_, tree) in &mut self.trees {
-            tree.update(token, before, after);
+        for cached in &mut self.trees {
+            if !cached.unscanned.contains(token) {
+                cached.tree.update(token, before, after);
+            }
         }
     }
 

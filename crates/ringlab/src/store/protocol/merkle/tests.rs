@@ -313,7 +313,7 @@ fn cache_evicts_least_recently_used_tree() {
             built = true;
             whole()
         };
-        let Ok(_) = cache.get_or_build(NodeId(node), 1, buckets, ranges, &storage);
+        let Ok(_) = cache.get_or_build(NodeId(node), 1, buckets, ranges, &storage, 0);
         built
     };
     for node in 0..cache::TREES_MAX as u32 {
@@ -322,6 +322,6 @@ fn cache_evicts_least_recently_used_tree() {
     assert!(!built(&mut cache, 0), "the tree should be cached");
     assert!(built(&mut cache, 99), "a new peer needs a new tree");
     assert!(!built(&mut cache, 0) && built(&mut cache, 1));
-    let Ok(other) = cache.get_or_build(NodeId(0), 2, buckets, whole, &storage);
-    assert_eq!(other.scope().version, 2);
+    let Ok(other) = cache.get_or_build(NodeId(0), 2, buckets, whole, &storage, 0);
+    assert_eq!(other.unwrap().scope().version, 2);
 }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
 use crate::store::storage::disk::Disk;
+use crate::store::storage::engine::ENTRY_COST_BYTES;
 
 use super::encode;
 use super::error::LsmError;
@@ -117,7 +118,8 @@ impl Job {
                     }
                     encode(&entry.record, &mut value);
                     self.writer.add(disk, key.token(), key.bytes(), &value)?;
-                    remaining = remaining.saturating_sub((key.bytes().len() + value.len()) as u64);
+                    let bytes = (key.bytes().len() + value.len()) as u64;
+                    remaining = remaining.saturating_sub(bytes.max(ENTRY_COST_BYTES));
                     last = Some(key);
                 }
             }
@@ -131,11 +133,11 @@ impl Job {
                         return Ok(false);
                     }
                     let value = stored.bytes();
-                    remaining = remaining.saturating_sub((key.len() + value.len()) as u64);
                     if !(*includes_oldest && value.is_empty()) {
                         self.writer.add(disk, token, key, &value)?;
                     }
-                    merge.advance(disk, newest)?;
+                    remaining = remaining
+                        .saturating_sub(merge.advance(disk, newest)?.max(ENTRY_COST_BYTES));
                 }
             }
         }

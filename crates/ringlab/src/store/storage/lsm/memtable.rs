@@ -44,6 +44,18 @@ impl Memtable {
         *existing = entry;
     }
 
+    /// Drops the first entries until about `bytes` of memory are freed.
+    pub(super) fn shrink_by(&mut self, bytes: u64) {
+        let target = self.bytes.saturating_sub(bytes);
+        while self.bytes > target
+            && let Some((key, entry)) = self.entries.pop_first()
+        {
+            let freed = key.bytes().len() as u64 + entry.bytes;
+            self.bytes -= freed + ENTRY_OVERHEAD_BYTES;
+            self.stored_bytes -= freed;
+        }
+    }
+
     /// Returns the record of `key`, which may be a deletion marker.
     pub(super) fn get(&self, key: &Key) -> Option<&Siblings> {
         self.entries.get(key).map(|entry| &entry.record)

@@ -46,6 +46,14 @@ impl<'a> Stored<'a> {
         }
     }
 
+    /// Returns the approximate size in bytes, without encoding the record.
+    fn size(self) -> u64 {
+        match self {
+            Self::Memory(_, record) => record.bytes(),
+            Self::Table(bytes) => bytes.len() as u64,
+        }
+    }
+
     pub(super) fn bytes(self) -> Cow<'a, [u8]> {
         match self {
             Self::Memory(_, record) => {
@@ -112,19 +120,23 @@ impl<'a> Merge<'a> {
     }
 
     /// Moves all sources past the current key. `newest` must be the index returned by `first`.
-    pub(super) fn advance(&mut self, disk: &impl Disk, newest: usize) -> Result<(), LsmError> {
+    /// Returns the size of the entries passed, including the older ones.
+    pub(super) fn advance(&mut self, disk: &impl Disk, newest: usize) -> Result<u64, LsmError> {
         let (newer, older) = self.sources.split_at_mut(newest + 1);
         let first = &mut newer[newest];
-        if let Some((token, key, _)) = first.entry() {
+        let mut bytes = 0;
+        if let Some((token, key, stored)) = first.entry() {
+            bytes += key.len() as u64 + stored.size();
             for source in older {
-                if source
-                    .entry()
-                    .is_some_and(|entry| (entry.0, entry.1) == (token, key))
+                if let Some((other_token, other_key, hidden)) = source.entry()
+                    && (other_token, other_key) == (token, key)
                 {
+                    bytes += key.len() as u64 + hidden.size();
                     source.advance(disk)?;
                 }
             }
         }
-        first.advance(disk)
+        first.advance(disk)?;
+        Ok(bytes)
     }
 }

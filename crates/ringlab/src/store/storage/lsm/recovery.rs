@@ -16,6 +16,7 @@ use crate::store::storage::disk::{Disk, DiskError, MemoryDisk};
 
 use super::compaction::Job;
 use super::error::{Corruption, LsmError, Part};
+use super::garbage::Garbage;
 use super::manifest::{MANIFEST, Manifest, corruption};
 use super::memtable::{Entry, Memtable};
 use super::settings::LsmSettings;
@@ -179,6 +180,8 @@ fn empty<D>(disk: D, settings: LsmSettings, log: Log) -> Lsm<D> {
         corrupt_tables: SortedSet::new(),
         job: None,
         paused_jobs: Vec::new(),
+        salvage_job: None,
+        garbage: Garbage::default(),
         cache: RefCell::new(Cache::default()),
         written: 0,
         durable: 0,

@@ -16,6 +16,7 @@ use super::compaction::{Job, JobInput, choose, cursors};
 use super::error::{LsmError, Part};
 use super::manifest::Manifest;
 use super::merge::Stored;
+use super::pacing::SMALL_JOB_BYTES;
 use super::sstable::cursor::Cursor;
 use super::{Lsm, TABLES_MAX, Table, WAL, quarantine, sstable};
 use crate::ring::hash::Token;
@@ -36,41 +37,76 @@ impl<D: Disk> Lsm<D> {
     /// - [`LsmError::Stopped`] if the disk failed earlier.
     /// - [`LsmError::Disk`] if a disk operation fails.
     pub fn drop_corrupt_blocks(&mut self, file: &str, lost: &RangeSet) -> Result<(), LsmError> {
+        // An unfinished rewrite may have been started with other lost ranges.
+        if self.is_salvaging() {
+            self.abort_jobs();
+        }
+        self.salvage_step(file, lost, u64::MAX)?;
+        Ok(self.garbage.free_all(&mut self.disk)?)
+    }
+
+    /// Does about `budget` bytes of [`drop_corrupt_blocks`](Self::drop_corrupt_blocks). The corrupt
+    /// table stays in use until this returns [`Work::Idle`].
+    pub(crate) fn salvage_step(
+        &mut self,
+        file: &str,
+        lost: &RangeSet,
+        budget: u64,
+    ) -> Result<Work, LsmError> {
         self.ensure_running()?;
         let number = sstable::number_of(file);
-        let Some(index) = self.tables.iter().position(|t| Some(t.number()) == number) else {
-            return Ok(());
+        let Some(table) = self.tables.iter().find(|t| Some(t.number()) == number) else {
+            return Ok(Work::Idle);
         };
-        quarantine::mark(&mut self.disk, file)?;
+        let number = table.number();
+        let mut job = match self.salvage_job.take_if(|job| job.inputs() == [number]) {
+            Some(job) => job,
+            None => self.start_salvage(table.clone(), lost)?,
+        };
+        let stepped = job.step(&mut self.disk, None, budget);
+        if matches!(stepped, Ok(true)) {
+            return self.finish(job).map(|()| Work::Idle);
+        }
+        self.salvage_job = Some(job);
+        stepped.map_err(|error| self.fail_job(error))?;
+        // Keep compactions away from the table until it is replaced.
+        self.corrupt_tables.insert(number);
+        Ok(Work::More)
+    }
+
+    /// Returns whether a corrupt table is partly rewritten.
+    pub(crate) const fn is_salvaging(&self) -> bool {
+        self.salvage_job.is_some()
+    }
+
+    fn start_salvage(&mut self, table: Arc<Table>, lost: &RangeSet) -> Result<Job, LsmError> {
+        quarantine::mark(&mut self.disk, &sstable::file_name(table.number()))?;
         self.abort_jobs();
-        let table = self.tables[index].clone();
         let (number, entries) = (table.number(), table.entries());
         let cursor = Cursor::new(table, Token(0)).skipping_lost(lost.clone());
         let output = self.allocate_table_number();
         let cursors = vec![(number, cursor)];
-        let job = Job::merge(
+        Job::merge(
             &mut self.disk,
             output,
             cursors,
             entries,
             false,
             &self.settings,
-        )?;
-        self.job = Some(job);
-        while self.job.is_some() {
-            self.work_step(u64::MAX)?;
-        }
-        Ok(())
+        )
     }
 
     /// Aborts all unfinished flushes and compactions and frees their disk space. They restart on
     /// later calls to [`work`](StorageEngine::work).
     pub fn abort_jobs(&mut self) {
+        // The next open deletes any file that this leaves behind.
+        let _ = self.garbage.free_all(&mut self.disk);
         for job in self
             .job
             .take()
             .into_iter()
             .chain(self.paused_jobs.drain(..))
+            .chain(self.salvage_job.take())
         {
             // The file is not in the manifest, so the next open deletes it if this fails.
             let _ = self.disk.delete(job.writer.name());
@@ -87,7 +123,9 @@ impl<D: Disk> Lsm<D> {
     pub fn erase_malformed(&mut self, token: Token) -> Result<(), LsmError> {
         let after = Token(token.0.wrapping_sub(1));
         let mut malformed = Vec::new();
-        self.entries(TokenRange { after, to: token }, &mut |_, key, stored| {
+        let range = TokenRange { after, to: token };
+        // A scan covers its first token even without a budget.
+        self.entries(range, &mut 0, &mut |_, key, stored| {
             if let Stored::Table(bytes) = stored
                 && Siblings::decode(bytes).is_err()
             {
@@ -118,11 +156,11 @@ impl<D: Disk> Lsm<D> {
             return Ok(Work::Idle);
         };
         let stepped = job.step(&mut self.disk, self.frozen.as_ref(), budget);
-        match stepped {
-            Ok(false) => Ok(Work::More),
-            Ok(true) => self.finish().map(|()| Work::More),
-            Err(error) => Err(self.fail_job(error)),
+        let is_done = stepped.map_err(|error| self.fail_job(error))?;
+        if let Some(job) = self.job.take_if(|_| is_done) {
+            self.finish(job)?;
         }
+        Ok(Work::More)
     }
 
     fn next_job(&mut self) -> Result<Option<Job>, LsmError> {
@@ -191,11 +229,8 @@ impl<D: Disk> Lsm<D> {
         (is_worthwhile && self.corrupt_tables.is_empty()).then_some(0..self.tables.len())
     }
 
-    /// Commits the current job's table to the manifest and deletes the job's inputs.
-    fn finish(&mut self) -> Result<(), LsmError> {
-        let Some(Job { writer, from }) = self.job.take() else {
-            return Ok(());
-        };
+    /// Commits a job's table to the manifest and disposes of the job's inputs.
+    fn finish(&mut self, Job { writer, from }: Job) -> Result<(), LsmError> {
         let name = writer.name().to_owned();
         let table = match writer.finish(&mut self.disk) {
             Ok(table) => Arc::new(table),
@@ -226,22 +261,23 @@ impl<D: Disk> Lsm<D> {
             self.abort_jobs();
         }
         self.stop_on_error(written)?;
+        let input_bytes = self.table_bytes(&inputs);
         self.tables = tables;
         let logs = std::mem::replace(&mut self.first_log, first_log)..first_log;
         if flushed {
-            self.frozen = None;
+            self.garbage.memtable = self.frozen.take().unwrap_or_default();
         }
         for number in &inputs {
             self.corrupt_tables.remove(number);
             self.cache.get_mut().evict_table(*number);
         }
         let inputs = inputs.into_iter().map(sstable::file_name);
-        for name in logs
-            .map(|log| WAL.file_name(log))
-            .chain(inputs)
-            .chain(is_empty.then_some(name))
-        {
-            quarantine::discard(&mut self.disk, &name)?;
+        let files = logs.map(|log| WAL.file_name(log)).chain(inputs);
+        self.garbage
+            .files
+            .extend(files.chain(is_empty.then_some(name)));
+        if input_bytes + self.garbage.memtable.bytes() <= SMALL_JOB_BYTES {
+            self.garbage.free_all(&mut self.disk)?;
         }
         Ok(())
     }

@@ -12,6 +12,8 @@ use super::{Block, Footer, Table, encode_index, file_name, file_number};
 
 /// Buffer size at which finished blocks are appended to the file.
 const APPEND_BYTES: usize = 1 << 18;
+/// The file is synced each time it grows by this much, so that the last sync is short too.
+const SYNC_BYTES: u64 = 4 << 20;
 
 /// A table under construction.
 #[derive(Clone, Debug)]
@@ -80,7 +82,11 @@ impl TableWriter {
             self.end_block();
         }
         if self.block_start >= APPEND_BYTES {
+            let syncs = self.written / SYNC_BYTES;
             self.write_out(disk)?;
+            if self.written / SYNC_BYTES > syncs {
+                disk.sync(&self.name)?;
+            }
         }
         Ok(())
     }
