@@ -143,7 +143,7 @@ impl NodePair {
         self.handle(node, Input::Message { from, message });
     }
 
-    /// Delivers an input and all resulting messages and syncs. Timers do not fire.
+    /// Delivers an input and all resulting messages, syncs and disk timers. No other timer fires.
     fn handle(&mut self, node: usize, input: Input) {
         let mut inputs = std::collections::VecDeque::from([(node, input)]);
         while let Some((node, input)) = inputs.pop_front() {
@@ -163,6 +163,10 @@ impl NodePair {
                         inputs.extend(input.map(|input| (1 - node, input)));
                     }
                     Effect::Sync => inputs.push_back((node, Input::Sync)),
+                    Effect::SetTimer {
+                        id: id @ TimerId::Disk,
+                        ..
+                    } => inputs.push_back((node, Input::Timer(id))),
                     Effect::Observe(event) => self.events.push(event),
                     _ => {}
                 }

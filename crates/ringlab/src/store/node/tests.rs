@@ -8,6 +8,7 @@ mod catch_up;
 mod corruption;
 mod fencing;
 mod hints;
+mod slices;
 mod state_loss;
 
 use std::sync::Arc;

@@ -4,13 +4,15 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
+mod slices;
+
 use std::collections::BTreeMap;
 
 use proptest::collection::vec;
 use proptest::prelude::*;
 
 use super::*;
-use crate::keyspace::KeyspaceBuilder;
+use crate::keyspace::{KeyspaceBuilder, Load};
 use crate::property::{holds, is_broken};
 use crate::ring::NodeId;
 use crate::store::model::pair::Value;
@@ -239,7 +241,10 @@ fn detects_double_counted_rows() {
                 let storage = &model.storage;
                 load_of(key, storage.preloaded.row(key), None)
             });
-            model.storage.load += rows.sum();
+            model
+                .storage
+                .load
+                .replace_ranges(Load::default(), rows.sum());
             check_model(&model)?;
         }
         Ok(())

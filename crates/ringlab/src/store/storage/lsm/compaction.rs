@@ -8,7 +8,6 @@ use std::sync::Arc;
 use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
 use crate::store::storage::disk::Disk;
-use crate::store::storage::engine::ENTRY_COST_BYTES;
 
 use super::encode;
 use super::error::LsmError;
@@ -119,7 +118,7 @@ impl Job {
                     encode(&entry.record, &mut value);
                     self.writer.add(disk, key.token(), key.bytes(), &value)?;
                     let bytes = (key.bytes().len() + value.len()) as u64;
-                    remaining = remaining.saturating_sub(bytes.max(ENTRY_COST_BYTES));
+                    remaining = remaining.saturating_sub(bytes);
                     last = Some(key);
                 }
             }
@@ -136,8 +135,7 @@ impl Job {
                     if !(*includes_oldest && value.is_empty()) {
                         self.writer.add(disk, token, key, &value)?;
                     }
-                    remaining = remaining
-                        .saturating_sub(merge.advance(disk, newest)?.max(ENTRY_COST_BYTES));
+                    remaining = remaining.saturating_sub(merge.advance(disk, newest)?);
                 }
             }
         }

@@ -11,6 +11,7 @@ use proptest::prelude::*;
 use super::*;
 use crate::keyspace::KeyspaceBuilder;
 use crate::property::holds;
+use crate::ring::TokenRange;
 use crate::store::model::pair::Value;
 use crate::store::model::version::{Actor, Dot, VersionVector};
 use crate::store::storage::RangeSet;
