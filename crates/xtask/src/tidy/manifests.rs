@@ -8,6 +8,7 @@ const INTERNAL: &[(&str, &[&str])] = &[
     ("ringlab", &[]),
     ("ringlab-sim", &["ringlab"]),
     ("ringlab-disk", &["ringlab"]),
+    ("ringlab-server", &["ringlab", "ringlab-disk"]),
     ("ringlab-wasm", &["ringlab", "ringlab-sim"]),
     ("ringlab-web", &["ringlab", "ringlab-sim"]),
     ("ringlab-bench", &["ringlab", "ringlab-disk", "ringlab-sim"]),

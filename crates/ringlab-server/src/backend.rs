@@ -1,0 +1,89 @@
+//! The key operations that the HTTP routes need from a store.
+
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+
+use crate::api_error::ApiResult;
+
+/// A key-value store. Every operation must finish within a deadline.
+///
+/// Contexts and cursors are opaque to callers and safe to put in headers and URLs. They come back
+/// from clients, so an implementation must validate them.
+pub(crate) trait Backend: Send + Sync {
+    fn read<'a>(&'a self, key: &'a [u8], quorum: Quorum) -> BoxFuture<'a, ApiResult<Versions>>;
+
+    /// Stores a write durably. Returns the context for a further write, unless that would replace
+    /// siblings that the writer has not seen.
+    fn write<'a>(&'a self, write: Write<'a>) -> BoxFuture<'a, ApiResult<Option<String>>>;
+
+    /// Scans a bounded part of the store, so a page may be empty without being the last.
+    fn scan<'a>(&'a self, scan: &'a Scan) -> BoxFuture<'a, ApiResult<Page>>;
+
+    fn estimated_keys(&self) -> u64;
+
+    /// Checks that every key can be read and written.
+    fn check_ready(&self) -> ApiResult<()>;
+}
+
+/// A value with its content type, which is empty if the writer gave none.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Object {
+    pub(crate) content_type: String,
+    pub(crate) bytes: Bytes,
+}
+
+impl Object {
+    pub(crate) const DEFAULT_TYPE: &str = "application/octet-stream";
+
+    pub(crate) fn content_type_or_default(&self) -> &str {
+        match self.content_type.as_str() {
+            "" => Self::DEFAULT_TYPE,
+            given => given,
+        }
+    }
+}
+
+/// Per-request overrides of the cluster's R and W.
+#[derive(Clone, Copy, Default, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct Quorum {
+    /// Replicas that must answer a read, from 1 to N.
+    pub(crate) r: Option<u32>,
+    /// Replicas that must store a write, from 1 to N.
+    pub(crate) w: Option<u32>,
+}
+
+/// The distinct current values of a key, and the context of a write that replaces them.
+pub(crate) struct Versions {
+    pub(crate) objects: Vec<Object>,
+    pub(crate) context: String,
+}
+
+pub(crate) struct Write<'a> {
+    pub(crate) key: &'a [u8],
+    /// `None` deletes the key.
+    pub(crate) object: Option<&'a Object>,
+    /// The versions to replace. `None` replaces whatever a read finds.
+    pub(crate) context: Option<&'a str>,
+    pub(crate) quorum: Quorum,
+}
+
+pub(crate) struct Scan {
+    pub(crate) prefix: Vec<u8>,
+    pub(crate) cursor: Option<String>,
+    /// Maximum number of entries. It is exceeded only to keep keys with the same hash together.
+    pub(crate) limit: usize,
+    pub(crate) quorum: Quorum,
+}
+
+pub(crate) struct Page {
+    pub(crate) entries: Vec<Entry>,
+    /// Where to continue, or `None` at the end.
+    pub(crate) cursor: Option<String>,
+}
+
+/// A key with at least one value.
+pub(crate) struct Entry {
+    pub(crate) key: Vec<u8>,
+    pub(crate) objects: Vec<Object>,
+}

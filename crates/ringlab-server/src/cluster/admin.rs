@@ -1,0 +1,205 @@
+//! Gives an operator's requests answers and deadlines.
+//!
+//! The core does not reply to them. So they are submitted one at a time, and the nodes' reports are
+//! watched for the effect or a refusal.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use ringlab::ring::{NodeId, RingError};
+use ringlab::store::protocol::layout::ChangeError;
+use ringlab::store::protocol::message::Input;
+
+use super::{Cluster, DataDir, Progress, View};
+use crate::Error;
+use crate::api_error::{ApiError, ApiResult, Code};
+use crate::driver::Job;
+
+/// The deadline of each step. It outlasts the poll that a restarted claimant runs first.
+const STEP_TIME_MAX: Duration = Duration::from_secs(15);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+impl Cluster {
+    /// Runs a blocking `action` while no other runs. It finishes even if the client disconnects.
+    pub(super) async fn exclusively<T: Send + 'static>(
+        self: &Arc<Self>,
+        action: impl FnOnce(&Self, &mut DataDir) -> ApiResult<T> + Send + 'static,
+    ) -> ApiResult<T> {
+        let lock = tokio::time::timeout(STEP_TIME_MAX, self.data_dir.clone().lock_owned());
+        let Ok(mut data_dir) = lock.await else {
+            let message = "a node is starting or another request is being submitted; try again";
+            return Err(Code::Unavailable.error(message));
+        };
+        let cluster = self.clone();
+        let task = tokio::task::spawn_blocking(move || action(&cluster, &mut data_dir));
+        match tokio::time::timeout(2 * STEP_TIME_MAX, task).await {
+            Ok(Ok(result)) => result,
+            Ok(Err(panic)) => Err(Code::Internal.error(panic).uncertain_if(true)),
+            Err(_) => Err(timed_out("the data directory")),
+        }
+    }
+
+    /// Passes `input` to `node`, and blocks until it has taken effect or is refused.
+    pub(super) fn submit(
+        &self,
+        node: NodeId,
+        input: &Input,
+        has_effect: impl Fn(&View) -> bool,
+    ) -> ApiResult<()> {
+        let started = Instant::now();
+        let mut sent = started;
+        self.send(node, Job::Admin(input.clone()))?;
+        while started.elapsed() < STEP_TIME_MAX {
+            thread::sleep(POLL_INTERVAL);
+            let view = self.view();
+            if has_effect(&view) {
+                return Ok(());
+            }
+            let refusal = view
+                .reports
+                .get(&node)
+                .and_then(|report| report.refusal.clone());
+            match refusal
+                .filter(|(at, _)| *at >= sent)
+                .map(|(_, reason)| reason)
+            {
+                // The node has yet to notice that the last change ended, or to learn the layout.
+                Some(
+                    ChangeError::UnderWay { .. }
+                    | ChangeError::DecidedElsewhere
+                    | ChangeError::NotInCluster,
+                ) => {
+                    sent = Instant::now();
+                    self.send(node, Job::Admin(input.clone()))?;
+                }
+                Some(reason) => return Err(reason.into()),
+                None => {}
+            }
+        }
+        Err(timed_out(&format!("node {}", node.0)))
+    }
+
+    /// Waits up to `wait` for the change to layout `version` to end.
+    pub(super) async fn await_change(&self, version: u64, wait: Duration) -> Progress {
+        let started = Instant::now();
+        while !self.view().has_ended(version) {
+            if started.elapsed() >= wait || self.is_stopping.load(Ordering::Relaxed) {
+                return Progress::Running;
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        Progress::Done
+    }
+
+    /// Answers the requests that are waiting for a change, so that they do not delay a shutdown.
+    pub(crate) fn end_waits(&self) {
+        self.is_stopping.store(true, Ordering::Relaxed);
+    }
+
+    /// Makes a node serve the damaged ranges that it cannot restore.
+    pub(crate) async fn accept_loss(self: &Arc<Self>, id: NodeId) -> ApiResult<()> {
+        self.exclusively(move |cluster, _| {
+            let has_loss = || {
+                cluster
+                    .view()
+                    .reports
+                    .get(&id)
+                    .map(|report| !report.unrecoverable.is_empty())
+            };
+            if !has_loss().ok_or(RingError::UnknownNode(id))? {
+                return Err(
+                    Code::Conflict.error(format!("node {} has no unrecoverable data", id.0))
+                );
+            }
+            cluster.send(id, Job::AcceptLoss)?;
+            wait_until(&format!("node {}", id.0), || has_loss() != Some(true))
+        })
+        .await
+    }
+}
+
+/// Blocks until `condition` holds. `what` names it in the error after a timeout.
+pub(super) fn wait_until(what: &str, condition: impl Fn() -> bool) -> ApiResult<()> {
+    let started = Instant::now();
+    while !condition() {
+        if started.elapsed() >= STEP_TIME_MAX {
+            return Err(timed_out(what));
+        }
+        thread::sleep(POLL_INTERVAL);
+    }
+    Ok(())
+}
+
+/// Fails if a change that does not declare `lost` would have to wait for a node.
+pub(super) fn check_unblocked(view: &View, lost: &[NodeId]) -> ApiResult<()> {
+    if let Some(id) = view.down().into_iter().find(|id| !lost.contains(id)) {
+        return Err(blocked_by(id));
+    }
+    match view.serving().find(|(_, report)| report.is_disk_full) {
+        Some((NodeId(id), _)) => Err(Code::ChangeBlocked.error(format!(
+            "waiting for node {id}, whose disk is full; free some space"
+        ))),
+        None => Ok(()),
+    }
+}
+
+/// Fails if a change is in progress.
+pub(super) fn check_settled(view: &View) -> ApiResult<()> {
+    let Some(version) = view.change().map(|change| change.version) else {
+        return Ok(());
+    };
+    check_unblocked(view, &[])?;
+    Err(ChangeError::UnderWay { version }.into())
+}
+
+pub(super) fn blocked_by(NodeId(id): NodeId) -> ApiError {
+    Code::ChangeBlocked.error(format!(
+        "waiting for node {id}, which is down; repair its directory, move that away so that the \
+         node refills itself, or remove the node (DELETE /v1/admin/nodes/{id}, with force if \
+         several are down)"
+    ))
+}
+
+fn timed_out(what: &str) -> ApiError {
+    let message = format!("timed out waiting for {what}; see /v1/admin/status");
+    Code::Timeout.error(message).uncertain_if(true)
+}
+
+impl From<ChangeError> for ApiError {
+    fn from(error: ChangeError) -> Self {
+        let conflict = match error {
+            ChangeError::Ring(error) => return error.into(),
+            ChangeError::Sizes(_) | ChangeError::Setting(_) => return Self::bad_request(error),
+            ChangeError::Unheard(id) => return blocked_by(id),
+            ChangeError::LastStorageNode(name) => {
+                format!("{name} is the last node that stores data; add another first")
+            }
+            ChangeError::UnderWay { version } => {
+                format!("the change to layout {version} is in progress; wait for it or cancel it")
+            }
+            ChangeError::Committed { version } => {
+                format!("the change to layout {version} is committed and cannot be cancelled")
+            }
+            other => other.to_string(),
+        };
+        Code::Conflict.error(conflict)
+    }
+}
+
+impl From<RingError> for ApiError {
+    fn from(error: RingError) -> Self {
+        match error {
+            RingError::UnknownNode(_) => Code::NotFound.error(error),
+            RingError::NameTaken(_) | RingError::IdTaken(_) => Code::Conflict.error(error),
+            _ => Self::bad_request(error),
+        }
+    }
+}
+
+impl From<Error> for ApiError {
+    fn from(error: Error) -> Self {
+        Code::Internal.error(error)
+    }
+}

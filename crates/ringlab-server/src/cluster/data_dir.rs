@@ -1,0 +1,164 @@
+//! The data directory.
+//!
+//! ```text
+//! cluster.json    the manifest
+//! node-1/         one directory per node
+//! removed/        the directories of former nodes, which are never deleted
+//! .founding/      a new cluster's nodes, until the manifest is written
+//! ```
+
+mod founding;
+mod manifest;
+
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+
+use ringlab::ring::NodeId;
+use ringlab::store::model::version::ClusterId;
+use ringlab_disk::directory::Directory;
+
+use self::manifest::Manifest;
+use super::node_dir::NodeDir;
+use crate::{Config, Error};
+
+const REMOVED: &str = "removed";
+
+pub(super) struct DataDir {
+    path: PathBuf,
+    manifest: Manifest,
+    _lock: Directory,
+}
+
+impl DataDir {
+    /// Locks the directory, and founds a cluster if it is empty.
+    pub(super) fn open(config: &Config) -> Result<Self, Error> {
+        let path = &config.data;
+        let settings = super::settings::apply(super::settings::DEFAULT, &config.settings)
+            .map_err(|error| Error::Config(error.to_string()))?;
+        // Refuse a foreign directory before creating the lock file in it.
+        if Manifest::read(path)?.is_none() {
+            founding::existing_nodes(path)?;
+        }
+        let lock = Directory::open(path).map_err(|error| Error::data(path, error))?;
+        let manifest = match Manifest::read(path)? {
+            Some(manifest) => manifest,
+            None => founding::begin(path, config.nodes, settings)?,
+        };
+        founding::finish(path).map_err(|error| Error::data(path, error))?;
+        Ok(Self {
+            path: path.clone(),
+            manifest,
+            _lock: lock,
+        })
+    }
+
+    pub(super) fn cluster(&self) -> ClusterId {
+        self.manifest.cluster
+    }
+
+    pub(super) fn nodes(&self) -> Vec<NodeId> {
+        self.manifest.stamps.keys().copied().map(NodeId).collect()
+    }
+
+    pub(super) fn node(&self, id: NodeId) -> NodeDir {
+        NodeDir::new(&self.path, self.cluster(), id)
+    }
+
+    pub(super) fn next_id(&self) -> NodeId {
+        NodeId(self.manifest.next_id)
+    }
+
+    pub(super) fn layout_version(&self) -> u64 {
+        self.manifest.layout
+    }
+
+    pub(super) fn record_layout_version(&mut self, version: u64) -> Result<(), Error> {
+        self.update(|manifest| manifest.layout = manifest.layout.max(version))
+    }
+
+    /// Records a node before its directory is created, so that its id is never issued again.
+    pub(super) fn register(&mut self, id: NodeId) -> Result<(), Error> {
+        self.update(|manifest| manifest.register(id))
+    }
+
+    /// Returns whether a node's directory was wiped, or replaced by a copy from before its last
+    /// start or clean stop.
+    pub(super) fn is_stale(&self, id: NodeId) -> bool {
+        self.node(id).stamp().unwrap_or(0) < self.stamp(id)
+    }
+
+    /// Makes all existing copies of these nodes' directories stale. The manifest is written last,
+    /// so a failure only leaves those copies undetected.
+    pub(super) fn renew_stamps(&mut self, nodes: &[NodeId]) {
+        let stamps = nodes.iter().map(|&id| {
+            let stamp = self.stamp(id).saturating_add(1);
+            self.node(id).set_stamp(stamp).map(|()| (id.0, stamp))
+        });
+        let result = stamps
+            .collect::<Result<Vec<_>, _>>()
+            .and_then(|stamps| self.update(|manifest| manifest.stamps.extend(stamps)));
+        if let Err(error) = result {
+            tracing::warn!(%error, "cannot mark the node directories as current");
+        }
+    }
+
+    /// Treats the nodes' directories as current, whatever their age.
+    pub(super) fn accept_rollback(&mut self) -> Result<(), Error> {
+        self.renew_stamps(&self.nodes());
+        self.update(|manifest| manifest.layout = 0)
+    }
+
+    /// Moves the directory of a stopped former member aside.
+    pub(super) fn retire(&mut self, id: NodeId) -> Result<(), Error> {
+        let node = self.node(id);
+        if node.path().symlink_metadata().is_ok() {
+            let removed = self.path.join(REMOVED);
+            let mut target = NodeDir::new(&removed, self.cluster(), id).path().to_owned();
+            while target.exists() {
+                target.add_extension("again");
+            }
+            fs::create_dir_all(&removed)
+                .and_then(|()| fs::rename(node.path(), target))
+                .and_then(|()| sync_directory(&removed))
+                .unwrap_or_else(|error| {
+                    // A mount point, for example, cannot be moved. It is ignored from now on.
+                    tracing::warn!(path = ?node.path(), %error, "cannot move a former node");
+                });
+        }
+        self.update(|manifest| {
+            manifest.stamps.remove(&id.0);
+        })
+    }
+
+    fn stamp(&self, id: NodeId) -> u64 {
+        self.manifest.stamps.get(&id.0).copied().unwrap_or(0)
+    }
+
+    fn update(&mut self, edit: impl FnOnce(&mut Manifest)) -> Result<(), Error> {
+        let mut manifest = self.manifest.clone();
+        edit(&mut manifest);
+        if manifest != self.manifest {
+            manifest.write(&self.path)?;
+            self.manifest = manifest;
+        }
+        Ok(())
+    }
+}
+
+/// Replaces a file atomically and durably.
+pub(super) fn replace_file(directory: &Path, name: &str, text: &str) -> Result<(), Error> {
+    let (temporary, path) = (directory.join(format!(".{name}.new")), directory.join(name));
+    File::create(&temporary)
+        .and_then(|mut file| {
+            file.write_all(text.as_bytes())?;
+            file.sync_all()?;
+            fs::rename(&temporary, &path)?;
+            sync_directory(directory)
+        })
+        .map_err(|error| Error::data(&path, error))
+}
+
+fn sync_directory(path: &Path) -> io::Result<()> {
+    File::open(path)?.sync_all()
+}

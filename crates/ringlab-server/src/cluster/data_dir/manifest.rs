@@ -1,0 +1,86 @@
+//! `cluster.json`, which lists the nodes to start. Membership itself is in the nodes' journals.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::io::ErrorKind;
+use std::path::Path;
+
+use ringlab::ring::NodeId;
+use ringlab::store::model::version::ClusterId;
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+
+use super::replace_file;
+use crate::Error;
+
+const FILE: &str = "cluster.json";
+const FORMAT: u32 = 1;
+
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(super) struct Manifest {
+    format: u32,
+    #[serde(serialize_with = "to_hex", deserialize_with = "from_hex")]
+    pub(super) cluster: ClusterId,
+    pub(super) next_id: u32,
+    /// The highest layout version seen. A lower one comes from a stale node.
+    pub(super) layout: u64,
+    /// Each node's id, with the stamp last written to its directory.
+    pub(super) stamps: BTreeMap<u32, u64>,
+}
+
+/// The part of the manifest that every format has.
+#[derive(Deserialize)]
+struct Version {
+    format: u32,
+}
+
+impl Manifest {
+    pub(super) fn new(cluster: ClusterId) -> Self {
+        Self {
+            format: FORMAT,
+            cluster,
+            next_id: 1,
+            layout: 0,
+            stamps: BTreeMap::new(),
+        }
+    }
+
+    pub(super) fn register(&mut self, id: NodeId) {
+        self.stamps.entry(id.0).or_default();
+        self.next_id = self.next_id.max(id.0.saturating_add(1));
+    }
+
+    pub(super) fn read(directory: &Path) -> Result<Option<Self>, Error> {
+        let path = directory.join(FILE);
+        let bytes = match fs::read(&path) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+            read => read.map_err(|error| Error::data(&path, error))?,
+        };
+        let corrupt = |error| {
+            let problem = format!("it is corrupt ({error}); move it away to have it rebuilt");
+            Error::data(&path, problem)
+        };
+        let Version { format } = serde_json::from_slice(&bytes).map_err(corrupt)?;
+        if format > FORMAT {
+            let problem = format!(
+                "it has format {format}, but this release reads up to {FORMAT}; upgrade Ringlab"
+            );
+            return Err(Error::data(&path, problem));
+        }
+        serde_json::from_slice(&bytes).map_err(corrupt)
+    }
+
+    pub(super) fn write(&self, directory: &Path) -> Result<(), Error> {
+        replace_file(directory, FILE, &format!("{:#}\n", serde_json::json!(self)))
+    }
+}
+
+fn to_hex<S: Serializer>(cluster: &ClusterId, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_str(&format_args!("{:016x}", cluster.0))
+}
+
+fn from_hex<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ClusterId, D::Error> {
+    let text = String::deserialize(deserializer)?;
+    u64::from_str_radix(&text, 16)
+        .map(ClusterId)
+        .map_err(de::Error::custom)
+}

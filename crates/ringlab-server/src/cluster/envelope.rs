@@ -1,0 +1,75 @@
+//! The stored form of a value and its content type.
+//!
+//! ```text
+//! F5 'R' 'L' | version: 1 | length of the content type: u8 | content type | bytes
+//! ```
+//!
+//! A value without the first three bytes has no content type, like those written by the library.
+//! No UTF-8 text contains F5.
+
+use bytes::Bytes;
+use ringlab::store::model::pair::{VALUE_BYTES_MAX, Value};
+use ringlab::store::model::version::Siblings;
+
+use crate::api_error::{ApiError, ApiResult, Code};
+use crate::backend::Object;
+
+const MAGIC: &[u8] = b"\xF5RL";
+const VERSION: u8 = 1;
+
+/// Lets [`Bytes`] share a value's allocation.
+struct Shared(Value);
+
+impl AsRef<[u8]> for Shared {
+    fn as_ref(&self) -> &[u8] {
+        self.0.bytes()
+    }
+}
+
+pub(super) fn encode(object: &Object) -> ApiResult<Value> {
+    let content_type = object.content_type.as_bytes();
+    let Ok(length) = u8::try_from(content_type.len()) else {
+        return Err(ApiError::bad_request("the content type exceeds 255 bytes"));
+    };
+    // Untyped bytes need no envelope unless they look like one, and so can use the whole limit.
+    let is_untyped = object.content_type_or_default() == Object::DEFAULT_TYPE;
+    let value = if is_untyped && !object.bytes.starts_with(MAGIC) {
+        Value::new(&object.bytes)
+    } else {
+        Value::new(&[MAGIC, &[VERSION, length], content_type, &object.bytes].concat())
+    };
+    value.map_err(|error| too_large(error.bytes, VALUE_BYTES_MAX as u64))
+}
+
+/// Decodes a record's distinct values. A repeated write leaves equal siblings, which are no
+/// conflict.
+pub(super) fn decode_all(record: &Siblings) -> ApiResult<Vec<Object>> {
+    let mut objects = Vec::new();
+    for value in record.values() {
+        let object = decode(Bytes::from_owner(Shared(value.clone()))).ok_or_else(|| {
+            Code::Internal.error("a stored value has an unknown format; upgrade Ringlab")
+        })?;
+        if !objects.contains(&object) {
+            objects.push(object);
+        }
+    }
+    Ok(objects)
+}
+
+fn decode(stored: Bytes) -> Option<Object> {
+    let (content_type, bytes) = match stored.strip_prefix(MAGIC) {
+        None => stored.split_at(0),
+        Some([VERSION, length, rest @ ..]) => rest.split_at_checked(usize::from(*length))?,
+        Some(_) => return None,
+    };
+    Some(Object {
+        content_type: str::from_utf8(content_type).ok()?.to_owned(),
+        bytes: stored.slice_ref(bytes),
+    })
+}
+
+pub(super) fn too_large(bytes: u64, limit: u64) -> ApiError {
+    Code::TooLarge.error(format!(
+        "the value takes {bytes} bytes with its content type; value-bytes-max is {limit}"
+    ))
+}

@@ -1,0 +1,227 @@
+//! Reads and writes keys through a coordinator.
+
+use std::time::Duration;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use futures_util::future::BoxFuture;
+use ringlab::ring::NodeId;
+use ringlab::ring::hash::{self, Token};
+use ringlab::store::model::pair::Key;
+use ringlab::store::model::version::{ClusterId, ContextError, Siblings, VersionVector};
+use ringlab::store::protocol::message::{
+    Certainty, Command, NodeState, Options, Outcome, Refusal, RequestKind,
+};
+use tokio::sync::{Semaphore, SemaphorePermit, oneshot};
+use tokio::time::timeout;
+
+use super::status::problem;
+use super::view::no_node;
+use super::{Cluster, envelope};
+use crate::api_error::{ApiError, ApiResult, Code};
+use crate::backend::{Backend, Page, Quorum, Scan, Versions, Write};
+use crate::driver::{Completion, Job, Operation, Report};
+
+/// Maximum number of requests in the nodes at once, which bounds the records they hold in memory.
+pub(super) const REQUESTS_MAX: usize = 128;
+/// How long a request may wait for a slot, and again in a node's queue.
+pub(super) const QUEUE_TIME_MAX: Duration = Duration::from_secs(5);
+
+impl Backend for Cluster {
+    fn read<'a>(&'a self, key: &'a [u8], quorum: Quorum) -> BoxFuture<'a, ApiResult<Versions>> {
+        Box::pin(async move {
+            let command = Command::Get {
+                key: Key::new(key).map_err(ApiError::bad_request)?,
+            };
+            let operation = Operation {
+                command,
+                reads_first: false,
+                options: options(quorum),
+            };
+            let record = self.execute(operation).await?;
+            Ok(Versions {
+                objects: envelope::decode_all(&record)?,
+                context: self.encode_context(key, &record),
+            })
+        })
+    }
+
+    fn write<'a>(&'a self, write: Write<'a>) -> BoxFuture<'a, ApiResult<Option<String>>> {
+        Box::pin(async move {
+            let key = Key::new(write.key).map_err(ApiError::bad_request)?;
+            let context = write
+                .context
+                .map(|text| self.decode_context(write.key, text));
+            let context = context.transpose()?.unwrap_or_default();
+            let command = match write.object.map(envelope::encode).transpose()? {
+                Some(value) => Command::Put {
+                    key,
+                    context,
+                    value,
+                },
+                None => Command::Delete { key, context },
+            };
+            let operation = Operation {
+                command,
+                reads_first: write.context.is_none(),
+                options: options(write.quorum),
+            };
+            let record = self.execute(operation).await?;
+            let has_siblings = record.values().count() > usize::from(write.object.is_some());
+            Ok((!has_siblings).then(|| self.encode_context(write.key, &record)))
+        })
+    }
+
+    fn scan<'a>(&'a self, scan: &'a Scan) -> BoxFuture<'a, ApiResult<Page>> {
+        Box::pin(self.scan_page(scan))
+    }
+
+    fn estimated_keys(&self) -> u64 {
+        self.view().estimated_keys()
+    }
+
+    fn check_ready(&self) -> ApiResult<()> {
+        if self.view().is_ready() {
+            return Ok(());
+        }
+        Err(Code::Unavailable.error("some keys have no quorum; see /v1/admin/status"))
+    }
+}
+
+impl Cluster {
+    async fn execute(&self, operation: Operation) -> ApiResult<Siblings> {
+        let _slot = acquire(&self.request_slots).await?;
+        let token = operation.command.key().token();
+        let is_write = operation.command.kind() != RequestKind::Get;
+        let mut departed = Vec::new();
+        loop {
+            let (coordinator, deadline) = self
+                .pick_coordinator(token, &departed)
+                .ok_or_else(no_node)?;
+            let (reply, completion) = oneshot::channel();
+            self.send(coordinator, Job::Request(operation.clone(), reply))?;
+            // The coordinator enforces the deadline of each leg, unless its disk hangs.
+            let completion = timeout(2 * deadline + QUEUE_TIME_MAX, completion).await;
+            let Ok(Ok(Completion { outcome, certainty })) = completion else {
+                return Err(no_answer(coordinator).uncertain_if(is_write));
+            };
+            let error = match outcome {
+                Outcome::Stored(answer) | Outcome::Values(answer) => return Ok(answer.siblings),
+                Outcome::Refused(Refusal::NotInCluster) => {
+                    departed.push(coordinator);
+                    continue;
+                }
+                Outcome::Refused(refusal) => return Err(refused(refusal)),
+                Outcome::QuorumUnreachable {
+                    needed, answered, ..
+                } => {
+                    let message = format!("{answered} of the {needed} required replicas answered");
+                    self.explain(Code::QuorumUnreachable.error(message), token, is_write)
+                }
+                Outcome::NoAnswer => no_answer(coordinator),
+            };
+            return Err(error.uncertain_if(certainty == Certainty::Unknown));
+        }
+    }
+
+    /// Picks the key's first healthy replica, which saves a hop, or else any member. Returns it
+    /// with its request deadline.
+    fn pick_coordinator(&self, token: Token, excluded: &[NodeId]) -> Option<(NodeId, Duration)> {
+        let state = self.state();
+        let replicas = state.layout.placement().replicas(token);
+        let first = |is_suitable: fn(&Report) -> bool| {
+            let candidates = replicas.iter().chain(state.nodes.keys());
+            candidates
+                .filter(|id| !excluded.contains(id))
+                .find_map(|id| {
+                    let report = state.nodes.get(id)?.report();
+                    let deadline = report.settings.settings.request_deadline;
+                    (report.is_serving() && is_suitable(&report)).then_some((*id, deadline))
+                })
+        };
+        first(|report| {
+            report.state != NodeState::Joining
+                && report.incomplete.is_empty()
+                && !report.is_disk_full
+        })
+        .or_else(|| first(|_| true))
+    }
+
+    /// Adds what is known to be wrong with the replicas of `token`.
+    fn explain(&self, mut error: ApiError, token: Token, is_write: bool) -> ApiError {
+        let view = self.view();
+        for &id in view.layout.placement().replicas(token).iter() {
+            let Some(report) = view.reports.get(&id).filter(|report| report.is_running()) else {
+                error.message += &format!("; node {} is down", id.0);
+                continue;
+            };
+            if let Some(problem) = problem(id, report) {
+                error.message += &format!("; node {}: {problem}", id.0);
+            }
+            if is_write && report.is_disk_full {
+                error.code = Code::DiskFull;
+            }
+        }
+        error
+    }
+
+    fn encode_context(&self, key: &[u8], record: &Siblings) -> String {
+        URL_SAFE_NO_PAD.encode(record.context().encode(self.context_scope(key)))
+    }
+
+    fn decode_context(&self, key: &[u8], text: &str) -> ApiResult<VersionVector> {
+        let bytes = URL_SAFE_NO_PAD.decode(text).unwrap_or_default();
+        VersionVector::decode(&bytes, self.context_scope(key)).map_err(|error| {
+            let problem = match error {
+                ContextError::Corrupt => "is corrupt",
+                ContextError::OtherCluster { .. } => "belongs to another key or cluster",
+            };
+            ApiError::bad_request(format!("the context {problem}; read the key again"))
+        })
+    }
+
+    /// Ties a context to its key. All keys share a node's counter, so another key's context could
+    /// replace versions that the client never saw.
+    fn context_scope(&self, key: &[u8]) -> ClusterId {
+        ClusterId(self.id.0 ^ hash::token(key).0)
+    }
+}
+
+/// Waits for a slot. The connection limit bounds the number of waiters.
+pub(super) async fn acquire(slots: &Semaphore) -> ApiResult<SemaphorePermit<'_>> {
+    match timeout(QUEUE_TIME_MAX, slots.acquire()).await {
+        Ok(Ok(slot)) => Ok(slot),
+        _ => Err(refused(Refusal::Overloaded)),
+    }
+}
+
+pub(super) fn options(Quorum { r, w }: Quorum) -> Options {
+    Options {
+        r,
+        w,
+        ..Options::default()
+    }
+}
+
+fn no_answer(node: NodeId) -> ApiError {
+    Code::Timeout.error(format!(
+        "node {} did not answer; see /v1/admin/status",
+        node.0
+    ))
+}
+
+/// Translates a refusal. Nothing is delivered twice here, so a refused write was not stored.
+fn refused(refusal: Refusal) -> ApiError {
+    match refusal {
+        Refusal::NotInCluster | Refusal::RepeatedId => Code::Internal.error(refusal),
+        Refusal::Overloaded => Code::Overloaded.error("too many requests; try again later"),
+        Refusal::TooFewReplicasUp => {
+            Code::QuorumUnreachable.error("too few replicas are up; see /v1/admin/status")
+        }
+        Refusal::Sizes(error) => ApiError::bad_request(error),
+        Refusal::ValueTooLarge { bytes, limit } => envelope::too_large(bytes, limit),
+        Refusal::TooManySiblings { limit, .. } => Code::TooManySiblings.error(format!(
+            "the key has reached {limit} siblings; read it, then write with that context"
+        )),
+    }
+}

@@ -1,0 +1,182 @@
+//! Starts and cancels membership changes.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use ringlab::ring::NodeId;
+use ringlab::store::protocol::layout::{Change, ChangeError, Placement, Step};
+use ringlab::store::protocol::message::Input;
+use utoipa::IntoParams;
+
+use super::admin::{check_settled, check_unblocked};
+use super::{Cluster, DataDir, Edit, Plan, Progress, View};
+use crate::api_error::{ApiError, ApiResult, Code};
+use crate::config::NODES_MAX;
+
+#[derive(Clone, Copy, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ChangeOptions {
+    /// Return the plan without starting it.
+    #[param(required = false)]
+    pub(crate) dry_run: bool,
+    /// Also remove every node that is down, even if that may lose data.
+    #[param(required = false)]
+    pub(crate) force: bool,
+    /// Seconds to wait for the change to finish: 0 to 300, default 10.
+    #[param(value_type = Option<u32>)]
+    pub(crate) wait: Duration,
+}
+
+impl Default for ChangeOptions {
+    fn default() -> Self {
+        Self {
+            dry_run: false,
+            force: false,
+            wait: Duration::from_secs(10),
+        }
+    }
+}
+
+impl Cluster {
+    pub(crate) async fn change(
+        self: &Arc<Self>,
+        edit: Edit,
+        options: ChangeOptions,
+    ) -> ApiResult<Plan> {
+        let (mut plan, target) = self
+            .exclusively(move |cluster, data_dir| cluster.begin(&edit, options, data_dir))
+            .await?;
+        if !options.dry_run {
+            plan.state = self
+                .await_placement(plan.layout, &target, options.wait)
+                .await?;
+        }
+        Ok(plan)
+    }
+
+    /// Waits up to `wait` for a change, and fails if it ends without reaching `target`.
+    pub(super) async fn await_placement(
+        &self,
+        version: u64,
+        target: &Placement,
+        wait: Duration,
+    ) -> ApiResult<Progress> {
+        let progress = self.await_change(version, wait).await;
+        let view = self.view();
+        let (settled, placement) = view.layout.last_settled();
+        if settled == version && placement != target {
+            return Err(Code::Conflict.error("the change was cancelled"));
+        }
+        Ok(progress)
+    }
+
+    pub(crate) async fn cancel(self: &Arc<Self>, wait: Duration) -> ApiResult<Progress> {
+        let change = self.exclusively(|cluster, _| cluster.withdraw()).await?;
+        let version = change.version;
+        let progress = self.await_change(version, wait).await;
+        if *self.view().layout.placement() == change.after {
+            return Err(ChangeError::Committed { version }.into());
+        }
+        Ok(progress)
+    }
+
+    /// Returns whether `id` was once issued, and its node has left or is leaving.
+    pub(crate) async fn has_departed(self: &Arc<Self>, id: NodeId) -> ApiResult<bool> {
+        self.exclusively(move |cluster, data_dir| {
+            let layout = cluster.view().layout;
+            let change = layout
+                .change()
+                .filter(|_| layout.stage().step != Step::Withdrawn);
+            let ring = change.map_or(layout.reads(), |change| &change.after.ring);
+            Ok((NodeId(1)..data_dir.next_id()).contains(&id) && ring.node(id).is_none())
+        })
+        .await
+    }
+
+    /// Plans an edit and, unless it is a dry run, blocks until the change is announced.
+    fn begin(
+        &self,
+        edit: &Edit,
+        options: ChangeOptions,
+        data_dir: &mut DataDir,
+    ) -> ApiResult<(Plan, Placement)> {
+        let mut view = self.view();
+        let mut lost = view.down();
+        lost.retain(|&id| options.force || edit.departing() == Some(id));
+        if let Some(version) = view.change().map(|change| change.version)
+            && !lost.is_empty()
+            && !options.dry_run
+        {
+            // The lost nodes block the current change, which has to end without them first.
+            check_unblocked(&view, &lost)?;
+            let take_over = Input::TakeOver(lost.as_slice().into());
+            self.submit(view.successor()?, &take_over, |view| {
+                view.has_ended(version)
+            })?;
+            view = self.view();
+        }
+        check_settled(&view)?;
+
+        let (current, before) = view.layout.last_settled();
+        let request = edit.to_request(&before.ring, data_dir.next_id(), &lost)?;
+        let leader = view.decider(&lost)?;
+        let change = match Change::plan(current + 1, leader, before.clone(), &request) {
+            Err(ChangeError::Nothing) => return Ok((Plan::empty(current), before.clone())),
+            planned => planned?,
+        };
+        if change.after.ring.len() > NODES_MAX as usize {
+            return Err(Code::Conflict.error(format!("a process runs at most {NODES_MAX} nodes")));
+        }
+        let plan = Plan::new(&change, view.estimated_keys());
+        if options.dry_run {
+            return Ok((plan, change.after));
+        }
+        check_unblocked(&view, &lost)?;
+        if plan.share_at_risk > 0.0 && !options.force {
+            return Err(data_at_risk(plan.share_at_risk));
+        }
+        for node in &request.add {
+            self.start_node(node.id, data_dir)?;
+            if let Some(failure) = self
+                .view()
+                .reports
+                .remove(&node.id)
+                .and_then(|report| report.failure)
+            {
+                return Err(Code::Internal.error(failure));
+            }
+        }
+        let is_announced = |view: &View| view.layout.stage().version > current;
+        self.submit(leader, &Input::Admin(request.into()), is_announced)?;
+        Ok((plan, change.after))
+    }
+
+    /// Asks for the current change to be rolled back, and blocks until its fate is decided.
+    fn withdraw(&self) -> ApiResult<Arc<Change>> {
+        let view = self.view();
+        let change = view.change().ok_or(ChangeError::NothingUnderWay)?;
+        let (stage, version) = (view.layout.stage(), change.version);
+        if stage.step >= Step::Committed {
+            return Err(ChangeError::Committed { version }.into());
+        }
+        let (leader, down) = (view.decider(&[])?, view.down());
+        // A takeover rolls back any change that is not committed.
+        let (node, input) = if down.contains(&leader) {
+            (view.successor()?, Input::TakeOver(down.into()))
+        } else {
+            (leader, Input::Withdraw(down.into()))
+        };
+        self.submit(node, &input, |view| {
+            view.layout.stage().step != Step::Announced
+        })?;
+        Ok(change.clone())
+    }
+}
+
+fn data_at_risk(share: f64) -> ApiError {
+    Code::ChangeBlocked.error(format!(
+        "the node is down and may hold the only copy of writes to {:.1}% of the ring; repair its \
+         directory, or use force to accept the loss",
+        share * 100.0
+    ))
+}

@@ -1,0 +1,108 @@
+//! Creates, checks and recovers one node's directory.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::UNIX_EPOCH;
+
+use ringlab::ring::NodeId;
+use ringlab::store::model::settings::Settings;
+use ringlab::store::model::version::ClusterId;
+use ringlab::store::node::{Identity, NodeResources, StartError, StartOptions};
+use ringlab::store::protocol::layout::Layout;
+use ringlab::store::storage::LsmSettings;
+use ringlab_disk::directory::Directory;
+
+use super::data_dir::replace_file;
+use super::settings;
+use crate::Error;
+use crate::driver::Node;
+
+const CACHE_BYTES: u64 = 32 << 20;
+/// Holds a counter that the manifest repeats, which exposes an older copy of the directory.
+const STAMP_FILE: &str = "stamp";
+
+pub(super) struct NodeDir {
+    path: PathBuf,
+    cluster: ClusterId,
+    id: NodeId,
+}
+
+impl NodeDir {
+    pub(super) fn new(parent: &Path, cluster: ClusterId, id: NodeId) -> Self {
+        let path = parent.join(format!("node-{}", id.0));
+        Self { path, cluster, id }
+    }
+
+    pub(super) fn parse_name(name: &str) -> Option<NodeId> {
+        name.strip_prefix("node-")?.parse().ok().map(NodeId)
+    }
+
+    pub(super) fn path(&self) -> &Path {
+        &self.path
+    }
+
+    pub(super) fn create(&self, settings: Settings, layout: Layout) -> Result<(), Error> {
+        Node::create(&self.options(), settings, layout, self.resources()?)
+            .map(drop)
+            .map_err(|error| Error::data(&self.path, error))
+    }
+
+    /// Fails if the directory is in use, has a newer format or has another owner. Damage passes,
+    /// because the other nodes can run without this one.
+    pub(super) fn check(&self) -> Result<(), Error> {
+        if !self.path.exists() {
+            return Ok(());
+        }
+        match Directory::open(&self.path).map(|disk| self.options().check(&disk)) {
+            Err(error) if Directory::is_locked_error(&error) => Err(Error::data(&self.path, error)),
+            Err(_) | Ok(Err(StartError::Open(_) | StartError::InvalidIdentity)) => Ok(()),
+            Ok(checked) => checked.map_err(|error| Error::data(&self.path, error)),
+        }
+    }
+
+    pub(super) fn recover(&self, peers: Vec<NodeId>, is_stale: bool) -> Result<Node, Error> {
+        let mut options = self.options();
+        options.peers = peers;
+        options.stale = is_stale;
+        Node::recover(&options, settings::DEFAULT, self.resources()?)
+            .map_err(|error| Error::data(&self.path, error))
+    }
+
+    pub(super) fn recorded_cluster(&self) -> Option<ClusterId> {
+        Identity::read(&Directory::open(&self.path).ok()?)
+            .ok()??
+            .cluster
+    }
+
+    pub(super) fn stamp(&self) -> Option<u64> {
+        fs::read_to_string(self.path.join(STAMP_FILE))
+            .ok()?
+            .trim()
+            .parse()
+            .ok()
+    }
+
+    pub(super) fn set_stamp(&self, stamp: u64) -> Result<(), Error> {
+        replace_file(&self.path, STAMP_FILE, &format!("{stamp}\n"))
+    }
+
+    fn options(&self) -> StartOptions {
+        let unix_time = UNIX_EPOCH.elapsed().unwrap_or_default();
+        StartOptions::new(self.id, self.cluster, unix_time, random())
+    }
+
+    fn resources(&self) -> Result<NodeResources<Directory>, Error> {
+        Ok(NodeResources {
+            disk: Directory::open(&self.path).map_err(|error| Error::data(&self.path, error))?,
+            store: LsmSettings {
+                cache_bytes: CACHE_BYTES,
+                ..LsmSettings::DEFAULT
+            },
+            keyspace: None,
+        })
+    }
+}
+
+pub(super) fn random() -> u64 {
+    getrandom::u64().expect("the operating system provides random numbers")
+}

@@ -1,0 +1,114 @@
+//! Reads and changes the cluster's settings.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use ringlab::store::model::settings::{
+    Row, Setting, SettingError, Settings, SettingsChange, TABLE, Unit,
+};
+use ringlab::store::protocol::layout::Placement;
+use ringlab::store::protocol::message::Input;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::admin::{blocked_by, check_settled, check_unblocked};
+use super::{Cluster, Progress};
+use crate::api_error::{ApiError, ApiResult};
+
+/// The core's defaults, with gossip and anti-entropy on.
+pub(super) const DEFAULT: Settings = Settings {
+    gossips: true,
+    compares: true,
+    ..Settings::DEFAULT
+};
+
+#[derive(Serialize, ToSchema)]
+pub(crate) struct SettingList {
+    settings: Vec<SettingEntry>,
+}
+
+#[derive(Serialize, ToSchema)]
+struct SettingEntry {
+    name: &'static str,
+    /// The value with its unit, in a form that a change accepts.
+    value: String,
+    default: String,
+    allowed: String,
+    description: &'static str,
+}
+
+pub(crate) fn parse_setting(name: &str, text: &str) -> Result<(Setting, u64), SettingError> {
+    let setting = Setting::from_name(name)?;
+    Ok((setting, setting.parse(text)?))
+}
+
+pub(super) fn apply(base: Settings, values: &[(String, String)]) -> Result<Settings, SettingError> {
+    let values = values.iter().map(|(name, text)| parse_setting(name, text));
+    base.with(&values.collect::<Result<Vec<_>, _>>()?)
+}
+
+impl Cluster {
+    pub(crate) fn settings(&self) -> SettingList {
+        let current = self.view().settings();
+        let entry = |row: &Row| SettingEntry {
+            name: row.name,
+            value: row.unit.text(current.get(row.setting)),
+            default: row.unit.text(DEFAULT.get(row.setting)),
+            allowed: match row.unit {
+                Unit::Choice(options) => options.join(", "),
+                unit => format!("{} to {}", unit.text(row.least), unit.text(row.most)),
+            },
+            description: row.setting.description(),
+        };
+        SettingList {
+            settings: TABLE.iter().map(entry).collect(),
+        }
+    }
+
+    pub(crate) async fn change_settings(
+        self: &Arc<Self>,
+        values: SettingsChange,
+        wait: Duration,
+    ) -> ApiResult<Progress> {
+        match self
+            .exclusively(|cluster, _| cluster.submit_settings(values))
+            .await?
+        {
+            Some((version, target)) => self.await_placement(version, &target, wait).await,
+            None => Ok(Progress::Done),
+        }
+    }
+
+    /// Blocks until the running nodes have stored the settings. Returns the next layout's version
+    /// and placement if they start a membership change.
+    fn submit_settings(&self, values: SettingsChange) -> ApiResult<Option<(u64, Placement)>> {
+        let view = self.view();
+        let current = view.settings();
+        let wanted = current.with(&values).map_err(ApiError::bad_request)?;
+        if wanted == current {
+            return Ok(None);
+        }
+        let sizes = wanted.quorum_config();
+        let changes_layout = sizes != current.quorum_config();
+        if changes_layout {
+            check_settled(&view)?;
+            check_unblocked(&view, &[])?;
+        }
+        let decider = view.decider(&[])?;
+        if view.down().contains(&decider) {
+            return Err(blocked_by(decider));
+        }
+        check_unblocked(&view, &view.down())?;
+        let version = view.layout.stage().version + u64::from(changes_layout);
+        self.submit(decider, &Input::Settings(values), |view| {
+            let is_wanted = |settings: Settings| settings.with_quorum_config(sizes) == wanted;
+            view.layout.stage().version >= version
+                && is_wanted(view.settings())
+                && view
+                    .serving()
+                    .all(|(_, report)| is_wanted(report.settings.settings))
+        })?;
+        let ring = view.layout.reads().clone();
+        Ok(changes_layout.then_some((version, Placement { ring, sizes })))
+    }
+}

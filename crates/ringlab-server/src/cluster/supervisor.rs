@@ -1,0 +1,194 @@
+//! Keeps the running nodes in line with the layout: starts members, restarts those that fail and
+//! retires those that have left. It acts on current state only, so it also cleans up after a crash.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+use std::{panic, thread};
+
+use ringlab::ring::NodeId;
+use ringlab::store::protocol::message::Input;
+
+use super::admin::wait_until;
+use super::node_dir::random;
+use super::{Cluster, DataDir, View};
+use crate::Error;
+use crate::driver::{AttachedNode, Job, NodeHandle};
+use crate::transport::Transport;
+
+const INTERVAL: Duration = Duration::from_millis(250);
+/// The minimum time between two starts of a node.
+const RESTART_PAUSE: Duration = Duration::from_secs(3);
+
+/// Starts the nodes in the manifest, after checking all their directories.
+pub(super) fn start_all(
+    data_dir: &mut DataDir,
+    transport: &Arc<dyn Transport>,
+) -> Result<BTreeMap<NodeId, NodeHandle>, Error> {
+    let ids = data_dir.nodes();
+    ids.iter().try_for_each(|&id| data_dir.node(id).check())?;
+    if ids
+        .iter()
+        .all(|&id| data_dir.is_stale(id) && data_dir.node(id).stamp().is_some())
+    {
+        tracing::warn!("every node was restored from an older copy; continuing from there");
+        data_dir.accept_rollback()?;
+    }
+    let nodes = start(&ids, data_dir, transport);
+    for (id, node) in &nodes {
+        if let Some(reason) = &node.report().failure {
+            tracing::error!(node = id.0, reason, "cannot start a node");
+        }
+    }
+    Ok(nodes)
+}
+
+/// Recovers nodes in parallel. None runs until all can receive its first messages.
+fn start(
+    ids: &[NodeId],
+    data_dir: &mut DataDir,
+    transport: &Arc<dyn Transport>,
+) -> BTreeMap<NodeId, NodeHandle> {
+    let recovered: Vec<_> = thread::scope(|scope| {
+        let spawn = |&id| {
+            let (directory, peers) = (data_dir.node(id), data_dir.nodes());
+            let is_stale = data_dir.is_stale(id);
+            scope.spawn(move || {
+                let node = directory.recover(peers, is_stale);
+                (
+                    id,
+                    node.map(|node| AttachedNode::new(node, random(), transport.clone())),
+                )
+            })
+        };
+        let threads: Vec<_> = ids.iter().map(spawn).collect();
+        threads
+            .into_iter()
+            .map(|thread| {
+                thread
+                    .join()
+                    .unwrap_or_else(|cause| panic::resume_unwind(cause))
+            })
+            .collect()
+    });
+    let opened = recovered
+        .iter()
+        .filter_map(|(id, node)| node.is_ok().then_some(*id));
+    data_dir.renew_stamps(&opened.collect::<Vec<_>>());
+    let handles = recovered.into_iter().map(|(id, node)| {
+        let handle = match node.map(AttachedNode::spawn) {
+            Ok(Ok(handle)) => handle,
+            Ok(Err(error)) => NodeHandle::failed(format!("cannot start a thread: {error}")),
+            Err(error) => NodeHandle::failed(error.to_string()),
+        };
+        (id, handle)
+    });
+    handles.collect()
+}
+
+impl Cluster {
+    /// Supervises the nodes until the future is dropped.
+    pub(crate) async fn supervise(self: &Arc<Self>) {
+        loop {
+            if let Err(error) = self
+                .exclusively(|cluster, data_dir| Ok(cluster.reconcile(data_dir)?))
+                .await
+            {
+                tracing::warn!(error.message, "cannot start or retire nodes");
+                tokio::time::sleep(RESTART_PAUSE).await;
+            }
+            tokio::time::sleep(INTERVAL).await;
+        }
+    }
+
+    /// Stops all nodes and waits for them to close their directories.
+    pub(crate) async fn stop(self: &Arc<Self>) {
+        let stopped = self.exclusively(|cluster, data_dir| {
+            let running: Vec<_> = cluster.view().serving().map(|(id, _)| id).collect();
+            cluster.state().nodes.values().for_each(NodeHandle::stop);
+            wait_until("the nodes to stop", || {
+                cluster.state().nodes.values().all(NodeHandle::has_exited)
+            })?;
+            data_dir.renew_stamps(&running);
+            Ok(())
+        });
+        if let Err(error) = stopped.await {
+            tracing::warn!(error.message, "the shutdown is incomplete");
+        }
+    }
+
+    pub(super) fn start_node(&self, id: NodeId, data_dir: &mut DataDir) -> Result<(), Error> {
+        data_dir.register(id)?;
+        let started = start(&[id], data_dir, &self.transport);
+        self.state_mut().nodes.extend(started);
+        Ok(())
+    }
+
+    fn reconcile(&self, data_dir: &mut DataDir) -> Result<(), Error> {
+        let view = self.view();
+        let (version, members) = (view.layout.stage().version, view.members());
+        // If only stale nodes are running, their layout says nothing about the others.
+        let is_current = version >= data_dir.layout_version();
+        let mut wanted = data_dir.nodes();
+        if is_current {
+            wanted = members
+                .keys()
+                .copied()
+                .filter(|&id| view.layout.has(id))
+                .collect();
+        }
+        for id in wanted {
+            let is_due = |node: &NodeHandle| node.has_exited() && node.age() >= RESTART_PAUSE;
+            if self.state().nodes.get(&id).is_none_or(is_due) {
+                self.start_node(id, data_dir)?;
+            }
+        }
+        self.bypass_wiped_nodes(&view);
+        data_dir.record_layout_version(version)?;
+        if is_current && view.is_settled() {
+            for (&id, report) in &view.reports {
+                let is_delivering = report.is_running() && report.hints > 0;
+                if !members.contains_key(&id) && !is_delivering {
+                    self.retire(id, data_dir)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Ends the current change without any nodes that were wiped during it. They cannot take its
+    /// remaining steps, and can refill themselves only from a settled layout.
+    fn bypass_wiped_nodes(&self, view: &View) {
+        let wiped = view
+            .reports
+            .iter()
+            .filter(|(id, report)| report.is_wiped() && view.layout.has(**id));
+        let wiped: Arc<[NodeId]> = wiped.map(|(&id, _)| id).collect();
+        if !wiped.is_empty()
+            && view.layout.change().is_some()
+            && let Err(error) = view
+                .successor()
+                .and_then(|node| self.send(node, Job::Admin(Input::TakeOver(wiped))))
+        {
+            tracing::debug!(error.message, "cannot take over the change");
+        }
+    }
+
+    /// Stops a former member, or moves its directory aside once it has stopped.
+    fn retire(&self, id: NodeId, data_dir: &mut DataDir) -> Result<(), Error> {
+        if let Some(node) = self
+            .state()
+            .nodes
+            .get(&id)
+            .filter(|node| !node.has_exited())
+        {
+            node.stop();
+            return Ok(());
+        }
+        data_dir.retire(id)?;
+        self.transport.detach(id);
+        self.state_mut().nodes.remove(&id);
+        tracing::info!(node = id.0, "retired a former node");
+        Ok(())
+    }
+}

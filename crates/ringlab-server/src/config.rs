@@ -1,0 +1,131 @@
+//! The server's options.
+
+use std::fmt;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use crate::Error;
+
+/// Maximum number of nodes in one process.
+pub(crate) const NODES_MAX: u32 = 64;
+const BUFFER_BYTES_MIN: usize = 1 << 20;
+const TIMEOUT_MAX: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// Options for [`Server::start`](crate::Server::start).
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct Config {
+    /// The data directory. If it is missing or empty, a new cluster is created in it.
+    pub data: PathBuf,
+    /// The address to listen on. Any address but loopback requires a `token`.
+    pub listen: SocketAddr,
+    /// The number of nodes in a new cluster: 1 to 64, or 3 if unset. An existing cluster keeps its
+    /// members.
+    pub nodes: Option<u32>,
+    /// The names and values of settings for a new cluster. An existing cluster keeps its own.
+    pub settings: Vec<(String, String)>,
+    /// The bearer token that every route but the health checks requires.
+    pub token: Option<String>,
+    /// The bearer token for administration, also valid on all other routes. Defaults to `token`.
+    pub admin_token: Option<String>,
+    /// Serves HTTPS instead of HTTP.
+    pub tls: Option<Tls>,
+    /// Names besides loopback that the `Host` header may hold when there is no `token`.
+    pub allowed_hosts: Vec<String>,
+    /// Maximum number of open connections, capped at half the process's limit on open files.
+    pub connections_max: usize,
+    /// Maximum total size of the request and response bodies held in memory. A single record that
+    /// is larger than this is still served, one at a time.
+    pub buffer_bytes_max: usize,
+    /// How long a client may stay idle, take to send its headers or a value, or stall a stream.
+    pub client_timeout: Duration,
+    /// How long a shutdown waits for requests in flight.
+    pub shutdown_timeout: Duration,
+}
+
+/// The PEM files that identify a TLS server.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Tls {
+    /// The certificate chain, starting with the server's own certificate.
+    pub certificate: PathBuf,
+    /// The private key.
+    pub key: PathBuf,
+}
+
+impl Tls {
+    /// Uses the given files, which are read when the server starts.
+    pub fn new(certificate: impl Into<PathBuf>, key: impl Into<PathBuf>) -> Self {
+        Self {
+            certificate: certificate.into(),
+            key: key.into(),
+        }
+    }
+}
+
+impl Default for Config {
+    fn default() -> Self {
+        Self {
+            data: "./ringlab-data".into(),
+            listen: (Ipv4Addr::LOCALHOST, 3000).into(),
+            nodes: None,
+            settings: Vec::new(),
+            token: None,
+            admin_token: None,
+            tls: None,
+            allowed_hosts: Vec::new(),
+            connections_max: 1024,
+            buffer_bytes_max: 128 << 20,
+            client_timeout: Duration::from_secs(10),
+            shutdown_timeout: Duration::from_secs(10),
+        }
+    }
+}
+
+impl Config {
+    pub(crate) fn check(&self) -> Result<(), Error> {
+        let is_token =
+            |token: &String| !token.is_empty() && token.bytes().all(|byte| byte.is_ascii_graphic());
+        let problem = if !cfg!(unix) {
+            "the server needs Unix to make writes durable; on Windows, use WSL".to_owned()
+        } else if !self.is_loopback() && self.token.is_none() {
+            format!(
+                "{} is reachable from other machines; set a token, or listen on 127.0.0.1",
+                self.listen
+            )
+        } else if !self.token.iter().chain(&self.admin_token).all(is_token) {
+            "a token must be one or more printable ASCII characters, without spaces".to_owned()
+        } else if self
+            .nodes
+            .is_some_and(|nodes| !(1..=NODES_MAX).contains(&nodes))
+        {
+            format!("the number of nodes must be from 1 to {NODES_MAX}")
+        } else if self.connections_max == 0 {
+            "the connection limit must be at least 1".to_owned()
+        } else if self.buffer_bytes_max < BUFFER_BYTES_MIN {
+            format!("the buffer limit must be at least {BUFFER_BYTES_MIN} bytes")
+        } else if self.client_timeout.is_zero() || self.client_timeout > TIMEOUT_MAX {
+            "the client timeout must be above zero and at most one day".to_owned()
+        } else {
+            return Ok(());
+        };
+        Err(Error::Config(problem))
+    }
+
+    pub(crate) fn is_loopback(&self) -> bool {
+        self.listen.ip().to_canonical().is_loopback()
+    }
+}
+
+/// Omits the tokens.
+impl fmt::Debug for Config {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Config")
+            .field("data", &self.data)
+            .field("listen", &self.listen)
+            .field("nodes", &self.nodes)
+            .field("tls", &self.tls)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,191 @@
+//! Runs one node on its own thread.
+//!
+//! Each turn handles the queued jobs and due timers, then syncs once for all their writes (group
+//! commit). Messages and replies leave in batches, before and after the sync.
+
+mod handle;
+mod mailbox;
+mod report;
+mod requests;
+mod timers;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use rand_chacha::ChaCha8Rng;
+use rand_core::{RngCore, SeedableRng};
+use ringlab::ring::NodeId;
+use ringlab::store::protocol::message::{Effect, Input, Message};
+use ringlab::time;
+use ringlab_disk::directory::Directory;
+
+pub(crate) use self::handle::{AttachedNode, NodeHandle};
+use self::mailbox::Inbox;
+pub(crate) use self::mailbox::{Job, Mailbox};
+use self::report::Reporter;
+pub(crate) use self::report::{Counters, Report};
+use self::requests::Requests;
+pub(crate) use self::requests::{Completion, Operation};
+use self::timers::Timers;
+use crate::transport::Transport;
+
+/// How long a turn keeps taking jobs before it syncs.
+const BATCH_TIME_MAX: Duration = Duration::from_millis(2);
+/// The longest time between turns, so that an idle node does not look stalled.
+const IDLE_MAX: Duration = Duration::from_secs(1);
+
+pub(crate) type Node = ringlab::store::node::Node<Directory>;
+
+struct Driver {
+    node: Node,
+    started: Instant,
+    rng: ChaCha8Rng,
+    timers: Timers,
+    requests: Requests,
+    reporter: Reporter,
+    transport: Arc<dyn Transport>,
+    outgoing: BTreeMap<NodeId, Vec<Message>>,
+    /// Empty between inputs, and kept for its capacity.
+    effects: Vec<Effect>,
+    needs_sync: bool,
+    is_stopping: bool,
+}
+
+impl Driver {
+    fn new(node: Node, seed: u64, reporter: Reporter, transport: Arc<dyn Transport>) -> Self {
+        let mut rng = ChaCha8Rng::seed_from_u64(seed);
+        Self {
+            node,
+            started: Instant::now(),
+            requests: Requests::new(rng.next_u64()),
+            rng,
+            timers: Timers::default(),
+            reporter,
+            transport,
+            outgoing: BTreeMap::new(),
+            effects: Vec::new(),
+            needs_sync: false,
+            is_stopping: false,
+        }
+    }
+
+    /// Runs until the node is stopped or its disk fails.
+    fn run(mut self, inbox: &Inbox) {
+        let _span = tracing::error_span!("node", id = self.node.id().0).entered();
+        self.handle(Input::Start);
+        self.commit();
+        while !self.is_stopping && !self.reporter.has_failed() {
+            self.take_jobs(inbox);
+            self.fire_timers();
+            self.commit();
+        }
+    }
+
+    fn now(&self) -> time::Instant {
+        time::Instant::ZERO + self.started.elapsed()
+    }
+
+    fn take_jobs(&mut self, inbox: &Inbox) {
+        let idle = match self.timers.next_deadline() {
+            _ if self.needs_sync => Duration::ZERO,
+            Some(deadline) => deadline.since(self.now()).min(IDLE_MAX),
+            None => IDLE_MAX,
+        };
+        let Some(first) = inbox.receive(idle) else {
+            return;
+        };
+        let started = Instant::now();
+        self.run_job(first);
+        while started.elapsed() < BATCH_TIME_MAX
+            && let Some(job) = inbox.try_receive()
+        {
+            self.run_job(job);
+        }
+    }
+
+    fn run_job(&mut self, job: Job) {
+        match job {
+            Job::Messages { from, messages } => {
+                for message in messages {
+                    self.handle(Input::Message { from, message });
+                }
+            }
+            Job::Request(operation, reply) => {
+                if !reply.is_closed() {
+                    let input = self.requests.begin(operation, reply);
+                    self.handle(input);
+                }
+            }
+            Job::Admin(input) => self.handle(input),
+            Job::Inspect(inspect) => inspect(&self.node),
+            Job::AcceptLoss => {
+                self.node.accept_data_loss(
+                    self.now(),
+                    &mut || self.rng.next_u64(),
+                    &mut self.effects,
+                );
+                self.apply_effects();
+            }
+            Job::Stop => self.is_stopping = true,
+        }
+    }
+
+    /// Fires the timers that were due on entry, so background work gets one slice per turn.
+    fn fire_timers(&mut self) {
+        let now = self.now();
+        while let Some(timer) = self.timers.pop_before(now) {
+            self.handle(Input::Timer(timer));
+        }
+    }
+
+    fn commit(&mut self) {
+        if std::mem::take(&mut self.needs_sync) {
+            // A failed request is explained from the report, so that goes first.
+            self.reporter.publish(&self.node, false);
+            // Peers can work on these while this node waits for its disk.
+            self.flush();
+            self.handle(Input::Sync);
+            self.reporter.count_sync();
+        }
+        self.reporter.publish(&self.node, !self.needs_sync);
+        self.flush();
+    }
+
+    fn handle(&mut self, input: Input) {
+        self.node.handle(
+            self.now(),
+            &mut || self.rng.next_u64(),
+            input,
+            &mut self.effects,
+        );
+        self.apply_effects();
+    }
+
+    fn apply_effects(&mut self) {
+        let mut follow_ups = Vec::new();
+        for effect in self.effects.drain(..) {
+            match effect {
+                Effect::Send { to, message } => self.outgoing.entry(to).or_default().push(message),
+                Effect::Reply { id, outcome } => {
+                    follow_ups.extend(self.requests.advance(id, outcome, &self.node));
+                }
+                Effect::SetTimer { id, at } => self.timers.set(id, at),
+                Effect::CancelTimer(id) => self.timers.cancel(id),
+                Effect::Sync => self.needs_sync = true,
+                Effect::Observe(event) => self.reporter.observe(event),
+                Effect::Append { .. } | Effect::Stored(_) => {}
+            }
+        }
+        for input in follow_ups {
+            self.handle(input);
+        }
+    }
+
+    fn flush(&mut self) {
+        while let Some((to, messages)) = self.outgoing.pop_first() {
+            self.transport.send(self.node.id(), to, messages);
+        }
+        self.requests.send_replies();
+    }
+}

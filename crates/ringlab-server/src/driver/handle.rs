@@ -1,0 +1,97 @@
+//! The owner's side of a node's thread.
+
+use std::io;
+use std::sync::Arc;
+use std::thread::{self, JoinHandle};
+use std::time::{Duration, Instant};
+
+use tokio::sync::watch;
+
+use super::{Driver, Job, Mailbox, Node, Report, Reporter, mailbox};
+use crate::transport::Transport;
+
+/// A node that runs, or once failed to. Dropping the handle stops it.
+pub(crate) struct NodeHandle {
+    mailbox: Mailbox,
+    report: watch::Receiver<Report>,
+    thread: Option<JoinHandle<()>>,
+    created: Instant,
+}
+
+/// A node that already receives messages, but does not handle them yet.
+pub(crate) struct AttachedNode {
+    driver: Driver,
+    inbox: mailbox::Inbox,
+    handle: NodeHandle,
+}
+
+impl AttachedNode {
+    pub(crate) fn new(node: Node, seed: u64, transport: Arc<dyn Transport>) -> Self {
+        let (mailbox, inbox) = mailbox::channel();
+        let (reporter, report) = Reporter::new(&node);
+        transport.attach(node.id(), mailbox.clone());
+        Self {
+            driver: Driver::new(node, seed, reporter, transport),
+            inbox,
+            handle: NodeHandle {
+                mailbox,
+                report,
+                thread: None,
+                created: Instant::now(),
+            },
+        }
+    }
+
+    pub(crate) fn spawn(self) -> io::Result<NodeHandle> {
+        let Self {
+            driver,
+            inbox,
+            mut handle,
+        } = self;
+        let thread = thread::Builder::new().name(format!("node-{}", driver.node.id().0));
+        handle.thread = Some(thread.spawn(move || driver.run(&inbox))?);
+        Ok(handle)
+    }
+}
+
+impl NodeHandle {
+    /// Stands in for a node that could not start.
+    pub(crate) fn failed(reason: String) -> Self {
+        Self {
+            mailbox: mailbox::channel().0,
+            report: watch::channel(Report::new(Some(reason))).1,
+            thread: None,
+            created: Instant::now(),
+        }
+    }
+
+    pub(crate) fn mailbox(&self) -> &Mailbox {
+        &self.mailbox
+    }
+
+    /// Borrows the latest report. The node cannot finish a turn until it is released.
+    pub(crate) fn report(&self) -> watch::Ref<'_, Report> {
+        self.report.borrow()
+    }
+
+    pub(crate) fn age(&self) -> Duration {
+        self.created.elapsed()
+    }
+
+    /// Asks the node to finish its queued jobs and exit.
+    pub(crate) fn stop(&self) {
+        // This fails only if it has exited already.
+        let _ = self.mailbox.send(Job::Stop);
+    }
+
+    /// Returns whether the node has released its directory.
+    pub(crate) fn has_exited(&self) -> bool {
+        self.thread.as_ref().is_none_or(JoinHandle::is_finished)
+    }
+}
+
+impl Drop for NodeHandle {
+    fn drop(&mut self) {
+        self.stop();
+    }
+}

@@ -1,0 +1,185 @@
+//! What a node publishes after each turn, so that status and routing never wait for its disk.
+
+use std::time::{Duration, Instant};
+
+use ringlab::keyspace::Load;
+use ringlab::store::model::settings::VersionedSettings;
+use ringlab::store::protocol::layout::{ChangeError, Layout};
+use ringlab::store::protocol::message::{Event, NodeState};
+use ringlab::store::storage::RangeSet;
+use tokio::sync::watch;
+
+use super::Node;
+
+/// How long a turn may take before the node counts as down.
+const STALL_MAX: Duration = Duration::from_secs(30);
+
+#[derive(Clone)]
+pub(crate) struct Report {
+    pub(crate) state: NodeState,
+    /// The layout as of the last sync.
+    pub(crate) layout: Option<Layout>,
+    /// The settings as of the last sync.
+    pub(crate) settings: VersionedSettings,
+    pub(crate) has_deferred_change: bool,
+    pub(crate) load: Load,
+    pub(crate) hints: usize,
+    /// The ranges that the node must resync before it serves them.
+    pub(crate) incomplete: RangeSet,
+    /// The part of `incomplete` that no replica has intact.
+    pub(crate) unrecoverable: RangeSet,
+    pub(crate) is_disk_full: bool,
+    /// Why the node is not running.
+    pub(crate) failure: Option<String>,
+    /// The latest refusal of an operator's input.
+    pub(crate) refusal: Option<(Instant, ChangeError)>,
+    /// Keys sent to new owners in the current change.
+    pub(crate) keys_copied: u64,
+    pub(crate) counters: Counters,
+    published: Instant,
+}
+
+/// Totals since the node started.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Counters {
+    pub(crate) syncs: u64,
+    pub(crate) writes: u64,
+    pub(crate) read_repairs: u64,
+    pub(crate) anti_entropy_records: u64,
+}
+
+/// Builds a node's report, and logs its notable events.
+pub(super) struct Reporter {
+    draft: Report,
+    sender: watch::Sender<Report>,
+}
+
+impl Report {
+    pub(super) fn new(failure: Option<String>) -> Self {
+        Self {
+            state: NodeState::Joining,
+            layout: None,
+            settings: VersionedSettings::default(),
+            has_deferred_change: false,
+            load: Load::default(),
+            hints: 0,
+            incomplete: RangeSet::default(),
+            unrecoverable: RangeSet::default(),
+            is_disk_full: false,
+            failure,
+            refusal: None,
+            keys_copied: 0,
+            counters: Counters::default(),
+            published: Instant::now(),
+        }
+    }
+
+    pub(crate) fn is_running(&self) -> bool {
+        self.failure.is_none() && self.published.elapsed() < STALL_MAX
+    }
+
+    /// Returns whether the node runs and considers itself a member.
+    pub(crate) fn is_serving(&self) -> bool {
+        self.is_running() && self.layout.is_some() && self.state != NodeState::Removed
+    }
+
+    /// Returns whether the node lost its directory and has yet to learn the layout.
+    pub(crate) fn is_wiped(&self) -> bool {
+        self.layout.is_none() && !self.incomplete.is_empty()
+    }
+}
+
+impl Reporter {
+    pub(super) fn new(node: &Node) -> (Self, watch::Receiver<Report>) {
+        let draft = Report::new(None);
+        let (sender, receiver) = watch::channel(draft.clone());
+        let mut reporter = Self { draft, sender };
+        reporter.publish(node, true);
+        (reporter, receiver)
+    }
+
+    pub(super) fn has_failed(&self) -> bool {
+        self.draft.failure.is_some()
+    }
+
+    pub(super) fn count_sync(&mut self) {
+        self.draft.counters.syncs += 1;
+    }
+
+    pub(super) fn publish(&mut self, node: &Node, is_synced: bool) {
+        let draft = &mut self.draft;
+        // Operators are answered and directories retired based on these, so a crash must not undo
+        // them.
+        if is_synced && !draft.is_disk_full && draft.failure.is_none() {
+            draft.state = node.state();
+            draft.layout = node.layout().cloned();
+            draft.settings = node.versioned_settings();
+            draft.has_deferred_change = node.deferred_change().is_some();
+        }
+        if node.layout().and_then(Layout::change).is_none() {
+            draft.keys_copied = 0;
+        }
+        draft.load = node.load();
+        draft.hints = node.hints();
+        draft.incomplete.clone_from(node.corrupt_ranges());
+        draft.unrecoverable.clone_from(node.unrecoverable_ranges());
+        draft.published = Instant::now();
+        self.sender.send_replace(draft.clone());
+    }
+
+    pub(super) fn observe(&mut self, event: Event) {
+        log(&event);
+        let draft = &mut self.draft;
+        match event {
+            Event::Stored { .. } => draft.counters.writes += 1,
+            Event::Repaired { .. } => draft.counters.read_repairs += 1,
+            Event::ExchangeEnded { tally, .. } => {
+                draft.counters.anti_entropy_records += tally.received + tally.sent;
+            }
+            Event::BatchConfirmed { load, .. } => draft.keys_copied += load.keys,
+            Event::ChangeRefused { reason } => draft.refusal = Some((Instant::now(), reason)),
+            Event::DiskFull => draft.is_disk_full = true,
+            Event::DiskHasRoom => draft.is_disk_full = false,
+            Event::DiskFailed { reason } => draft.failure = Some(reason),
+            _ => {}
+        }
+    }
+}
+
+/// Reports the node as down however its thread ends.
+impl Drop for Reporter {
+    fn drop(&mut self) {
+        self.sender.send_modify(|report| {
+            report
+                .failure
+                .get_or_insert_with(|| "the node has stopped".to_owned());
+        });
+    }
+}
+
+fn log(event: &Event) {
+    use tracing::{error, info, warn};
+
+    match event {
+        Event::DiskFull => warn!("out of disk space or file descriptors; declining writes"),
+        Event::DiskHasRoom => info!("accepting writes again"),
+        Event::DiskFailed { reason } => error!(reason, "the disk failed; restarting the node"),
+        Event::Damaged { what, .. } => warn!(cause = what, "resyncing from other replicas"),
+        Event::Whole => info!("resync finished"),
+        Event::ChangeBegan { version, .. } => info!(layout = version, "change started"),
+        Event::ChangeWithdrawn { version } => info!(layout = version, "change cancelled"),
+        Event::ChangeEnded { version } => info!(layout = version, "change finished"),
+        Event::ChangeStuck { version, waiting } => {
+            warn!(layout = version, ?waiting, "change blocked")
+        }
+        Event::RangesLost { version, .. } => warn!(
+            layout = version,
+            "lost nodes may have held the only copy of some writes"
+        ),
+        Event::SettingsAdopted { epoch } => info!(epoch, "settings changed"),
+        Event::HintsExpired { expired } => warn!(expired, "hints expired undelivered"),
+        Event::Down { node, .. } => warn!(peer = node.0, "peer is down"),
+        Event::Cleared { node, .. } => info!(peer = node.0, "peer is up"),
+        _ => {}
+    }
+}

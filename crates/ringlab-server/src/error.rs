@@ -1,0 +1,56 @@
+//! The reasons that a server cannot start.
+
+use std::io;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+
+type Source = Box<dyn std::error::Error + Send + Sync>;
+
+/// An error from starting a server. Its message includes that of its source.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// An option is invalid.
+    #[error("{0}")]
+    Config(String),
+    /// The address cannot be bound.
+    #[error("cannot listen on {address}: {source}; choose another address or port")]
+    Listen {
+        /// The configured address.
+        address: SocketAddr,
+        /// The cause.
+        source: io::Error,
+    },
+    /// The certificate or private key is unusable.
+    #[error("cannot use {path} for TLS: {source}; supply a PEM certificate and its key")]
+    Tls {
+        /// The file.
+        path: PathBuf,
+        /// The cause.
+        source: Source,
+    },
+    /// The data directory, or something in it, is unusable.
+    #[error("cannot use {path}: {source}")]
+    Data {
+        /// The file or directory.
+        path: PathBuf,
+        /// The cause.
+        source: Source,
+    },
+}
+
+impl Error {
+    pub(crate) fn data(path: &Path, source: impl Into<Source>) -> Self {
+        Self::Data {
+            path: path.to_owned(),
+            source: source.into(),
+        }
+    }
+
+    pub(crate) fn tls(path: &Path, source: impl Into<Source>) -> Self {
+        Self::Tls {
+            path: path.to_owned(),
+            source: source.into(),
+        }
+    }
+}

@@ -1,0 +1,111 @@
+//! The HTTP API. The router and the OpenAPI document are built from the same list of handlers.
+
+mod access;
+mod keys;
+mod classic;
+mod admin;
+mod backup;
+mod health;
+mod metrics;
+mod openapi;
+mod body;
+mod encoding;
+mod query;
+
+use std::sync::Arc;
+use std::time::Instant;
+
+use axum::Router;
+use axum::extract::{MatchedPath, Request, State};
+use axum::http::{HeaderValue, Method, Uri, header};
+use axum::middleware::{self, Next};
+use axum::response::{IntoResponse, Response};
+use tower_http::set_header::SetResponseHeaderLayer;
+use utoipa_axum::router::OpenApiRouter;
+
+use self::access::Access;
+use self::body::Buffers;
+use self::metrics::RequestMetrics;
+use crate::Config;
+use crate::api_error::Code;
+use crate::backend::Backend;
+use crate::cluster::Cluster;
+
+/// The state that all handlers share.
+struct App {
+    backend: Arc<dyn Backend>,
+    /// For administration and metrics. Keys are reached only through `backend`.
+    cluster: Arc<Cluster>,
+    access: Access,
+    buffers: Buffers,
+    metrics: RequestMetrics,
+    openapi: utoipa::openapi::OpenApi,
+}
+
+type AppState = State<Arc<App>>;
+type Routes = OpenApiRouter<Arc<App>>;
+
+pub(crate) fn router(config: &Config, cluster: Arc<Cluster>) -> Router {
+    let (router, document) = Routes::with_openapi(openapi::base())
+        .merge(keys::routes())
+        .merge(classic::routes())
+        .merge(admin::routes())
+        .merge(backup::routes())
+        .merge(health::routes())
+        .merge(metrics::routes())
+        .merge(openapi::routes())
+        .split_for_parts();
+    let app = Arc::new(App {
+        backend: cluster.clone(),
+        cluster,
+        access: Access::new(config),
+        buffers: Buffers::new(config),
+        metrics: RequestMetrics::new(),
+        openapi: openapi::finish(document),
+    });
+    let no_sniffing = SetResponseHeaderLayer::overriding(
+        header::X_CONTENT_TYPE_OPTIONS,
+        HeaderValue::from_static("nosniff"),
+    );
+    router
+        .fallback(unknown_route)
+        .method_not_allowed_fallback(unknown_method)
+        .layer((
+            no_sniffing,
+            middleware::from_fn_with_state(app.clone(), admit),
+        ))
+        .with_state(app)
+}
+
+/// Applies access control to every request, and records its outcome.
+async fn admit(State(app): AppState, request: Request, next: Next) -> Response {
+    let started = Instant::now();
+    let method = request.method().clone();
+    let matched = request.extensions().get::<MatchedPath>().cloned();
+    let route = matched.as_ref().map_or("unknown", MatchedPath::as_str);
+    let response = match app.access.check(&method, route, request.headers()) {
+        Ok(()) => next.run(request).await,
+        Err(error) => error.into_response(),
+    };
+    let (status, elapsed) = (response.status().as_u16(), started.elapsed());
+    tracing::debug!(%method, route, status, ?elapsed, "request");
+    app.metrics.record(&method, route, status, elapsed);
+    response
+}
+
+async fn unknown_route(uri: Uri) -> Response {
+    if !uri.path().starts_with("/v1/") {
+        return classic::not_found();
+    }
+    Code::NotFound
+        .error("no such route; see /openapi.json")
+        .into_response()
+}
+
+async fn unknown_method(method: Method, uri: Uri) -> Response {
+    if !uri.path().starts_with("/v1/") {
+        return classic::not_found();
+    }
+    let message = format!("this route does not support {method}; see the Allow header");
+    Code::MethodNotAllowed.error(message).into_response()
+}

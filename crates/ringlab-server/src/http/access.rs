@@ -1,0 +1,92 @@
+//! Bearer tokens, and the checks that keep foreign web pages away from a loopback server.
+
+use std::net::IpAddr;
+
+use axum::http::uri::Authority;
+use axum::http::{HeaderMap, Method, header};
+use subtle::ConstantTimeEq;
+
+use crate::Config;
+use crate::api_error::{ApiResult, Code};
+
+pub(super) struct Access {
+    token: Option<String>,
+    admin_token: Option<String>,
+    allowed_hosts: Vec<String>,
+}
+
+impl Access {
+    pub(super) fn new(config: &Config) -> Self {
+        Self {
+            token: config.token.clone(),
+            admin_token: config.admin_token.clone().or_else(|| config.token.clone()),
+            allowed_hosts: config.allowed_hosts.clone(),
+        }
+    }
+
+    /// Checks a request for `route`, the pattern that its path matched.
+    pub(super) fn check(&self, method: &Method, route: &str, headers: &HeaderMap) -> ApiResult<()> {
+        self.check_site(headers)?;
+        let required = match route {
+            "/healthz" | "/readyz" => &None,
+            "/coordinator/node" if method == Method::POST => &self.admin_token,
+            "/coordinator/{key}" if method == Method::DELETE => &self.admin_token,
+            _ if route.starts_with("/v1/admin/") => &self.admin_token,
+            _ => &self.token,
+        };
+        let presents = |token: &Option<String>| match (token, bearer_token(headers)) {
+            (Some(token), Some(given)) => token.as_bytes().ct_eq(given.as_bytes()).into(),
+            _ => false,
+        };
+        if required.is_none() || presents(required) || presents(&self.admin_token) {
+            Ok(())
+        } else if presents(&self.token) {
+            Err(Code::Forbidden.error("this route requires the admin token"))
+        } else {
+            let message = "the token is missing or wrong; send `Authorization: Bearer <token>`";
+            Err(Code::Unauthorized.error(message))
+        }
+    }
+
+    /// A cross-site write carries a foreign `Origin`. A page that points its own domain at this
+    /// machine (DNS rebinding) has a matching origin, but a foreign `Host` and no token.
+    fn check_site(&self, headers: &HeaderMap) -> ApiResult<()> {
+        let text = |name| {
+            headers
+                .get(name)
+                .map(|value| value.to_str().unwrap_or_default())
+        };
+        let host = text(header::HOST);
+        if self.token.is_none() && host.is_some_and(|host| !self.allows_host(host)) {
+            let message = "the Host header names another site; use localhost, or add the name to \
+                           the server's allowed hosts";
+            return Err(Code::Forbidden.error(message));
+        }
+        let is_own = |origin: &str| match (origin.split_once("://"), host) {
+            (Some((_, origin)), Some(host)) => origin.eq_ignore_ascii_case(host),
+            _ => false,
+        };
+        if !text(header::ORIGIN).is_none_or(is_own) {
+            return Err(Code::Forbidden.error("requests from another Origin are not allowed"));
+        }
+        Ok(())
+    }
+
+    fn allows_host(&self, host: &str) -> bool {
+        let Ok(authority) = host.parse::<Authority>() else {
+            return false;
+        };
+        let name = authority.host();
+        let address = name.trim_matches(['[', ']']).parse::<IpAddr>();
+        let matches = |allowed: &str| allowed.eq_ignore_ascii_case(name) || allowed == host;
+        address.is_ok_and(|address| address.to_canonical().is_loopback())
+            || matches("localhost")
+            || self.allowed_hosts.iter().any(|allowed| matches(allowed))
+    }
+}
+
+fn bearer_token(headers: &HeaderMap) -> Option<&str> {
+    let value = headers.get(header::AUTHORIZATION)?.to_str().ok()?;
+    let (scheme, token) = value.split_once(' ')?;
+    scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
+}

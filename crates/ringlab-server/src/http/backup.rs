@@ -1,0 +1,61 @@
+//! The backup format: lines of JSON, with a [`Header`], a [`Record`] per key and a [`Trailer`].
+//!
+//! A backup holds no version vectors, so it can be imported into any cluster.
+
+mod export;
+mod import;
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use utoipa_axum::routes;
+
+use super::Routes;
+use super::encoding::Sibling;
+use crate::api_error::ApiResult;
+
+const FORMAT: &str = "ringlab-export";
+const VERSION: u32 = 1;
+const RETRIES_MAX: u32 = 3;
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
+
+#[derive(Serialize, Deserialize)]
+struct Header {
+    format: String,
+    version: u32,
+    #[serde(default)]
+    estimated_keys: u64,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Record {
+    /// Percent-encoded.
+    key: String,
+    siblings: Vec<Sibling>,
+}
+
+/// Distinguishes a complete backup from a truncated one.
+#[derive(Serialize, Deserialize)]
+struct Trailer {
+    end: bool,
+    keys: u64,
+}
+
+pub(super) fn routes() -> Routes {
+    Routes::default()
+        .routes(routes!(export::export_keys))
+        .routes(routes!(import::import_keys))
+}
+
+/// Repeats an idempotent step, so that a brief overload does not end a long transfer.
+async fn with_retries<T, F: Future<Output = ApiResult<T>>>(step: impl Fn() -> F) -> ApiResult<T> {
+    for retry in 0..RETRIES_MAX {
+        match step().await {
+            Err(error) if error.code.is_transient() => {}
+            result => return result,
+        }
+        tokio::time::sleep(RETRY_PAUSE * (1 << retry)).await;
+    }
+    step().await
+}

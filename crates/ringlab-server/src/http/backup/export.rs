@@ -1,0 +1,99 @@
+//! Streams a backup, reading each page only when the client is ready for it.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::{Uri, header};
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use futures_util::{StreamExt, stream};
+use serde::Serialize;
+
+use super::{FORMAT, Header, Record, Trailer, VERSION, with_retries};
+use crate::api_error::ApiResult;
+use crate::backend::{Entry, Scan};
+use crate::http::encoding::{Sibling, encode_key, to_json};
+use crate::http::query::Query;
+use crate::http::{App, AppState};
+
+struct Export {
+    app: Arc<App>,
+    scan: Scan,
+    keys: u64,
+}
+
+/// Export keys
+///
+/// Streams a header line, a line per key and `{"end":true,"keys":N}`. If the export fails midway,
+/// the last line is an error instead. Writes made during the export may or may not be included.
+#[utoipa::path(
+    get, path = "/v1/admin/export", tag = "admin",
+    params(("prefix" = Option<String>, Query), ("r" = Option<u32>, Query)),
+    responses((status = 200, description = "The backup", body = String,
+        content_type = "application/x-ndjson")),
+)]
+pub(super) async fn export_keys(State(app): AppState, uri: Uri) -> ApiResult<Response> {
+    let query = Query::parse(&uri, &["prefix", "r"])?;
+    let scan = Scan {
+        prefix: query.bytes("prefix")?.unwrap_or_default(),
+        cursor: None,
+        limit: usize::MAX,
+        quorum: query.quorum()?,
+    };
+    let header = line(&Header {
+        format: FORMAT.to_owned(),
+        version: VERSION,
+        estimated_keys: app.backend.estimated_keys(),
+    });
+    // Until the response starts, a failure can still have its own status.
+    let (first, rest) = Export { app, scan, keys: 0 }.next_page().await?;
+    let rest = stream::unfold(rest, |export| async {
+        let page = export?.next_page().await;
+        Some(page.unwrap_or_else(|error| ((error.into_json() + "\n").into(), None)))
+    });
+    let chunks = stream::iter([header.into(), first]).chain(rest);
+    let body = Body::from_stream(chunks.map(Ok::<Bytes, Infallible>));
+    Ok(([(header::CONTENT_TYPE, "application/x-ndjson")], body).into_response())
+}
+
+impl Export {
+    /// Returns the next lines, and the export itself unless they are the last.
+    async fn next_page(mut self) -> ApiResult<(Bytes, Option<Self>)> {
+        let (page, reservation) = with_retries(|| async {
+            let page = self.app.backend.scan(&self.scan).await?;
+            let bytes = |entry: &Entry| entry.key.len() + Sibling::encoded_bytes(&entry.objects);
+            let reservation = self
+                .app
+                .buffers
+                .reserve(page.entries.iter().map(bytes).sum())?;
+            Ok((page, reservation))
+        })
+        .await?;
+        let mut lines = Vec::new();
+        for entry in page.entries {
+            let siblings = entry.objects.iter().map(Sibling::encode).collect();
+            lines.extend(line(&Record {
+                key: encode_key(&entry.key),
+                siblings,
+            }));
+            self.keys += 1;
+        }
+        let has_more = page.cursor.is_some();
+        if !has_more {
+            lines.extend(line(&Trailer {
+                end: true,
+                keys: self.keys,
+            }));
+        }
+        self.scan.cursor = page.cursor;
+        Ok((reservation.attach(lines), has_more.then_some(self)))
+    }
+}
+
+fn line(value: &impl Serialize) -> Vec<u8> {
+    let mut line = to_json(value);
+    line.push(b'\n');
+    line
+}

@@ -1,0 +1,31 @@
+//! Liveness and readiness checks, which need no token.
+
+use axum::extract::State;
+use utoipa_axum::routes;
+
+use super::{AppState, Routes};
+use crate::api_error::ApiResult;
+
+pub(super) fn routes() -> Routes {
+    Routes::default()
+        .routes(routes!(healthz))
+        .routes(routes!(readyz))
+}
+
+/// Check that the process is running
+#[utoipa::path(
+    get, path = "/healthz", tag = "operations", security(()),
+    responses((status = 200, description = "Running", body = String)),
+)]
+async fn healthz() -> &'static str {
+    "ok"
+}
+
+/// Check that every key has a read and a write quorum
+#[utoipa::path(
+    get, path = "/readyz", tag = "operations", security(()),
+    responses((status = 200, description = "Ready", body = String)),
+)]
+async fn readyz(State(app): AppState) -> ApiResult<&'static str> {
+    app.backend.check_ready().map(|()| "ok")
+}

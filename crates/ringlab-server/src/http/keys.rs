@@ -1,0 +1,245 @@
+//! `/v1/keys`: reading, writing, deleting and listing keys.
+
+use std::time::{Duration, Instant};
+
+use axum::body::Body;
+use axum::extract::{Request, State};
+use axum::http::request::Parts;
+use axum::http::{HeaderName, HeaderValue, StatusCode, Uri, header};
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use ringlab::store::model::pair::VALUE_BYTES_MAX;
+use serde::Serialize;
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use super::encoding::{self, Sibling, decode_key, encode_key, to_json};
+use super::openapi::Binary;
+use super::query::Query;
+use super::{App, AppState, Routes};
+use crate::api_error::{ApiError, ApiResult, Code};
+use crate::backend::{Object, Quorum, Scan, Versions, Write};
+
+const CONTEXT: HeaderName = HeaderName::from_static("ringlab-context");
+const PAGE_KEYS: u32 = 1000;
+const PAGE_KEYS_MAX: u32 = 10_000;
+/// A page ends early once its keys reach this size, or it has taken [`PAGE_TIME_MAX`].
+const PAGE_BYTES_MAX: usize = 1 << 20;
+const PAGE_TIME_MAX: Duration = Duration::from_secs(1);
+
+pub(super) fn routes() -> Routes {
+    Routes::default()
+        .routes(routes!(get_key, head_key, put_key, delete_key))
+        .routes(routes!(list_keys))
+}
+
+/// Concurrent values. A write with `context` replaces them all.
+#[derive(Serialize, ToSchema)]
+struct Siblings<'a> {
+    context: &'a str,
+    siblings: Vec<Sibling>,
+}
+
+/// A page of keys in hash order. It may be short or empty without being the last.
+#[derive(Serialize, ToSchema)]
+struct KeyPage {
+    /// The keys, percent-encoded.
+    keys: Vec<String>,
+    /// The cursor of the next page, or null after the last.
+    cursor: Option<String>,
+}
+
+/// Read a key
+#[utoipa::path(
+    get, path = "/v1/keys/{*key}", tag = "keys",
+    params(("key" = String, Path), Quorum),
+    responses(
+        (status = 200, description = "The value", body = Binary, content_type = "*/*",
+            headers(("Ringlab-Context" = String, description = "Also sent with 300 and 404"))),
+        (status = 300, description = "The key has concurrent values", body = Siblings),
+    ),
+)]
+async fn get_key(State(app): AppState, uri: Uri) -> ApiResult<Response> {
+    let (key, quorum) = target(&uri)?;
+    let Versions { objects, context } = app.backend.read(&key, quorum).await?;
+    let response = match objects.as_slice() {
+        [] => Code::NotFound.error("the key has no value").into_response(),
+        [object] => value_response(&app, object.content_type_or_default(), &object.bytes)?,
+        objects => {
+            let reservation = app.buffers.reserve(Sibling::encoded_bytes(objects))?;
+            let siblings = objects.iter().map(Sibling::encode).collect();
+            let body = to_json(&Siblings {
+                context: &context,
+                siblings,
+            });
+            json_response(StatusCode::MULTIPLE_CHOICES, reservation.attach(body))
+        }
+    };
+    let caching = [(header::CACHE_CONTROL, HeaderValue::from_static("no-store"))];
+    Ok(([(CONTEXT, context)], caching, response).into_response())
+}
+
+/// Read a key's content type, length and context
+#[utoipa::path(
+    head, path = "/v1/keys/{*key}", tag = "keys",
+    params(("key" = String, Path), Quorum),
+    responses(
+        (status = 200, description = "The key has one value"),
+        (status = 300, description = "The key has concurrent values"),
+    ),
+)]
+async fn head_key(app: AppState, uri: Uri) -> ApiResult<Response> {
+    get_key(app, uri).await
+}
+
+/// Write a key
+///
+/// The value replaces the versions in the context, and others remain as siblings. Without a
+/// context, the server reads the key and replaces what it finds.
+#[utoipa::path(
+    put, path = "/v1/keys/{*key}", tag = "keys",
+    params(("key" = String, Path), ("Ringlab-Context" = Option<String>, Header), Quorum),
+    request_body(content = Binary, content_type = "*/*"),
+    responses((status = 204, description = "W replicas have the value on disk",
+        headers(("Ringlab-Context" = String, description = "Absent if there are siblings")))),
+)]
+async fn put_key(State(app): AppState, request: Request) -> ApiResult<Response> {
+    let (request, body) = request.into_parts();
+    let content_type = request.headers.get(header::CONTENT_TYPE);
+    let object = Object {
+        content_type: encoding::content_type(content_type.map_or(&[], HeaderValue::as_bytes))?,
+        bytes: app.buffers.read(body, VALUE_BYTES_MAX).await?,
+    };
+    write(&app, &request, Some(&object)).await
+}
+
+/// Delete a key
+///
+/// Deletes the versions in the context or, without one, those that a read finds.
+#[utoipa::path(
+    delete, path = "/v1/keys/{*key}", tag = "keys",
+    params(("key" = String, Path), ("Ringlab-Context" = Option<String>, Header), Quorum),
+    responses((status = 204, description = "W replicas have the deletion on disk")),
+)]
+async fn delete_key(State(app): AppState, request: Parts) -> ApiResult<Response> {
+    write(&app, &request, None).await
+}
+
+/// List keys
+///
+/// A full listing scans the whole store, whatever the prefix. A key that exists throughout appears
+/// exactly once.
+#[utoipa::path(
+    get, path = "/v1/keys", tag = "keys",
+    params(
+        ("prefix" = Option<String>, Query),
+        ("limit" = Option<u32>, Query, description = "Keys per page: 1 to 10000, default 1000"),
+        ("cursor" = Option<String>, Query, description = "From the previous page"),
+        ("r" = Option<u32>, Query, description = "Replicas that must answer for each key"),
+    ),
+    responses((status = 200, description = "One page", body = KeyPage)),
+)]
+async fn list_keys(State(app): AppState, uri: Uri) -> ApiResult<Response> {
+    let query = Query::parse(&uri, &["prefix", "limit", "cursor", "r"])?;
+    let mut scan = Scan {
+        prefix: query.bytes("prefix")?.unwrap_or_default(),
+        cursor: query
+            .raw("cursor")
+            .filter(|cursor| !cursor.is_empty())
+            .map(str::to_owned),
+        limit: query
+            .number("limit", 1..=PAGE_KEYS_MAX)?
+            .unwrap_or(PAGE_KEYS) as usize,
+        quorum: query.quorum()?,
+    };
+    let started = Instant::now();
+    let mut reservation = app.buffers.reserve(0)?;
+    let (mut keys, mut bytes) = (Vec::new(), 0);
+    loop {
+        let page = app.backend.scan(&scan).await?;
+        scan.cursor = page.cursor;
+        scan.limit = scan.limit.saturating_sub(page.entries.len());
+        for entry in page.entries {
+            let key = encode_key(&entry.key);
+            bytes += key.len();
+            keys.push(key);
+        }
+        app.buffers.grow(&mut reservation, bytes)?;
+        let is_full = scan.limit == 0 || bytes >= PAGE_BYTES_MAX;
+        if scan.cursor.is_none() || is_full || started.elapsed() >= PAGE_TIME_MAX {
+            let body = to_json(&KeyPage {
+                keys,
+                cursor: scan.cursor,
+            });
+            return Ok(json_response(StatusCode::OK, reservation.attach(body)));
+        }
+    }
+}
+
+/// Parses the key from the raw path, because axum's `Path` accepts only UTF-8.
+fn target(uri: &Uri) -> ApiResult<(Vec<u8>, Quorum)> {
+    let key = decode_key(uri.path().strip_prefix("/v1/keys/").unwrap_or_default())?;
+    Ok((key, Query::parse(uri, &["r", "w"])?.quorum()?))
+}
+
+async fn write(app: &App, request: &Parts, object: Option<&Object>) -> ApiResult<Response> {
+    // Ignoring one of these would store something that the client did not intend.
+    for name in [
+        header::IF_MATCH,
+        header::IF_NONE_MATCH,
+        header::CONTENT_RANGE,
+        header::CONTENT_ENCODING,
+    ] {
+        if request.headers.contains_key(&name) {
+            let message = format!(
+                "{name} is not supported: writes are unconditional and store the body as it is"
+            );
+            return Err(ApiError::bad_request(message));
+        }
+    }
+    let (key, quorum) = target(&request.uri)?;
+    let context = request
+        .headers
+        .get(CONTEXT)
+        .map(|value| value.to_str().unwrap_or_default());
+    let context = app
+        .backend
+        .write(Write {
+            key: &key,
+            object,
+            context,
+            quorum,
+        })
+        .await?;
+    let header = context.map(|context| [(CONTEXT, context)]);
+    Ok((StatusCode::NO_CONTENT, header, ()).into_response())
+}
+
+/// Serves stored bytes so that a browser neither renders them as a page nor lets another site
+/// embed them.
+pub(super) fn value_response(app: &App, content_type: &str, bytes: &Bytes) -> ApiResult<Response> {
+    let body = Body::from(app.buffers.reserve(bytes.len())?.attach(bytes.clone()));
+    let mut response = ([(header::CONTENT_TYPE, content_type)], body).into_response();
+    let mut set = |name, value| {
+        response
+            .headers_mut()
+            .insert(name, HeaderValue::from_static(value))
+    };
+    set(
+        header::CONTENT_SECURITY_POLICY,
+        "sandbox; default-src 'none'",
+    );
+    set(
+        HeaderName::from_static("cross-origin-resource-policy"),
+        "same-origin",
+    );
+    let media_type = content_type.trim_end_matches("; charset=utf-8");
+    if !matches!(media_type, "text/plain" | "application/json") {
+        set(header::CONTENT_DISPOSITION, "attachment");
+    }
+    Ok(response)
+}
+
+fn json_response(status: StatusCode, body: Bytes) -> Response {
+    (status, [(header::CONTENT_TYPE, "application/json")], body).into_response()
+}

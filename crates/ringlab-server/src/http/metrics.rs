@@ -1,0 +1,160 @@
+//! Prometheus metrics. Node metrics are read at each scrape, so a removed node leaves no series.
+
+use std::time::Duration;
+
+use axum::extract::State;
+use axum::http::{Method, header};
+use axum::response::IntoResponse;
+use prometheus_client::encoding::{EncodeLabelSet, text};
+use prometheus_client::metrics::counter::Counter;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
+use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
+use prometheus_client::registry::Registry;
+use utoipa_axum::routes;
+
+use super::{AppState, Routes};
+use crate::cluster::{NodeCondition, NodeStatus, Status};
+
+const CONTENT_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
+/// Other methods share one label, so that clients cannot create series.
+const METHODS: [&str; 6] = ["GET", "HEAD", "PUT", "POST", "PATCH", "DELETE"];
+
+/// A metric's name, help text and source.
+type NodeMetric = (&'static str, &'static str, fn(&NodeStatus) -> u64);
+
+const NODE_GAUGES: [NodeMetric; 5] = [
+    ("node_up", "Whether the node is running", |node| {
+        (node.state != NodeCondition::Down).into()
+    }),
+    (
+        "node_healthy",
+        "Whether the node reports no problem",
+        |node| node.problem.is_none().into(),
+    ),
+    ("node_keys", "Keys stored", |node| node.keys),
+    ("node_bytes", "Size of the data stored", |node| node.bytes),
+    ("node_hints", "Writes held for other nodes", |node| {
+        node.hints
+    }),
+];
+const NODE_COUNTERS: [NodeMetric; 4] = [
+    ("node_syncs", "Group commits", |node| node.counters.syncs),
+    ("node_writes", "Writes committed as a replica", |node| {
+        node.counters.writes
+    }),
+    (
+        "node_read_repairs",
+        "Reads that found a stale replica",
+        |node| node.counters.read_repairs,
+    ),
+    (
+        "node_anti_entropy_records",
+        "Records exchanged by anti-entropy",
+        |node| node.counters.anti_entropy_records,
+    ),
+];
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct RequestLabels {
+    method: &'static str,
+    route: String,
+    status: u16,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct NodeLabels {
+    node: u32,
+}
+
+pub(super) struct RequestMetrics {
+    durations: Family<RequestLabels, Histogram>,
+}
+
+impl RequestMetrics {
+    pub(super) fn new() -> Self {
+        // From 125 microseconds to 16 seconds.
+        let histogram = || Histogram::new(exponential_buckets(0.000_125, 2.0, 18));
+        Self {
+            durations: Family::new_with_constructor(histogram),
+        }
+    }
+
+    pub(super) fn record(&self, method: &Method, route: &str, status: u16, elapsed: Duration) {
+        let method = METHODS
+            .into_iter()
+            .find(|known| method == known)
+            .unwrap_or("other");
+        let labels = RequestLabels {
+            method,
+            route: route.replace('*', ""),
+            status,
+        };
+        self.durations
+            .get_or_create(&labels)
+            .observe(elapsed.as_secs_f64());
+    }
+}
+
+pub(super) fn routes() -> Routes {
+    Routes::default().routes(routes!(metrics))
+}
+
+/// Get metrics for Prometheus
+#[utoipa::path(
+    get, path = "/metrics", tag = "operations",
+    responses((status = 200, description = "The metrics", body = String,
+        content_type = "application/openmetrics-text")),
+)]
+async fn metrics(State(app): AppState) -> impl IntoResponse {
+    let mut registry = Registry::with_prefix("ringlab");
+    registry.register(
+        "http_request_duration_seconds",
+        "Time until the response starts",
+        app.metrics.durations.clone(),
+    );
+    register_status(&mut registry, &app.cluster.status());
+    let mut body = String::new();
+    text::encode(&mut body, &registry).expect("writing to a string cannot fail");
+    ([(header::CONTENT_TYPE, CONTENT_TYPE)], body)
+}
+
+fn register_status(registry: &mut Registry, status: &Status) {
+    for (name, help, value) in [
+        (
+            "ready",
+            "Whether every key has a quorum",
+            status.ready.into(),
+        ),
+        (
+            "layout_version",
+            "The version of the membership",
+            status.layout as i64,
+        ),
+        (
+            "change_in_progress",
+            "Whether the membership is changing",
+            status.change.is_some().into(),
+        ),
+    ] {
+        registry.register(name, help, ConstGauge::<i64>::new(value));
+    }
+    for (name, help, value) in NODE_GAUGES {
+        let family = Family::<NodeLabels, Gauge>::default();
+        for node in &status.nodes {
+            family
+                .get_or_create(&NodeLabels { node: node.id })
+                .set(value(node) as i64);
+        }
+        registry.register(name, help, family);
+    }
+    for (name, help, value) in NODE_COUNTERS {
+        let family = Family::<NodeLabels, Counter>::default();
+        for node in &status.nodes {
+            family
+                .get_or_create(&NodeLabels { node: node.id })
+                .inc_by(value(node));
+        }
+        registry.register(name, help, family);
+    }
+}

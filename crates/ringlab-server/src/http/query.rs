@@ -1,0 +1,85 @@
+//! Query strings and forms. Their values are bytes, because a key prefix need not be UTF-8.
+
+use std::ops::RangeInclusive;
+
+use axum::http::Uri;
+use ringlab::ring::REPLICAS_MAX;
+
+use super::encoding::unescape;
+use crate::api_error::{ApiError, ApiResult};
+use crate::backend::Quorum;
+
+pub(super) struct Query<'a>(&'a str);
+
+impl<'a> Query<'a> {
+    /// Accepts only the `known` parameters, so that a misspelled `dry_run` changes nothing.
+    pub(super) fn parse(uri: &'a Uri, known: &[&str]) -> ApiResult<Self> {
+        let query = Self(uri.query().unwrap_or_default());
+        for (index, (name, _)) in query.pairs().enumerate() {
+            if !known.contains(&name) {
+                let message = format!("unknown parameter {name:?}; this route takes {known:?}");
+                return Err(ApiError::bad_request(message));
+            }
+            if query
+                .pairs()
+                .take(index)
+                .any(|(earlier, _)| earlier == name)
+            {
+                return Err(ApiError::bad_request(format!("`{name}` is given twice")));
+            }
+        }
+        Ok(query)
+    }
+
+    pub(super) fn from_form(form: &'a str) -> Self {
+        Self(form)
+    }
+
+    fn pairs(&self) -> impl Iterator<Item = (&'a str, &'a str)> + use<'a> {
+        let pairs = self.0.split('&').filter(|pair| !pair.is_empty());
+        pairs.map(|pair| pair.split_once('=').unwrap_or((pair, "")))
+    }
+
+    /// Returns a value without decoding it.
+    pub(super) fn raw(&self, name: &str) -> Option<&'a str> {
+        self.pairs()
+            .find_map(|(given, value)| (given == name).then_some(value))
+    }
+
+    pub(super) fn bytes(&self, name: &str) -> ApiResult<Option<Vec<u8>>> {
+        self.raw(name)
+            .map(|value| unescape(&value.replace('+', " ")))
+            .transpose()
+    }
+
+    pub(super) fn number(&self, name: &str, range: RangeInclusive<u32>) -> ApiResult<Option<u32>> {
+        match self.raw(name).map(str::parse) {
+            None => Ok(None),
+            Some(Ok(number)) if range.contains(&number) => Ok(Some(number)),
+            Some(_) => {
+                let (min, max) = range.into_inner();
+                Err(ApiError::bad_request(format!(
+                    "`{name}` must be a number from {min} to {max}"
+                )))
+            }
+        }
+    }
+
+    pub(super) fn flag(&self, name: &str) -> ApiResult<bool> {
+        match self.raw(name) {
+            None | Some("false") => Ok(false),
+            Some("" | "true") => Ok(true),
+            Some(_) => Err(ApiError::bad_request(format!(
+                "`{name}` must be true or false"
+            ))),
+        }
+    }
+
+    pub(super) fn quorum(&self) -> ApiResult<Quorum> {
+        let replicas = |name| self.number(name, 1..=REPLICAS_MAX as u32);
+        Ok(Quorum {
+            r: replicas("r")?,
+            w: replicas("w")?,
+        })
+    }
+}

@@ -1,0 +1,41 @@
+//! An HTTP server for Ringlab's replicated key-value store.
+//!
+//! One process runs several nodes of the [`ringlab`] core, each on its own thread and directory.
+//! The server is for Unix only, because its durability depends on syncing directories.
+//!
+//! ```no_run
+//! # async fn example() -> Result<(), ringlab_server::Error> {
+//! let mut config = ringlab_server::Config::default();
+//! config.data = "/var/lib/ringlab".into();
+//! let server = ringlab_server::Server::start(config).await?;
+//! println!("listening on {}", server.url());
+//! server.run(std::future::pending()).await;
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! A request passes through these modules in order:
+//!
+//! | Module | Job |
+//! |---|---|
+//! | `listener` | connections, TLS and their timeouts |
+//! | `http` | access control, routes and their formats |
+//! | `backend` | the key operations that the routes need from a store |
+//! | `cluster` | that store: the data directory, its nodes and their administration |
+//! | `driver` | one node's thread, timers and group commit |
+//! | `transport` | messages between nodes |
+
+mod config;
+mod error;
+mod server;
+mod listener;
+mod http;
+mod api_error;
+mod backend;
+mod cluster;
+mod driver;
+mod transport;
+
+pub use config::{Config, Tls};
+pub use error::Error;
+pub use server::Server;

@@ -1,0 +1,137 @@
+//! Accepts a limited number of connections, and drains them at shutdown.
+
+mod connection;
+mod tls;
+
+use std::net::SocketAddr;
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Router;
+use tokio::net::{TcpListener, TcpSocket};
+use tokio::sync::{Semaphore, watch};
+use tokio::task::JoinSet;
+use tokio_rustls::TlsAcceptor;
+
+use self::connection::Connection;
+use crate::{Config, Error};
+
+/// Maximum number of connections that wait in the kernel to be accepted.
+const BACKLOG: u32 = 1024;
+/// Maximum number of connections over the limit that are open only to be refused.
+const REFUSALS_MAX: usize = 64;
+/// The pause after a failed accept, which usually means that no descriptor is free.
+const ACCEPT_RETRY: Duration = Duration::from_millis(100);
+
+pub(crate) struct Listener {
+    socket: TcpListener,
+    address: SocketAddr,
+    tls: Option<TlsAcceptor>,
+    connections_max: usize,
+    refusals_max: usize,
+    client_timeout: Duration,
+    shutdown_timeout: Duration,
+}
+
+impl Listener {
+    pub(crate) fn bind(config: &Config) -> Result<Self, Error> {
+        let tls = config.tls.as_ref().map(tls::acceptor).transpose()?;
+        if tls.is_none() && !config.is_loopback() {
+            tracing::warn!("TLS is off, so tokens and values cross the network unencrypted");
+        }
+        let error = |source| Error::Listen {
+            address: config.listen,
+            source,
+        };
+        let socket = listen(config.listen).map_err(error)?;
+        // Clients must not take the descriptors that the nodes need for their files.
+        let files_max = raise_file_limit().unwrap_or(Semaphore::MAX_PERMITS);
+        let connections_max = config.connections_max.min(files_max / 2);
+        if connections_max < config.connections_max {
+            tracing::warn!("accepting only {connections_max} connections; raise `ulimit -n`");
+        }
+        Ok(Self {
+            address: socket.local_addr().map_err(error)?,
+            socket,
+            tls,
+            connections_max: connections_max.min(Semaphore::MAX_PERMITS),
+            refusals_max: (files_max / 16).clamp(1, REFUSALS_MAX),
+            client_timeout: config.client_timeout,
+            shutdown_timeout: config.shutdown_timeout,
+        })
+    }
+
+    pub(crate) fn address(&self) -> SocketAddr {
+        self.address
+    }
+
+    pub(crate) async fn serve(self, router: Router, shutdown: impl Future<Output = ()>) {
+        let slots = Arc::new(Semaphore::new(self.connections_max));
+        let (stop, stopping) = watch::channel(());
+        let mut tasks = JoinSet::new();
+        let mut shutdown = pin!(shutdown);
+        loop {
+            let has_room = tasks.len() < self.connections_max + self.refusals_max;
+            let accepted = tokio::select! {
+                () = &mut shutdown => break,
+                Some(_) = tasks.join_next() => continue,
+                accepted = self.socket.accept(), if has_room => accepted,
+            };
+            match accepted {
+                Ok((stream, _)) => {
+                    let connection = Connection {
+                        router: router.clone(),
+                        slot: slots.clone().try_acquire_owned().ok(),
+                        timeout: self.client_timeout,
+                        stopping: stopping.clone(),
+                    };
+                    tasks.spawn(connection.run(stream, self.tls.clone()));
+                }
+                Err(error) => {
+                    tracing::warn!(%error, "cannot accept a connection");
+                    tokio::time::sleep(ACCEPT_RETRY).await;
+                }
+            }
+        }
+        drop((self.socket, stop));
+        let drain = async { while tasks.join_next().await.is_some() {} };
+        if tokio::time::timeout(self.shutdown_timeout, drain)
+            .await
+            .is_err()
+        {
+            tracing::warn!(connections = tasks.len(), "closing busy connections");
+            tasks.shutdown().await;
+        }
+    }
+}
+
+fn listen(address: SocketAddr) -> std::io::Result<TcpListener> {
+    let socket = match address {
+        SocketAddr::V4(_) => TcpSocket::new_v4()?,
+        SocketAddr::V6(_) => TcpSocket::new_v6()?,
+    };
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    socket.listen(BACKLOG)
+}
+
+/// Raises the limit on open files as far as allowed, and returns it if there is one.
+#[cfg(unix)]
+fn raise_file_limit() -> Option<usize> {
+    use rustix::process::{Resource, getrlimit, setrlimit};
+
+    /// The soft limit to ask for when the hard limit is infinite.
+    const FILES: u64 = 10_240;
+    let mut limit = getrlimit(Resource::Nofile);
+    limit.current = Some(limit.maximum.unwrap_or(FILES).max(limit.current?));
+    if let Err(error) = setrlimit(Resource::Nofile, limit) {
+        tracing::debug!(%error, "cannot raise the limit on open files");
+    }
+    getrlimit(Resource::Nofile).current?.try_into().ok()
+}
+
+#[cfg(not(unix))]
+fn raise_file_limit() -> Option<usize> {
+    None
+}

@@ -1,0 +1,57 @@
+//! Carries messages between nodes.
+
+use std::collections::BTreeMap;
+use std::sync::{PoisonError, RwLock};
+
+use ringlab::ring::NodeId;
+use ringlab::store::protocol::message::Message;
+
+use crate::driver::{Job, Mailbox};
+
+/// Delivers messages to the [`Mailbox`] of another node.
+pub(crate) trait Transport: Send + Sync {
+    /// Sends without blocking. Messages may be dropped, but must never arrive twice: a write that
+    /// is repeated across a restart can bring a deleted value back.
+    fn send(&self, from: NodeId, to: NodeId, messages: Vec<Message>);
+
+    /// Starts delivering the messages for a node of this process.
+    fn attach(&self, node: NodeId, mailbox: Mailbox);
+
+    fn detach(&self, node: NodeId);
+}
+
+/// Connects the nodes of one process, without serializing their messages.
+#[derive(Default)]
+pub(crate) struct InProcess {
+    mailboxes: RwLock<BTreeMap<NodeId, Mailbox>>,
+}
+
+impl Transport for InProcess {
+    fn send(&self, from: NodeId, to: NodeId, messages: Vec<Message>) {
+        let mailboxes = self
+            .mailboxes
+            .read()
+            .unwrap_or_else(PoisonError::into_inner);
+        if let Some(mailbox) = mailboxes.get(&to)
+            && let Err(error) = mailbox.send(Job::Messages { from, messages })
+        {
+            tracing::debug!(from = from.0, to = to.0, error.message, "dropped messages");
+        }
+    }
+
+    fn attach(&self, node: NodeId, mailbox: Mailbox) {
+        let mut mailboxes = self
+            .mailboxes
+            .write()
+            .unwrap_or_else(PoisonError::into_inner);
+        mailboxes.insert(node, mailbox);
+    }
+
+    fn detach(&self, node: NodeId) {
+        let mut mailboxes = self
+            .mailboxes
+            .write()
+            .unwrap_or_else(PoisonError::into_inner);
+        mailboxes.remove(&node);
+    }
+}
