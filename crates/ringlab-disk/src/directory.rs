@@ -233,7 +233,7 @@ fn indeterminate(operation: Operation, name: &str, error: &io::Error) -> DiskErr
 fn is_full(error: &io::Error) -> bool {
     matches!(
         error.kind(),
-        ErrorKind::StorageFull | ErrorKind::QuotaExceeded
+        ErrorKind::StorageFull | ErrorKind::QuotaExceeded | ErrorKind::FileTooLarge
     )
 }
 

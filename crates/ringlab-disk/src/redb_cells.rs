@@ -3,10 +3,10 @@
 //! This engine is a point of comparison for the built-in LSM engine in tests and benchmarks. No
 //! node can run on it, because a node's engine is fixed to the LSM.
 //!
-//! Reads may return corrupt values: redb verifies its checksums only when it opens a database that
-//! was not closed cleanly.
+//! Reads may return corrupt values: redb verifies its checksums only during a full repair.
 
 use std::borrow::Cow;
+use std::cell::Cell;
 use std::fmt;
 use std::ops::{Bound, ControlFlow};
 
@@ -30,6 +30,9 @@ pub struct RedbEngine {
     durable: u64,
     /// Whether a write or sync has failed, discarding all writes since the last sync.
     stopped: bool,
+    quick_repair: bool,
+    /// Counted on first use, and kept current by every write after that.
+    stats: Cell<Option<Stats>>,
 }
 
 /// An error from [`RedbEngine`].
@@ -54,7 +57,8 @@ impl RedbEngine {
     /// Returns [`RedbError::Redb`] if the database is not writable or has an incompatible table of
     /// the same name.
     pub fn new(database: Database) -> Result<Self, RedbError> {
-        let transaction = database.begin_write().map_err(redb_error)?;
+        let mut transaction = database.begin_write().map_err(redb_error)?;
+        transaction.set_quick_repair(true);
         transaction.open_table(RECORDS).map_err(redb_error)?;
         transaction.commit().map_err(redb_error)?;
         Ok(Self {
@@ -63,7 +67,31 @@ impl RedbEngine {
             written: 0,
             durable: 0,
             stopped: false,
+            quick_repair: true,
+            stats: Cell::new(None),
         })
+    }
+
+    /// Sets whether each sync saves redb's allocator state. This is on by default. Without it syncs
+    /// are faster, but opening after a crash scans the whole file.
+    #[must_use]
+    pub const fn with_quick_repair(mut self, enabled: bool) -> Self {
+        self.quick_repair = enabled;
+        self
+    }
+
+    /// Returns the amount of data stored. The first call walks the tree, and later ones are O(1).
+    ///
+    /// # Errors
+    ///
+    /// Returns [`RedbError::Redb`] if the walk fails. [`StorageEngine::stats`] reports zero then.
+    pub fn try_stats(&self) -> Result<Stats, RedbError> {
+        if let Some(stats) = self.stats.get() {
+            return Ok(stats);
+        }
+        let stats = self.read(|rows| rows.stats())?;
+        self.stats.set(Some(stats));
+        Ok(stats)
     }
 
     /// Returns the database, discarding unsynced writes.
@@ -94,14 +122,23 @@ impl RedbEngine {
         {
             let mut table = transaction.open_table(RECORDS).map_err(redb_error)?;
             let key = row_key(key);
-            if siblings.is_empty() {
-                table.remove(key.as_slice()).map_err(redb_error)?;
+            let mut record = Vec::new();
+            let old = if siblings.is_empty() {
+                table.remove(key.as_slice())
             } else {
-                let mut record = Vec::new();
                 siblings.encode(&mut record);
-                table
-                    .insert(key.as_slice(), record.as_slice())
-                    .map_err(redb_error)?;
+                table.insert(key.as_slice(), record.as_slice())
+            };
+            let old = old.map_err(redb_error)?;
+            if let Some(stats) = self.stats.get_mut() {
+                if !record.is_empty() {
+                    stats.cells += 1;
+                    stats.bytes += (key.len() + record.len()) as u64;
+                }
+                if let Some(old) = &old {
+                    stats.cells -= 1;
+                    stats.bytes -= (key.len() + old.value().len()) as u64;
+                }
             }
         }
         self.transaction = Some(transaction);
@@ -208,7 +245,10 @@ impl StorageEngine for RedbEngine {
 
     fn sync(&mut self) -> Result<SequenceNumber, RedbError> {
         self.guarded_write(|engine| match engine.transaction.take() {
-            Some(transaction) => transaction.commit().map_err(redb_error),
+            Some(mut transaction) => {
+                transaction.set_quick_repair(engine.quick_repair);
+                transaction.commit().map_err(redb_error)
+            }
             None => Ok(()),
         })?;
         self.durable = self.written;
@@ -220,7 +260,7 @@ impl StorageEngine for RedbEngine {
     }
 
     fn stats(&self) -> Stats {
-        self.read(|rows| rows.stats()).unwrap_or_default()
+        self.try_stats().unwrap_or_default()
     }
 
     fn work(&mut self, _budget: u64) -> Result<Work, RedbError> {

@@ -65,10 +65,9 @@ fn supports_disk_operations() {
 fn lock_is_exclusive() {
     let folder = TempDir::new().unwrap();
     let first = Directory::open(folder.path()).unwrap();
-    assert!(matches!(
-        Directory::open(folder.path()),
-        Err(DiskError::Failed { .. })
-    ));
+    let error = Directory::open(folder.path()).unwrap_err();
+    assert!(Directory::is_locked_error(&error));
+    assert!(error.to_string().contains("in use by another process"));
     drop(first);
     assert!(Directory::open(folder.path()).is_ok());
 }
@@ -90,4 +89,19 @@ fn corruption_error_names_file() {
     let error = Lsm::open(Directory::open(folder.path()).unwrap(), TINY).unwrap_err();
     assert!(matches!(&error, LsmError::Damaged(damage) if damage.file == "000000000001.log"));
     assert!(error.to_string().contains("is corrupt"), "{error}");
+}
+
+#[test]
+fn foreign_files_are_left_alone() {
+    let folder = TempDir::new().unwrap();
+    let names = ["1.log", "2024.log", "7.table", "+00000000001.log"];
+    for name in names {
+        fs::write(folder.path().join(name), name).unwrap();
+    }
+    for _ in 0..3 {
+        Lsm::open(Directory::open(folder.path()).unwrap(), TINY).unwrap();
+    }
+    for name in names {
+        assert_eq!(fs::read_to_string(folder.path().join(name)).unwrap(), name);
+    }
 }

@@ -46,6 +46,21 @@ fn redb_in_memory_conforms() {
     conforms(test, 30, |_| MemoryFixture::new());
 }
 
+#[test]
+fn running_stats_match_a_walk() {
+    let mut engine = MemoryFixture::new().open().unwrap();
+    for number in 0..200_u8 {
+        let record = match number % 3 {
+            0 => Siblings::default(),
+            _ => Siblings::preloaded(Value::new(&vec![0; number.into()]).unwrap()),
+        };
+        engine
+            .put(&Key::new(&[number % 50]).unwrap(), &record)
+            .unwrap();
+        assert_eq!(engine.stats(), engine.read(|rows| rows.stats()).unwrap());
+    }
+}
+
 /// A backend whose writes fail while the flag is set.
 #[derive(Debug)]
 struct FailingBackend(InMemoryBackend, Arc<AtomicBool>);
@@ -128,6 +143,25 @@ mod in_a_file {
 
         fn close(&mut self, engine: RedbEngine) {
             drop(engine);
+        }
+    }
+
+    /// A copy of the open file is what a killed process leaves.
+    #[cfg(unix)]
+    #[test]
+    fn crash_needs_no_full_repair() {
+        for quick_repair in [true, false] {
+            let mut fixture = FileFixture(TempDir::new().unwrap());
+            let mut engine = fixture.open().unwrap().with_quick_repair(quick_repair);
+            let record = Siblings::preloaded(Value::new(b"tea").unwrap());
+            engine.put(&Key::new(b"cart").unwrap(), &record).unwrap();
+            engine.sync().unwrap();
+            let copy = fixture.0.path().join("copy.redb");
+            std::fs::copy(fixture.0.path().join("cells.redb"), &copy).unwrap();
+            let opened = Database::builder()
+                .set_repair_callback(|repair| repair.abort())
+                .open(copy);
+            assert_eq!(opened.is_ok(), quick_repair);
         }
     }
 
