@@ -80,6 +80,7 @@ Usage: cargo xtask TASK
   [test] STEP...          Run only the named steps
   bench [NAME] [OPTIONS]  Run benchmarks and write JSON to target/bench/. NAME is one of
                           ring, placement, keyspace, storage, comparison, npm, page, crowd
+  bench server [OPTIONS]  Compare the server with etcd and Valkey; --help lists the options
   sim --seeds A..B        Simulate random faults for each seed and check the invariants
       --minutes M           Stop after M minutes
       --until-failure       Stop at the first violation

@@ -1,5 +1,5 @@
-//! Launches the core, npm, dashboard and simulator benchmarks. Each prints its own tables and
-//! writes its own JSON.
+//! Launches the core, npm, dashboard, simulator and server benchmarks. Each prints its own tables
+//! and writes its own JSON.
 
 mod crowd;
 
@@ -17,8 +17,14 @@ type Bench = (&'static str, fn(&Checkout) -> Result<(), Failure>);
 const OTHERS: [Bench; 3] = [("npm", npm), ("page", page), ("crowd", crowd::run)];
 
 /// Runs the benchmark named in `args`, or all of them if `args` is empty. Arguments that name none
-/// of [`OTHERS`] are passed to `ringlab-bench`.
+/// of [`OTHERS`] are passed to `ringlab-bench`. The server benchmark needs etcd and Valkey, so it
+/// runs only when named.
 pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure> {
+    if let [name, options @ ..] = args
+        && name == "server"
+    {
+        return server(checkout, options);
+    }
     let results = checkout.path("target/bench");
     fs::create_dir_all(&results).map_err(|error| Failure::File {
         path: results.clone(),
@@ -46,6 +52,24 @@ fn core(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure> {
             .arg("--")
             .args(args),
     )
+}
+
+fn server(checkout: &Checkout, options: &[OsString]) -> Result<(), Failure> {
+    let cargo = |command, package| {
+        let mut cargo = checkout.cargo();
+        cargo
+            .args([command, "--release", "--package", package, "--target-dir"])
+            .arg(checkout.path("target"));
+        cargo
+    };
+    let skips_build = |option: &OsString| {
+        let option = option.to_string_lossy();
+        matches!(option.split('=').next(), Some("--binary" | "--help" | "-h"))
+    };
+    if !options.iter().any(skips_build) {
+        process::run(&mut cargo("build", "ringlab-cli"))?;
+    }
+    process::exec(cargo("run", "ringlab-loadgen").arg("--").args(options))
 }
 
 fn npm(checkout: &Checkout) -> Result<(), Failure> {

@@ -9,6 +9,8 @@ const INTERNAL: &[(&str, &[&str])] = &[
     ("ringlab-sim", &["ringlab"]),
     ("ringlab-disk", &["ringlab"]),
     ("ringlab-server", &["ringlab", "ringlab-disk"]),
+    ("ringlab-cli", &["ringlab", "ringlab-server"]),
+    ("ringlab-loadgen", &[]),
     ("ringlab-wasm", &["ringlab", "ringlab-sim"]),
     ("ringlab-web", &["ringlab", "ringlab-sim"]),
     ("ringlab-bench", &["ringlab", "ringlab-disk", "ringlab-sim"]),
@@ -32,7 +34,11 @@ const PLATFORM: &[(&[&str], &[&str])] = &[
         ],
         &["ringlab-wasm", "ringlab-web"],
     ),
-    (&["tokio", "axum"], &["ringlab-server"]),
+    (&["axum"], &["ringlab-server"]),
+    (
+        &["tokio"],
+        &["ringlab-server", "ringlab-cli", "ringlab-loadgen"],
+    ),
 ];
 
 pub(super) fn check(repository: &Repository) -> Vec<Violation> {

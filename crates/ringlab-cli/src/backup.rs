@@ -1,0 +1,8 @@
+//! `ringlab export` and `ringlab import`. Both stream, so a backup may be larger than memory.
+
+mod export;
+mod import;
+mod reader;
+
+pub(crate) use export::Export;
+pub(crate) use import::Import;

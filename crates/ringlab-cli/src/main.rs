@@ -1,0 +1,83 @@
+//! The `ringlab` command. `serve` runs a server, and the other subcommands call its HTTP API.
+
+mod serve;
+mod keys;
+mod status;
+mod node;
+mod settings;
+mod backup;
+mod client;
+mod output;
+
+use std::process::ExitCode;
+
+use anyhow::Result;
+use clap::{Args, Parser};
+
+use crate::client::{Client, Connection};
+use crate::output::Output;
+
+/// A replicated key-value store with an HTTP API
+#[derive(Parser)]
+#[command(name = "ringlab", version)]
+#[command(after_help = "Exit status: 0 success, 1 failure, 2 usage, 3 key not found, 4 siblings")]
+enum Command {
+    /// Run a server
+    Serve(serve::Serve),
+    /// Print a key's value
+    Get(Remote<keys::Get>),
+    /// Store a value
+    Put(Remote<keys::Put>),
+    /// Delete a key
+    Delete(Remote<keys::Delete>),
+    /// List keys, percent-encoded and in hash order
+    List(Remote<keys::List>),
+    /// Show the nodes and any membership change in progress
+    Status(Remote<status::Show>),
+    /// Add, remove, update or replace a node
+    Node(Remote<node::Node>),
+    /// Show or change the cluster's settings
+    Settings(Remote<settings::Settings>),
+    /// Write a backup
+    Export(Remote<backup::Export>),
+    /// Restore a backup, replacing keys that already exist
+    Import(Remote<backup::Import>),
+}
+
+/// A subcommand that calls a running server.
+trait ClientCommand: Args {
+    fn run(self, client: &Client, output: Output) -> Result<()>;
+}
+
+#[derive(Args)]
+struct Remote<C: ClientCommand> {
+    #[command(flatten)]
+    command: C,
+    #[command(flatten)]
+    output: Output,
+    #[command(flatten)]
+    connection: Connection,
+}
+
+impl<C: ClientCommand> Remote<C> {
+    fn run(self) -> ExitCode {
+        let result =
+            Client::new(self.connection).and_then(|client| self.command.run(&client, self.output));
+        self.output.finish(result)
+    }
+}
+
+fn main() -> ExitCode {
+    match Command::parse() {
+        Command::Serve(command) => Output::default().finish(command.run()),
+        Command::Get(command) => command.run(),
+        Command::Put(command) => command.run(),
+        Command::Delete(command) => command.run(),
+        Command::List(command) => command.run(),
+        Command::Status(command) => command.run(),
+        Command::Node(command) => command.run(),
+        Command::Settings(command) => command.run(),
+        Command::Export(command) => command.run(),
+        Command::Import(command) => command.run(),
+    }
+}

@@ -1,0 +1,191 @@
+//! `ringlab node`: membership changes.
+
+use anyhow::{Result, ensure};
+use clap::{ArgGroup, Args, Subcommand};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use ureq::http::Method;
+
+use crate::client::{Client, Request};
+use crate::output::{Output, key_count, node_list, percent, table};
+use crate::{ClientCommand, status};
+
+#[derive(Args)]
+pub(crate) struct Node {
+    #[command(subcommand)]
+    action: Action,
+}
+
+#[derive(Subcommand)]
+enum Action {
+    /// Add a node and move its share of the keys to it
+    Add {
+        /// The node's name [default: node-ID]
+        #[arg(long)]
+        name: Option<String>,
+        #[command(flatten)]
+        placement: Placement,
+        #[command(flatten)]
+        options: ChangeOptions,
+    },
+    /// Remove a node, live or dead, and move its keys to the others
+    Remove(Member),
+    /// Change a node's weight or zone
+    #[command(group = ArgGroup::new("change").args(["weight", "zone"]).required(true).multiple(true))]
+    Update {
+        #[command(flatten)]
+        placement: Placement,
+        #[command(flatten)]
+        member: Member,
+    },
+    /// Replace a node, live or dead, with a new one
+    Replace(Member),
+    /// Cancel the change in progress, unless it is already committed
+    Cancel,
+    /// Give up on a node's corrupt data that has no other replica, and serve those ranges again
+    AcceptLoss {
+        /// The node's id, as shown by `ringlab status`
+        id: u32,
+    },
+}
+
+#[derive(Args)]
+struct Member {
+    /// The node's id, as shown by `ringlab status`
+    id: u32,
+    #[command(flatten)]
+    options: ChangeOptions,
+}
+
+#[derive(Args, Serialize)]
+struct Placement {
+    /// Capacity relative to a default node's 1
+    #[arg(long, value_parser = parse_weight)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    weight: Option<f64>,
+    /// Failure zone, used by the setting spread=zones
+    #[arg(long)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    zone: Option<String>,
+}
+
+#[derive(Args)]
+struct ChangeOptions {
+    /// Show what would move, and change nothing
+    #[arg(long)]
+    dry_run: bool,
+    /// Return once the change has started
+    #[arg(long)]
+    no_wait: bool,
+    /// Declare every node that is down lost, even if that loses data
+    #[arg(long)]
+    force: bool,
+}
+
+impl ClientCommand for Node {
+    fn run(self, client: &Client, output: Output) -> Result<()> {
+        let node = |method, id: u32, action: &str| {
+            client.request(method, &format!("/v1/admin/nodes/{id}{action}"))
+        };
+        let (request, options) = match self.action {
+            Action::Add {
+                name,
+                placement,
+                options,
+            } => {
+                let mut body = json!(placement);
+                body["name"] = json!(name);
+                (
+                    client.request(Method::POST, "/v1/admin/nodes").json(&body),
+                    options,
+                )
+            }
+            Action::Remove(member) => (node(Method::DELETE, member.id, ""), member.options),
+            Action::Update { placement, member } => (
+                node(Method::PATCH, member.id, "").json(&json!(placement)),
+                member.options,
+            ),
+            Action::Replace(member) => (node(Method::POST, member.id, "/replace"), member.options),
+            Action::Cancel => {
+                client.request(Method::DELETE, "/v1/admin/change").send()?;
+                status::wait_for_change(client, output)?;
+                return status::Show.run(client, output);
+            }
+            Action::AcceptLoss { id } => {
+                node(Method::POST, id, "/accept-loss").send()?;
+                return status::Show.run(client, output);
+            }
+        };
+        options.submit(request, client, output)
+    }
+}
+
+impl ChangeOptions {
+    fn submit(self, request: Request<'_>, client: &Client, output: Output) -> Result<()> {
+        let mut document: Value = request
+            .query("dry_run", self.dry_run.then_some(true))
+            .query("force", self.force.then_some(true))
+            .query("wait", Some(0))
+            .fetch()?;
+        if document["state"] == "running" && !self.no_wait {
+            let status = status::wait_for_change(client, output)?;
+            status.check_applied(Plan::deserialize(&document)?.layout)?;
+            document["state"] = "done".into();
+        }
+        output.print(&document, &Plan::deserialize(&document)?.lines())
+    }
+}
+
+#[derive(Deserialize)]
+struct Plan {
+    state: String,
+    layout: u64,
+    added: Vec<u32>,
+    removed: Vec<u32>,
+    lost: Vec<u32>,
+    transfers: Vec<Transfer>,
+    keys_estimated: u64,
+    share_at_risk: f64,
+}
+
+#[derive(Deserialize)]
+struct Transfer {
+    from: u32,
+    to: u32,
+    share: f64,
+}
+
+impl Plan {
+    fn lines(&self) -> Vec<String> {
+        let mut steps = Vec::new();
+        for (verb, ids) in [
+            ("add", &self.added),
+            ("remove", &self.removed),
+            ("drop dead", &self.lost),
+        ] {
+            if !ids.is_empty() {
+                steps.push(format!("{verb} {}", node_list(ids)));
+            }
+        }
+        steps.push(format!("copy about {}", key_count(self.keys_estimated)));
+        let mut lines = vec![format!("{}: {}", self.state, steps.join("; "))];
+        if self.state == "preview" && !self.transfers.is_empty() {
+            let rows = self.transfers.iter().map(|Transfer { from, to, share }| {
+                [from.to_string(), to.to_string(), percent(*share)]
+            });
+            lines.extend(table(["FROM", "TO", "SHARE"], rows));
+        }
+        if self.share_at_risk > 0.0 {
+            let share = percent(self.share_at_risk);
+            lines.push(format!("warning: {share} of the keys may lose writes"));
+        }
+        lines
+    }
+}
+
+/// Rejects NaN and infinity, which JSON would carry as "no weight".
+fn parse_weight(text: &str) -> Result<f64> {
+    let weight: f64 = text.parse()?;
+    ensure!(weight.is_finite(), "expected a number such as 0.5 or 2");
+    Ok(weight)
+}

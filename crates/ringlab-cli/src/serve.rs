@@ -1,0 +1,165 @@
+//! `ringlab serve`: options, logging and signals.
+
+use std::io::{self, Write};
+use std::net::{SocketAddr, ToSocketAddrs};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow, bail};
+use clap::{Args, value_parser};
+use ringlab_server::{Config, Server, Tls};
+use rustix::process::Signal;
+use tokio::signal::unix::{SignalKind, signal};
+use tracing_subscriber::filter::LevelFilter;
+
+#[derive(Args)]
+pub(crate) struct Serve {
+    /// Data directory, created if missing
+    #[arg(long, env = "RINGLAB_DATA", value_name = "DIR")]
+    #[arg(default_value_os_t = Config::default().data)]
+    data: PathBuf,
+    /// Address to listen on; anything but loopback requires --token
+    #[arg(long, env = "RINGLAB_LISTEN", value_name = "HOST:PORT")]
+    #[arg(default_value_t = Config::default().listen, value_parser = resolve)]
+    listen: SocketAddr,
+    /// Number of nodes in a new cluster [default: 3]
+    #[arg(long, env = "RINGLAB_NODES", value_name = "COUNT")]
+    nodes: Option<u32>,
+    /// Settings of a new cluster; use `ringlab settings` to change them later
+    #[arg(long, env = "RINGLAB_SET", value_name = "NAME=VALUE")]
+    #[arg(value_delimiter = ',', value_parser = assignment)]
+    set: Vec<(String, String)>,
+    /// Log level: off, error, warn, info, debug or trace
+    #[arg(long, env = "RINGLAB_LOG", value_name = "LEVEL")]
+    #[arg(default_value = "info")]
+    log: LevelFilter,
+    #[command(flatten)]
+    access: Access,
+    #[command(flatten)]
+    limits: Limits,
+}
+
+#[derive(Args)]
+#[command(next_help_heading = "Access")]
+struct Access {
+    /// Bearer token that clients must send
+    #[arg(long, env = "RINGLAB_TOKEN", hide_env_values = true)]
+    token: Option<String>,
+    /// Separate bearer token for administration
+    #[arg(long, env = "RINGLAB_ADMIN_TOKEN", hide_env_values = true)]
+    admin_token: Option<String>,
+    /// Serve HTTPS with this PEM certificate chain
+    #[arg(long, env = "RINGLAB_TLS_CERT", value_name = "FILE")]
+    #[arg(requires = "tls_key")]
+    tls_cert: Option<PathBuf>,
+    /// PEM private key for --tls-cert
+    #[arg(long, env = "RINGLAB_TLS_KEY", value_name = "FILE")]
+    #[arg(requires = "tls_cert")]
+    tls_key: Option<PathBuf>,
+    /// Host names to accept besides loopback when there is no token
+    #[arg(long, env = "RINGLAB_ALLOW_HOST", value_name = "NAME")]
+    #[arg(value_delimiter = ',')]
+    allow_host: Vec<String>,
+}
+
+#[derive(Args)]
+#[command(next_help_heading = "Limits")]
+struct Limits {
+    /// Maximum number of open connections
+    #[arg(long, env = "RINGLAB_MAX_CONNECTIONS", value_name = "COUNT")]
+    #[arg(default_value_t = Config::default().connections_max)]
+    max_connections: usize,
+    /// Maximum memory for the bodies of all requests in progress
+    #[arg(long, env = "RINGLAB_MAX_BUFFER_BYTES", value_name = "BYTES")]
+    #[arg(default_value_t = Config::default().buffer_bytes_max)]
+    max_buffer_bytes: usize,
+    /// Time after which a slow or idle client is disconnected
+    #[arg(long, env = "RINGLAB_CLIENT_TIMEOUT", value_name = "SECONDS")]
+    #[arg(default_value_t = Config::default().client_timeout.as_secs())]
+    #[arg(value_parser = value_parser!(u64).range(1..=86_400))]
+    client_timeout: u64,
+    /// Time that requests get to finish after SIGINT or SIGTERM
+    #[arg(long, env = "RINGLAB_SHUTDOWN_TIMEOUT", value_name = "SECONDS")]
+    #[arg(default_value_t = Config::default().shutdown_timeout.as_secs())]
+    #[arg(value_parser = value_parser!(u64).range(0..=86_400))]
+    shutdown_timeout: u64,
+}
+
+impl Serve {
+    pub(crate) fn run(self) -> Result<()> {
+        tracing_subscriber::fmt()
+            .with_max_level(self.log)
+            .with_target(false)
+            .with_writer(io::stderr)
+            // Reporting a failed write to stderr would panic, for example on a full disk.
+            .log_internal_errors(false)
+            .init();
+        let runtime = tokio::runtime::Runtime::new().context("cannot start the async runtime")?;
+        let result = runtime.block_on(serve(self.into_config()));
+        runtime.shutdown_background();
+        result
+    }
+
+    fn into_config(self) -> Config {
+        let (access, limits) = (self.access, self.limits);
+        let tls = access.tls_cert.zip(access.tls_key);
+        let mut config = Config::default();
+        config.data = self.data;
+        config.listen = self.listen;
+        config.nodes = self.nodes;
+        config.settings = self.set;
+        config.token = access.token;
+        config.admin_token = access.admin_token;
+        config.tls = tls.map(|(cert, key)| Tls::new(cert, key));
+        config.allowed_hosts = access.allow_host;
+        config.connections_max = limits.max_connections;
+        config.buffer_bytes_max = limits.max_buffer_bytes;
+        config.client_timeout = Duration::from_secs(limits.client_timeout);
+        config.shutdown_timeout = Duration::from_secs(limits.shutdown_timeout);
+        config
+    }
+}
+
+async fn serve(config: Config) -> Result<()> {
+    // With a handler, exceeding `ulimit -f` fails the write instead of killing the process.
+    let _file_size = signal(SignalKind::from_raw(Signal::XFSZ.as_raw()))?;
+    // The error's message already includes its sources.
+    let server = Server::start(config)
+        .await
+        .map_err(|error| anyhow!("{error}"))?;
+    let (graceful, forced) = (stop_signals(1)?, stop_signals(2)?);
+    // Scripts read this line to learn the port. The server runs even if nobody does.
+    writeln!(io::stdout(), "listening on {}", server.url()).ok();
+    tokio::select! {
+        () = server.run(graceful) => Ok(()),
+        () = forced => bail!("stopped by a second signal; acknowledged writes are on disk"),
+    }
+}
+
+/// Returns a future that completes once SIGINT or SIGTERM has arrived `count` times.
+fn stop_signals(count: usize) -> io::Result<impl Future<Output = ()>> {
+    let mut interrupt = signal(SignalKind::interrupt())?;
+    let mut terminate = signal(SignalKind::terminate())?;
+    Ok(async move {
+        for _ in 0..count {
+            tokio::select! {
+                _ = interrupt.recv() => {}
+                _ = terminate.recv() => {}
+            }
+        }
+    })
+}
+
+/// Resolves `HOST:PORT`, preferring IPv4 like the client's default URL.
+fn resolve(address: &str) -> Result<SocketAddr> {
+    address
+        .to_socket_addrs()
+        .map_err(|error| anyhow!("{error}; expected an address such as 127.0.0.1:3000"))?
+        .min_by_key(SocketAddr::is_ipv6)
+        .context("the host has no address")
+}
+
+fn assignment(text: &str) -> Result<(String, String)> {
+    let (name, value) = text.split_once('=').context("expected NAME=VALUE")?;
+    Ok((name.to_owned(), value.to_owned()))
+}

@@ -1,0 +1,85 @@
+//! `export` and `import`.
+
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpListener;
+use std::{fs, thread};
+
+use crate::support::{Server, files};
+
+const HEADER: &str = r#"{"format":"ringlab-export","version":1,"estimated_keys":1}"#;
+const RECORD: &str = r#"{"key":"cart","siblings":[{"content_type":"a/b","value":"YQ=="},{"content_type":"c/d","value":"Yg=="}]}"#;
+
+#[test]
+fn a_backup_restores_into_a_different_cluster() {
+    let (source, target) = (Server::start(&[]), Server::start(&["--nodes=1"]));
+    // More than one import batch, and more than one page of keys.
+    let mut expected = source.fill(0..1100, &"x".repeat(200));
+    assert!(source.run(&["import"], RECORD.as_bytes()).status.success());
+    expected.insert("cart".into(), vec!["a".into(), "b".into()]);
+    source.ok(&["delete", "key-0"]);
+    expected.remove("key-0");
+    target.ok(&["put", "cart", "replaced"]);
+
+    let file = target.path("backup");
+    assert_eq!(
+        source.json(&["export", file.to_str().unwrap()])["keys"],
+        1100
+    );
+    assert_eq!(target.json(&["import", "backup"])["keys"], 1100);
+    assert_eq!(target.contents(), expected);
+    assert_eq!(target.ok(&["list"]).lines().count(), 1100);
+    assert!(target.ok(&["export", "--prefix=cart"]).contains("c/d"));
+}
+
+#[test]
+fn a_damaged_backup_is_reported_with_its_line() {
+    let server = Server::start(&["--nodes=1"]);
+    let cases: [(&[&str], _); 7] = [
+        (&[], "empty"),
+        (&["a,b"], "line 1: invalid"),
+        (&[&HEADER.replace('1', "2")], "line 1: unsupported format"),
+        (
+            &[HEADER, RECORD],
+            "1 key confirmed: line 3: the backup is truncated",
+        ),
+        (&[HEADER, &RECORD[..20]], "line 2: the line is truncated"),
+        (
+            &[HEADER, RECORD, r#"{"end":true,"keys":2}"#],
+            "2 keys but has 1",
+        ),
+        (&[HEADER, RECORD, &RECORD.replace("YQ", "!!")], "line 3:"),
+    ];
+    for (lines, message) in cases {
+        fs::write(server.path("backup"), lines.join("\n")).unwrap();
+        server.fails(&["import", "backup"], 1, message);
+    }
+}
+
+#[test]
+fn a_failed_export_keeps_the_previous_backup() {
+    let error = r#"{"error":{"code":"unavailable","message":"node \u001b[2J is down"}}"#;
+    for (last_line, message) in [("", "truncated"), (error, r"node \u{1b}[2J is down")] {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let mut server = Server::new(&[]);
+        server.url = listener.local_addr().unwrap().to_string();
+        thread::spawn(move || {
+            let (mut stream, _) = listener.accept().unwrap();
+            BufReader::new(&stream)
+                .lines()
+                .map(Result::unwrap)
+                .find(String::is_empty);
+            write!(
+                stream,
+                "HTTP/1.0 200 OK\r\n\r\n{HEADER}\n{RECORD}\n{last_line}"
+            )
+            .unwrap();
+        });
+        fs::write(server.path("backup"), "previous").unwrap();
+        server.fails(&["export", "backup"], 1, message);
+        assert_eq!(
+            fs::read_to_string(server.path("backup")).unwrap(),
+            "previous"
+        );
+        assert_eq!(files(&server.path("")).len(), 1);
+    }
+}

@@ -1,0 +1,66 @@
+//! Runs the `console` blocks of docs/server.md, in order, in one shell. Requires curl.
+
+use crate::support::Server;
+
+const PAGE: &str = include_str!("../../../../docs/server.md");
+const SEPARATOR: &str = "--- next example ---";
+
+#[test]
+fn examples_print_what_the_page_shows() {
+    let blocks = PAGE
+        .split("```console")
+        .skip(1)
+        .map(|rest| rest.split_once("```").unwrap().0);
+    let examples: Vec<_> = blocks
+        .flat_map(|block| block.split("\n$ ").skip(1))
+        .map(|example| example.split_once('\n').unwrap_or((example, "")))
+        .collect();
+    let server = Server::start(&[]);
+    let commands: Vec<_> = examples.iter().map(|(command, _)| *command).collect();
+    let script = commands
+        .join(&format!("\necho {SEPARATOR}\n"))
+        .replace("localhost:3000", &server.url);
+    let output = server
+        .command("sh")
+        .arg("-c")
+        .arg(format!("exec 2>&1\n{script}"))
+        .output()
+        .unwrap();
+    let output = String::from_utf8(output.stdout).unwrap();
+    assert_eq!(output.split(SEPARATOR).count(), examples.len(), "{output}");
+    for ((command, expected), actual) in examples.iter().zip(output.split(SEPARATOR)) {
+        assert!(
+            matches(&words(expected), &words(actual)),
+            "$ {command}{actual}\nexpected:\n{expected}"
+        );
+    }
+}
+
+#[test]
+fn every_server_option_is_documented() {
+    let help = Server::new(&[]).ok(&["serve", "--help"]);
+    for flag in help
+        .split_whitespace()
+        .filter(|word| word.starts_with("--") && *word != "--help")
+    {
+        assert!(PAGE.contains(&format!("`{flag}")), "{flag}");
+        let variable = flag[2..].to_uppercase().replace('-', "_");
+        assert!(help.contains(&format!("RINGLAB_{variable}")), "{flag}");
+    }
+}
+
+fn words(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+/// Compares `text` with a pattern in which `...` stands for anything.
+fn matches(pattern: &str, text: &str) -> bool {
+    let Some((literal, pattern)) = pattern.split_once("...") else {
+        return pattern == text;
+    };
+    text.strip_prefix(literal).is_some_and(|text| {
+        (0..=text.len())
+            .filter_map(|start| text.get(start..))
+            .any(|rest| matches(pattern, rest))
+    })
+}

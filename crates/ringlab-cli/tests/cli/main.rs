@@ -1,0 +1,15 @@
+//! Tests of the `ringlab` executable on real directories and sockets.
+//!
+//! `RINGLAB_TEST_BINARY` selects another build, by its absolute path.
+
+#![cfg(test)]
+#![cfg(unix)]
+
+mod support;
+mod commands;
+mod backup;
+mod docs;
+mod directories;
+mod crash;
+#[cfg(target_os = "linux")]
+mod exhaustion;

@@ -1,0 +1,87 @@
+//! Throughput next to etcd and Valkey.
+
+use anyhow::Result;
+
+use crate::load::{self, Measurement, Workload};
+use crate::options::Options;
+use crate::protocol::Endpoint;
+use crate::report::{Goal, Report};
+use crate::servers;
+
+pub(crate) async fn etcd(options: &Options, report: &mut Report) -> Result<()> {
+    let directory = tempfile::tempdir_in(&options.directory)?;
+    let members = servers::etcd(directory.path()).await?;
+    let server = servers::ringlab(&options.binary, 3, directory.path()).await?;
+    let ringlab = [Endpoint::Ringlab(server.address)];
+    let etcd: Vec<_> = members
+        .iter()
+        .map(|member| Endpoint::Etcd(member.address))
+        .collect();
+    let systems = [
+        ("ringlab (HTTP/1.1)", &ringlab[..]),
+        ("etcd (gRPC, leader)", &etcd[..1]),
+        ("etcd (gRPC, all members)", &etcd[..]),
+    ];
+    let keys = options.keys / 10;
+    report.table(format!("Three nodes, {keys} keys"));
+    for (name, endpoints) in &systems[..2] {
+        report.row(
+            &format!("insert, {name}"),
+            &load::fill(endpoints, 0..keys).await?,
+        );
+    }
+    for workload in [Workload::Put, Workload::Get] {
+        let [ours, leader, all] = rates(systems, workload, keys, options, report).await?;
+        let name = format!(
+            "{}, three nodes: rate relative to etcd's best",
+            workload.name()
+        );
+        report.target(name, Goal::AtLeast(2.0), ours / leader.max(all));
+    }
+    Ok(())
+}
+
+pub(crate) async fn valkey(options: &Options, report: &mut Report) -> Result<()> {
+    let directory = tempfile::tempdir_in(&options.directory)?;
+    let valkey = servers::valkey(directory.path()).await?;
+    let ringlab = servers::ringlab(&options.binary, 1, directory.path()).await?;
+    let systems: [(_, &[_]); 2] = [
+        ("ringlab (HTTP/1.1)", &[Endpoint::Ringlab(ringlab.address)]),
+        ("Valkey (RESP)", &[Endpoint::Valkey(valkey.address)]),
+    ];
+    let keys = options.keys / 10;
+    report.table(format!("One node, {keys} keys"));
+    for (name, endpoints) in systems {
+        report.row(
+            &format!("insert, {name}"),
+            &load::fill(endpoints, 0..keys).await?,
+        );
+    }
+    let [ours, theirs] = rates(systems, Workload::Put, keys, options, report).await?;
+    let name = "put, one node: rate relative to Valkey";
+    report.target(name.into(), Goal::AtLeast(0.5), ours / theirs);
+    rates(systems, Workload::Get, keys, options, report).await?;
+    Ok(())
+}
+
+/// Measures the systems in interleaved rounds, reports each one's median round and returns its rate.
+pub(crate) async fn rates<const N: usize>(
+    systems: [(&str, &[Endpoint]); N],
+    workload: Workload,
+    keys: u64,
+    options: &Options,
+    report: &mut Report,
+) -> Result<[f64; N]> {
+    let mut systems = systems.map(|(name, endpoints)| (name, endpoints, Vec::new()));
+    for _ in 0..options.rounds {
+        for (_, endpoints, rounds) in &mut systems {
+            let activity = load::wait(options.duration);
+            rounds.push(load::during(endpoints, workload, keys, activity).await?);
+        }
+    }
+    Ok(systems.map(|(name, _, rounds)| {
+        let median = Measurement::median(rounds);
+        report.row(&format!("{}, {name}", workload.name()), &median);
+        median.rate()
+    }))
+}

@@ -1,0 +1,199 @@
+//! The load generator. Each connection has one request in flight, and every read is verified.
+
+use std::ops::Range;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+use anyhow::{Result, ensure};
+use fastrand::Rng;
+use tokio::task::JoinSet;
+
+use crate::protocol::{Connection, Endpoint};
+
+pub(crate) const CONNECTIONS: usize = 64;
+pub(crate) const KEY_BYTES: usize = 16;
+pub(crate) const VALUE_BYTES: usize = 100;
+/// Attempts to load a key before the benchmark gives up.
+const FILL_ATTEMPTS: usize = 5;
+
+#[derive(Clone, Copy)]
+pub(crate) enum Workload {
+    Put,
+    Get,
+    /// Half puts and half gets.
+    Mixed,
+}
+
+impl Workload {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Put => "put",
+            Self::Get => "get",
+            Self::Mixed => "mixed",
+        }
+    }
+}
+
+#[derive(Default)]
+pub(crate) struct Measurement {
+    /// The latency of every request, including failed ones, in ascending order.
+    latencies: Vec<Duration>,
+    pub(crate) failures: usize,
+    pub(crate) elapsed: Duration,
+}
+
+impl Measurement {
+    /// Returns the successful requests per second.
+    pub(crate) fn rate(&self) -> f64 {
+        (self.latencies.len() - self.failures) as f64 / self.elapsed.as_secs_f64()
+    }
+
+    /// Returns a nearest-rank percentile of the latency, in milliseconds.
+    pub(crate) fn percentile(&self, percent: usize) -> f64 {
+        let rank = (self.latencies.len() * percent).div_ceil(100);
+        let latency = self.latencies.get(rank.saturating_sub(1));
+        latency.map_or(f64::NAN, |latency| latency.as_secs_f64() * 1000.0)
+    }
+
+    /// Returns the round with the median rate.
+    pub(crate) fn median(mut rounds: Vec<Self>) -> Self {
+        rounds.sort_by(|a, b| a.rate().total_cmp(&b.rate()));
+        rounds.swap_remove(rounds.len() / 2)
+    }
+}
+
+/// One connection and its results so far.
+struct Worker {
+    endpoint: Endpoint,
+    connection: Connection,
+    latencies: Vec<Duration>,
+    failures: usize,
+    last_error: Option<anyhow::Error>,
+}
+
+impl Worker {
+    /// Sends one request for the key numbered `index`, and returns whether it succeeded.
+    async fn request(&mut self, workload: Workload, index: u64) -> Result<bool> {
+        let key = format!("{index:0KEY_BYTES$}");
+        let mut value = [0; VALUE_BYTES];
+        Rng::with_seed(index).fill(&mut value);
+        let start = Instant::now();
+        let result = match workload {
+            Workload::Put => self.connection.put(&key, &value).await,
+            Workload::Mixed if fastrand::bool() => self.connection.put(&key, &value).await,
+            Workload::Get | Workload::Mixed => self.connection.verify(&key, &value).await,
+        };
+        self.latencies.push(start.elapsed());
+        let Err(error) = result else { return Ok(true) };
+        self.failures += 1;
+        self.last_error = Some(error);
+        self.connection = self.endpoint.connect().await?;
+        Ok(false)
+    }
+}
+
+/// Writes each of `keys` once.
+pub(crate) async fn fill(endpoints: &[Endpoint], keys: Range<u64>) -> Result<Measurement> {
+    let mut tasks = JoinSet::new();
+    for (offset, mut worker) in connect(endpoints).await?.into_iter().enumerate() {
+        let keys = keys.clone().skip(offset).step_by(CONNECTIONS);
+        tasks.spawn(async move {
+            for index in keys {
+                let mut attempts = 1;
+                while !worker.request(Workload::Put, index).await? {
+                    ensure!(
+                        attempts < FILL_ATTEMPTS,
+                        "cannot load the keys: {:?}",
+                        worker.last_error
+                    );
+                    attempts += 1;
+                }
+            }
+            Ok(worker)
+        });
+    }
+    collect(tasks, Instant::now()).await
+}
+
+/// Sends requests for uniformly random keys below `keys` until `activity` completes.
+pub(crate) async fn during(
+    endpoints: &[Endpoint],
+    workload: Workload,
+    keys: u64,
+    activity: impl Future<Output = Result<()>>,
+) -> Result<Measurement> {
+    let stop = Arc::new(AtomicBool::new(false));
+    let mut tasks = JoinSet::new();
+    for mut worker in connect(endpoints).await? {
+        let stop = Arc::clone(&stop);
+        tasks.spawn(async move {
+            while !stop.load(Ordering::Relaxed) {
+                worker.request(workload, fastrand::u64(..keys)).await?;
+            }
+            Ok(worker)
+        });
+    }
+    let start = Instant::now();
+    activity.await?;
+    stop.store(true, Ordering::Relaxed);
+    collect(tasks, start).await
+}
+
+/// An activity for [`during`] that only lets time pass.
+pub(crate) async fn wait(duration: Duration) -> Result<()> {
+    tokio::time::sleep(duration).await;
+    Ok(())
+}
+
+async fn connect(endpoints: &[Endpoint]) -> Result<Vec<Worker>> {
+    let mut workers = Vec::new();
+    for &endpoint in endpoints.iter().cycle().take(CONNECTIONS) {
+        let connection = endpoint.connect().await?;
+        workers.push(Worker {
+            endpoint,
+            connection,
+            latencies: Vec::new(),
+            failures: 0,
+            last_error: None,
+        });
+    }
+    Ok(workers)
+}
+
+async fn collect(tasks: JoinSet<Result<Worker>>, start: Instant) -> Result<Measurement> {
+    let workers = tasks.join_all().await;
+    let mut total = Measurement {
+        elapsed: start.elapsed(),
+        ..Measurement::default()
+    };
+    let mut example = None;
+    for worker in workers {
+        let worker = worker?;
+        total.latencies.extend(worker.latencies);
+        total.failures += worker.failures;
+        example = example.or(worker.last_error);
+    }
+    if let Some(error) = example {
+        eprintln!("{} requests failed, for example: {error:#}", total.failures);
+    }
+    total.latencies.sort_unstable();
+    Ok(total)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn failures_count_towards_latency_but_not_rate() {
+        let measurement = Measurement {
+            latencies: (1..=150).map(Duration::from_secs).collect(),
+            failures: 50,
+            elapsed: Duration::from_secs(4),
+        };
+        assert_eq!(measurement.rate(), 25.0);
+        let percentiles = [50, 99, 100].map(|percent| measurement.percentile(percent));
+        assert_eq!(percentiles, [75e3, 149e3, 150e3]);
+    }
+}

@@ -1,0 +1,81 @@
+//! Command-line options.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{Result, bail, ensure};
+use lexopt::prelude::{Long, Short, Value, ValueExt};
+
+pub(crate) const HELP: &str = "\
+Usage: cargo xtask bench server [SECTION...] [OPTIONS]
+
+Sections (default: all):
+  etcd      Three nodes against three etcd members, at a tenth of --keys
+  valkey    One node against Valkey with appendfsync always, at a tenth of --keys
+  scale     Throughput and memory at a tenth of --keys and at --keys
+  changes   Latency and failures during a join, a leave and repairs, at --keys
+
+Options:
+  --keys COUNT    Size of the largest data set [default: 1000000]
+  --seconds S     Length of one measurement [default: 2]
+  --rounds COUNT  Measurements per throughput figure; the median is shown [default: 3]
+  --minutes M     Stop after this long and report what was measured [default: 6]
+  --binary FILE   The ringlab executable [default: a fresh release build]
+  --dir DIR       Where data and server.json go; must be on a real disk [default: target/bench]
+
+etcd and valkey-server come from PATH, or else from conda-forge through micromamba.
+";
+
+const SECTIONS: [&str; 4] = ["etcd", "valkey", "scale", "changes"];
+
+pub(crate) struct Options {
+    sections: Vec<String>,
+    pub(crate) keys: u64,
+    pub(crate) duration: Duration,
+    pub(crate) rounds: u32,
+    pub(crate) time_limit: Duration,
+    pub(crate) binary: PathBuf,
+    pub(crate) directory: PathBuf,
+}
+
+impl Options {
+    /// Parses the process's arguments. Returns `None` if they ask for help.
+    pub(crate) fn parse() -> Result<Option<Self>> {
+        let mut options = Self {
+            sections: Vec::new(),
+            keys: 1_000_000,
+            duration: Duration::from_secs(2),
+            rounds: 3,
+            time_limit: Duration::from_mins(6),
+            binary: "target/release/ringlab".into(),
+            directory: "target/bench".into(),
+        };
+        let mut parser = lexopt::Parser::from_env();
+        while let Some(argument) = parser.next()? {
+            match argument {
+                Value(name) if SECTIONS.iter().any(|section| name == *section) => {
+                    options.sections.push(name.string()?);
+                }
+                Long("keys") => options.keys = parser.value()?.parse()?,
+                Long("seconds") => {
+                    options.duration = Duration::try_from_secs_f64(parser.value()?.parse()?)?
+                }
+                Long("rounds") => options.rounds = parser.value()?.parse()?,
+                Long("minutes") => {
+                    options.time_limit = Duration::from_mins(1) * parser.value()?.parse::<u32>()?
+                }
+                Long("binary") => options.binary = parser.value()?.into(),
+                Long("dir") => options.directory = parser.value()?.into(),
+                Short('h') | Long("help") => return Ok(None),
+                other => bail!("{}; see --help", other.unexpected()),
+            }
+        }
+        ensure!(options.keys >= 10, "--keys must be at least 10");
+        ensure!(options.rounds > 0, "--rounds must be at least 1");
+        Ok(Some(options))
+    }
+
+    pub(crate) fn selects(&self, section: &str) -> bool {
+        self.sections.is_empty() || self.sections.iter().any(|name| name == section)
+    }
+}

@@ -1,0 +1,65 @@
+//! Prints Markdown tables as results arrive, and saves the results as JSON.
+
+use std::path::Path;
+
+use anyhow::Result;
+use serde_json::{Value, json};
+
+use crate::load::Measurement;
+
+pub(crate) enum Goal {
+    AtLeast(f64),
+    AtMost(f64),
+}
+
+#[derive(Default)]
+pub(crate) struct Report {
+    title: String,
+    rows: Vec<Value>,
+    targets: Vec<(String, Goal, f64)>,
+}
+
+impl Report {
+    pub(crate) fn table(&mut self, title: String) {
+        println!("\n| {title} | requests/s | p50, ms | p99, ms | max, ms | failed | seconds |");
+        println!("|---|--:|--:|--:|--:|--:|--:|");
+        self.title = title;
+    }
+
+    pub(crate) fn row(&mut self, name: &str, measurement: &Measurement) {
+        let [p50, p99, max] = [50, 99, 100].map(|percent| measurement.percentile(percent));
+        let (rate, failed) = (measurement.rate(), measurement.failures);
+        let seconds = measurement.elapsed.as_secs_f64();
+        println!(
+            "| {name} | {rate:.0} | {p50:.1} | {p99:.1} | {max:.0} | {failed} | {seconds:.1} |"
+        );
+        self.rows.push(json!({
+            "table": self.title, "name": name, "rate": rate, "failed": failed, "seconds": seconds,
+            "p50_ms": p50, "p99_ms": p99, "max_ms": max,
+        }));
+    }
+
+    pub(crate) fn target(&mut self, name: String, goal: Goal, result: f64) {
+        self.targets.push((name, goal, result));
+    }
+
+    /// Prints the targets and writes everything to `path`. A missed target is not an error.
+    pub(crate) fn finish(self, path: &Path) -> Result<()> {
+        println!("\n| Measurement | Target | Result | Met |\n|---|---|--:|---|");
+        let mut targets = Vec::new();
+        for (name, goal, result) in self.targets {
+            let (goal, met) = match goal {
+                Goal::AtLeast(limit) => (format!("≥ {limit}"), result >= limit),
+                Goal::AtMost(limit) => (format!("≤ {limit}"), result <= limit),
+            };
+            let rounded = (result * 100.0).round() / 100.0;
+            println!(
+                "| {name} | {goal} | {rounded} | {} |",
+                if met { "yes" } else { "no" }
+            );
+            targets.push(json!({ "name": name, "target": goal, "result": result, "met": met }));
+        }
+        let document = json!({ "measurements": self.rows, "targets": targets });
+        Ok(std::fs::write(path, format!("{document:#}\n"))?)
+    }
+}
