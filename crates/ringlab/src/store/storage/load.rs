@@ -46,7 +46,7 @@ impl LoadCounter {
 }
 
 /// Replaces a part of `total`. Saturates, because a total that awaits a recount may be too low.
-const fn replaced(total: Load, before: Load, after: Load) -> Load {
+pub(super) const fn replaced(total: Load, before: Load, after: Load) -> Load {
     Load {
         keys: (total.keys + after.keys).saturating_sub(before.keys),
         requests: (total.requests + after.requests).saturating_sub(before.requests),

@@ -8,7 +8,7 @@ use crate::keyspace::Load;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 
-use super::load::load_of;
+use super::load::{load_of, replaced};
 use super::{RangeSet, Storage, StorageEngine, Work};
 
 /// Maximum number of tracked writes to swept ranges. One more discards the sweep's progress.
@@ -22,6 +22,8 @@ pub(super) struct Sweep {
     late_writes: Vec<Key>,
     /// The load deleted since the last release.
     load: Load,
+    /// The load of the preloaded rows that deleted records hid. Their keys are already in `load`.
+    uncovered: Load,
 }
 
 impl Sweep {
@@ -63,7 +65,12 @@ impl<C: StorageEngine> Storage<C> {
         }
         self.load.replace_ranges(released, Load::default());
         self.preloaded.release(&ranges);
-        Ok(released + std::mem::take(&mut self.sweep.load))
+        let uncovered = std::mem::take(&mut self.sweep.uncovered);
+        Ok(replaced(
+            released,
+            uncovered,
+            std::mem::take(&mut self.sweep.load),
+        ))
     }
 
     /// Deletes the next `budget` bytes of `ranges`, and returns [`Work::Idle`] once they are empty.
@@ -97,15 +104,13 @@ impl<C: StorageEngine> Storage<C> {
         Ok(())
     }
 
-    /// Deletes a record. If that uncovers a preloaded row, the row counts as deleted in its place.
     fn delete(&mut self, key: &Key, record: &Siblings) -> Result<(), C::Error> {
         self.engine.put(key, &Siblings::default())?;
         let row = self.preloaded.row(key);
-        let before = load_of(key, row, Some(record));
-        self.load.replace_key(key, before, load_of(key, row, None));
-        if row.is_none() {
-            self.sweep.load += before;
-        }
+        let (before, after) = (load_of(key, row, Some(record)), load_of(key, row, None));
+        self.load.replace_key(key, before, after);
+        self.sweep.load += before;
+        self.sweep.uncovered += after;
         Ok(())
     }
 

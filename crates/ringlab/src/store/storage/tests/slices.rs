@@ -127,6 +127,14 @@ fn sweep_under_writes_matches_one_shot() {
 }
 
 #[test]
+fn release_reports_swept_records_and_rows_once() {
+    let mut storage = filled();
+    let load = storage.load();
+    while storage.sweep(&everything(), 200).unwrap() == Work::More {}
+    assert_eq!(storage.try_release(&everything()), Ok(load));
+}
+
+#[test]
 fn release_deletes_more_late_writes_than_are_tracked() {
     let mut storage = filled();
     while storage.sweep(&everything(), 500).unwrap() == Work::More {}
