@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{PoisonError, RwLock};
 
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::Message;
+use ringlab::store::protocol::message::{Message, RequestId};
 
 use crate::driver::{Job, Mailbox};
 
@@ -32,10 +32,19 @@ impl Transport for InProcess {
             .mailboxes
             .read()
             .unwrap_or_else(PoisonError::into_inner);
-        if let Some(mailbox) = mailboxes.get(&to)
-            && let Err(error) = mailbox.send(Job::Messages { from, messages })
-        {
-            tracing::debug!(from = from.0, to = to.0, error.message, "dropped messages");
+        let deliver = |from: NodeId, to: NodeId, messages| {
+            let sent = mailboxes
+                .get(&to)
+                .map(|mailbox| mailbox.send(Job::Messages { from, messages }));
+            matches!(sent, Some(Ok(())))
+        };
+        let requests: Vec<_> = messages.iter().filter_map(awaited_request).collect();
+        if !deliver(from, to, messages) && !requests.is_empty() {
+            // These certainly did not arrive, so their coordinator need not wait for its deadline.
+            let declines = requests
+                .into_iter()
+                .map(|request| Message::Declined { request });
+            deliver(to, from, declines.collect());
         }
     }
 
@@ -53,5 +62,15 @@ impl Transport for InProcess {
             .write()
             .unwrap_or_else(PoisonError::into_inner);
         mailboxes.remove(&node);
+    }
+}
+
+/// Returns the request that waits for a reply to `message`, if any.
+fn awaited_request(message: &Message) -> Option<RequestId> {
+    match message {
+        Message::Read { request, .. }
+        | Message::Write { request, .. }
+        | Message::Replicate { request, .. } => Some(*request),
+        _ => None,
     }
 }

@@ -85,22 +85,25 @@ impl DataDir {
     /// Returns whether a node's directory was wiped, or replaced by a copy from before its last
     /// start or clean stop.
     pub(super) fn is_stale(&self, id: NodeId) -> bool {
-        self.node(id).stamp().unwrap_or(0) < self.stamp(id)
+        self.node(id)
+            .stamp()
+            .is_some_and(|found| found < self.stamp(id))
     }
 
     /// Makes all existing copies of these nodes' directories stale. The manifest is written last,
     /// so a failure only leaves those copies undetected.
     pub(super) fn renew_stamps(&mut self, nodes: &[NodeId]) {
-        let stamps = nodes.iter().map(|&id| {
+        let warn = |error| tracing::warn!(%error, "cannot mark a node's directory as current");
+        let mut stamps = Vec::new();
+        for &id in nodes {
             let stamp = self.stamp(id).saturating_add(1);
-            self.node(id).set_stamp(stamp).map(|()| (id.0, stamp))
-        });
-        let result = stamps
-            .collect::<Result<Vec<_>, _>>()
-            .and_then(|stamps| self.update(|manifest| manifest.stamps.extend(stamps)));
-        if let Err(error) = result {
-            tracing::warn!(%error, "cannot mark the node directories as current");
+            match self.node(id).set_stamp(stamp) {
+                Ok(()) => stamps.push((id.0, stamp)),
+                Err(error) => warn(error),
+            }
         }
+        self.update(|manifest| manifest.stamps.extend(stamps))
+            .unwrap_or_else(warn);
     }
 
     /// Treats the nodes' directories as current, whatever their age.

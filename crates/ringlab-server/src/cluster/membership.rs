@@ -4,11 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::layout::{Change, ChangeError, Placement, Step};
+use ringlab::store::protocol::layout::{Change, ChangeError, MembershipChange, Placement, Step};
 use ringlab::store::protocol::message::Input;
 use utoipa::IntoParams;
 
 use super::admin::{check_settled, check_unblocked};
+use super::plan::unused_id;
 use super::{Cluster, DataDir, Edit, Plan, Progress, View};
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::config::NODES_MAX;
@@ -109,6 +110,9 @@ impl Cluster {
         {
             // The lost nodes block the current change, which has to end without them first.
             check_unblocked(&view, &lost)?;
+            if !options.force {
+                check_redundant(view.layout.placement(), &lost)?;
+            }
             let take_over = Input::TakeOver(lost.as_slice().into());
             self.submit(view.successor()?, &take_over, |view| {
                 view.has_ended(version)
@@ -118,7 +122,8 @@ impl Cluster {
         check_settled(&view)?;
 
         let (current, before) = view.layout.last_settled();
-        let request = edit.to_request(&before.ring, data_dir.next_id(), &lost)?;
+        let new_id = unused_id(&before.ring, data_dir.next_id());
+        let request = edit.to_request(&before.ring, new_id, &lost)?;
         let leader = view.decider(&lost)?;
         let change = match Change::plan(current + 1, leader, before.clone(), &request) {
             Err(ChangeError::Nothing) => return Ok((Plan::empty(current), before.clone())),
@@ -132,8 +137,8 @@ impl Cluster {
             return Ok((plan, change.after));
         }
         check_unblocked(&view, &lost)?;
-        if plan.share_at_risk > 0.0 && !options.force {
-            return Err(data_at_risk(plan.share_at_risk));
+        if !options.force {
+            check_redundant(before, &lost)?;
         }
         for node in &request.add {
             self.start_node(node.id, data_dir)?;
@@ -173,10 +178,23 @@ impl Cluster {
     }
 }
 
-fn data_at_risk(share: f64) -> ApiError {
-    Code::ChangeBlocked.error(format!(
+/// Fails if an acknowledged write may exist only on the `lost` nodes.
+fn check_redundant(placement: &Placement, lost: &[NodeId]) -> ApiResult<()> {
+    let mut request = MembershipChange::default();
+    request
+        .lost
+        .extend(lost.iter().filter(|&&id| placement.ring.node(id).is_some()));
+    let share = match Change::plan(1, NodeId::default(), placement.clone(), &request) {
+        Err(ChangeError::Nothing) => 0.0,
+        Err(ChangeError::LastStorageNode(_)) => 1.0,
+        planned => Plan::new(&planned?, 0).share_at_risk,
+    };
+    if share == 0.0 {
+        return Ok(());
+    }
+    Err(Code::ChangeBlocked.error(format!(
         "the node is down and may hold the only copy of writes to {:.1}% of the ring; repair its \
          directory, or use force to accept the loss",
         share * 100.0
-    ))
+    )))
 }

@@ -1,6 +1,7 @@
 //! Creates, checks and recovers one node's directory.
 
 use std::fs;
+use std::io::ErrorKind::{NotADirectory, NotFound};
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
@@ -74,12 +75,12 @@ impl NodeDir {
             .cluster
     }
 
+    /// Returns 0 if there is no stamp, and `None` if it cannot be read.
     pub(super) fn stamp(&self) -> Option<u64> {
-        fs::read_to_string(self.path.join(STAMP_FILE))
-            .ok()?
-            .trim()
-            .parse()
-            .ok()
+        match fs::read_to_string(self.path.join(STAMP_FILE)) {
+            Err(error) if matches!(error.kind(), NotFound | NotADirectory) => Some(0),
+            text => text.ok()?.trim().parse().ok(),
+        }
     }
 
     pub(super) fn set_stamp(&self, stamp: u64) -> Result<(), Error> {

@@ -125,6 +125,14 @@ impl NewNode {
     }
 }
 
+/// Returns the first id from `id` on that the ring has never had. A rebuilt manifest can lag it.
+pub(super) fn unused_id(ring: &Ring, mut id: NodeId) -> NodeId {
+    while id.0 < u32::MAX && ring.clone().add(default_spec(id)) == Err(RingError::IdTaken(id)) {
+        id.0 += 1;
+    }
+    id
+}
+
 pub(super) fn default_spec(id: NodeId) -> NodeSpec {
     NodeSpec {
         id,

@@ -30,6 +30,8 @@ pub(crate) struct Status {
     w: u32,
     pub(crate) nodes: Vec<NodeStatus>,
     pub(crate) change: Option<ChangeStatus>,
+    /// The layout version of the latest change that was cancelled since the server started.
+    last_cancelled: Option<u64>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -97,6 +99,11 @@ impl Cluster {
             r: placement.sizes.r,
             w: placement.sizes.w,
             nodes: nodes.collect(),
+            last_cancelled: view
+                .reports
+                .values()
+                .filter_map(|report| report.last_cancelled)
+                .max(),
             change: view.change().map(|change| change_status(&view, change)),
         }
     }

@@ -29,7 +29,7 @@ pub(super) fn start_all(
     ids.iter().try_for_each(|&id| data_dir.node(id).check())?;
     if ids
         .iter()
-        .all(|&id| data_dir.is_stale(id) && data_dir.node(id).stamp().is_some())
+        .all(|&id| data_dir.is_stale(id) && data_dir.node(id).stamp() != Some(0))
     {
         tracing::warn!("every node was restored from an older copy; continuing from there");
         data_dir.accept_rollback()?;
@@ -104,7 +104,8 @@ impl Cluster {
     /// Stops all nodes and waits for them to close their directories.
     pub(crate) async fn stop(self: &Arc<Self>) {
         let stopped = self.exclusively(|cluster, data_dir| {
-            let running: Vec<_> = cluster.view().serving().map(|(id, _)| id).collect();
+            let mut running: Vec<_> = cluster.view().serving().map(|(id, _)| id).collect();
+            running.retain(|&id| !data_dir.is_stale(id));
             cluster.state().nodes.values().for_each(NodeHandle::stop);
             wait_until("the nodes to stop", || {
                 cluster.state().nodes.values().all(NodeHandle::has_exited)
@@ -138,6 +139,7 @@ impl Cluster {
                 .collect();
         }
         for id in wanted {
+            self.stop_if_wiped(id, data_dir);
             let is_due = |node: &NodeHandle| node.has_exited() && node.age() >= RESTART_PAUSE;
             if self.state().nodes.get(&id).is_none_or(is_due) {
                 self.start_node(id, data_dir)?;
@@ -154,6 +156,18 @@ impl Cluster {
             }
         }
         Ok(())
+    }
+
+    /// Stops a node whose directory was deleted or replaced under it. It would keep acknowledging
+    /// writes to open files that no restart can find.
+    fn stop_if_wiped(&self, id: NodeId, data_dir: &DataDir) {
+        if data_dir.is_stale(id)
+            && let Some(node) = self.state().nodes.get(&id)
+            && node.report().is_running()
+        {
+            tracing::error!(node = id.0, "the directory is gone; restarting the node");
+            node.stop();
+        }
     }
 
     /// Ends the current change without any nodes that were wiped during it. They cannot take its

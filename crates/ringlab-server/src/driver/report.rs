@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use ringlab::keyspace::Load;
 use ringlab::store::model::settings::VersionedSettings;
-use ringlab::store::protocol::layout::{ChangeError, Layout};
+use ringlab::store::protocol::layout::{ChangeError, Layout, Step};
 use ringlab::store::protocol::message::{Event, NodeState};
 use ringlab::store::storage::RangeSet;
 use tokio::sync::watch;
@@ -35,6 +35,8 @@ pub(crate) struct Report {
     pub(crate) refusal: Option<(Instant, ChangeError)>,
     /// Keys sent to new owners in the current change.
     pub(crate) keys_copied: u64,
+    /// The latest change that this node rolled back.
+    pub(crate) last_cancelled: Option<u64>,
     pub(crate) counters: Counters,
     published: Instant,
 }
@@ -69,6 +71,7 @@ impl Report {
             failure,
             refusal: None,
             keys_copied: 0,
+            last_cancelled: None,
             counters: Counters::default(),
             published: Instant::now(),
         }
@@ -138,6 +141,11 @@ impl Reporter {
             }
             Event::BatchConfirmed { load, .. } => draft.keys_copied += load.keys,
             Event::ChangeRefused { reason } => draft.refusal = Some((Instant::now(), reason)),
+            Event::StepTaken {
+                version,
+                step: Step::Withdrawn,
+            }
+            | Event::ChangeWithdrawn { version } => draft.last_cancelled = Some(version),
             Event::DiskFull => draft.is_disk_full = true,
             Event::DiskHasRoom => draft.is_disk_full = false,
             Event::DiskFailed { reason } => draft.failure = Some(reason),

@@ -1,0 +1,95 @@
+//! Tokens, browser checks and TLS.
+
+use std::fs;
+use std::io::Write;
+use std::net::Ipv4Addr;
+
+use ringlab_server::Tls;
+use tokio_rustls::rustls::{ClientConfig, ClientConnection, RootCertStore, StreamOwned};
+
+use crate::client::{Response, head};
+use crate::harness::TestServer;
+
+#[test]
+fn every_route_requires_its_token() {
+    let server = TestServer::with(1, |config| {
+        config.token = Some("data".into());
+        config.admin_token = Some("admin".into());
+    });
+    let call = |target: &str, token: &str| {
+        server.send(target, &[&format!("authorization: Bearer {token}")], "")
+    };
+    let document = call("GET /openapi.json", "admin").assert(200).json();
+    for (path, item) in document["paths"].as_object().unwrap() {
+        for (method, operation) in item.as_object().unwrap() {
+            let target = format!("{} {}", method.to_uppercase(), path.replace(['{', '}'], ""));
+            let is_open = path == "/healthz" || path == "/readyz";
+            let is_admin = operation["tags"][0] == "admin"
+                || operation["operationId"]
+                    .as_str()
+                    .unwrap()
+                    .ends_with("_node");
+            server.call(&target).assert(if is_open { 200 } else { 401 });
+            assert_eq!(call(&target, "dat").status == 401, !is_open, "{target}");
+            assert_eq!(call(&target, "data").status == 403, is_admin, "{target}");
+        }
+    }
+    call("PUT /v1/keys/a", "data").assert(204);
+    call("GET /v1/admin/status", "admin").assert(200);
+    assert!(!format!("{:?}", server.config).contains("admin"));
+}
+
+#[test]
+fn a_public_address_needs_a_token() {
+    let mut server = TestServer::stopped(1);
+    server.config.listen.set_ip(Ipv4Addr::UNSPECIFIED.into());
+    server.config.admin_token = Some("admin".into());
+    server.assert_cannot_start("set a token");
+    server.config.token = Some(String::new());
+    server.assert_cannot_start("a token must be");
+    assert!(!server.config.data.exists());
+}
+
+#[test]
+fn foreign_pages_cannot_write() {
+    let server = TestServer::with(1, |config| config.allowed_hosts.push("store.test".into()));
+    for (host, origin, status) in [
+        ("localhost:3000", "http://other.test", 403),
+        ("localhost:3000", "http://localhost:8080", 403),
+        ("localhost:3000", "null", 403),
+        ("localhost.other.test", "http://localhost.other.test", 403),
+        ("localhost:3000", "http://localhost:3000", 201),
+        ("[::1]:3000", "http://[::1]:3000", 201),
+        ("store.test", "https://store.test", 201),
+    ] {
+        let (host, origin) = (format!("host: {host}"), format!("origin: {origin}"));
+        server
+            .send("POST /client/put/a", &[&host, &origin], "value=x")
+            .assert(status);
+    }
+}
+
+#[test]
+fn serves_https() {
+    let mut server = TestServer::stopped(1);
+    let identity = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
+    let [certificate, key] = ["cert.pem", "key.pem"].map(|name| server.scratch.path().join(name));
+    server.config.tls = Some(Tls::new(&certificate, &key));
+    fs::write(certificate, identity.cert.pem()).unwrap();
+    server.assert_cannot_start("key.pem");
+    fs::write(key, identity.signing_key.serialize_pem()).unwrap();
+    server.start();
+
+    let mut roots = RootCertStore::empty();
+    roots.add(identity.cert.der().clone()).unwrap();
+    #[allow(deprecated, reason = "ring is the only provider in this build")]
+    let config = ClientConfig::builder()
+        .with_root_certificates(roots)
+        .with_no_client_auth();
+    let client = ClientConnection::new(config.into(), "localhost".try_into().unwrap()).unwrap();
+    let mut stream = StreamOwned::new(client, server.open(""));
+    stream
+        .write_all(head("PUT /v1/keys/a", &[], 0).as_bytes())
+        .unwrap();
+    Response::read(stream).assert(204);
+}

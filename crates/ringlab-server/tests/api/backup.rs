@@ -1,0 +1,55 @@
+//! Export and import.
+
+use crate::harness::TestServer;
+
+#[test]
+fn a_backup_restores_siblings_and_content_types_in_another_cluster() {
+    let (source, target) = (TestServer::new(3), TestServer::new(1));
+    source.fill(200, &"v".repeat(2000));
+    source.call("DELETE /v1/keys/k0").assert(204);
+    let context = source.get("%FF%0A").context();
+    for content_type in ["content-type: a/b", "content-type: c/d"] {
+        source
+            .send("PUT /v1/keys/%FF%0A", &[&context, content_type], b"\xFF\n")
+            .assert(204);
+    }
+    let backup = source.call("GET /v1/admin/export").assert(200).text();
+
+    target.put("%FF%0A", "replaced").assert(204);
+    for _ in 0..2 {
+        let imported = target
+            .send("POST /v1/admin/import", &[], &backup)
+            .assert(200);
+        assert_eq!(imported.json()["keys"], 200);
+    }
+    let siblings = |server: &TestServer| server.get("%FF%0A").assert(300).json()["siblings"].take();
+    assert_eq!(siblings(&target), siblings(&source));
+    let copy = target.call("GET /v1/admin/export").text();
+    assert!(copy.lines().skip(1).eq(backup.lines().skip(1)));
+}
+
+#[test]
+fn rejects_a_damaged_backup() {
+    let server = TestServer::new(1);
+    let header = r#"{"format":"ringlab-export","version":1}"#;
+    let record = r#"{"key":"a","siblings":[{"value":""}]}"#;
+    for (last, reason) in [
+        ("", "truncated"),
+        (r#"{"end":true,"keys":2}"#, "should have 2 keys"),
+        (r#"{"key":"b","sib"#, "line 3"),
+        (r#"{"key":"b","siblings":[{"value":"!"}]}"#, "base64"),
+        (
+            r#"{"key":"b","siblings":[{"value":"","content_type":"a\nb"}]}"#,
+            "content type",
+        ),
+        (r#"{"format":"ringlab-export","version":2}"#, "version 2"),
+    ] {
+        let response = server.send(
+            "POST /v1/admin/import",
+            &[],
+            [header, record, last].join("\n"),
+        );
+        let message = response.assert_refused(400, "bad_request");
+        assert!(message.contains(reason), "{message}");
+    }
+}

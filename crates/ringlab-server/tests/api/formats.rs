@@ -1,0 +1,35 @@
+//! Released formats keep opening. Never regenerate `tests/fixtures`; add a directory instead.
+
+use std::path::Path;
+
+use crate::harness::{TestServer, read_files, replace_files};
+
+fn assert_has_fixture_keys(server: &TestServer) {
+    assert_eq!(server.list("", 10), ["%FF", "cart", "note"]);
+    assert_eq!(server.get("%FF").body, b"\xF5RL");
+    let note = server.get("note");
+    assert_eq!(note.text(), "hello");
+    assert_eq!(note.header("content-type"), Some("text/plain"));
+    server.get("cart").assert(300);
+}
+
+#[test]
+fn opens_a_version_1_data_directory() {
+    let mut server = TestServer::stopped(1);
+    replace_files(
+        &server.config.data,
+        &read_files(Path::new("tests/fixtures/v1/data")),
+    );
+    server.start();
+    assert_has_fixture_keys(&server);
+}
+
+#[test]
+fn imports_a_version_1_backup() {
+    let server = TestServer::new(1);
+    let backup = std::fs::read("tests/fixtures/v1/export.jsonl").unwrap();
+    server
+        .send("POST /v1/admin/import", &[], backup)
+        .assert(200);
+    assert_has_fixture_keys(&server);
+}

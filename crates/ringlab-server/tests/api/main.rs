@@ -1,0 +1,16 @@
+//! Tests of the HTTP API, on real directories and loopback sockets.
+#![cfg(test)]
+#![cfg(unix)]
+
+mod client;
+mod harness;
+
+mod keys;
+mod classic;
+mod admin;
+mod backup;
+mod recovery;
+mod formats;
+mod access;
+mod limits;
+mod operations;

@@ -1,0 +1,51 @@
+//! Metrics, the OpenAPI document and shutdown.
+
+use std::io::{Read, Write};
+
+use crate::client::Response;
+use crate::harness::TestServer;
+
+#[test]
+fn metrics_count_requests_without_naming_keys() {
+    let server = TestServer::new(1);
+    server.put("secret", "x").assert(204);
+    server.call("secret /secret").assert(404);
+    let text = server.call("GET /metrics").assert(200).text();
+    for sample in [
+        r#"_seconds_count{method="PUT",route="/v1/keys/{key}",status="204"} 1"#,
+        r#"ringlab_node_keys{node="1"} 1"#,
+        r#"ringlab_node_writes_total{node="1"} 1"#,
+        "ringlab_ready 1",
+    ] {
+        assert!(text.contains(sample), "{sample} is not in {text}");
+    }
+    assert!(!text.contains("secret"));
+}
+
+#[test]
+fn every_openapi_reference_resolves() {
+    let response = TestServer::new(1).call("GET /openapi.json").assert(200);
+    let document = response.json();
+    assert!(document["paths"]["/v1/keys/{key}"]["get"]["responses"]["300"].is_object());
+    for rest in response.text().split("\"$ref\":\"#").skip(1) {
+        let pointer = rest.split('"').next().unwrap();
+        assert!(document.pointer(pointer).is_some(), "{pointer}");
+    }
+}
+
+#[test]
+fn shutdown_closes_idle_connections_and_finishes_requests() {
+    let mut server = TestServer::new(3);
+    let mut idle = server.open("");
+    let mut busy =
+        server.open("PUT /v1/keys/a HTTP/1.1\r\nexpect: 100-continue\r\ncontent-length: 3\r\n\r\n");
+    busy.read_exact(&mut [0; "HTTP/1.1 100 Continue\r\n\r\n".len()])
+        .unwrap();
+    server.begin_shutdown();
+    assert_eq!(idle.read(&mut [0]).unwrap(), 0);
+    busy.write_all(b"tea").unwrap();
+    Response::read(busy).assert(204);
+    server.stop();
+    server.start();
+    assert_eq!(server.get("a").text(), "tea");
+}
