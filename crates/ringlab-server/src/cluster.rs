@@ -29,7 +29,7 @@ use tokio::sync::{Mutex, Semaphore};
 use self::data_dir::DataDir;
 pub(crate) use self::membership::ChangeOptions;
 pub(crate) use self::plan::{Edit, NewNode, NodeUpdate, Plan, Progress};
-pub(crate) use self::settings::{SettingList, parse_setting};
+pub(crate) use self::settings::{SettingList, explain_setting, parse_setting};
 pub(crate) use self::status::{NodeCondition, NodeStatus, Status};
 use self::view::View;
 use crate::api_error::{ApiResult, Code};

@@ -4,6 +4,8 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
+use ringlab::store::storage::disk::DiskError;
+
 type Source = Box<dyn std::error::Error + Send + Sync>;
 
 /// An error from starting a server. Its message includes that of its source.
@@ -44,6 +46,14 @@ impl Error {
         Self::Data {
             path: path.to_owned(),
             source: source.into(),
+        }
+    }
+
+    /// Reports a failure to open a directory, without blaming its lock file.
+    pub(crate) fn directory(path: &Path, error: DiskError) -> Self {
+        match error {
+            DiskError::Failed { reason, .. } => Self::data(path, reason),
+            other => Self::data(path, other),
         }
     }
 

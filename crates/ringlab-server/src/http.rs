@@ -97,6 +97,11 @@ async fn unknown_route(uri: Uri) -> Response {
     if !uri.path().starts_with("/v1/") {
         return classic::not_found();
     }
+    if uri.path() == "/v1/keys/" {
+        return Code::BadRequest
+            .error("the key is empty; to list keys, get /v1/keys")
+            .into_response();
+    }
     Code::NotFound
         .error("no such route; see /openapi.json")
         .into_response()

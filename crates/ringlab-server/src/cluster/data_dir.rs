@@ -35,12 +35,12 @@ impl DataDir {
     pub(super) fn open(config: &Config) -> Result<Self, Error> {
         let path = &config.data;
         let settings = super::settings::apply(super::settings::DEFAULT, &config.settings)
-            .map_err(|error| Error::Config(error.to_string()))?;
+            .map_err(|error| Error::Config(super::explain_setting(&error)))?;
         // Refuse a foreign directory before creating the lock file in it.
         if Manifest::read(path)?.is_none() {
             founding::existing_nodes(path)?;
         }
-        let lock = Directory::open(path).map_err(|error| Error::data(path, error))?;
+        let lock = Directory::open(path).map_err(|error| Error::directory(path, error))?;
         let manifest = match Manifest::read(path)? {
             Some(manifest) => manifest,
             None => founding::begin(path, config.nodes, settings)?,

@@ -11,7 +11,7 @@ use utoipa::IntoParams;
 use super::admin::{check_settled, check_unblocked};
 use super::plan::unused_id;
 use super::{Cluster, DataDir, Edit, Plan, Progress, View};
-use crate::api_error::{ApiError, ApiResult, Code};
+use crate::api_error::{ApiResult, Code};
 use crate::config::NODES_MAX;
 
 #[derive(Clone, Copy, IntoParams)]

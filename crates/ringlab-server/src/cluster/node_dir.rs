@@ -55,7 +55,9 @@ impl NodeDir {
             return Ok(());
         }
         match Directory::open(&self.path).map(|disk| self.options().check(&disk)) {
-            Err(error) if Directory::is_locked_error(&error) => Err(Error::data(&self.path, error)),
+            Err(error) if Directory::is_locked_error(&error) => {
+                Err(Error::directory(&self.path, error))
+            }
             Err(_) | Ok(Err(StartError::Open(_) | StartError::InvalidIdentity)) => Ok(()),
             Ok(checked) => checked.map_err(|error| Error::data(&self.path, error)),
         }
@@ -94,7 +96,8 @@ impl NodeDir {
 
     fn resources(&self) -> Result<NodeResources<Directory>, Error> {
         Ok(NodeResources {
-            disk: Directory::open(&self.path).map_err(|error| Error::data(&self.path, error))?,
+            disk: Directory::open(&self.path)
+                .map_err(|error| Error::directory(&self.path, error))?,
             store: LsmSettings {
                 cache_bytes: CACHE_BYTES,
                 ..LsmSettings::DEFAULT

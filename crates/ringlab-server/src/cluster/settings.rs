@@ -52,11 +52,15 @@ impl Cluster {
         let current = self.view().settings();
         let entry = |row: &Row| SettingEntry {
             name: row.name,
-            value: row.unit.text(current.get(row.setting)),
-            default: row.unit.text(DEFAULT.get(row.setting)),
+            value: format_value(row.unit, current.get(row.setting)),
+            default: format_value(row.unit, DEFAULT.get(row.setting)),
             allowed: match row.unit {
                 Unit::Choice(options) => options.join(", "),
-                unit => format!("{} to {}", unit.text(row.least), unit.text(row.most)),
+                unit => format!(
+                    "{} to {}",
+                    format_value(unit, row.least),
+                    format_value(unit, row.most)
+                ),
             },
             description: row.setting.description(),
         };
@@ -111,4 +115,24 @@ impl Cluster {
         let ring = view.layout.reads().clone();
         Ok(changes_layout.then_some((version, Placement { ring, sizes })))
     }
+}
+
+/// Formats a value with the largest suffix that represents it exactly.
+fn format_value(unit: Unit, value: u64) -> String {
+    let scaled = ["d", "h", "min", "s", "GiB", "MiB", "KiB"]
+        .into_iter()
+        .find_map(|suffix| {
+            let size = unit.parse(&format!("1 {suffix}"))?;
+            (value > 0 && value.is_multiple_of(size)).then(|| format!("{} {suffix}", value / size))
+        });
+    scaled.unwrap_or_else(|| unit.text(value))
+}
+
+/// Explains an invalid setting, and lists the valid names after an unknown one.
+pub(crate) fn explain_setting(error: &SettingError) -> String {
+    if !matches!(error, SettingError::Unknown { .. }) {
+        return error.to_string();
+    }
+    let names: Vec<_> = TABLE.iter().map(|row| row.name).collect();
+    format!("{error}; the settings are {}", names.join(", "))
 }

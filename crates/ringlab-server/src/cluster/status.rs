@@ -179,7 +179,12 @@ fn change_status(view: &View, change: &Change) -> ChangeStatus {
             problem(id, view.reports.get(&id)?)?
         ))
     });
-    let keys_copied = view.reports.values().map(|report| report.keys_copied).sum();
+    let keys_copied = view
+        .reports
+        .values()
+        .filter(|report| report.unsynced_version == change.version)
+        .map(|report| report.keys_copied)
+        .sum();
     ChangeStatus {
         layout: change.version,
         phase: match stage.step {
@@ -190,7 +195,13 @@ fn change_status(view: &View, change: &Change) -> ChangeStatus {
             Step::Retired | Step::Released => "retire",
         },
         keys_copied,
-        keys_estimated: Plan::new(change, view.estimated_keys()).keys_estimated,
+        keys_estimated: if stage.step == Step::Announced {
+            Plan::new(change, view.estimated_keys())
+                .keys_estimated
+                .max(keys_copied)
+        } else {
+            keys_copied
+        },
         waiting_for: waiting.iter().map(|id| id.0).collect(),
         remedy: check_unblocked(view, &[])
             .err()

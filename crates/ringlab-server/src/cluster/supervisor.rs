@@ -145,7 +145,7 @@ impl Cluster {
                 self.start_node(id, data_dir)?;
             }
         }
-        self.bypass_wiped_nodes(&view);
+        self.rescue_change(&view);
         data_dir.record_layout_version(version)?;
         if is_current && view.is_settled() {
             for (&id, report) in &view.reports {
@@ -170,16 +170,23 @@ impl Cluster {
         }
     }
 
-    /// Ends the current change without any nodes that were wiped during it. They cannot take its
-    /// remaining steps, and can refill themselves only from a settled layout.
-    fn bypass_wiped_nodes(&self, view: &View) {
+    /// Has another node take over the current change if its leader has forgotten it or a
+    /// participant was wiped. Such a change cannot finish, and a wiped node cannot refill until then.
+    fn rescue_change(&self, view: &View) {
+        let Some(lead) = view.layout.lead() else {
+            return;
+        };
+        // The view may hold a report from just before the leader announced the change.
+        let is_forgotten = self.state().nodes.get(&lead.leader).is_some_and(|leader| {
+            let report = leader.report();
+            report.is_serving() && report.unsynced_version < view.layout.stage().version
+        });
         let wiped = view
             .reports
             .iter()
             .filter(|(id, report)| report.is_wiped() && view.layout.has(**id));
         let wiped: Arc<[NodeId]> = wiped.map(|(&id, _)| id).collect();
-        if !wiped.is_empty()
-            && view.layout.change().is_some()
+        if (is_forgotten || !wiped.is_empty())
             && let Err(error) = view
                 .successor()
                 .and_then(|node| self.send(node, Job::Admin(Input::TakeOver(wiped))))

@@ -88,8 +88,13 @@ impl View {
 
     /// Returns a node that can take over the current change.
     pub(super) fn successor(&self) -> ApiResult<NodeId> {
-        let knows_change =
-            |report: &Report| report.layout.as_ref().and_then(Layout::change).is_some();
+        let knows_change = |report: &Report| {
+            report
+                .layout
+                .as_ref()
+                .and_then(Layout::change)
+                .is_some_and(|change| change.version == self.layout.stage().version)
+        };
         self.serving()
             .find_map(|(id, report)| knows_change(report).then_some(id))
             .ok_or_else(no_node)
@@ -114,7 +119,7 @@ impl View {
             let is_complete =
                 |report: &&Report| report.is_serving() && report.incomplete.is_empty();
             if let Some(report) = self.reports.get(&id).filter(is_complete) {
-                keys += report.load.keys;
+                keys += report.settled_keys;
                 shares += share(&ranges);
             }
         }

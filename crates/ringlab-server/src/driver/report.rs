@@ -22,7 +22,11 @@ pub(crate) struct Report {
     /// The settings as of the last sync.
     pub(crate) settings: VersionedSettings,
     pub(crate) has_deferred_change: bool,
+    /// The layout version in memory, which may be ahead of `layout`.
+    pub(crate) unsynced_version: u64,
     pub(crate) load: Load,
+    /// The number of keys when no change was last in progress.
+    pub(crate) settled_keys: u64,
     pub(crate) hints: usize,
     /// The ranges that the node must resync before it serves them.
     pub(crate) incomplete: RangeSet,
@@ -33,7 +37,7 @@ pub(crate) struct Report {
     pub(crate) failure: Option<String>,
     /// The latest refusal of an operator's input.
     pub(crate) refusal: Option<(Instant, ChangeError)>,
-    /// Keys sent to new owners in the current change.
+    /// Keys sent to new owners in the change to `unsynced_version`.
     pub(crate) keys_copied: u64,
     /// The latest change that this node rolled back.
     pub(crate) last_cancelled: Option<u64>,
@@ -63,7 +67,9 @@ impl Report {
             layout: None,
             settings: VersionedSettings::default(),
             has_deferred_change: false,
+            unsynced_version: 0,
             load: Load::default(),
+            settled_keys: 0,
             hints: 0,
             incomplete: RangeSet::default(),
             unrecoverable: RangeSet::default(),
@@ -94,7 +100,8 @@ impl Report {
 
 impl Reporter {
     pub(super) fn new(node: &Node) -> (Self, watch::Receiver<Report>) {
-        let draft = Report::new(None);
+        let mut draft = Report::new(None);
+        draft.settled_keys = node.load().keys;
         let (sender, receiver) = watch::channel(draft.clone());
         let mut reporter = Self { draft, sender };
         reporter.publish(node, true);
@@ -120,6 +127,10 @@ impl Reporter {
             draft.has_deferred_change = node.deferred_change().is_some();
         }
         if node.layout().and_then(Layout::change).is_none() {
+            draft.settled_keys = node.load().keys;
+        }
+        let version = node.layout().map_or(0, |layout| layout.stage().version);
+        if std::mem::replace(&mut draft.unsynced_version, version) != version {
             draft.keys_copied = 0;
         }
         draft.load = node.load();
@@ -176,7 +187,7 @@ fn log(event: &Event) {
         Event::Whole => info!("resync finished"),
         Event::ChangeBegan { version, .. } => info!(layout = version, "change started"),
         Event::ChangeWithdrawn { version } => info!(layout = version, "change cancelled"),
-        Event::ChangeEnded { version } => info!(layout = version, "change finished"),
+        Event::ChangeEnded { version } => info!(layout = version, "layout settled"),
         Event::ChangeStuck { version, waiting } => {
             warn!(layout = version, ?waiting, "change blocked")
         }
@@ -184,7 +195,7 @@ fn log(event: &Event) {
             layout = version,
             "lost nodes may have held the only copy of some writes"
         ),
-        Event::SettingsAdopted { epoch } => info!(epoch, "settings changed"),
+        Event::SettingsAdopted { epoch: epoch @ 1.. } => info!(epoch, "settings changed"),
         Event::HintsExpired { expired } => warn!(expired, "hints expired undelivered"),
         Event::Down { node, .. } => warn!(peer = node.0, "peer is down"),
         Event::Cleared { node, .. } => info!(peer = node.0, "peer is up"),

@@ -17,7 +17,8 @@ use super::query::Query;
 use super::{App, AppState, Routes};
 use crate::api_error::{ApiError, ApiResult};
 use crate::cluster::{
-    ChangeOptions, Edit, NewNode, NodeUpdate, Plan, Progress, SettingList, Status, parse_setting,
+    ChangeOptions, Edit, NewNode, NodeUpdate, Plan, Progress, SettingList, Status, explain_setting,
+    parse_setting,
 };
 
 const BODY_BYTES_MAX: usize = 16 << 10;
@@ -149,7 +150,7 @@ async fn change_settings(State(app): AppState, uri: Uri, body: Body) -> Reply<Se
     });
     let values = values
         .collect::<Result<_, _>>()
-        .map_err(ApiError::bad_request)?;
+        .map_err(|error| ApiError::bad_request(explain_setting(&error)))?;
     let progress = app.cluster.change_settings(values, wait).await?;
     Ok((status_code(progress), Json(app.cluster.settings())))
 }

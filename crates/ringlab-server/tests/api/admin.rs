@@ -201,6 +201,7 @@ fn settings_change_together_and_survive_a_restart() {
         .set(&json!({"value-bytes-max": "2 KiB", "w": 3, "gossip": false}))
         .assert(200)
         .json();
+    assert!(after.to_string().contains(r#""value":"2 KiB""#));
     server.put("a", [0; 2049]).assert_refused(413, "too_large");
     server.restart_without(&[]);
     assert_eq!(server.status()["w"], 3);

@@ -83,6 +83,7 @@ fn racing_writes_without_a_context_leave_one_value() {
 fn rejects_invalid_requests_without_writing() {
     let server = TestServer::new(3);
     for key in [
+        "",
         "a?w=0",
         "a?w=4",
         "a?r=x",
