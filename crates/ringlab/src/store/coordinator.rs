@@ -169,11 +169,17 @@ impl Coordinator {
             generation: self.generations.get(&node).copied().unwrap_or_default(),
         };
         let issuers = candidates.into_iter().map(to_issuer).collect();
+        // A tombstone with a truncated context would let a stale replica's value survive it.
+        let clock_pairs = if value.is_some() {
+            view.settings.clock_pairs
+        } else {
+            u32::MAX
+        };
         let write = NewVersion {
             context,
             value,
             merge: config.merge,
-            clock_pairs: view.settings.clock_pairs,
+            clock_pairs,
             siblings_max: view.settings.siblings_max,
         };
         Request::Put(Put::begin(id, stage, key, write, quorum, issuers, out))
