@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use ringlab::message::{Command, Effect, Input, Options, Outcome, RequestId, TimerId};
+use ringlab::message::{Command, Effect, Event, Input, Options, Outcome, RequestId, TimerId};
 use ringlab::node::Node;
 use ringlab::pair::Key;
 use ringlab::ring::NodeId;
@@ -20,6 +20,8 @@ use ringlab_disk::directory::Directory;
 pub struct Cluster {
     /// The running nodes. Inputs for any other node are dropped.
     pub nodes: BTreeMap<NodeId, Node<Directory>>,
+    /// The events that nodes have emitted.
+    pub events: Vec<Event>,
     timers: BTreeMap<(NodeId, TimerId), Instant>,
     now: Instant,
     next_request: u64,
@@ -32,6 +34,7 @@ impl Cluster {
         let inputs = nodes.iter().map(|node| (node.id(), Input::Start)).collect();
         let mut cluster = Self {
             nodes: nodes.into_iter().map(|node| (node.id(), node)).collect(),
+            events: Vec::new(),
             timers: BTreeMap::new(),
             now: Instant::ZERO,
             next_request: 0,
@@ -41,29 +44,55 @@ impl Cluster {
         cluster
     }
 
-    /// Gives `input` to node 1 and runs for two virtual seconds, twice the request deadline.
+    /// Starts one more node.
+    pub fn add(&mut self, node: Node<Directory>) {
+        let id = node.id();
+        self.timers.retain(|(owner, _), _| *owner != id);
+        self.nodes.insert(id, node);
+        self.drain([(id, Input::Start)].into());
+    }
+
+    /// Returns the virtual time.
+    pub fn now(&self) -> Instant {
+        self.now
+    }
+
+    /// Submits `input` to node 1.
     pub fn submit(&mut self, input: Input) {
-        self.drain([(NodeId(1), input)].into());
+        self.submit_to(NodeId(1), input);
+    }
+
+    /// Gives `input` to `node` and runs for two virtual seconds, twice the request deadline.
+    pub fn submit_to(&mut self, node: NodeId, input: Input) {
+        self.drain([(node, input)].into());
         self.advance(Duration::from_secs(2));
     }
 
     /// Runs a command and returns the key's siblings. Panics if the request fails.
     pub fn request(&mut self, command: Command) -> Siblings {
+        match self.request_via(NodeId(1), command) {
+            Some(Outcome::Stored(answer) | Outcome::Values(answer)) => answer.siblings,
+            other => panic!("request failed: {other:?}"),
+        }
+    }
+
+    /// Runs a command on `coordinator` and returns its reply, if any.
+    pub fn request_via(&mut self, coordinator: NodeId, command: Command) -> Option<Outcome> {
         self.next_request += 1;
         let id = RequestId {
             number: self.next_request,
             leg: 0,
         };
         let options = Options::default();
-        self.submit(Input::Request {
-            id,
-            command,
-            options,
-        });
-        match self.last_outcome.take() {
-            Some(Outcome::Stored(answer) | Outcome::Values(answer)) => answer.siblings,
-            other => panic!("request failed: {other:?}"),
-        }
+        self.submit_to(
+            coordinator,
+            Input::Request {
+                id,
+                command,
+                options,
+            },
+        );
+        self.last_outcome.take()
     }
 
     /// Advances the clock, firing timers in order.
@@ -99,7 +128,8 @@ impl Cluster {
                     Effect::CancelTimer(id) => {
                         self.timers.remove(&(from, id));
                     }
-                    Effect::Append { .. } | Effect::Stored(_) | Effect::Observe(_) => {}
+                    Effect::Observe(event) => self.events.push(event),
+                    Effect::Append { .. } | Effect::Stored(_) => {}
                 }
             }
         }

@@ -15,6 +15,7 @@ use ringlab::store::protocol::message::{Command, Event, Outcome, RequestId};
 
 use super::{Action, Setup, User};
 use crate::world::cluster::{Cluster, Node, Observation};
+use crate::world::disk::IDENTITY_FILE;
 use crate::world::network::{LinkSelector, NetworkFault};
 use crate::world::origin::{node_spec, steady_cluster, uniform_ring};
 
@@ -276,7 +277,7 @@ impl Runner {
         let mut lines = Vec::new();
         if let Some(disk) = self.cluster.disk(node) {
             let mut disk = disk.borrow_mut();
-            for (name, bytes) in disk.files() {
+            for (name, bytes) in disk.files().filter(|(name, _)| *name != IDENTITY_FILE) {
                 lines.push(format!("{name}: {bytes} bytes"));
             }
             lines.push(format!("read {} times", disk.take_reads()));

@@ -8,6 +8,7 @@ use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::message::Record;
 
+pub(crate) use simulated::IDENTITY_FILE;
 pub use simulated::{DiskFaultCounts, DiskFaults, MILLION, SimulatedDisk};
 
 /// Latency and throughput of a healthy disk.

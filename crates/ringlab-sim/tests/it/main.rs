@@ -17,6 +17,7 @@ mod quorum_config;
 mod refusals;
 mod replacement;
 mod requests;
+mod restored_disks;
 #[cfg(not(target_arch = "wasm32"))]
 mod setting_toggles;
 mod settings;

@@ -8,10 +8,11 @@ use ringlab::ring::{NodeId, Ring};
 use ringlab::sorted::SortedMap;
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::Settings;
-use ringlab::store::model::version::Siblings;
-use ringlab::store::node::{NodeResources, OpenError};
+use ringlab::store::model::version::{ClusterId, Siblings};
+use ringlab::store::node::{NodeResources, OpenError, StartError, StartOptions};
 use ringlab::store::protocol::layout::Layout;
-use ringlab::store::protocol::message::{AppendId, Input, Record};
+use ringlab::store::protocol::message::{AppendId, Input, Random, Record};
+use ringlab::time::Instant;
 
 use super::{Cluster, Node, NodeDisk, Observation, ScheduledEvent};
 use crate::world::disk::{DiskFaults, DiskOptions, SimulatedDisk};
@@ -68,11 +69,35 @@ impl Cluster {
     ///
     /// Fails if the node cannot recover its state. It then stays down, and can be wiped.
     pub fn restart(&mut self, id: NodeId) -> Result<(), OpenError> {
+        let settings = self.settings;
+        self.restart_with(id, |resources| Node::open(id, settings, resources))
+    }
+
+    /// Restarts a crashed node as a server does, through `Node::recover`. Unlike
+    /// [`restart`](Self::restart), this refills a wiped node and is safe after
+    /// [`roll_back`](Self::roll_back).
+    ///
+    /// # Errors
+    ///
+    /// Fails if the disk is refused or the node cannot recover its state. It then stays down.
+    pub fn recover(&mut self, id: NodeId) -> Result<(), StartError> {
+        let (time, entropy) = (self.now.since(Instant::ZERO), self.rng.next_u64());
+        let mut options = StartOptions::new(id, ClusterId(self.seed), time, entropy);
+        options.peers = self.hosts.keys().copied().collect();
+        let settings = self.settings;
+        self.restart_with(id, |resources| Node::recover(&options, settings, resources))
+    }
+
+    fn restart_with<E>(
+        &mut self,
+        id: NodeId,
+        open: impl FnOnce(NodeResources<NodeDisk>) -> Result<Node, E>,
+    ) -> Result<(), E> {
         let Some(host) = self.hosts.get(&id).filter(|host| host.is_down) else {
             return Ok(());
         };
         let disk = host.disk.clone();
-        let node = match Node::open(id, self.settings, self.machine(disk.clone())) {
+        let node = match open(self.machine(disk.clone())) {
             Ok(node) => node,
             Err(error) => {
                 // The power may have failed again during recovery.
@@ -92,6 +117,16 @@ impl Cluster {
         if let Some(host) = self.hosts.get(&node) {
             host.disk.borrow_mut().wipe();
             self.record(|| Observation::Wiped(node));
+        }
+    }
+
+    /// Crashes a node and replaces its disk with `copy`, as if restored from a backup. Does nothing
+    /// for an unknown node.
+    pub fn roll_back(&mut self, node: NodeId, mut copy: SimulatedDisk) {
+        self.crash(node);
+        if let Some(host) = self.hosts.get(&node) {
+            copy.crash();
+            host.disk.replace(copy);
         }
     }
 

@@ -17,6 +17,8 @@ use crate::world::random::SimRng;
 const LOG_SUFFIXES: [&str; 2] = [".log", ".journal"];
 /// The suffix of table files, whose unreadable parts a node resyncs from other replicas.
 const TABLE_SUFFIX: &str = ".table";
+/// The file that names a disk's owner. Scenario output predates it, and leaves out it and its reads.
+pub(crate) const IDENTITY_FILE: &str = "identity";
 /// The unit of atomic writes.
 const SECTOR_BYTES: usize = 512;
 /// The denominator of all fault probabilities.
@@ -241,7 +243,7 @@ impl SimulatedDisk {
         files.map(|(name, file)| (name.as_str(), file.bytes.len()))
     }
 
-    /// Returns the number of reads since the last call.
+    /// Returns the number of reads since the last call, except those of the identity file.
     pub fn take_reads(&mut self) -> u64 {
         self.reads.take()
     }
@@ -418,7 +420,8 @@ impl Disk for SimulatedDisk {
     }
 
     fn read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> Result<(), DiskError> {
-        self.reads.set(self.reads.get() + 1);
+        self.reads
+            .set(self.reads.get() + u64::from(name != IDENTITY_FILE));
         self.maybe_fail(name, Operation::Read, self.faults.read_error)?;
         let file = self.file(name)?;
         let read = offset as usize..offset as usize + bytes.len();

@@ -2,9 +2,10 @@
 
 use ringlab::ring::{NodeId, NodeSpec};
 use ringlab::store::model::settings::{AntiEntropy, Setting};
+use ringlab::store::node::StartError;
 use ringlab::store::protocol::layout::MembershipChange;
 use ringlab::store::protocol::message::TimerId;
-use ringlab_sim::world::disk::MILLION;
+use ringlab_sim::world::disk::{MILLION, SimulatedDisk};
 use ringlab_sim::world::network::NetworkFault;
 
 use super::setup::{DISK_JITTER, TAIL_LATENCY, spec};
@@ -93,6 +94,14 @@ impl TestCluster {
             let detail = format!("{node:?} failed to restart: {error}");
             self.checks.violate(Check::AcknowledgedIsStored, detail);
         }
+    }
+
+    pub(crate) fn recover(&mut self, node: NodeId) -> Result<(), StartError> {
+        self.drive(|cluster| cluster.recover(node))
+    }
+
+    pub(crate) fn roll_back(&mut self, node: NodeId, copy: SimulatedDisk) {
+        self.drive(|cluster| cluster.roll_back(node, copy));
     }
 
     pub(crate) fn wipe(&mut self, node: NodeId) {

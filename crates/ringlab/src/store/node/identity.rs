@@ -116,8 +116,7 @@ impl Identity {
 
 /// Fails if a node has ever run on `disk`.
 pub(super) fn check_unused(disk: &impl Disk) -> Result<(), StartError> {
-    let is_used =
-        |name: &String| name == FILE || is_engine_file(name) || Journal::shows_use(disk, name);
+    let is_used = |name: &String| name == FILE || is_engine_file(name) || Journal::is_log(name);
     let used = disk.list()?.into_iter().find(is_used);
     used.map_or(Ok(()), |name| Err(StartError::AlreadyUsed(name)))
 }

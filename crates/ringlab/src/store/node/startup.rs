@@ -86,6 +86,9 @@ fn format_with(
     settings: Option<VersionedSettings>,
 ) -> Result<(), StartError> {
     check_unused(disk)?;
+    if let Some(name) = Journal::overwritten_by_format(disk) {
+        return Err(StartError::AlreadyUsed(name.into()));
+    }
     let layout = Entry::Layout(layout.stage().version, layout.placement().clone());
     let mut entries = vec![Entry::Generation(0), layout];
     entries.extend(settings.map(Entry::Settings));

@@ -88,7 +88,7 @@ impl Journal {
         // Start a new log, because the old one may end in a torn record.
         let snapshot_bytes = write_snapshot(disk, number + 1, &state.entries())?;
         for name in disk.list()? {
-            if LOGS.number_of(&name).is_some() {
+            if Self::is_log(&name) {
                 disk.delete(&name)?;
             }
         }
@@ -113,15 +113,17 @@ impl Journal {
         Ok(Some((number, state)))
     }
 
-    /// Returns whether `name` is a journal file other than the one that [`Self::format`] leaves.
-    pub(crate) fn shows_use(disk: &impl Disk, name: &str) -> bool {
-        if name != SNAPSHOT {
-            return LOGS.number_of(name).is_some();
+    /// Returns whether `name` is one of the journal's logs.
+    pub(crate) fn is_log(name: &str) -> bool {
+        LOGS.number_of(name).is_some()
+    }
+
+    /// Returns the file that [`Self::format`] would overwrite, unless an earlier call wrote it.
+    pub(crate) fn overwritten_by_format(disk: &impl Disk) -> Option<&'static str> {
+        match read_snapshot(disk) {
+            Ok((FIRST_LOG, _)) | Err(JournalError::Disk(DiskError::Missing { .. })) => None,
+            _ => Some(SNAPSHOT),
         }
-        // The entries are not read, because they include the whole ring.
-        let mut header = [0; 2];
-        let read = disk.read(SNAPSHOT, 0, &mut header);
-        read.is_err() || header.map(u64::from) != [FORMAT_VERSION, FIRST_LOG]
     }
 
     /// Writes the initial snapshot to an empty disk.

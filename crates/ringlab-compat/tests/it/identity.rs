@@ -1,0 +1,109 @@
+//! A directory opens only as the node, cluster and format that it records.
+
+use std::fs;
+
+use ringlab::ring::NodeId;
+use ringlab::store::model::settings::{Setting, Settings};
+use ringlab::store::model::version::ClusterId;
+use ringlab::store::node::{Identity, Node, StartError, StartOptions, format};
+
+use crate::directories::{Directories, Files, files};
+
+fn fixture(path: &str) -> Files {
+    files(format!("{}/fixtures/{path}", env!("CARGO_MANIFEST_DIR")))
+}
+
+/// Returns why the directory of node 1 is refused, and checks that it is unchanged.
+fn refusal(dirs: &mut Directories, edit: impl FnOnce(&mut StartOptions)) -> StartError {
+    dirs.stop(1);
+    let (before, mut options) = (files(dirs.path(1)), dirs.options(1));
+    edit(&mut options);
+    let error = Node::recover(&options, Settings::DEFAULT, dirs.disk(1)).unwrap_err();
+    if !matches!(error, StartError::WrongCluster { .. }) {
+        let plain = Node::open(options.node, Settings::DEFAULT, dirs.disk(1)).unwrap_err();
+        assert!(plain.to_string().ends_with(&error.to_string()), "{plain}");
+    }
+    assert_eq!(files(dirs.path(1)), before);
+    error
+}
+
+#[test]
+fn other_node_or_cluster_is_refused() {
+    let mut dirs = Directories::create(2, &[]);
+    dirs.put(1, "cart", "tea");
+    let (expected, found) = (NodeId(2), NodeId(1));
+    let error = refusal(&mut dirs, |options| options.node = expected);
+    assert_eq!(error, StartError::WrongNode { expected, found });
+    let (expected, found) = (ClusterId(8), ClusterId(7));
+    let error = refusal(&mut dirs, |options| options.cluster = expected);
+    assert_eq!(error, StartError::WrongCluster { expected, found });
+}
+
+#[test]
+fn newer_format_or_corrupt_identity_is_refused() {
+    let mut dirs = Directories::create(1, &[]);
+    for (text, expected) in [
+        ("ringlab-format 3\nunknown", StartError::NewerFormat(3)),
+        ("ringlab-format 2\nnode 1\nclu", StartError::InvalidIdentity),
+        ("", StartError::InvalidIdentity),
+    ] {
+        fs::write(dirs.path(1).join("identity"), text).unwrap();
+        assert_eq!(refusal(&mut dirs, |_| {}), expected);
+    }
+}
+
+#[test]
+fn used_directory_is_not_formatted() {
+    let mut dirs = Directories::create(1, &[]);
+    dirs.restart(1);
+    let (layout, settings) = (dirs.node(1).layout().unwrap().clone(), Settings::DEFAULT);
+    let foreign = Files::from([("node".into(), b"#!/bin/sh".into())]);
+    for used in [
+        files(dirs.path(1)),
+        fixture("1719b52/node-1"),
+        foreign.clone(),
+    ] {
+        dirs.restore(1, &used);
+        assert!(format(&mut dirs.disk(1).disk, &layout).is_err());
+        if used != foreign {
+            assert!(Node::bootstrap(NodeId(1), settings, layout.clone(), dirs.disk(1)).is_err());
+        }
+        let created = Node::create(&dirs.options(1), settings, layout.clone(), dirs.disk(1));
+        assert!(matches!(created, Err(StartError::AlreadyUsed(_))));
+        assert_eq!(files(dirs.path(1)), used);
+    }
+}
+
+#[test]
+fn v1_directories_are_adopted_only_by_their_owners() {
+    let mut dirs = Directories::empty();
+    for id in 1..=3 {
+        dirs.restore(id, &fixture(&format!("1719b52/node-{id}")));
+    }
+    for expected in [2, 3, 9].map(NodeId) {
+        let found = NodeId(1);
+        let error = refusal(&mut dirs, |options| options.node = expected);
+        assert_eq!(error, StartError::WrongNode { expected, found });
+    }
+    (1..=3).for_each(|id| dirs.restart(id));
+    dirs.settle();
+    assert!((1..=3).all(|id| dirs.node(id).hints() == 0));
+    assert_eq!(dirs.get(3, "cart").unwrap(), "coffee,tea");
+    dirs.stop(1);
+    let identity = Identity::read(&dirs.disk(1).disk).unwrap().unwrap();
+    assert_eq!(identity.cluster, Some(ClusterId(7)));
+}
+
+#[test]
+fn new_and_v2_directories_keep_data_and_founding_settings() {
+    let mut dirs = Directories::create(1, &[(Setting::SiblingsMax, 17)]);
+    dirs.put(1, "cart", "tea");
+    dirs.restart(1);
+    dirs.put(1, "cart", "coffee");
+    for copy in [files(dirs.path(1)), fixture("directory-v2/node-1")] {
+        dirs.restore(1, &copy);
+        dirs.restart(1);
+        assert_eq!(dirs.node(1).settings().siblings_max, 17);
+        assert_eq!(dirs.get(1, "cart").unwrap(), "coffee,tea");
+    }
+}

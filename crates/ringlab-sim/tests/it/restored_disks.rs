@@ -1,0 +1,93 @@
+//! Tests of nodes that start from an older copy of their disk, another node's disk or an empty one.
+
+#[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+use wasm_bindgen_test::wasm_bindgen_test as test;
+
+use std::time::Duration;
+
+use ringlab::ring::NodeId;
+use ringlab::store::model::settings::AntiEntropy;
+use ringlab::store::node::StartError;
+use ringlab::store::protocol::layout::MembershipChange;
+
+use crate::harness::{Check, RARE_LOSS, Setup, TestCluster, assert_caught, for_each_seed};
+
+const SEEDS: u64 = 6;
+
+fn loaded_cluster(seed: u64) -> TestCluster {
+    let mut cluster = TestCluster::new(Setup {
+        loss: RARE_LOSS,
+        ..Setup::new(seed, 4)
+    });
+    cluster.run_requests(40);
+    cluster
+}
+
+/// Starts a node from the same copy of its disk three times, with requests in between.
+fn with_rollbacks(seed: u64, start: fn(&mut TestCluster, NodeId)) -> TestCluster {
+    let mut cluster = loaded_cluster(seed);
+    let node = NodeId(cluster.random_below(4) as u32);
+    let copy = cluster.disk(node).clone();
+    for _ in 0..3 {
+        cluster.roll_back(node, copy.clone());
+        start(&mut cluster, node);
+        cluster.run_requests(60);
+    }
+    cluster.repair(
+        AntiEntropy::new(Duration::from_millis(500), 16).unwrap(),
+        40,
+    );
+    cluster.check_final_state();
+    cluster
+}
+
+#[test]
+fn older_copy_loses_no_write() {
+    for_each_seed(SEEDS, |seed| {
+        with_rollbacks(seed, |cluster, node| cluster.recover(node).unwrap())
+    });
+}
+
+#[test]
+fn catches_older_copy_without_entropy() {
+    assert_caught(Check::DotsUnique, SEEDS, |seed| {
+        with_rollbacks(seed, TestCluster::restart)
+    });
+}
+
+#[test]
+fn disk_of_another_node_is_refused() {
+    let mut cluster = loaded_cluster(1);
+    let (expected, found) = (NodeId(0), NodeId(1));
+    let copy = cluster.disk(found).clone();
+    cluster.roll_back(expected, copy);
+    assert_eq!(
+        cluster.recover(expected),
+        Err(StartError::WrongNode { expected, found })
+    );
+}
+
+#[test]
+fn every_node_is_wiped_and_refilled_under_load() {
+    for_each_seed(SEEDS, |seed| {
+        let mut cluster = loaded_cluster(seed);
+        for node in (0..4).map(NodeId) {
+            cluster.wipe(node);
+            cluster.recover(node).unwrap();
+            cluster.run_requests(40);
+            assert!(cluster.has_converged() && cluster.node(node).is_storage_healthy());
+        }
+        let add = cluster.new_nodes(&[1_000]);
+        cluster.request_change(
+            NodeId(0),
+            MembershipChange {
+                add,
+                ..MembershipChange::default()
+            },
+        );
+        cluster.run_requests(40);
+        assert!(cluster.has_converged());
+        cluster.check_final_state();
+        cluster
+    });
+}
