@@ -52,6 +52,7 @@ impl Error {
     /// Reports a failure to open a directory, without blaming its lock file.
     pub(crate) fn directory(path: &Path, error: DiskError) -> Self {
         match error {
+            _ if path.is_file() => Self::data(path, "it is not a directory; move it away"),
             DiskError::Failed { reason, .. } => Self::data(path, reason),
             other => Self::data(path, other),
         }

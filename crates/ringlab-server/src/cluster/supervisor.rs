@@ -171,7 +171,7 @@ impl Cluster {
     }
 
     /// Has another node take over the current change if its leader has forgotten it or a
-    /// participant was wiped. Such a change cannot finish, and a wiped node cannot refill until then.
+    /// participant was wiped. It would otherwise never end, nor let the wiped node refill.
     fn rescue_change(&self, view: &View) {
         let Some(lead) = view.layout.lead() else {
             return;

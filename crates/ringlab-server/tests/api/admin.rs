@@ -87,6 +87,11 @@ fn a_dead_node_blocks_changes_until_it_is_replaced() {
     server.fill(20, "v");
     server.restart_without(&[1]);
     assert_eq!(server.nodes("state"), ["down", "live", "live"]);
+    assert!(
+        server.nodes("problem")[0]
+            .to_string()
+            .contains("not a directory")
+    );
     server.assert_filled(20, "v");
     for blocked in [
         server.call("POST /v1/admin/nodes"),
