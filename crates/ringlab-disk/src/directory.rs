@@ -192,6 +192,9 @@ impl Disk for Directory {
 
 /// Durably creates `path` and any missing ancestors.
 fn make_directory(path: &Path) -> io::Result<()> {
+    if path.exists() && !path.is_dir() {
+        return Err(ErrorKind::NotADirectory.into());
+    }
     let missing: Vec<&Path> = path.ancestors().take_while(|path| !path.exists()).collect();
     fs::create_dir_all(path)?;
     if missing.is_empty() {

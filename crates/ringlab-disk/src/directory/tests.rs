@@ -105,3 +105,10 @@ fn foreign_files_are_left_alone() {
         assert_eq!(fs::read_to_string(folder.path().join(name)).unwrap(), name);
     }
 }
+
+#[test]
+fn plain_file_is_not_a_directory() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let error = Directory::open(file.path()).unwrap_err();
+    assert!(error.to_string().contains("not a directory"), "{error}");
+}
