@@ -62,20 +62,11 @@ pub(super) fn tamper(bug: InjectedBug, from: NodeId, to: NodeId, message: Messag
             }
             Some(message)
         }
-        (
-            InjectedBug::DigestsMisread,
-            Message::AntiEntropy(AntiEntropyMessage::Digests {
-                question,
-                height,
-                mut digests,
-            }),
-        ) => {
-            digests.iter_mut().for_each(|(_, digest)| *digest ^= 1);
-            Some(Message::AntiEntropy(AntiEntropyMessage::Digests {
-                question,
-                height,
-                digests,
-            }))
+        (InjectedBug::DigestsMisread, Message::AntiEntropy(mut message)) => {
+            if let AntiEntropyMessage::Digests { digests, .. } = &mut message {
+                digests.iter_mut().for_each(|(_, digest)| *digest ^= 1);
+            }
+            Some(Message::AntiEntropy(message))
         }
         (InjectedBug::NothingElseSaid, Message::Collection(message)) => {
             approve_purge(message, reply)
