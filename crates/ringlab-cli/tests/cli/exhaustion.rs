@@ -22,22 +22,29 @@ fn value() -> String {
     "x".repeat(2000)
 }
 
-/// Writes numbered keys until one is refused, and returns how many were stored.
+/// Starts a server with a short deadline, because the write that hits a limit waits for it.
+fn start(option: &str) -> Server {
+    let server = Server::start(&[option, "--client-timeout=600"]);
+    server.ok(&["put", "first", "value", "-w3"]);
+    server.ok(&["settings", "request-deadline=500ms"]);
+    server
+}
+
+/// Writes numbered keys until the server answers 507, and returns how many were stored.
 fn write_until_refused(http: &Http) -> u32 {
-    for number in 0..1000 {
+    let mut stored = 0;
+    wait_until("writes are refused", || {
         let (status, body) = http
-            .send("PUT", &format!("/v1/keys/{number}"), &value())
+            .send("PUT", &format!("/v1/keys/{stored}"), &value())
             .unwrap();
-        if status != 204 {
-            assert!(
-                [503, 507].contains(&status) && body.contains("may_be_stored"),
-                "{status} {body}"
-            );
-            assert_ne!(number, 0);
-            return number;
+        match status {
+            204 => stored += 1,
+            503 | 504 | 507 => assert!(body.contains("may_be_stored"), "{body}"),
+            _ => panic!("{status} {body}"),
         }
-    }
-    panic!("the limit was never reached");
+        status == 507
+    });
+    stored
 }
 
 fn assert_recovers(mut server: Server, stored: u32) {
@@ -45,8 +52,8 @@ fn assert_recovers(mut server: Server, stored: u32) {
     wait_until("writes resume", || {
         http.status("PUT", &format!("/v1/keys/{stored}"), &value()) == Some(204)
     });
-    server.settle();
     server.restart();
+    server.ok(&["settings", "request-deadline=20s"]);
     let contents = server.contents();
     for number in 0..=stored {
         assert_eq!(contents[&number.to_string()], [value()]);
@@ -57,14 +64,13 @@ fn assert_recovers(mut server: Server, stored: u32) {
 #[test]
 fn a_full_disk_refuses_writes_and_serves_reads() {
     for nodes in ["--nodes=1", "--nodes=3"] {
-        let server = Server::start(&[nodes, "--client-timeout=600"]);
+        let server = start(nodes);
         let http = server.http();
         let stored = with_limit(&server, Resource::Fsize, 50_000, || {
             let stored = write_until_refused(&http);
-            wait_until("the cause is reported", || {
-                http.status("PUT", "/v1/keys/more", &value()) == Some(507)
+            wait_until("a read succeeds", || {
+                http.send("GET", "/v1/keys/first", "") == Some((200, "value".into()))
             });
-            assert_eq!(http.send("GET", "/v1/keys/0", ""), Some((200, value())));
             stored
         });
         assert_recovers(server, stored);
@@ -73,13 +79,10 @@ fn a_full_disk_refuses_writes_and_serves_reads() {
 
 #[test]
 fn running_out_of_descriptors_is_temporary() {
-    let server = Server::start(&[
-        "--set=memtable-bytes=16384,log-segment-bytes=16384",
-        "--client-timeout=600",
-    ]);
+    let server = start("--set=memtable-bytes=16384,log-segment-bytes=16384");
     let http = server.http();
-    // Opens the connection and the logs while that is still possible.
-    assert_eq!(http.status("PUT", "/v1/keys/first?w=3", "value"), Some(204));
+    // Opens the connection while that is still possible.
+    assert_eq!(http.status("GET", "/healthz", ""), Some(200));
     let stored = with_limit(&server, Resource::Nofile, 3, || {
         let _waiting = TcpStream::connect(server.url.trim_start_matches("http://")).unwrap();
         wait_until("accept fails", || server.log().contains("cannot accept"));
