@@ -109,7 +109,7 @@ pub(crate) fn cargo_semver_checks(checkout: &Checkout) -> Result<(), Failure> {
     }
     let package = format!("cargo-semver-checks@{CARGO_SEMVER_CHECKS}");
     let name = format!("cargo-semver-checks {CARGO_SEMVER_CHECKS}");
-    installing(&name, "10 minutes", || {
+    installing(&name, "5 minutes", || {
         install(checkout, &["--locked", &package])
     })
 }
@@ -147,6 +147,8 @@ fn install(checkout: &Checkout, args: &[&str]) -> Result<(), Failure> {
             .args(["install", "--debug", "--force", "--root"])
             .arg(checkout.tools())
             .args(args)
+            // Some tools optimize their dependencies even in debug builds.
+            .args(["--config", r#"profile.dev.package."*".opt-level=0"#])
             .env("CARGO_PROFILE_DEV_DEBUG", "0")
             .env("CARGO_TARGET_DIR", &build),
     )?;
