@@ -6,9 +6,9 @@
 //! Reads may return corrupt values: redb verifies its checksums only during a full repair.
 
 use std::borrow::Cow;
-use std::cell::Cell;
 use std::fmt;
 use std::ops::{Bound, ControlFlow};
+use std::sync::OnceLock;
 
 use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition, WriteTransaction};
 use ringlab::codec::Malformed;
@@ -32,7 +32,7 @@ pub struct RedbEngine {
     stopped: bool,
     quick_repair: bool,
     /// Counted on first use, and kept current by every write after that.
-    stats: Cell<Option<Stats>>,
+    stats: OnceLock<Stats>,
 }
 
 /// An error from [`RedbEngine`].
@@ -68,7 +68,7 @@ impl RedbEngine {
             durable: 0,
             stopped: false,
             quick_repair: true,
-            stats: Cell::new(None),
+            stats: OnceLock::new(),
         })
     }
 
@@ -86,12 +86,11 @@ impl RedbEngine {
     ///
     /// Returns [`RedbError::Redb`] if the walk fails. [`StorageEngine::stats`] reports zero then.
     pub fn try_stats(&self) -> Result<Stats, RedbError> {
-        if let Some(stats) = self.stats.get() {
+        if let Some(&stats) = self.stats.get() {
             return Ok(stats);
         }
         let stats = self.read(|rows| rows.stats())?;
-        self.stats.set(Some(stats));
-        Ok(stats)
+        Ok(*self.stats.get_or_init(|| stats))
     }
 
     /// Returns the database, discarding unsynced writes.
