@@ -13,7 +13,7 @@ const TIMES = /([\d,]+) times as fast/;
 
 test.use({ trace: 'off', screenshot: 'off' });
 
-test.afterAll(() => close('crowd', { nodes: 50, operations_a_simulated_second: 1_000 }));
+test.afterAll(() => close('crowd-worker', { nodes: 50, operations_a_simulated_second: 1_000 }));
 
 test('fifty nodes run faster than real time', async ({ page }) => {
   const files = {
