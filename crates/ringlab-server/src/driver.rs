@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 use rand_chacha::ChaCha8Rng;
 use rand_core::{RngCore, SeedableRng};
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::{Effect, Input, Message};
+use ringlab::store::protocol::message::{Effect, Input, Message, TimerId};
 use ringlab::time;
 use ringlab_disk::directory::Directory;
 
@@ -32,6 +32,11 @@ use crate::transport::Transport;
 
 /// How long a turn keeps taking jobs before it syncs.
 const BATCH_TIME_MAX: Duration = Duration::from_millis(2);
+/// The pause after a slice of background work, as a multiple of the slice's duration. If compaction
+/// falls behind as a result, the engine makes writes share the work.
+const SLICE_REST_FACTOR: u32 = 2;
+/// The longest such pause.
+const SLICE_REST_MAX: Duration = Duration::from_millis(20);
 /// The longest time between turns, so that an idle node does not look stalled.
 const IDLE_MAX: Duration = Duration::from_secs(1);
 
@@ -135,7 +140,13 @@ impl Driver {
     fn fire_timers(&mut self) {
         let now = self.now();
         while let Some(timer) = self.timers.pop_before(now) {
+            let started = Instant::now();
             self.handle(Input::Timer(timer));
+            if timer == TimerId::Disk {
+                // A request takes several turns, and would otherwise wait for a slice in each.
+                let rest = (SLICE_REST_FACTOR * started.elapsed()).min(SLICE_REST_MAX);
+                self.timers.postpone(timer, self.now() + rest);
+            }
         }
     }
 

@@ -19,6 +19,13 @@ impl Timers {
         self.queue.insert((at, id));
     }
 
+    /// Moves a pending timer to `at` if it would fire earlier.
+    pub(super) fn postpone(&mut self, id: TimerId, at: Instant) {
+        if let Some(&deadline) = self.deadlines.get(&id) {
+            self.set(id, deadline.max(at));
+        }
+    }
+
     pub(super) fn cancel(&mut self, id: TimerId) {
         if let Some(at) = self.deadlines.remove(&id) {
             self.queue.remove(&(at, id));
