@@ -40,7 +40,7 @@ pub fn write_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
 /// write_varint(&mut out, 300);
 /// write_bytes(&mut out, b"left-pad");
 /// let mut reader = Reader::new(&out);
-/// assert_eq!((reader.number()?, reader.bytes()?), (300, b"left-pad".as_slice()));
+/// assert_eq!((reader.varint()?, reader.bytes()?), (300, b"left-pad".as_slice()));
 /// reader.end()?;
 /// assert_eq!(Reader::new(&out[..5]).bytes(), Err(Malformed));
 /// # Ok::<(), Malformed>(())

@@ -18,7 +18,7 @@ const SEED_VARIABLE: &str = "RINGLAB_SEED";
 /// ringlab::property::holds("codec::varints_round_trip", 100, any::<u64>(), |number| {
 ///     let mut out = Vec::new();
 ///     write_varint(&mut out, number);
-///     prop_assert_eq!(Reader::new(&out).number(), Ok(number));
+///     prop_assert_eq!(Reader::new(&out).varint(), Ok(number));
 ///     Ok(())
 /// });
 /// ```

@@ -64,7 +64,7 @@ pub use crate::store::membership::ownership::held_ranges;
 /// let amber = NodeSpec { id, name: "amber".parse()?, weight: Weight::ONE, zone: Zone::default() };
 /// let ring = Arc::new(Ring::with_nodes(8, [amber])?);
 /// let settings = Settings::default();
-/// let mut node = Node::restored(id, settings, Layout::settled(1, ring, settings.sizes()), Storage::default());
+/// let mut node = Node::restored(id, settings, Layout::settled(1, ring, settings.quorum_config()), Storage::default());
 ///
 /// let command = Command::Get { key: Key::new(b"left-pad")? };
 /// let mut effects = Vec::new();

@@ -18,7 +18,7 @@ impl<D: Disk> Node<D> {
     /// # use ringlab::{HashRing, store::protocol::layout::Layout, store::node::Node, ring::NodeId, store::model::settings::Settings, store::storage::Storage, time::Instant};
     /// # let ring = HashRing::builder().nodes(["amber", "birch", "cedar"]).build()?.ring().clone();
     /// # let settings = Settings { gossips: true, ..Settings::DEFAULT };
-    /// # let layout = Layout::settled(1, ring.into(), settings.sizes());
+    /// # let layout = Layout::settled(1, ring.into(), settings.quorum_config());
     /// # let (from, probe) = (NodeId(1), Probe::Ask { asker: NodeId(1), number: 1 });
     /// let mut node = Node::restored(NodeId(0), settings, layout, Storage::default());
     /// let rumours = vec![GossipUpdate { node: NodeId(2), status: Status::default().with_health(Health::Suspect) }];

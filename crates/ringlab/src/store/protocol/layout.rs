@@ -119,7 +119,7 @@ pub struct Lead {
 /// use ringlab::store::protocol::layout::{Change, Layout, MembershipChange, Step};
 ///
 /// let ring = HashRing::builder().nodes(["amber", "birch", "cedar"]).build()?.ring().clone();
-/// let mut layout = Layout::settled(1, ring.into(), Settings::DEFAULT.sizes());
+/// let mut layout = Layout::settled(1, ring.into(), Settings::DEFAULT.quorum_config());
 /// let request = MembershipChange { remove: vec![NodeId(2)], ..Default::default() };
 /// let change = Change::plan(2, NodeId(0), layout.placement().clone(), &request)?;
 ///

@@ -110,7 +110,7 @@ impl QuorumConfig {
     ///
     /// ```
     /// use ringlab::{store::model::quorum::QuorumConfig, store::model::settings::Settings};
-    /// let before = Settings::DEFAULT.sizes();
+    /// let before = Settings::DEFAULT.quorum_config();
     /// assert!(before.sees_writes_of(&before));
     /// // R = 1 needs three copies, but earlier writes may have only two.
     /// assert!(!QuorumConfig { r: 1, w: 3, ..before }.sees_writes_of(&before));

@@ -101,7 +101,7 @@ pub enum ChangeError {
 /// use ringlab::ring::NodeId;
 /// use ringlab::store::model::settings::Settings;
 /// let names = HashRing::builder().nodes(["amber", "birch", "cedar", "dogwood"]).build()?;
-/// let before = Placement { ring: names.ring().clone().into(), sizes: Settings::DEFAULT.sizes() };
+/// let before = Placement { ring: names.ring().clone().into(), sizes: Settings::DEFAULT.quorum_config() };
 /// let cedar = names.id("cedar")?;
 /// let request = MembershipChange { remove: vec![cedar], ..Default::default() };
 /// let change = Change::plan(2, NodeId(0), before, &request)?;

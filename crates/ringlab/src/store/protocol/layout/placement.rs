@@ -23,7 +23,7 @@ impl Placement {
     /// ```
     /// use ringlab::{HashRing, ring::hash::token, store::protocol::layout::Placement, store::model::settings::Settings};
     /// let names = HashRing::builder().nodes(["amber", "birch", "cedar", "dogwood"]).build()?;
-    /// let placement = Placement { ring: names.ring().clone().into(), sizes: Settings::DEFAULT.sizes() };
+    /// let placement = Placement { ring: names.ring().clone().into(), sizes: Settings::DEFAULT.quorum_config() };
     /// let replicas = placement.replicas(token(b"user:42"));
     /// assert_eq!((replicas.len(), names.name(replicas[0])), (3, names.primary("user:42")));
     /// # Ok::<(), ringlab::ring::RingError>(())
