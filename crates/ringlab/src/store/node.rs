@@ -349,8 +349,12 @@ impl<D: Disk> Node<D> {
         out: &mut Outbox<'_>,
     ) {
         let is_draining = |layout: &Layout| {
-            // A departing node must drain its requests before it can leave.
-            let is_ending = matches!(layout.stage().step, Step::Retired | Step::Withdrawn);
+            // A departing node must drain its requests before it can leave. At `Released` its peers
+            // already reject it, although it is not `Removed` until that step is synced.
+            let is_ending = matches!(
+                layout.stage().step,
+                Step::Retired | Step::Withdrawn | Step::Released
+            );
             is_ending && layout.reads().node(self.id).is_none()
         };
         match self.membership.layout() {

@@ -521,3 +521,30 @@ fn held_ranges_match_preference_lists() {
         }
     }
 }
+
+/// Its peers would decline the request, whereas a refusal lets the client try another node.
+#[test]
+fn departing_node_refuses_requests_before_its_release_is_synced() {
+    let mut nodes = [node(0, 2), node(1, 2)];
+    let removal = MembershipChange {
+        remove: vec![NodeId(1)],
+        ..MembershipChange::default()
+    };
+    let mut inputs = std::collections::VecDeque::from([(0, Input::Admin(removal.into()))]);
+    while nodes[1].layout().unwrap().has(NodeId(1)) {
+        let (id, input) = inputs.pop_front().unwrap();
+        for effect in handle(&mut nodes[id as usize], input) {
+            match effect {
+                Effect::Send { to, message } => inputs.push_back((to.0, from(id, message))),
+                Effect::Sync => inputs.push_back((id, Input::Sync)),
+                _ => {}
+            }
+        }
+    }
+    assert_eq!(nodes[1].state(), NodeState::Leaving);
+    let request = client_request(RequestId::default(), Command::Get { key: key(1) });
+    let refused = Outcome::Refused(Refusal::NotInCluster);
+    let is_refusal =
+        |effect: &Effect| matches!(effect, Effect::Reply { outcome, .. } if *outcome == refused);
+    assert!(handle(&mut nodes[1], request).iter().any(is_refusal));
+}
