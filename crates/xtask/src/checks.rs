@@ -47,6 +47,12 @@ pub(crate) const STEPS: &[Step] = &[
         run: native,
     },
     Step {
+        name: "native-slow",
+        about: "the model checker and 2,000 simulator seeds",
+        quick: false,
+        run: native_slow,
+    },
+    Step {
         name: "lint-js",
         about: "ESLint and tsc on JavaScript",
         quick: false,
@@ -105,6 +111,9 @@ pub(crate) const STEPS: &[Step] = &[
 /// Crates in separate workspaces, which `--workspace` does not reach.
 const TOOLS_CRATE: &str = "crates/xtask/tools/Cargo.toml";
 const BENCH_CRATE: &str = "crates/ringlab-bench/Cargo.toml";
+
+/// Name filters for the tests that `native` leaves to `native-slow`.
+const SLOW_TESTS: [&str; 2] = ["model_checker::", "seeds_are_deterministic"];
 
 /// Selects the library crates. Using one list everywhere keeps their features, and so their builds,
 /// identical between commands.
@@ -189,7 +198,17 @@ fn native(checkout: &Checkout) -> Result<Tally, Failure> {
     process::count(
         checkout
             .cargo()
-            .args(["test", "--workspace", "--no-fail-fast"]),
+            .args(["test", "--workspace", "--no-fail-fast", "--"])
+            .args(SLOW_TESTS.map(|filter| format!("--skip={filter}"))),
+    )
+}
+
+fn native_slow(checkout: &Checkout) -> Result<Tally, Failure> {
+    process::count(
+        checkout
+            .cargo()
+            .args(["test", "--workspace", "--tests", "--no-fail-fast", "--"])
+            .args(SLOW_TESTS),
     )
 }
 

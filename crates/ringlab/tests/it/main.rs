@@ -5,4 +5,4 @@
 mod determinism_lints;
 #[cfg(not(target_arch = "wasm32"))]
 #[expect(clippy::unwrap_used, reason = "test helpers fail by panicking")]
-mod model;
+mod model_checker;
