@@ -122,7 +122,7 @@ const BAD = [
   ['words', '#hello', /Part of the link is missing or changed/],
   ['other letters', '#v2.äöü', /Part of the link is missing or changed/],
   ['a future version', GOOD.replace('v2', 'v7'), /link version "v7"; expected v1 or v2/],
-  ['absurd settings', fragment({ settings: { virtual: 4e9 } }), /Virtual nodes: 4000000000 is asked/],
+  ['absurd settings', fragment({ settings: { virtual: 4e9 } }), /Virtual nodes: 4000000000 is out of range/],
   ['an absurd setting', fragment({ settings: { n: 9 } }), /N is 9; it must be from 1 to 8/],
   ['absurd keys', fragment({ keys: 4e9 }), /Keys: 4000000000 is out of range; expected 1 to 5000000/],
   ['absurd nodes', fragment({ nodes: 2_000 }), /Nodes: 2000 is out of range; expected 1 to 1000/],

@@ -344,7 +344,7 @@ function cluster({ Cluster, Keyspace }) {
     assert.deepEqual(ada.get('cart').texts, ['rice']);
     ada.put('cart', 'rice, milk');
     const unread = { context: ada.get('cart').context };
-    assert.throws(() => ben.put('cart', 'x'.repeat(2 ** 20 + 1), unread), refusal('BAD_VALUE', 'the most'));
+    assert.throws(() => ben.put('cart', 'x'.repeat(2 ** 20 + 1), unread), refusal('BAD_VALUE', 'the limit is 1048576'));
     assert.equal(ben.put('cart', 'tea').beside, 1);
   });
   check('a quorum that cannot be reached is an outcome, no error', () => {
