@@ -1,38 +1,52 @@
 //! The root component. It owns the engine state and the view state and passes both to the panels.
 
-use ringlab_sim::engine::protocol::{Command, NodeRow, NodeState, Subject, WAITING_MAX};
+pub mod header;
+mod navigation;
+pub mod shortcuts;
+pub mod stopped;
+
+use std::rc::Rc;
+
+use ringlab_sim::engine::protocol::{Command, NodeRow, NodeState, WAITING_MAX};
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, MouseEvent, window};
 use yew::{
     Callback, ContextProvider, Html, component, html, use_effect_with, use_memo, use_reducer,
 };
 
+use self::navigation::ViewSlot;
+use crate::app::header::Header;
+use crate::app::shortcuts::Shortcuts;
+use crate::app::stopped::Stopped;
 use crate::engine::EngineHandle;
 use crate::engine::state::{CommandCount, EngineState, EngineUpdate};
 use crate::hooks::{
     Dispatch, LinkMapper, Notice, use_dropped_file, use_focus_recovery, use_preferences,
     use_shortcuts, use_url_sync,
 };
-use crate::panels::faults::Faults;
-use crate::panels::header::Header;
+use crate::hooks::{Shared, initial_route};
 use crate::panels::inspect::Inspect;
-use crate::panels::keys::{Keys, text as keys_text};
-use crate::panels::nodes::model::row_of;
-use crate::panels::nodes::{Nodes, TABLE_ID};
-use crate::panels::request::Request;
 use crate::panels::ring::{Ring, inspect_request};
-use crate::panels::settings::Settings;
-use crate::panels::shortcuts::Shortcuts;
-use crate::panels::stopped::Stopped;
-use crate::panels::verdict::Verdict;
-use crate::ui::state::{Action, Focus, KeyChoice, ViewState};
+use crate::ui::route::View;
+use crate::ui::state::{Action, Focus, ViewState};
 use crate::ui::text as ui_text;
+use crate::views::cluster::faults::Faults;
+use crate::views::cluster::nodes::model::row_of;
+use crate::views::cluster::nodes::{Nodes, TABLE_ID};
+use crate::views::cluster::request::Request;
+use crate::views::cluster::settings::Settings;
+use crate::views::cluster::verdict::Verdict;
+use crate::views::keys::KeyPicker;
+use crate::views::{compare::CompareView, learn::LearnView, plan::PlanView};
 
 /// Starts the worker, installs the page-wide hooks and renders the dashboard.
 #[component]
 pub fn App() -> Html {
     let state = use_reducer(EngineState::default);
-    let view = use_reducer(ViewState::default);
+    let view = use_reducer(|| ViewState {
+        route: initial_route(),
+        ..ViewState::default()
+    });
     let updates = state.dispatcher();
     let engine = use_memo((), move |()| {
         let sender = updates.clone();
@@ -49,9 +63,8 @@ pub fn App() -> Html {
         use_url_sync(engine, &state.spec, state.load_count, state.redo.is_some());
     let dispatch: Dispatch = view.dispatcher();
     let is_dragging = use_dropped_file({
-        let (engine, dispatch) = (engine.cloned(), dispatch.clone());
+        let engine = engine.cloned();
         Callback::from(move |file| {
-            dispatch.dispatch(Action::KeyChoice(KeyChoice::Own));
             if let Some(engine) = &engine {
                 engine.load_file(&file);
             }
@@ -106,17 +119,17 @@ pub fn App() -> Html {
             <ContextProvider<Dispatch> context={dispatch}>
                 <a class="skip" href={format!("#{TABLE_ID}")} onclick={skip}>{ ui_text::SKIP }</a>
                 if let Some(Notice::Link(text) | Notice::Keys(text) | Notice::Ring(text)) = &*notice {
-                    <div class="notice" role="alert">
+                    <div class="notice bad" role="alert">
                         <span>{ text }</span>
                         <button class="button quiet" onclick={dismiss}>{ ui_text::CLOSE }</button>
                     </div>
                 }
                 <ContextProvider<CommandCount> context={state.sent}>
-                    { main_layout(&state, &view, &link_mapper) }
+                    <ContextProvider<Rc<Shared>> context={shared(&state, &view)}>{ main_layout(&state, &view, &link_mapper) }</ContextProvider<Rc<Shared>>>
                 </ContextProvider<CommandCount>>
                 <Shortcuts is_open={view.shortcuts_open} letters_off={view.letters_off} />
                 if is_dragging {
-                    <div class="drop-target" aria-hidden="true">{ keys_text::DROP }</div>
+                    <div class="drop-target" aria-hidden="true">{ "Drop to load these keys" }</div>
                 }
             </ContextProvider<Dispatch>>
         </ContextProvider<EngineHandle>>
@@ -139,7 +152,8 @@ fn main_layout(state: &EngineState, view: &ViewState, link_mapper: &LinkMapper) 
                 waiting={state.waiting}
                 nodes={state.nodes.clone()}
             />
-            <main class="page" data-ready={(state.nodes.get().is_some()).to_string()}>
+            <main data-ready={(state.nodes.get().is_some()).to_string()}>
+                <ViewSlot view={View::Cluster}><div class="page">
                 <Verdict
                     nodes={state.nodes.clone()}
                     change={state.change.clone()}
@@ -183,6 +197,10 @@ fn main_layout(state: &EngineState, view: &ViewState, link_mapper: &LinkMapper) 
                     </div>
                     { side_column(state, view) }
                 </div>
+            </div></ViewSlot>
+                <ViewSlot view={View::Plan}><PlanView /></ViewSlot>
+                <ViewSlot view={View::Compare}><CompareView /></ViewSlot>
+                <ViewSlot view={View::Learn}><LearnView /></ViewSlot>
             </main>
         </>
     }
@@ -212,19 +230,21 @@ fn side_column(state: &EngineState, view: &ViewState) -> Html {
                     {scheme}
                     refusals={state.refusals.clone()}
                 />
-                <Keys
-                    choice={view.key_choice}
-                    spec={state.spec.clone()}
-                    keys={state.nodes.get().map(|table| table.total.keys)}
-                    loading={state.loading.clone()}
-                    report={state.report.clone()}
-                    topology={state.topology.clone()}
-                    parse_count={state.parse_count}
-                    comparison_status={state.comparison_status.clone()}
-                    comparison={state.comparison.clone()}
-                    refusal={state.refusals.reason(&Subject::Situation)}
-                />
+                <div class="panel"><KeyPicker id="cluster-keys" /></div>
             </div>
         </div>
     }
+}
+
+fn shared(state: &EngineState, view: &ViewState) -> Rc<Shared> {
+    Rc::new(Shared {
+        route: view.route.clone(),
+        spec: state.spec.get().cloned(),
+        key_count: state.nodes.get().map(|table| table.total.keys),
+        loading: state.loading.clone(),
+        report: state.report.clone(),
+        load_count: state.load_count,
+        scheme: view.scheme(),
+        reduced_motion: view.reduced_motion,
+    })
 }

@@ -7,12 +7,12 @@ pub mod pace;
 pub mod state;
 
 use std::cell::RefCell;
-use std::rc::Rc;
+use std::rc::{Rc, Weak};
 use std::sync::Arc;
 
 use gloo::events::EventListener;
 use gloo::render::{AnimationFrame, request_animation_frame};
-use js_sys::Uint8Array;
+use js_sys::{Array, Uint8Array};
 use ringlab_sim::engine::protocol::{
     ClusterSpec, Command, KeySource, PollRequest, Revisions, Snapshot, Subject, Trace,
 };
@@ -22,7 +22,7 @@ use yew::Callback;
 
 use self::pace::{Activity, Pace, Pacer};
 use self::state::EngineUpdate;
-use crate::wire::{ComparisonRequest, FromWorker, ToWorker, decode, encode};
+use crate::wire::{Envelope, FromWorker, ToWorker, decode, encode};
 
 /// The number of frames without polling after a new ring arrives, which leaves time to draw it.
 const RING_DRAW_FRAMES: u32 = 8;
@@ -35,7 +35,10 @@ const WORKER_URL: &str = "./worker_loader.js";
 #[derive(Clone)]
 pub struct EngineHandle(Rc<RefCell<Connection>>);
 
+type Subscriber = dyn Fn(&Envelope);
+
 struct Connection {
+    subscribers: Vec<Weak<Subscriber>>,
     worker: Worker,
     on_update: Callback<EngineUpdate>,
     // Messages buffered until the worker starts listening; `None` afterwards.
@@ -71,6 +74,7 @@ impl EngineHandle {
         options.set_type(WorkerType::Module);
         let worker = Worker::new_with_options(WORKER_URL, &options)?;
         let connection = Rc::new(RefCell::new(Connection {
+            subscribers: Vec::new(),
             worker: worker.clone(),
             on_update,
             unsent: Some(Vec::new()),
@@ -157,19 +161,27 @@ impl EngineHandle {
         self.post(&ToWorker::CancelLoading);
     }
 
-    /// Asks the worker to parse another system's configuration.
-    pub fn parse_config(&self, text: String) {
-        self.post(&ToWorker::ParseConfig(text));
+    /// Sends a request to a view's service.
+    pub(crate) fn request(&self, envelope: Envelope, file: Option<&File>) {
+        self.0
+            .borrow_mut()
+            .post(to_js(&ToWorker::Request(envelope), file));
     }
 
-    /// Starts a placement comparison for the most recently parsed configuration.
-    pub fn compare(&self, request: ComparisonRequest) {
-        self.post(&ToWorker::Compare(request));
+    /// Passes the services' replies to `on_reply` until the result is dropped.
+    pub(crate) fn subscribe(&self, on_reply: impl Fn(&Envelope) + 'static) -> Rc<Subscriber> {
+        let subscriber: Rc<Subscriber> = Rc::new(on_reply);
+        let subscribers = &mut self.0.borrow_mut().subscribers;
+        subscribers.retain(|subscriber| subscriber.strong_count() > 0);
+        subscribers.push(Rc::downgrade(&subscriber));
+        subscriber
     }
 
-    /// Cancels the running comparison.
-    pub fn cancel_comparison(&self) {
-        self.post(&ToWorker::CancelComparison);
+    fn publish(&self, envelope: &Envelope) {
+        let subscribers = self.0.borrow().subscribers.clone();
+        for subscriber in subscribers.iter().filter_map(Weak::upgrade) {
+            subscriber(envelope);
+        }
     }
 
     /// Sets the simulation speed.
@@ -178,7 +190,7 @@ impl EngineHandle {
     }
 
     fn post(&self, message: &ToWorker) {
-        self.0.borrow_mut().post(to_js(message));
+        self.0.borrow_mut().post(to_js(message, None));
     }
 
     fn receive(&self, data: &JsValue) {
@@ -203,10 +215,7 @@ impl EngineHandle {
                 EngineUpdate::Snapshot(snapshot)
             }
             FromWorker::Loading(loading) => EngineUpdate::Loading(loading),
-            FromWorker::Topology(parsed) => EngineUpdate::Topology(parsed),
-            FromWorker::ComparisonStatus(comparison_status) => {
-                EngineUpdate::ComparisonStatus(comparison_status)
-            }
+            FromWorker::Reply(envelope) => return self.publish(&envelope),
             FromWorker::Panicked(reason) => return self.stop(reason),
             FromWorker::Loaded(report) => {
                 // The keys changed outside a poll, so fetch a new snapshot.
@@ -310,7 +319,7 @@ impl Connection {
             seen: self.seen,
         };
         self.in_flight = true;
-        self.post(to_js(&ToWorker::Poll(request)));
+        self.post(to_js(&ToWorker::Poll(request), None));
     }
 
     fn on_snapshot(&mut self, snapshot: &Snapshot) {
@@ -329,6 +338,7 @@ impl Connection {
     }
 }
 
-fn to_js(message: &ToWorker) -> JsValue {
-    Uint8Array::from(encode(message).as_slice()).into()
+fn to_js(message: &ToWorker, file: Option<&File>) -> JsValue {
+    let bytes = Uint8Array::from(encode(message).as_slice());
+    Array::of2(&bytes, &file.cloned().into()).into()
 }

@@ -1,5 +1,7 @@
 //! Hooks for browser APIs and for the contexts that the root component provides.
 
+mod channel;
+mod shared;
 mod url;
 mod file_drop;
 mod focus;
@@ -15,13 +17,15 @@ use crate::engine::EngineHandle;
 use crate::engine::state::CommandCount;
 use crate::ui::state::ViewState;
 
+pub use channel::{Sender, use_channel};
 pub use deferred::use_deferred;
 pub use file_drop::{first_file, has_files, use_dropped_file};
 pub use focus::use_focus_recovery;
 pub use keyboard::use_shortcuts;
 pub use preferences::use_preferences;
+pub use shared::{Shared, use_shared};
 pub use size::use_size;
-pub use url::{LinkMapper, Notice, url_for, use_url_sync};
+pub use url::{LinkMapper, Notice, initial_route, url_for, use_url_sync};
 pub use validation::{InvalidFields, use_invalid_fields};
 
 /// Dispatches actions to the view state.

@@ -3,16 +3,17 @@
 //! The simulation runs in a web worker. The main thread sends it commands and renders the snapshots
 //! that it returns.
 //!
-//! - [`app`] is the root component, which lays out the [`panels`].
-//! - [`ui`] and [`hooks`] hold the controls and browser integration that the panels share.
+//! - [`app`] is the root component, which lays out the [`views`].
+//! - [`ui`] and [`hooks`] hold the controls and browser integration that the views share.
 //! - [`engine`] polls the worker and stores its latest state.
 //! - [`wire`] defines the messages between the two threads.
-//! - [`worker`] runs the simulation, loads keys and imports configurations.
+//! - [`worker`] runs the simulation, loads keys and does each view's long work.
 
 pub mod app;
 pub mod engine;
 pub mod hooks;
 pub mod panels;
 pub mod ui;
+pub mod views;
 pub mod wire;
 pub mod worker;

@@ -1,7 +1,7 @@
 //! Entry point of the dashboard's main thread.
 
 use ringlab_web::app::App;
-use ringlab_web::panels::stopped;
+use ringlab_web::app::stopped;
 
 fn main() {
     yew::set_custom_panic_hook(Box::new(|panic| {

@@ -1,10 +1,14 @@
-//! The controls, colours, formatting and view state that the panels share.
+//! The controls, colours, formatting and view state that the views share.
 
 pub(crate) mod click;
+pub mod dom;
+pub mod download;
 pub mod field;
 pub mod numbers;
 pub mod palette;
+pub mod route;
 pub mod state;
 pub mod swatch;
 pub mod text;
 pub mod text_field;
+pub mod widgets;

@@ -5,17 +5,16 @@
 
 use std::sync::Arc;
 
-use ringlab::ring::NodeSpec;
 use ringlab_sim::dataset::loading::{ImportReport, Loading};
 use ringlab_sim::engine::protocol::{ClusterSpec, KeySource, PollRequest, Snapshot};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-mod comparison;
+mod channel;
 #[cfg(test)]
 mod tests;
 
-pub use comparison::{Comparison, ComparisonRequest, ComparisonStatus, Moved, NodeCounts, Removal};
+pub use channel::{Channel, Envelope};
 
 /// The sample's label in load reports.
 pub const SAMPLE_NAME: &str = "npm-downloads-50k.csv";
@@ -31,12 +30,8 @@ pub enum ToWorker {
     CancelLoading,
     /// Applies commands, advances the simulation and requests a snapshot.
     Poll(PollRequest),
-    /// Parses another system's configuration.
-    ParseConfig(String),
-    /// Starts a placement comparison for the most recently parsed configuration.
-    Compare(ComparisonRequest),
-    /// Cancels the running comparison.
-    CancelComparison,
+    /// A request to a view's service.
+    Request(Envelope),
 }
 
 /// A message from the worker to the dashboard.
@@ -52,12 +47,10 @@ pub enum FromWorker {
     Loading(LoadingState),
     /// A key load ended, successfully or not.
     Loaded(LoadOutcome),
-    /// The reply to `ParseConfig`.
-    Topology(ParsedConfig),
     /// The worker panicked, and the engine is gone.
     Panicked(String),
-    /// The progress or result of a `Compare`.
-    ComparisonStatus(ComparisonStatus),
+    /// A message from a view's service.
+    Reply(Envelope),
 }
 
 /// The state of a running key load.
@@ -83,60 +76,6 @@ pub enum LoadOutcome {
     },
     /// The user cancelled the load.
     Cancelled,
-}
-
-/// The maximum size of an imported configuration.
-pub const CONFIG_BYTES_MAX: usize = 16 << 20;
-
-/// The result of parsing another system's configuration.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub enum ParsedConfig {
-    /// The input was empty.
-    #[default]
-    Nothing,
-    /// The format, at least one usable cluster, and the error of the first unusable one, if any.
-    Clusters(ConfigFormat, Vec<Cluster>, Option<ConfigError>),
-    /// The input has no usable cluster.
-    Invalid(ConfigError),
-}
-
-/// An error in an imported configuration.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ConfigError {
-    /// The 1-based line number.
-    pub line: usize,
-    /// The 1-based column, in characters.
-    pub column: usize,
-    /// A description of the problem.
-    pub what: String,
-}
-
-/// A set of nodes across which an imported system distributes keys.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Cluster {
-    /// The name in the configuration, or an empty string if it has none.
-    pub name: String,
-    /// The nodes in configuration order, with ids starting at 1.
-    pub nodes: Vec<NodeSpec>,
-}
-
-/// A supported configuration format.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ConfigFormat {
-    /// nginx `upstream` blocks.
-    Nginx,
-    /// `HAProxy` `backend` sections.
-    Haproxy,
-    /// twemproxy pools.
-    Twemproxy,
-    /// The output of Redis's `CLUSTER NODES`.
-    RedisNodes,
-    /// The output of Redis's `CLUSTER SHARDS`.
-    RedisGroups,
-    /// The output of Cassandra's `nodetool ring`.
-    Cassandra,
-    /// The output of Cassandra's `nodetool describering`.
-    CassandraRanges,
 }
 
 /// Serializes a message.

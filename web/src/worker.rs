@@ -1,20 +1,21 @@
 //! The web worker. It owns the engine, answers the dashboard's polls, and loads keys between them.
 //! No other module of this crate may build an engine.
 
-mod compare;
+mod job;
 mod state;
 mod loading;
 mod warmup;
 mod scope;
-mod topology;
+mod service;
 
 use std::rc::Rc;
 
 use gloo::events::EventListener;
-use js_sys::Uint8Array;
+use js_sys::{Array, Uint8Array};
 use wasm_bindgen::JsCast;
 use web_sys::{File, MessageEvent};
 
+use self::service::Services;
 use self::state::WorkerState;
 use crate::wire::{FromWorker, decode};
 
@@ -25,6 +26,7 @@ pub fn start() {
         scope::post(&FromWorker::Panicked(panic.to_string()))
     }));
     let worker = Rc::new(WorkerState::default());
+    let services = Services::default();
     let listener = EventListener::new(&scope::scope(), "message", move |event| {
         let Some(event) = event.dyn_ref::<MessageEvent>() else {
             return;
@@ -32,10 +34,11 @@ pub fn start() {
         let data = event.data();
         if let Some(file) = data.dyn_ref::<File>() {
             loading::load_file(&worker, file.clone());
-        } else if let Some(bytes) = data.dyn_ref::<Uint8Array>()
+        } else if let Some(parts) = data.dyn_ref::<Array>()
+            && let Some(bytes) = parts.get(0).dyn_ref::<Uint8Array>()
             && let Some(message) = decode(&bytes.to_vec())
         {
-            state::handle_message(&worker, message);
+            state::handle_message(&worker, &services, message, parts.get(1).dyn_into().ok());
         }
     });
     // Keep the listener for the lifetime of the worker.

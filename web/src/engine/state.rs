@@ -1,5 +1,5 @@
 //! The dashboard's read-only copy of the engine's state: the latest revision of each snapshot
-//! section, and the status of loads and imports.
+//! section, and the status of loads.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use ringlab_sim::engine::protocol::{
 };
 use yew::Reducible;
 
-use crate::wire::{Comparison, ComparisonStatus, LoadOutcome, LoadingState, ParsedConfig};
+use crate::wire::{LoadOutcome, LoadingState};
 
 mod refusals;
 mod pending;
@@ -84,14 +84,6 @@ pub struct EngineState {
     pub report: Option<Rc<LoadOutcome>>,
     /// The number of key loads that have ended, successfully or not.
     pub load_count: u32,
-    /// The result of parsing the latest imported configuration.
-    pub topology: Rc<ParsedConfig>,
-    /// The number of configurations parsed so far.
-    pub parse_count: u32,
-    /// The status of the comparison with the imported system.
-    pub comparison_status: ComparisonStatus,
-    /// The latest finished comparison.
-    pub comparison: Option<Rc<Comparison>>,
     /// The reason the worker failed, if it has.
     pub stopped: Option<Rc<str>>,
 }
@@ -111,10 +103,6 @@ pub enum EngineUpdate {
     Loading(LoadingState),
     /// A key load ended.
     Loaded(LoadOutcome),
-    /// An imported configuration was parsed.
-    Topology(ParsedConfig),
-    /// The status of the placement comparison changed.
-    ComparisonStatus(ComparisonStatus),
     /// The worker failed.
     Stopped(String),
 }
@@ -236,16 +224,12 @@ impl Reducible for EngineState {
         let mut state = (*self).clone();
         match update {
             EngineUpdate::Opened => {
-                // Load reports and imports do not depend on the cluster, so keep them.
+                // Load reports do not depend on the cluster, so keep them.
                 state = Self {
                     generation: state.generation + 1,
                     report: state.report,
                     load_count: state.load_count,
                     sent: state.sent,
-                    topology: state.topology,
-                    parse_count: state.parse_count,
-                    comparison_status: state.comparison_status,
-                    comparison: state.comparison,
                     ..Self::default()
                 };
             }
@@ -266,26 +250,6 @@ impl Reducible for EngineState {
                 state.refusals = Refusals::default();
                 state.report = Some(Rc::new(report));
                 state.load_count += 1;
-            }
-            EngineUpdate::Topology(parsed) => {
-                state.topology = Rc::new(parsed);
-                state.parse_count += 1;
-                (state.comparison_status, state.comparison) = (ComparisonStatus::Nothing, None);
-            }
-            EngineUpdate::ComparisonStatus(comparison_status) => {
-                match &comparison_status {
-                    ComparisonStatus::Finished(comparison) => {
-                        state.comparison = Some(comparison.clone())
-                    }
-                    // The previous result may have been computed for different keys.
-                    ComparisonStatus::Nothing
-                    | ComparisonStatus::Refused(_)
-                    | ComparisonStatus::Cancelled => {
-                        state.comparison = None;
-                    }
-                    ComparisonStatus::Running { .. } => {}
-                }
-                state.comparison_status = comparison_status;
             }
             // Keep the first error, which is the root cause.
             EngineUpdate::Stopped(reason) => {

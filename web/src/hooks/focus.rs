@@ -13,7 +13,7 @@ use web_sys::{
 };
 use yew::{hook, use_effect_with};
 
-use crate::panels::nodes::TABLE_ID;
+use crate::views::cluster::nodes::TABLE_ID;
 
 /// Selects the containers that can take over the focus from a removed descendant.
 const CONTAINERS: &str = "section, header, main";

@@ -8,9 +8,9 @@ use yew::{UseReducerHandle, hook, use_effect_with};
 
 use super::Dispatch;
 use crate::engine::EngineHandle;
-use crate::panels::request::KEY_FIELD;
 use crate::ui::palette::ColourScheme;
 use crate::ui::state::{Action, Theme, ViewState};
+use crate::views::cluster::request::KEY_FIELD;
 
 /// Installs the `keydown` listener for the shortcuts.
 #[hook]

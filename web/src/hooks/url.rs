@@ -14,6 +14,7 @@ use yew::{Callback, UseStateHandle, hook, use_callback, use_effect_with, use_mut
 
 use crate::engine::EngineHandle;
 use crate::engine::state::Section;
+use crate::ui::route::Route;
 use crate::ui::text;
 
 /// The seed used when the URL has no fragment.
@@ -187,7 +188,7 @@ fn parse_fragment(
     fragment: &str,
     loaded_keys: Option<&KeySource>,
 ) -> Result<(ClusterSpec, Option<(String, MissingKeys)>), FragmentError> {
-    if fragment.is_empty() {
+    if fragment.is_empty() || Route::parse(fragment).is_some() {
         return Ok((ClusterSpec::fresh(DEFAULT_SEED), None));
     }
     let mut spec = ClusterSpec::from_fragment(fragment)?;
@@ -228,4 +229,9 @@ fn write(fragment: String, written: &RefCell<String>) {
         let _ = history.replace_state_with_url(&JsValue::NULL, "", Some(&format!("#{fragment}")));
     }
     written.replace(fragment);
+}
+
+/// Returns the view that the URL names.
+pub fn initial_route() -> Route {
+    Route::parse(&fragment()).unwrap_or_default()
 }

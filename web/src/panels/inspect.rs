@@ -15,13 +15,13 @@ use yew::{AttrValue, Callback, Html, Properties, component, html, use_node_ref, 
 
 use crate::engine::state::Section;
 use crate::hooks::use_dispatch;
-use crate::panels::nodes::model::{name_of, row_of};
 use crate::ui::numbers::{bytes, parse_token, percent, percent_of, ratio, short_count, token};
 use crate::ui::palette::ColourScheme;
 use crate::ui::state::Action;
 use crate::ui::swatch::Swatch;
 use crate::ui::text as ui_text;
 use crate::ui::text_field::{TextField, input_value};
+use crate::views::cluster::nodes::model::{name_of, row_of};
 
 /// The maximum number of tokens listed. The canvas shows the rest.
 const TOKENS_LISTED_MAX: usize = 12;

@@ -25,15 +25,15 @@ use self::canvas::layout::{
 use self::renderer::{OverlayScene, Renderer, RingScene};
 use crate::engine::state::Section;
 use crate::hooks::{use_dispatch, use_engine, use_size};
-use crate::panels::faults::model::faulty_nodes;
-use crate::panels::faults::text as faults_text;
-use crate::panels::nodes::model::{name_of, present, row_of, tag};
-use crate::panels::request::model::is_current;
 use crate::ui::numbers::{count, percent, percent_of, token};
 use crate::ui::palette::ColourScheme;
 use crate::ui::state::{Action, Focus};
 use crate::ui::swatch::Swatch;
 use crate::ui::text as ui_text;
+use crate::views::cluster::faults::model::faulty_nodes;
+use crate::views::cluster::faults::text as faults_text;
+use crate::views::cluster::nodes::model::{name_of, present, row_of, tag};
+use crate::views::cluster::request::model::is_current;
 
 /// Properties of [`Ring`].
 #[derive(Clone, Debug, PartialEq, Properties)]

@@ -5,12 +5,13 @@ use std::rc::Rc;
 
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
-use ringlab_sim::engine::protocol::{KeySource, User};
+use ringlab_sim::engine::protocol::User;
 use yew::Reducible;
 
 use super::palette::ColourScheme;
+use super::route::Route;
 use crate::engine::pace::Pace;
-use crate::panels::nodes::model::{Column, Order};
+use crate::views::cluster::nodes::model::{Column, Order};
 
 #[cfg(test)]
 mod tests;
@@ -39,30 +40,6 @@ pub enum Focus {
     Token(Token),
 }
 
-/// A tab of the keys panel.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum KeyChoice {
-    /// The bundled sample.
-    #[default]
-    Sample,
-    /// A dataset generated from a seed.
-    Generated,
-    /// The user's own file.
-    Own,
-}
-
-impl KeyChoice {
-    /// Returns the tab for `source`.
-    #[must_use]
-    pub const fn from_source(source: &KeySource) -> Self {
-        match source {
-            KeySource::Sample => Self::Sample,
-            KeySource::Generated(_) => Self::Generated,
-            KeySource::Own { .. } => Self::Own,
-        }
-    }
-}
-
 /// The state of the user interface. Only `theme` and `letters_off` persist between visits.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ViewState {
@@ -86,12 +63,14 @@ pub struct ViewState {
     pub shortcuts_open: bool,
     /// Whether single-character shortcuts are disabled. Speech input can trigger them by accident.
     pub letters_off: bool,
-    /// The selected tab of the keys panel.
-    pub key_choice: KeyChoice,
+    /// The visible view.
+    pub route: Route,
+    /// Whether the system prefers reduced motion.
+    pub reduced_motion: bool,
 }
 
 /// An update to [`ViewState`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Sets the theme.
     Theme(Theme),
@@ -117,8 +96,8 @@ pub enum Action {
     ToggleShortcuts,
     /// Enables or disables single-character shortcuts.
     ToggleLetters,
-    /// Switches the tab of the keys panel.
-    KeyChoice(KeyChoice),
+    /// Shows a view.
+    Navigate(Route),
     /// Closes one open panel, or clears the selection if none is open.
     Escape,
 }
@@ -194,7 +173,7 @@ impl ViewState {
                 letters_off: !self.letters_off,
                 ..view
             },
-            Action::KeyChoice(key_choice) => Self { key_choice, ..view },
+            Action::Navigate(route) => Self { route, ..view },
             Action::Escape if self.shortcuts_open => Self {
                 shortcuts_open: false,
                 ..view

@@ -4,7 +4,9 @@ use ringlab::ring::NodeId;
 use yew::{AttrValue, Html, Properties, component, html};
 
 use super::palette::{ColourScheme, node_colour};
-use crate::panels::nodes::model::tag;
+
+/// The maximum length of a node's tag, in characters.
+const TAG_CHARACTERS: usize = 3;
 
 /// Properties of [`Swatch`].
 #[derive(Clone, Debug, PartialEq, Properties)]
@@ -23,4 +25,17 @@ pub fn Swatch(props: &Props) -> Html {
     let colour = node_colour(props.node, props.scheme);
     let style = format!("--node: {colour}; --node-ink: {}", colour.text_colour());
     html! { <span class="swatch" {style} aria-hidden="true">{ tag(&props.name) }</span> }
+}
+
+/// Returns a tag of up to three characters: the number that `name` ends with, or else its first
+/// letters. A port is ignored, since many nodes may share it.
+#[must_use]
+pub fn tag(name: &str) -> String {
+    let host = name.rsplit_once(':').map_or(name, |(host, _)| host);
+    let before = host.trim_end_matches(|character: char| character.is_ascii_digit());
+    let number = &host[before.len()..];
+    if (1..=TAG_CHARACTERS).contains(&number.len()) {
+        return number.to_owned();
+    }
+    host.chars().take(TAG_CHARACTERS - 1).collect()
 }

@@ -5,8 +5,6 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab_sim::engine::protocol::Command;
 
-use std::rc::Rc;
-
 use super::*;
 
 #[test]
@@ -31,33 +29,4 @@ fn rejects_truncated_message() {
     let bytes = encode(&FromWorker::Loaded(report));
     assert!(decode::<FromWorker>(&bytes).is_some());
     assert!(decode::<FromWorker>(&bytes[..bytes.len() - 1]).is_none());
-}
-
-#[test]
-fn comparison_round_trips() {
-    let moved = Moved {
-        keys: 3,
-        needless: 1,
-    };
-    let comparison_status = ComparisonStatus::Finished(Rc::new(Comparison {
-        cluster: 1,
-        nodes: vec![NodeCounts {
-            name: "amber".parse().expect("a short name"),
-            weight: 2,
-            in_system: 3,
-            on_ring: 4,
-        }],
-        keys: 3,
-        unassigned: 1,
-        removal: Some(Removal {
-            leaving: 0,
-            in_system: Some(moved),
-            on_ring: moved,
-        }),
-    }));
-    let bytes = encode(&FromWorker::ComparisonStatus(comparison_status.clone()));
-    let Some(FromWorker::ComparisonStatus(decoded)) = decode(&bytes) else {
-        panic!("failed to decode the comparison");
-    };
-    assert_eq!(decoded, comparison_status);
 }

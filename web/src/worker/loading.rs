@@ -13,7 +13,7 @@ use web_sys::{File, ReadableStream, ReadableStreamDefaultReader, Response};
 
 use super::scope;
 use super::state::{Purpose, WorkerState};
-use crate::panels::keys::text as keys_text;
+use crate::views::keys::text as keys_text;
 use crate::wire::{FromWorker, LoadOutcome, LoadingState, SAMPLE_NAME};
 
 /// The length of a time slice, which bounds how long a poll waits.

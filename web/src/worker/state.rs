@@ -8,9 +8,10 @@ use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
 use ringlab_sim::engine::Engine;
 use ringlab_sim::engine::protocol::{ClusterSpec, KeySource};
 use wasm_bindgen_futures::spawn_local;
+use web_sys::File;
 
-use super::compare::Comparisons;
-use super::{compare, loading, scope, topology, warmup};
+use super::service::Services;
+use super::{loading, scope, warmup};
 use crate::wire::{FromWorker, LoadOutcome, ToWorker};
 
 /// The wall-clock budget for answering a poll. A longer delay would be visible, so any remaining
@@ -21,11 +22,11 @@ const POLL_BUDGET_MS: f64 = 12.0;
 #[derive(Default)]
 pub(super) struct WorkerState {
     engine: RefCell<Option<Engine>>,
+    spec: RefCell<Option<Arc<ClusterSpec>>>,
     loaded: RefCell<Option<(KeySource, Arc<Keyspace>)>>,
     // Incremented whenever a load starts or stops. A load whose id is older stops itself.
     task_id: Cell<u64>,
     is_loading: Cell<bool>,
-    pub(super) comparisons: Comparisons,
 }
 
 /// The reason for a key load.
@@ -38,7 +39,12 @@ pub(super) enum Purpose {
 }
 
 /// Handles a message from the dashboard.
-pub(super) fn handle_message(worker: &Rc<WorkerState>, message: ToWorker) {
+pub(super) fn handle_message(
+    worker: &Rc<WorkerState>,
+    services: &Services,
+    message: ToWorker,
+    file: Option<File>,
+) {
     match message {
         ToWorker::Open(spec) => match worker.cached_keys(&spec.keys) {
             Some(keyspace) => {
@@ -49,20 +55,16 @@ pub(super) fn handle_message(worker: &Rc<WorkerState>, message: ToWorker) {
         },
         ToWorker::Load(source) => loading::load_source(worker, source, Purpose::Replace),
         ToWorker::CancelLoading => worker.cancel(),
-        ToWorker::ParseConfig(text) => {
-            let (parsed, imported) = topology::parse(&text);
-            compare::set_clusters(worker, imported);
-            scope::post(&FromWorker::Topology(parsed));
-        }
-        ToWorker::Compare(request) => compare::compare(worker, request),
-        ToWorker::CancelComparison => compare::cancel(worker),
+        ToWorker::Request(envelope) => services.dispatch(worker, &envelope, file),
         ToWorker::Poll(request) => {
             if let Some(engine) = &mut *worker.engine.borrow_mut() {
                 let until_ms = scope::now_ms() + POLL_BUDGET_MS;
                 let snapshot = engine.poll(request, || scope::now_ms() < until_ms);
+                if let Some(spec) = &snapshot.situation {
+                    worker.spec.replace(Some(Arc::clone(spec)));
+                }
                 scope::post(&FromWorker::Snapshot(Box::new(snapshot)));
             }
-            compare::restart_if_keys_changed(worker);
         }
     }
 }
@@ -95,6 +97,11 @@ impl WorkerState {
     pub(super) fn keys(&self) -> Option<Arc<Keyspace>> {
         let engine = self.engine.borrow();
         engine.as_ref().map(|engine| Arc::clone(engine.keyspace()))
+    }
+
+    /// Returns the spec of the current cluster.
+    pub(super) fn spec(&self) -> Option<Arc<ClusterSpec>> {
+        self.spec.borrow().clone()
     }
 
     /// Caches newly loaded keys and passes them to the current engine or a new one.

@@ -225,33 +225,3 @@ fn layout_setting_is_pending_until_applied() {
     let applied = queued.reduce(waiting(Some(Arc::new(spec))));
     assert_eq!(applied.pending, PendingEdits::default());
 }
-
-#[test]
-fn keeps_comparison_until_next_import() {
-    let counted = || {
-        EngineUpdate::ComparisonStatus(ComparisonStatus::Finished(Rc::new(Comparison::default())))
-    };
-    let counting = ComparisonStatus::Running { done: 1, total: 2 };
-    let state = reduce_all(vec![
-        EngineUpdate::Topology(ParsedConfig::Nothing),
-        counted(),
-        EngineUpdate::ComparisonStatus(counting.clone()),
-        EngineUpdate::Opened,
-    ]);
-    assert_eq!(
-        (state.parse_count, &state.comparison_status),
-        (1, &counting)
-    );
-    assert!(state.comparison.is_some());
-    let reason = ComparisonStatus::Refused("too many".into());
-    assert_eq!(
-        state
-            .clone()
-            .reduce(EngineUpdate::ComparisonStatus(reason))
-            .comparison,
-        None
-    );
-    let state = state.reduce(EngineUpdate::Topology(ParsedConfig::Nothing));
-    assert_eq!((state.parse_count, &state.comparison), (2, &None));
-    assert_eq!(state.comparison_status, ComparisonStatus::Nothing);
-}

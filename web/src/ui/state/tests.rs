@@ -8,8 +8,8 @@ use super::*;
 fn apply(actions: &[Action]) -> Rc<ViewState> {
     actions
         .iter()
-        .fold(Rc::new(ViewState::default()), |view, &action| {
-            view.reduce(action)
+        .fold(Rc::new(ViewState::default()), |view, action| {
+            view.reduce(action.clone())
         })
 }
 
@@ -26,12 +26,15 @@ fn theme_follows_system_until_set() {
 #[test]
 fn selecting_twice_deselects() {
     let node = Action::Focus(Focus::Node(NodeId(3)));
-    assert_eq!(apply(&[node]).selected(), Some(NodeId(3)));
-    assert_eq!(apply(&[node, node]).focus, Focus::Ring);
+    assert_eq!(
+        apply(&[Action::Focus(Focus::Node(NodeId(3)))]).selected(),
+        Some(NodeId(3))
+    );
+    assert_eq!(apply(&[node.clone(), node.clone()]).focus, Focus::Ring);
     let other = Action::Focus(Focus::Token(Token(9)));
     assert_eq!(apply(&[node, other]).focus, Focus::Token(Token(9)));
     let found = Action::Find(Token(9));
-    assert_eq!(apply(&[found, found]).focus, Focus::Token(Token(9)));
+    assert_eq!(apply(&[found.clone(), found]).focus, Focus::Token(Token(9)));
 }
 
 #[test]
@@ -41,10 +44,10 @@ fn selection_hides_request_until_next_request() {
     let other = Action::Focus(Focus::Token(Token(8)));
     assert!(apply(&[]).focus.shows(token));
     assert!(
-        apply(&[found]).focus.shows(token),
+        apply(&[found.clone()]).focus.shows(token),
         "the request's own token is selected"
     );
-    assert!(!apply(&[other]).focus.shows(token));
+    assert!(!apply(&[other.clone()]).focus.shows(token));
     assert!(
         !apply(&[Action::Focus(Focus::Node(NodeId(1)))])
             .focus

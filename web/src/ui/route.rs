@@ -1,0 +1,80 @@
+//! Which view is shown, and how a link names it.
+
+use std::fmt;
+
+use yew::AttrValue;
+
+/// The maximum length of [`Route::detail`].
+const DETAIL_MAX: usize = 64;
+
+/// A top-level view of the dashboard.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum View {
+    /// The simulated cluster.
+    #[default]
+    Cluster,
+    /// Migration planning.
+    Plan,
+    /// Placement algorithms side by side.
+    Compare,
+    /// Guided lessons.
+    Learn,
+}
+
+impl View {
+    /// Every view, in navigation order.
+    pub const ALL: &[Self] = &[Self::Cluster, Self::Plan, Self::Compare, Self::Learn];
+
+    /// Returns the view's name in the navigation bar.
+    #[must_use]
+    pub const fn title(self) -> &'static str {
+        match self {
+            Self::Cluster => "Cluster",
+            Self::Plan => "Plan",
+            Self::Compare => "Compare",
+            Self::Learn => "Learn",
+        }
+    }
+
+    /// Returns the view's name in links and element ids.
+    #[must_use]
+    pub fn slug(self) -> String {
+        self.title().to_ascii_lowercase()
+    }
+}
+
+/// A view and a place within it, written as `plan` or `learn/quorums`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Route {
+    /// The visible view.
+    pub view: View,
+    /// A place that the view defines, in lowercase letters, digits and hyphens. May be empty.
+    pub detail: AttrValue,
+}
+
+impl Route {
+    /// Creates a route to `detail` within `view`.
+    pub fn new(view: View, detail: impl Into<AttrValue>) -> Self {
+        let detail = detail.into();
+        Self { view, detail }
+    }
+
+    /// Parses the form that `Display` writes.
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
+        let (slug, detail) = text.split_once('/').unwrap_or((text, ""));
+        let view = *View::ALL.iter().find(|view| view.slug() == slug)?;
+        let is_allowed = |byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-');
+        (detail.len() <= DETAIL_MAX && detail.bytes().all(is_allowed))
+            .then(|| Self::new(view, detail.to_owned()))
+    }
+}
+
+impl fmt::Display for Route {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.detail.as_str() {
+            "" => out.write_str(&self.view.slug()),
+            detail => write!(out, "{}/{detail}", self.view.slug()),
+        }
+    }
+}

@@ -1,0 +1,11 @@
+//! The dashboard's views, which share one cluster and one key set.
+//!
+//! A view is mounted on its first visit and only hidden afterwards, so its state survives
+//! navigation. It reads what is shared with [`use_shared`](crate::hooks::use_shared), and talks to
+//! its own service in the worker with [`use_channel`](crate::hooks::use_channel).
+
+pub mod cluster;
+pub mod compare;
+pub mod keys;
+pub mod learn;
+pub mod plan;

@@ -1,0 +1,58 @@
+//! Routes each view's requests to its service.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use web_sys::File;
+
+use super::scope;
+use super::state::WorkerState;
+use crate::wire::{Channel, Envelope, FromWorker};
+
+/// The worker's end of a [`Channel`]. One instance lives as long as the worker.
+pub(super) trait Service: Default + 'static {
+    type Channel: Channel;
+
+    /// Handles a request. Long work belongs in a [`Job`](super::job::Job).
+    fn handle(
+        self: Rc<Self>,
+        worker: &Rc<WorkerState>,
+        request: <Self::Channel as Channel>::Request,
+        file: Option<File>,
+    );
+
+    /// Sends a message to the view.
+    fn reply(reply: &<Self::Channel as Channel>::Reply) {
+        scope::post(&FromWorker::Reply(Envelope::new(
+            Self::Channel::NAME,
+            reply,
+        )));
+    }
+}
+
+type Handler = Box<dyn Fn(&Rc<WorkerState>, &Envelope, Option<File>)>;
+
+/// The registered services, by channel name.
+#[derive(Default)]
+pub(super) struct Services(BTreeMap<&'static str, Handler>);
+
+impl Services {
+    pub(super) fn with<S: Service>(mut self) -> Self {
+        let service = Rc::new(S::default());
+        let handler: Handler = Box::new(move |worker, envelope, file| {
+            Rc::clone(&service).handle(worker, envelope.open(), file);
+        });
+        self.0.insert(S::Channel::NAME, handler);
+        self
+    }
+
+    pub(super) fn dispatch(
+        &self,
+        worker: &Rc<WorkerState>,
+        envelope: &Envelope,
+        file: Option<File>,
+    ) {
+        let handler = self.0.get(envelope.channel.as_str());
+        handler.expect("every channel has a registered service")(worker, envelope, file);
+    }
+}
