@@ -10,6 +10,7 @@
 //! - [`worker`] runs the simulation, loads keys and does each view's long work.
 
 pub mod app;
+pub mod charts;
 pub mod engine;
 pub mod hooks;
 pub mod panels;

@@ -1,0 +1,26 @@
+//! SVG charts of plain data. They fill their parent's width and take their colours from the theme.
+
+pub(crate) mod band;
+pub(crate) mod geometry;
+pub(crate) mod labels;
+mod bars;
+mod colour;
+mod export;
+mod figure;
+mod line;
+mod matrix;
+mod ring;
+mod scale;
+mod sequence;
+mod spans;
+#[cfg(test)]
+mod tests;
+
+pub use bars::{Bar, BarChart};
+pub use colour::{Colour, Owner};
+pub use line::{LineChart, Marker, Series};
+pub use matrix::{Transfer, TransferMatrix};
+pub use ring::{RingChart, RingKey, Shape};
+pub use scale::{Axis, Unit};
+pub use sequence::{Arrow, ArrowKind, SequenceDiagram};
+pub use spans::{Span, changed_spans, position, spans_from_points};

@@ -1,0 +1,59 @@
+//! Colours that follow the theme without a re-render.
+
+use ringlab::ring::NodeId;
+
+use crate::ui::palette::{ColourScheme, node_colour};
+
+/// The colour of a line, bar or range.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Colour {
+    /// The theme's main colour.
+    #[default]
+    Accent,
+    /// Grey, for context.
+    Muted,
+    /// Green.
+    Good,
+    /// Amber.
+    Warn,
+    /// Red.
+    Bad,
+    /// The colour that this node has everywhere in the dashboard.
+    Node(NodeId),
+    /// One of a sequence of distinct colours, counted from zero.
+    Series(usize),
+}
+
+impl Colour {
+    /// Returns a CSS colour that suits both themes.
+    #[must_use]
+    pub fn css(self) -> String {
+        match self {
+            Self::Accent => "var(--accent)".to_owned(),
+            Self::Muted => "var(--ink-muted)".to_owned(),
+            Self::Good => "var(--good)".to_owned(),
+            Self::Warn => "var(--warn)".to_owned(),
+            Self::Bad => "var(--bad)".to_owned(),
+            Self::Series(index) => Self::Node(NodeId((index as u32).wrapping_add(1))).css(),
+            Self::Node(node) => format!(
+                "light-dark({}, {})",
+                node_colour(node, ColourScheme::Light),
+                node_colour(node, ColourScheme::Dark)
+            ),
+        }
+    }
+
+    /// Returns a `style` attribute that sets `currentColor`.
+    pub(crate) fn style(self) -> String {
+        format!("color: {}", self.css())
+    }
+}
+
+/// A node or another named participant in a drawing.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Owner {
+    /// The label.
+    pub name: String,
+    /// The colour.
+    pub colour: Colour,
+}

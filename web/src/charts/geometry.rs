@@ -1,0 +1,117 @@
+//! Points, SVG path data, and the projection of the hash space onto a circle or a line.
+
+use std::f64::consts::TAU;
+use std::fmt::Write;
+
+use yew::{Html, html};
+
+/// An x and a y coordinate in CSS pixels.
+pub(crate) type Point = (f64, f64);
+
+/// Formats a coordinate for an attribute.
+pub(crate) fn px(value: f64) -> String {
+    let mut text = String::new();
+    push_number(&mut text, value);
+    text
+}
+
+/// Appends `value` with one decimal. Formatting integers is much cheaper than formatting floats.
+fn push_number(text: &mut String, value: f64) {
+    let tenths = (value * 10.0).round() as i32;
+    let (sign, size) = (if tenths < 0 { "-" } else { "" }, tenths.unsigned_abs());
+    let _ = write!(text, "{sign}{}.{}", size / 10, size % 10);
+}
+
+/// Builds one `<path>` from many shapes, which keeps the document small.
+#[derive(Debug, Default)]
+pub(crate) struct Path(String);
+
+impl Path {
+    fn push(&mut self, command: &str, (x, y): Point) {
+        self.0.push_str(command);
+        push_number(&mut self.0, x);
+        self.0.push(' ');
+        push_number(&mut self.0, y);
+    }
+
+    pub(crate) fn line(&mut self, points: impl IntoIterator<Item = Point>) {
+        for (index, point) in points.into_iter().enumerate() {
+            self.push(if index == 0 { "M" } else { "L" }, point);
+        }
+    }
+
+    pub(crate) fn rect(&mut self, (left, top): Point, (right, bottom): Point) {
+        self.line([(left, top), (right, top), (right, bottom), (left, bottom)]);
+        self.0.push('Z');
+    }
+
+    pub(crate) fn curve(&mut self, [from, control, to]: [Point; 3]) {
+        self.push("M", from);
+        self.push("Q", control);
+        self.push(" ", to);
+    }
+
+    pub(crate) fn draw(self, class: &'static str) -> Html {
+        html! { if !self.0.is_empty() { <path {class} d={self.0} /> } }
+    }
+}
+
+/// Draws straight lines through `points`.
+pub(crate) fn polyline(class: &'static str, points: impl IntoIterator<Item = Point>) -> Html {
+    let mut path = Path::default();
+    path.line(points);
+    path.draw(class)
+}
+
+pub(crate) fn circle(class: &'static str, (x, y): Point, radius: f64) -> Html {
+    html! { <circle {class} cx={px(x)} cy={px(y)} r={px(radius.max(0.0))} /> }
+}
+
+pub(crate) fn rect(class: &'static str, (x, y): Point, width: f64, height: f64) -> Html {
+    let (width, height) = (px(width.max(0.0)), px(height.max(0.0)));
+    html! { <rect {class} x={px(x)} y={px(y)} {width} {height} rx="2" /> }
+}
+
+/// Maps a position from 0 to 1 and a level (a radius, or a y coordinate) to a point.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Projection {
+    /// Clockwise from the top, where a fraction `gap` of the circle is left open.
+    Circle { centre: Point, gap: f64 },
+    /// From left to right.
+    Line { left: f64, width: f64 },
+}
+
+impl Projection {
+    pub(crate) fn point(self, position: f64, level: f64) -> Point {
+        match self {
+            Self::Circle { centre, gap } => {
+                let (sin, cos) = ((gap / 2.0 + position * (1.0 - gap)) * TAU).sin_cos();
+                (centre.0 + level * sin, centre.1 - level * cos)
+            }
+            Self::Line { left, width } => (left + position * width, level),
+        }
+    }
+
+    /// Returns the distance in pixels from position 0 to position 1.
+    pub(crate) fn length(self, level: f64) -> f64 {
+        match self {
+            Self::Circle { gap, .. } => TAU * level * (1.0 - gap),
+            Self::Line { width, .. } => width,
+        }
+    }
+
+    /// Adds the area between two positions and two levels to `path`.
+    pub(crate) fn block(self, path: &mut Path, (start, end): (f64, f64), (low, high): (f64, f64)) {
+        // A polygon with this many sides is within 0.1 px of a circle that fills a screen.
+        const SIDES: f64 = 160.0;
+        let steps = match self {
+            Self::Circle { .. } => ((end - start) * SIDES).ceil().clamp(1.0, SIDES) as u32,
+            Self::Line { .. } => 1,
+        };
+        let along =
+            (0..=steps).map(|step| start + (end - start) * f64::from(step) / f64::from(steps));
+        let back = along.clone().rev().map(|at| self.point(at, low));
+        path.line(along.map(|at| self.point(at, high)).chain(back));
+        path.0.push('Z');
+    }
+}

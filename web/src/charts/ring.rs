@@ -1,0 +1,335 @@
+//! Any system's ranges or slots, drawn as a ring or a strip.
+
+use std::rc::Rc;
+
+use web_sys::{Event, HtmlSelectElement};
+use yew::{AttrValue, Html, Properties, TargetCast, UseStateHandle, component, html, use_state_eq};
+
+use super::band::{Band, COLOURS_MAX, Detail};
+use super::figure::{Entry, Figure, use_width};
+use super::geometry::{Point, Projection, circle, polyline, px};
+use super::labels::{LINE_HEIGHT, label, shorten, spread, widest};
+use super::{Colour, Owner, Span};
+use crate::ui::numbers::percent;
+
+/// The form of a [`RingChart`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Shape {
+    /// Clockwise from the top.
+    #[default]
+    Ring,
+    /// From left to right.
+    Strip,
+}
+
+/// A key that is drawn with its name.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct RingKey {
+    /// The label.
+    pub name: String,
+    /// The position, from 0 to 1.
+    pub position: f64,
+    /// The owner's index.
+    pub owner: usize,
+    /// Whether to mark the key as having changed owner.
+    pub moved: bool,
+}
+
+/// Properties of [`RingChart`].
+#[derive(Clone, Debug, PartialEq, Properties)]
+pub struct Props {
+    /// The caption.
+    pub title: AttrValue,
+    /// The nodes that spans and keys refer to by index.
+    pub owners: Vec<Owner>,
+    /// The ranges, ascending.
+    pub ranges: Rc<Vec<Span>>,
+    /// Ranges to highlight, with their new owners.
+    #[prop_or_default]
+    pub changed: Rc<Vec<Span>>,
+    /// Up to about two dozen keys.
+    #[prop_or_default]
+    pub keys: Vec<RingKey>,
+    /// The form.
+    #[prop_or_default]
+    pub shape: Shape,
+    /// Lines of text for the middle of a ring. The first is large.
+    #[prop_or_default]
+    pub centre: Vec<String>,
+    /// The labels at the ends of a strip.
+    #[prop_or_default]
+    pub ends: (String, String),
+    /// The greatest height of a ring in pixels.
+    #[prop_or(360.0)]
+    pub height: f64,
+    /// Whether to offer SVG and PNG files.
+    #[prop_or_default]
+    pub export: bool,
+}
+
+impl Props {
+    fn colour(&self, owner: usize) -> Colour {
+        self.owners
+            .get(owner)
+            .map_or(Colour::Muted, |owner| owner.colour)
+    }
+
+    fn sorted_keys(&self) -> Vec<&RingKey> {
+        let mut keys: Vec<_> = self.keys.iter().collect();
+        keys.sort_by(|one, other| one.position.total_cmp(&other.position));
+        keys
+    }
+}
+
+struct Layout {
+    projection: Projection,
+    levels: (f64, f64),
+    detail: Detail,
+    height: f64,
+    annotations: Html,
+}
+
+/// Draws ranges to scale, with optional keys and highlighted changes.
+#[component]
+pub fn RingChart(props: &Props) -> Html {
+    let (node, width) = use_width();
+    let choice = use_state_eq(|| None::<usize>);
+    let Layout {
+        projection,
+        levels,
+        detail,
+        height,
+        annotations,
+    } = match props.shape {
+        Shape::Ring => ring(props, width),
+        Shape::Strip => strip(props, width),
+    };
+    let has_picker = props.owners.len() > COLOURS_MAX;
+    // Without a highlight, a dense ring of many owners would be blank.
+    let fallback = (detail == Detail::Highlights && props.changed.is_empty()).then_some(0);
+    let focus = choice
+        .filter(|&owner| has_picker && owner < props.owners.len())
+        .or(fallback);
+    let focused = focus.map(|owner| {
+        props
+            .ranges
+            .iter()
+            .filter(|span| span.owner == owner)
+            .copied()
+            .collect::<Vec<_>>()
+    });
+    let highlight = focused
+        .as_deref()
+        .or((!props.changed.is_empty()).then_some(props.changed.as_slice()));
+    let owners: Vec<_> = (0..props.owners.len()).collect();
+    let band = Band {
+        projection,
+        levels,
+        detail,
+        owners: &owners,
+        colour: &|owner| props.colour(owner),
+    };
+    let aside = html! { if has_picker { { picker(props, focus, fallback.is_none(), choice) } } };
+    html! {
+        <Figure {node} title={&props.title} summary={summary(props)} size={(width, height)} export={props.export} legend={legend(props, detail, focus)} {aside}>
+            { band.draw(&props.ranges, highlight) }
+            { annotations }
+        </Figure>
+    }
+}
+
+fn picker(
+    props: &Props,
+    focus: Option<usize>,
+    is_optional: bool,
+    choice: UseStateHandle<Option<usize>>,
+) -> Html {
+    let onchange = move |event: Event| {
+        choice.set(
+            event
+                .target_unchecked_into::<HtmlSelectElement>()
+                .value()
+                .parse()
+                .ok(),
+        )
+    };
+    html! {
+        <select class="input" aria-label={format!("Node to highlight in {}", props.title)} {onchange}>
+            if is_optional {
+                <option value="all" selected={focus.is_none()}>{ if props.changed.is_empty() { "All nodes" } else { "Changed ranges" } }</option>
+            }
+            for (index, owner) in props.owners.iter().enumerate() {
+                <option value={index.to_string()} selected={focus == Some(index)}>{ &owner.name }</option>
+            }
+        </select>
+    }
+}
+
+fn summary(props: &Props) -> String {
+    let keys = props.keys.iter().filter_map(|key| {
+        let verb = if key.moved { "moved to" } else { "is on" };
+        Some(format!(
+            " {} {verb} {}.",
+            key.name,
+            props.owners.get(key.owner)?.name
+        ))
+    });
+    format!(
+        "Ranges by owner. {}{}",
+        props.centre.join(" "),
+        keys.collect::<String>()
+    )
+}
+
+fn legend(props: &Props, detail: Detail, focus: Option<usize>) -> Vec<Entry> {
+    let listed = props
+        .owners
+        .iter()
+        .enumerate()
+        .filter(|&(index, _)| props.owners.len() <= COLOURS_MAX || focus == Some(index));
+    let entries = listed.map(|(index, owner)| {
+        let share = props
+            .ranges
+            .iter()
+            .filter(|span| span.owner == index)
+            .fold(0.0, |sum, span| sum + span.width());
+        let share = if props.ranges.is_empty() {
+            String::new()
+        } else {
+            percent(share)
+        };
+        Entry::new("●", owner.colour, format!("{} {share}", owner.name))
+    });
+    let mut entries: Vec<_> = entries.collect();
+    if props.keys.iter().any(|key| key.moved) {
+        entries.push(Entry::new("◎", Colour::Muted, "Moved key"));
+    }
+    if focus.is_none() && !props.changed.is_empty() {
+        let share = percent(props.changed.iter().map(Span::width).sum());
+        entries.push(Entry::new(
+            "",
+            Colour::Muted,
+            format!("Highlighted: {share} of the hash space."),
+        ));
+    }
+    if detail != Detail::Solid {
+        entries.push(Entry::new("", Colour::Muted, detail.explanation()));
+    }
+    entries
+}
+
+fn ring(props: &Props, width: f64) -> Layout {
+    let room = widest(props.keys.iter().map(|key| &key.name)).min(width * 0.2);
+    let margin = if props.keys.is_empty() { 4.0 } else { 30.0 };
+    let radius = ((width / 2.0 - room).min(props.height / 2.0) - margin).max(24.0);
+    let centre = (width / 2.0, radius + margin);
+    let projection = Projection::Circle { centre, gap: 0.0 };
+    let detail = Detail::choose(
+        props.ranges.len(),
+        props.owners.len(),
+        projection.length(radius),
+    );
+    let inner = radius
+        * if matches!(detail, Detail::Tracks | Detail::Slices) {
+            0.52
+        } else {
+            0.8
+        };
+    let keys = props.sorted_keys();
+    let (right, left) = keys.split_at(keys.partition_point(|key| key.position < 0.5));
+    let left: Vec<_> = left.iter().rev().copied().collect();
+    let draw_side = |keys: &[&RingKey], side: f64, class| -> Html {
+        let reach = radius + 22.0;
+        let mut rows: Vec<_> = keys
+            .iter()
+            .map(|key| projection.point(key.position, reach).1)
+            .collect();
+        spread(&mut rows, LINE_HEIGHT, (8.0, 2.0 * centre.1 - 8.0));
+        let drawn = keys.iter().zip(rows).map(|(key, y)| {
+            let x = centre.0 + side * (reach.powi(2) - (y - centre.1).powi(2)).max(0.0).sqrt();
+            let name = label(class, (x + side * 3.0, y), &shorten(&key.name, room));
+            draw_key(
+                props,
+                key,
+                [projection.point(key.position, radius + 8.0), (x, y)],
+                name,
+            )
+        });
+        drawn.collect()
+    };
+    let top = centre.1 - 8.0 * props.centre.len().saturating_sub(1) as f64;
+    let lines = props
+        .centre
+        .iter()
+        .enumerate()
+        .map(|(row, line)| match row {
+            0 => label("c-large c-middle", (centre.0, top), line),
+            _ => label(
+                "c-middle",
+                (centre.0, top + 4.0 + 16.0 * row as f64),
+                &shorten(line, 2.0 * inner),
+            ),
+        });
+    let annotations = html! {
+        <g>
+            if props.ranges.is_empty() { { circle("c-axis", centre, radius) } }
+            { draw_side(right, 1.0, "c-strong") }{ draw_side(&left, -1.0, "c-strong c-end") }{ for lines }
+        </g>
+    };
+    Layout {
+        projection,
+        levels: (radius, inner),
+        detail,
+        height: 2.0 * centre.1,
+        annotations,
+    }
+}
+
+fn strip(props: &Props, width: f64) -> Layout {
+    let projection = Projection::Line { left: 0.0, width };
+    let detail = Detail::choose(props.ranges.len(), props.owners.len(), width);
+    let keys = props.sorted_keys();
+    let room = widest(keys.iter().map(|key| &key.name)).min(90.0);
+    let top = if keys.is_empty() { 2.0 } else { room + 30.0 };
+    let bottom = top
+        + if matches!(detail, Detail::Tracks | Detail::Slices) {
+            18.0 * props.owners.len() as f64
+        } else {
+            48.0
+        };
+    let mut columns: Vec<_> = keys.iter().map(|key| key.position * width).collect();
+    spread(&mut columns, LINE_HEIGHT, (7.0, width - 7.0));
+    let drawn = keys.iter().zip(columns).map(|(key, x)| {
+        let transform = format!("translate({} {}) rotate(-90)", px(x), px(top - 27.0));
+        let name = html! { <g {transform}>{ label("c-strong", (0.0, 0.0), &shorten(&key.name, room)) }</g> };
+        draw_key(props, key, [(key.position * width, top - 8.0), (x, top - 24.0)], name)
+    });
+    let annotations = html! {
+        <g>
+            { for drawn }
+            { label("c-start", (0.0, bottom + 11.0), &props.ends.0) }
+            { label("c-end", (width, bottom + 11.0), &props.ends.1) }
+        </g>
+    };
+    Layout {
+        projection,
+        levels: (top, bottom),
+        detail,
+        height: bottom + 20.0,
+        annotations,
+    }
+}
+
+/// Draws a key's dot at the start of `leader`, which points to its name.
+fn draw_key(props: &Props, key: &RingKey, leader: [Point; 2], name: Html) -> Html {
+    let owner = props.owners.get(key.owner).map_or("", |owner| &owner.name);
+    html! {
+        <g style={props.colour(key.owner).style()} data-key={key.name.clone()} data-moved={key.moved.to_string()}>
+            <title>{ format!("{}: {owner}", key.name) }</title>
+            { polyline("c-axis", leader) }
+            { circle("c-fill", leader[0], 4.5) }
+            if key.moved { { circle("c-cursor", leader[0], 7.0) } }
+            { name }
+        </g>
+    }
+}
