@@ -6,6 +6,7 @@ mod status;
 mod node;
 mod settings;
 mod backup;
+mod valkey;
 mod client;
 mod output;
 
@@ -23,7 +24,7 @@ use crate::output::Output;
 #[command(after_help = "Exit status: 0 success, 1 failure, 2 usage, 3 key not found, 4 siblings")]
 enum Command {
     /// Run a server
-    Serve(serve::Serve),
+    Serve(Box<serve::Serve>),
     /// Print a key's value
     Get(Remote<keys::Get>),
     /// Store a value

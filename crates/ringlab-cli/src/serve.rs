@@ -37,6 +37,8 @@ pub(crate) struct Serve {
     access: Access,
     #[command(flatten)]
     limits: Limits,
+    #[command(flatten)]
+    gateway: crate::valkey::Gateway,
 }
 
 #[derive(Args)]
@@ -105,6 +107,7 @@ impl Serve {
         let tls = access.tls_cert.zip(access.tls_key);
         let mut config = Config::default();
         config.data = self.data;
+        config.backend = self.gateway.options();
         config.listen = self.listen;
         config.nodes = self.nodes;
         config.settings = self.set;

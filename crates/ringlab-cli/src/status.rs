@@ -1,5 +1,7 @@
 //! `ringlab status`, and following a membership change through the same document.
 
+mod valkey;
+
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -24,7 +26,11 @@ pub(crate) struct Show;
 impl ClientCommand for Show {
     fn run(self, client: &Client, output: Output) -> Result<()> {
         let document = fetch(client)?;
-        output.print(&document, &Status::deserialize(&document)?.lines())
+        let lines = match document["backend"].as_str() {
+            Some("valkey") => valkey::Status::deserialize(&document)?.lines(),
+            _ => Status::deserialize(&document)?.lines(),
+        };
+        output.print(&document, &lines)
     }
 }
 

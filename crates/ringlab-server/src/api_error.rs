@@ -43,6 +43,7 @@ pub(crate) enum Code {
     TooLarge,
     KeyTooLong,
     Internal,
+    Unsupported,
     Unavailable,
     Overloaded,
     QuorumUnreachable,
@@ -74,6 +75,7 @@ impl Code {
             Self::TooLarge => StatusCode::PAYLOAD_TOO_LARGE,
             Self::KeyTooLong => StatusCode::URI_TOO_LONG,
             Self::Internal => StatusCode::INTERNAL_SERVER_ERROR,
+            Self::Unsupported => StatusCode::NOT_IMPLEMENTED,
             Self::Unavailable | Self::Overloaded | Self::QuorumUnreachable => {
                 StatusCode::SERVICE_UNAVAILABLE
             }

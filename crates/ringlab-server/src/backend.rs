@@ -1,5 +1,7 @@
 //! The key operations that the HTTP routes need from a store.
 
+pub(crate) mod envelope;
+
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 
@@ -12,12 +14,15 @@ use crate::api_error::ApiResult;
 pub(crate) trait Backend: Send + Sync {
     fn read<'a>(&'a self, key: &'a [u8], quorum: Quorum) -> BoxFuture<'a, ApiResult<Versions>>;
 
-    /// Stores a write durably. Returns the context for a further write, unless that would replace
+    /// Stores a write W times. Returns the context for a further write, unless that would replace
     /// siblings that the writer has not seen.
     fn write<'a>(&'a self, write: Write<'a>) -> BoxFuture<'a, ApiResult<Option<String>>>;
 
     /// Scans a bounded part of the store, so a page may be empty without being the last.
     fn scan<'a>(&'a self, scan: &'a Scan) -> BoxFuture<'a, ApiResult<Page>>;
+
+    /// Returns whether a key can hold several concurrent values.
+    fn keeps_siblings(&self) -> bool;
 
     fn estimated_keys(&self) -> u64;
 
@@ -73,6 +78,8 @@ pub(crate) struct Scan {
     pub(crate) cursor: Option<String>,
     /// Maximum number of entries. It is exceeded only to keep keys with the same hash together.
     pub(crate) limit: usize,
+    /// Allows the store to leave out the values.
+    pub(crate) keys_only: bool,
     pub(crate) quorum: Quorum,
 }
 

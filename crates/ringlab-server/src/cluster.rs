@@ -8,7 +8,6 @@ mod node_dir;
 mod supervisor;
 mod view;
 mod keys;
-mod envelope;
 mod scan;
 mod admin;
 mod membership;

@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::Error;
+use crate::{Error, valkey};
 
 /// Maximum number of nodes in one process.
 pub(crate) const NODES_MAX: u32 = 64;
@@ -18,6 +18,8 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 pub struct Config {
     /// The data directory. If it is missing or empty, a new cluster is created in it.
     pub data: PathBuf,
+    /// Keeps the keys in Valkey or Redis, instead of running nodes in `data`.
+    pub backend: Option<valkey::Options>,
     /// The address to listen on. Any address but loopback requires a `token`.
     pub listen: SocketAddr,
     /// The number of nodes in a new cluster: 1 to 64, or 3 if unset. An existing cluster keeps its
@@ -44,11 +46,11 @@ pub struct Config {
     pub shutdown_timeout: Duration,
 }
 
-/// The PEM files that identify a TLS server.
+/// The PEM files that identify a TLS server or client.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Tls {
-    /// The certificate chain, starting with the server's own certificate.
+    /// The certificate chain, starting with the holder's own certificate.
     pub certificate: PathBuf,
     /// The private key.
     pub key: PathBuf,
@@ -68,6 +70,7 @@ impl Default for Config {
     fn default() -> Self {
         Self {
             data: "./ringlab-data".into(),
+            backend: None,
             listen: (Ipv4Addr::LOCALHOST, 3000).into(),
             nodes: None,
             settings: Vec::new(),
@@ -101,6 +104,8 @@ impl Config {
             .is_some_and(|nodes| !(1..=NODES_MAX).contains(&nodes))
         {
             format!("the number of nodes must be from 1 to {NODES_MAX}")
+        } else if self.backend.as_ref().is_some_and(|backend| backend.w == 0) {
+            "the backend's w counts the primary, so it must be at least 1".to_owned()
         } else if self.connections_max == 0 {
             "the connection limit must be at least 1".to_owned()
         } else if self.buffer_bytes_max < BUFFER_BYTES_MIN {

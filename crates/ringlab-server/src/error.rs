@@ -39,6 +39,14 @@ pub enum Error {
         /// The cause.
         source: Source,
     },
+    /// Valkey or Redis is unreachable or unsuitable.
+    #[error("cannot use Valkey at {address}: {problem}")]
+    Backend {
+        /// The host and port, without credentials.
+        address: String,
+        /// The cause and its remedy.
+        problem: String,
+    },
 }
 
 impl Error {

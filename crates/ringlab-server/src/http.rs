@@ -29,13 +29,13 @@ use self::metrics::RequestMetrics;
 use crate::Config;
 use crate::api_error::Code;
 use crate::backend::Backend;
-use crate::cluster::Cluster;
+use crate::store::Store;
 
 /// The state that all handlers share.
 struct App {
     backend: Arc<dyn Backend>,
     /// For administration and metrics. Keys are reached only through `backend`.
-    cluster: Arc<Cluster>,
+    store: Store,
     access: Access,
     buffers: Buffers,
     metrics: RequestMetrics,
@@ -45,7 +45,7 @@ struct App {
 type AppState = State<Arc<App>>;
 type Routes = OpenApiRouter<Arc<App>>;
 
-pub(crate) fn router(config: &Config, cluster: Arc<Cluster>) -> Router {
+pub(crate) fn router(config: &Config, store: Store) -> Router {
     let (router, document) = Routes::with_openapi(openapi::base())
         .merge(keys::routes())
         .merge(classic::routes())
@@ -56,8 +56,8 @@ pub(crate) fn router(config: &Config, cluster: Arc<Cluster>) -> Router {
         .merge(openapi::routes())
         .split_for_parts();
     let app = Arc::new(App {
-        backend: cluster.clone(),
-        cluster,
+        backend: store.backend(),
+        store,
         access: Access::new(config),
         buffers: Buffers::new(config),
         metrics: RequestMetrics::new(),

@@ -21,7 +21,8 @@
 //! | `listener` | connections, TLS and their timeouts |
 //! | `http` | access control, routes and their formats |
 //! | `backend` | the key operations that the routes need from a store |
-//! | `cluster` | that store: the data directory, its nodes and their administration |
+//! | `store` | the choice between [`valkey`] and `cluster` |
+//! | `cluster` | Ringlab's store: the data directory, its nodes and their administration |
 //! | `driver` | one node's thread, timers and group commit |
 //! | `transport` | messages between nodes |
 
@@ -32,6 +33,8 @@ mod listener;
 mod http;
 mod api_error;
 mod backend;
+mod store;
+pub mod valkey;
 mod cluster;
 mod driver;
 mod transport;

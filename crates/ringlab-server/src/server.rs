@@ -2,17 +2,16 @@
 
 use std::fmt;
 use std::net::SocketAddr;
-use std::sync::Arc;
 
-use crate::cluster::Cluster;
 use crate::listener::Listener;
+use crate::store::Store;
 use crate::{Config, Error, http};
 
 /// A server with a bound socket and running nodes.
 pub struct Server {
     config: Config,
     listener: Listener,
-    cluster: Arc<Cluster>,
+    store: Store,
 }
 
 impl Server {
@@ -26,13 +25,11 @@ impl Server {
     pub async fn start(config: Config) -> Result<Self, Error> {
         config.check()?;
         let listener = Listener::bind(&config)?;
-        let options = config.clone();
-        let opened = tokio::task::spawn_blocking(move || Cluster::open(&options)).await;
-        let cluster = Arc::new(opened.map_err(|error| Error::data(&config.data, error))??);
+        let store = Store::open(&config).await?;
         Ok(Self {
             config,
             listener,
-            cluster,
+            store,
         })
     }
 
@@ -57,17 +54,21 @@ impl Server {
     ///
     /// Dropping the future stops the server without waiting, and loses no acknowledged write.
     pub async fn run(self, shutdown: impl Future<Output = ()>) {
-        let router = http::router(&self.config, self.cluster.clone());
+        let router = http::router(&self.config, self.store.clone());
         let shutdown = async {
             tokio::select! {
                 () = shutdown => {}
-                () = self.cluster.supervise() => {}
+                () = self.store.supervise() => {}
             }
             tracing::info!("shutting down");
-            self.cluster.end_waits();
+            if let Store::Ringlab(cluster) = &self.store {
+                cluster.end_waits();
+            }
         };
         self.listener.serve(router, shutdown).await;
-        self.cluster.stop().await;
+        if let Store::Ringlab(cluster) = &self.store {
+            cluster.stop().await;
+        }
     }
 }
 

@@ -8,7 +8,8 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use indicatif::ProgressBar;
-use serde_json::{Value, json};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 use ureq::http::Method;
 
 use super::reader::{Line, Reader};
@@ -27,6 +28,16 @@ pub(crate) struct Import {
     /// Replicas that must store each key [default: the cluster's setting]
     #[arg(short)]
     w: Option<u32>,
+    /// If the store keeps one value per key, list and leave out keys with siblings
+    #[arg(long)]
+    skip_siblings: bool,
+}
+
+#[derive(Deserialize, Serialize)]
+struct Imported {
+    keys: u64,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    skipped: Vec<String>,
 }
 
 impl ClientCommand for Import {
@@ -45,21 +56,27 @@ impl ClientCommand for Import {
         let result = self.upload(Reader::new(source), client, &bar);
         let keys = bar.position();
         bar.finish_and_clear();
-        result.with_context(|| format!("the import stopped with {} confirmed", key_count(keys)))?;
-        output.print(
-            &json!({ "keys": keys }),
-            &[format!("imported {}", key_count(keys))],
-        )
+        let skipped = result
+            .with_context(|| format!("the import stopped with {} confirmed", key_count(keys)))?;
+        let mut lines = vec![format!("imported {}", key_count(keys))];
+        lines.extend(
+            skipped
+                .iter()
+                .map(|key| format!("skipped {key}, which has siblings")),
+        );
+        output.print(&json!(Imported { keys, skipped }), &lines)
     }
 }
 
 impl Import {
+    /// Returns the keys that the server skipped.
     fn upload(
         &self,
         mut reader: Reader<impl Read>,
         client: &Client,
         bar: &ProgressBar,
-    ) -> Result<()> {
+    ) -> Result<Vec<String>> {
+        let mut skipped = Vec::new();
         let (mut batch, mut first_line) = (Vec::new(), 1);
         loop {
             let line = reader.advance();
@@ -73,24 +90,24 @@ impl Import {
             }
             // The intact part of a damaged backup is restored before the damage is reported.
             if batch.len() >= BATCH_BYTES || !matches!(line, Ok(Some(_))) {
-                let keys = self.send(client, std::mem::take(&mut batch));
-                bar.inc(keys.with_context(|| format!("batch starting at line {first_line}"))?);
+                let imported = self
+                    .send(client, std::mem::take(&mut batch))
+                    .with_context(|| format!("batch starting at line {first_line}"))?;
+                bar.inc(imported.keys);
+                skipped.extend(imported.skipped);
                 first_line = reader.number() + 1;
             }
             if line?.is_none() {
-                return Ok(());
+                return Ok(skipped);
             }
         }
     }
 
-    /// Stores a batch and returns its number of keys.
-    fn send(&self, client: &Client, batch: Vec<u8>) -> Result<u64> {
+    fn send(&self, client: &Client, batch: Vec<u8>) -> Result<Imported> {
         let request = client
             .request(Method::POST, "/v1/admin/import")
-            .query("w", self.w);
-        let answer: Value = request.body("application/x-ndjson", batch).fetch()?;
-        answer["keys"]
-            .as_u64()
-            .context("the response has no key count")
+            .query("w", self.w)
+            .query("skip_siblings", self.skip_siblings.then_some(true));
+        request.body("application/x-ndjson", batch).fetch()
     }
 }

@@ -8,6 +8,7 @@ use futures_util::future::BoxFuture;
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::{self, Token};
 use ringlab::store::model::pair::Key;
+use ringlab::store::model::settings::Merge;
 use ringlab::store::model::version::{ClusterId, ContextError, Siblings, VersionVector};
 use ringlab::store::protocol::message::{
     Certainty, Command, NodeState, Options, Outcome, Refusal, RequestKind,
@@ -15,11 +16,11 @@ use ringlab::store::protocol::message::{
 use tokio::sync::{Semaphore, SemaphorePermit, oneshot};
 use tokio::time::timeout;
 
+use super::Cluster;
 use super::status::problem;
 use super::view::no_node;
-use super::{Cluster, envelope};
 use crate::api_error::{ApiError, ApiResult, Code};
-use crate::backend::{Backend, Page, Quorum, Scan, Versions, Write};
+use crate::backend::{Backend, Page, Quorum, Scan, Versions, Write, envelope};
 use crate::driver::{Completion, Job, Operation, Report};
 
 /// Maximum number of requests in the nodes at once, which bounds the records they hold in memory.
@@ -74,6 +75,10 @@ impl Backend for Cluster {
 
     fn scan<'a>(&'a self, scan: &'a Scan) -> BoxFuture<'a, ApiResult<Page>> {
         Box::pin(self.scan_page(scan))
+    }
+
+    fn keeps_siblings(&self) -> bool {
+        self.view().settings().merge == Merge::Siblings
     }
 
     fn estimated_keys(&self) -> u64 {

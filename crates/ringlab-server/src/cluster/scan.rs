@@ -16,9 +16,9 @@ use tokio::time::timeout;
 
 use super::keys::{QUEUE_TIME_MAX, acquire, options};
 use super::view::{covered, owners};
-use super::{Cluster, View, envelope};
+use super::{Cluster, View};
 use crate::api_error::{ApiError, ApiResult, Code};
-use crate::backend::{Entry, Page, Scan};
+use crate::backend::{Entry, Page, Scan, envelope};
 use crate::driver::{Job, Node};
 
 /// Maximum number of pages read at once, so that scans cannot crowd out other requests.

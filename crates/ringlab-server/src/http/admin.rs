@@ -20,6 +20,7 @@ use crate::cluster::{
     ChangeOptions, Edit, NewNode, NodeUpdate, Plan, Progress, SettingList, Status, explain_setting,
     parse_setting,
 };
+use crate::store::StoreStatus;
 
 const BODY_BYTES_MAX: usize = 16 << 10;
 const WAIT_SECONDS_MAX: u32 = 300;
@@ -41,10 +42,10 @@ pub(super) fn routes() -> Routes {
 /// Show the nodes and the change in progress
 #[utoipa::path(
     get, path = "/v1/admin/status", tag = "admin",
-    responses((status = 200, description = "The status", body = Status)),
+    responses((status = 200, description = "The status", body = StoreStatus)),
 )]
-async fn status(State(app): AppState) -> Json<Status> {
-    Json(app.cluster.status())
+async fn status(State(app): AppState) -> Json<StoreStatus> {
+    Json(app.store.status())
 }
 
 /// Add a node
@@ -102,8 +103,8 @@ async fn replace_node(State(app): AppState, id: IdPath, uri: Uri) -> Reply<Plan>
 )]
 async fn accept_loss(State(app): AppState, id: IdPath, uri: Uri) -> ApiResult<Json<Status>> {
     Query::parse(&uri, &[])?;
-    app.cluster.accept_loss(node_id(id)?).await?;
-    Ok(Json(app.cluster.status()))
+    app.store.cluster()?.accept_loss(node_id(id)?).await?;
+    Ok(Json(app.store.cluster()?.status()))
 }
 
 /// Cancel the change in progress, unless it is committed
@@ -114,10 +115,11 @@ async fn accept_loss(State(app): AppState, id: IdPath, uri: Uri) -> ApiResult<Js
 )]
 async fn cancel_change(State(app): AppState, uri: Uri) -> Reply<Status> {
     let progress = app
-        .cluster
+        .store
+        .cluster()?
         .cancel(wait(&Query::parse(&uri, &["wait"])?)?)
         .await?;
-    Ok((status_code(progress), Json(app.cluster.status())))
+    Ok((status_code(progress), Json(app.store.cluster()?.status())))
 }
 
 /// Show every setting
@@ -125,8 +127,8 @@ async fn cancel_change(State(app): AppState, uri: Uri) -> Reply<Status> {
     get, path = "/v1/admin/settings", tag = "admin",
     responses((status = 200, description = "The settings", body = SettingList)),
 )]
-async fn get_settings(State(app): AppState) -> Json<SettingList> {
-    Json(app.cluster.settings())
+async fn get_settings(State(app): AppState) -> ApiResult<Json<SettingList>> {
+    Ok(Json(app.store.cluster()?.settings()))
 }
 
 /// Change settings
@@ -151,8 +153,8 @@ async fn change_settings(State(app): AppState, uri: Uri, body: Body) -> Reply<Se
     let values = values
         .collect::<Result<_, _>>()
         .map_err(|error| ApiError::bad_request(explain_setting(&error)))?;
-    let progress = app.cluster.change_settings(values, wait).await?;
-    Ok((status_code(progress), Json(app.cluster.settings())))
+    let progress = app.store.cluster()?.change_settings(values, wait).await?;
+    Ok((status_code(progress), Json(app.store.cluster()?.settings())))
 }
 
 async fn change(app: &App, uri: &Uri, edit: Edit) -> Reply<Plan> {
@@ -162,7 +164,7 @@ async fn change(app: &App, uri: &Uri, edit: Edit) -> Reply<Plan> {
         force: query.flag("force")?,
         wait: wait(&query)?,
     };
-    let plan = app.cluster.change(edit, options).await?;
+    let plan = app.store.cluster()?.change(edit, options).await?;
     Ok((status_code(plan.state), Json(plan)))
 }
 

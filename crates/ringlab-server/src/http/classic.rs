@@ -125,7 +125,8 @@ async fn coordinator_get(State(app): AppState, uri: Uri) -> ClassicResult<Respon
     responses((status = 201, description = "The node has joined, or is joining")),
 )]
 async fn coordinator_add_node(State(app): AppState) -> ClassicResult<StatusCode> {
-    app.cluster
+    app.store
+        .cluster()?
         .change(Edit::Add(NewNode::default()), ChangeOptions::default())
         .await?;
     Ok(StatusCode::CREATED)
@@ -140,11 +141,12 @@ async fn coordinator_add_node(State(app): AppState) -> ClassicResult<StatusCode>
 async fn coordinator_remove_node(State(app): AppState, uri: Uri) -> ClassicResult<()> {
     let unknown = || Code::Internal.error("no node has ever had this id; see /v1/admin/status");
     let id = NodeId(last_segment(&uri).parse().map_err(|_| unknown())?);
-    if app.cluster.has_departed(id).await? {
+    if app.store.cluster()?.has_departed(id).await? {
         return Ok(());
     }
     match app
-        .cluster
+        .store
+        .cluster()?
         .change(Edit::Remove(id), ChangeOptions::default())
         .await
     {

@@ -128,7 +128,7 @@ async fn delete_key(State(app): AppState, request: Parts) -> ApiResult<Response>
 /// List keys
 ///
 /// A full listing scans the whole store, whatever the prefix. A key that exists throughout appears
-/// exactly once.
+/// exactly once, or on Valkey at least once.
 #[utoipa::path(
     get, path = "/v1/keys", tag = "keys",
     params(
@@ -150,6 +150,7 @@ async fn list_keys(State(app): AppState, uri: Uri) -> ApiResult<Response> {
         limit: query
             .number("limit", 1..=PAGE_KEYS_MAX)?
             .unwrap_or(PAGE_KEYS) as usize,
+        keys_only: true,
         quorum: query.quorum()?,
     };
     let started = Instant::now();

@@ -15,6 +15,7 @@ use utoipa_axum::routes;
 
 use super::{AppState, Routes};
 use crate::cluster::{NodeCondition, NodeStatus, Status};
+use crate::store::StoreStatus;
 
 const CONTENT_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 /// Other methods share one label, so that clients cannot create series.
@@ -113,7 +114,13 @@ async fn metrics(State(app): AppState) -> impl IntoResponse {
         "Time until the response starts",
         app.metrics.durations.clone(),
     );
-    register_status(&mut registry, &app.cluster.status());
+    match app.store.status() {
+        StoreStatus::Ringlab(status) => register_status(&mut registry, &status),
+        StoreStatus::Valkey(_) => {
+            let ready = ConstGauge::<i64>::new(app.backend.check_ready().is_ok().into());
+            registry.register("ready", "Whether every slot accepts writes", ready);
+        }
+    }
     let mut body = String::new();
     text::encode(&mut body, &registry).expect("writing to a string cannot fail");
     ([(header::CONTENT_TYPE, CONTENT_TYPE)], body)

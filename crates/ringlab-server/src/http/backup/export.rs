@@ -40,6 +40,7 @@ pub(super) async fn export_keys(State(app): AppState, uri: Uri) -> ApiResult<Res
         prefix: query.bytes("prefix")?.unwrap_or_default(),
         cursor: None,
         limit: usize::MAX,
+        keys_only: false,
         quorum: query.quorum()?,
     };
     let header = line(&Header {

@@ -28,6 +28,9 @@ const BATCH_BYTES_MAX: usize = 4 << 20;
 pub(super) struct Imported {
     /// The number of records stored.
     keys: u64,
+    /// The keys left out because of `skip_siblings`, percent-encoded.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    skipped: Vec<String>,
 }
 
 struct Import<'a> {
@@ -42,6 +45,9 @@ struct Import<'a> {
     batch: BTreeMap<Vec<u8>, (u64, Vec<Object>)>,
     batch_bytes: usize,
     has_written: bool,
+    skips_siblings: bool,
+    skipped: Vec<String>,
+    skipped_bytes: usize,
 }
 
 /// Import keys
@@ -49,7 +55,12 @@ struct Import<'a> {
 /// Takes an export, or just some of its record lines. Each record replaces its key's values, so a
 /// failed import can be repeated. Other keys are left alone.
 #[utoipa::path(
-    post, path = "/v1/admin/import", tag = "admin", params(("w" = Option<u32>, Query)),
+    post, path = "/v1/admin/import", tag = "admin",
+    params(
+        ("w" = Option<u32>, Query),
+        ("skip_siblings" = Option<bool>, Query,
+            description = "If the store keeps one value per key, list keys with several instead of failing"),
+    ),
     request_body(content = String, content_type = "application/x-ndjson"),
     responses((status = 200, description = "Every record is on disk", body = Imported)),
 )]
@@ -58,19 +69,26 @@ pub(super) async fn import_keys(
     uri: Uri,
     body: Body,
 ) -> ApiResult<Json<Imported>> {
+    let query = Query::parse(&uri, &["w", "skip_siblings"])?;
     let mut import = Import {
         app: &app,
-        quorum: Query::parse(&uri, &["w"])?.quorum()?,
+        quorum: query.quorum()?,
         line: 1,
         keys: 0,
         keys_at_header: None,
         batch: BTreeMap::new(),
         batch_bytes: 0,
         has_written: false,
+        skips_siblings: query.flag("skip_siblings")?,
+        skipped: Vec::new(),
+        skipped_bytes: 0,
     };
     let result = import.read(body).await;
     result.map_err(|error| error.uncertain_if(import.has_written))?;
-    Ok(Json(Imported { keys: import.keys }))
+    Ok(Json(Imported {
+        keys: import.keys - import.skipped.len() as u64,
+        skipped: import.skipped,
+    }))
 }
 
 impl Import<'_> {
@@ -81,7 +99,7 @@ impl Import<'_> {
         while let Some(chunk) = buffers.next_chunk(&mut chunks, Instant::now()).await? {
             buffers.grow(
                 &mut reservation,
-                self.batch_bytes + line.len() + chunk.len(),
+                self.batch_bytes + self.skipped_bytes + line.len() + chunk.len(),
             )?;
             for piece in chunk.split_inclusive(|&byte| byte == b'\n') {
                 line.extend_from_slice(piece);
@@ -146,6 +164,9 @@ impl Import<'_> {
         if record.siblings.is_empty() {
             return Err(ApiError::bad_request("the record has no value"));
         }
+        if record.siblings.len() > 1 && !self.app.backend.keeps_siblings() {
+            return self.skip(record);
+        }
         let objects = record
             .siblings
             .into_iter()
@@ -154,6 +175,22 @@ impl Import<'_> {
         self.batch
             .insert(decode_key(&record.key)?, (self.line, objects));
         self.batch_bytes += bytes;
+        self.keys += 1;
+        Ok(())
+    }
+
+    /// Handles a record whose siblings the store would reduce to one value.
+    fn skip(&mut self, Record { key, siblings }: Record) -> ApiResult<()> {
+        if !self.skips_siblings {
+            return Err(Code::TooManySiblings.error(format!(
+                "key {key:?} has {} concurrent values, but this store keeps only one; merge them at \
+                 the source, or list and leave out such keys with --skip-siblings \
+                 (?skip_siblings=true)",
+                siblings.len()
+            )));
+        }
+        self.skipped_bytes += size_of::<String>() + key.len();
+        self.skipped.push(key);
         self.keys += 1;
         Ok(())
     }

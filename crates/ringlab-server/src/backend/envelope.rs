@@ -26,7 +26,7 @@ impl AsRef<[u8]> for Shared {
     }
 }
 
-pub(super) fn encode(object: &Object) -> ApiResult<Value> {
+pub(crate) fn encode(object: &Object) -> ApiResult<Value> {
     let content_type = object.content_type.as_bytes();
     let Ok(length) = u8::try_from(content_type.len()) else {
         return Err(ApiError::bad_request("the content type exceeds 255 bytes"));
@@ -43,12 +43,10 @@ pub(super) fn encode(object: &Object) -> ApiResult<Value> {
 
 /// Decodes a record's distinct values. A repeated write leaves equal siblings, which are no
 /// conflict.
-pub(super) fn decode_all(record: &Siblings) -> ApiResult<Vec<Object>> {
+pub(crate) fn decode_all(record: &Siblings) -> ApiResult<Vec<Object>> {
     let mut objects = Vec::new();
     for value in record.values() {
-        let object = decode(Bytes::from_owner(Shared(value.clone()))).ok_or_else(|| {
-            Code::Internal.error("a stored value has an unknown format; upgrade Ringlab")
-        })?;
+        let object = decode(Bytes::from_owner(Shared(value.clone())))?;
         if !objects.contains(&object) {
             objects.push(object);
         }
@@ -56,7 +54,13 @@ pub(super) fn decode_all(record: &Siblings) -> ApiResult<Vec<Object>> {
     Ok(objects)
 }
 
-fn decode(stored: Bytes) -> Option<Object> {
+pub(crate) fn decode(stored: Bytes) -> ApiResult<Object> {
+    parse(&stored).ok_or_else(|| {
+        Code::Internal.error("a stored value has an unknown format; upgrade Ringlab")
+    })
+}
+
+fn parse(stored: &Bytes) -> Option<Object> {
     let (content_type, bytes) = match stored.strip_prefix(MAGIC) {
         None => stored.split_at(0),
         Some([VERSION, length, rest @ ..]) => rest.split_at_checked(usize::from(*length))?,
@@ -68,7 +72,7 @@ fn decode(stored: Bytes) -> Option<Object> {
     })
 }
 
-pub(super) fn too_large(bytes: u64, limit: u64) -> ApiError {
+pub(crate) fn too_large(bytes: u64, limit: u64) -> ApiError {
     Code::TooLarge.error(format!(
         "the value takes {bytes} bytes with its content type; value-bytes-max is {limit}"
     ))

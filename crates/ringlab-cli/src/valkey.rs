@@ -1,0 +1,81 @@
+//! Options for connecting to Valkey or Redis.
+
+use std::path::PathBuf;
+
+use clap::{Args, value_parser};
+use ringlab_server::Tls;
+use ringlab_server::valkey::Options;
+
+/// The options that make `ringlab serve` a gateway.
+#[derive(Args)]
+#[command(next_help_heading = "Valkey backend")]
+pub(crate) struct Gateway {
+    /// Keep keys in Valkey or Redis: redis://HOST:PORT, or rediss:// for TLS
+    ///
+    /// Credentials go before the host, as USER:PASSWORD@ or :PASSWORD@.
+    #[arg(
+        long,
+        env = "RINGLAB_BACKEND",
+        hide_env_values = true,
+        value_name = "URL"
+    )]
+    #[arg(conflicts_with_all = ["data", "nodes", "set"])]
+    backend: Option<String>,
+    /// Nodes that must confirm a write, counting the primary
+    #[arg(
+        long,
+        env = "RINGLAB_BACKEND_W",
+        value_name = "COUNT",
+        requires = "backend"
+    )]
+    #[arg(default_value_t = 1, value_parser = value_parser!(u32).range(1..))]
+    backend_w: u32,
+    /// Count a node only once it has synced the write to disk
+    #[arg(long, env = "RINGLAB_BACKEND_FSYNC", requires = "backend")]
+    #[arg(value_parser = clap::builder::FalseyValueParser::new())]
+    backend_fsync: bool,
+    #[command(flatten)]
+    certificates: Certificates,
+}
+
+#[derive(Args)]
+pub(crate) struct Certificates {
+    /// PEM certificates to trust for rediss://, instead of the system's
+    #[arg(long, env = "RINGLAB_BACKEND_CA_CERT", value_name = "FILE")]
+    backend_ca_cert: Option<PathBuf>,
+    /// PEM client certificate for rediss://
+    #[arg(
+        long,
+        env = "RINGLAB_BACKEND_CERT",
+        value_name = "FILE",
+        requires = "backend_key"
+    )]
+    backend_cert: Option<PathBuf>,
+    /// PEM private key for --backend-cert
+    #[arg(
+        long,
+        env = "RINGLAB_BACKEND_KEY",
+        value_name = "FILE",
+        requires = "backend_cert"
+    )]
+    backend_key: Option<PathBuf>,
+}
+
+impl Gateway {
+    pub(crate) fn options(&self) -> Option<Options> {
+        let mut options = self.certificates.options(self.backend.as_ref()?);
+        options.w = self.backend_w;
+        options.fsync = self.backend_fsync;
+        Some(options)
+    }
+}
+
+impl Certificates {
+    pub(crate) fn options(&self, url: &str) -> Options {
+        let identity = self.backend_cert.as_ref().zip(self.backend_key.as_ref());
+        let mut options = Options::new(url);
+        options.ca_certificate = self.backend_ca_cert.clone();
+        options.identity = identity.map(|(cert, key)| Tls::new(cert, key));
+        options
+    }
+}

@@ -1,0 +1,70 @@
+//! The store that a server runs on: Ringlab's own nodes, or Valkey.
+
+use std::sync::Arc;
+
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::api_error::{ApiResult, Code};
+use crate::backend::Backend;
+use crate::cluster::{Cluster, Status};
+use crate::valkey::{Gateway, Topology};
+use crate::{Config, Error};
+
+#[derive(Clone)]
+pub(crate) enum Store {
+    Ringlab(Arc<Cluster>),
+    Valkey(Arc<Gateway>),
+}
+
+#[derive(Serialize, ToSchema)]
+#[serde(tag = "backend", rename_all = "snake_case")]
+pub(crate) enum StoreStatus {
+    Ringlab(Status),
+    Valkey(Topology),
+}
+
+impl Store {
+    pub(crate) async fn open(config: &Config) -> Result<Self, Error> {
+        if let Some(options) = &config.backend {
+            return Ok(Self::Valkey(Arc::new(Gateway::connect(options).await?)));
+        }
+        let options = config.clone();
+        let opened = tokio::task::spawn_blocking(move || Cluster::open(&options)).await;
+        let cluster = opened.map_err(|error| Error::data(&config.data, error))??;
+        Ok(Self::Ringlab(Arc::new(cluster)))
+    }
+
+    pub(crate) fn backend(&self) -> Arc<dyn Backend> {
+        match self {
+            Self::Ringlab(cluster) => cluster.clone(),
+            Self::Valkey(gateway) => gateway.clone(),
+        }
+    }
+
+    /// Returns Ringlab's own cluster, which membership and settings require.
+    pub(crate) fn cluster(&self) -> ApiResult<&Arc<Cluster>> {
+        match self {
+            Self::Ringlab(cluster) => Ok(cluster),
+            Self::Valkey(_) => Err(Code::Unsupported.error(
+                "a gateway cannot manage Valkey's nodes or settings; use valkey-cli, and \
+                 `ringlab plan --from` to plan a change",
+            )),
+        }
+    }
+
+    pub(crate) fn status(&self) -> StoreStatus {
+        match self {
+            Self::Ringlab(cluster) => StoreStatus::Ringlab(cluster.status()),
+            Self::Valkey(gateway) => StoreStatus::Valkey(Topology::clone(&gateway.topology())),
+        }
+    }
+
+    /// Runs the store's background work.
+    pub(crate) async fn supervise(&self) {
+        match self {
+            Self::Ringlab(cluster) => cluster.supervise().await,
+            Self::Valkey(gateway) => gateway.supervise().await,
+        }
+    }
+}

@@ -1,0 +1,184 @@
+//! Addresses, credentials and TLS settings. Nothing here prints the URL, which may hold a password.
+
+use std::path::PathBuf;
+use std::time::Duration;
+use std::{fmt, fs};
+
+use redis::cluster::ClusterClientBuilder;
+use redis::io::tcp::TcpSettings;
+use redis::{
+    Client, ClientTlsConfig, ConnectionAddr, ConnectionInfo, IntoConnectionInfo, RedisResult,
+    TlsCertificates,
+};
+use serde::{Serialize, Serializer};
+
+use crate::{Error, Tls};
+
+/// How long a node may take to accept a connection or to answer a command.
+pub(super) const NODE_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// How to reach Valkey or Redis, and when to acknowledge a write.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct Options {
+    /// `redis://[[user]:password@]host[:port][/database]`, or `rediss://` for TLS. In a cluster,
+    /// any node will do.
+    pub url: String,
+    /// A PEM file of certificates to trust instead of the system's.
+    pub ca_certificate: Option<PathBuf>,
+    /// The client certificate, for nodes that require one.
+    pub identity: Option<Tls>,
+    /// The copies, counting the primary's, that a write needs unless the request gives its own `w`.
+    pub w: u32,
+    /// Counts a copy only once it is synced to the append-only file.
+    pub fsync: bool,
+}
+
+impl Options {
+    /// Connects to `url`, and acknowledges a write as soon as its primary has.
+    pub fn new(url: impl Into<String>) -> Self {
+        Self {
+            url: url.into(),
+            ca_certificate: None,
+            identity: None,
+            w: 1,
+            fsync: false,
+        }
+    }
+}
+
+impl fmt::Debug for Options {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Options")
+            .field("w", &self.w)
+            .field("fsync", &self.fsync)
+            .finish_non_exhaustive()
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Address {
+    pub(super) host: String,
+    pub(super) port: u16,
+}
+
+impl fmt::Display for Address {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:{}", self.host, self.port)
+    }
+}
+
+impl Serialize for Address {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+/// Validated options, which make clients for any node.
+#[derive(Clone)]
+pub(super) struct Endpoint {
+    /// The node that the URL names.
+    pub(super) seed: Address,
+    info: ConnectionInfo,
+    tls: Option<TlsCertificates>,
+}
+
+impl Endpoint {
+    pub(super) fn new(options: &Options) -> Result<Self, Error> {
+        let info = parse_url(&options.url).ok_or_else(invalid_url)?;
+        let has_certificates = options.ca_certificate.is_some() || options.identity.is_some();
+        let (host, port, tls) = match info.addr().clone() {
+            ConnectionAddr::Tcp(..) if has_certificates => {
+                let problem = "certificates need TLS; start the Valkey URL with rediss://";
+                return Err(Error::Config(problem.into()));
+            }
+            ConnectionAddr::Tcp(host, port) => (host, port, None),
+            ConnectionAddr::TcpTls { host, port, .. } => (host, port, Some(certificates(options)?)),
+            _ => return Err(invalid_url()),
+        };
+        Ok(Self {
+            seed: Address { host, port },
+            info: info.set_tcp_settings(TcpSettings::default().set_nodelay(true)),
+            tls,
+        })
+    }
+
+    pub(super) fn uses_tls(&self) -> bool {
+        self.tls.is_some()
+    }
+
+    pub(super) fn database(&self) -> i64 {
+        self.info.redis_settings().db()
+    }
+
+    pub(super) fn client(&self, address: &Address) -> RedisResult<Client> {
+        match self.tls.clone() {
+            Some(tls) => Client::build_with_tls(self.info_for(address), tls),
+            None => Client::open(self.info_for(address)),
+        }
+    }
+
+    pub(super) fn cluster_client<'a>(
+        &self,
+        seeds: impl Iterator<Item = &'a Address>,
+    ) -> ClusterClientBuilder {
+        let builder = ClusterClientBuilder::new(seeds.map(|seed| self.info_for(seed)))
+            .tcp_settings(self.info.tcp_settings().clone())
+            .connection_timeout(NODE_TIMEOUT)
+            .response_timeout(NODE_TIMEOUT);
+        match self.tls.clone() {
+            Some(tls) => builder.certs(tls),
+            None => builder,
+        }
+    }
+
+    pub(super) fn error(&self, problem: impl ToString) -> Error {
+        Error::Backend {
+            address: self.seed.to_string(),
+            problem: problem.to_string(),
+        }
+    }
+
+    fn info_for(&self, address: &Address) -> ConnectionInfo {
+        let mut target = self.info.addr().clone();
+        if let ConnectionAddr::Tcp(host, port) | ConnectionAddr::TcpTls { host, port, .. } =
+            &mut target
+        {
+            (*host, *port) = (address.host.clone(), address.port);
+        }
+        self.info.clone().set_addr(target)
+    }
+}
+
+fn parse_url(url: &str) -> Option<ConnectionInfo> {
+    let (_, rest) = url.split_once("://")?;
+    // These end the authority early, so part of the password would be printed as the address.
+    let (credentials, _) = rest.rsplit_once('@').unwrap_or_default();
+    if credentials.contains(['/', '?', '#']) {
+        return None;
+    }
+    url.into_connection_info().ok()
+}
+
+fn invalid_url() -> Error {
+    Error::Config(
+        "the Valkey URL is invalid; write redis://[[user]:password@]host[:port], or rediss:// for \
+         TLS, and percent-encode any / ? # in the password"
+            .into(),
+    )
+}
+
+fn certificates(options: &Options) -> Result<TlsCertificates, Error> {
+    let read = |path: &PathBuf| fs::read(path).map_err(|error| Error::tls(path, error));
+    let client_tls = match &options.identity {
+        Some(identity) => Some(ClientTlsConfig {
+            client_cert: read(&identity.certificate)?,
+            client_key: read(&identity.key)?,
+        }),
+        None => None,
+    };
+    Ok(TlsCertificates {
+        client_tls,
+        root_cert: options.ca_certificate.as_ref().map(read).transpose()?,
+    })
+}

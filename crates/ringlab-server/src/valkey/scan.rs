@@ -1,0 +1,209 @@
+//! Lists keys by running `SCAN` on each primary in turn.
+//!
+//! A scan would miss a key that moves to a node it has finished, and a `SCAN` cursor means nothing
+//! to another process. So resharding, a failover or a restart makes it fail instead.
+
+use std::sync::Arc;
+
+use futures_util::future::try_join_all;
+use redis::cmd;
+use ringlab::ring::hash::token;
+
+use super::Gateway;
+use super::monitor::Monitor;
+use super::topology::Topology;
+use crate::api_error::{ApiError, ApiResult, Code};
+use crate::backend::{Entry, Page, Scan};
+
+/// Keys to examine per page. It bounds the values held in memory.
+const BATCH_KEYS: usize = 64;
+
+/// A position in a scan. Any gateway can continue from it.
+#[derive(Clone, Copy, Default)]
+struct Cursor {
+    fingerprint: u64,
+    /// An index into the primaries.
+    node: u64,
+    /// The `SCAN` cursor on that node.
+    start: u64,
+    /// If a page ended within a batch: the `SCAN` cursor after it, and the next key's hash.
+    end: u64,
+    next_hash: u64,
+}
+
+impl Gateway {
+    pub(super) async fn scan_page(&self, scan: &Scan) -> ApiResult<Page> {
+        let cursor = scan.cursor.as_deref().map(Cursor::decode).transpose()?;
+        let (topology, cursor) = resume(&self.monitor, cursor).await?;
+        let node = topology.primaries().nth(cursor.node as usize);
+        let address = &node.ok_or_else(invalid_cursor)?.address;
+        let mut command = cmd("SCAN");
+        command.arg((
+            cursor.start,
+            "MATCH",
+            pattern(&scan.prefix),
+            "COUNT",
+            BATCH_KEYS,
+        ));
+        if scan.keys_only {
+            command.arg(("TYPE", "string"));
+        }
+        let (end, mut keys) = self.monitor.query(address, &command).await?;
+        let mut next = Some(cursor.advance(&mut keys, end, scan.limit));
+        if next.is_some_and(|next| next.node == topology.primaries().count() as u64) {
+            check_unchanged(&self.monitor, &topology).await?;
+            next = None;
+        }
+        let entries = try_join_all(keys.into_iter().map(|key| self.entry(key, scan))).await?;
+        Ok(Page {
+            entries: entries.into_iter().flatten().collect(),
+            cursor: next.map(Cursor::encode),
+        })
+    }
+
+    /// Returns `None` if the key has been deleted since it was scanned.
+    async fn entry(&self, key: Vec<u8>, scan: &Scan) -> ApiResult<Option<Entry>> {
+        if scan.keys_only {
+            return Ok(Some(Entry {
+                key,
+                objects: Vec::new(),
+            }));
+        }
+        let object = self.get(&key).await.map_err(|error| match error.code {
+            Code::Conflict => Code::Conflict.error(format!(
+                "cannot export \"{}\", so choose a prefix that excludes it: {}",
+                key.escape_ascii(),
+                error.message
+            )),
+            _ => error,
+        })?;
+        Ok(object.map(|object| Entry {
+            key,
+            objects: vec![object],
+        }))
+    }
+}
+
+/// Returns the topology that `cursor` refers to, or starts a scan.
+async fn resume(monitor: &Monitor, cursor: Option<Cursor>) -> ApiResult<(Arc<Topology>, Cursor)> {
+    let mut topology = monitor.topology();
+    if cursor.is_none_or(|cursor| cursor.fingerprint != fingerprint(&topology)) {
+        topology = monitor.refresh().await;
+    }
+    check_ready(&topology)?;
+    let fingerprint = fingerprint(&topology);
+    match cursor {
+        None => Ok((
+            topology,
+            Cursor {
+                fingerprint,
+                ..Cursor::default()
+            },
+        )),
+        Some(cursor) if cursor.fingerprint == fingerprint => Ok((topology, cursor)),
+        Some(_) => Err(topology_changed()),
+    }
+}
+
+/// Checks that the primaries and their slots are still those of `topology`, with none migrating.
+pub(super) async fn check_unchanged(monitor: &Monitor, topology: &Topology) -> ApiResult<()> {
+    let sources = topology.primaries().filter(|_| topology.clustered);
+    let migrations = try_join_all(sources.map(|node| monitor.migrations(node))).await?;
+    let current = monitor.refresh().await;
+    check_ready(&current)?;
+    if migrations.iter().all(Vec::is_empty) && fingerprint(&current) == fingerprint(topology) {
+        return Ok(());
+    }
+    Err(topology_changed())
+}
+
+fn check_ready(topology: &Topology) -> ApiResult<()> {
+    if topology.ready {
+        return Ok(());
+    }
+    Err(Code::Unavailable.error("some slots have no working primary, so keys would be missed"))
+}
+
+fn fingerprint(topology: &Topology) -> u64 {
+    let mut bytes = Vec::new();
+    for node in topology.primaries() {
+        bytes.extend(node.run_id.bytes());
+        bytes.extend(
+            node.slots
+                .iter()
+                .flatten()
+                .flat_map(|slot| slot.to_le_bytes()),
+        );
+    }
+    token(&bytes).0
+}
+
+/// Returns the glob pattern for keys that start with `prefix`.
+fn pattern(prefix: &[u8]) -> Vec<u8> {
+    let escaped = prefix.iter().flat_map(|&byte| [b'\\', byte]);
+    escaped.chain([b'*']).collect()
+}
+
+impl Cursor {
+    /// Cuts a batch, which `SCAN` cannot limit exactly, to one page. Returns the position after it.
+    fn advance(self, keys: &mut Vec<Vec<u8>>, end: u64, limit: usize) -> Self {
+        let hash = |key: &Vec<u8>| token(key).0;
+        // If writes have moved the end of the batch, repeat some keys rather than skip any.
+        if end == self.end {
+            keys.retain(|key| hash(key) >= self.next_hash);
+        }
+        keys.sort_by_cached_key(hash);
+        let last = keys.get(limit.saturating_sub(1)).map_or(u64::MAX, hash);
+        let rest = keys.split_off(keys.partition_point(|key| hash(key) <= last));
+        match rest.first() {
+            Some(key) => Self {
+                end,
+                next_hash: hash(key),
+                ..self
+            },
+            None => Self {
+                node: self.node + u64::from(end == 0),
+                start: end,
+                next_hash: 0,
+                ..self
+            },
+        }
+    }
+
+    fn encode(self) -> String {
+        [
+            self.fingerprint,
+            self.node,
+            self.start,
+            self.end,
+            self.next_hash,
+        ]
+        .map(|field| format!("{field:x}"))
+        .join("-")
+    }
+
+    fn decode(text: &str) -> ApiResult<Self> {
+        let fields = text.split('-').map(|field| u64::from_str_radix(field, 16));
+        match fields.collect::<Result<Vec<_>, _>>().as_deref() {
+            Ok(&[fingerprint, node, start, end, next_hash]) => Ok(Self {
+                fingerprint,
+                node,
+                start,
+                end,
+                next_hash,
+            }),
+            _ => Err(invalid_cursor()),
+        }
+    }
+}
+
+fn invalid_cursor() -> ApiError {
+    ApiError::bad_request("the cursor is invalid; pass the one from the previous page")
+}
+
+fn topology_changed() -> ApiError {
+    Code::Conflict.error(
+        "slots are moving or a primary has changed, so keys could be missed; start again once the \
+         cluster is stable",
+    )
+}

@@ -1,0 +1,183 @@
+//! The nodes of a deployment, as `CLUSTER NODES` and `INFO` describe them.
+
+use redis::InfoDict;
+use ringlab::placement::redis_slot;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::endpoint::{Address, Options};
+
+const SLOTS: u16 = 16_384;
+
+/// The status of a Valkey backend.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+#[schema(as = ValkeyStatus)]
+pub(crate) struct Topology {
+    pub(crate) clustered: bool,
+    /// Whether every slot has a primary that answers.
+    pub(crate) ready: bool,
+    /// The nodes, by address. Without a cluster, only the primary is listed.
+    pub(crate) nodes: Vec<Node>,
+    /// The reply to `CLUSTER NODES`.
+    #[serde(skip)]
+    pub(crate) description: String,
+}
+
+#[derive(Clone, Debug, Default, Serialize, ToSchema)]
+#[schema(as = ValkeyNode)]
+pub(crate) struct Node {
+    /// The node's id in the cluster, or empty.
+    pub(crate) id: String,
+    #[schema(value_type = String)]
+    pub(crate) address: Address,
+    /// The id of the primary that this node replicates.
+    pub(crate) replica_of: Option<String>,
+    /// The first and last slot of each range that the node serves.
+    pub(crate) slots: Vec<[u16; 2]>,
+    /// Keys of all types.
+    pub(crate) keys: u64,
+    /// The memory in use.
+    pub(crate) bytes: u64,
+    /// Commands processed since the node started.
+    pub(crate) commands: u64,
+    /// The replicas that are connected.
+    pub(crate) replicas: u32,
+    pub(crate) problem: Option<String>,
+    /// Changes when the node restarts.
+    #[serde(skip)]
+    pub(super) run_id: String,
+    #[serde(skip)]
+    version: Vec<u32>,
+    #[serde(skip)]
+    has_aof: bool,
+}
+
+impl Topology {
+    /// Takes an empty `description` if there is no cluster.
+    pub(super) fn new(description: String, mut nodes: Vec<Node>) -> Self {
+        nodes.sort_by(|a, b| a.address.cmp(&b.address));
+        let served: usize = nodes
+            .iter()
+            .filter(|node| node.is_up())
+            .map(Node::slot_count)
+            .sum();
+        Self {
+            clustered: !description.is_empty(),
+            ready: served == usize::from(SLOTS),
+            nodes,
+            description,
+        }
+    }
+
+    /// Returns the nodes that serve slots.
+    pub(crate) fn primaries(&self) -> impl Iterator<Item = &Node> {
+        self.nodes.iter().filter(|node| !node.slots.is_empty())
+    }
+
+    pub(super) fn primary_of(&self, key: &[u8]) -> Option<&Node> {
+        let slot = redis_slot(key);
+        let holds = |&[first, last]: &[u16; 2]| (first..=last).contains(&slot);
+        self.nodes.iter().find(|node| node.slots.iter().any(holds))
+    }
+
+    pub(crate) fn keys(&self) -> u64 {
+        self.primaries().map(|node| node.keys).sum()
+    }
+
+    /// Checks that the nodes have the commands and settings that a gateway relies on.
+    pub(super) fn check_supports(&self, options: &Options) -> Result<(), String> {
+        for node in self.nodes.iter().filter(|node| node.is_up()) {
+            let is_before = |release: &[u32]| node.version.as_slice() < release;
+            let problem = if is_before(&[6, 2]) {
+                "is older than Redis 6.2; upgrade it"
+            } else if options.fsync && is_before(&[7, 2]) {
+                "has no WAITAOF; to wait for fsync, use Valkey, or Redis 7.2 or later"
+            } else if options.fsync && !node.has_aof {
+                "has no append-only file; to wait for fsync, set `appendonly yes`"
+            } else {
+                continue;
+            };
+            return Err(format!("{} {problem}", node.address));
+        }
+        Ok(())
+    }
+}
+
+impl Node {
+    pub(super) fn standalone(address: Address) -> Self {
+        Self {
+            address,
+            slots: vec![[0, SLOTS - 1]],
+            ..Self::default()
+        }
+    }
+
+    /// Parses a line of the reply that `source` gave to `CLUSTER NODES`.
+    pub(super) fn parse(line: &str, source: &Address, uses_tls: bool) -> Option<Self> {
+        let fields: Vec<_> = line.split_whitespace().collect();
+        let [id, address, flags, primary, _, _, _, _, slots @ ..] = fields.as_slice() else {
+            return None;
+        };
+        let (ip, port) = address.split('@').next()?.rsplit_once(':')?;
+        let host = match address.split(',').nth(1) {
+            // A certificate is more likely to cover the name than the address.
+            Some(name) if uses_tls && !name.is_empty() => name,
+            // A node learns its own address from its first peer.
+            _ if ip.is_empty() => &source.host,
+            _ => ip,
+        };
+        // Slots in migration are listed again in brackets, which this skips.
+        let range = |text: &&str| {
+            let (first, last) = text.split_once('-').unwrap_or((text, text));
+            Some([first.parse().ok()?, last.parse().ok()?])
+        };
+        let failure = flags
+            .split(',')
+            .find(|flag| matches!(*flag, "fail" | "noaddr" | "handshake"));
+        Some(Self {
+            id: (*id).to_owned(),
+            address: Address {
+                host: host.to_owned(),
+                port: port.parse().ok()?,
+            },
+            replica_of: (*primary != "-").then(|| (*primary).to_owned()),
+            slots: slots.iter().filter_map(range).collect(),
+            problem: failure.map(|flag| format!("the cluster has flagged it `{flag}`")),
+            ..Self::default()
+        })
+    }
+
+    pub(super) fn update(&mut self, info: &InfoDict, database: i64) {
+        let text = |name: &str| info.get::<String>(name).unwrap_or_default();
+        let keyspace = text(&format!("db{database}"));
+        self.keys = keyspace
+            .split(',')
+            .find_map(|field| field.strip_prefix("keys=")?.parse().ok())
+            .unwrap_or_default();
+        self.bytes = info.get("used_memory").unwrap_or_default();
+        self.commands = info.get("total_commands_processed").unwrap_or_default();
+        self.replicas = info.get("connected_slaves").unwrap_or_default();
+        self.run_id = text("run_id");
+        self.version = text("redis_version")
+            .split('.')
+            .flat_map(str::parse)
+            .collect();
+        self.has_aof = text("aof_enabled") == "1";
+        if text("loading") == "1" {
+            self.problem = Some("it is loading its data".into());
+        } else if text("role") == "slave" && !self.slots.is_empty() {
+            self.problem = Some("it is a replica, and accepts no writes".into());
+        }
+    }
+
+    pub(crate) fn is_up(&self) -> bool {
+        self.problem.is_none()
+    }
+
+    pub(crate) fn slot_count(&self) -> usize {
+        self.slots
+            .iter()
+            .map(|&[first, last]| (first..=last).len())
+            .sum()
+    }
+}
