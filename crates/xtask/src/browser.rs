@@ -4,9 +4,9 @@ use std::env;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use crate::apt;
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
-use crate::tools::installing;
 
 /// Paths to the browser, its driver and the WebDriver settings for wasm-bindgen's test runner.
 pub(crate) struct Browser {
@@ -85,31 +85,7 @@ fn find(checkout: &Checkout, variable: &str, candidates: &[&str]) -> Option<Path
 fn install(checkout: &Checkout) -> Result<(), Failure> {
     let release = fs::read_to_string("/etc/os-release").unwrap_or_default();
     let packages = packages_for(&release).ok_or_else(missing)?;
-    let prefix: &[&str] = match process::stdout(checkout.command("id").arg("-u")).as_deref() {
-        Some("0") => &["apt-get"],
-        _ if checkout.find("sudo").is_some() => &["sudo", "apt-get"],
-        _ => return Err(missing()),
-    };
-    let apt = |args: &[&str]| {
-        process::run(
-            checkout
-                .command(prefix[0])
-                .args(&prefix[1..])
-                .args(args)
-                .env("DEBIAN_FRONTEND", "noninteractive"),
-        )
-    };
-    installing(&packages.join(" and "), "1 minute", || {
-        apt(&["update", "-qq"])?;
-        apt(&[
-            "install",
-            "-y",
-            "-qq",
-            "--no-install-recommends",
-            packages[0],
-            packages[1],
-        ])
-    })
+    apt::install(checkout, &packages, missing)
 }
 
 /// Returns the browser and driver packages for the given contents of `/etc/os-release`.

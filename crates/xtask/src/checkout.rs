@@ -63,7 +63,14 @@ impl Checkout {
     fn search_path(&self) -> OsString {
         let pinned = [self.tools().join("bin"), self.path("node_modules/.bin")];
         let inherited = env::var_os("PATH").unwrap_or_default();
-        env::join_paths(pinned.into_iter().chain(env::split_paths(&inherited)))
-            .expect("the repository path contains no PATH separator")
+        // Debian puts nutcracker in /usr/sbin, which only root has on its PATH.
+        let services = [self.tools().join("valkey/bin"), "/usr/sbin".into()];
+        env::join_paths(
+            pinned
+                .into_iter()
+                .chain(env::split_paths(&inherited))
+                .chain(services),
+        )
+        .expect("the repository path contains no PATH separator")
     }
 }

@@ -8,7 +8,7 @@ use crate::browser::{self, Browser};
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::tally::Tally;
-use crate::{node, tidy, tools};
+use crate::{node, services, tidy, tools};
 
 /// A test step. Steps are independent, so each can run alone.
 #[derive(Debug)]
@@ -48,7 +48,7 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "native-slow",
-        about: "the model checker and 2,000 simulator seeds",
+        about: "the model checker, 2,000 simulator seeds, and real Valkey and twemproxy",
         quick: false,
         run: native_slow,
     },
@@ -113,7 +113,11 @@ const TOOLS_CRATE: &str = "crates/xtask/tools/Cargo.toml";
 const BENCH_CRATE: &str = "crates/ringlab-bench/Cargo.toml";
 
 /// Name filters for the tests that `native` leaves to `native-slow`.
-const SLOW_TESTS: [&str; 2] = ["model_checker::", "seeds_are_deterministic"];
+const SLOW_TESTS: [&str; 3] = [
+    "real_services::",
+    "model_checker::",
+    "seeds_are_deterministic",
+];
 
 /// Selects the library crates. Using one list everywhere keeps their features, and so their builds,
 /// identical between commands.
@@ -158,6 +162,7 @@ pub(crate) fn setup(checkout: &Checkout) -> Result<(), Failure> {
     tools::trunk(checkout)?;
     node::packages(checkout)?;
     node::consumers(checkout)?;
+    services::install(checkout)?;
     browser::browser(checkout).map(|_| ())
 }
 
@@ -204,6 +209,7 @@ fn native(checkout: &Checkout) -> Result<Tally, Failure> {
 }
 
 fn native_slow(checkout: &Checkout) -> Result<Tally, Failure> {
+    services::install(checkout)?;
     process::count(
         checkout
             .cargo()

@@ -1,6 +1,7 @@
 //! Development tasks. `cargo xtask --help` lists them.
 
 mod arguments;
+mod apt;
 mod bench;
 mod browser;
 mod checkout;
@@ -11,6 +12,7 @@ mod process;
 mod program;
 mod semver;
 mod serve;
+mod services;
 mod sim;
 mod tally;
 mod tidy;

@@ -27,29 +27,3 @@ fn a_backup_restores_siblings_and_content_types_in_another_cluster() {
     let copy = target.call("GET /v1/admin/export").text();
     assert!(copy.lines().skip(1).eq(backup.lines().skip(1)));
 }
-
-#[test]
-fn rejects_a_damaged_backup() {
-    let server = TestServer::new(1);
-    let header = r#"{"format":"ringlab-export","version":1}"#;
-    let record = r#"{"key":"a","siblings":[{"value":""}]}"#;
-    for (last, reason) in [
-        ("", "truncated"),
-        (r#"{"end":true,"keys":2}"#, "should have 2 keys"),
-        (r#"{"key":"b","sib"#, "line 3"),
-        (r#"{"key":"b","siblings":[{"value":"!"}]}"#, "base64"),
-        (
-            r#"{"key":"b","siblings":[{"value":"","content_type":"a\nb"}]}"#,
-            "content type",
-        ),
-        (r#"{"format":"ringlab-export","version":2}"#, "version 2"),
-    ] {
-        let response = server.send(
-            "POST /v1/admin/import",
-            &[],
-            [header, record, last].join("\n"),
-        );
-        let message = response.assert_refused(400, "bad_request");
-        assert!(message.contains(reason), "{message}");
-    }
-}

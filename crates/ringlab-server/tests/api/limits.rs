@@ -9,25 +9,6 @@ use crate::harness::TestServer;
 const MIB: usize = 1 << 20;
 
 #[test]
-fn accepts_input_up_to_each_limit() {
-    let server = TestServer::new(1);
-    let key = "%FF".repeat(16 << 10);
-    server.put(&key, vec![7; MIB]).assert(204);
-    assert_eq!(server.get(&key).body.len(), MIB);
-    server
-        .put(&(key + "x"), "")
-        .assert_refused(414, "key_too_long");
-    let announced = server.open(&head("PUT /v1/keys/a", &[], MIB + 1));
-    Response::read(announced).assert_refused(413, "too_large");
-
-    let chunked = "PUT /v1/keys/a HTTP/1.1\r\ntransfer-encoding: chunked\r\n\r\n";
-    Response::read(server.open(&format!("{chunked}200000\r\n{}", "x".repeat(MIB + 1)))).assert(413);
-    Response::read(server.open(&format!("{chunked}zz\r\n"))).assert(400);
-    Response::read(server.open("not http\r\n\r\n")).assert(400);
-    server.get("a").assert(404);
-}
-
-#[test]
 fn slow_requests_time_out() {
     let server = TestServer::with(1, |config| config.client_timeout = Duration::from_secs(2));
     let incomplete = [

@@ -5,6 +5,7 @@
 mod client;
 mod harness;
 
+mod contract;
 mod keys;
 mod classic;
 mod admin;
@@ -14,3 +15,4 @@ mod formats;
 mod access;
 mod limits;
 mod operations;
+mod real_services;

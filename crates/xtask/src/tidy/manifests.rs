@@ -16,6 +16,7 @@ const INTERNAL: &[(&str, &[&str])] = &[
     ("ringlab-bench", &["ringlab", "ringlab-disk", "ringlab-sim"]),
     ("ringlab-fuzz", &["ringlab", "ringlab-sim"]),
     ("ringlab-compat", &["ringlab", "ringlab-disk"]),
+    ("ringlab-testkit", &[]),
     ("ringlab-tools", &[]),
     ("xtask", &["ringlab-sim"]),
 ];

@@ -1,0 +1,228 @@
+//! The behaviour that every backend shares.
+
+use std::thread;
+
+use crate::client::{Response, head};
+use crate::harness::TestServer;
+
+const JSON: &[&str] = &["content-type: application/json"];
+const MIB: usize = 1 << 20;
+
+#[test]
+fn ringlab_meets_the_contract() {
+    for nodes in [1, 5] {
+        check(&TestServer::new(nodes));
+    }
+}
+
+/// Runs every case, emptying the store after each.
+pub(crate) fn check(server: &TestServer) {
+    for case in [
+        stores_any_bytes_under_any_key,
+        keeps_the_content_type_but_prevents_rendering,
+        racing_writes_without_a_context_leave_one_value,
+        rejects_invalid_requests_without_writing,
+        lists_each_live_key_once,
+        classic_values_overwrite_and_keep_their_text,
+        answers_with_the_original_status_codes,
+        accepts_input_up_to_each_limit,
+        rejects_a_damaged_backup,
+        a_prefix_is_not_a_pattern,
+        a_backup_restores_every_key,
+    ] {
+        case(server);
+        clear(server);
+    }
+}
+
+fn clear(server: &TestServer) {
+    for key in server.list("", 1000) {
+        server.call(&format!("DELETE /v1/keys/{key}")).assert(204);
+    }
+}
+
+fn stores_any_bytes_under_any_key(server: &TestServer) {
+    let keys = ["%00%FF%25", "%2B%20", "a//b/"];
+    for (key, value) in keys.into_iter().zip([&b""[..], b"\xF5RL\x09", b"\0\xFF"]) {
+        server.get(key).assert_refused(404, "not_found");
+        server.put(key, "old").assert(204);
+        server.put(key, value).assert(204);
+        assert_eq!(server.get(key).assert(200).body, value);
+    }
+    assert_eq!(server.list("", 10), keys);
+    assert_eq!(server.list("%00%FF", 10), [keys[0]]);
+    server.call("DELETE /v1/keys/a%2F%2Fb%2F").assert(204);
+    server.get("a//b/").assert(404);
+}
+
+fn keeps_the_content_type_but_prevents_rendering(server: &TestServer) {
+    server
+        .send("PUT /v1/keys/page", &["content-type: text/html"], "<p>")
+        .assert(204);
+    let head = server.call("HEAD /v1/keys/page").assert(200);
+    assert_eq!(head.text(), "");
+    assert_eq!(head.header("content-length"), Some("3"));
+    assert_eq!(head.header("content-type"), Some("text/html"));
+    assert_eq!(head.header("content-disposition"), Some("attachment"));
+    assert_eq!(head.header("x-content-type-options"), Some("nosniff"));
+    let classic = server.call("GET /client/get/page");
+    assert_eq!(
+        classic.header("content-type"),
+        Some("text/plain; charset=utf-8")
+    );
+}
+
+fn racing_writes_without_a_context_leave_one_value(server: &TestServer) {
+    thread::scope(|scope| {
+        for writer in 0..16 {
+            scope.spawn(move || server.put("hot", [writer]).assert(204));
+        }
+    });
+    server.get("hot").assert(200);
+}
+
+fn rejects_invalid_requests_without_writing(server: &TestServer) {
+    for key in ["", "a?w=0", "a?r=x", "a?w=1&w=2", "a?ttl=1", "a%", "a%zz"] {
+        server.put(key, "x").assert_refused(400, "bad_request");
+    }
+    let long_type = format!("content-type: {}", "x".repeat(256));
+    for header in [&long_type, "content-type: é", "if-match: *"] {
+        server
+            .send("PUT /v1/keys/a", &[header], "x")
+            .assert_refused(400, "bad_request");
+    }
+    for query in ["limit=0", "cursor=x"] {
+        server
+            .call(&format!("GET /v1/keys?{query}"))
+            .assert_refused(400, "bad_request");
+    }
+    let post = server.call("POST /v1/keys/a");
+    assert!(post.header("allow").unwrap().contains("PUT"));
+    post.assert_refused(405, "method_not_allowed");
+    assert!(server.list("", 10).is_empty());
+}
+
+fn lists_each_live_key_once(server: &TestServer) {
+    // Each node holds several slices.
+    server.fill(120, &"x".repeat(8000));
+    server.call("DELETE /v1/keys/k11").assert(204);
+    let mut expected: Vec<_> = (0..120)
+        .filter(|&n| n != 11)
+        .map(|n| format!("k{n}"))
+        .collect();
+    expected.sort();
+    assert_eq!(server.list("", 1000), expected);
+    assert_eq!(server.list("", 17), expected);
+    expected.retain(|key| key.starts_with("k11"));
+    assert_eq!(server.list("k11", 3), expected);
+}
+
+fn classic_values_overwrite_and_keep_their_text(server: &TestServer) {
+    for (json, text, content_type) in [
+        (r#""1.50""#, "1.50", "text/plain"),
+        (r#""""#, "", "text/plain"),
+        ("1.50", "1.50", "text/plain"),
+        (r#"{"b":1,"a":2}"#, r#"{"b":1,"a":2}"#, "application/json"),
+    ] {
+        server
+            .send(
+                "POST /client/put/a%2Fb",
+                JSON,
+                format!(r#"{{"value": {json}}}"#),
+            )
+            .assert(201);
+        let read = server.call("GET /client/get/a%2Fb").assert(200);
+        assert_eq!(read.text(), text);
+        assert!(
+            read.header("content-type")
+                .unwrap()
+                .starts_with(content_type)
+        );
+    }
+    server
+        .send("POST /coordinator/form", &[], "x=1&value=a+b%21")
+        .assert(201);
+    assert_eq!(server.call("GET /coordinator/form").text(), "a b!");
+}
+
+fn answers_with_the_original_status_codes(server: &TestServer) {
+    assert_eq!(server.call("GET /").assert(200).text(), "Hello World!");
+    for target in ["GET /client/get/a", "PUT /client/put/a", "GET /other"] {
+        let body = server.call(target).assert(404).text();
+        assert_eq!(body, r#"{"statusCode":404,"message":"Not Found"}"#);
+    }
+    assert_eq!(server.call("GET /coordinator/node").assert(200).text(), "");
+    server.send("POST /client/put/a", JSON, "{").assert(400);
+    server.send("POST /client/put/a", JSON, "{}").assert(400);
+    server
+        .send("POST /client/put/a", JSON, " ".repeat(103_000))
+        .assert(413);
+}
+
+fn accepts_input_up_to_each_limit(server: &TestServer) {
+    let key = "%FF".repeat(16 << 10);
+    server.put(&key, vec![7; MIB]).assert(204);
+    assert_eq!(server.get(&key).body.len(), MIB);
+    server
+        .put(&(key + "x"), "")
+        .assert_refused(414, "key_too_long");
+    let announced = server.open(&head("PUT /v1/keys/a", &[], MIB + 1));
+    Response::read(announced).assert_refused(413, "too_large");
+
+    let chunked = "PUT /v1/keys/a HTTP/1.1\r\ntransfer-encoding: chunked\r\n\r\n";
+    Response::read(server.open(&format!("{chunked}200000\r\n{}", "x".repeat(MIB + 1)))).assert(413);
+    Response::read(server.open(&format!("{chunked}zz\r\n"))).assert(400);
+    Response::read(server.open("not http\r\n\r\n")).assert(400);
+    server.get("a").assert(404);
+}
+
+fn rejects_a_damaged_backup(server: &TestServer) {
+    let header = r#"{"format":"ringlab-export","version":1}"#;
+    let record = r#"{"key":"a","siblings":[{"value":""}]}"#;
+    for (last, reason) in [
+        ("", "truncated"),
+        (r#"{"end":true,"keys":2}"#, "should have 2 keys"),
+        (r#"{"key":"b","sib"#, "line 3"),
+        (r#"{"key":"b","siblings":[{"value":"!"}]}"#, "base64"),
+        (
+            r#"{"key":"b","siblings":[{"value":"","content_type":"a\nb"}]}"#,
+            "content type",
+        ),
+        (r#"{"format":"ringlab-export","version":2}"#, "version 2"),
+    ] {
+        let response = server.send(
+            "POST /v1/admin/import",
+            &[],
+            [header, record, last].join("\n"),
+        );
+        let message = response.assert_refused(400, "bad_request");
+        assert!(message.contains(reason), "{message}");
+    }
+}
+
+fn a_prefix_is_not_a_pattern(server: &TestServer) {
+    let keys = ["%2A", "%3F", "%5Ba%5D", "%5C", "a"];
+    for key in keys {
+        server.put(key, key).assert(204);
+    }
+    for key in keys {
+        let listed = server.list(key, 1);
+        assert_eq!(listed.len(), 1, "{listed:?}");
+        assert_eq!(server.get(&listed[0]).text(), key);
+    }
+}
+
+fn a_backup_restores_every_key(server: &TestServer) {
+    server.fill(250, "tea");
+    server.send("PUT /v1/keys/%FF", JSON, "").assert(204);
+    let backup = server.call("GET /v1/admin/export").assert(200).text();
+    clear(server);
+    server
+        .send("POST /v1/admin/import", &[], backup)
+        .assert(200);
+    server.assert_filled(250, "tea");
+    assert_eq!(
+        server.get("%FF").assert(200).header("content-type"),
+        Some("application/json")
+    );
+}

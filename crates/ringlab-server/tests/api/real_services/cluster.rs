@@ -1,0 +1,132 @@
+//! Gateways on three primaries and three replicas, through resharding and failover.
+
+use std::thread;
+
+use ringlab::placement::redis_slot;
+use ringlab_testkit::{Cluster, PASSWORD};
+
+use super::gateway;
+use crate::contract;
+use crate::harness::TestServer;
+
+/// A hash tag whose slot starts on the first primary.
+const TAG: &str = "%7Bb%7D";
+
+#[test]
+fn meets_the_contract() {
+    let cluster = Cluster::start();
+    contract::check(&gateway(cluster.url()));
+}
+
+#[test]
+fn gateways_share_keys_and_cursors() {
+    let cluster = Cluster::start();
+    let [first, second] = [0, 4].map(|node| gateway(cluster.nodes[node].url()));
+    first.fill(30, "tea");
+    second.assert_filled(30, "tea");
+    let page = first.call("GET /v1/keys?limit=4").json();
+    let next = format!("GET /v1/keys?cursor={}", page["cursor"].as_str().unwrap());
+    let rest = second.call(&next).assert(200).json();
+    assert_eq!(rest["keys"].as_array().unwrap().len(), 26);
+    first.wait_for(|| {
+        first
+            .nodes("keys")
+            .iter()
+            .flat_map(|keys| keys.as_u64())
+            .sum::<u64>()
+            == 60
+    });
+}
+
+#[test]
+fn w_counts_the_replicas_that_confirm() {
+    let cluster = Cluster::start();
+    let server = gateway(cluster.url());
+    server.put(&format!("{TAG}?w=2"), "tea").assert(204);
+    assert_eq!(cluster.nodes[3].query::<u32>("DBSIZE"), 1);
+    server
+        .put(&format!("{TAG}?w=3"), "jam")
+        .assert_refused(503, "quorum_unreachable");
+
+    // The repeated delete finds no key, on a connection that has not written before.
+    let other = gateway(cluster.url());
+    cluster.nodes[3].signal("STOP");
+    for server in [&server, &other] {
+        let response = server.call(&format!("DELETE /v1/keys/{TAG}?w=2"));
+        assert_eq!(response.assert(503).json()["error"]["may_be_stored"], true);
+    }
+    server.put(TAG, "ham").assert(204);
+}
+
+/// Writes and reads back keys of one slot from several threads, with and without `WAIT`.
+fn exercise_slot(server: &TestServer, value: &str) {
+    thread::scope(|scope| {
+        for writer in 0..8 {
+            scope.spawn(move || {
+                for n in 0..10 {
+                    let key = format!("{TAG}{writer}-{n}?w={}", 1 + writer % 2);
+                    server.put(&key, value).assert(204);
+                    assert_eq!(server.get(&key).assert(200).text(), value);
+                    server
+                        .call(&format!("DELETE /v1/keys/gone{key}"))
+                        .assert(204);
+                }
+            });
+        }
+    });
+}
+
+#[test]
+fn no_request_fails_while_a_slot_moves() {
+    let cluster = Cluster::start();
+    let server = gateway(cluster.url());
+    let (source, target, slot) = (&cluster.nodes[0], &cluster.nodes[1], redis_slot(b"b"));
+    let migrate = |count: u32| {
+        let keys: Vec<String> = source.query(("CLUSTER", "GETKEYSINSLOT", slot, count));
+        let destination = ("127.0.0.1", target.port, "", 0, 60_000);
+        source.run(("MIGRATE", destination, "AUTH", PASSWORD, "KEYS", keys));
+    };
+    exercise_slot(&server, "before");
+    let page = server.call("GET /v1/keys?limit=1").json();
+    let next_page = format!("GET /v1/keys?cursor={}", page["cursor"].as_str().unwrap());
+
+    target.run(("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id()));
+    source.run(("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id()));
+    migrate(40);
+    exercise_slot(&server, "during");
+    server.call(&next_page).assert_refused(409, "conflict");
+
+    migrate(40);
+    for node in [target, source, &cluster.nodes[2]] {
+        node.run(("CLUSTER", "SETSLOT", slot, "NODE", target.id()));
+    }
+    exercise_slot(&server, "after");
+    server.call(&next_page).assert_refused(409, "conflict");
+    assert_eq!(target.query::<u32>("DBSIZE"), 80);
+    assert!(source.info("errorstat_ASK").starts_with("count="));
+    assert!(source.info("errorstat_MOVED").starts_with("count="));
+}
+
+/// Sends `signal` to the primary that the gateway's URL names.
+fn fails_over_after(signal: &str) {
+    let cluster = Cluster::start();
+    let server = gateway(cluster.url());
+    server.put(&format!("{TAG}?w=2"), "tea").assert(204);
+    cluster.configure("cluster-node-timeout", "2000");
+    cluster.nodes[0].signal(signal);
+    server.wait_for(|| server.get(TAG).status < 500);
+    assert_eq!(server.get(TAG).assert(200).text(), "tea");
+    server.put(TAG, "jam").assert(204);
+    assert_eq!(cluster.nodes[3].query::<String>(("GET", "{b}")), "jam");
+    server.wait_for(|| server.call("GET /v1/keys").status == 200);
+}
+
+#[test]
+fn survives_a_primary_that_dies() {
+    fails_over_after("KILL");
+}
+
+#[test]
+fn survives_a_primary_that_goes_silent() {
+    fails_over_after("STOP");
+}

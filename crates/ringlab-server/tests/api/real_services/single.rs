@@ -1,0 +1,167 @@
+//! A gateway on one server: access, durability, and data shared with other clients.
+
+use std::fs;
+
+use ringlab_server::Tls;
+use ringlab_server::valkey::Options;
+use ringlab_testkit::{Node, free_port};
+use serde_json::json;
+
+use super::gateway;
+use crate::contract;
+use crate::harness::TestServer;
+
+#[test]
+fn meets_the_contract() {
+    let node = Node::start(&[]);
+    let server = gateway(node.url() + "/2");
+    contract::check(&server);
+    assert!(!server.config.data.exists());
+}
+
+#[test]
+fn refuses_what_valkey_cannot_offer() {
+    let node = Node::start(&[]);
+    let server = gateway(node.url());
+    let context = server.get("a").context();
+    server
+        .send("PUT /v1/keys/a", &[&context], "x")
+        .assert_refused(501, "unsupported");
+    for target in [
+        "GET /v1/keys/a?r=2",
+        "POST /v1/admin/nodes",
+        "DELETE /v1/admin/nodes/1",
+        "DELETE /v1/admin/change",
+        "GET /v1/admin/settings",
+    ] {
+        server.call(target).assert_refused(501, "unsupported");
+    }
+    server.call("POST /coordinator/node").assert(501);
+    server.call("DELETE /coordinator/1").assert(501);
+    server
+        .put("a?w=2", "x")
+        .assert_refused(503, "quorum_unreachable");
+    node.run(("CONFIG", "SET", "maxmemory", 1));
+    server.put("a", "x").assert_refused(507, "disk_full");
+    assert_eq!(node.query::<u32>("DBSIZE"), 0);
+}
+
+#[test]
+fn shares_strings_with_other_clients_and_spares_other_types() {
+    let node = Node::start(&[]);
+    let server = gateway(node.url());
+    server.put("ours", "tea").assert(204);
+    assert_eq!(node.query::<String>(("GET", "ours")), "tea");
+    node.run(("SET", "typed", b"\xF5RL\x01\x03a/bjam"));
+    let typed = server.get("typed");
+    assert_eq!(typed.header("content-type"), Some("a/b"));
+    assert_eq!(typed.text(), "jam");
+
+    node.run(("RPUSH", "queue", "job"));
+    for method in ["GET", "PUT", "DELETE"] {
+        server
+            .call(&format!("{method} /v1/keys/queue"))
+            .assert_refused(409, "conflict");
+    }
+    assert_eq!(node.query::<u32>(("LLEN", "queue")), 1);
+    assert_eq!(server.list("", 10), ["ours", "typed"]);
+    let message = server
+        .call("GET /v1/admin/export")
+        .assert_refused(409, "conflict");
+    assert!(message.contains("\"queue\""), "{message}");
+    server.call("GET /v1/admin/export?prefix=our").assert(200);
+
+    node.run(("SETRANGE", "large", 1 << 20, "x"));
+    server.get("large").assert_refused(409, "conflict");
+}
+
+#[test]
+fn an_import_never_reduces_siblings() {
+    let node = Node::start(&[]);
+    let last_writer_wins = TestServer::new(1);
+    last_writer_wins
+        .set(&json!({"merge": "last-writer-wins"}))
+        .assert(200);
+    let backup = r#"{"key":"one","siblings":[{"value":"YQ=="}]}
+        {"key":"two","siblings":[{"value":"YQ=="},{"value":"Yg=="}]}"#;
+    for server in [gateway(node.url()), last_writer_wins] {
+        let message = server
+            .send("POST /v1/admin/import", &[], backup)
+            .assert_refused(409, "too_many_siblings");
+        assert!(message.starts_with("line 2: key \"two\""), "{message}");
+        let imported = server.send("POST /v1/admin/import?skip_siblings=true", &[], backup);
+        assert_eq!(imported.json(), json!({"keys": 1, "skipped": ["two"]}));
+        assert_eq!(server.list("", 10), ["one"]);
+    }
+}
+
+#[test]
+fn recovers_when_the_server_restarts() {
+    let mut node = Node::start(&["--appendonly", "yes", "--appendfsync", "always"]);
+    let server = gateway(node.url());
+    server.put("a", "tea").assert(204);
+    node.signal("KILL");
+    server.wait_for(|| server.call("GET /readyz").status == 503);
+    server
+        .call("GET /v1/keys")
+        .assert_refused(503, "unavailable");
+    node.restart();
+    assert_eq!(server.get("a").assert(200).text(), "tea");
+    server.wait_for(|| server.call("GET /readyz").status == 200);
+}
+
+#[test]
+fn waits_for_fsync_where_the_server_can() {
+    let node = Node::start(&["--appendonly", "yes", "--appendfsync", "always"]);
+    let mut server = TestServer::stopped(1);
+    server.config.backend.insert(Options::new(node.url())).fsync = true;
+    // This is the release in Debian 12.
+    if node.info("redis_version").starts_with("7.0") {
+        return server.assert_cannot_start("has no WAITAOF");
+    }
+    server.start();
+    server.put("a", "tea").assert(204);
+    server.call("DELETE /v1/keys/a").assert(204);
+    node.run(("CONFIG", "SET", "appendfsync", "no"));
+    let unsynced = server.put("a", "jam").assert(503).json();
+    assert_eq!(unsynced["error"]["may_be_stored"], true);
+    node.run(("CONFIG", "SET", "appendonly", "no"));
+    server.assert_cannot_start("appendonly yes");
+}
+
+#[test]
+fn connects_with_mutual_tls_to_a_server_or_cluster() {
+    for clustered in ["no", "yes"] {
+        let mut server = TestServer::stopped(1);
+        let identity = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
+        let [cert, key] = ["cert.pem", "key.pem"]
+            .map(|name| format!("{}/{name}", server.scratch.path().display()));
+        fs::write(&cert, identity.cert.pem()).unwrap();
+        fs::write(&key, identity.signing_key.serialize_pem()).unwrap();
+        let [port, bus] = [free_port(), free_port()].map(|port| port.to_string());
+        let settings = [
+            ["--tls-port", &port],
+            ["--tls-cert-file", &cert],
+            ["--tls-key-file", &key],
+            ["--tls-ca-cert-file", &cert],
+            ["--cluster-enabled", clustered],
+            ["--tls-cluster", clustered],
+            ["--cluster-port", &bus],
+        ];
+        let node = Node::start(settings.as_flattened());
+        node.run(("ACL", "SETUSER", "gateway", "on", ">secret", "~*", "+@all"));
+        if clustered == "yes" {
+            node.run(("CLUSTER", "ADDSLOTSRANGE", 0, 16_383));
+        }
+
+        let mut options = Options::new(format!("rediss://gateway:secret@127.0.0.1:{port}"));
+        options.identity = Some(Tls::new(&cert, key));
+        server.config.backend = Some(options.clone());
+        server.assert_cannot_start("certificate");
+        options.ca_certificate = Some(cert.into());
+        server.config.backend = Some(options);
+        server.start();
+        server.put("a", "tea").assert(204);
+        assert_eq!(server.list("", 10), ["a"]);
+    }
+}

@@ -1,0 +1,80 @@
+//! A cluster of server processes.
+
+use crate::{Node, free_port, wait_until};
+
+/// A cluster that starts with three primaries and three replicas.
+pub struct Cluster {
+    /// Nodes 0 to 2 are the primaries, in slot order, and node `3 + n` replicates node `n`.
+    pub nodes: Vec<Node>,
+}
+
+impl Cluster {
+    /// Starts the nodes and waits until the replicas are in sync.
+    pub fn start() -> Self {
+        let mut cluster = Self { nodes: Vec::new() };
+        let slots = [(0, 5460), (5461, 10_922), (10_923, 16_383)];
+        for index in 0..6 {
+            cluster.spawn(slots.get(index).copied());
+        }
+        cluster.wait_until_acquainted();
+        let pairs = || cluster.nodes.iter().zip(&cluster.nodes[3..]);
+        for (primary, replica) in pairs() {
+            replica.run(("CLUSTER", "REPLICATE", primary.id()));
+        }
+        wait_until("the replicas are in sync", || {
+            pairs().all(|(_, replica)| replica.info("master_link_status") == "up")
+        });
+        cluster.wait_for("NODES", |nodes| nodes.matches("slave").count() == 3);
+        cluster.wait_for("INFO", |info| info.contains("cluster_state:ok"));
+        cluster
+    }
+
+    /// Adds a primary without slots.
+    pub fn add_primary(&mut self) -> &Node {
+        self.spawn(None);
+        self.wait_until_acquainted();
+        self.wait_for("INFO", |info| info.contains("cluster_state:ok"));
+        &self.nodes[self.nodes.len() - 1]
+    }
+
+    /// Returns the URL of the first node.
+    pub fn url(&self) -> String {
+        self.nodes[0].url()
+    }
+
+    /// Changes a setting on every node.
+    pub fn configure(&self, name: &str, value: &str) {
+        for node in &self.nodes {
+            node.run(("CONFIG", "SET", name, value));
+        }
+    }
+
+    fn spawn(&mut self, slots: Option<(u16, u16)>) {
+        let bus = free_port().to_string();
+        let node = Node::start(&["--cluster-enabled", "yes", "--cluster-port", &bus]);
+        // Changes spread within half of this, and a busy machine does not look like a failure.
+        node.run(("CONFIG", "SET", "cluster-node-timeout", 5000));
+        node.run(("CLUSTER", "SET-CONFIG-EPOCH", self.nodes.len() + 1));
+        if let Some(slots) = slots {
+            node.run(("CLUSTER", "ADDSLOTSRANGE", slots));
+        }
+        for peer in &self.nodes {
+            peer.run(("CLUSTER", "MEET", "127.0.0.1", node.port, &bus));
+        }
+        self.nodes.push(node);
+    }
+
+    fn wait_until_acquainted(&self) {
+        let ids: Vec<_> = self.nodes.iter().map(Node::id).collect();
+        self.wait_for("NODES", |nodes| {
+            !nodes.contains("handshake") && ids.iter().all(|id| nodes.contains(id))
+        });
+    }
+
+    /// Waits until every node's reply to a `CLUSTER` subcommand meets `condition`.
+    #[track_caller]
+    fn wait_for(&self, subcommand: &str, condition: impl Fn(&str) -> bool) {
+        let agrees = |node: &Node| condition(&node.query::<String>(("CLUSTER", subcommand)));
+        wait_until("the nodes agree", || self.nodes.iter().all(agrees));
+    }
+}

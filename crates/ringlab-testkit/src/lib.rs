@@ -1,0 +1,54 @@
+//! Real Valkey or Redis processes on loopback, for tests. Dropping one kills it.
+//!
+//! `cargo xtask setup` installs the programs. Everything here panics on failure.
+
+mod cluster;
+mod node;
+
+use std::net::TcpListener;
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
+use std::sync::atomic::{AtomicU16, Ordering};
+use std::time::{Duration, Instant};
+use std::{env, thread};
+
+pub use cluster::Cluster;
+pub use node::{Node, PASSWORD};
+
+/// Only a broken test waits this long.
+const TIMEOUT: Duration = Duration::from_secs(90);
+
+/// Finds Valkey's `server` or `cli` program, or else that of Redis.
+pub fn program(kind: &str) -> PathBuf {
+    let tools = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/tools/valkey/bin");
+    let path = env::var_os("PATH").unwrap_or_default();
+    let folders: Vec<_> = env::split_paths(&path).chain([tools]).collect();
+    [format!("valkey-{kind}"), format!("redis-{kind}")]
+        .iter()
+        .flat_map(|name| folders.iter().map(move |folder| folder.join(name)))
+        .find(|file| file.is_file())
+        .expect("these tests need Valkey or Redis; run `cargo xtask setup`")
+}
+
+/// Returns an unused port. It is below the ephemeral range, so no outgoing connection can take it.
+pub fn free_port() -> u16 {
+    static NEXT: LazyLock<AtomicU16> = LazyLock::new(|| fastrand::u16(10_000..19_000).into());
+    loop {
+        let port = NEXT.fetch_add(1, Ordering::Relaxed);
+        if TcpListener::bind(("127.0.0.1", port)).is_ok() {
+            return port;
+        }
+    }
+}
+
+#[track_caller]
+fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
+    let started = Instant::now();
+    while !condition() {
+        assert!(
+            started.elapsed() < TIMEOUT,
+            "timed out waiting until {what}"
+        );
+        thread::sleep(Duration::from_millis(20));
+    }
+}
