@@ -5,10 +5,13 @@
 //!
 //! Membership and store settings change through the cluster's own protocols, message by message.
 //! Changing the virtual node count or the dataset rebuilds the cluster from a new spec instead, as
-//! do most undo and redo steps. A rebuild is not reported as data movement.
+//! do most undo and redo steps. A rebuild keeps the stored records, the clients' causal contexts
+//! and the injected faults, and is not reported as data movement.
 
 pub mod protocol;
 
+mod changes;
+mod checkpoint;
 mod events;
 mod stepping;
 mod contents;
@@ -20,40 +23,44 @@ mod picture;
 mod primaries;
 mod progress;
 mod rebuild;
+mod records;
 mod report;
 mod requests;
 mod settings;
 mod snapshot;
 mod subject;
 mod table;
+mod takeover;
 mod trace;
 mod undo;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab::keyspace::Keyspace;
 use ringlab::ring::{NodeId, NodeSpec, Ring};
 use ringlab::sorted::SortedMap;
+use ringlab::store::model::pair::{Key, Value};
+use ringlab::store::protocol::layout::Layout;
 use ringlab::time::Instant;
 
+use self::checkpoint::Checkpoint;
 use self::contents::Contents;
 use self::faults::Faults;
-use self::membership::Plan;
 use self::modulo::ModuloCounter;
 use self::picture::Bins;
 use self::primaries::Primaries;
 use self::progress::Progress;
-use self::report::{Moved, ReplicatedRing, Side, report};
+pub use self::requests::ClientId;
 use self::settings::SettingsTracker;
-use self::undo::Undo;
+use self::takeover::Takeover;
+use self::undo::{Direction, Undo};
 use crate::engine::protocol::{
-    ChangeReport, ClusterSpec, Command, CommandError, Flight, Inspect, KeySource, PollRequest,
-    Refusal, Revisions, Snapshot, Subject, Trace, UndoAction, WAITING_MAX,
+    ChangeReport, ClusterSpec, Command, CommandError, Flight, Inspect, PollRequest, Refusal,
+    Revisions, Snapshot, Trace,
 };
-use crate::spec::Write;
-use crate::world::cluster::{Cluster, TimedEvent};
+use crate::world::cluster::{Cluster, Node, TimedEvent, WorldOptions};
 
 #[cfg(test)]
 mod tests;
@@ -70,23 +77,23 @@ const EVENTS_PER_CALL_MAX: u32 = 200_000;
 const EVENTS_PER_TIME_CHECK: u32 = 32;
 /// Event limit for [`Command::Settle`], above what the largest change needs.
 const EVENTS_TO_SETTLE_MAX: u32 = 50_000_000;
-/// Maximum number of datasets kept in memory for undo, including the current one.
-const DATASETS_MAX: usize = 2;
-
-/// An undo checkpoint: a cluster spec and its dataset.
-#[derive(Clone, Debug)]
-struct Checkpoint {
-    spec: Arc<ClusterSpec>,
-    keyspace: Arc<Keyspace>,
-}
+/// How long [`Command::Settle`] waits for a wiped node to refill.
+const REFILL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A simulated cluster driven by [`Command`]s and observed through [`Snapshot`]s.
 #[derive(Debug)]
 pub struct Engine {
-    /// The spec the cluster will match once the change in progress completes.
+    /// The spec the cluster will match once the change in progress completes. Its writes are kept
+    /// in `contents` instead.
     spec: Arc<ClusterSpec>,
     /// Number of times the cluster has been rebuilt.
     rebuilds: u32,
+    /// Number of times the data has been replaced, which invalidates all causal contexts.
+    data_generation: u32,
+    /// Whether a rebuild or a wipe has left dots in circulation that no disk accounts for. From then
+    /// on, nodes start with random actors.
+    may_repeat_dots: bool,
+    client_names: BTreeMap<String, ClientId>,
     contents: Contents,
     /// The ring described by the spec, plus the coordinator.
     ring: Ring,
@@ -103,11 +110,12 @@ pub struct Engine {
     settings_tracker: SettingsTracker,
     change: Option<ChangeReport>,
     progress: Option<Progress>,
+    takeover: Option<Takeover>,
     modulo: Option<ModuloCounter>,
     waiting: VecDeque<Command>,
     requests: u64,
     /// Unanswered requests by number, each with the write it makes, if any.
-    pending_requests: SortedMap<u64, Option<Write>>,
+    pending_requests: SortedMap<u64, Option<(Key, Option<Value>)>>,
     trace: Option<Trace>,
     inspect: Inspect,
     undo: Undo<Checkpoint>,
@@ -126,17 +134,21 @@ impl Engine {
     ///
     /// Returns [`CommandError::Situation`] if the spec fails [`ClusterSpec::check`], or
     /// [`CommandError::Ring`] if its nodes do not form a valid ring.
-    pub fn new(spec: ClusterSpec, keyspace: Arc<Keyspace>) -> Result<Self, CommandError> {
+    pub fn new(mut spec: ClusterSpec, keyspace: Arc<Keyspace>) -> Result<Self, CommandError> {
         spec.check().map_err(CommandError::Situation)?;
+        let contents = Contents::new(keyspace, &std::mem::take(&mut spec.writes));
         let spec = Arc::new(spec);
-        let contents = Contents::new(keyspace, &spec.writes);
         let ring = rebuild::build_ring(&spec).map_err(CommandError::Ring)?;
-        let cluster = rebuild::build_cluster(&spec, &ring, &contents, Instant::ZERO);
+        let origin = rebuild::initial_state(&spec, &ring, &contents, contents.to_records());
+        let cluster = Cluster::new(origin, WorldOptions::DATA_CENTRE, Instant::ZERO, spec.seed);
         Ok(Self {
             primaries: Primaries::count(&ring, &contents),
             bins: Bins::new(&ring),
             spec,
             rebuilds: 0,
+            data_generation: 0,
+            may_repeat_dots: false,
+            client_names: requests::user_names(),
             contents,
             ring,
             before: None,
@@ -147,6 +159,7 @@ impl Engine {
             faults: Faults::default(),
             change: None,
             progress: None,
+            takeover: None,
             modulo: None,
             waiting: VecDeque::new(),
             requests: 0,
@@ -193,31 +206,6 @@ impl Engine {
         }
     }
 
-    /// Replaces the dataset and rebuilds the cluster, without reporting data movement.
-    ///
-    /// Client writes are discarded with the old dataset. Undo restores both.
-    pub fn load(&mut self, keys: KeySource, keyspace: Arc<Keyspace>) {
-        let before = self.checkpoint();
-        let spec = ClusterSpec {
-            keys,
-            writes: Vec::new(),
-            ..ClusterSpec::clone(&self.spec)
-        };
-        let state = Checkpoint {
-            spec: Arc::new(spec),
-            keyspace,
-        };
-        if let Err(reason) = self.open(state) {
-            return self.refusals.push(Refusal {
-                subject: Subject::Situation,
-                reason,
-            });
-        }
-        self.undo.record(UndoAction::Load, before);
-        self.evict_old_datasets();
-        self.begin_next();
-    }
-
     /// Advances simulated time by `duration`, or less if the per-call event limit is reached.
     pub fn advance(&mut self, duration: Duration) {
         self.advance_while(duration, || true);
@@ -241,20 +229,10 @@ impl Engine {
 
     fn try_handle(&mut self, command: Command) -> Result<(), CommandError> {
         match command {
-            Command::Open(spec) => {
-                if spec.keys != self.spec.keys {
-                    return Err(CommandError::OtherKeys);
-                }
-                let action = if spec.nodes == self.spec.nodes {
-                    UndoAction::Configure
-                } else {
-                    UndoAction::Open
-                };
-                self.rebuild(action, spec)
-            }
+            Command::Open(spec) => self.open(Arc::unwrap_or_clone(spec)),
             Command::VirtualNodes(virtual_nodes) => self.set_virtual_nodes(virtual_nodes),
             Command::Set(values) if !self.changes_layout(&values) => self.set(&values),
-            Command::Request(user, request) => self.request(user, request),
+            Command::Request(user, request) => self.submit(user.into(), request),
             Command::Inspect(target) => {
                 self.inspect = target;
                 self.revisions.inspection += 1;
@@ -265,117 +243,16 @@ impl Engine {
                 self.settle();
                 Ok(())
             }
-            Command::Undo => self.undo_or_redo(Undo::undo),
-            Command::Redo => self.undo_or_redo(Undo::redo),
+            Command::Undo => self.undo_or_redo(Direction::Back),
+            Command::Redo => self.undo_or_redo(Direction::Forward),
             change => self.change_membership(change),
         }
     }
 
-    fn change_membership(&mut self, command: Command) -> Result<(), CommandError> {
-        let plan = membership::plan(&self.spec, &command).transpose()?;
-        match plan {
-            Some(plan) => {
-                self.check_lost(&plan.change.lost)?;
-                if self.progress.is_none() {
-                    self.begin(plan);
-                    return Ok(());
-                }
-            }
-            None if self.has_queue() => {}
-            None => return Ok(()),
-        }
-        if self.waiting.len() == WAITING_MAX {
-            return Err(CommandError::TooManyWaiting);
-        }
-        self.waiting.push_back(command);
-        Ok(())
-    }
-
-    /// Returns whether a new change would queue behind other waiting changes. If so, a command that
-    /// is a no-op now may have an effect by the time it runs.
-    pub(super) fn has_queue(&self) -> bool {
-        self.progress.is_some() && !self.waiting.is_empty()
-    }
-
-    /// Starts the next queued change unless one is in progress.
-    fn begin_next(&mut self) {
-        while self.progress.is_none() {
-            let Some(command) = self.waiting.pop_front() else {
-                return;
-            };
-            // Validate the command again: the cluster may have changed since it was queued.
-            self.handle(command);
-        }
-    }
-
-    /// Submits a planned change to the cluster and computes its cost.
-    fn begin(&mut self, plan: Plan) {
-        let Ok(ring) = plan.change.applied_to(&self.ring) else {
-            debug_assert!(false, "the plan was validated against this ring");
-            return;
-        };
-        let before = ReplicatedRing {
-            ring: &self.ring,
-            quorum: self.spec.settings.quorum_config(),
-        };
-        let after = ReplicatedRing {
-            ring: &ring,
-            quorum: plan.next.settings.quorum_config(),
-        };
-        let lost = plan.change.lost.clone();
-        let moved = Moved::between(before, after, |node| !lost.contains(&node));
-        let primaries = self
-            .primaries
-            .after(moved.movement.primaries(), &ring, &self.contents);
-        let before = Side {
-            ring: &self.ring,
-            primaries: &self.primaries,
-        };
-        let after = Side {
-            ring: &ring,
-            primaries: &primaries,
-        };
-        let modulo = ModuloCounter::between(&self.ring, &ring);
-        let began = self.cluster.now();
-        self.change = Some(report(
-            plan.action.clone(),
-            began,
-            before,
-            after,
-            &moved,
-            &self.contents,
-        ));
-        self.undo.record(plan.action, self.checkpoint());
-        self.bins = self.bins.after(moved.movement.primaries(), &ring);
-        let ring = std::mem::replace(&mut self.ring, ring);
-        let primaries = std::mem::replace(&mut self.primaries, primaries);
-        if plan.values.is_empty() {
-            self.departed = membership::departed_nodes(&self.spec.nodes, &plan.next.nodes);
-            self.before = Some((ring, primaries));
-        }
-        self.spec = Arc::new(plan.next);
-        self.progress = Some(Progress::begin(began));
-        self.modulo = Some(modulo);
-        if plan.values.is_empty() {
-            self.cluster.admin(COORDINATOR, plan.change);
-        } else {
-            self.cluster.request_settings(COORDINATOR, &plan.values);
-        }
-        for node in lost {
-            self.cluster.destroy(node);
-        }
-        self.apply_partition();
-        self.settings_tracker.refresh(&self.cluster);
-        self.bump_all_revisions();
-    }
-
-    fn set_virtual_nodes(&mut self, virtual_nodes: u32) -> Result<(), CommandError> {
-        if virtual_nodes == self.spec.settings.virtual_nodes {
-            return Ok(());
-        }
-        let mut spec = ClusterSpec::clone(&self.spec);
-        spec.settings.virtual_nodes = virtual_nodes;
-        self.rebuild(UndoAction::Configure, Arc::new(spec))
+    /// Returns the coordinator's view of the membership.
+    fn layout(&self) -> &Layout {
+        let layout = self.cluster.node(COORDINATOR).and_then(Node::layout);
+        layout.expect("the coordinator is a founding member and never fails")
     }
 
     fn settle(&mut self) {
@@ -383,6 +260,10 @@ impl Engine {
         let began = self.cluster.now();
         let is_done = |engine: &Self| engine.is_settled() || engine.has_stalled_since(began);
         self.run(end, EVENTS_TO_SETTLE_MAX, is_done);
+        let deadline = self.cluster.now() + REFILL_TIMEOUT;
+        self.run(deadline, EVENTS_TO_SETTLE_MAX, |engine| {
+            !engine.is_refilling()
+        });
         self.count_modulo(u32::MAX);
     }
 
@@ -402,85 +283,6 @@ impl Engine {
                 change.modulo = Some(moved);
             }
         }
-    }
-
-    fn undo_or_redo(
-        &mut self,
-        step: impl FnOnce(&mut Undo<Checkpoint>, Checkpoint) -> Result<Checkpoint, Checkpoint>,
-    ) -> Result<(), CommandError> {
-        let current = self.checkpoint();
-        match step(&mut self.undo, current) {
-            Ok(state) if self.try_restore_settings(&state) => Ok(()),
-            Ok(state) => {
-                self.open(state)?;
-                // Starting a queued change would record a new action and clear the redo stack.
-                self.waiting.clear();
-                Ok(())
-            }
-            Err(_) => Err(CommandError::NothingToUndo),
-        }
-    }
-
-    fn rebuild(&mut self, action: UndoAction, spec: Arc<ClusterSpec>) -> Result<(), CommandError> {
-        let before = self.checkpoint();
-        self.open(Checkpoint {
-            spec,
-            keyspace: before.keyspace.clone(),
-        })?;
-        self.undo.record(action, before);
-        self.begin_next();
-        Ok(())
-    }
-
-    /// Rebuilds the cluster from a checkpoint, preserving simulated time and the history digest.
-    ///
-    /// Queued changes are kept unless the nodes differ. On error the engine is unchanged.
-    fn open(&mut self, state: Checkpoint) -> Result<(), CommandError> {
-        let Checkpoint { spec, keyspace } = state;
-        spec.check().map_err(CommandError::Situation)?;
-        let ring = rebuild::build_ring(&spec).map_err(CommandError::Ring)?;
-        self.contents = Contents::new(keyspace, &spec.writes);
-        let history = self.cluster.history();
-        self.cluster = rebuild::build_cluster(&spec, &ring, &self.contents, self.cluster.now());
-        self.cluster.continue_history(history);
-        self.rebuilds += 1;
-        self.faults = Faults::default();
-        self.settings_tracker = SettingsTracker::new(&self.cluster);
-        self.primaries = Primaries::count(&ring, &self.contents);
-        self.bins = Bins::new(&ring);
-        if spec.nodes != self.spec.nodes {
-            self.waiting.clear();
-        }
-        (self.ring, self.spec) = (ring, spec);
-        (self.before, self.change, self.progress, self.trace) = (None, None, None, None);
-        self.modulo = None;
-        self.departed.clear();
-        self.pending_requests.clear();
-        self.flights.clear();
-        self.bump_all_revisions();
-        Ok(())
-    }
-
-    fn checkpoint(&self) -> Checkpoint {
-        Checkpoint {
-            spec: self.spec.clone(),
-            keyspace: self.contents.keyspace().clone(),
-        }
-    }
-
-    /// Drops the checkpoints that would keep more than [`DATASETS_MAX`] datasets in memory.
-    fn evict_old_datasets(&mut self) {
-        let current = self.contents.keyspace().clone();
-        let mut kept = vec![current];
-        self.undo.retain_recent(|state| {
-            if !kept
-                .iter()
-                .any(|keyspace| Arc::ptr_eq(keyspace, &state.keyspace))
-            {
-                kept.push(state.keyspace.clone());
-            }
-            kept.len() <= DATASETS_MAX
-        });
     }
 
     /// Processes up to `max_events` events. Returns `true` if it stopped because `is_done` held or

@@ -1,5 +1,6 @@
 //! The cluster spec: a description of a run's initial state, compact enough to share as a link.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use ringlab::keyspace::KEY_BYTES_MAX;
@@ -32,7 +33,7 @@ pub const KEYS_MAX: u32 = 5_000_000;
 /// Maximum Zipf exponent, in thousandths.
 pub const EXPONENT_MAX: u32 = 3_000;
 /// Maximum number of written keys in a spec.
-pub const WRITES_MAX: usize = 10_000;
+pub const WRITES_MAX: usize = 500_000;
 
 /// The initial state of a simulated cluster.
 ///
@@ -53,8 +54,7 @@ pub struct ClusterSpec {
     pub writes: Vec<Write>,
 }
 
-/// A key and its last written value, or `None` for a delete. Reference-counted because the undo
-/// history holds many specs with the same writes.
+/// A key and its last written value, or `None` for a delete.
 pub type Write = (Arc<[u8]>, Option<Arc<[u8]>>);
 
 /// Where the keys come from.
@@ -195,7 +195,7 @@ impl ClusterSpec {
     }
 
     fn check_writes(&self) -> Result<(), SpecError> {
-        let mut keys = SortedSet::new();
+        let mut keys = BTreeSet::new();
         for (number, (key, value)) in (0..).zip(&self.writes) {
             let value_bytes = value.as_ref().map_or(0, |value| value.len());
             let is_valid =

@@ -7,35 +7,62 @@ use std::sync::Arc;
 use ringlab::keyspace::{Keyspace, Load};
 use ringlab::ring::TokenRange;
 use ringlab::ring::hash::{Token, token};
-use ringlab::sorted::SortedMap;
+use ringlab::store::model::pair::{Key, Value};
+use ringlab::store::model::version::{Dot, Siblings, VersionVector};
 
+use super::records::Records;
 use crate::spec::Write;
 
-/// A preloaded dataset with an overlay of client writes.
+/// A preloaded dataset with an overlay of acknowledged client writes.
 #[derive(Clone, Debug)]
 pub(super) struct Contents {
     keyspace: Arc<Keyspace>,
-    written: BTreeMap<Token, SortedMap<Arc<[u8]>, OverlayEntry>>,
+    /// The written keys at each token. There is almost always one.
+    written: BTreeMap<Token, Box<[Written]>>,
     writes: usize,
+    deletes: usize,
+    total: Load,
 }
 
-/// A written key's value, its load, and the load of the preloaded row that it shadows.
+/// What clients have been told about a written key.
 #[derive(Clone, Debug)]
-struct OverlayEntry {
-    value: Option<Arc<[u8]>>,
-    added: Load,
-    shadowed: Load,
+pub(super) struct Written {
+    key: Key,
+    /// The latest value, which stands for the key in a spec.
+    value: Option<Value>,
+    /// The acknowledged siblings and tombstones.
+    pub(super) record: Siblings,
+    pub(super) added: Load,
+    /// The load of the preloaded row with the same key.
+    pub(super) shadowed: Load,
 }
 
 impl Contents {
+    /// Overlays the writes of a valid spec. Each supersedes the preloaded row and has its actor.
     pub(super) fn new(keyspace: Arc<Keyspace>, writes: &[Write]) -> Self {
         let mut contents = Self {
+            total: keyspace.total(),
             keyspace,
             written: BTreeMap::new(),
             writes: 0,
+            deletes: 0,
+        };
+        let mut context = VersionVector::default();
+        context.include(Dot::PRELOADED);
+        let dot = Dot {
+            counter: Dot::PRELOADED.counter + 1,
+            ..Dot::PRELOADED
         };
         for (key, value) in writes {
-            contents.write(key, value.as_ref());
+            let (Ok(key), Ok(value)) =
+                (Key::new(key), value.as_deref().map(Value::new).transpose())
+            else {
+                unreachable!("the spec was validated")
+            };
+            let mut record = Siblings::default();
+            record.write(dot, context.clone(), value.clone());
+            let entry = contents.entry_after(&key, value, record);
+            contents.replace(&key, Some(entry));
         }
         contents
     }
@@ -44,29 +71,76 @@ impl Contents {
         &self.keyspace
     }
 
-    /// Records a write, or a delete if `value` is `None`.
-    pub(super) fn write(&mut self, key: &Arc<[u8]>, value: Option<&Arc<[u8]>>) {
-        let row = self.keyspace.find(key);
+    /// Returns the entry of `key` after a write that was acknowledged with `record`. `value` is
+    /// `None` for a delete.
+    pub(super) fn entry_after(
+        &self,
+        key: &Key,
+        value: Option<Value>,
+        mut record: Siblings,
+    ) -> Written {
+        // The replica that answered may have missed earlier writes. Tombstones that hide nothing
+        // are left out, because the cluster may have purged them.
+        if let Some(Written { record: old, .. }) = self.entry(key.bytes())
+            && (old.values().next().is_some()
+                || record
+                    .versions()
+                    .iter()
+                    .any(|version| old.knows(version.dot)))
+        {
+            record.join(old);
+        }
+        // A delete leaves concurrently written values in place.
+        let value = value.or_else(|| record.values().next().cloned());
+        let row = self.keyspace.find(key.bytes());
         let shadowed = row.map_or(Load::default(), |row| self.keyspace.load_of(row));
-        let added = value.map_or(Load::default(), |value| Load {
+        let added = value.as_ref().map_or(Load::default(), |value| Load {
             keys: 1,
             requests: shadowed.requests,
-            bytes: (key.len() + value.len()) as u64,
+            bytes: (key.bytes().len() + value.bytes().len()) as u64,
         });
-        let written = OverlayEntry {
-            value: value.cloned(),
+        Written {
+            key: key.clone(),
+            value,
+            record,
             added,
             shadowed,
-        };
-        let at_token = self.written.entry(token(key)).or_default();
-        if at_token.insert(key.clone(), written).is_none() {
-            self.writes += 1;
         }
+    }
+
+    /// Sets or removes the entry of `key`, and returns the previous one. O(log written keys).
+    pub(super) fn replace(&mut self, key: &Key, entry: Option<Written>) -> Option<Written> {
+        let mut entries = self
+            .written
+            .remove(&key.token())
+            .unwrap_or_default()
+            .into_vec();
+        let previous = entries.extract_if(.., |entry| entry.key == *key).next();
+        if let Some(previous) = &previous {
+            self.total = self.total + previous.shadowed - previous.added;
+            self.writes -= 1;
+            self.deletes -= usize::from(previous.value.is_none());
+        }
+        if let Some(entry) = entry {
+            self.total = Written::apply(self.total, &entry);
+            self.writes += 1;
+            self.deletes += usize::from(entry.value.is_none());
+            entries.push(entry);
+        }
+        if !entries.is_empty() {
+            self.written.insert(key.token(), entries.into());
+        }
+        previous
     }
 
     /// Returns the number of distinct keys written or deleted.
     pub(super) const fn writes_len(&self) -> usize {
         self.writes
+    }
+
+    /// Returns the number of deleted keys.
+    pub(super) const fn deletes_len(&self) -> usize {
+        self.deletes
     }
 
     /// Returns whether `key` was written or deleted.
@@ -82,17 +156,30 @@ impl Contents {
 
     /// Returns the last write to each key, in token order.
     pub(super) fn writes(&self) -> Vec<Write> {
-        let keys = self.written.values().flatten();
-        keys.map(|(key, written)| (key.clone(), written.value.clone()))
+        let write = |Written { key, value, .. }: &Written| {
+            (
+                key.bytes().into(),
+                value.as_ref().map(|value| value.bytes().into()),
+            )
+        };
+        self.written.values().flatten().map(write).collect()
+    }
+
+    /// Iterates over the acknowledged records, in token order.
+    pub(super) fn records(&self) -> impl Iterator<Item = (&Key, &Siblings)> {
+        let entries = self.written.values().flatten();
+        entries.map(|entry| (&entry.key, &entry.record))
+    }
+
+    pub(super) fn to_records(&self) -> Records {
+        self.records()
+            .map(|(key, record)| (key.clone(), record.clone()))
             .collect()
     }
 
     /// Returns the load of all keys.
-    pub(super) fn total(&self) -> Load {
-        self.written
-            .values()
-            .flat_map(SortedMap::values)
-            .fold(self.keyspace.total(), OverlayEntry::apply)
+    pub(super) const fn total(&self) -> Load {
+        self.total
     }
 
     /// Returns the load of the keys in `range`, in O(log keys + written keys in the range).
@@ -100,8 +187,7 @@ impl Contents {
         let preloaded = self.keyspace.load(range);
         let apply = |load, bounds| {
             let keys = self.written.range(bounds);
-            keys.flat_map(|(_, keys)| keys.values())
-                .fold(load, OverlayEntry::apply)
+            keys.flat_map(|(_, keys)| keys).fold(load, Written::apply)
         };
         if range.after < range.to {
             return apply(preloaded, (Excluded(range.after), Included(range.to)));
@@ -113,18 +199,19 @@ impl Contents {
     /// Calls `visit` with the token, added load and shadowed load of each written key.
     pub(super) fn for_each_write(&self, visit: &mut dyn FnMut(Token, Load, Load)) {
         for (&token, keys) in &self.written {
-            for written in keys.values() {
+            for written in keys {
                 visit(token, written.added, written.shadowed);
             }
         }
     }
 
-    fn entry(&self, key: &[u8]) -> Option<&OverlayEntry> {
-        self.written.get(&token(key))?.get(key)
+    fn entry(&self, key: &[u8]) -> Option<&Written> {
+        let mut entries = self.written.get(&token(key))?.iter();
+        entries.find(|entry| entry.key.bytes() == key)
     }
 }
 
-impl OverlayEntry {
+impl Written {
     fn apply(load: Load, written: &Self) -> Load {
         load + written.added - written.shadowed
     }

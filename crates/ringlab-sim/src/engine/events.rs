@@ -1,12 +1,11 @@
 //! Updates the request trace, change progress and write overlay from cluster events and replies.
 
-use std::sync::Arc;
-
 use ringlab::keyspace::Load;
 use ringlab::store::protocol::message::{Event, Outcome};
 
+use super::checkpoint::{Checkpoint, Data};
 use super::{Engine, trace};
-use crate::engine::protocol::{ClusterSpec, Flight, PossibleDataLoss, UndoAction};
+use crate::engine::protocol::{Flight, PossibleDataLoss, UndoAction};
 use crate::world::cluster::{CompletedRequest, TimedEvent};
 
 impl Engine {
@@ -24,6 +23,7 @@ impl Engine {
         }
         // A rejected change must not block the queue. Undo restores the previous spec.
         self.progress.take_if(|progress| progress.is_refused());
+        self.drive_takeover();
         self.begin_next();
     }
 
@@ -41,6 +41,10 @@ impl Engine {
             | Event::Suspected { .. }
             | Event::Cleared { .. }
             | Event::Down { .. } => self.revisions.nodes += 1,
+            Event::Whole => {
+                self.faults.record_refill(observed.node);
+                self.revisions.nodes += 1;
+            }
             Event::ExchangeEnded { tally, end, .. } => {
                 self.faults
                     .record_exchange(observed.node, *end, tally.differing);
@@ -111,28 +115,27 @@ impl Engine {
         let (Some((key, value)), Outcome::Stored(answer)) = (write, &reply.outcome) else {
             return;
         };
-        let before = self.checkpoint();
-        // A delete leaves concurrently written values in place.
-        let surviving_sibling = || Some(answer.siblings.values().next()?.bytes().into());
-        self.contents
-            .write(&key, value.clone().or_else(surviving_sibling).as_ref());
-        let writes = self.contents.writes();
-        self.spec = Arc::new(ClusterSpec {
-            writes,
-            ..ClusterSpec::clone(&self.spec)
-        });
-        self.primaries.count_written(&self.ring, &self.contents);
+        let action = if value.is_some() {
+            UndoAction::Put(key.bytes().to_vec())
+        } else {
+            UndoAction::Delete(key.bytes().to_vec())
+        };
+        let new = self
+            .contents
+            .entry_after(&key, value, answer.siblings.clone());
+        let old = self.contents.replace(&key, Some(new.clone()));
+        self.primaries
+            .count_write(&self.ring, key.token(), old.as_ref(), &new);
         // Count a new key on the previous ring too, so that it does not appear to have moved.
         if let Some((ring, before)) = &mut self.before {
-            before.count_written(ring, &self.contents);
+            before.count_write(ring, key.token(), old.as_ref(), &new);
         }
         self.revisions.nodes += 1;
         self.revisions.situation += 1;
         self.revisions.inspection += 1;
-        let action = if value.is_some() {
-            UndoAction::Put(key.to_vec())
-        } else {
-            UndoAction::Delete(key.to_vec())
+        let before = Checkpoint {
+            spec: self.spec.clone(),
+            data: Data::Key(key, old),
         };
         self.undo.record(action, before);
     }

@@ -15,11 +15,17 @@ use crate::world::network::NetworkFault;
 const PARTITION: u32 = 0;
 
 /// The injected faults and each node's progress in recovering from them.
+///
+/// A node keeps its entries when it leaves the cluster, because undo or redo may bring it back.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Faults {
     /// The side of the partition without the coordinator; empty when there is none.
     isolated: SortedSet<NodeId>,
-    /// Nodes whose disk was wiped.
+    crashed: SortedSet<NodeId>,
+    paused: SortedSet<NodeId>,
+    /// Nodes that were removed or replaced while down.
+    lost: SortedSet<NodeId>,
+    /// Nodes whose disk was wiped and has not been refilled.
     wiped: SortedSet<NodeId>,
     /// Nodes that have not completed an anti-entropy exchange since becoming reachable again.
     returned: SortedSet<NodeId>,
@@ -28,6 +34,31 @@ pub(super) struct Faults {
 }
 
 impl Faults {
+    pub(super) fn is_wiped(&self, node: NodeId) -> bool {
+        self.wiped.contains(&node)
+    }
+
+    pub(super) fn is_lost(&self, node: NodeId) -> bool {
+        self.lost.contains(&node)
+    }
+
+    pub(super) fn record_refill(&mut self, node: NodeId) {
+        self.wiped.remove(&node);
+    }
+
+    /// Drops the faults of an earlier node with this id.
+    pub(super) fn forget(&mut self, node: NodeId) {
+        for nodes in [
+            &mut self.isolated,
+            &mut self.crashed,
+            &mut self.paused,
+            &mut self.lost,
+            &mut self.wiped,
+        ] {
+            nodes.remove(&node);
+        }
+    }
+
     /// Records the result of an anti-entropy exchange. Aborted exchanges are ignored.
     pub(super) fn record_exchange(&mut self, node: NodeId, end: ExchangeEnd, differing: u64) {
         if end == ExchangeEnd::Done {
@@ -78,7 +109,7 @@ impl Engine {
             }
         } else if self.cluster.is_paused(node) {
             Condition::Paused
-        } else if is_wiped && in_cluster.layout().is_none() {
+        } else if is_wiped && !is_complete(in_cluster) {
             Condition::Blank
         } else if self.is_partitioned(node) {
             Condition::Apart
@@ -115,22 +146,44 @@ impl Engine {
         up_to_date < nodes || self.cluster.nodes().any(needs_recovery)
     }
 
-    /// Checks that `nodes` can be declared lost: each is down, and no change is waiting for it.
-    pub(super) fn check_lost(&self, nodes: &[NodeId]) -> Result<(), CommandError> {
-        for &node in nodes {
-            let spec = self.ring.node(node).ok_or(CommandError::NoSuchNode(node))?;
-            if self.cluster.is_up(node) {
-                return Err(CommandError::Runs(spec.name.clone()));
+    /// Returns whether `node` can answer the coordinator.
+    pub(super) fn is_reachable(&self, node: NodeId) -> bool {
+        self.cluster.is_up(node) && !self.cluster.is_paused(node) && !self.is_partitioned(node)
+    }
+
+    /// Returns whether a wiped node is fetching its data from its peers.
+    pub(super) fn is_refilling(&self) -> bool {
+        let mut wiped = self.faults.wiped.iter();
+        wiped.any(|&node| self.is_reachable(node) && self.condition(node) == Condition::Blank)
+    }
+
+    /// Removes a node that was declared lost from the simulation.
+    pub(super) fn destroy(&mut self, node: NodeId) {
+        self.cluster.destroy(node);
+        self.faults.lost.insert(node);
+        self.revisions.nodes += 1;
+    }
+
+    /// Injects the current faults into a rebuilt cluster.
+    ///
+    /// A wiped node is only crashed. The new ring may assign a key to wiped nodes alone, so erasing
+    /// their disks again could lose it.
+    pub(super) fn reapply_faults(&mut self) {
+        let faults = &mut self.faults;
+        faults.returned.clear();
+        faults.differing.clear();
+        for node in self.spec.nodes.iter().map(|node| node.id) {
+            faults.lost.remove(&node);
+            if faults.crashed.contains(&node) {
+                self.cluster.crash(node);
+                continue;
             }
-            if self
-                .progress
-                .as_ref()
-                .is_some_and(|progress| progress.waits_for(node))
-            {
-                return Err(CommandError::IsWaitedFor(spec.name.clone()));
+            faults.wiped.remove(&node);
+            if faults.paused.contains(&node) {
+                self.cluster.pause(node);
             }
         }
-        Ok(())
+        self.apply_partition();
     }
 
     fn partition(&mut self, nodes: Vec<NodeId>) -> Result<(), CommandError> {
@@ -160,14 +213,14 @@ impl Engine {
         self.cluster.network_mut().add_fault(PARTITION, cut);
     }
 
-    /// Crashes a node. A wiped node that has a layout again has rejoined, so it no longer counts as
-    /// wiped.
     fn crash(&mut self, node: NodeId) {
         let running = self.cluster.node(node).filter(|_| self.cluster.is_up(node));
-        if running.is_some_and(|running| running.layout().is_some()) {
+        if running.is_some_and(is_complete) {
             self.faults.wiped.remove(&node);
         }
         self.cluster.crash(node);
+        self.faults.crashed.insert(node);
+        self.faults.paused.remove(&node);
     }
 
     fn pause(&mut self, node: NodeId) -> Result<(), CommandError> {
@@ -175,27 +228,48 @@ impl Engine {
             return Err(CommandError::Crashed(node));
         }
         self.cluster.pause(node);
+        self.faults.paused.insert(node);
         Ok(())
     }
 
     fn resume(&mut self, node: NodeId) {
         if self.cluster.is_paused(node) {
             self.cluster.resume(node);
+            self.faults.paused.remove(&node);
             self.faults.returned.insert(node);
         }
     }
 
     fn restart(&mut self, node: NodeId) -> Result<(), CommandError> {
-        if !self.cluster.is_up(node) {
-            let restarted = self.cluster.restart(node);
-            restarted.map_err(|error| CommandError::CannotRestart(node, error.to_string()))?;
-            self.faults.returned.insert(node);
+        if self.cluster.is_up(node) {
+            return Ok(());
+        }
+        let restarted = if self.may_repeat_dots {
+            self.cluster
+                .recover(node)
+                .map_err(|error| error.to_string())
+        } else {
+            self.cluster
+                .restart(node)
+                .map_err(|error| error.to_string())
+        };
+        restarted.map_err(|reason| CommandError::CannotRestart(node, reason))?;
+        self.faults.crashed.remove(&node);
+        self.faults.returned.insert(node);
+        if self.cluster.node(node).is_some_and(is_complete) {
+            self.faults.wiped.remove(&node);
+        } else if self.faults.is_wiped(node) && self.progress.is_some() {
+            // The node has forgotten its part in the change, and can refill only after it.
+            self.take_over_without(&[node]);
+            self.drive_takeover();
         }
         Ok(())
     }
 
     fn wipe(&mut self, node: NodeId) {
+        self.crash(node);
         self.cluster.wipe(node);
+        self.may_repeat_dots = true;
         self.faults.wiped.insert(node);
         self.faults.differing.remove(&node);
     }
@@ -209,7 +283,10 @@ impl Engine {
             self.resume(node);
             result.and(self.restart(node))
         };
-        nodes.into_iter().fold(Ok(()), recover)
+        nodes.into_iter().fold(Ok(()), recover)?;
+        self.faults.crashed.clone_from(&self.faults.lost);
+        self.faults.paused.clear();
+        Ok(())
     }
 
     /// Checks that `node` exists and is not the coordinator, which must stay up to serve clients.
@@ -219,4 +296,9 @@ impl Engine {
             .then_some(node)
             .ok_or(CommandError::NoSuchNode(node))
     }
+}
+
+/// Returns whether a running node has a layout and all the data that it owns.
+fn is_complete(node: &Node) -> bool {
+    node.layout().is_some() && node.corrupt_ranges().is_empty()
 }

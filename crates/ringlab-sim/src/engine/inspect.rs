@@ -73,7 +73,7 @@ fn hottest_in_ranges(
     ranges: impl IntoIterator<Item = TokenRange>,
 ) -> Vec<KeyLoad> {
     let keyspace = contents.keyspace();
-    let rows = keyspace.hottest(ranges, KEYS_SHOWN_MAX + contents.writes_len());
+    let rows = keyspace.hottest(ranges, KEYS_SHOWN_MAX + contents.deletes_len());
     let alive = |key: &KeyLoad| !contents.is_deleted(&key.key);
     let keys = rows.into_iter().map(|row| key_load(keyspace, row));
     let mut keys: Vec<_> = keys.filter(alive).collect();

@@ -1,11 +1,12 @@
 //! Tracks the keys, requests, bytes and ring share for which each node is the primary.
 
 use ringlab::keyspace::{Census, Imbalance, Load};
+use ringlab::ring::hash::Token;
 use ringlab::ring::movement::Move;
 use ringlab::ring::{NodeId, Ring, TokenRange};
 use ringlab::sorted::SortedMap;
 
-use super::contents::Contents;
+use super::contents::{Contents, Written};
 use super::inspect::hottest_keys;
 use crate::engine::protocol::Hottest;
 
@@ -50,8 +51,26 @@ impl Primaries {
         primaries
     }
 
+    /// Counts a write that replaced the entry `old` at `token` with `new`.
+    pub(super) fn count_write(
+        &mut self,
+        ring: &Ring,
+        token: Token,
+        old: Option<&Written>,
+        new: &Written,
+    ) {
+        if let Some(primary) = ring.primary(token) {
+            let (added, shadowed) = self.written.entry(primary).or_default();
+            *added += new.added;
+            match old {
+                Some(old) => *added -= old.added,
+                None => *shadowed += new.shadowed,
+            }
+        }
+    }
+
     /// Recounts the client writes, in O(written keys).
-    pub(super) fn count_written(&mut self, ring: &Ring, contents: &Contents) {
+    fn count_written(&mut self, ring: &Ring, contents: &Contents) {
         self.written.clear();
         contents.for_each_write(&mut |token, added, shadowed| {
             if let Some(primary) = ring.primary(token) {

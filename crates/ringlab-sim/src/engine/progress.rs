@@ -68,16 +68,12 @@ impl Progress {
         now.since(self.last_progress.max(began)) > STALL_TIMEOUT
     }
 
-    /// Returns whether the change is blocked on `node`.
-    pub(super) fn waits_for(&self, node: NodeId) -> bool {
-        self.waits_for.contains(&node)
-    }
-
     /// Updates the progress from an event.
     pub(super) fn handle_event(&mut self, observed: &TimedEvent) {
         match &observed.event {
             Event::ChangeBegan { .. }
             | Event::PhaseBegan { .. }
+            | Event::TookOver { .. }
             | Event::StepTaken { .. }
             | Event::BatchConfirmed { .. } => {
                 self.last_progress = observed.at;
@@ -106,8 +102,15 @@ impl Progress {
         }
     }
 
-    /// Returns the progress to report in a snapshot.
-    pub(super) fn report(&self, now: Instant) -> TransferProgress {
+    /// Returns the progress to report in a snapshot. `blocking` are the unreachable participants,
+    /// which the leader itself reports only after many retries.
+    pub(super) fn report(&self, now: Instant, blocking: Vec<NodeId>) -> TransferProgress {
+        let is_stalled = now.since(self.last_progress) > STALL_THRESHOLD;
+        let waits_for = if is_stalled && !blocking.is_empty() {
+            blocking
+        } else {
+            self.waits_for.iter().copied().collect()
+        };
         TransferProgress {
             version: self.version,
             phase: self.phase,
@@ -115,8 +118,8 @@ impl Progress {
             copied: min_load(self.copied, self.planned),
             planned: self.planned,
             remaining: self.remaining(now),
-            is_stalled: now.since(self.last_progress) > STALL_THRESHOLD,
-            waits_for: self.waits_for.iter().copied().collect(),
+            is_stalled,
+            waits_for,
         }
     }
 

@@ -1,15 +1,168 @@
-//! Builds a ring and a settled cluster from a spec.
+//! Replaces the running cluster with a settled one built from a spec.
 
+use std::sync::Arc;
+
+use ringlab::keyspace::Keyspace;
 use ringlab::ring::{NodeSpec, Ring, RingError, Weight, Zone};
-use ringlab::store::model::pair::{Key, Value};
-use ringlab::store::model::version::{Dot, Siblings, VersionVector};
-use ringlab::time::Instant;
 
+use super::checkpoint::{Checkpoint, Data};
 use super::contents::Contents;
-use super::{COORDINATOR, COORDINATOR_NAME};
-use crate::engine::protocol::ClusterSpec;
-use crate::spec::Write;
-use crate::world::cluster::{Cluster, InitialState, WorldOptions};
+use super::faults::Faults;
+use super::picture::Bins;
+use super::primaries::Primaries;
+use super::records::Records;
+use super::requests::new_client;
+use super::settings::SettingsTracker;
+use super::{COORDINATOR, COORDINATOR_NAME, Engine};
+use crate::engine::protocol::{ClusterSpec, CommandError, KeySource, Refusal, Subject, UndoAction};
+use crate::world::cluster::InitialState;
+
+impl Engine {
+    /// Replaces the dataset and rebuilds the cluster, without reporting data movement.
+    ///
+    /// Client writes are discarded with the old dataset. Undo restores both.
+    pub fn load(&mut self, keys: KeySource, keyspace: Arc<Keyspace>) {
+        let spec = ClusterSpec {
+            keys,
+            ..ClusterSpec::clone(&self.spec)
+        };
+        let data = Data::of(Contents::new(keyspace, &[]));
+        if let Err(reason) = self.rebuild(UndoAction::Load, spec, data) {
+            return self.refusals.push(Refusal {
+                subject: Subject::Situation,
+                reason,
+            });
+        }
+        self.evict_old_datasets();
+    }
+
+    pub(super) fn open(&mut self, mut spec: ClusterSpec) -> Result<(), CommandError> {
+        if spec.keys != self.spec.keys {
+            return Err(CommandError::OtherKeys);
+        }
+        spec.check().map_err(CommandError::Situation)?;
+        // A spec has one value per key, so the stored records say more than the same writes do.
+        let writes = std::mem::take(&mut spec.writes);
+        let data = if writes == self.contents.writes() {
+            Data::Same
+        } else {
+            Data::of(Contents::new(self.contents.keyspace().clone(), &writes))
+        };
+        let action = if spec.nodes == self.spec.nodes {
+            UndoAction::Configure
+        } else {
+            UndoAction::Open
+        };
+        let before = self.restore(Checkpoint {
+            spec: Arc::new(spec),
+            data,
+        })?;
+        self.faults = Faults::default();
+        self.undo.record(action, before);
+        self.begin_next();
+        Ok(())
+    }
+
+    pub(super) fn set_virtual_nodes(&mut self, virtual_nodes: u32) -> Result<(), CommandError> {
+        if virtual_nodes == self.spec.settings.virtual_nodes {
+            return Ok(());
+        }
+        let mut spec = ClusterSpec::clone(&self.spec);
+        spec.settings.virtual_nodes = virtual_nodes;
+        self.rebuild(UndoAction::Configure, spec, Data::Same)
+    }
+
+    fn rebuild(
+        &mut self,
+        action: UndoAction,
+        spec: ClusterSpec,
+        data: Data,
+    ) -> Result<(), CommandError> {
+        spec.check().map_err(CommandError::Situation)?;
+        let before = self.restore(Checkpoint {
+            spec: Arc::new(spec),
+            data,
+        })?;
+        self.reapply_faults();
+        self.undo.record(action, before);
+        self.begin_next();
+        Ok(())
+    }
+
+    /// Rebuilds the cluster from a checkpoint, and returns the checkpoint that reverses this. The
+    /// caller must then reapply or reset the faults.
+    ///
+    /// Queued changes are kept unless the nodes differ. On error the engine is unchanged.
+    pub(super) fn restore(&mut self, state: Checkpoint) -> Result<Checkpoint, CommandError> {
+        let Checkpoint { spec, data } = state;
+        let ring = build_ring(&spec).map_err(CommandError::Ring)?;
+        let data = self.replace_cluster(&spec, &ring, data);
+        self.settings_tracker = SettingsTracker::new(&self.cluster);
+        self.primaries = Primaries::count(&ring, &self.contents);
+        self.bins = Bins::new(&ring);
+        self.ring = ring;
+        if spec.nodes != self.spec.nodes {
+            self.waiting.clear();
+        }
+        (self.before, self.change, self.progress, self.trace) = (None, None, None, None);
+        (self.modulo, self.takeover) = (None, None);
+        self.departed.clear();
+        self.pending_requests.clear();
+        self.flights.clear();
+        self.bump_all_revisions();
+        let spec = std::mem::replace(&mut self.spec, spec);
+        Ok(Checkpoint { spec, data })
+    }
+
+    /// Moves the records, clients, time and history digest to a new cluster. Returns the inverse of
+    /// `data`.
+    fn replace_cluster(&mut self, spec: &ClusterSpec, ring: &Ring, data: Data) -> Data {
+        let history = self.cluster.history();
+        let mut records = self.collect_records();
+        if spec.nodes.iter().any(|node| self.faults.is_lost(node.id)) {
+            // Undoing the loss of a node brings back the writes that only it held.
+            for (key, acknowledged) in self.contents.records() {
+                records.entry(key.clone()).or_default().join(acknowledged);
+            }
+        }
+        let inverse = self.exchange_data(data, &mut records);
+
+        self.rebuilds += 1;
+        self.may_repeat_dots = true;
+        let seed = spec.seed ^ u64::from(self.rebuilds) << u32::BITS;
+        let origin = initial_state(spec, ring, &self.contents, records);
+        let successor = self.cluster.successor(origin, seed);
+        let mut clients = std::mem::replace(&mut self.cluster, successor).into_clients();
+        if matches!(inverse, Data::All(_)) {
+            self.data_generation += 1;
+            clients.fill(new_client());
+        }
+        *self.cluster.clients_mut() = clients;
+        self.cluster.continue_history(history);
+        inverse
+    }
+
+    /// Applies `data` to the contents and to `records`, and returns what it replaced.
+    fn exchange_data(&mut self, data: Data, records: &mut Records) -> Data {
+        match data {
+            Data::Same => Data::Same,
+            Data::Key(key, entry) => {
+                match &entry {
+                    Some(entry) => records.insert(key.clone(), entry.record.clone()),
+                    None => records.remove(&key),
+                };
+                let previous = self.contents.replace(&key, entry);
+                Data::Key(key, previous)
+            }
+            Data::All(mut all) => {
+                let (other_contents, other_records) = Arc::make_mut(&mut all);
+                std::mem::swap(&mut self.contents, other_contents);
+                std::mem::swap(records, other_records);
+                Data::All(all)
+            }
+        }
+    }
+}
 
 /// Builds the spec's ring and adds the coordinator.
 pub(super) fn build_ring(spec: &ClusterSpec) -> Result<Ring, RingError> {
@@ -23,37 +176,19 @@ pub(super) fn build_ring(spec: &ClusterSpec) -> Result<Ring, RingError> {
     Ring::with_nodes(spec.settings.virtual_nodes, nodes.chain([coordinator]))
 }
 
-/// Builds a cluster that holds the dataset and the spec's writes. The spec must be valid.
-pub(super) fn build_cluster(
+/// Describes a cluster that holds the dataset and `records`. The spec must be valid.
+pub(super) fn initial_state(
     spec: &ClusterSpec,
     ring: &Ring,
     contents: &Contents,
-    now: Instant,
-) -> Cluster {
+    records: Records,
+) -> InitialState {
     let settings = spec.settings.store();
-    let origin = InitialState {
+    InitialState {
         ring: ring.clone(),
         settings: settings.unwrap_or_else(|_| unreachable!("the spec was validated")),
         keyspace: contents.keyspace().clone(),
-        cells: spec.writes.iter().map(to_record).collect(),
+        cells: records.into_iter().collect(),
         coordinators: vec![COORDINATOR],
-    };
-    Cluster::new(origin, WorldOptions::DATA_CENTRE, now, spec.seed)
-}
-
-/// Converts a write to a record with one version, which supersedes the preloaded row and has the
-/// same actor.
-fn to_record((key, value): &Write) -> (Key, Siblings) {
-    let key = Key::new(key).unwrap_or_else(|_| unreachable!("the spec was validated"));
-    let value = value.as_deref().map(Value::new).transpose();
-    let value = value.unwrap_or_else(|_| unreachable!("the spec was validated"));
-    let mut context = VersionVector::default();
-    context.include(Dot::PRELOADED);
-    let dot = Dot {
-        counter: Dot::PRELOADED.counter + 1,
-        ..Dot::PRELOADED
-    };
-    let mut siblings = Siblings::default();
-    siblings.write(dot, context, value);
-    (key, siblings)
+    }
 }

@@ -10,7 +10,7 @@ use ringlab::time::Instant;
 
 use super::contents::Contents;
 use super::primaries::Primaries;
-use crate::engine::protocol::{ChangeReport, LINKS_MAX, PossibleDataLoss, UndoAction};
+use crate::engine::protocol::{ChangeReport, LINKS_MAX, UndoAction};
 
 /// A ring and its primary loads, before or after a change.
 #[derive(Clone, Copy)]
@@ -85,7 +85,7 @@ pub(super) fn report(
     // Every new owner gains the lost ranges, but no source can send them.
     let to_copy = (0..*owners).fold(gained, |left, _| left - lost);
     ChangeReport {
-        bereft: matches!(action, UndoAction::Replace(..)).then(PossibleDataLoss::default),
+        bereft: None,
         deed: action,
         began,
         ended: None,

@@ -1,5 +1,7 @@
 //! Validates user requests and submits them to the simulated clients.
 
+use std::collections::BTreeMap;
+
 use ringlab::store::client::{Client, ClientRequest};
 use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::version::ClusterId;
@@ -8,16 +10,65 @@ use super::{COORDINATOR, Engine};
 use crate::engine::protocol::{CommandError, Request, Trace, User};
 use crate::spec::WRITES_MAX;
 
+/// Identifies a client of one engine: a [`User`], or the result of [`Engine::client_named`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ClientId(usize);
+
+impl From<User> for ClientId {
+    fn from(user: User) -> Self {
+        Self(user as usize)
+    }
+}
+
+pub(super) fn user_names() -> BTreeMap<String, ClientId> {
+    let users = [("ada", User::Ada), ("ben", User::Ben)];
+    users.map(|(name, user)| (name.into(), user.into())).into()
+}
+
+pub(super) fn new_client() -> Client {
+    let mut client = Client::default();
+    client.set_coordinators([COORDINATOR]);
+    client
+}
+
 impl Engine {
-    /// Returns a user's client and the cluster id, for exporting and importing causal contexts.
-    pub fn client(&mut self, user: User) -> (&mut Client, ClusterId) {
-        let client = self.cluster.client(user as usize);
-        // A rebuilt cluster reuses dots, so it needs a new id to invalidate old contexts.
-        let cluster = self.spec.seed ^ u64::from(self.rebuilds) << u32::BITS;
-        (client, ClusterId(cluster))
+    /// Returns the client with this name, creating it on first use. Each client has its own causal
+    /// contexts. `ada` and `ben` are the two [`User`]s.
+    pub fn client_named(&mut self, name: &str) -> ClientId {
+        let clients = self.cluster.clients_mut();
+        *self.client_names.entry(name.into()).or_insert_with(|| {
+            clients.push(new_client());
+            ClientId(clients.len() - 1)
+        })
     }
 
-    pub(super) fn request(&mut self, user: User, request: Request) -> Result<(), CommandError> {
+    /// Returns a user's client and the cluster id, for exporting and importing causal contexts.
+    pub fn client(&mut self, user: User) -> (&mut Client, ClusterId) {
+        self.client_by_id(user.into())
+    }
+
+    /// Returns any client, like [`client`](Self::client). Contexts stay valid until other data is
+    /// loaded or opened.
+    ///
+    /// # Panics
+    ///
+    /// May panic if `client` belongs to another engine.
+    pub fn client_by_id(&mut self, client: ClientId) -> (&mut Client, ClusterId) {
+        let cluster = self.spec.seed ^ u64::from(self.data_generation) << u32::BITS;
+        (self.cluster.client(client.0), ClusterId(cluster))
+    }
+
+    /// Sends a request through any client. For one that is not a [`User`], the
+    /// [`trace`](Self::trace) shows the default user.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key or value is invalid, or [`WRITES_MAX`] other keys have been written.
+    ///
+    /// # Panics
+    ///
+    /// May panic if `client` belongs to another engine.
+    pub fn submit(&mut self, client: ClientId, request: Request) -> Result<(), CommandError> {
         let (key, value) = match &request {
             Request::Get { key } => (key, None),
             Request::Put { key, value } => (key, Some(value)),
@@ -29,10 +80,7 @@ impl Engine {
             bytes: error.bytes,
             limit: ringlab::store::model::pair::VALUE_BYTES_MAX as u64,
         })?;
-        let write = (!matches!(request, Request::Get { .. })).then(|| {
-            let value = value.as_ref().map(|value| value.bytes().into());
-            (key.bytes().into(), value)
-        });
+        let write = (!matches!(request, Request::Get { .. })).then(|| (key.clone(), value.clone()));
         let has_capacity = self.contents.writes_len() + self.pending_requests.len() < WRITES_MAX;
         if write.is_some() && !has_capacity && !self.contents.is_written(key.bytes()) {
             return Err(CommandError::TooManyWrites);
@@ -41,7 +89,11 @@ impl Engine {
         self.pending_requests.insert(self.requests, write);
         self.trace = Some(Trace {
             id: self.requests,
-            user,
+            user: if client == User::Ben.into() {
+                User::Ben
+            } else {
+                User::Ada
+            },
             token: key.token(),
             coordinator: COORDINATOR,
             steps: Vec::new(),
@@ -55,8 +107,7 @@ impl Engine {
             (Request::Delete { .. }, _) => ClientRequest::Delete(key),
             _ => ClientRequest::Get(key),
         };
-        self.cluster
-            .submit(user as usize, self.requests, client_request);
+        self.cluster.submit(client.0, self.requests, client_request);
         Ok(())
     }
 }

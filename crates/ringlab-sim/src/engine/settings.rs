@@ -5,8 +5,9 @@ use std::sync::Arc;
 use ringlab::store::model::settings::{Setting, TABLE};
 use ringlab::store::protocol::layout::{Layout, Step};
 
+use super::checkpoint::{Checkpoint, Data};
 use super::membership::{has_layout_setting, undo_action};
-use super::{COORDINATOR, Checkpoint, Engine};
+use super::{COORDINATOR, Engine};
 use crate::engine::protocol::{
     ClusterSpec, CommandError, CurrentSetting, CurrentSettings, Settings,
 };
@@ -122,7 +123,7 @@ impl Engine {
         };
         let (current, target) = (&self.spec.settings, &state.spec.settings);
         let changes = current.changes_to(target);
-        let can_restore = Arc::ptr_eq(self.contents.keyspace(), &state.keyspace)
+        let can_restore = matches!(state.data, Data::Same)
             && other == *self.spec
             && current.virtual_nodes == target.virtual_nodes
             && !has_layout_setting(&changes);

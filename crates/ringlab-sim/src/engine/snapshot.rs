@@ -1,11 +1,21 @@
 //! Builds incremental snapshots of an engine.
 
+use std::sync::Arc;
+
 use super::Engine;
 use super::picture::picture;
 use super::{inspect, table};
-use crate::engine::protocol::{Revisions, Snapshot};
+use crate::engine::protocol::{ClusterSpec, Revisions, Snapshot};
 
 impl Engine {
+    /// Returns the spec with the last write to each key. O(written keys).
+    pub(crate) fn full_spec(&self) -> ClusterSpec {
+        ClusterSpec {
+            writes: self.contents.writes(),
+            ..ClusterSpec::clone(&self.spec)
+        }
+    }
+
     /// Returns the current state, omitting sections whose revision matches `seen`. Drains the
     /// pending refusals and transfer batches.
     pub fn snapshot(&mut self, seen: Revisions) -> Snapshot {
@@ -18,7 +28,8 @@ impl Engine {
             events: self.cluster.history().events(),
             history: self.cluster.history().digest(),
             revisions: current,
-            situation: newer(current.situation != seen.situation).map(|()| self.spec.clone()),
+            situation: newer(current.situation != seen.situation)
+                .map(|()| Arc::new(self.full_spec())),
             nodes: newer(current.nodes != seen.nodes).map(|()| table::table(self)),
             settings: newer(current.settings != seen.settings).map(|()| self.current_settings()),
             ring: newer(current.ring != seen.ring)
@@ -30,7 +41,7 @@ impl Engine {
             transfer: self
                 .progress
                 .as_ref()
-                .map(|progress| progress.report(self.cluster.now())),
+                .map(|progress| progress.report(self.cluster.now(), self.blocking_nodes())),
             waiting: self.waiting.len() as u32,
             is_uneasy: self.is_recovering(),
             flights: std::mem::take(&mut self.flights).into_values().collect(),

@@ -11,15 +11,17 @@ use ringlab::store::model::version::ContextError;
 
 use super::*;
 use crate::engine::protocol::{
-    Answer, Inspection, KeyLoad, NewNode, NodeState, NodeTable, Owners, Phase, Request, Setting,
-    SpecError, StepKind, User,
+    Answer, Inspection, KeyLoad, KeySource, NewNode, NodeState, NodeTable, Owners, Phase, Request,
+    Setting, SpecError, StepKind, Subject, UndoAction, User, WAITING_MAX,
 };
 
 mod bad_input;
 mod faults;
 mod membership;
+mod model;
 mod requests;
 mod settings;
+mod takeover;
 mod undo;
 
 const KEYS: u32 = 2_000;
@@ -122,7 +124,7 @@ fn expected_counts(engine: &Engine) -> SortedMap<NodeId, u64> {
     let mut expected_counts = SortedMap::new();
     let keyspace = engine.contents.keyspace();
     let loaded = (0..keyspace.len()).map(|row| keyspace.key(row).to_vec());
-    let written = engine.spec.writes.clone();
+    let written = engine.contents.writes();
     let deleted = |key: &Vec<u8>| {
         written
             .iter()
@@ -269,7 +271,7 @@ fn interrupted_polls_produce_same_history() {
 }
 
 /// Events of `busy_run(1)` and their digest.
-const GOLDEN_HISTORY: (u64, u64) = (640, 10_881_901_570_388_699_201);
+const GOLDEN_HISTORY: (u64, u64) = (643, 1_972_664_288_692_730_387);
 
 #[test]
 fn large_ring_is_drawn_in_bins() {

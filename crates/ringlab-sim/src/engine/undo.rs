@@ -9,6 +9,13 @@ pub(super) struct Undo<S> {
     future: Vec<(UndoAction, S)>,
 }
 
+/// Undo goes back and redo goes forward.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Direction {
+    Back,
+    Forward,
+}
+
 impl<S> Undo<S> {
     /// Saves the state preceding `action` and clears the redo stack.
     pub(super) fn record(&mut self, action: UndoAction, before: S) {
@@ -19,14 +26,29 @@ impl<S> Undo<S> {
         self.past.push((action, before));
     }
 
-    /// Exchanges `current` for the previous state. Returns `Err(current)` if there is none.
-    pub(super) fn undo(&mut self, current: S) -> Result<S, S> {
-        Self::step(&mut self.past, &mut self.future, current)
+    /// Returns the next state in `direction`.
+    pub(super) fn peek(&self, direction: Direction) -> Option<&S> {
+        let states = match direction {
+            Direction::Back => &self.past,
+            Direction::Forward => &self.future,
+        };
+        states.last().map(|(_, state)| state)
     }
 
-    /// Exchanges `current` for the last undone state. Returns `Err(current)` if there is none.
-    pub(super) fn redo(&mut self, current: S) -> Result<S, S> {
-        Self::step(&mut self.future, &mut self.past, current)
+    /// Exchanges `current` for the next state in `direction`, if there is one.
+    pub(super) fn step(&mut self, direction: Direction, current: S) -> Option<S> {
+        let (from, to) = match direction {
+            Direction::Back => (&mut self.past, &mut self.future),
+            Direction::Forward => (&mut self.future, &mut self.past),
+        };
+        let (action, state) = from.pop()?;
+        to.push((action, current));
+        Some(state)
+    }
+
+    pub(super) fn states_mut(&mut self) -> impl Iterator<Item = &mut S> {
+        let entries = self.past.iter_mut().chain(&mut self.future);
+        entries.map(|(_, state)| state)
     }
 
     /// Returns the action that undo would revert.
@@ -45,20 +67,6 @@ impl<S> Undo<S> {
         let newest_dropped = self.past.iter().rposition(|(_, state)| !keep(state));
         self.past.drain(..newest_dropped.map_or(0, |last| last + 1));
     }
-
-    fn step(
-        from: &mut Vec<(UndoAction, S)>,
-        to: &mut Vec<(UndoAction, S)>,
-        current: S,
-    ) -> Result<S, S> {
-        match from.pop() {
-            Some((action, state)) => {
-                to.push((action, current));
-                Ok(state)
-            }
-            None => Err(current),
-        }
-    }
 }
 
 impl<S> Default for Undo<S> {
@@ -75,6 +83,7 @@ mod tests {
     #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
+    use super::Direction::{Back, Forward};
     use super::*;
 
     #[test]
@@ -83,12 +92,16 @@ mod tests {
         for before in 0..3 {
             undo.record(UndoAction::Configure, before);
         }
-        assert_eq!(undo.undo(3), Ok(2));
-        assert_eq!(undo.undo(2), Ok(1));
-        assert_eq!(undo.redo(1), Ok(2));
+        assert_eq!(undo.step(Back, 3), Some(2));
+        assert_eq!(undo.step(Back, 2), Some(1));
+        assert_eq!(undo.step(Forward, 1), Some(2));
         assert_eq!(undo.undoable(), Some(&UndoAction::Configure));
         undo.record(UndoAction::Load, 2);
-        assert_eq!(undo.redo(9), Err(9), "a new action clears the redo stack");
+        assert_eq!(
+            undo.step(Forward, 9),
+            None,
+            "a new action clears the redo stack"
+        );
     }
 
     #[test]
@@ -98,9 +111,9 @@ mod tests {
             undo.record(UndoAction::Configure, before);
         }
         let oldest = (0..UNDO_MAX).fold(UNDO_MAX + 1, |current, _| {
-            undo.undo(current).expect("within the undo limit")
+            undo.step(Back, current).expect("within the undo limit")
         });
-        assert_eq!((oldest, undo.undo(oldest)), (1, Err(1)));
+        assert_eq!((oldest, undo.step(Back, oldest)), (1, None));
 
         let mut undo = Undo::default();
         for before in [1, 2, 1, 2, 2] {
@@ -108,8 +121,8 @@ mod tests {
         }
         undo.retain_recent(|state| *state == 2);
         assert_eq!(
-            (undo.undo(9), undo.undo(2), undo.undo(2)),
-            (Ok(2), Ok(2), Err(2))
+            (undo.step(Back, 9), undo.step(Back, 2), undo.step(Back, 2)),
+            (Some(2), Some(2), None)
         );
     }
 }

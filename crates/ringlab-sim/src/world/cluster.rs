@@ -7,6 +7,7 @@ mod faults;
 mod interceptor;
 mod operator;
 mod settings;
+mod successor;
 mod observation;
 #[cfg(feature = "testing")]
 #[doc(hidden)]
@@ -161,7 +162,15 @@ impl Cluster {
     /// Panics if the settings fail [`Settings::check`].
     #[must_use]
     pub fn new(origin: InitialState, world: WorldOptions, now: Instant, seed: u64) -> Self {
-        Self::build(origin, world, now, seed, LsmSettings::SMALL, 0)
+        Self::build(
+            origin,
+            world,
+            now,
+            seed,
+            LsmSettings::SMALL,
+            0,
+            Self::bootstrap_host,
+        )
     }
 
     fn build(
@@ -171,6 +180,7 @@ impl Cluster {
         seed: u64,
         store: LsmSettings,
         layout_version: u64,
+        found: fn(&mut Self, NodeId, &SimulatedDisk, &Layout) -> Host,
     ) -> Self {
         let InitialState {
             ring,
@@ -214,7 +224,7 @@ impl Cluster {
         let mut image = SimulatedDisk::new(world.disk, DiskFaults::NONE, seed);
         format(&mut image, &layout).expect("a new disk has no faults");
         for id in ring.nodes().map(|node| node.id) {
-            let mut host = cluster.bootstrap_host(id, &image, &layout);
+            let mut host = found(&mut cluster, id, &image, &layout);
             let ranges = held.remove(&id).unwrap_or_default();
             let cells = cells.remove(&id).unwrap_or_default();
             let cells = cells.iter().map(|(key, cell)| (key, cell));

@@ -99,7 +99,7 @@ pub struct TransferProgress {
     pub remaining: Duration,
     /// Whether progress has stopped for longer than a step should take.
     pub is_stalled: bool,
-    /// Nodes reported as unresponsive after repeated attempts.
+    /// The unresponsive nodes that a stalled change is waiting for.
     pub waits_for: Vec<NodeId>,
 }
 

@@ -24,6 +24,9 @@ pub enum Command {
     /// Adds nodes in a single layout version.
     Add(Vec<NewNode>),
     /// Removes nodes after they have transferred their data.
+    ///
+    /// Nodes that are down are declared lost, as by [`Replace`](Self::Replace), unless they hold the
+    /// only copy of some data. The change then waits until they are restarted or replaced.
     Remove(Vec<NodeId>),
     /// Changes a node's weight.
     Reweight(NodeId, Weight),
@@ -31,12 +34,15 @@ pub enum Command {
     Rezone(NodeId, Zone),
     /// Declares stopped nodes lost and replaces each with a new node of the same name, weight and
     /// zone, in one change. The cluster does not wait for a lost node and never readmits it.
+    ///
+    /// This skips the queue, and a change in progress continues without the lost nodes. Nodes that
+    /// were joining may get new ids.
     Replace(Vec<NodeId>),
     /// Changes store settings atomically on the running cluster. Layout settings (N, R, W, spread)
     /// are queued like membership changes; the others are broadcast immediately.
     Set(Vec<(Setting, u64)>),
     /// Rebuilds the ring with this many virtual nodes per unit of weight. Reports no data movement.
-    /// Each written key keeps its last acknowledged value, without siblings.
+    /// Records, causal contexts and faults are kept.
     VirtualNodes(u32),
     /// Sends a request through the given user's client.
     Request(User, Request),
@@ -44,7 +50,7 @@ pub enum Command {
     Inspect(Inspect),
     /// Injects or heals a fault.
     Fault(Fault),
-    /// Runs until all changes and requests have completed, or a change stalls.
+    /// Runs until all changes, requests and refills have completed, or a change stalls.
     Settle,
     /// Reverts the last action.
     Undo,
@@ -239,7 +245,8 @@ pub enum CommandError {
     /// The node is running, so it cannot be declared lost.
     #[error("{0} is still running: remove it instead, so that it transfers its data")]
     Runs(NodeName),
-    /// The change in progress is waiting for this node.
+    /// The change in progress is waiting for this node. No longer returned, because replacing the
+    /// node unblocks the change.
     #[error("the change in progress is waiting for {0}: undo that change, or restart {0}")]
     IsWaitedFor(NodeName),
 }

@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 
 /// A fault to inject or heal.
 ///
-/// Faults are not part of the cluster spec: undo, redo and links do not record them, and a rebuild
-/// clears them.
+/// Faults are not part of the cluster spec: links do not record them, undo and redo leave them in
+/// place, and opening a spec clears them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Fault {
     /// Suspends a node. Its incoming messages are queued.
@@ -19,8 +19,7 @@ pub enum Fault {
     Crash(NodeId),
     /// Restarts a crashed node from its disk.
     Restart(NodeId),
-    /// Stops a node and erases its disk. After a restart it has no layout, although the cluster
-    /// still counts it as a member.
+    /// Stops a node and erases its disk. After a restart it refills itself from the other replicas.
     Wipe(NodeId),
     /// Ends the partition, resumes paused nodes and restarts crashed ones.
     Heal,
@@ -40,6 +39,6 @@ pub enum Condition {
     Crashed,
     /// Stopped, with an empty disk.
     Wiped,
-    /// Running after a wipe. The node has no layout and serves no keys.
+    /// Running after a wipe. The node serves no reads until it has refilled itself.
     Blank,
 }

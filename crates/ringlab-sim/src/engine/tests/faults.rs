@@ -124,7 +124,7 @@ fn crashed_node_restarts_with_its_data() {
 }
 
 #[test]
-fn wiped_node_restarts_empty() {
+fn wiped_node_refills_itself() {
     let mut engine = engine();
     let node = replicas(&engine, "key-9")[1];
     answer_to(&mut engine, put("key-9", "nine"));
@@ -136,13 +136,16 @@ fn wiped_node_restarts_empty() {
     );
     assert!(wiped.primary.keys > 0, "a wipe does not change ownership");
     fault(&mut engine, Fault::Restart(node));
-    engine.advance(CONVERGENCE_TIME);
-    let restarted = row(&mut engine, node);
-    assert_eq!(
-        (restarted.condition, restarted.held),
-        (Condition::Blank, Load::default())
-    );
-    assert_eq!(restarted.health, Health::Up, "a wiped node answers probes");
+    assert_eq!(row(&mut engine, node).condition, Condition::Blank);
+    engine.handle(Command::Settle);
+    assert_eq!(row(&mut engine, node).condition, Condition::Well);
+    assert_holds_owned_keys(&mut engine);
+    let record = engine
+        .cluster
+        .node(node)
+        .unwrap()
+        .cell(&Key::new(b"key-9").unwrap());
+    assert_eq!(record.unwrap().values().next().unwrap().bytes(), b"nine");
     assert_eq!(answer_to(&mut engine, get("key-9")), values(&["nine"]));
     assert_eq!(answer_to(&mut engine, put("key-9", "neuf")), STORED);
 }
@@ -233,30 +236,11 @@ fn replacing_several_nodes_reports_data_loss() {
 }
 
 #[test]
-fn blocked_change_must_be_undone_before_replacement() {
-    let mut engine = engine();
-    let node = NodeId(3);
-    fault(&mut engine, Fault::Crash(node));
-    engine.handle(Command::Set(vec![(Setting::N, 4)]));
-    engine.advance(Duration::from_secs(100));
-    engine.handle(Command::Replace(vec![node]));
-    let reason = full_snapshot(&mut engine).refusals.remove(0).reason;
-    assert!(matches!(reason, CommandError::IsWaitedFor(_)), "{reason}");
-    run(&mut engine, [Command::Undo]);
-    fault(&mut engine, Fault::Crash(node));
-    run(&mut engine, [Command::Replace(vec![node])]);
-    assert_holds_owned_keys(&mut engine);
-}
-
-/// A wiped node stays empty until a layout change transfers its ranges back.
-#[test]
-fn next_change_readmits_wiped_node() {
+fn change_proceeds_while_wiped_node_refills() {
     let mut engine = engine();
     let node = NodeId(3);
     fault(&mut engine, Fault::Wipe(node));
     fault(&mut engine, Fault::Restart(node));
-    engine.advance(CONVERGENCE_TIME);
-    assert_eq!(row(&mut engine, node).condition, Condition::Blank);
     run(&mut engine, [add(1)]);
     let row = row(&mut engine, node);
     assert_eq!(
@@ -334,14 +318,39 @@ fn rejects_fault_on_coordinator_or_unknown_node() {
 }
 
 #[test]
-fn rebuild_clears_faults() {
+fn only_opening_a_spec_clears_faults() {
+    use Condition::{Apart, Crashed, Paused, Well, Wiped};
     let mut engine = engine();
     run(&mut engine, [add(1)]);
-    let node = replicas(&engine, "key-9")[0];
-    fault(&mut engine, Fault::Partition(vec![node]));
-    run(&mut engine, [Command::Undo]);
-    let is_faulty = |row: &crate::engine::protocol::NodeRow| row.condition != Condition::Well;
-    assert!(!table(&mut engine).rows.iter().any(is_faulty));
+    fault(&mut engine, Fault::Partition(vec![NodeId(1)]));
+    fault(&mut engine, Fault::Crash(NodeId(2)));
+    fault(&mut engine, Fault::Pause(NodeId(3)));
+    fault(&mut engine, Fault::Wipe(NodeId(4)));
+    let conditions = |engine: &Engine| [1, 2, 3, 4].map(|id| engine.condition(NodeId(id)));
+    for command in [Command::Undo, Command::Redo, Command::VirtualNodes(8)] {
+        run(&mut engine, [command]);
+        assert_eq!(conditions(&engine), [Apart, Crashed, Paused, Wiped]);
+    }
+    let spec = engine.spec.clone();
+    run(&mut engine, [Command::Open(spec)]);
+    assert_eq!(conditions(&engine), [Well; 4]);
+}
+
+#[test]
+fn rebuild_keeps_a_write_that_exists_only_in_hints() {
+    let mut engine = engine();
+    let sloppy = Setting::Strictness.parse("sloppy").unwrap();
+    run(&mut engine, [set(Setting::Strictness, sloppy), get("cart")]);
+    for node in replicas(&engine, "cart") {
+        fault(&mut engine, Fault::Crash(node));
+    }
+    engine.advance(CONVERGENCE_TIME);
+    assert_eq!(answer_to(&mut engine, put("cart", "tea")), STORED);
+    run(
+        &mut engine,
+        [Command::VirtualNodes(8), Command::Fault(Fault::Heal)],
+    );
+    assert_eq!(answer_to(&mut engine, get("cart")), values(&["tea"]));
 }
 
 #[test]

@@ -176,15 +176,28 @@ fn write_refreshes_inspection() {
     assert!(!has_key);
 }
 
-/// A rebuilt cluster reuses dots, so it must reject old contexts.
 #[test]
-fn rebuild_changes_cluster_id() {
+fn contexts_stay_valid_until_other_data_is_loaded() {
     let mut engine = engine();
     let before = engine.client(User::Ada).1;
-    run(&mut engine, [put("k", "v")]);
+    run(
+        &mut engine,
+        [put("k", "v"), Command::VirtualNodes(64), Command::Undo],
+    );
     assert_eq!(engine.client(User::Ada).1, before);
-    run(&mut engine, [Command::VirtualNodes(64)]);
-    assert_ne!(engine.client(User::Ada).1, before);
+    engine.load(own_keys(10), keyspace(10));
+    let (client, cluster) = engine.client(User::Ada);
+    assert_ne!(cluster, before);
+    assert_eq!(client.contexts(), 0);
+}
+
+#[test]
+fn rebuild_ends_requests_in_flight() {
+    let mut engine = engine();
+    engine.handle(put("k", "v"));
+    engine.handle(Command::VirtualNodes(64));
+    assert_eq!(engine.client(User::Ada).0.in_flight(), 0);
+    assert_eq!(engine.now(), Instant::ZERO);
 }
 
 #[test]

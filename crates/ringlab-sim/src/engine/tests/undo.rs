@@ -90,9 +90,8 @@ fn undo_keeps_one_previous_dataset() {
     );
 }
 
-/// Both checkpoints have the same spec, so the undo does not touch the cluster.
 #[test]
-fn noop_undo_keeps_wiped_node() {
+fn undo_keeps_wiped_node() {
     let mut engine = engine();
     run(&mut engine, [put("key-1", "one"), put("key-1", "one")]);
     for fault in [Fault::Wipe, Fault::Restart] {

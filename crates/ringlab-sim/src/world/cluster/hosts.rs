@@ -35,7 +35,7 @@ struct Unsynced {
 }
 
 impl Host {
-    fn new(node: Node, disk: NodeDisk) -> Self {
+    pub(super) fn new(node: Node, disk: NodeDisk) -> Self {
         Self {
             node,
             disk,
@@ -155,7 +155,7 @@ impl Cluster {
 
     /// Creates a founding member on a copy of `image`, a disk formatted for `layout`.
     pub(super) fn bootstrap_host(
-        &self,
+        &mut self,
         id: NodeId,
         image: &SimulatedDisk,
         layout: &Layout,
@@ -177,7 +177,7 @@ impl Cluster {
         Host::new(node, disk)
     }
 
-    fn machine(&self, disk: NodeDisk) -> NodeResources<NodeDisk> {
+    pub(super) fn machine(&self, disk: NodeDisk) -> NodeResources<NodeDisk> {
         NodeResources {
             keyspace: Some(self.keyspace.clone()),
             store: self.store,
@@ -240,7 +240,7 @@ impl Cluster {
 }
 
 /// Derives a seed per disk, so that disks fail independently.
-const fn disk_seed(seed: u64, node: NodeId) -> u64 {
+pub(super) const fn disk_seed(seed: u64, node: NodeId) -> u64 {
     seed ^ (node.0 as u64 + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15)
 }
 

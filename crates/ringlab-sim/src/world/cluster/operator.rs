@@ -19,7 +19,7 @@ impl Cluster {
     }
 
     /// Starts a node with an empty disk, unless the id is in use.
-    pub(super) fn start_joining_node(&mut self, id: NodeId) {
+    pub(crate) fn start_joining_node(&mut self, id: NodeId) {
         if !self.hosts.contains_key(&id) {
             let host = self.empty_host(id);
             self.hosts.insert(id, Box::new(host));

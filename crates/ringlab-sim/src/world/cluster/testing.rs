@@ -29,7 +29,15 @@ impl Cluster {
         Self {
             keeps_removed_nodes: true,
             clients: vec![Client::default(); users],
-            ..Self::build(origin, world, Instant::ZERO, seed, store, 1)
+            ..Self::build(
+                origin,
+                world,
+                Instant::ZERO,
+                seed,
+                store,
+                1,
+                Self::bootstrap_host,
+            )
         }
     }
 

@@ -1,0 +1,151 @@
+//! Unblocks a change that waits for a lost or wiped node.
+//!
+//! The coordinator takes the change over without that node, which completes it if it was committed
+//! and aborts it otherwise. A single further change then leads from wherever the cluster ended up
+//! to the spec, so it includes both the blocked change and the one that unblocked it.
+
+use std::sync::Arc;
+
+use ringlab::ring::{NodeId, NodeSpec, Ring};
+use ringlab::store::protocol::layout::{MembershipChange, Placement};
+
+use super::picture::Bins;
+use super::primaries::Primaries;
+use super::{COORDINATOR, Engine};
+use crate::engine::protocol::{ClusterSpec, Command};
+
+/// A takeover of the change in progress.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Takeover {
+    /// The nodes not to wait for.
+    excluded: Vec<NodeId>,
+    /// The nodes that the change adds. An abort uses up their ids.
+    joining: Vec<NodeId>,
+    is_submitted: bool,
+}
+
+impl Engine {
+    /// Returns the nodes that keep the change in progress from finishing, because they are down,
+    /// paused or partitioned. Healing them unblocks it, as does removing or replacing those that
+    /// are down.
+    #[must_use]
+    pub fn blocking_nodes(&self) -> Vec<NodeId> {
+        let layout = self.layout();
+        let participants = layout
+            .change()
+            .into_iter()
+            .flat_map(|change| &*change.nodes);
+        let blocks = |&node: &NodeId| !layout.has_lost(node) && !self.is_reachable(node);
+        participants.copied().filter(blocks).collect()
+    }
+
+    /// Ends the change in progress without waiting for `nodes`.
+    pub(super) fn take_over_without(&mut self, nodes: &[NodeId]) {
+        let takeover = self.takeover.get_or_insert_default();
+        takeover.excluded.extend(nodes);
+        takeover.is_submitted = false;
+    }
+
+    /// Submits the takeover once the change is announced, and continues once it has ended.
+    pub(super) fn drive_takeover(&mut self) {
+        let Some(mut takeover) = self.takeover.take() else {
+            return;
+        };
+        if self.progress.is_none() {
+            return self.continue_after(&takeover);
+        }
+        if let Some(change) = self.layout().change().filter(|_| !takeover.is_submitted) {
+            takeover.joining = change.wanted.add.iter().map(|node| node.id).collect();
+            takeover.is_submitted = true;
+            self.cluster.take_over(COORDINATOR, &takeover.excluded);
+        }
+        self.takeover = Some(takeover);
+    }
+
+    fn continue_after(&mut self, takeover: &Takeover) {
+        let settled = self.layout().placement().clone();
+        let is_outside = |id: &&NodeId| settled.ring.node(**id).is_none();
+        for &id in takeover.joining.iter().filter(is_outside) {
+            self.renumber(id);
+        }
+        for &id in takeover.excluded.iter().filter(is_outside) {
+            self.cluster.destroy(id);
+        }
+        let change = self.change_from(&settled);
+        self.ring = Ring::clone(&settled.ring);
+        self.primaries = Primaries::count(&self.ring, &self.contents);
+        self.bins = Bins::new(&self.ring);
+        self.bump_all_revisions();
+        if let Some(report) = &self.change
+            && change != MembershipChange::default()
+        {
+            self.before = Some(self.track(report.deed.clone(), &change, settled.sizes));
+            self.submit_change(change);
+        }
+    }
+
+    /// Returns the change that leads from `settled` to the spec.
+    fn change_from(&self, settled: &Placement) -> MembershipChange {
+        let mut change = MembershipChange::default();
+        for node in &self.spec.nodes {
+            let Some(old) = settled.ring.node(node.id) else {
+                change.add.push(node.clone());
+                continue;
+            };
+            if old.weight != node.weight {
+                change.reweight.push((node.id, node.weight));
+            }
+            if old.zone != node.zone {
+                change.rezone.push((node.id, node.zone.clone()));
+            }
+        }
+        let members = settled.ring.nodes().map(|node| node.id);
+        let leaving = members.filter(|&id| id != COORDINATOR && !self.is_in_spec(id));
+        (change.lost, change.remove) = leaving.partition(|&id| self.faults.is_lost(id));
+        let quorum = self.spec.settings.quorum_config();
+        change.sizes = (quorum != settled.sizes).then_some(quorum);
+        change
+    }
+
+    /// Gives a node whose join was aborted a new id, wherever the old one is mentioned.
+    fn renumber(&mut self, old: NodeId) {
+        let mut nodes = self.spec.nodes.iter();
+        let Some(node) = nodes.find(|node| node.id == old).cloned() else {
+            return;
+        };
+        let new = NodeId(self.spec.next_id);
+        renumber_in(&mut self.spec, &node, new);
+        for state in self.undo.states_mut() {
+            renumber_in(&mut state.spec, &node, new);
+        }
+        for id in self
+            .waiting
+            .iter_mut()
+            .flat_map(targets)
+            .filter(|id| **id == old)
+        {
+            *id = new;
+        }
+    }
+}
+
+fn renumber_in(spec: &mut Arc<ClusterSpec>, node: &NodeSpec, new: NodeId) {
+    let is_same = |other: &NodeSpec| other.id == node.id && other.name == node.name;
+    if let Some(index) = spec.nodes.iter().position(is_same)
+        && spec.next_id <= new.0
+    {
+        let spec = Arc::make_mut(spec);
+        spec.nodes[index].id = new;
+        spec.nodes.sort_by_key(|node| node.id);
+        spec.next_id = new.0 + 1;
+    }
+}
+
+/// Returns the nodes that a queued command refers to.
+fn targets(command: &mut Command) -> &mut [NodeId] {
+    match command {
+        Command::Remove(ids) | Command::Replace(ids) => ids,
+        Command::Reweight(id, _) | Command::Rezone(id, _) => std::slice::from_mut(id),
+        _ => &mut [],
+    }
+}
