@@ -267,6 +267,7 @@ impl AntiEntropyState {
 }
 
 pub(crate) use self::keys::up_to;
+pub(crate) use self::shared::ranges as shared_ranges;
 
 /// Records and the last token they cover, or `None` on the final page.
 type RecordPage = (Arc<[(Key, Siblings)]>, Option<Token>);

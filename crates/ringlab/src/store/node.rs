@@ -4,6 +4,7 @@
 
 mod anti_entropy;
 mod downtime;
+mod fork;
 mod gossip;
 mod hints;
 mod identity;

@@ -137,6 +137,13 @@ impl<D: Disk> Replica<D> {
         &self.storage
     }
 
+    /// Estimates the memory that a clone allocates.
+    pub(crate) fn clone_bytes(&self) -> u64 {
+        let indexes =
+            self.hints.clone_bytes() + self.trees.clone_bytes() + self.dedup.clone_bytes();
+        self.storage.engine().memtable_stats().bytes + indexes as u64
+    }
+
     /// Switches to a new actor before receiving ranges. The transferred data may lack dots that
     /// this node assigned when it last owned them.
     pub(crate) const fn renew_actor(&mut self, version: u64) {

@@ -2,9 +2,11 @@
 
 use crate::keyspace::Load;
 use crate::ring::NodeId;
+use crate::store::anti_entropy::shared_ranges;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, MembershipChange};
+use crate::store::protocol::merkle::Tree;
 use crate::store::protocol::message::NodeState;
 use crate::store::storage::disk::Disk;
 use crate::store::storage::{Lsm, Storage};
@@ -54,6 +56,29 @@ impl<D: Disk> Node<D> {
     #[must_use]
     pub fn hinted_versions(&self, key: &Key) -> Siblings {
         self.replica.hints().merged_versions(key)
+    }
+
+    /// Iterates over the key and the intended replica of every hint, in ring order.
+    pub fn hinted_keys(&self) -> impl Iterator<Item = (&Key, NodeId)> {
+        self.replica
+            .hints()
+            .keys()
+            .map(|(key, intended)| (key, *intended))
+    }
+
+    /// Builds the Merkle tree that anti-entropy would compare with `peer`, by reading every record
+    /// that the two share. Returns `None` if this node has no layout or a read fails.
+    #[must_use]
+    pub fn merkle_tree(&self, peer: NodeId) -> Option<Tree> {
+        let (version, placement) = self.layout()?.last_settled();
+        let ranges = shared_ranges(placement, self.id, peer);
+        Tree::try_build(
+            self.storage(),
+            version,
+            ranges,
+            self.settings.anti_entropy.buckets(),
+        )
+        .ok()
     }
 
     /// Returns the amount of data stored. O(1).

@@ -27,6 +27,12 @@ struct Window {
 }
 
 impl WriteDedup {
+    /// Estimates the memory that a clone allocates. Ascending IDs leave the tree half full.
+    pub(super) fn clone_bytes(&self) -> usize {
+        let writes: usize = self.windows.values().map(|window| window.order.len()).sum();
+        3 * writes * size_of::<RequestId>()
+    }
+
     /// Drops the windows of coordinators that have left the cluster.
     pub(super) fn retain(&mut self, is_member: impl Fn(NodeId) -> bool) {
         self.windows

@@ -225,6 +225,15 @@ impl Hints {
         self.hints.len()
     }
 
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &HintKey> {
+        self.hints.keys()
+    }
+
+    /// Estimates the memory that a clone allocates.
+    pub(crate) fn clone_bytes(&self) -> usize {
+        self.len() * size_of::<(HintKey, Hint, HintId, HintKey)>() * 3 / 2
+    }
+
     /// Returns whether any hint matches `predicate`. O(hints).
     pub(crate) fn any(&self, predicate: impl Fn(&HintKey) -> bool) -> bool {
         self.hints.iter().any(|(hint_key, _)| predicate(hint_key))

@@ -195,6 +195,30 @@ impl<D: Disk> Lsm<D> {
         self.tables.len()
     }
 
+    /// Returns the file number, entries and stored bytes of each live table, oldest first.
+    pub fn table_stats(&self) -> impl Iterator<Item = (u64, Stats)> {
+        self.tables.iter().map(|table| {
+            let (cells, bytes) = (table.entries(), table.stored_bytes());
+            (table.number(), Stats { cells, bytes })
+        })
+    }
+
+    /// Returns the entries that have not been flushed, and their size in memory.
+    #[must_use]
+    pub fn memtable_stats(&self) -> Stats {
+        let memtables = || self.frozen.iter().chain([&self.memtable]);
+        Stats {
+            cells: memtables().map(Memtable::len).sum(),
+            bytes: memtables().map(Memtable::bytes).sum(),
+        }
+    }
+
+    /// Continues on a copy of the disk, with an empty block cache.
+    pub(crate) fn move_to(&mut self, disk: D) {
+        self.disk = disk;
+        self.cache.take();
+    }
+
     /// Returns each table's Bloom filter bits per entry, oldest table first.
     #[cfg(test)]
     pub(crate) fn filter_bits(&self) -> Vec<u64> {

@@ -1,6 +1,7 @@
 //! Sets of token ranges.
 
 use std::fmt;
+use std::sync::Arc;
 
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
@@ -19,7 +20,7 @@ use crate::ring::hash::Token;
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct RangeSet {
     /// Inclusive `(first, last)` pairs that never overlap, touch or wrap around token 0.
-    spans: Vec<(u64, u64)>,
+    spans: Arc<[(u64, u64)]>,
 }
 
 impl RangeSet {
@@ -91,19 +92,23 @@ impl RangeSet {
                 right.next();
             }
         }
-        Self { spans }
+        Self {
+            spans: spans.into(),
+        }
     }
 
     /// Returns the part of the set within `range`. O(log ranges + ranges in the result).
     #[must_use]
     pub fn within(&self, range: TokenRange) -> Self {
         let mut spans = Vec::new();
-        for (first, last) in Self::from(range).spans {
+        for &(first, last) in &*Self::from(range).spans {
             let begin = self.spans.partition_point(|span| span.1 < first);
             let overlapping = self.spans[begin..].iter().take_while(|span| span.0 <= last);
             spans.extend(overlapping.map(|span| (span.0.max(first), span.1.min(last))));
         }
-        Self { spans }
+        Self {
+            spans: spans.into(),
+        }
     }
 
     /// Returns the tokens that are not in the set. O(ranges).
@@ -111,7 +116,7 @@ impl RangeSet {
     pub fn complement(&self) -> Self {
         let mut spans = Vec::with_capacity(self.spans.len() + 1);
         let mut next = Some(0);
-        for &(first, last) in &self.spans {
+        for &(first, last) in &*self.spans {
             if let Some(next) = next
                 && next < first
             {
@@ -120,7 +125,9 @@ impl RangeSet {
             next = last.checked_add(1);
         }
         spans.extend(next.map(|next| (next, u64::MAX)));
-        Self { spans }
+        Self {
+            spans: spans.into(),
+        }
     }
 
     /// Returns the tokens in this set that are not in `other`. O(ranges of both).
@@ -140,7 +147,9 @@ impl RangeSet {
             }
             touches
         });
-        Self { spans }
+        Self {
+            spans: spans.into(),
+        }
     }
 }
 
@@ -168,7 +177,7 @@ impl From<TokenRange> for RangeSet {
 
 impl fmt::Debug for RangeSet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_set().entries(&self.spans).finish()
+        f.debug_set().entries(&*self.spans).finish()
     }
 }
 

@@ -168,7 +168,7 @@ impl VersionVector {
     }
 
     /// Returns the highest dot of each actor, sorted by actor.
-    pub(crate) fn dots(&self) -> impl Iterator<Item = Dot> {
+    pub fn dots(&self) -> impl Iterator<Item = Dot> {
         let counters = self.counters.iter();
         counters.map(|&(actor, counter)| Dot { actor, counter })
     }

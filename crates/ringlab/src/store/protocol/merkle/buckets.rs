@@ -3,6 +3,8 @@
 //! Bucketing by offset instead of by a token's low bits keeps each bucket's records contiguous in
 //! storage, which is sorted by token.
 
+use std::sync::Arc;
+
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
 use crate::store::model::settings::BucketCount;
@@ -12,7 +14,7 @@ use crate::store::storage::RangeSet;
 pub(super) struct Buckets {
     ranges: RangeSet,
     /// Each range with its start offset in the concatenation.
-    offsets: Vec<(u128, TokenRange)>,
+    offsets: Arc<[(u128, TokenRange)]>,
     width: u128,
     count: BucketCount,
 }

@@ -86,6 +86,12 @@ impl TreeCache {
         }
     }
 
+    /// Estimates the memory that a clone allocates.
+    pub(crate) fn clone_bytes(&self) -> usize {
+        let bytes = |CachedTree { tree, .. }: &CachedTree| size_of_val(&tree.sums[0][..]);
+        self.trees.iter().map(bytes).sum::<usize>() + size_of_val(&self.trees[..])
+    }
+
     /// Drops all trees, for example because the shared ranges changed.
     pub(crate) fn clear(&mut self) {
         self.trees.clear();
