@@ -12,6 +12,7 @@ pub mod protocol;
 
 mod changes;
 mod checkpoint;
+mod embedding;
 mod events;
 mod stepping;
 mod contents;
@@ -81,7 +82,9 @@ const EVENTS_TO_SETTLE_MAX: u32 = 50_000_000;
 const REFILL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A simulated cluster driven by [`Command`]s and observed through [`Snapshot`]s.
-#[derive(Debug)]
+///
+/// A clone continues exactly as the original would.
+#[derive(Clone, Debug)]
 pub struct Engine {
     /// The spec the cluster will match once the change in progress completes. Its writes are kept
     /// in `contents` instead.
@@ -96,11 +99,11 @@ pub struct Engine {
     client_names: BTreeMap<String, ClientId>,
     contents: Contents,
     /// The ring described by the spec, plus the coordinator.
-    ring: Ring,
+    ring: Arc<Ring>,
     bins: Bins,
     primaries: Primaries,
     /// The ring and its primary loads before the last membership change.
-    before: Option<(Ring, Primaries)>,
+    before: Option<(Arc<Ring>, Primaries)>,
     /// Nodes that the last membership change removed.
     departed: Vec<NodeSpec>,
     cluster: Cluster,
@@ -150,7 +153,7 @@ impl Engine {
             may_repeat_dots: false,
             client_names: requests::user_names(),
             contents,
-            ring,
+            ring: Arc::new(ring),
             before: None,
             departed: Vec::new(),
             settings_tracker: SettingsTracker::new(&cluster),
@@ -199,11 +202,17 @@ impl Engine {
     /// Applies a command. If it is rejected, the reason appears in the next snapshot or call to
     /// [`take_refusals`](Self::take_refusals).
     pub fn handle(&mut self, command: Command) {
-        let subject = subject::for_command(&command);
-        if let Err(reason) = self.try_handle(command) {
-            let subject = subject::narrow(subject, &reason);
-            self.refusals.push(Refusal { subject, reason });
+        if let Err(refusal) = self.execute(command) {
+            self.refusals.push(refusal);
         }
+    }
+
+    pub(crate) fn execute(&mut self, command: Command) -> Result<(), Refusal> {
+        let subject = subject::for_command(&command);
+        self.try_handle(command).map_err(|reason| Refusal {
+            subject: subject::narrow(subject, &reason),
+            reason,
+        })
     }
 
     /// Advances simulated time by `duration`, or less if the per-call event limit is reached.
@@ -250,7 +259,7 @@ impl Engine {
     }
 
     /// Returns the coordinator's view of the membership.
-    fn layout(&self) -> &Layout {
+    pub(crate) fn layout(&self) -> &Layout {
         let layout = self.cluster.node(COORDINATOR).and_then(Node::layout);
         layout.expect("the coordinator is a founding member and never fails")
     }

@@ -5,7 +5,7 @@
 //! drivers build on them:
 //!
 //! - [`engine`] takes interactive commands from the dashboard and the npm package, starting from a
-//!   cluster [`spec`].
+//!   cluster [`spec`]. [`lab`] adds background traffic, metrics and a timeline to it.
 //! - [`scenario`] runs text scripts and compares their output.
 //! - [`campaign`] injects random faults and checks the store's invariants.
 
@@ -13,6 +13,7 @@ pub mod world;
 pub mod spec;
 pub mod dataset;
 pub mod engine;
+pub mod lab;
 pub mod scenario;
 pub mod campaign;
 mod compat;

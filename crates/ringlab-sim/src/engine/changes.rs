@@ -143,7 +143,7 @@ impl Engine {
         action: UndoAction,
         change: &MembershipChange,
         quorum: QuorumConfig,
-    ) -> (Ring, Primaries) {
+    ) -> (Arc<Ring>, Primaries) {
         let Ok(ring) = change.applied_to(&self.ring) else {
             debug_assert!(false, "the plan was validated against this ring");
             return (self.ring.clone(), self.primaries.clone());
@@ -181,7 +181,7 @@ impl Engine {
         self.modulo = Some(ModuloCounter::between(&self.ring, &ring));
         self.bins = self.bins.after(moved.movement.primaries(), &ring);
         (
-            std::mem::replace(&mut self.ring, ring),
+            std::mem::replace(&mut self.ring, Arc::new(ring)),
             std::mem::replace(&mut self.primaries, primaries),
         )
     }

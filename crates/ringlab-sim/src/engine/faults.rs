@@ -96,7 +96,7 @@ impl Engine {
     }
 
     /// Returns the node's actual condition, regardless of what its peers have detected.
-    pub(super) fn condition(&self, node: NodeId) -> Condition {
+    pub(crate) fn condition(&self, node: NodeId) -> Condition {
         let Some(in_cluster) = self.cluster.node(node) else {
             return Condition::Well;
         };
@@ -119,7 +119,7 @@ impl Engine {
     }
 
     /// Returns whether `node` is partitioned from the coordinator.
-    pub(super) fn is_partitioned(&self, node: NodeId) -> bool {
+    pub(crate) fn is_partitioned(&self, node: NodeId) -> bool {
         self.faults.isolated.contains(&node)
     }
 
@@ -152,7 +152,7 @@ impl Engine {
     }
 
     /// Returns whether a wiped node is fetching its data from its peers.
-    pub(super) fn is_refilling(&self) -> bool {
+    pub(crate) fn is_refilling(&self) -> bool {
         let mut wiped = self.faults.wiped.iter();
         wiped.any(|&node| self.is_reachable(node) && self.condition(node) == Condition::Blank)
     }
@@ -290,7 +290,7 @@ impl Engine {
     }
 
     /// Checks that `node` exists and is not the coordinator, which must stay up to serve clients.
-    fn check_target(&self, node: NodeId) -> Result<NodeId, CommandError> {
+    pub(crate) fn check_target(&self, node: NodeId) -> Result<NodeId, CommandError> {
         let is_valid = self.cluster.node(node).is_some() && node != COORDINATOR;
         is_valid
             .then_some(node)

@@ -28,7 +28,7 @@ pub(super) fn hottest_keys(ring: &Ring, node: NodeId, contents: &Contents) -> Ve
         .iter()
         .filter_map(|token| ring.range_at(*token))
         .map(|(range, _)| range);
-    hottest_in_ranges(contents, ranges)
+    hottest_in_ranges(contents, ranges, KEYS_SHOWN_MAX)
 }
 
 fn inspect_token(
@@ -51,7 +51,7 @@ fn inspect_token(
         share: range.share(),
         owners: ring.preference_list(token, replication).to_vec(),
         load: contents.load(range),
-        hottest: hottest_in_ranges(contents, [range]),
+        hottest: hottest_in_ranges(contents, [range], KEYS_SHOWN_MAX),
     }
 }
 
@@ -68,16 +68,17 @@ fn inspect_node(node: NodeId, ring: &Ring, contents: &Contents) -> Inspection {
 }
 
 /// Returns the most requested preloaded keys in `ranges`, skipping deleted keys.
-fn hottest_in_ranges(
+pub(super) fn hottest_in_ranges(
     contents: &Contents,
     ranges: impl IntoIterator<Item = TokenRange>,
+    limit: usize,
 ) -> Vec<KeyLoad> {
     let keyspace = contents.keyspace();
-    let rows = keyspace.hottest(ranges, KEYS_SHOWN_MAX + contents.deletes_len());
+    let rows = keyspace.hottest(ranges, limit + contents.deletes_len());
     let alive = |key: &KeyLoad| !contents.is_deleted(&key.key);
     let keys = rows.into_iter().map(|row| key_load(keyspace, row));
     let mut keys: Vec<_> = keys.filter(alive).collect();
-    keys.truncate(KEYS_SHOWN_MAX);
+    keys.truncate(limit);
     keys
 }
 

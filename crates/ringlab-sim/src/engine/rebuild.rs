@@ -100,7 +100,7 @@ impl Engine {
         self.settings_tracker = SettingsTracker::new(&self.cluster);
         self.primaries = Primaries::count(&ring, &self.contents);
         self.bins = Bins::new(&ring);
-        self.ring = ring;
+        self.ring = Arc::new(ring);
         if spec.nodes != self.spec.nodes {
             self.waiting.clear();
         }

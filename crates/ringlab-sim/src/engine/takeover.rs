@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use ringlab::ring::{NodeId, NodeSpec, Ring};
+use ringlab::ring::{NodeId, NodeSpec};
 use ringlab::store::protocol::layout::{MembershipChange, Placement};
 
 use super::picture::Bins;
@@ -72,7 +72,7 @@ impl Engine {
             self.cluster.destroy(id);
         }
         let change = self.change_from(&settled);
-        self.ring = Ring::clone(&settled.ring);
+        self.ring = settled.ring.clone();
         self.primaries = Primaries::count(&self.ring, &self.contents);
         self.bins = Bins::new(&self.ring);
         self.bump_all_revisions();

@@ -9,6 +9,7 @@ mod operator;
 mod settings;
 mod successor;
 mod observation;
+pub(crate) mod tap;
 #[cfg(feature = "testing")]
 #[doc(hidden)]
 pub mod testing;
@@ -45,6 +46,7 @@ use crate::world::schedule::{Schedule, Slot};
 use self::hosts::{Host, cells_by_owner};
 pub(crate) use self::interceptor::Interceptor;
 pub use self::interceptor::Tampered;
+use self::tap::Tapped;
 use self::timers::Timers;
 pub use clients::USERS;
 pub use observation::{Observation, TimedEvent};
@@ -85,7 +87,9 @@ pub struct InitialState {
 /// the caller injects it. Output is buffered without limit, so the caller must regularly drain
 /// [`take_replies`](Self::take_replies) and either [`take_events`](Self::take_events) or
 /// [`take_observations`](Self::take_observations).
-#[derive(Debug)]
+///
+/// A clone has its own disks, and continues exactly as the original would.
+#[derive(Clone, Debug)]
 pub struct Cluster {
     now: Instant,
     world: WorldOptions,
@@ -115,6 +119,8 @@ pub struct Cluster {
     replies: Vec<CompletedRequest>,
     /// Buffered observations, or `None` until [`watch`](Self::watch) is called.
     observations: Option<Vec<Observation>>,
+    /// Buffered activity, or `None` until `take_tapped` is called.
+    tapped: Option<Vec<Tapped>>,
     interceptor: Option<Rc<dyn Interceptor>>,
     effects: Vec<Effect>,
 }
@@ -215,6 +221,7 @@ impl Cluster {
             clients: vec![Client::default(); USERS],
             direct: BTreeSet::new(),
             observations: None,
+            tapped: None,
             interceptor: None,
         };
         for client in &mut cluster.clients {
@@ -447,6 +454,7 @@ impl Cluster {
     /// Schedules `event` once for each copy that the network delivers.
     fn transmit(&mut self, link: (Endpoint, Endpoint), bytes: u64, event: ScheduledEvent) {
         let arrivals = self.network.arrivals(link, bytes, self.now, &mut self.rng);
+        self.tap_packet(link, arrivals[0], &event);
         match arrivals {
             [None, None] => {}
             [Some(at), None] | [None, Some(at)] => self.schedule.push(at, event),
@@ -486,6 +494,7 @@ impl Cluster {
             interceptor.on_event(&mut event);
         }
         self.history.push(self.now, node, &event);
+        self.tap(|| Tapped::Event(node, event.clone()));
         if matches!(event, Event::ChangeEnded { .. }) {
             self.shut_down_removed();
         }

@@ -1,5 +1,6 @@
 //! The network model, which decides from a message's endpoints and size when it arrives, if at all.
 
+mod degradation;
 mod fault;
 
 use std::time::Duration;
@@ -9,6 +10,7 @@ use ringlab::time::{Instant, micros};
 
 use crate::world::random::SimRng;
 
+pub(crate) use degradation::Degradation;
 pub use fault::{Endpoint, LinkSelector, NetworkFault};
 
 #[cfg(test)]
@@ -35,6 +37,7 @@ pub struct Network {
     link: Link,
     /// Active faults by the id that the caller assigned.
     faults: SortedMap<u32, NetworkFault>,
+    degradation: Degradation,
     counts: NetworkFaultCounts,
 }
 
@@ -116,6 +119,7 @@ impl Network {
         Self {
             link: options.into(),
             faults: SortedMap::new(),
+            degradation: Degradation::default(),
             counts: NetworkFaultCounts::default(),
         }
     }
@@ -133,6 +137,11 @@ impl Network {
     /// Removes all faults.
     pub fn heal(&mut self) {
         self.faults.clear();
+    }
+
+    /// Sets the loss and delays that apply in addition to the faults.
+    pub(crate) fn degrade(&mut self, degradation: Degradation) {
+        self.degradation = degradation;
     }
 
     /// Counts messages that were dropped while in flight.
@@ -159,6 +168,12 @@ impl Network {
         let mut delay = base_delay;
         let mut copies = 1;
         let counts = &mut self.counts;
+        if let (Endpoint::Node(from), Endpoint::Node(to)) = (from, to) {
+            match self.degradation.sample(from, to, rng) {
+                Some(extra) => delay += micros(extra),
+                None => copies = 0,
+            }
+        }
         for fault in self.faults.values() {
             let hits = |ways: &LinkSelector, one_in: u32, rng: &mut SimRng| {
                 ways.matches(from, to) && rng.up_to(one_in.saturating_sub(1)) == 0

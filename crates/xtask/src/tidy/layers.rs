@@ -39,7 +39,7 @@ const CRATES: &[(&str, &[&str])] = &[
             "world",
             "spec",
             "dataset",
-            "engine",
+            "engine", "lab",
             "campaign",
             "campaign::run",
             "campaign::shrink",

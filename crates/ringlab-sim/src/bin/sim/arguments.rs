@@ -20,16 +20,20 @@ pub(crate) enum Task {
     },
     /// Checks the history in this file.
     Check(String),
+    /// Replays a dashboard link, with the key file that it was made with.
+    Link { url: String, keys: Option<String> },
 }
 
 pub(crate) const USAGE: &str = "\
 usage: sim --seeds A..B [--until-failure]
        sim --seed S [--keep 3,7-9] [--export FILE]
-       sim --check FILE";
+       sim --check FILE
+       sim --link URL [--keys FILE]";
 
 pub(crate) fn parse(mut parser: lexopt::Parser) -> Result<Task, lexopt::Error> {
     let (mut seeds, mut seed, mut keep, mut export) = (None, None, Keep::All, None);
     let (mut until_failure, mut check) = (false, None);
+    let (mut link, mut keys) = (None, None);
     while let Some(argument) = parser.next()? {
         match argument {
             Long("seeds") => seeds = Some(parser.value()?.parse_with(parse_range)?),
@@ -37,18 +41,24 @@ pub(crate) fn parse(mut parser: lexopt::Parser) -> Result<Task, lexopt::Error> {
             Long("keep") => keep = parser.value()?.parse()?,
             Long("export") => export = Some(parser.value()?.string()?),
             Long("check") => check = Some(parser.value()?.string()?),
+            Long("link") => link = Some(parser.value()?.string()?),
+            Long("keys") => keys = Some(parser.value()?.string()?),
             Long("until-failure") => until_failure = true,
             _ => return Err(argument.unexpected()),
         }
     }
-    match (seeds, seed, check) {
-        (Some(seeds), None, None) => Ok(Task::Seeds {
+    if keys.is_some() && link.is_none() {
+        return Err("--keys needs --link".into());
+    }
+    match (seeds, seed, check, link) {
+        (Some(seeds), None, None, None) => Ok(Task::Seeds {
             seeds,
             until_failure,
         }),
-        (None, Some(seed), None) => Ok(Task::Replay { seed, keep, export }),
-        (None, None, Some(path)) => Ok(Task::Check(path)),
-        _ => Err("expected exactly one of --seeds, --seed and --check".into()),
+        (None, Some(seed), None, None) => Ok(Task::Replay { seed, keep, export }),
+        (None, None, Some(path), None) => Ok(Task::Check(path)),
+        (None, None, None, Some(url)) => Ok(Task::Link { url, keys }),
+        _ => Err("expected exactly one of --seeds, --seed, --check and --link".into()),
     }
 }
 

@@ -1,9 +1,10 @@
-//! Runs fault campaigns, replays single seeds and checks exported histories.
+//! Runs fault campaigns, replays single seeds and dashboard links, and checks exported histories.
 //!
 //! `cargo xtask sim` starts one process per core and enforces time limits. The exit status is 0 on
 //! success, 1 if a violation was found, and 2 on a usage or I/O error.
 
 mod arguments;
+mod link;
 mod report;
 
 use std::process::ExitCode;
@@ -23,6 +24,7 @@ fn main() -> ExitCode {
             seeds,
             until_failure,
         } => report::seeds(seeds, until_failure),
+        Task::Link { url, keys } => link::replay(&url, keys.as_deref()).map(|()| true),
         Task::Check(path) => report::check(&path),
         Task::Replay { seed, keep, export } => report::replay(seed, &keep, export.as_deref()),
     };

@@ -6,7 +6,7 @@ use ringlab::ring::NodeId;
 use ringlab::store::client::{Client, ClientEffect, ClientRequest, DEFAULT_TIMEOUT};
 use ringlab::store::protocol::message::{Command, Input, Options, Outcome, RequestId};
 
-use super::{Cluster, CompletedRequest, Observation, ScheduledEvent};
+use super::{Cluster, CompletedRequest, Observation, ScheduledEvent, Tapped};
 use crate::world::network::Endpoint;
 
 /// The client timeout as a multiple of the coordinator's deadline, to allow for the round trip.
@@ -58,6 +58,7 @@ impl Cluster {
 
     pub(super) fn handle_reply(&mut self, id: RequestId, outcome: Outcome) {
         if self.direct.remove(&id) {
+            self.tap(|| Tapped::Completed(id, outcome.clone()));
             return self.record(|| Observation::Told(id, outcome));
         }
         self.record(|| Observation::Told(id, outcome.clone()));

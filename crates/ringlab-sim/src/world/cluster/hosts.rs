@@ -3,6 +3,7 @@
 use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use ringlab::ring::{NodeId, Ring};
 use ringlab::sorted::SortedMap;
@@ -14,8 +15,11 @@ use ringlab::store::protocol::layout::Layout;
 use ringlab::store::protocol::message::{AppendId, Input, Random, Record};
 use ringlab::time::Instant;
 
-use super::{Cluster, Node, NodeDisk, Observation, ScheduledEvent};
+use super::{Cluster, Node, NodeDisk, Observation, ScheduledEvent, Tapped};
 use crate::world::disk::{DiskFaults, DiskOptions, SimulatedDisk};
+
+/// Estimated memory per point of a ring, allowing for the driver's own copy.
+const POINT_BYTES: usize = 48;
 
 /// A simulated machine: a node and its disk.
 #[derive(Debug)]
@@ -45,7 +49,38 @@ impl Host {
     }
 }
 
+impl Clone for Host {
+    fn clone(&self) -> Self {
+        let disk = Rc::new(RefCell::clone(&self.disk));
+        Self {
+            node: self.node.fork(disk.clone()),
+            disk,
+            unsynced: self.unsynced.clone(),
+            is_down: self.is_down,
+        }
+    }
+}
+
 impl Cluster {
+    /// Estimates the memory of this copy of the cluster, with its share of the files and the ring
+    /// that it has in common with other copies.
+    pub(crate) fn memory_bytes(&self) -> u64 {
+        let host_bytes = |host: &Host| {
+            let ring = host.node.layout().map(Layout::reads);
+            let ring = ring.map_or(0, |ring| {
+                ring.point_count() * POINT_BYTES / Arc::strong_count(ring)
+            });
+            host.node.fork_bytes() + (ring + host.disk.borrow().memory_bytes()) as u64
+        };
+        let queued: usize = self.paused.values().map(|(_, inputs)| inputs.len()).sum();
+        let events = (queued + self.pending_events()) * size_of::<ScheduledEvent>();
+        self.hosts
+            .values()
+            .map(|host| host_bytes(host))
+            .sum::<u64>()
+            + events as u64
+    }
+
     /// Crashes a node if it is running.
     ///
     /// The node loses its timers and possibly its unsynced data, and its pending requests go
@@ -190,6 +225,7 @@ impl Cluster {
             host.unsynced.bytes += DiskOptions::bytes_of(&record);
             host.unsynced.appends.push_back(id);
         }
+        self.tap(|| Tapped::Appended(node, record.clone()));
         self.record(|| Observation::Appended(node, id, record));
     }
 

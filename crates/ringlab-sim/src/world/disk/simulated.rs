@@ -243,6 +243,14 @@ impl SimulatedDisk {
         files.map(|(name, file)| (name.as_str(), file.bytes.len()))
     }
 
+    /// Returns the memory used, with each file divided among the disks that share it.
+    pub(crate) fn memory_bytes(&self) -> usize {
+        let share = |file: &File| {
+            size_of::<(String, File)>() + file.bytes.capacity() / Rc::strong_count(&file.bytes)
+        };
+        size_of::<Self>() + self.files.values().map(share).sum::<usize>()
+    }
+
     /// Returns the number of reads since the last call, except those of the identity file.
     pub fn take_reads(&mut self) -> u64 {
         self.reads.take()

@@ -1,0 +1,104 @@
+//! The access that a lab needs to drive, inspect and rewind an engine.
+
+use std::sync::Arc;
+
+use ringlab::keyspace::Load;
+use ringlab::ring::{NodeId, Ring, TokenRange};
+
+use super::{COORDINATOR_NAME, Engine, inspect, modulo};
+use crate::engine::protocol::{KeyLoad, Revisions};
+use crate::world::cluster::Cluster;
+
+impl Engine {
+    pub(crate) const fn cluster(&self) -> &Cluster {
+        &self.cluster
+    }
+
+    pub(crate) const fn cluster_mut(&mut self) -> &mut Cluster {
+        &mut self.cluster
+    }
+
+    /// Returns how many times the cluster has been replaced by a new one.
+    pub(crate) const fn rebuilds(&self) -> u32 {
+        self.rebuilds
+    }
+
+    /// Returns the ring before the last membership change, if any, and the ring after it.
+    pub(crate) fn rings(&self) -> (Option<&Ring>, &Ring) {
+        (self.before.as_ref().map(|(ring, _)| &**ring), &self.ring)
+    }
+
+    /// Returns a node's name, or its number if it is long gone. O(nodes).
+    pub(crate) fn name_of(&self, id: NodeId) -> String {
+        let mut known = self.spec.nodes.iter().chain(&self.departed);
+        match known.find(|node| node.id == id) {
+            Some(node) => node.name.to_string(),
+            None if id == super::COORDINATOR => COORDINATOR_NAME.to_owned(),
+            None => format!("node {}", id.0),
+        }
+    }
+
+    /// Returns the load of the loaded and written keys in `range`.
+    pub(crate) fn load_in(&self, range: TokenRange) -> Load {
+        self.contents.load(range)
+    }
+
+    /// Returns up to `limit` keys in `range`: the hottest loaded ones, then those that users added.
+    pub(crate) fn keys_in(&self, range: TokenRange, limit: usize) -> Vec<KeyLoad> {
+        let mut keys = inspect::hottest_in_ranges(&self.contents, [range], limit);
+        let added = self.contents.records().filter_map(|(key, record)| {
+            let value = record.values().next()?;
+            let is_added =
+                range.contains(key.token()) && self.keyspace().find(key.bytes()).is_none();
+            is_added.then(|| KeyLoad {
+                key: key.bytes().to_vec(),
+                token: key.token(),
+                requests: 0,
+                bytes: (key.bytes().len() + value.bytes().len()) as u64,
+            })
+        });
+        keys.extend(added.take(limit - keys.len()));
+        keys
+    }
+
+    pub(crate) fn can_undo(&self) -> bool {
+        self.undo.undoable().is_some()
+    }
+
+    /// Continues counting what `hash mod n` would have moved, and returns whether that is done.
+    pub(crate) fn continue_report(&mut self) -> bool {
+        self.count_modulo(modulo::ROWS_PER_CALL);
+        self.modulo.is_none()
+    }
+
+    /// Includes the node table in the next snapshot, because repairs change it without an event.
+    pub(crate) const fn refresh_nodes(&mut self) {
+        self.revisions.nodes += 1;
+    }
+
+    /// Drops the refusals and transfer batches that the next snapshot would report.
+    pub(crate) fn discard_output(&mut self) {
+        self.flights.clear();
+        self.refusals.clear();
+    }
+
+    /// Takes the place of `previous` for a reader of snapshots: the selection is kept, and every
+    /// section that may differ gets a revision that the reader has not seen.
+    pub(crate) fn continue_snapshots_of(&mut self, previous: &Self) {
+        self.discard_output();
+        self.inspect = previous.inspect.clone();
+        self.revisions = previous.revisions;
+        self.bump_all_revisions();
+        let Revisions {
+            ring, situation, ..
+        } = previous.revisions;
+        if Arc::ptr_eq(&self.ring, &previous.ring) {
+            self.revisions.ring = ring;
+        }
+        if Arc::ptr_eq(&self.spec, &previous.spec)
+            && self.contents.records().eq(previous.contents.records())
+        {
+            self.revisions.situation = situation;
+        }
+    }
+}

@@ -1,0 +1,283 @@
+//! An interactive cluster with background traffic, metrics and a timeline that can be rewound.
+//!
+//! A [`Lab`] wraps an [`Engine`]. Its history depends only on the initial state and a log of timed
+//! actions: not on how time is divided into polls, on what is inspected, or on seeking. A [`Link`]
+//! holds exactly those inputs, so it replays to the same digest on every platform.
+//!
+//! ```
+//! use std::time::Duration;
+//! use ringlab::{ring::NodeId, time::Instant};
+//! use ringlab_sim::dataset::loading::Loader;
+//! use ringlab_sim::engine::protocol::{DatasetSpec, Fault, KeySource, Shape};
+//! use ringlab_sim::lab::Lab;
+//! use ringlab_sim::lab::protocol::{Control, Link, Watch};
+//!
+//! let dataset = DatasetSpec { shape: Shape::Uniform, keys: 1_000, seed: 7 };
+//! let mut link = Link::fresh(7);
+//! link.spec.keys = KeySource::Generated(dataset);
+//! let mut lab = Lab::open(link, Loader::generate(dataset)?.finish().keyspace)?;
+//!
+//! lab.advance(Duration::from_secs(1));
+//! lab.control(Fault::Crash(NodeId(3)));
+//! assert!(lab.frame(&Watch::default()).health.under_replicated > 0);
+//!
+//! lab.control(Control::Seek(Instant::ZERO));
+//! assert_eq!(lab.frame(&Watch::default()).health.under_replicated, 0);
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+
+pub mod protocol;
+
+mod goal;
+mod run;
+mod timeline;
+mod view;
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+
+use ringlab::keyspace::Keyspace;
+
+use self::goal::Goal;
+use self::protocol::{ACTIONS_MAX, Action, Control, Frame, LabError, Link, LinkError, Poll, Watch};
+use self::run::Rejection;
+use self::timeline::Timeline;
+use self::view::View;
+use crate::engine::Engine;
+use crate::engine::protocol::{ClusterSpec, Command, KeySource, Refusal, Subject, UndoAction};
+
+/// A simulated cluster driven by [`Control`]s and observed through [`Frame`]s.
+#[derive(Debug)]
+pub struct Lab {
+    timeline: Timeline,
+    /// The timeline on the other side of the last [`load`](Self::load), and the command that
+    /// returns to it: undo or redo.
+    other: Option<(Command, Timeline)>,
+    goal: Option<Goal>,
+    /// Controls that wait for the goal to be reached.
+    queue: VecDeque<Control>,
+    view: View,
+    rejections: Vec<Rejection>,
+}
+
+impl Lab {
+    /// Builds the link's initial cluster and starts seeking to the link's time.
+    ///
+    /// The caller must load or generate `keyspace` from `link.spec.keys`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the link exceeds a limit or its nodes do not form a valid ring.
+    pub fn open(link: Link, keyspace: Arc<Keyspace>) -> Result<Self, LinkError> {
+        link.check()?;
+        let target = link.at;
+        let timeline = Timeline::new(link, keyspace).map_err(LinkError::Cluster)?;
+        Ok(Self {
+            goal: timeline
+                .is_in_past()
+                .then(|| Goal::seek(timeline.now(), target)),
+            timeline,
+            other: None,
+            queue: VecDeque::new(),
+            view: View::default(),
+            rejections: Vec::new(),
+        })
+    }
+
+    /// Applies the poll's controls, then seeks or advances, and reports the result.
+    ///
+    /// `has_time` is called periodically. Once it returns `false`, the simulation stops early. The
+    /// next poll continues a seek, but does not make up for the rest of [`Poll::advance`].
+    pub fn poll(&mut self, poll: Poll, mut has_time: impl FnMut() -> bool) -> Frame {
+        for control in poll.controls {
+            self.control(control);
+        }
+        if self.goal.is_some() {
+            self.pursue_goals(&mut has_time);
+        } else {
+            let until = self.timeline.now() + poll.advance;
+            self.timeline.advance(until, &mut has_time, |_| false);
+        }
+        self.timeline.run.engine.continue_report();
+
+        let mut frame = self.view.frame(&mut self.timeline, poll.seen, &poll.watch);
+        frame.snapshot.number = poll.number;
+        frame.seeking = self.goal.map(|goal| goal.progress(&frame.snapshot));
+        if self.crosses_load(&Command::Undo) {
+            frame.snapshot.undo = Some(UndoAction::Load);
+        } else if self.crosses_load(&Command::Redo) {
+            frame.snapshot.redo = Some(UndoAction::Load);
+        }
+        for rejection in self.rejections.drain(..) {
+            match rejection {
+                Rejection::Engine(refusal) => frame.snapshot.refusals.push(refusal),
+                Rejection::Lab(error) => frame.errors.push(error),
+            }
+        }
+        frame
+    }
+
+    /// Applies a control, or queues it behind the seek in progress. If it is rejected, the reason
+    /// appears in the next frame.
+    pub fn control(&mut self, control: impl Into<Control>) {
+        match control.into() {
+            control
+            @ (Control::CancelSeek | Control::Act(Action::Command(Command::Inspect(_)))) => {
+                self.apply(control)
+            }
+            _ if self.queue.len() == ACTIONS_MAX => self.rejections.push(LabError::LogFull.into()),
+            control => self.queue.push_back(control),
+        }
+        self.apply_queued();
+    }
+
+    /// Finishes any seek, then runs for `duration` of simulated time.
+    pub fn advance(&mut self, duration: Duration) {
+        self.pursue_goals(&mut || true);
+        self.timeline
+            .advance(self.timeline.now() + duration, &mut || true, |_| false);
+    }
+
+    /// Finishes any seek and returns a frame with every section.
+    pub fn frame(&mut self, watch: &Watch) -> Frame {
+        self.poll(
+            Poll {
+                watch: watch.clone(),
+                ..Poll::default()
+            },
+            || true,
+        )
+    }
+
+    /// Starts a new timeline with other keys and the current nodes, settings and workload.
+    /// [`Command::Undo`] returns to the previous timeline.
+    pub fn load(&mut self, keys: KeySource, keyspace: Arc<Keyspace>) {
+        let spec = ClusterSpec {
+            keys,
+            writes: Vec::new(),
+            ..self.engine().full_spec()
+        };
+        if let Some(previous) = self.start_over(spec, keyspace) {
+            self.other = Some((Command::Undo, previous));
+            self.apply_queued();
+        }
+    }
+
+    /// Returns a link that replays the current branch up to the current time.
+    #[must_use]
+    pub fn link(&self) -> Link {
+        self.timeline.link()
+    }
+
+    /// Returns the engine at the current time.
+    #[must_use]
+    pub const fn engine(&self) -> &Engine {
+        &self.timeline.run.engine
+    }
+
+    /// Returns the current nodes, settings and written keys.
+    #[must_use]
+    pub fn spec(&self) -> Arc<ClusterSpec> {
+        Arc::new(self.engine().full_spec())
+    }
+
+    fn pursue_goals(&mut self, has_time: &mut dyn FnMut() -> bool) {
+        while let Some(goal) = self.goal
+            && goal.pursue(&mut self.timeline, has_time)
+        {
+            self.goal = None;
+            self.apply_queued();
+        }
+    }
+
+    fn apply_queued(&mut self) {
+        let moves = |control: &Control| matches!(control, Control::Seek(_) | Control::Switch(_));
+        while let Some(control) = self
+            .queue
+            .pop_front_if(|next| self.goal.is_none() || moves(next))
+        {
+            self.apply(control);
+        }
+    }
+
+    fn apply(&mut self, control: Control) {
+        match control {
+            Control::Act(action) => self.act(action),
+            Control::Step => self.goal = Some(Goal::Step),
+            Control::Seek(target) => {
+                self.timeline.jump_towards(target);
+                self.goal = Some(Goal::seek(self.timeline.now(), target));
+            }
+            Control::CancelSeek => self.goal = None,
+            Control::Switch(branch) => match self.timeline.switch(branch) {
+                Ok(end) => self.goal = Some(Goal::seek(self.timeline.now(), end)),
+                Err(error) => self.rejections.push(error.into()),
+            },
+            Control::ClearHistory => {
+                self.start_over(self.engine().full_spec(), self.engine().keyspace().clone());
+                self.other = None;
+            }
+        }
+    }
+
+    fn act(&mut self, action: Action) {
+        match action {
+            Action::Command(command @ Command::Inspect(_)) => {
+                self.timeline.run.engine.handle(command)
+            }
+            Action::Command(Command::Settle) => self.goal = Some(Goal::settle(self.timeline.now())),
+            Action::Command(command) if self.crosses_load(&command) => {
+                if let Some((_, other)) = self.other.take() {
+                    let back = if command == Command::Undo {
+                        Command::Redo
+                    } else {
+                        Command::Undo
+                    };
+                    self.other = Some((back, self.replace_timeline(other)));
+                }
+            }
+            action => match self.timeline.act(action) {
+                Ok(()) => drop(self.other.take_if(|(command, _)| *command == Command::Redo)),
+                Err(rejection) => self.rejections.push(rejection),
+            },
+        }
+    }
+
+    /// Returns whether `command` undoes or redoes the loading of keys.
+    fn crosses_load(&self, command: &Command) -> bool {
+        let leads_to_other = self
+            .other
+            .as_ref()
+            .is_some_and(|(other, _)| other == command);
+        leads_to_other && (*command == Command::Redo || !self.engine().can_undo())
+    }
+
+    /// Starts a timeline from `spec`. Returns the previous one, unless the spec is rejected.
+    fn start_over(&mut self, spec: ClusterSpec, keyspace: Arc<Keyspace>) -> Option<Timeline> {
+        let link = Link {
+            workload: self.timeline.run.workload(),
+            ..Link::new(spec)
+        };
+        match Timeline::new(link, keyspace) {
+            Ok(timeline) => Some(self.replace_timeline(timeline)),
+            Err(reason) => {
+                self.rejections.push(Rejection::Engine(Refusal {
+                    subject: Subject::Situation,
+                    reason,
+                }));
+                None
+            }
+        }
+    }
+
+    fn replace_timeline(&mut self, mut timeline: Timeline) -> Timeline {
+        timeline.run.engine.continue_snapshots_of(self.engine());
+        self.timeline.drop_checkpoints();
+        (self.goal, self.view) = (None, View::default());
+        std::mem::replace(&mut self.timeline, timeline)
+    }
+}

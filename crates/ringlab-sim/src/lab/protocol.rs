@@ -1,0 +1,30 @@
+//! The polls a lab accepts and the frames it returns.
+//!
+//! All types are serializable, so the lab can run in a worker. They extend those of
+//! [`engine::protocol`](crate::engine::protocol).
+
+mod action;
+mod frame;
+mod link;
+mod metrics;
+mod node;
+mod poll;
+mod request;
+
+pub use self::action::{
+    ACTIONS_MAX, Action, DELAY_MS_MAX, LabError, RATE_MAX, Skew, TimedAction, Workload,
+};
+pub use self::frame::{
+    Blocker, BranchId, BranchInfo, ClusterHealth, Frame, Impairments, KeyWindow, MessageKind,
+    MessageSample, Ownership, RequestSample, Seeking,
+};
+pub use self::link::{Link, LinkError, TIME_MAX, VIEW_BYTES_MAX, format_digest};
+pub use self::metrics::{Marker, MarkerKind, Sample, Series};
+pub use self::node::{
+    Exchange, HintBacklog, LogLine, MerkleDifference, NodeDetails, StorageDetails, TableDetails,
+};
+pub use self::poll::{Control, Poll, Watch};
+pub use self::request::{
+    Delivery, KeyReplicas, KeyVersion, Party, ReplicaVersions, Sequence, SequenceMessage,
+    VectorEntry,
+};

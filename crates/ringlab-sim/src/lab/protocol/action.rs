@@ -1,0 +1,196 @@
+//! Actions: the inputs that change a run's history. Links store them by variant and field name.
+
+use ringlab::ring::NodeId;
+use ringlab::time::Instant;
+use serde::{Deserialize, Serialize};
+
+use crate::engine::protocol::{Command, Fault};
+use crate::spec::EXPONENT_MAX;
+
+/// Maximum background requests per simulated second.
+pub const RATE_MAX: u32 = 10_000;
+/// Maximum injected delay, in milliseconds.
+pub const DELAY_MS_MAX: u32 = 2_000;
+/// Maximum number of actions in a branch.
+pub const ACTIONS_MAX: usize = 10_000;
+
+/// Something a user does to the cluster. Accepted actions are recorded and can be replayed.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Action {
+    /// An engine command. [`Fault::Heal`] also ends packet loss and delays.
+    ///
+    /// [`Command::Inspect`] and [`Command::Settle`] are not recorded. Settling runs like a seek, and
+    /// stops early if a fault blocks the change.
+    Command(Command),
+    /// Replaces the background workload.
+    Workload(Workload),
+    /// Delays every message to or from a node by this many milliseconds, or 0 to stop.
+    Slow(NodeId, u32),
+    /// Drops this percentage of the messages between nodes.
+    PacketLoss(u32),
+    /// Delays every message between nodes by this many milliseconds.
+    Delay(u32),
+}
+
+/// An action and when it was taken.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct TimedAction {
+    /// The action follows every event that is due by this time.
+    pub at: Instant,
+    /// The action.
+    pub action: Action,
+}
+
+/// Background requests for the loaded keys.
+///
+/// A write reads its key and stores the same value as a new version, so traffic never changes what
+/// the keys contain.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Workload {
+    /// Requests per simulated second, from 0 to [`RATE_MAX`], evenly spaced.
+    pub rate: u32,
+    /// The percentage of requests that are writes.
+    pub write_percent: u32,
+    /// How keys are chosen.
+    pub skew: Skew,
+}
+
+/// The distribution of background requests over the keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Skew {
+    /// In proportion to the dataset's own request counts.
+    Dataset,
+    /// Every key is equally likely.
+    Uniform,
+    /// Zipf's law with this exponent in thousandths, from 1 to 3,000.
+    Zipf(u32),
+    /// The dataset's hottest key gets this percentage of requests, and the rest are uniform.
+    HotKey(u32),
+}
+
+/// The reason a lab rejected a control. Engine commands are rejected through
+/// [`Snapshot::refusals`](crate::engine::protocol::Snapshot::refusals) instead.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, thiserror::Error)]
+#[non_exhaustive]
+pub enum LabError {
+    /// A number is out of range.
+    #[error("{name} is {value}; it must be from {min} to {max}")]
+    OutOfRange {
+        /// The name of the quantity.
+        name: String,
+        /// The rejected value.
+        value: u64,
+        /// The smallest valid value.
+        min: u64,
+        /// The largest valid value.
+        max: u64,
+    },
+    /// The branch does not exist.
+    #[error("branch {0} does not exist: choose another branch")]
+    NoSuchBranch(u32),
+    /// The branch has too many actions, or they are too large.
+    #[error("the timeline cannot record more actions: rewind it, or clear its history")]
+    LogFull,
+}
+
+impl Workload {
+    /// No traffic.
+    pub const OFF: Self = Self::new(0, 20, Skew::Dataset);
+    /// 50 requests per second, one in five of them a write.
+    pub const LIGHT: Self = Self::new(50, 20, Skew::Dataset);
+
+    /// Creates a workload. It is validated when it is used.
+    #[must_use]
+    pub const fn new(rate: u32, write_percent: u32, skew: Skew) -> Self {
+        Self {
+            rate,
+            write_percent,
+            skew,
+        }
+    }
+
+    pub(crate) fn check(self) -> Result<(), LabError> {
+        check_range("the request rate", self.rate, 0, RATE_MAX)?;
+        check_range("the percentage of writes", self.write_percent, 0, 100)?;
+        match self.skew {
+            Skew::Dataset | Skew::Uniform => Ok(()),
+            Skew::Zipf(exponent) => check_range(
+                "the Zipf exponent in thousandths",
+                exponent,
+                1,
+                EXPONENT_MAX,
+            ),
+            Skew::HotKey(percent) => check_range("the hot key's percentage", percent, 0, 100),
+        }
+    }
+}
+
+impl Default for Workload {
+    fn default() -> Self {
+        Self::OFF
+    }
+}
+
+impl Action {
+    /// Checks the limits that do not depend on the state of the cluster.
+    pub(crate) fn check(&self) -> Result<(), LabError> {
+        match *self {
+            Self::Command(_) => Ok(()),
+            Self::Workload(workload) => workload.check(),
+            Self::PacketLoss(percent) => check_range("the packet loss in percent", percent, 0, 100),
+            Self::Slow(_, ms) | Self::Delay(ms) => {
+                check_range("the delay in milliseconds", ms, 0, DELAY_MS_MAX)
+            }
+        }
+    }
+}
+
+impl From<Command> for Action {
+    fn from(command: Command) -> Self {
+        Self::Command(command)
+    }
+}
+
+impl From<Fault> for Action {
+    fn from(fault: Fault) -> Self {
+        Self::Command(Command::Fault(fault))
+    }
+}
+
+impl From<Workload> for Action {
+    fn from(workload: Workload) -> Self {
+        Self::Workload(workload)
+    }
+}
+
+impl TimedAction {
+    /// Pairs an action with its time.
+    pub fn new(at: Instant, action: impl Into<Action>) -> Self {
+        Self {
+            at,
+            action: action.into(),
+        }
+    }
+}
+
+pub(super) fn check_range<T: Into<u64>>(
+    name: &str,
+    value: T,
+    min: T,
+    max: T,
+) -> Result<(), LabError> {
+    let (value, min, max) = (value.into(), min.into(), max.into());
+    if (min..=max).contains(&value) {
+        return Ok(());
+    }
+    Err(LabError::OutOfRange {
+        name: name.to_owned(),
+        value,
+        min,
+        max,
+    })
+}

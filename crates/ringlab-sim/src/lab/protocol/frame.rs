@@ -1,0 +1,201 @@
+//! What a lab reports after each poll.
+
+use ringlab::ring::hash::Token;
+use ringlab::ring::{NodeId, TokenRange};
+use ringlab::time::Instant;
+use serde::{Deserialize, Serialize};
+
+use super::{Action, KeyReplicas, LabError, NodeDetails, Sequence, Series, Workload};
+use crate::engine::protocol::{Condition, KeyLoad, Snapshot};
+
+/// The number of a branch, starting at 1.
+pub type BranchId = u32;
+
+/// A lab's state at one instant.
+///
+/// The large sections, `ownership`, `series` and `overlay`, are `None` if they have not changed
+/// since the previous frame. In the other fields, `None` means that there is nothing to show.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Frame {
+    /// The engine's state. Its revisions keep increasing when time moves backwards.
+    pub snapshot: Snapshot,
+    /// The latest time that the current branch has reached.
+    pub end: Instant,
+    /// The current branch.
+    pub branch: BranchId,
+    /// Up to eight branches, oldest first. A ninth replaces the least recently visited one.
+    pub branches: Vec<BranchInfo>,
+    /// The seek in progress. The caller should keep polling until it ends.
+    pub seeking: Option<Seeking>,
+    /// The background workload.
+    pub workload: Workload,
+    /// The injected packet loss and delays.
+    pub impairments: Impairments,
+    /// A summary of availability.
+    pub health: ClusterHealth,
+    /// The nodes that a stalled membership change is waiting for.
+    pub blockers: Vec<Blocker>,
+    /// Up to 32 of the background requests completed since the previous frame.
+    pub requests: Vec<RequestSample>,
+    /// Up to 32 of the background messages sent since the previous frame.
+    pub messages: Vec<MessageSample>,
+    /// Reads and writes sent to each replica since the workload last changed, in id order.
+    pub served: Vec<(NodeId, u64)>,
+    /// The ring's points, if they changed.
+    pub ownership: Option<Ownership>,
+    /// The current branch's metrics up to `end`, if they changed.
+    pub series: Option<Series>,
+    /// The watched branch's metrics, if they changed.
+    pub overlay: Option<Series>,
+    /// The messages of the latest user request.
+    pub sequence: Option<Sequence>,
+    /// The watched node.
+    pub node: Option<NodeDetails>,
+    /// The watched key.
+    pub key: Option<KeyReplicas>,
+    /// The keys in the watched token range.
+    pub window: Option<KeyWindow>,
+    /// Controls rejected since the previous frame.
+    pub errors: Vec<LabError>,
+}
+
+/// One line of history.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct BranchInfo {
+    /// The branch's number.
+    pub id: BranchId,
+    /// The action that started it, such as `Crash node-3`, or `Original`.
+    pub label: String,
+    /// When it diverged from its parent.
+    pub start: Instant,
+    /// The latest time it has reached.
+    pub end: Instant,
+}
+
+/// The progress of a seek.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Seeking {
+    /// The time to reach, or `None` while settling.
+    pub target: Option<Instant>,
+    /// The part that is done, from 0 to 1.
+    pub fraction: f64,
+}
+
+/// Packet loss and delays between nodes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Impairments {
+    /// The percentage of messages dropped.
+    pub loss_percent: u32,
+    /// The delay added to every message, in milliseconds.
+    pub delay_ms: u32,
+    /// Slow nodes in id order, each with its additional delay in milliseconds.
+    pub slow: Vec<(NodeId, u32)>,
+}
+
+/// Availability according to the nodes' actual conditions, whatever gossip has detected.
+///
+/// Key counts refer to the layout that serves reads, and count only a key's own replicas.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ClusterHealth {
+    /// The number of nodes, excluding the coordinator.
+    pub nodes: u32,
+    /// The nodes that cannot serve requests, in id order.
+    pub down: Vec<(NodeId, Condition)>,
+    /// The number of keys.
+    pub keys: u64,
+    /// Keys with at least one replica down.
+    pub under_replicated: u64,
+    /// Keys with fewer than R replicas up.
+    pub below_read_quorum: u64,
+    /// Keys with fewer than W replicas up.
+    pub below_write_quorum: u64,
+    /// Keys with no replica up.
+    pub without_replica: u64,
+    /// Whether fallbacks count, so that requests for keys below a quorum may still succeed.
+    pub is_sloppy: bool,
+    /// Hints held by all nodes.
+    pub hints: u64,
+    /// Background requests completed in the last five whole seconds.
+    pub recent_requests: u64,
+    /// The number of those that failed.
+    pub recent_errors: u64,
+}
+
+/// A node that a membership change is waiting for.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Blocker {
+    /// The node.
+    pub node: NodeId,
+    /// Its actual condition.
+    pub condition: Condition,
+    /// The action that lets the change continue.
+    pub remedy: Action,
+    /// A description of the remedy, such as `Restart node-3`.
+    pub remedy_label: String,
+}
+
+/// A completed background request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct RequestSample {
+    /// The key's token.
+    pub token: Token,
+    /// Whether it was a write.
+    pub is_write: bool,
+    /// Whether it succeeded.
+    pub ok: bool,
+    /// The nodes whose replies were counted, including fallbacks.
+    pub replicas: Vec<NodeId>,
+}
+
+/// A background message between two nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MessageSample {
+    /// The sender.
+    pub from: NodeId,
+    /// The recipient.
+    pub to: NodeId,
+    /// The protocol it belongs to.
+    pub kind: MessageKind,
+}
+
+/// A background protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum MessageKind {
+    /// A failure detector probe or its answer.
+    Gossip,
+    /// A hint being handed off.
+    Hint,
+    /// Read repair or anti-entropy.
+    Repair,
+}
+
+/// Primary ownership of the ring, once the change in progress completes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Ownership {
+    /// Every virtual node in token order. Each owns the range that ends at its token.
+    pub points: Vec<(Token, NodeId)>,
+    /// The ranges that the last membership change moved, as (range, old primary, new primary).
+    pub changed: Vec<(TokenRange, NodeId, NodeId)>,
+}
+
+/// The keys in a token range.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct KeyWindow {
+    /// The range.
+    pub range: TokenRange,
+    /// The number of keys in it.
+    pub total_keys: u64,
+    /// Up to 64 of them, most requested first.
+    pub keys: Vec<KeyLoad>,
+}

@@ -1,0 +1,211 @@
+//! Shareable links. Version 3 is `v3.` followed by zlib-compressed JSON in base64url.
+//!
+//! The JSON names the fields and variants of [`Link`] and its parts, so renaming one breaks links.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use miniz_oxide::deflate::compress_to_vec_zlib;
+use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_zlib_with_limit};
+use ringlab::time::Instant;
+use serde::{Deserialize, Serialize};
+
+use super::action::check_range;
+use super::{ACTIONS_MAX, Action, LabError, TimedAction, Workload};
+use crate::engine::protocol::{ClusterSpec, Command, CommandError, Setting, SpecError};
+use crate::spec::{FRAGMENT_BYTES_MAX, FragmentError};
+
+/// The time at which a lab's clock stops: 30 days.
+pub const TIME_MAX: Instant = Instant(30 * 24 * 60 * 60 * 1_000_000);
+/// Maximum length of [`Link::view`].
+pub const VIEW_BYTES_MAX: usize = 128;
+/// Maximum decompressed size, so that a small link cannot exhaust memory.
+const JSON_BYTES_MAX: usize = 4 << 20;
+const PREFIX: &str = "v3.";
+const COMPRESSION_LEVEL: u8 = 6;
+
+/// Settings under which hints, repairs and flushes all happen within minutes of light traffic.
+const FRESH_SETTINGS: [(Setting, u64); 6] = [
+    (Setting::Strictness, 1),
+    (Setting::AntiEntropy, 1),
+    (Setting::AntiEntropyInterval, 10_000),
+    (Setting::BucketCount, 64),
+    (Setting::MemtableBytes, 8 << 10),
+    (Setting::LogSegmentBytes, 8 << 10),
+];
+
+/// Everything that determines a run, and how to show it.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Link {
+    /// The view to open. The simulator does not interpret it.
+    pub view: String,
+    /// Whether to open with the clock stopped.
+    pub paused: bool,
+    /// The cluster at time zero.
+    pub spec: ClusterSpec,
+    /// The workload at time zero.
+    pub workload: Workload,
+    /// The actions, in time order.
+    pub actions: Vec<TimedAction>,
+    /// The time to replay to. No action is later.
+    pub at: Instant,
+}
+
+/// The reason a link cannot be written or opened.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, thiserror::Error)]
+#[non_exhaustive]
+pub enum LinkError {
+    /// The link is too large before or after compression.
+    #[error("the link exceeds the limit of {FRAGMENT_BYTES_MAX} bytes ({} MiB uncompressed): share a run with fewer actions or smaller values", JSON_BYTES_MAX >> 20)]
+    TooLong,
+    /// The format version is unsupported.
+    #[error("unsupported link version {0:?}; expected v1, v2 or v3")]
+    Version(String),
+    /// The link is truncated or corrupt.
+    #[error("part of the link is missing or changed: copy the whole link again")]
+    Broken,
+    /// The initial cluster is invalid.
+    #[error(transparent)]
+    Cluster(CommandError),
+    /// A number is out of range.
+    #[error(transparent)]
+    Limit(#[from] LabError),
+    /// An action is invalid.
+    #[error("action {number} of the link is invalid: {reason}")]
+    Action {
+        /// The action's position, counting from 1.
+        number: u32,
+        /// What is wrong with it.
+        reason: String,
+    },
+}
+
+impl Link {
+    /// Creates a link to a cluster at time zero, without traffic.
+    #[must_use]
+    pub const fn new(spec: ClusterSpec) -> Self {
+        Self {
+            view: String::new(),
+            paused: false,
+            spec,
+            workload: Workload::OFF,
+            actions: Vec::new(),
+            at: Instant::ZERO,
+        }
+    }
+
+    /// Returns the default start: [`ClusterSpec::fresh`] with light traffic, sloppy quorums,
+    /// anti-entropy every ten seconds and small memtables.
+    #[must_use]
+    pub fn fresh(seed: u64) -> Self {
+        let mut spec = ClusterSpec::fresh(seed);
+        spec.settings.chosen.extend(FRESH_SETTINGS);
+        Self {
+            workload: Workload::LIGHT,
+            ..Self::new(spec)
+        }
+    }
+
+    /// Encodes the link as a URL fragment, without the leading `#`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the link is too large or invalid, and so could not be opened.
+    pub fn to_fragment(&self) -> Result<String, LinkError> {
+        self.check()?;
+        let json = serde_json::to_vec(self).map_err(|_| LinkError::Broken)?;
+        if json.len() > JSON_BYTES_MAX {
+            return Err(LinkError::TooLong);
+        }
+        let packed = URL_SAFE_NO_PAD.encode(compress_to_vec_zlib(&json, COMPRESSION_LEVEL));
+        let fragment = format!("{PREFIX}{packed}");
+        if fragment.len() > FRAGMENT_BYTES_MAX {
+            return Err(LinkError::TooLong);
+        }
+        Ok(fragment)
+    }
+
+    /// Decodes and validates a URL fragment. Versions 1 and 2 hold only a spec, as in [`Link::new`].
+    ///
+    /// # Errors
+    ///
+    /// Fails if the fragment is too long, corrupt, of an unknown version or invalid.
+    pub fn from_fragment(fragment: &str) -> Result<Self, LinkError> {
+        if fragment.len() > FRAGMENT_BYTES_MAX {
+            return Err(LinkError::TooLong);
+        }
+        let Some(packed) = fragment.strip_prefix(PREFIX) else {
+            return Ok(Self::new(ClusterSpec::from_fragment(fragment)?));
+        };
+        let packed = URL_SAFE_NO_PAD
+            .decode(packed)
+            .map_err(|_| LinkError::Broken)?;
+        let json = decompress_to_vec_zlib_with_limit(&packed, JSON_BYTES_MAX);
+        let json = json.map_err(|error| match error.status {
+            TINFLStatus::HasMoreOutput => LinkError::TooLong,
+            _ => LinkError::Broken,
+        })?;
+        let link: Self = serde_json::from_slice(&json).map_err(|_| LinkError::Broken)?;
+        link.check()?;
+        Ok(link)
+    }
+
+    /// Checks the limits. The engine checks each command when it is replayed.
+    pub(crate) fn check(&self) -> Result<(), LinkError> {
+        self.spec.check()?;
+        self.workload.check()?;
+        check_range(
+            "the length of the view",
+            self.view.len() as u64,
+            0,
+            VIEW_BYTES_MAX as u64,
+        )?;
+        check_range(
+            "the number of actions",
+            self.actions.len() as u64,
+            0,
+            ACTIONS_MAX as u64,
+        )?;
+        check_range("the time in microseconds", self.at.0, 0, TIME_MAX.0)?;
+        let mut previous = Instant::ZERO;
+        for (number, TimedAction { at, action }) in (1..).zip(&self.actions) {
+            let invalid = |reason| LinkError::Action { number, reason };
+            if matches!(
+                action,
+                Action::Command(Command::Settle | Command::Inspect(_))
+            ) {
+                return Err(invalid(
+                    "settling and inspecting cannot be replayed".to_owned(),
+                ));
+            }
+            check_range("its time in microseconds", at.0, previous.0, self.at.0)
+                .and(action.check())
+                .map_err(|error| invalid(error.to_string()))?;
+            previous = *at;
+        }
+        Ok(())
+    }
+}
+
+impl From<SpecError> for LinkError {
+    fn from(error: SpecError) -> Self {
+        Self::Cluster(CommandError::Situation(error))
+    }
+}
+
+impl From<FragmentError> for LinkError {
+    fn from(error: FragmentError) -> Self {
+        match error {
+            FragmentError::TooLong { .. } => Self::TooLong,
+            FragmentError::Version(version) => Self::Version(version),
+            FragmentError::Broken => Self::Broken,
+            FragmentError::Impossible(error) => error.into(),
+        }
+    }
+}
+
+/// Formats a history digest as the dashboard and `sim --link` show it.
+#[must_use]
+pub fn format_digest(digest: u64) -> String {
+    format!("{digest:016x}")
+}

@@ -1,0 +1,79 @@
+//! What the caller sends for each frame.
+
+use std::time::Duration;
+
+use ringlab::ring::{NodeId, TokenRange};
+use ringlab::time::Instant;
+use serde::{Deserialize, Serialize};
+
+use super::{Action, BranchId};
+use crate::engine::protocol::Revisions;
+
+/// One poll of a lab: controls to apply, time to simulate and details to report.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Poll {
+    /// A sequence number, echoed in the frame's snapshot.
+    pub number: u64,
+    /// Controls to apply, in order.
+    pub controls: Vec<Control>,
+    /// Simulated time to run after the controls. Ignored by a poll that seeks or steps.
+    pub advance: Duration,
+    /// The revisions of the previous frame's snapshot. The default requests every section again.
+    pub seen: Revisions,
+    /// The details to report.
+    pub watch: Watch,
+}
+
+/// An instruction to a lab.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Control {
+    /// Takes an action now, or when the seek in progress ends. In the past, this starts a branch.
+    Act(Action),
+    /// Runs to the next message, timer or recorded action.
+    Step,
+    /// Moves to a time on the current branch, which may be beyond its end. This can take several
+    /// polls, and replaces any seek in progress.
+    Seek(Instant),
+    /// Stops seeking at the time reached so far.
+    CancelSeek,
+    /// Moves to the end of another branch.
+    Switch(BranchId),
+    /// Starts again at time zero with the current nodes, settings, written keys and workload.
+    ClearHistory,
+}
+
+/// Selects the optional details of a frame. Watching never affects the history.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Watch {
+    /// The node that [`Frame::node`](super::Frame::node) describes.
+    pub node: Option<NodeId>,
+    /// Whether to compare that node's Merkle trees with its peers', which reads their records.
+    pub merkle: bool,
+    /// The key that [`Frame::key`](super::Frame::key) describes.
+    pub key: Option<Vec<u8>>,
+    /// The tokens that [`Frame::window`](super::Frame::window) describes.
+    pub window: Option<TokenRange>,
+    /// The branch that [`Frame::overlay`](super::Frame::overlay) describes.
+    pub overlay: Option<BranchId>,
+}
+
+impl Poll {
+    /// Creates a poll that requests every section and watches nothing.
+    #[must_use]
+    pub fn new(controls: Vec<Control>, advance: Duration) -> Self {
+        Self {
+            controls,
+            advance,
+            ..Self::default()
+        }
+    }
+}
+
+impl<T: Into<Action>> From<T> for Control {
+    fn from(action: T) -> Self {
+        Self::Act(action.into())
+    }
+}

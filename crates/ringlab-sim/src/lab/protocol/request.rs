@@ -1,0 +1,109 @@
+//! The messages of a request and the versions of a key.
+
+use ringlab::ring::NodeId;
+use ringlab::time::Instant;
+use serde::{Deserialize, Serialize};
+
+use crate::engine::protocol::Condition;
+
+/// The messages of a user request, for a sequence diagram.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Sequence {
+    /// The [`Trace::id`](crate::engine::protocol::Trace::id) of the request.
+    pub id: u64,
+    /// The messages so far, in the order they were sent.
+    pub messages: Vec<SequenceMessage>,
+    /// The versions in the coordinator's latest reply. Several versions are siblings.
+    pub versions: Vec<KeyVersion>,
+}
+
+/// One arrow of a sequence diagram.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SequenceMessage {
+    /// The sender.
+    pub from: Party,
+    /// The recipient.
+    pub to: Party,
+    /// When it was sent.
+    pub sent: Instant,
+    /// What became of it.
+    pub delivery: Delivery,
+    /// Whether it answers an earlier message.
+    pub is_reply: bool,
+    /// A short description, such as `read` or `2 siblings`.
+    pub label: String,
+}
+
+/// A participant in a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Party {
+    /// The user's client.
+    Client,
+    /// The coordinator, a replica or a fallback.
+    Node(NodeId),
+}
+
+/// What became of a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Delivery {
+    /// It is on the network, or queued for a paused node.
+    InFlight,
+    /// The recipient received it at this time.
+    Arrived(Instant),
+    /// The network dropped it, or the recipient was down.
+    Lost,
+}
+
+/// One version of a key.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct KeyVersion {
+    /// The first 256 bytes of the value, or `None` for a tombstone.
+    pub value: Option<Vec<u8>>,
+    /// The full length of the value.
+    pub value_bytes: u64,
+    /// The write's unique id.
+    pub dot: VectorEntry,
+    /// The version vector of the writes that this one supersedes.
+    pub context: Vec<VectorEntry>,
+}
+
+/// An entry of a version vector. A node gets a new entry after a restart, so it can appear twice.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct VectorEntry {
+    /// The node that accepted the write, or `None` for the initial data.
+    pub node: Option<NodeId>,
+    /// That node's write counter.
+    pub counter: u64,
+}
+
+/// Every copy of a key.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct KeyReplicas {
+    /// The key.
+    pub key: Vec<u8>,
+    /// Its replicas in preference order, then the nodes that hold hints for it.
+    pub replicas: Vec<ReplicaVersions>,
+}
+
+/// One node's copy of a key.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ReplicaVersions {
+    /// The node.
+    pub node: NodeId,
+    /// Its actual condition.
+    pub condition: Condition,
+    /// Whether it holds the copy as a hint for another node.
+    pub is_hint: bool,
+    /// Whether another copy has a write that this one lacks.
+    pub is_stale: bool,
+    /// Its versions. Empty if it does not have the key.
+    pub versions: Vec<KeyVersion>,
+}

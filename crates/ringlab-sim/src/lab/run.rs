@@ -1,0 +1,234 @@
+//! Everything that simulated time changes. A clone of a [`Run`] is a checkpoint.
+
+mod activity;
+mod histogram;
+mod key_chooser;
+mod labels;
+mod metrics;
+mod node_log;
+mod tracer;
+mod traffic;
+
+use ringlab::store::protocol::message::Event;
+use ringlab::time::Instant;
+
+use self::activity::Activity;
+pub(super) use self::labels::{count, describe, shorten};
+use self::metrics::Metrics;
+pub(super) use self::metrics::Recording;
+pub(super) use self::node_log::Append;
+use self::node_log::NodeLogs;
+use self::tracer::Tracer;
+pub(super) use self::tracer::versions;
+use self::traffic::Traffic;
+use super::protocol::{Action, LabError, Marker, Workload};
+use crate::engine::Engine;
+use crate::engine::protocol::{Command, CommandError, Fault, Refusal, Subject};
+use crate::world::cluster::tap::{Packet, Payload, Tapped};
+use crate::world::network::{Degradation, Endpoint};
+
+/// An engine, its background traffic and the instruments that watch them.
+#[derive(Clone, Debug)]
+pub(super) struct Run {
+    pub(super) engine: Engine,
+    traffic: Traffic,
+    /// Kept here because a rebuild replaces the network.
+    pub(super) degradation: Degradation,
+    pub(super) metrics: Metrics,
+    pub(super) activity: Activity,
+    pub(super) logs: NodeLogs,
+    pub(super) tracer: Tracer,
+    /// A reusable buffer.
+    tapped: Vec<Tapped>,
+}
+
+/// The reason an action was rejected.
+#[derive(Debug)]
+pub(super) enum Rejection {
+    Engine(Refusal),
+    Lab(LabError),
+}
+
+impl Run {
+    pub(super) fn new(engine: Engine, workload: Workload, seed: u64) -> Self {
+        let mut run = Self {
+            traffic: Traffic::new(workload, engine.keyspace().clone(), seed),
+            engine,
+            degradation: Degradation::default(),
+            metrics: Metrics::default(),
+            activity: Activity::default(),
+            logs: NodeLogs::default(),
+            tracer: Tracer::default(),
+            tapped: Vec::new(),
+        };
+        run.observe();
+        run.finish_instant();
+        run
+    }
+
+    pub(super) const fn now(&self) -> Instant {
+        self.engine.now()
+    }
+
+    pub(super) const fn workload(&self) -> Workload {
+        self.traffic.workload()
+    }
+
+    /// Estimates the memory that dropping this copy would free.
+    pub(super) fn memory_bytes(&self) -> u64 {
+        self.engine.cluster().memory_bytes() + self.logs.memory_bytes()
+    }
+
+    /// Processes the next event and returns `true`. If none is due by `until`, advances the clock
+    /// to `until` and returns `false`.
+    pub(super) fn step(&mut self, until: Instant) -> bool {
+        let (request_at, sample_at) = (self.traffic.next_at(), self.metrics.next_at());
+        if !self.engine.step(until.min(request_at).min(sample_at)) {
+            if self.now() == sample_at {
+                self.metrics.close_interval(&self.engine);
+                self.engine.refresh_nodes();
+            } else if self.now() == request_at {
+                self.traffic.send_next(self.engine.cluster_mut());
+            } else {
+                return false;
+            }
+        }
+        self.observe();
+        true
+    }
+
+    /// Processes the remaining events of the current microsecond. Actions are taken only after
+    /// this, so their time alone determines their order among the events.
+    pub(super) fn finish_instant(&mut self) {
+        while self.step(self.now()) {}
+    }
+
+    /// Takes an action that has passed [`Action::check`].
+    pub(super) fn apply(&mut self, action: &Action) -> Result<(), Rejection> {
+        let (label, kind) = describe(action, &self.engine);
+        let result = self.dispatch(action);
+        if let (Ok(()), Some(kind)) = (&result, kind) {
+            self.metrics.mark(Marker {
+                at: self.now(),
+                kind,
+                label,
+            });
+        }
+        self.engine
+            .cluster_mut()
+            .network_mut()
+            .degrade(self.degradation.clone());
+        self.observe();
+        self.finish_instant();
+        result.map_err(Rejection::Engine)
+    }
+
+    /// Drops what the next frame would animate or report as news.
+    pub(super) fn discard_output(&mut self) {
+        self.engine.discard_output();
+        self.activity.take_samples();
+    }
+
+    fn dispatch(&mut self, action: &Action) -> Result<(), Refusal> {
+        match *action {
+            Action::Command(ref command) => self.command(command)?,
+            Action::Workload(workload) => {
+                self.traffic.set_workload(workload, self.now());
+                self.activity.reset_served();
+            }
+            Action::PacketLoss(percent) => self.degradation.loss_percent = percent,
+            Action::Delay(ms) => self.degradation.delay_ms = ms,
+            Action::Slow(node, ms) => {
+                let refusal = |reason| Refusal {
+                    subject: Subject::Fault,
+                    reason,
+                };
+                self.engine.check_target(node).map_err(refusal)?;
+                self.degradation.slow.insert(node, ms);
+                self.degradation.slow.retain(|_, ms| *ms > 0);
+            }
+        }
+        Ok(())
+    }
+
+    fn command(&mut self, command: &Command) -> Result<(), Refusal> {
+        let rebuilds = self.engine.rebuilds();
+        self.engine.execute(command.clone())?;
+        if self.engine.rebuilds() != rebuilds {
+            self.traffic.abandon_requests();
+            (self.logs, self.tracer) = Default::default();
+            // A later node may reuse the id of one that the rebuild removed.
+            let cluster = self.engine.cluster();
+            self.degradation
+                .slow
+                .retain(|&node, _| cluster.node(node).is_some());
+        }
+        match command {
+            Command::Fault(Fault::Heal) | Command::Open(_) => {
+                self.degradation = Degradation::default()
+            }
+            Command::Fault(Fault::Wipe(node)) => self.logs.retain(|other| other != *node),
+            Command::Request(..) => self.tracer = Tracer::new(self.engine.trace()),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Passes the latest activity to the traffic and the instruments.
+    fn observe(&mut self) {
+        let now = self.now();
+        self.engine.cluster_mut().take_tapped(&mut self.tapped);
+        self.tracer.observe(&self.tapped, &self.engine);
+        for tapped in self.tapped.drain(..) {
+            match tapped {
+                Tapped::Sent(Packet {
+                    from: Endpoint::Node(from),
+                    to: Endpoint::Node(to),
+                    payload: Payload::Message(message),
+                    ..
+                }) => {
+                    self.metrics.count_message(&message);
+                    self.activity.record_message(from, to, &message);
+                }
+                Tapped::Sent(_) => {}
+                Tapped::Completed(id, outcome) => {
+                    if let Some((request, latency)) =
+                        self.traffic
+                            .handle_reply(id, outcome, self.engine.cluster_mut())
+                    {
+                        self.metrics.count_request(request.ok, latency);
+                        self.activity.record_request(request);
+                    }
+                }
+                Tapped::Appended(node, record) => self.logs.record_append(node, now, record),
+                Tapped::Event(_, Event::BatchConfirmed { load, .. }) => {
+                    self.metrics.count_moved(load.bytes)
+                }
+                Tapped::Event(_, Event::ChangeEnded { .. }) => {
+                    self.logs
+                        .retain(|node| self.engine.cluster().node(node).is_some());
+                }
+                Tapped::Event(node, event) => self.logs.record_event(node, now, event),
+            }
+        }
+    }
+}
+
+impl Rejection {
+    /// Returns whether the action can be left out of the log. A failed restart touches the disk.
+    pub(super) const fn had_no_effect(&self) -> bool {
+        !matches!(
+            self,
+            Self::Engine(Refusal {
+                reason: CommandError::CannotRestart(..),
+                ..
+            })
+        )
+    }
+}
+
+impl From<LabError> for Rejection {
+    fn from(error: LabError) -> Self {
+        Self::Lab(error)
+    }
+}

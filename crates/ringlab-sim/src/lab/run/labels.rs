@@ -1,0 +1,135 @@
+//! Short descriptions of actions, for markers, branches and buttons.
+
+use ringlab::ring::NodeId;
+
+use crate::engine::Engine;
+use crate::engine::protocol::{Command, Fault, NewNode, Request};
+use crate::lab::protocol::{Action, MarkerKind, Skew, Workload};
+
+/// Maximum number of characters of a key or value in a label.
+const CHARS_MAX: usize = 32;
+
+/// Describes an action that is about to be taken, and says how the time axis marks it, if at all.
+pub(crate) fn describe(action: &Action, engine: &Engine) -> (String, Option<MarkerKind>) {
+    use MarkerKind::{Change, Fault, Recovery};
+    let (label, kind) = match action {
+        Action::Command(command @ Command::Request(..)) => {
+            return (command_label(command, engine), None);
+        }
+        Action::Command(Command::Fault(fault)) => describe_fault(fault, engine),
+        Action::Command(command) => (command_label(command, engine), Change),
+        Action::Workload(workload) => (workload_label(*workload), MarkerKind::Workload),
+        Action::Slow(node, 0) => (format!("Stop slowing {}", engine.name_of(*node)), Recovery),
+        Action::Slow(node, ms) => (format!("Slow {} by {ms} ms", engine.name_of(*node)), Fault),
+        Action::PacketLoss(0) => ("End packet loss".to_owned(), Recovery),
+        Action::PacketLoss(percent) => (format!("Drop {percent}% of packets"), Fault),
+        Action::Delay(0) => ("End network delay".to_owned(), Recovery),
+        Action::Delay(ms) => (format!("Delay packets by {ms} ms"), Fault),
+    };
+    (label, Some(kind))
+}
+
+fn describe_fault(fault: &Fault, engine: &Engine) -> (String, MarkerKind) {
+    let on = |verb, nodes: &[NodeId]| format!("{verb} {}", names(nodes, engine));
+    match *fault {
+        Fault::Crash(node) => (on("Crash", &[node]), MarkerKind::Fault),
+        Fault::Pause(node) => (on("Pause", &[node]), MarkerKind::Fault),
+        Fault::Wipe(node) => (on("Wipe", &[node]), MarkerKind::Fault),
+        Fault::Restart(node) => (on("Restart", &[node]), MarkerKind::Recovery),
+        Fault::Resume(node) => (on("Resume", &[node]), MarkerKind::Recovery),
+        Fault::Partition(ref nodes) if !nodes.is_empty() => {
+            (on("Partition", nodes), MarkerKind::Fault)
+        }
+        Fault::Partition(_) => ("End the partition".to_owned(), MarkerKind::Recovery),
+        Fault::Heal => ("Heal all faults".to_owned(), MarkerKind::Recovery),
+    }
+}
+
+fn command_label(command: &Command, engine: &Engine) -> String {
+    match command {
+        Command::Open(spec) => format!(
+            "Open a cluster of {}",
+            count(spec.nodes.len() as u64, "node")
+        ),
+        Command::Add(nodes) => match &nodes[..] {
+            [
+                NewNode {
+                    name: Some(name), ..
+                },
+            ] => format!("Add {name}"),
+            _ => format!("Add {}", count(nodes.len() as u64, "node")),
+        },
+        Command::Remove(nodes) => format!("Remove {}", names(nodes, engine)),
+        Command::Replace(nodes) => format!("Replace {}", names(nodes, engine)),
+        Command::Reweight(node, weight) => {
+            format!("Reweight {} to {weight}", engine.name_of(*node))
+        }
+        Command::Rezone(node, zone) => format!("Move {} to zone {zone}", engine.name_of(*node)),
+        Command::Set(values) => match values[..] {
+            [(setting, value)] => format!(
+                "Set {} to {}",
+                setting.row().name,
+                setting.row().unit.text(value)
+            ),
+            _ => format!("Change {} settings", values.len()),
+        },
+        Command::VirtualNodes(number) => format!("Use {}", count((*number).into(), "virtual node")),
+        Command::Request(_, Request::Get { key }) => format!("Get {}", shorten(key)),
+        Command::Request(_, Request::Put { key, .. }) => format!("Put {}", shorten(key)),
+        Command::Request(_, Request::Delete { key }) => format!("Delete {}", shorten(key)),
+        Command::Fault(fault) => describe_fault(fault, engine).0,
+        Command::Inspect(_) => "Inspect".to_owned(),
+        Command::Settle => "Settle".to_owned(),
+        Command::Undo => "Undo".to_owned(),
+        Command::Redo => "Redo".to_owned(),
+    }
+}
+
+fn workload_label(
+    Workload {
+        rate,
+        write_percent,
+        skew,
+    }: Workload,
+) -> String {
+    if rate == 0 {
+        return "Stop traffic".to_owned();
+    }
+    let skew = match skew {
+        Skew::Dataset => String::new(),
+        Skew::Uniform => ", uniform".to_owned(),
+        Skew::Zipf(exponent) => format!(", Zipf {}", f64::from(exponent) / 1e3),
+        Skew::HotKey(percent) => format!(", {percent}% on one key"),
+    };
+    format!(
+        "{}/s, {write_percent}% writes{skew}",
+        count(rate.into(), "request")
+    )
+}
+
+fn names(nodes: &[NodeId], engine: &Engine) -> String {
+    match *nodes {
+        [node] => engine.name_of(node),
+        _ => count(nodes.len() as u64, "node"),
+    }
+}
+
+/// Formats a number with a noun that has a regular plural.
+pub(crate) fn count(number: u64, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
+/// Returns the start of a key or value as one line of printable text.
+pub(crate) fn shorten(bytes: &[u8]) -> String {
+    let text = String::from_utf8_lossy(bytes);
+    let mut chars = text.chars().map(|c| {
+        if c.is_control() {
+            char::REPLACEMENT_CHARACTER
+        } else {
+            c
+        }
+    });
+    let mut short: String = chars.by_ref().take(CHARS_MAX).collect();
+    short.extend(chars.next().map(|_| '…'));
+    short
+}

@@ -1,0 +1,115 @@
+//! The last few events, appends and anti-entropy exchanges of every node.
+
+use std::collections::VecDeque;
+
+use ringlab::ring::NodeId;
+use ringlab::sorted::SortedMap;
+use ringlab::store::model::pair::Key;
+use ringlab::store::protocol::message::{Event, ExchangeEnd, Record};
+use ringlab::time::Instant;
+
+use super::activity::push_bounded;
+use crate::lab::protocol::Exchange;
+
+/// Maximum length of each list of a node.
+const ENTRIES_MAX: usize = 16;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct NodeLogs(SortedMap<NodeId, NodeLog>);
+
+/// One node's entries, oldest first. They are put into words only when someone looks.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct NodeLog {
+    pub(crate) events: VecDeque<(Instant, Event)>,
+    pub(crate) appends: VecDeque<(Instant, Append)>,
+    pub(crate) exchanges: VecDeque<Exchange>,
+}
+
+/// A [`Record`] without its values, which would otherwise stay in memory.
+#[derive(Clone, Debug)]
+pub(crate) enum Append {
+    Write { key: Key, values: u64 },
+    Hint(Key, NodeId),
+    HintRemoved(Key, NodeId),
+    Purged(u64),
+    Repaired(u64),
+    Received(u64),
+    LayoutStep(u64),
+    Released(u64),
+}
+
+impl NodeLogs {
+    pub(crate) fn get(&self, node: NodeId) -> Option<&NodeLog> {
+        self.0.get(&node)
+    }
+
+    pub(super) fn retain(&mut self, keep: impl Fn(NodeId) -> bool) {
+        self.0.retain(|&node, _| keep(node));
+    }
+
+    /// Returns the size that the logs have when they are full.
+    pub(super) fn memory_bytes(&self) -> u64 {
+        (self.0.len() * ENTRIES_MAX * size_of::<(Event, Append, Exchange)>()) as u64
+    }
+
+    pub(super) fn record_append(&mut self, node: NodeId, at: Instant, record: Record) {
+        let append = match record {
+            Record::Cell(key, record) => Append::Write {
+                key,
+                values: record.values().count() as u64,
+            },
+            Record::Hint((key, target), _) => Append::Hint(key, target),
+            Record::HintGone((key, target)) => Append::HintRemoved(key, target),
+            Record::Forgotten(records) => Append::Purged(records.len() as u64),
+            Record::Cells(records) => Append::Repaired(records.len() as u64),
+            Record::Batch(batch) => Append::Received(batch.load.keys),
+            Record::Step(stage) => Append::LayoutStep(stage.version),
+            Record::Released(version) => Append::Released(version),
+        };
+        push_bounded(&mut self.of(node).appends, (at, append), ENTRIES_MAX);
+    }
+
+    pub(super) fn record_event(&mut self, node: NodeId, at: Instant, event: Event) {
+        match event {
+            Event::ExchangeEnded {
+                with, end, tally, ..
+            } => {
+                let exchange = Exchange {
+                    at,
+                    peer: with,
+                    completed: end == ExchangeEnd::Done,
+                    digests: tally.digests,
+                    differing: tally.differing,
+                    received: tally.received,
+                    sent: tally.sent,
+                };
+                push_bounded(&mut self.of(node).exchanges, exchange, ENTRIES_MAX);
+                if exchange.completed {
+                    let mirrored = Exchange {
+                        peer: node,
+                        received: tally.sent,
+                        sent: tally.received,
+                        ..exchange
+                    };
+                    push_bounded(&mut self.of(with).exchanges, mirrored, ENTRIES_MAX);
+                }
+            }
+            Event::Suspected { .. }
+            | Event::Down { .. }
+            | Event::Cleared { .. }
+            | Event::State(_)
+            | Event::SettingsAdopted { .. }
+            | Event::Released { .. }
+            | Event::HintGone { hints: 0, .. }
+            | Event::HintKept { hints: 1, .. }
+            | Event::HintsExpired { .. }
+            | Event::Damaged { .. }
+            | Event::Whole => push_bounded(&mut self.of(node).events, (at, event), ENTRIES_MAX),
+            _ => {}
+        }
+    }
+
+    fn of(&mut self, node: NodeId) -> &mut NodeLog {
+        self.0.entry_near(node, node.index()).or_default()
+    }
+}

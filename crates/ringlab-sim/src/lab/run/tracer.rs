@@ -1,0 +1,182 @@
+//! Follows the messages of the latest user request across the network.
+
+use ringlab::ring::NodeId;
+use ringlab::store::model::version::{Dot, Siblings, Version};
+use ringlab::store::protocol::message::{Event, Message, Outcome, RequestId, RequestKind};
+use ringlab::time::Instant;
+
+use super::labels::shorten;
+use crate::engine::protocol::Trace;
+use crate::engine::{COORDINATOR, Engine};
+use crate::lab::protocol::{Delivery, KeyVersion, Party, Sequence, SequenceMessage, VectorEntry};
+use crate::world::cluster::tap::{Packet, Payload, Tapped};
+use crate::world::network::Endpoint;
+
+const VALUE_BYTES_SHOWN: usize = 256;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Tracer {
+    sequence: Option<Sequence>,
+    /// The index and arrival time of each message that has not been delivered.
+    in_flight: Vec<(usize, Instant)>,
+}
+
+impl Tracer {
+    pub(super) fn new(trace: Option<&Trace>) -> Self {
+        let sequence = trace.map(|trace| Sequence {
+            id: trace.id,
+            ..Sequence::default()
+        });
+        Self {
+            sequence,
+            in_flight: Vec::new(),
+        }
+    }
+
+    pub(crate) const fn sequence(&self) -> Option<&Sequence> {
+        self.sequence.as_ref()
+    }
+
+    /// Takes in the activity that one event caused.
+    pub(super) fn observe(&mut self, tapped: &[Tapped], engine: &Engine) {
+        let Some(sequence) = &mut self.sequence else {
+            return;
+        };
+        self.in_flight.retain(|&(index, arrives)| {
+            let message = &mut sequence.messages[index];
+            message.delivery = delivery(message.to, arrives, engine);
+            message.delivery == Delivery::InFlight
+        });
+        for entry in tapped {
+            if let Tapped::Sent(packet) = entry
+                && request_of(&packet.payload, tapped).is_some_and(|id| id.number == sequence.id)
+            {
+                self.in_flight
+                    .extend(packet.arrives.map(|at| (sequence.messages.len(), at)));
+                sequence.messages.push(to_message(packet, engine));
+                if let Payload::Reply(_, Outcome::Values(answer) | Outcome::Stored(answer)) =
+                    &packet.payload
+                {
+                    sequence.versions = versions(&answer.siblings);
+                }
+            }
+        }
+    }
+}
+
+/// Lists a record's versions with their dots and version vectors.
+pub(crate) fn versions(record: &Siblings) -> Vec<KeyVersion> {
+    let entry = |dot: Dot| VectorEntry {
+        node: (dot.actor != Dot::PRELOADED.actor).then_some(dot.actor.node),
+        counter: dot.counter,
+    };
+    let convert = |version: &Version| {
+        let value = version.value.as_ref().map(|value| value.bytes());
+        KeyVersion {
+            value: value.map(|value| value[..value.len().min(VALUE_BYTES_SHOWN)].to_vec()),
+            value_bytes: value.map_or(0, |value| value.len() as u64),
+            dot: entry(version.dot),
+            context: version.context.dots().map(entry).collect(),
+        }
+    };
+    record.versions().iter().map(convert).collect()
+}
+
+fn delivery(to: Party, arrives: Instant, engine: &Engine) -> Delivery {
+    match to {
+        _ if engine.now() < arrives => Delivery::InFlight,
+        Party::Node(node) if !engine.cluster().is_up(node) => Delivery::Lost,
+        Party::Node(node) if engine.cluster().is_paused(node) => Delivery::InFlight,
+        _ => Delivery::Arrived(engine.now()),
+    }
+}
+
+fn request_of(payload: &Payload, tapped: &[Tapped]) -> Option<RequestId> {
+    match payload {
+        Payload::Request(request, _)
+        | Payload::Reply(request, _)
+        | Payload::Message(
+            Message::Read { request, .. }
+            | Message::ReadReply { request, .. }
+            | Message::Write { request, .. }
+            | Message::Written { request, .. }
+            | Message::Replicate { request, .. }
+            | Message::Replicated { request }
+            | Message::Declined { request }
+            | Message::OtherLife { request, .. }
+            | Message::TooManySiblings { request, .. },
+        ) => Some(*request),
+        // A repair does not name its request, but the event that accompanies it does.
+        Payload::Message(Message::Repair { .. }) => tapped.iter().find_map(|entry| match entry {
+            Tapped::Event(_, Event::Repaired { request, .. }) => Some(*request),
+            _ => None,
+        }),
+        Payload::Message(_) => None,
+    }
+}
+
+fn to_message(packet: &Packet, engine: &Engine) -> SequenceMessage {
+    let party = |endpoint| match endpoint {
+        Endpoint::Node(node) => Party::Node(node),
+        Endpoint::Clients => Party::Client,
+    };
+    let (label, is_reply) = match &packet.payload {
+        Payload::Request(_, RequestKind::Get) => ("get".to_owned(), false),
+        Payload::Request(_, RequestKind::Put) => ("put".to_owned(), false),
+        Payload::Request(_, RequestKind::Delete) => ("delete".to_owned(), false),
+        Payload::Reply(_, outcome) => (outcome_label(outcome), true),
+        Payload::Message(message) => (
+            message_label(message, engine),
+            packet.to == Endpoint::Node(COORDINATOR),
+        ),
+    };
+    SequenceMessage {
+        from: party(packet.from),
+        to: party(packet.to),
+        sent: engine.now(),
+        delivery: packet
+            .arrives
+            .map_or(Delivery::Lost, |_| Delivery::InFlight),
+        is_reply,
+        label,
+    }
+}
+
+fn message_label(message: &Message, engine: &Engine) -> String {
+    let or_fallback = |plain: &str, fallback: &str, replica: &Option<NodeId>| match replica {
+        Some(replica) => format!("{fallback} for {}", engine.name_of(*replica)),
+        None => plain.to_owned(),
+    };
+    match message {
+        Message::Read { place, .. } => or_fallback("read", "read", place),
+        Message::Write { place, .. } => or_fallback("write", "hint", place),
+        Message::Replicate { place, .. } => or_fallback("replicate", "hint", place),
+        Message::ReadReply { siblings, .. } => record_label(siblings),
+        Message::Written { .. } | Message::Replicated { .. } => "stored".to_owned(),
+        Message::Repair { .. } => "read repair".to_owned(),
+        Message::OtherLife { .. } => "restarted, resend".to_owned(),
+        Message::TooManySiblings { .. } => "too many siblings".to_owned(),
+        _ => "declined".to_owned(),
+    }
+}
+
+fn outcome_label(outcome: &Outcome) -> String {
+    match outcome {
+        Outcome::Stored(_) => "stored".to_owned(),
+        Outcome::Values(answer) => record_label(&answer.siblings),
+        Outcome::QuorumUnreachable {
+            needed, answered, ..
+        } => format!("failed: {answered} of {needed} replies"),
+        Outcome::Refused(_) => "refused".to_owned(),
+        Outcome::NoAnswer => "timed out".to_owned(),
+    }
+}
+
+fn record_label(record: &Siblings) -> String {
+    match record.values().collect::<Vec<_>>()[..] {
+        [] if record.is_empty() => "not found".to_owned(),
+        [] => "deleted".to_owned(),
+        [value] => format!("\"{}\"", shorten(value.bytes())),
+        ref values => format!("{} siblings", values.len()),
+    }
+}

@@ -1,0 +1,90 @@
+//! Encoding and validation of links.
+
+#[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+use wasm_bindgen_test::wasm_bindgen_test as test;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use miniz_oxide::deflate::compress_to_vec_zlib;
+
+use super::*;
+
+fn decode_json(json: &str) -> Result<Link, LinkError> {
+    let packed = URL_SAFE_NO_PAD.encode(compress_to_vec_zlib(json.as_bytes(), 1));
+    Link::from_fragment(&format!("v3.{packed}"))
+}
+
+fn example() -> Link {
+    let actions = vec![
+        TimedAction::new(at(1), Action::Delay(5)),
+        TimedAction::new(at(2), Command::Undo),
+    ];
+    Link {
+        view: "learn/quorums".into(),
+        paused: true,
+        actions,
+        at: at(3),
+        ..Link::fresh(u64::MAX)
+    }
+}
+
+#[test]
+fn a_truncated_or_altered_link_never_opens_as_another_run() {
+    let fragment = example().to_fragment().unwrap();
+    assert_eq!(Link::from_fragment(&fragment), Ok(example()));
+    for index in 3..fragment.len() {
+        assert_eq!(
+            Link::from_fragment(&fragment[..index]),
+            Err(LinkError::Broken)
+        );
+        let altered = format!("{}A{}", &fragment[..index], &fragment[index + 1..]);
+        assert!(
+            Link::from_fragment(&altered)
+                .ok()
+                .is_none_or(|link| link == example())
+        );
+    }
+}
+
+#[test]
+fn invalid_contents_are_explained() {
+    let json = serde_json::to_string(&example()).unwrap();
+    for (valid, invalid, message) in [
+        (
+            r#""rate":50"#,
+            r#""rate":10001"#,
+            "the request rate is 10001",
+        ),
+        (r#""Dataset""#, r#"{"Zipf":0}"#, "Zipf exponent"),
+        (r#""Delay":5"#, r#""Delay":2001"#, "action 1 of the link"),
+        ("2000000", "999", "action 2 of the link"),
+        ("2000000", "3000001", "action 2 of the link"),
+        ("Undo", "Settle", "cannot be replayed"),
+        ("3000000", "3000000000000000", "the time in microseconds"),
+        ("node-2", "node-1", "two nodes are named node-1"),
+        ("node-2", "", "missing or changed"),
+        (r#""BucketCount":64"#, r#""BucketCount":63"#, "63"),
+        ("quorums", &"q".repeat(128), "the length of the view"),
+    ] {
+        let error = decode_json(&json.replace(valid, invalid))
+            .unwrap_err()
+            .to_string();
+        assert!(error.contains(message), "{invalid}: {error}");
+    }
+    assert_eq!(
+        Link::from_fragment("v4.AA"),
+        Err(LinkError::Version("v4".into()))
+    );
+}
+
+#[test]
+fn oversized_links_are_neither_read_nor_written() {
+    assert_eq!(
+        Link::from_fragment(&"v3.".repeat(30_000)),
+        Err(LinkError::TooLong)
+    );
+    assert_eq!(decode_json(&" ".repeat(5 << 20)), Err(LinkError::TooLong));
+    let mut link = example();
+    link.actions[0].action = put(User::Ada, "cart", &"z".repeat(1 << 20)).into();
+    assert_eq!(link.to_fragment(), Err(LinkError::TooLong));
+}

@@ -1,0 +1,200 @@
+//! Stepping, seeking, branching and the limits on memory.
+
+#[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+use wasm_bindgen_test::wasm_bindgen_test as test;
+
+use super::*;
+
+#[test]
+fn acting_in_the_past_starts_a_branch_and_keeps_the_original() {
+    let mut lab = lab(10);
+    let original = lab.wait(25);
+    lab.control(Control::Seek(at(12)));
+    let branched = lab.then(Fault::Crash(NodeId(3)), 10);
+    let label = "Crash node-3".to_owned();
+    assert_eq!(
+        branched.branches[1],
+        BranchInfo {
+            id: 2,
+            label,
+            start: at(12),
+            end: at(22)
+        }
+    );
+    assert_eq!(
+        lab.frame(&Watch {
+            overlay: Some(1),
+            ..Watch::default()
+        })
+        .overlay,
+        original.series
+    );
+
+    for expected in [original, branched] {
+        let frame = lab.then(Control::Switch(expected.branch), 0);
+        assert_eq!(frame.snapshot.history, expected.snapshot.history);
+        assert_eq!(frame.series, expected.series);
+    }
+}
+
+#[test]
+fn playing_from_the_past_repeats_the_actions_and_keeps_the_charts() {
+    let mut lab = lab(10);
+    lab.wait(2);
+    let end = lab.then(add_node(), 2);
+    let rewound = lab.then(Control::Seek(at(1)), 0);
+    assert_eq!(
+        (rewound.health.nodes, rewound.end, rewound.series),
+        (8, at(4), end.series)
+    );
+    assert_eq!(lab.wait(3).snapshot.history, end.snapshot.history);
+}
+
+#[test]
+fn rejected_controls_leave_no_trace() {
+    let mut lab = lab(10);
+    lab.wait(2);
+    lab.control(Control::Seek(at(1)));
+    lab.control(Fault::Crash(NodeId(99)));
+    lab.control(Action::Slow(NodeId(0), 5));
+    lab.control(Action::PacketLoss(101));
+    let frame = lab.then(Control::Switch(5), 0);
+    assert_eq!(frame.snapshot.refusals.len(), 2);
+    assert_eq!(
+        frame.errors[0].to_string(),
+        "the packet loss in percent is 101; it must be from 0 to 100"
+    );
+    assert_eq!(frame.errors[1], LabError::NoSuchBranch(5));
+    assert_eq!((frame.branches.len(), lab.link().actions.len()), (1, 0));
+}
+
+#[test]
+fn a_seek_reports_progress_and_can_be_cancelled() {
+    let mut lab = lab(10);
+    lab.control(Control::Seek(at(1_000)));
+    let [first, second] = [(); 2].map(|()| {
+        lab.poll(Poll::default(), || false)
+            .seeking
+            .unwrap()
+            .fraction
+    });
+    assert!(0.0 < first && first < second && second < 0.01);
+    let now = lab.engine().now();
+    let frame = lab.then(Control::CancelSeek, 0);
+    assert_eq!((frame.seeking, frame.snapshot.now), (None, now));
+}
+
+#[test]
+fn a_step_delivers_one_message() {
+    let mut lab = lab(0);
+    let sent = lab.then(get(User::Ada, "key-1"), 0).sequence.unwrap();
+    assert_eq!(sent.messages[0].delivery, Delivery::InFlight);
+    let stepped = lab.then(Control::Step, 0);
+    assert_eq!(
+        stepped.sequence.unwrap().messages[0].delivery,
+        Delivery::Arrived(stepped.snapshot.now)
+    );
+}
+
+#[test]
+fn a_long_run_has_bounded_series_and_evenly_thinned_checkpoints() {
+    let mut lab = open(start(1, &[(Setting::Gossip, 0), (Setting::AntiEntropy, 0)]));
+    let frame = lab.wait(3_600);
+    assert_eq!(frame.total(|sample| sample.ok), 3_600);
+    let samples = frame.series.unwrap().samples;
+    assert_eq!(
+        (samples.len(), samples[0].start, samples[300].start),
+        (600, at(0), at(3_300))
+    );
+    assert!(samples.is_sorted_by(|a, b| a.start + a.length == b.start));
+
+    let mut starts = Vec::new();
+    for target in (0..360).rev().map(|tens| at(10 * tens + 9)) {
+        lab.control(Control::Seek(target));
+        assert!(target - lab.engine().now() < 120 * SECOND, "{target:?}");
+        starts.push(lab.engine().now());
+    }
+    starts.dedup();
+    assert!(starts.len() <= 65);
+}
+
+#[test]
+fn a_ninth_branch_replaces_the_least_recently_visited() {
+    let mut lab = lab(0);
+    lab.wait(2);
+    for delay in 1..=8 {
+        lab.control(Control::Switch(1));
+        lab.control(Control::Seek(at(1)));
+        lab.then(Action::Delay(delay), 0);
+    }
+    assert!(
+        lab.wait(0)
+            .branches
+            .iter()
+            .map(|branch| branch.id)
+            .eq([1, 3, 4, 5, 6, 7, 8, 9])
+    );
+}
+
+#[test]
+fn a_full_log_is_cleared_without_losing_the_cluster() {
+    let mut lab = lab(0);
+    lab.then(add_node(), 1);
+    lab.then(put(User::Ada, "cart", "tea"), 1);
+    for _ in 2..ACTIONS_MAX {
+        lab.control(Action::Delay(0));
+    }
+    assert_eq!(lab.then(Action::Delay(1), 0).errors, [LabError::LogFull]);
+    let spec = lab.spec();
+    lab.control(Control::ClearHistory);
+    assert_eq!(lab.then(Action::Delay(1), 0).impairments.delay_ms, 1);
+    assert_eq!(lab.link().spec, *spec);
+}
+
+#[test]
+fn loading_keys_can_be_undone_and_redone() {
+    let mut lab = lab(10);
+    let before = lab.then(add_node(), 3);
+    lab.load(
+        KeySource::Own {
+            label: "empty".into(),
+            keys: 0,
+        },
+        keyspace(0),
+    );
+    let loaded = lab.wait(1);
+    assert_eq!(
+        (loaded.health.nodes, loaded.health.keys, loaded.end),
+        (9, 0, at(1))
+    );
+    assert_eq!(loaded.snapshot.undo, Some(UndoAction::Load));
+    assert_eq!(lab.then(Command::Undo, 0).series, before.series);
+    assert_eq!(lab.then(Command::Redo, 0).series, loaded.series);
+}
+
+#[test]
+fn large_sections_are_sent_only_when_they_change() {
+    let mut lab = lab(10);
+    lab.wait(2);
+    let mut seen = lab.then(add_node(), 12).snapshot.revisions;
+    let mut sections_at = |seconds| {
+        lab.control(Control::Seek(at(seconds)));
+        let frame = lab.poll(
+            Poll {
+                seen,
+                ..Poll::default()
+            },
+            || true,
+        );
+        seen = frame.snapshot.revisions;
+        (
+            frame.ownership.map(|ring| ring.points.len()),
+            frame.series.is_some(),
+        )
+    };
+    assert_eq!(sections_at(14), (None, false));
+    assert_eq!(sections_at(15), (None, true));
+    assert_eq!(sections_at(11), (None, false));
+    assert_eq!(sections_at(1).0, Some(64));
+    assert_eq!(sections_at(11).0, Some(72));
+}

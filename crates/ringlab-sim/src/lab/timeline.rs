@@ -1,0 +1,204 @@
+//! Branching logs of actions, and the position within them.
+//!
+//! Time never runs backwards in a [`Run`]. Rewinding restores a copy of an earlier one and replays
+//! the log from there.
+
+mod branch;
+mod checkpoints;
+
+use std::rc::Rc;
+use std::sync::Arc;
+
+use ringlab::keyspace::Keyspace;
+use ringlab::time::Instant;
+
+pub(super) use self::branch::Branch;
+use self::branch::Position;
+use self::checkpoints::Checkpoints;
+use super::protocol::{Action, BranchId, LabError, Link, TIME_MAX, TimedAction};
+use super::run::{Rejection, Run, describe};
+use crate::engine::Engine;
+use crate::engine::protocol::{ClusterSpec, CommandError};
+
+const BRANCHES_MAX: usize = 8;
+/// Number of events between checks of the caller's time budget.
+const EVENTS_PER_TIME_CHECK: u32 = 32;
+
+#[derive(Debug)]
+pub(super) struct Timeline {
+    /// The state at the current time.
+    pub(super) run: Run,
+    /// The number of the branch's actions that `run` has taken.
+    applied: usize,
+    branch: Branch,
+    /// The other branches, least recently visited first.
+    others: Vec<Branch>,
+    last_id: BranchId,
+    spec: ClusterSpec,
+    /// The state before any action, from which every position can be reached.
+    origin: Run,
+    checkpoints: Checkpoints,
+}
+
+impl Timeline {
+    /// Creates a timeline at time zero, with the link's actions ahead of it.
+    pub(super) fn new(link: Link, keyspace: Arc<Keyspace>) -> Result<Self, CommandError> {
+        let engine = Engine::new(link.spec.clone(), keyspace)?;
+        let run = Run::new(engine, link.workload, link.spec.seed);
+        let branch = Branch::original(link.actions, link.at);
+        Ok(Self {
+            origin: run.clone(),
+            run,
+            applied: 0,
+            last_id: branch.info.id,
+            branch,
+            others: Vec::new(),
+            spec: link.spec,
+            checkpoints: Checkpoints::default(),
+        })
+    }
+
+    pub(super) const fn now(&self) -> Instant {
+        self.run.now()
+    }
+
+    pub(super) const fn branch(&self) -> &Branch {
+        &self.branch
+    }
+
+    pub(super) fn branches(&self) -> impl Iterator<Item = &Branch> {
+        self.others.iter().chain([&self.branch])
+    }
+
+    pub(super) fn is_in_past(&self) -> bool {
+        self.now() < self.branch.info.end || self.next_action().is_some()
+    }
+
+    pub(super) fn link(&self) -> Link {
+        let actions = self.branch.actions()[..self.applied].iter();
+        Link {
+            workload: self.origin.workload(),
+            actions: actions.map(|action| TimedAction::clone(action)).collect(),
+            at: self.now(),
+            ..Link::new(self.spec.clone())
+        }
+    }
+
+    /// Takes an action and records it, on a new branch if the current one continues past now.
+    pub(super) fn act(&mut self, action: Action) -> Result<(), Rejection> {
+        action.check()?;
+        self.branch.check_room(self.applied, &action)?;
+        let (label, _) = describe(&action, &self.run.engine);
+        let result = self.run.apply(&action);
+        if result.as_ref().is_err_and(Rejection::had_no_effect) {
+            return result;
+        }
+        if self.is_in_past() {
+            self.last_id += 1;
+            self.enter(self.branch.fork(self.last_id, label, &self.position()));
+        }
+        self.branch.push(TimedAction::new(self.now(), action));
+        self.applied += 1;
+        self.branch.extend_to(&self.run, self.applied);
+        result
+    }
+
+    /// Runs until `until` or until `is_done` holds, replaying the recorded actions on the way.
+    /// Returns `false` if `has_time` stopped it first. Every call makes some progress.
+    pub(super) fn advance(
+        &mut self,
+        until: Instant,
+        has_time: &mut dyn FnMut() -> bool,
+        is_done: impl Fn(&Run) -> bool,
+    ) -> bool {
+        let until = until.min(TIME_MAX);
+        let mut may_continue = true;
+        let is_reached = loop {
+            let due = self
+                .next_action()
+                .filter(|next| next.at <= self.now())
+                .cloned();
+            if due.is_none() && (self.now() >= until || is_done(&self.run)) {
+                break true;
+            }
+            if !may_continue {
+                break false;
+            }
+            if let Some(due) = due {
+                // A rejection was reported when the action was first taken.
+                let _ = self.run.apply(&due.action);
+                self.applied += 1;
+            } else {
+                self.run_slice(until, &is_done);
+            }
+            may_continue = has_time();
+        };
+        self.branch.extend_to(&self.run, self.applied);
+        is_reached
+    }
+
+    /// Processes a few events, without passing the next action or checkpoint.
+    fn run_slice(&mut self, until: Instant, is_done: impl Fn(&Run) -> bool) {
+        let checkpoint_at = checkpoints::next_after(self.now());
+        let action_at = self.next_action().map_or(until, |next| next.at);
+        let limit = until.min(checkpoint_at).min(action_at);
+        for _ in 0..EVENTS_PER_TIME_CHECK {
+            if !self.run.step(limit) || is_done(&self.run) {
+                break;
+            }
+        }
+        self.run.finish_instant();
+        if self.now() == checkpoint_at {
+            self.checkpoints
+                .save(self.position(), &self.run, &self.branch, &self.others);
+        }
+    }
+
+    /// Moves to the saved state from which `target` is quickest to reach, if that is not here.
+    pub(super) fn jump_towards(&mut self, target: Instant) {
+        let saved = self.checkpoints.latest(&self.branch, target);
+        if self.now() > target || saved.is_some_and(|(run, _)| run.now() > self.now()) {
+            self.restore(target);
+        }
+    }
+
+    /// Moves to a saved state on another branch, and returns the end of that branch.
+    pub(super) fn switch(&mut self, id: BranchId) -> Result<Instant, LabError> {
+        if id != self.branch.info.id {
+            let index = self.others.iter().position(|branch| branch.info.id == id);
+            let branch = self.others.remove(index.ok_or(LabError::NoSuchBranch(id))?);
+            self.enter(branch);
+        }
+        self.restore(self.branch.info.end);
+        Ok(self.branch.info.end)
+    }
+
+    /// Frees memory at the cost of slower seeks.
+    pub(super) fn drop_checkpoints(&mut self) {
+        self.checkpoints = Checkpoints::default();
+    }
+
+    fn restore(&mut self, target: Instant) {
+        let saved = self.checkpoints.latest(&self.branch, target);
+        let (run, applied) = saved.unwrap_or((&self.origin, 0));
+        let mut run = run.clone();
+        run.engine.continue_snapshots_of(&self.run.engine);
+        (self.run, self.applied) = (run, applied);
+    }
+
+    fn enter(&mut self, branch: Branch) {
+        self.others
+            .push(std::mem::replace(&mut self.branch, branch));
+        if self.others.len() == BRANCHES_MAX {
+            self.others.remove(0);
+        }
+    }
+
+    fn next_action(&self) -> Option<&Rc<TimedAction>> {
+        self.branch.actions().get(self.applied)
+    }
+
+    fn position(&self) -> Position {
+        self.branch.position(self.now(), self.applied)
+    }
+}

@@ -1,0 +1,160 @@
+//! Builds frames. Nothing here affects the history.
+
+mod health;
+mod key;
+mod merkle;
+mod node;
+
+use ringlab::ring::movement::primary_moves;
+use ringlab::ring::{NodeId, TokenRange};
+
+use self::health::HealthCache;
+use self::merkle::MerkleCache;
+use super::protocol::{BranchId, Frame, Impairments, KeyWindow, Ownership, Series, Watch};
+use super::run::{Recording, Run};
+use super::timeline::{Branch, Timeline};
+use crate::engine::protocol::{Condition, Revisions};
+use crate::engine::{COORDINATOR, Engine};
+use crate::world::cluster::Node;
+
+const WINDOW_KEYS_MAX: usize = 64;
+
+/// What earlier frames contained, and results that are too slow to compute for every frame.
+#[derive(Debug, Default)]
+pub(super) struct View {
+    series: SentSeries,
+    overlay: SentSeries,
+    health: HealthCache,
+    merkle: MerkleCache,
+    window: Option<KeyWindow>,
+}
+
+/// The series that the caller already has.
+#[derive(Debug, Default)]
+struct SentSeries(Option<(BranchId, Recording)>);
+
+impl View {
+    pub(super) fn frame(
+        &mut self,
+        timeline: &mut Timeline,
+        seen: Revisions,
+        watch: &Watch,
+    ) -> Frame {
+        let snapshot = timeline.run.engine.snapshot(seen);
+        let (requests, messages) = timeline.run.activity.take_samples();
+        // Every cached result depends on the spec, which a caller that starts afresh also lacks.
+        if snapshot.situation.is_some() {
+            *self = Self::default();
+        }
+        let (run, engine) = (&timeline.run, &timeline.run.engine);
+        let mut branches: Vec<_> = timeline
+            .branches()
+            .map(|branch| branch.info.clone())
+            .collect();
+        branches.sort_by_key(|branch| branch.id);
+        let overlay = timeline
+            .branches()
+            .find(|branch| Some(branch.info.id) == watch.overlay);
+        let mut node = watch.node.and_then(|node| node::details(run, node));
+        if let Some(details) = node.as_mut().filter(|_| watch.merkle) {
+            details.merkle = self.merkle.differences(engine, details.node);
+        }
+        Frame {
+            end: timeline.branch().info.end,
+            branch: timeline.branch().info.id,
+            branches,
+            seeking: None,
+            workload: run.workload(),
+            impairments: impairments(run),
+            health: self.health.summarize(run),
+            blockers: health::blockers(run, snapshot.transfer.as_ref()),
+            requests,
+            messages,
+            served: members(engine)
+                .map(|node| (node, run.activity.served_by(node)))
+                .collect(),
+            ownership: snapshot.ring.is_some().then(|| ownership(engine)),
+            series: self.series.update(Some(timeline.branch())),
+            overlay: self.overlay.update(overlay),
+            sequence: run.tracer.sequence().cloned(),
+            node,
+            key: watch
+                .key
+                .as_ref()
+                .and_then(|key| key::replicas(engine, key)),
+            window: watch.window.map(|range| self.window(engine, range)),
+            errors: Vec::new(),
+            snapshot,
+        }
+    }
+
+    fn window(&mut self, engine: &Engine, range: TokenRange) -> KeyWindow {
+        self.window.take_if(|window| window.range != range);
+        let window = self.window.get_or_insert_with(|| KeyWindow {
+            range,
+            total_keys: engine.load_in(range).keys,
+            keys: engine.keys_in(range, WINDOW_KEYS_MAX),
+        });
+        window.clone()
+    }
+}
+
+impl SentSeries {
+    /// Returns the branch's series, unless the previous call returned the same.
+    fn update(&mut self, branch: Option<&Branch>) -> Option<Series> {
+        let sent = self.0.take();
+        let Branch {
+            info, recording, ..
+        } = branch?;
+        self.0 = Some((info.id, recording.clone()));
+        let is_known = sent.is_some_and(|(id, sent)| id == info.id && sent.is_same(recording));
+        (!is_known).then(|| recording.to_series(info.id))
+    }
+}
+
+fn ownership(engine: &Engine) -> Ownership {
+    let (before, ring) = engine.rings();
+    let moves = before
+        .into_iter()
+        .flat_map(|before| primary_moves(before, ring));
+    Ownership {
+        points: ring.points().collect(),
+        changed: moves
+            .map(|moved| (moved.range, moved.from, moved.to))
+            .collect(),
+    }
+}
+
+fn impairments(run: &Run) -> Impairments {
+    let slow = run.degradation.slow.iter().map(|(&node, &ms)| (node, ms));
+    Impairments {
+        loss_percent: run.degradation.loss_percent,
+        delay_ms: run.degradation.delay_ms,
+        slow: slow
+            .filter(|&(node, _)| run.engine.cluster().node(node).is_some())
+            .collect(),
+    }
+}
+
+/// Iterates over all nodes but the coordinator, in id order.
+fn members(engine: &Engine) -> impl Iterator<Item = NodeId> {
+    engine
+        .cluster()
+        .nodes()
+        .map(Node::id)
+        .filter(|&id| id != COORDINATOR)
+}
+
+/// Returns a node unless its disk has been wiped, which leaves its last state meaningless.
+fn intact(engine: &Engine, id: NodeId) -> Option<&Node> {
+    engine
+        .cluster()
+        .node(id)
+        .filter(|_| engine.condition(id) != Condition::Wiped)
+}
+
+/// Iterates over the nodes that hold hints.
+fn hint_holders(engine: &Engine) -> impl Iterator<Item = &Node> {
+    let holders = engine.cluster().nodes().filter(|node| node.hints() > 0);
+    holders.filter_map(|node| intact(engine, node.id()))
+}

@@ -1,0 +1,79 @@
+//! A passive record of cluster activity, for metrics and visualization.
+//!
+//! Unlike observations, it says when each message arrives and leaves the event stream alone.
+
+use ringlab::ring::NodeId;
+use ringlab::store::protocol::message::{Event, Message, Outcome, Record, RequestId, RequestKind};
+use ringlab::time::Instant;
+
+use super::{Cluster, Input, ScheduledEvent};
+use crate::world::network::Endpoint;
+
+/// One entry of the record.
+#[derive(Clone, Debug)]
+pub(crate) enum Tapped {
+    Sent(Packet),
+    /// The reply to a direct request reached its client.
+    Completed(RequestId, Outcome),
+    Appended(NodeId, Record),
+    Event(NodeId, Event),
+}
+
+/// Something that was handed to the network.
+#[derive(Clone, Debug)]
+pub(crate) struct Packet {
+    pub(crate) from: Endpoint,
+    pub(crate) to: Endpoint,
+    /// `None` if the network drops it.
+    pub(crate) arrives: Option<Instant>,
+    pub(crate) payload: Payload,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Payload {
+    Request(RequestId, RequestKind),
+    Reply(RequestId, Outcome),
+    Message(Message),
+}
+
+impl Cluster {
+    /// Replaces the contents of `buffer` with the activity since the last call. The first call
+    /// starts the recording.
+    pub(crate) fn take_tapped(&mut self, buffer: &mut Vec<Tapped>) {
+        buffer.clear();
+        std::mem::swap(self.tapped.get_or_insert_default(), buffer);
+    }
+
+    pub(super) fn tap(&mut self, entry: impl FnOnce() -> Tapped) {
+        if let Some(tapped) = &mut self.tapped {
+            tapped.push(entry());
+        }
+    }
+
+    pub(super) fn tap_packet(
+        &mut self,
+        (from, to): (Endpoint, Endpoint),
+        arrives: Option<Instant>,
+        event: &ScheduledEvent,
+    ) {
+        let Some(tapped) = &mut self.tapped else {
+            return;
+        };
+        let payload = match event {
+            ScheduledEvent::Input(_, Input::Message { message, .. }) => {
+                Payload::Message(message.clone())
+            }
+            ScheduledEvent::Input(_, Input::Request { id, command, .. }) => {
+                Payload::Request(*id, command.kind())
+            }
+            ScheduledEvent::Reply { id, outcome } => Payload::Reply(*id, outcome.clone()),
+            _ => return,
+        };
+        tapped.push(Tapped::Sent(Packet {
+            from,
+            to,
+            arrives,
+            payload,
+        }));
+    }
+}

@@ -1,0 +1,30 @@
+//! Steady packet loss and fixed delays between nodes.
+
+use std::time::Duration;
+
+use ringlab::ring::NodeId;
+use ringlab::sorted::SortedMap;
+
+use crate::world::random::SimRng;
+
+/// How much worse than normal the links between nodes are. The default changes nothing.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Degradation {
+    pub(crate) loss_percent: u32,
+    pub(crate) delay_ms: u32,
+    /// A further delay in milliseconds for messages to or from these nodes.
+    pub(crate) slow: SortedMap<NodeId, u32>,
+}
+
+impl Degradation {
+    /// Returns the additional delay of a message, or `None` if it is lost.
+    pub(super) fn sample(&self, from: NodeId, to: NodeId, rng: &mut SimRng) -> Option<Duration> {
+        if self.loss_percent > 0 && rng.up_to(99) < self.loss_percent {
+            return None;
+        }
+        let slow = |node| self.slow.get(&node).copied().unwrap_or(0);
+        Some(Duration::from_millis(
+            (self.delay_ms + slow(from) + slow(to)).into(),
+        ))
+    }
+}
