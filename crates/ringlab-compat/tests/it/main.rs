@@ -7,6 +7,7 @@ mod corruption;
 mod directories;
 mod exports;
 mod identity;
+mod links;
 mod recovery;
 mod released_paths;
 mod storage;

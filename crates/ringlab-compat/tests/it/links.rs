@@ -1,0 +1,59 @@
+//! Links of every version open in a lab.
+
+use ringlab::ring::NodeId;
+use ringlab::time::Instant;
+use ringlab_sim::dataset::loading::Loader;
+use ringlab_sim::engine::protocol::{ClusterSpec, Condition, KeySource};
+use ringlab_sim::lab::Lab;
+use ringlab_sim::lab::protocol::{Link, Skew, Watch, Workload};
+
+#[test]
+fn v1_and_v2_links_open_as_the_same_cluster_without_traffic() {
+    for fragment in [
+        include_str!("../../fixtures/fad1435/link.txt"),
+        include_str!("../../fixtures/1719b52/link.txt"),
+    ] {
+        let link = Link::from_fragment(fragment.trim_end()).unwrap();
+        assert_eq!((link.workload.rate, link.at), (0, Instant::ZERO));
+        assert_eq!(
+            Ok(link.spec),
+            ClusterSpec::from_fragment(fragment.trim_end())
+        );
+    }
+}
+
+#[test]
+fn v3_link_replays_every_kind_of_action() {
+    let link =
+        Link::from_fragment(include_str!("../../fixtures/link-v3/link.txt").trim_end()).unwrap();
+    assert_eq!(
+        (&*link.view, link.paused, link.spec.seed),
+        ("learn/quorums", true, u64::MAX)
+    );
+    let KeySource::Generated(dataset) = link.spec.keys else {
+        panic!("the fixture uses generated keys");
+    };
+    let mut lab = Lab::open(link, Loader::generate(dataset).unwrap().finish().keyspace).unwrap();
+    let frame = lab.frame(&Watch::default());
+
+    assert_eq!(frame.snapshot.now, Instant(30_000_000));
+    assert_eq!(frame.series.unwrap().markers.len(), 24);
+    assert_eq!(frame.workload, Workload::new(30, 40, Skew::Zipf(900)));
+    assert_eq!(frame.health.down, [(NodeId(3), Condition::Crashed)]);
+    let network = frame.impairments;
+    assert_eq!(
+        (network.loss_percent, network.delay_ms, network.slow),
+        (5, 10, vec![(NodeId(1), 80)])
+    );
+    let spec = lab.spec();
+    assert!(
+        spec.nodes
+            .iter()
+            .map(|node| node.id.0)
+            .eq([1, 2, 3, 4, 5, 6, 9, 10])
+    );
+    assert!(
+        spec.writes
+            .contains(&(b"cart"[..].into(), Some(b"coffee"[..].into())))
+    );
+}
