@@ -7,6 +7,8 @@ mod node;
 mod settings;
 mod backup;
 mod valkey;
+#[cfg(feature = "dashboard")]
+mod dashboard;
 mod client;
 mod output;
 

@@ -115,6 +115,8 @@ impl Serve {
         config.admin_token = access.admin_token;
         config.tls = tls.map(|(cert, key)| Tls::new(cert, key));
         config.allowed_hosts = access.allow_host;
+        #[cfg(feature = "dashboard")]
+        config.dashboard.extend(crate::dashboard::files());
         config.connections_max = limits.max_connections;
         config.buffer_bytes_max = limits.max_buffer_bytes;
         config.client_timeout = Duration::from_secs(limits.client_timeout);

@@ -2,6 +2,8 @@
 
 pub(crate) mod envelope;
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 
@@ -21,6 +23,9 @@ pub(crate) trait Backend: Send + Sync {
     /// Scans a bounded part of the store, so a page may be empty without being the last.
     fn scan<'a>(&'a self, scan: &'a Scan) -> BoxFuture<'a, ApiResult<Page>>;
 
+    /// Returns about `limit` keys from all over the store, or every key if there are no more.
+    fn sample(&self, limit: u64) -> BoxFuture<'_, ApiResult<KeySizes>>;
+
     /// Returns whether a key can hold several concurrent values.
     fn keeps_siblings(&self) -> bool;
 
@@ -29,6 +34,9 @@ pub(crate) trait Backend: Send + Sync {
     /// Checks that every key can be read and written.
     fn check_ready(&self) -> ApiResult<()>;
 }
+
+/// Keys and their sizes in bytes.
+pub(crate) type KeySizes = BTreeMap<Vec<u8>, u64>;
 
 /// A value with its content type, which is empty if the writer gave none.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -9,6 +9,7 @@ mod supervisor;
 mod view;
 mod keys;
 mod scan;
+mod overview;
 mod admin;
 mod membership;
 mod plan;
@@ -27,6 +28,7 @@ use tokio::sync::{Mutex, Semaphore};
 
 use self::data_dir::DataDir;
 pub(crate) use self::membership::ChangeOptions;
+pub(crate) use self::overview::RingOverview;
 pub(crate) use self::plan::{Edit, NewNode, NodeUpdate, Plan, Progress};
 pub(crate) use self::settings::{SettingList, explain_setting, parse_setting};
 pub(crate) use self::status::{NodeCondition, NodeStatus, Status};

@@ -1,5 +1,6 @@
 //! The server's options.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
@@ -35,6 +36,8 @@ pub struct Config {
     pub tls: Option<Tls>,
     /// Names besides loopback that the `Host` header may hold when there is no `token`.
     pub allowed_hosts: Vec<String>,
+    /// The files of a built dashboard, by relative path, to serve under `/ui`.
+    pub dashboard: BTreeMap<String, &'static [u8]>,
     /// Maximum number of open connections, capped at half the process's limit on open files.
     pub connections_max: usize,
     /// Maximum total size of the request and response bodies held in memory. A single record that
@@ -78,6 +81,7 @@ impl Default for Config {
             admin_token: None,
             tls: None,
             allowed_hosts: Vec::new(),
+            dashboard: BTreeMap::new(),
             connections_max: 1024,
             buffer_bytes_max: 128 << 20,
             client_timeout: Duration::from_secs(10),

@@ -5,6 +5,8 @@ mod keys;
 mod classic;
 mod admin;
 mod backup;
+mod overview;
+mod dashboard;
 mod health;
 mod metrics;
 mod openapi;
@@ -12,6 +14,7 @@ mod body;
 mod encoding;
 mod query;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -36,6 +39,7 @@ struct App {
     backend: Arc<dyn Backend>,
     /// For administration and metrics. Keys are reached only through `backend`.
     store: Store,
+    dashboard: BTreeMap<String, &'static [u8]>,
     access: Access,
     buffers: Buffers,
     metrics: RequestMetrics,
@@ -51,6 +55,8 @@ pub(crate) fn router(config: &Config, store: Store) -> Router {
         .merge(classic::routes())
         .merge(admin::routes())
         .merge(backup::routes())
+        .merge(overview::routes())
+        .merge(dashboard::routes())
         .merge(health::routes())
         .merge(metrics::routes())
         .merge(openapi::routes())
@@ -58,6 +64,7 @@ pub(crate) fn router(config: &Config, store: Store) -> Router {
     let app = Arc::new(App {
         backend: store.backend(),
         store,
+        dashboard: config.dashboard.clone(),
         access: Access::new(config),
         buffers: Buffers::new(config),
         metrics: RequestMetrics::new(),

@@ -9,6 +9,7 @@ mod monitor;
 mod connections;
 mod keys;
 mod scan;
+mod overview;
 mod survey;
 
 use std::sync::Arc;
@@ -20,6 +21,7 @@ use self::connections::Connections;
 use self::endpoint::Endpoint;
 pub use self::endpoint::Options;
 use self::monitor::Monitor;
+pub(crate) use self::overview::SlotOverview;
 pub use self::survey::Survey;
 pub(crate) use self::topology::Topology;
 use crate::Error;

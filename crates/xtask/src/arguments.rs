@@ -25,6 +25,8 @@ pub(crate) enum Task {
     Fuzz { rest: Vec<OsString> },
     /// Compare the public API with an earlier revision.
     Semver { rest: Vec<OsString> },
+    /// Build the release archive.
+    Dist,
     /// Install the tools that the test steps need.
     Setup,
 }
@@ -57,11 +59,8 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Task, Failure> {
         "semver" => Ok(Task::Semver {
             rest: rest(&mut parser)?,
         }),
-        "setup" => match parser.next().map_err(usage)? {
-            None => Ok(Task::Setup),
-            Some(Arg::Short('h') | Arg::Long("help")) => Ok(Task::Help),
-            Some(other) => Err(usage(other.unexpected())),
-        },
+        "dist" => without_options(parser, Task::Dist),
+        "setup" => without_options(parser, Task::Setup),
         "test" => parse_test(parser, Vec::new()),
         other => parse_test(parser, vec![step(other)?]),
     }
@@ -91,6 +90,7 @@ Usage: cargo xtask TASK
   sim --check FILE        Check an exported history
   fuzz [TARGET...]        Fuzz the parsers; --minutes M sets the time per target
   semver [REVISION]       Check the public Rust API against the last release, or REVISION
+  dist                    Build an archive in target/dist/ whose binary embeds the dashboard
   setup                   Install the tools that the steps need
 
 Steps:
@@ -122,6 +122,14 @@ fn parse_test(mut parser: Parser, mut steps: Vec<&'static Step>) -> Result<Task,
         ));
     }
     Ok(Task::Check { steps })
+}
+
+fn without_options(mut parser: Parser, task: Task) -> Result<Task, Failure> {
+    match parser.next().map_err(usage)? {
+        None => Ok(task),
+        Some(Arg::Short('h') | Arg::Long("help")) => Ok(Task::Help),
+        Some(other) => Err(usage(other.unexpected())),
+    }
 }
 
 fn step(name: &str) -> Result<&'static Step, Failure> {

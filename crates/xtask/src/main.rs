@@ -6,6 +6,7 @@ mod bench;
 mod browser;
 mod checkout;
 mod checks;
+mod dist;
 mod fuzz;
 mod node;
 mod process;
@@ -36,6 +37,7 @@ fn main() -> ExitCode {
         Ok(Task::Sim { rest }) => sim::run(&checkout, &rest),
         Ok(Task::Fuzz { rest }) => fuzz::run(&checkout, &rest),
         Ok(Task::Semver { rest }) => semver::run(&checkout, &rest).map(|()| true),
+        Ok(Task::Dist) => dist::build(&checkout).map(|_| true),
         Ok(Task::Setup) => checks::setup(&checkout).map(|()| true),
         Err(failure) => Err(failure),
     };

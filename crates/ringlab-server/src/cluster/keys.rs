@@ -20,7 +20,7 @@ use super::Cluster;
 use super::status::problem;
 use super::view::no_node;
 use crate::api_error::{ApiError, ApiResult, Code};
-use crate::backend::{Backend, Page, Quorum, Scan, Versions, Write, envelope};
+use crate::backend::{Backend, KeySizes, Page, Quorum, Scan, Versions, Write, envelope};
 use crate::driver::{Completion, Job, Operation, Report};
 
 /// Maximum number of requests in the nodes at once, which bounds the records they hold in memory.
@@ -75,6 +75,10 @@ impl Backend for Cluster {
 
     fn scan<'a>(&'a self, scan: &'a Scan) -> BoxFuture<'a, ApiResult<Page>> {
         Box::pin(self.scan_page(scan))
+    }
+
+    fn sample(&self, limit: u64) -> BoxFuture<'_, ApiResult<KeySizes>> {
+        Box::pin(self.sample_keys(limit))
     }
 
     fn keeps_siblings(&self) -> bool {

@@ -50,7 +50,7 @@ pub(crate) struct Plan {
     removed: Vec<u32>,
     /// Nodes that are removed without handing over their data.
     lost: Vec<u32>,
-    transfers: Vec<Transfer>,
+    pub(super) transfers: Vec<Transfer>,
     /// Keys to copy, counted once per copy.
     pub(super) keys_estimated: u64,
     /// The share of the ring in which a write may exist only on lost nodes.
@@ -58,7 +58,7 @@ pub(crate) struct Plan {
 }
 
 #[derive(Serialize, ToSchema)]
-struct Transfer {
+pub(super) struct Transfer {
     from: u32,
     to: u32,
     /// The share of the ring, from 0 to 1.

@@ -1,6 +1,6 @@
 //! Prometheus metrics. Node metrics are read at each scrape, so a removed node leaves no series.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use axum::extract::State;
 use axum::http::{Method, header};
@@ -11,6 +11,8 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
+use serde::Serialize;
+use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use super::{AppState, Routes};
@@ -70,6 +72,21 @@ struct NodeLabels {
 
 pub(super) struct RequestMetrics {
     durations: Family<RequestLabels, Histogram>,
+    started: Instant,
+    reads: Counter,
+    writes: Counter,
+    errors: Counter,
+}
+
+/// The requests for single keys that this process has answered.
+#[derive(Serialize, ToSchema)]
+pub(super) struct Traffic {
+    /// The time since the process started.
+    seconds: f64,
+    reads: u64,
+    writes: u64,
+    /// Reads and writes that got a 5xx status.
+    errors: u64,
 }
 
 impl RequestMetrics {
@@ -78,6 +95,10 @@ impl RequestMetrics {
         let histogram = || Histogram::new(exponential_buckets(0.000_125, 2.0, 18));
         Self {
             durations: Family::new_with_constructor(histogram),
+            started: Instant::now(),
+            reads: Counter::default(),
+            writes: Counter::default(),
+            errors: Counter::default(),
         }
     }
 
@@ -94,6 +115,30 @@ impl RequestMetrics {
         self.durations
             .get_or_create(&labels)
             .observe(elapsed.as_secs_f64());
+        self.count_traffic(method, route, status);
+    }
+
+    pub(super) fn traffic(&self) -> Traffic {
+        Traffic {
+            seconds: self.started.elapsed().as_secs_f64(),
+            reads: self.reads.get(),
+            writes: self.writes.get(),
+            errors: self.errors.get(),
+        }
+    }
+
+    fn count_traffic(&self, method: &str, route: &str, status: u16) {
+        let counter = match (method, route) {
+            _ if !route.ends_with("key}") => return,
+            // This classic route removes a node.
+            ("DELETE", "/coordinator/{key}") => return,
+            ("GET" | "HEAD", _) => &self.reads,
+            _ => &self.writes,
+        };
+        counter.inc();
+        if status >= 500 {
+            self.errors.inc();
+        }
     }
 }
 

@@ -7,7 +7,7 @@ use ringlab::store::model::pair::VALUE_BYTES_MAX;
 use super::Gateway;
 use super::connections::Access;
 use crate::api_error::{ApiResult, Code};
-use crate::backend::{Backend, Object, Page, Quorum, Scan, Versions, Write, envelope};
+use crate::backend::{Backend, KeySizes, Object, Page, Quorum, Scan, Versions, Write, envelope};
 
 /// The context of every read. A client that relies on siblings sends it back and gets an error,
 /// instead of silently overwriting a concurrent write.
@@ -49,6 +49,10 @@ impl Backend for Gateway {
             check_read_quorum(scan.quorum)?;
             self.scan_page(scan).await
         })
+    }
+
+    fn sample(&self, limit: u64) -> BoxFuture<'_, ApiResult<KeySizes>> {
+        Box::pin(self.sample_keys(limit))
     }
 
     fn keeps_siblings(&self) -> bool {

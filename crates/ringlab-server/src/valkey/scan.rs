@@ -117,7 +117,7 @@ pub(super) async fn check_unchanged(monitor: &Monitor, topology: &Topology) -> A
     Err(topology_changed())
 }
 
-fn check_ready(topology: &Topology) -> ApiResult<()> {
+pub(super) fn check_ready(topology: &Topology) -> ApiResult<()> {
     if topology.ready {
         return Ok(());
     }

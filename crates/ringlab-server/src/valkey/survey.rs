@@ -94,18 +94,11 @@ impl Survey {
         let count = (self.keys_per_second / BATCHES_PER_SECOND_MIN).clamp(1, BATCH_KEYS_MAX);
         let scan = cmd("SCAN").arg((self.cursor, "COUNT", count)).clone();
         let (cursor, keys): (u64, Vec<Vec<u8>>) = self.monitor.query(address, &scan).await?;
-        let mut commands = pipe();
-        for key in &keys {
-            commands.cmd("MEMORY").arg("USAGE").arg(key);
-        }
-        let sizes: Vec<Option<u64>> = self.monitor.query_all(address, &commands).await?;
         let examined = (keys.len() as u64).max(count.into());
         self.next_batch = started + Duration::from_secs(examined) / self.keys_per_second;
         self.cursor = cursor;
         self.node += usize::from(cursor == 0);
-        // A key without a size has expired or been deleted since the scan.
-        let sized = keys.into_iter().zip(sizes);
-        Ok(sized.filter_map(|(key, size)| Some((key, size?))).collect())
+        measure(&self.monitor, address, keys).await
     }
 
     async fn check_unchanged(&self) -> Result<(), Error> {
@@ -120,4 +113,19 @@ impl fmt::Debug for Survey {
             .field(&self.monitor.endpoint.seed)
             .finish()
     }
+}
+
+/// Returns the memory that each key uses, leaving out any that no longer exist.
+pub(super) async fn measure(
+    monitor: &Monitor,
+    address: &Address,
+    keys: Vec<Vec<u8>>,
+) -> RedisResult<Vec<(Vec<u8>, u64)>> {
+    let mut commands = pipe();
+    for key in &keys {
+        commands.cmd("MEMORY").arg("USAGE").arg(key);
+    }
+    let sizes: Vec<Option<u64>> = monitor.query_all(address, &commands).await?;
+    let sized = keys.into_iter().zip(sizes);
+    Ok(sized.filter_map(|(key, size)| Some((key, size?))).collect())
 }

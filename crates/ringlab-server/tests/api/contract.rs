@@ -1,6 +1,10 @@
 //! The behaviour that every backend shares.
 
+use std::collections::BTreeSet;
 use std::thread;
+
+use ringlab::placement::redis_slot;
+use ringlab::ring::hash::token;
 
 use crate::client::{Response, head};
 use crate::harness::TestServer;
@@ -29,6 +33,7 @@ pub(crate) fn check(server: &TestServer) {
         rejects_a_damaged_backup,
         a_prefix_is_not_a_pattern,
         a_backup_restores_every_key,
+        a_sample_covers_the_whole_key_space,
     ] {
         case(server);
         clear(server);
@@ -225,4 +230,26 @@ fn a_backup_restores_every_key(server: &TestServer) {
         server.get("%FF").assert(200).header("content-type"),
         Some("application/json")
     );
+}
+
+fn a_sample_covers_the_whole_key_space(server: &TestServer) {
+    let sample = |limit: u32| -> Vec<Vec<u8>> {
+        let sample = server
+            .call(&format!("GET /v1/admin/sample?limit={limit}"))
+            .assert(200)
+            .json();
+        let rows = sample["keys"].as_array().unwrap();
+        assert!(rows.iter().all(|row| row["bytes"].as_u64() >= Some(5)));
+        rows.iter()
+            .map(|row| row["key"].as_str().unwrap().into())
+            .collect()
+    };
+    assert!(sample(10).is_empty());
+    server.fill(400, "tea");
+    assert_eq!(sample(1000).len(), 400);
+    let keys = sample(100);
+    assert!((50..=100).contains(&keys.len()), "{}", keys.len());
+    let quarters = |of: fn(&Vec<u8>) -> u64| keys.iter().map(of).collect::<BTreeSet<_>>().len();
+    assert_eq!(quarters(|key| token(key).0 >> 62), 4);
+    assert_eq!(quarters(|key| u64::from(redis_slot(key) >> 12)), 4);
 }

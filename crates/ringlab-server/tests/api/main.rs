@@ -15,4 +15,5 @@ mod formats;
 mod access;
 mod limits;
 mod operations;
+mod dashboard;
 mod real_services;

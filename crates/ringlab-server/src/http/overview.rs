@@ -1,0 +1,98 @@
+//! The data behind the dashboard's Live view.
+
+use axum::Json;
+use axum::extract::State;
+use axum::http::Uri;
+use serde::Serialize;
+use tokio::time::{Duration, timeout};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use super::encoding::encode_key;
+use super::metrics::Traffic;
+use super::query::Query;
+use super::{AppState, Routes};
+use crate::api_error::{ApiResult, Code};
+use crate::cluster::RingOverview;
+use crate::store::{Store, StoreStatus};
+use crate::valkey::SlotOverview;
+
+const SAMPLE_KEYS: u32 = 5_000;
+const SAMPLE_KEYS_MAX: u32 = 10_000;
+const SAMPLE_TIME_MAX: Duration = Duration::from_secs(60);
+
+pub(super) fn routes() -> Routes {
+    Routes::default()
+        .routes(routes!(overview))
+        .routes(routes!(sample))
+}
+
+#[derive(Serialize, ToSchema)]
+struct Overview {
+    status: StoreStatus,
+    placement: Placement,
+    traffic: Traffic,
+}
+
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+enum Placement {
+    Ring(RingOverview),
+    Slots(SlotOverview),
+}
+
+#[derive(Serialize, ToSchema)]
+struct Sample {
+    /// The number of keys in the whole store.
+    estimated_keys: u64,
+    keys: Vec<SampledKey>,
+}
+
+#[derive(Serialize, ToSchema)]
+struct SampledKey {
+    /// Percent-encoded.
+    key: String,
+    /// The size of the key and its values. On Valkey, the memory that they use.
+    bytes: u64,
+}
+
+/// Show the status, placement, transfers and traffic
+#[utoipa::path(
+    get, path = "/v1/admin/overview", tag = "admin",
+    responses((status = 200, description = "The overview", body = Overview)),
+)]
+async fn overview(State(app): AppState) -> Json<Overview> {
+    let placement = match &app.store {
+        Store::Ringlab(cluster) => Placement::Ring(cluster.overview()),
+        Store::Valkey(gateway) => Placement::Slots(gateway.overview().await),
+    };
+    Json(Overview {
+        status: app.store.status(),
+        placement,
+        traffic: app.metrics.traffic(),
+    })
+}
+
+/// Sample keys from all over the store
+///
+/// A store with no more than `limit` keys is returned whole.
+#[utoipa::path(
+    get, path = "/v1/admin/sample", tag = "admin",
+    params(("limit" = Option<u32>, Query, description = "Roughly how many: 1 to 10000, default 5000")),
+    responses((status = 200, description = "The keys and their sizes", body = Sample)),
+)]
+async fn sample(State(app): AppState, uri: Uri) -> ApiResult<Json<Sample>> {
+    let limit = Query::parse(&uri, &["limit"])?.number("limit", 1..=SAMPLE_KEYS_MAX)?;
+    let sampling = app.backend.sample(limit.unwrap_or(SAMPLE_KEYS).into());
+    let sizes = timeout(SAMPLE_TIME_MAX, sampling)
+        .await
+        .map_err(|_| Code::Timeout.error("sampling took too long; lower the limit"))??;
+    let keys = sizes.into_iter().map(|(key, bytes)| SampledKey {
+        key: encode_key(&key),
+        bytes,
+    });
+    Ok(Json(Sample {
+        estimated_keys: app.backend.estimated_keys(),
+        keys: keys.collect(),
+    }))
+}

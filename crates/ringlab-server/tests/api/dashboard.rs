@@ -1,0 +1,54 @@
+//! `/ui` and the overview behind it.
+
+use serde_json::json;
+
+use crate::harness::TestServer;
+
+#[test]
+fn a_plain_build_says_how_to_get_the_dashboard() {
+    let server = TestServer::new(1);
+    for target in ["GET /ui", "GET /ui/"] {
+        assert!(server.call(target).text().contains("cargo xtask dist"));
+    }
+}
+
+#[test]
+fn the_files_need_no_token_but_the_data_does() {
+    let server = TestServer::with(1, |config| {
+        config.token = Some("secret".into());
+        config
+            .dashboard
+            .insert("index.html".into(), b"<head></head>");
+        config.dashboard.insert("a/b.wasm".into(), b"\0asm");
+    });
+    assert_eq!(server.call("GET /ui").header("location"), Some("ui/"));
+    assert!(
+        server
+            .call("GET /ui/")
+            .assert(200)
+            .text()
+            .contains("ringlab-live")
+    );
+    assert_eq!(
+        server.call("GET /ui/a/b.wasm").header("content-type"),
+        Some("application/wasm")
+    );
+    server.call("GET /ui/../v1/admin/overview").assert(404);
+    server.call("GET /v1/admin/overview").assert(401);
+}
+
+#[test]
+fn the_overview_counts_only_key_requests() {
+    let server = TestServer::new(3);
+    server.put("a", "tea").assert(204);
+    server.get("missing").assert(404);
+    server.call("GET /client/get/a").assert(200);
+    server.call("DELETE /coordinator/9").assert(500);
+    server.status();
+    let overview = server.call("GET /v1/admin/overview").json();
+    assert_eq!(
+        ["reads", "writes", "errors"].map(|name| &overview["traffic"][name]),
+        [2, 1, 0]
+    );
+    assert_eq!(overview["placement"]["ring"]["members"], json!([1, 2, 3]));
+}
