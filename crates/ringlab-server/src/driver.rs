@@ -174,13 +174,11 @@ impl Driver {
     }
 
     fn apply_effects(&mut self) {
-        let mut follow_ups = Vec::new();
+        let mut replies = Vec::new();
         for effect in self.effects.drain(..) {
             match effect {
                 Effect::Send { to, message } => self.outgoing.entry(to).or_default().push(message),
-                Effect::Reply { id, outcome } => {
-                    follow_ups.extend(self.requests.advance(id, outcome, &self.node));
-                }
+                Effect::Reply { id, outcome } => replies.push((id, outcome)),
                 Effect::SetTimer { id, at } => self.timers.set(id, at),
                 Effect::CancelTimer(id) => self.timers.cancel(id),
                 Effect::Sync => self.needs_sync = true,
@@ -188,8 +186,11 @@ impl Driver {
                 Effect::Append { .. } | Effect::Stored(_) => {}
             }
         }
-        for input in follow_ups {
-            self.handle(input);
+        // One at a time, so that each write's context covers the writes started before it.
+        for (id, outcome) in replies {
+            if let Some(next_leg) = self.requests.advance(id, outcome, &self.node) {
+                self.handle(next_leg);
+            }
         }
     }
 

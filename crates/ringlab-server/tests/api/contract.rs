@@ -78,12 +78,14 @@ fn keeps_the_content_type_but_prevents_rendering(server: &TestServer) {
 }
 
 fn racing_writes_without_a_context_leave_one_value(server: &TestServer) {
-    thread::scope(|scope| {
-        for writer in 0..16 {
-            scope.spawn(move || server.put("hot", [writer]).assert(204));
-        }
-    });
-    server.get("hot").assert(200);
+    for _ in 0..20 {
+        thread::scope(|scope| {
+            for writer in 0..16 {
+                scope.spawn(move || server.put("hot", [writer]).assert(204));
+            }
+        });
+        server.get("hot").assert(200);
+    }
 }
 
 fn rejects_invalid_requests_without_writing(server: &TestServer) {
