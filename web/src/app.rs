@@ -1,131 +1,100 @@
-//! The root component. It owns the engine state and the view state and passes both to the panels.
+//! The root component. It owns the engine state and the view state and passes both to the views.
 
-pub mod header;
+mod header;
+mod keyboard;
+mod link;
 mod navigation;
-pub mod shortcuts;
+mod shortcuts;
 pub mod stopped;
 
 use std::rc::Rc;
 
-use ringlab_sim::engine::protocol::{Command, NodeRow, NodeState, WAITING_MAX};
-use wasm_bindgen::JsCast;
-use web_sys::{HtmlElement, MouseEvent, window};
-use yew::{
-    Callback, ContextProvider, Html, component, html, use_effect_with, use_memo, use_reducer,
-};
+use yew::prelude::*;
 
+use self::header::Header;
+use self::keyboard::use_shortcuts;
+use self::link::AddressBar;
 use self::navigation::ViewSlot;
-use crate::app::header::Header;
-use crate::app::shortcuts::Shortcuts;
-use crate::app::stopped::Stopped;
+use self::shortcuts::Shortcuts;
+use self::stopped::Stopped;
 use crate::engine::EngineHandle;
+use crate::engine::pace::Playback;
 use crate::engine::state::{CommandCount, EngineState, EngineUpdate};
-use crate::hooks::{
-    Dispatch, LinkMapper, Notice, use_dropped_file, use_focus_recovery, use_preferences,
-    use_shortcuts, use_url_sync,
-};
-use crate::hooks::{Shared, initial_route};
-use crate::panels::inspect::Inspect;
-use crate::panels::ring::{Ring, inspect_request};
-use crate::ui::route::View;
-use crate::ui::state::{Action, Focus, ViewState};
-use crate::ui::text as ui_text;
-use crate::views::cluster::faults::Faults;
-use crate::views::cluster::nodes::model::row_of;
-use crate::views::cluster::nodes::{Nodes, TABLE_ID};
-use crate::views::cluster::request::Request;
-use crate::views::cluster::settings::Settings;
-use crate::views::cluster::verdict::Verdict;
-use crate::views::keys::KeyPicker;
-use crate::views::{compare::CompareView, learn::LearnView, plan::PlanView};
+use crate::hooks::{Dispatch, Shared, use_dropped_file, use_focus_recovery, use_preferences};
+use crate::ui::dom::focus;
+use crate::ui::route::{Route, View};
+use crate::ui::state::{Action, Panel, ViewState};
+use crate::views::cluster::{ClusterView, FrameProps, PANEL_ID};
+use crate::views::compare::CompareView;
+use crate::views::learn::LearnView;
+use crate::views::plan::PlanView;
 
-/// Starts the worker, installs the page-wide hooks and renders the dashboard.
+/// Starts the worker and renders the dashboard, or the reason that the worker stopped.
 #[component]
 pub fn App() -> Html {
     let state = use_reducer(EngineState::default);
-    let view = use_reducer(|| ViewState {
-        route: initial_route(),
-        ..ViewState::default()
-    });
     let updates = state.dispatcher();
     let engine = use_memo((), move |()| {
-        let sender = updates.clone();
-        let engine = EngineHandle::start(Callback::from(move |update| sender.dispatch(update)));
-        engine
-            .map_err(|error| updates.dispatch(EngineUpdate::Stopped(format!("{error:?}"))))
-            .ok()
+        EngineHandle::start(Callback::from(move |update: EngineUpdate| {
+            updates.dispatch(update)
+        }))
     });
-    let engine = engine.as_ref().as_ref();
+    match (&*engine, &state.stopped) {
+        (Err(error), _) => html! { <Stopped reason={format!("{error:?}")} /> },
+        (_, Some(reason)) => html! { <Stopped reason={reason.to_string()} /> },
+        (Ok(engine), None) => {
+            html! { <Dashboard engine={engine.clone()} state={Rc::new((*state).clone())} /> }
+        }
+    }
+}
+
+#[derive(Properties)]
+struct Props {
+    engine: EngineHandle,
+    state: Rc<EngineState>,
+}
+
+impl PartialEq for Props {
+    fn eq(&self, other: &Self) -> bool {
+        Rc::ptr_eq(&self.state, &other.state)
+    }
+}
+
+/// Installs the page-wide hooks and provides the contexts.
+#[component]
+fn Dashboard(Props { engine, state }: &Props) -> Html {
+    let view = use_reducer(|| ViewState {
+        route: Route::parse(&link::fragment()).unwrap_or_default(),
+        ..ViewState::default()
+    });
     use_preferences(&view);
     use_focus_recovery();
     use_shortcuts(engine, &view);
-    let (notice, link_mapper) =
-        use_url_sync(engine, &state.spec, state.load_count, state.redo.is_some());
-    let dispatch: Dispatch = view.dispatcher();
     let is_dragging = use_dropped_file({
-        let engine = engine.cloned();
+        let (engine, dispatch) = (engine.clone(), view.dispatcher());
         Callback::from(move |file| {
-            if let Some(engine) = &engine {
-                engine.load_file(&file);
-            }
+            dispatch.dispatch(Action::Panel(Panel::Keys));
+            engine.load_file(&file);
         })
     });
-    use_effect_with((engine.cloned(), view.pace), |(engine, pace)| {
-        if let Some(engine) = engine {
-            engine.set_pace(*pace);
-        }
-    });
-    use_effect_with(
-        (engine.cloned(), view.focus, state.generation),
-        |(engine, focus, generation)| {
-            if let Some(engine) = engine.as_ref().filter(|_| *generation > 0) {
-                engine.send(Command::Inspect(inspect_request(*focus)));
-            }
-        },
-    );
-    use_effect_with(
-        (state.nodes.clone(), view.selected(), dispatch.clone()),
-        |(nodes, selected, dispatch)| {
-            let is_present = |row: &NodeRow| row.state != NodeState::Removed;
-            let is_removed = |node| {
-                let table = nodes.get();
-                table.is_some_and(|table| !row_of(table, node).is_some_and(is_present))
-            };
-            if selected.is_some_and(is_removed) {
-                dispatch.dispatch(Action::Focus(Focus::Ring));
-            }
-        },
-    );
-    let (Some(engine), None) = (engine.cloned(), &state.stopped) else {
-        let reason = state.stopped.as_deref().unwrap_or_default().to_owned();
-        return html! { <Stopped {reason} /> };
+    let playback = Playback {
+        paused: view.playback.paused || view.route.view != View::Cluster,
+        ..view.playback
     };
-    let skip = Callback::from(|event: MouseEvent| {
-        // The URL fragment holds the cluster spec, and following the link would overwrite it.
-        event.prevent_default();
-        let page = window().and_then(|page| page.document());
-        let table = page.and_then(|page| page.get_element_by_id(TABLE_ID));
-        if let Some(table) = table.and_then(|table| table.dyn_into::<HtmlElement>().ok()) {
-            // Cannot fail: the table is focusable.
-            let _ = table.focus();
-        }
+    use_effect_with((engine.clone(), playback), |(engine, playback)| {
+        engine.set_playback(*playback)
     });
-    let dismiss = Callback::from({
-        let notice = notice.clone();
-        move |_| notice.set(None)
-    });
+    let props = FrameProps {
+        state: state.clone(),
+        view: Rc::new((*view).clone()),
+    };
     html! {
-        <ContextProvider<EngineHandle> context={engine}>
-            <ContextProvider<Dispatch> context={dispatch}>
-                <a class="skip" href={format!("#{TABLE_ID}")} onclick={skip}>{ ui_text::SKIP }</a>
-                if let Some(Notice::Link(text) | Notice::Keys(text) | Notice::Ring(text)) = &*notice {
-                    <div class="notice bad" role="alert">
-                        <span>{ text }</span>
-                        <button class="button quiet" onclick={dismiss}>{ ui_text::CLOSE }</button>
-                    </div>
-                }
+        <ContextProvider<EngineHandle> context={engine.clone()}>
+            <ContextProvider<Dispatch> context={view.dispatcher()}>
                 <ContextProvider<CommandCount> context={state.sent}>
-                    <ContextProvider<Rc<Shared>> context={shared(&state, &view)}>{ main_layout(&state, &view, &link_mapper) }</ContextProvider<Rc<Shared>>>
+                    <ContextProvider<Rc<Shared>> context={shared(state, &view)}>
+                        <Page ..props />
+                    </ContextProvider<Rc<Shared>>>
                 </ContextProvider<CommandCount>>
                 <Shortcuts is_open={view.shortcuts_open} letters_off={view.letters_off} />
                 if is_dragging {
@@ -136,103 +105,28 @@ pub fn App() -> Html {
     }
 }
 
-fn main_layout(state: &EngineState, view: &ViewState, link_mapper: &LinkMapper) -> Html {
-    let scheme = view.scheme();
+#[component]
+fn Page(props: &FrameProps) -> Html {
+    let FrameProps { state, view } = props;
+    let skip = use_callback(view.panel, |event: MouseEvent, &panel| {
+        // Following the link would overwrite the run in the URL.
+        event.prevent_default();
+        focus(&format!("{PANEL_ID}-{}", panel as usize));
+    });
     html! {
         <>
-            <Header
-                spec={state.spec.clone()}
-                link_mapper={link_mapper.clone()}
-                now={state.now}
-                pace={view.pace}
-                theme={view.theme}
-                undo={state.undo.clone()}
-                redo={state.redo.clone()}
-                transfer={state.transfer.clone()}
-                waiting={state.waiting}
-                nodes={state.nodes.clone()}
-            />
-            <main data-ready={(state.nodes.get().is_some()).to_string()}>
-                <ViewSlot view={View::Cluster}><div class="page">
-                <Verdict
-                    nodes={state.nodes.clone()}
-                    change={state.change.clone()}
-                />
-                <div class="drawers">
-                    <Settings
-                        spec={state.spec.clone()}
-                        settings={state.settings.clone()}
-                        nodes={state.nodes.clone()}
-                        is_open={view.settings_open}
-                        pending={state.pending.clone()}
-                        refusals={state.refusals.clone()}
-                    />
-                    <Faults
-                        nodes={state.nodes.clone()}
-                        selected={view.selected()}
-                        is_open={view.faults_open}
-                        {scheme}
-                        refusals={state.refusals.clone()}
-                    />
-                </div>
-                <div class="columns">
-                    <div class="column-ring">
-                        <Ring
-                            ring={state.ring.clone()}
-                            nodes={state.nodes.clone()}
-                            change={state.change.clone()}
-                            trace={state.trace.clone()}
-                            inspection={state.inspection.clone()}
-                            is_transferring={state.transfer.is_some()}
-                            flights={state.flights.clone()}
-                            snapshot_number={state.number}
-                            focus={view.focus}
-                            {scheme}
-                        />
-                        <Inspect
-                            inspection={state.inspection.clone()}
-                            nodes={state.nodes.clone()}
-                            {scheme}
-                        />
-                    </div>
-                    { side_column(state, view) }
-                </div>
-            </div></ViewSlot>
+            if view.route.view == View::Cluster {
+                <a class="skip" href={format!("#{PANEL_ID}")} onclick={skip}>{ "Skip to the controls" }</a>
+            }
+            <Header ..props.throttled() />
+            <main data-ready={state.nodes.get().is_some().to_string()} data-busy={state.is_busy().to_string()}>
+                <AddressBar state={props.throttled().state} route={view.route.clone()} paused={view.playback.paused} />
+                <ViewSlot view={View::Cluster}><ClusterView ..props.clone() /></ViewSlot>
                 <ViewSlot view={View::Plan}><PlanView /></ViewSlot>
                 <ViewSlot view={View::Compare}><CompareView /></ViewSlot>
                 <ViewSlot view={View::Learn}><LearnView /></ViewSlot>
             </main>
         </>
-    }
-}
-
-/// Renders the column with the node table and the request and keys panels.
-fn side_column(state: &EngineState, view: &ViewState) -> Html {
-    let scheme = view.scheme();
-    html! {
-        <div class="column-facts">
-            <Nodes
-                nodes={state.nodes.clone()}
-                order={view.order}
-                selected={view.selected()}
-                pending={state.pending.clone()}
-                is_full={state.waiting as usize >= WAITING_MAX}
-                {scheme}
-                refusals={state.refusals.clone()}
-            />
-            <div class="actions">
-                <Request
-                    user={view.user}
-                    trace={state.trace.clone()}
-                    spec={state.spec.clone()}
-                    change={state.change.clone()}
-                    nodes={state.nodes.clone()}
-                    {scheme}
-                    refusals={state.refusals.clone()}
-                />
-                <div class="panel"><KeyPicker id="cluster-keys" /></div>
-            </div>
-        </div>
     }
 }
 

@@ -1,9 +1,10 @@
 //! The main thread's connection to the engine in the worker.
 //!
 //! The dashboard polls for snapshots at most once per frame, with at most one poll in flight, and
-//! stops polling while the simulation is idle.
+//! stops polling while the simulation is paused or hidden.
 
 pub mod pace;
+mod poller;
 pub mod state;
 
 use std::cell::RefCell;
@@ -13,19 +14,18 @@ use std::sync::Arc;
 use gloo::events::EventListener;
 use gloo::render::{AnimationFrame, request_animation_frame};
 use js_sys::{Array, Uint8Array};
-use ringlab_sim::engine::protocol::{
-    ClusterSpec, Command, KeySource, PollRequest, Revisions, Snapshot, Subject, Trace,
-};
+use ringlab_sim::engine::protocol::{ClusterSpec, KeySource, Subject};
+use ringlab_sim::lab::protocol::{BranchId, Control, Watch};
 use wasm_bindgen::{JsCast, JsValue};
-use web_sys::{ErrorEvent, File, MessageEvent, Worker, WorkerOptions, WorkerType};
+use web_sys::{ErrorEvent, File, MessageEvent, MouseEvent, Worker, WorkerOptions, WorkerType};
 use yew::Callback;
 
-use self::pace::{Activity, Pace, Pacer};
+use self::pace::Playback;
+use self::poller::{Poller, is_inspection};
 use self::state::EngineUpdate;
+use crate::ui::click::on_single_click;
 use crate::wire::{Envelope, FromWorker, ToWorker, decode, encode};
 
-/// The number of frames without polling after a new ring arrives, which leaves time to draw it.
-const RING_DRAW_FRAMES: u32 = 8;
 /// The worker script, relative to the page so that it can be hosted under any path.
 const WORKER_URL: &str = "./worker_loader.js";
 
@@ -43,28 +43,16 @@ struct Connection {
     on_update: Callback<EngineUpdate>,
     // Messages buffered until the worker starts listening; `None` afterwards.
     unsent: Option<Vec<JsValue>>,
-    queued: Vec<Command>,
-    is_open: bool,
-    in_flight: bool,
-    // The number of frames to skip before the next poll.
-    skip_frames: u32,
-    number: u64,
-    // The last poll sent before the current cluster was opened. Replies up to this number were
-    // computed against the previous cluster's revisions and are ignored.
-    opened_after: u64,
-    seen: Revisions,
-    trace: Option<Trace>,
-    activity: Activity,
-    pace: Pace,
-    pacer: Pacer,
+    // The generation of the open cluster, if any.
+    generation: Option<u32>,
+    poller: Poller,
     frame: Option<AnimationFrame>,
-    last_frame_ms: Option<f64>,
     listeners: Vec<EventListener>,
 }
 
 impl EngineHandle {
-    /// Starts the worker and forwards its messages to `on_update`. Call [`Self::open`] next:
-    /// commands stay queued until a cluster is open.
+    /// Starts the worker and forwards its messages to `on_update`. Commands
+    /// stay queued until a cluster is open.
     ///
     /// # Errors
     ///
@@ -78,19 +66,9 @@ impl EngineHandle {
             worker: worker.clone(),
             on_update,
             unsent: Some(Vec::new()),
-            queued: Vec::new(),
-            is_open: false,
-            in_flight: false,
-            skip_frames: 0,
-            number: 0,
-            opened_after: 0,
-            seen: Revisions::default(),
-            trace: None,
-            activity: Activity::default(),
-            pace: Pace::default(),
-            pacer: Pacer::default(),
+            generation: None,
+            poller: Poller::default(),
             frame: None,
-            last_frame_ms: None,
             listeners: Vec::new(),
         }));
         let engine = Self(connection);
@@ -109,24 +87,38 @@ impl EngineHandle {
         Ok(engine)
     }
 
-    /// Queues `command` for the next poll.
-    pub fn send(&self, command: Command) {
-        let is_inspect = matches!(command, Command::Inspect(_));
-        let update = {
-            let mut connection = self.0.borrow_mut();
-            // Only the latest inspection request of a frame matters.
-            if is_inspect {
-                connection
-                    .queued
-                    .retain(|queued| !matches!(queued, Command::Inspect(_)));
-            }
-            connection.queued.push(command.clone());
-            EngineUpdate::CommandSent(command, connection.number + 1)
-        };
-        if !is_inspect {
-            self.emit(update);
+    /// Queues a command, fault or timeline control for the next poll.
+    pub fn send(&self, control: impl Into<Control>) {
+        let control = control.into();
+        let number = self.0.borrow_mut().poller.push(control.clone());
+        if !is_inspection(&control) {
+            self.emit(EngineUpdate::Sent(control, number));
         }
         self.schedule_frame();
+    }
+
+    /// Returns a callback that sends the control that `control` makes of its input.
+    pub fn callback<T, C: Into<Control>>(&self, control: impl Fn(T) -> C + 'static) -> Callback<T> {
+        let engine = self.clone();
+        Callback::from(move |input| engine.send(control(input)))
+    }
+
+    /// Returns a click handler that sends `control`. A double click counts once.
+    pub fn on_click(&self, control: impl Into<Control>) -> Callback<MouseEvent> {
+        let (engine, control) = (self.clone(), control.into());
+        on_single_click(move || engine.send(control.clone()))
+    }
+
+    /// Changes which details the frames include.
+    pub fn watch(&self, change: impl FnOnce(&mut Watch)) {
+        change(self.0.borrow_mut().poller.watch());
+        self.schedule_frame();
+    }
+
+    /// Chooses the branch whose metrics are overlaid on the charts.
+    pub fn set_overlay(&self, branch: Option<BranchId>) {
+        self.watch(|watch| watch.overlay = branch);
+        self.emit(EngineUpdate::Overlay(branch));
     }
 
     /// Clears the refusal for `subject` because the user is editing it.
@@ -184,9 +176,10 @@ impl EngineHandle {
         }
     }
 
-    /// Sets the simulation speed.
-    pub fn set_pace(&self, pace: Pace) {
-        self.0.borrow_mut().pace = pace;
+    /// Pauses or resumes the simulation and sets its speed.
+    pub fn set_playback(&self, playback: Playback) {
+        self.0.borrow_mut().poller.set_playback(playback);
+        self.schedule_frame();
     }
 
     fn post(&self, message: &ToWorker) {
@@ -203,23 +196,22 @@ impl EngineHandle {
         };
         let update = match message {
             FromWorker::Started => return self.0.borrow_mut().on_started(),
-            FromWorker::Opened => {
-                self.0.borrow_mut().on_opened();
+            FromWorker::Opened(generation) => {
+                let mut connection = self.0.borrow_mut();
+                connection.generation = Some(generation);
+                connection.poller.reset();
                 EngineUpdate::Opened
             }
-            FromWorker::Snapshot(snapshot) => {
-                if snapshot.number <= self.0.borrow().opened_after {
-                    return;
-                }
-                self.0.borrow_mut().on_snapshot(&snapshot);
-                EngineUpdate::Snapshot(snapshot)
+            FromWorker::Frame(frame) => {
+                let refresh = self.0.borrow_mut().poller.receive(&frame);
+                EngineUpdate::Frame { frame, refresh }
             }
             FromWorker::Loading(loading) => EngineUpdate::Loading(loading),
             FromWorker::Reply(envelope) => return self.publish(&envelope),
             FromWorker::Panicked(reason) => return self.stop(reason),
             FromWorker::Loaded(report) => {
                 // The keys changed outside a poll, so fetch a new snapshot.
-                self.0.borrow_mut().activity.pending = true;
+                self.0.borrow_mut().poller.invalidate();
                 EngineUpdate::Loaded(report)
             }
         };
@@ -229,7 +221,7 @@ impl EngineHandle {
 
     fn stop(&self, reason: String) {
         let mut connection = self.0.borrow_mut();
-        connection.is_open = false;
+        connection.generation = None;
         connection.frame = None;
         drop(connection);
         self.emit(EngineUpdate::Stopped(reason));
@@ -245,7 +237,10 @@ impl EngineHandle {
     /// pauses the simulation.
     fn schedule_frame(&self) {
         let mut connection = self.0.borrow_mut();
-        if connection.frame.is_some() || !connection.has_work() {
+        if connection.frame.is_some()
+            || connection.generation.is_none()
+            || !connection.poller.has_work()
+        {
             return;
         }
         let engine = self.clone();
@@ -258,11 +253,10 @@ impl EngineHandle {
         {
             let mut connection = self.0.borrow_mut();
             connection.frame = None;
-            let has_commands = !connection.queued.is_empty();
-            if connection.skip_frames > 0 && !has_commands {
-                connection.skip_frames -= 1;
-            } else if !connection.in_flight && connection.has_work() {
-                connection.poll(now_ms);
+            if let Some(generation) = connection.generation
+                && let Some(poll) = connection.poller.poll(now_ms)
+            {
+                connection.post(to_js(&ToWorker::Poll(generation, Box::new(poll)), None));
             }
         }
         self.schedule_frame();
@@ -276,10 +270,6 @@ impl PartialEq for EngineHandle {
 }
 
 impl Connection {
-    fn has_work(&self) -> bool {
-        self.is_open && (!self.queued.is_empty() || self.activity.is_active())
-    }
-
     fn post(&mut self, message: JsValue) {
         match &mut self.unsent {
             Some(unsent) => unsent.push(message),
@@ -291,49 +281,6 @@ impl Connection {
     fn on_started(&mut self) {
         for message in self.unsent.take().unwrap_or_default() {
             self.post(message);
-        }
-    }
-
-    fn on_opened(&mut self) {
-        self.is_open = true;
-        self.in_flight = false;
-        self.opened_after = self.number;
-        self.seen = Revisions::default();
-        self.trace = None;
-        self.pacer = Pacer::default();
-        // Force an initial poll, which fetches every section.
-        self.activity = Activity {
-            pending: true,
-            ..Activity::default()
-        };
-    }
-
-    fn poll(&mut self, now_ms: f64) {
-        let frame_ms = self.last_frame_ms.map_or(0.0, |last_ms| now_ms - last_ms);
-        self.last_frame_ms = Some(now_ms);
-        self.number += 1;
-        let request = PollRequest {
-            number: self.number,
-            commands: std::mem::take(&mut self.queued),
-            advance: self.pacer.tick(frame_ms, self.pace, self.activity),
-            seen: self.seen,
-        };
-        self.in_flight = true;
-        self.post(to_js(&ToWorker::Poll(request), None));
-    }
-
-    fn on_snapshot(&mut self, snapshot: &Snapshot) {
-        self.in_flight = false;
-        if snapshot.ring.is_some() {
-            self.skip_frames = RING_DRAW_FRAMES;
-        }
-        if snapshot.revisions.trace != self.seen.trace {
-            self.trace.clone_from(&snapshot.trace);
-        }
-        self.seen = snapshot.revisions;
-        self.activity = Activity::from_snapshot(snapshot, self.trace.as_ref());
-        if !self.activity.is_active() {
-            self.last_frame_ms = None;
         }
     }
 }

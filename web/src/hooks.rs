@@ -2,30 +2,24 @@
 
 mod channel;
 mod shared;
-mod url;
 mod file_drop;
 mod focus;
-mod keyboard;
-mod deferred;
 mod preferences;
 mod validation;
 mod size;
 
-use yew::{UseReducerDispatcher, hook, use_context};
+use yew::{Callback, UseReducerDispatcher, hook, use_context};
 
 use crate::engine::EngineHandle;
 use crate::engine::state::CommandCount;
-use crate::ui::state::ViewState;
+use crate::ui::state::{Action, ViewState};
 
 pub use channel::{Sender, use_channel};
-pub use deferred::use_deferred;
 pub use file_drop::{first_file, has_files, use_dropped_file};
 pub use focus::use_focus_recovery;
-pub use keyboard::use_shortcuts;
 pub use preferences::use_preferences;
 pub use shared::{Shared, use_shared};
 pub use size::use_size;
-pub use url::{LinkMapper, Notice, initial_route, url_for, use_url_sync};
 pub use validation::{InvalidFields, use_invalid_fields};
 
 /// Dispatches actions to the view state.
@@ -47,4 +41,11 @@ pub fn use_command_count() -> CommandCount {
 #[hook]
 pub fn use_dispatch() -> Dispatch {
     use_context().expect("App provides the dispatcher")
+}
+
+/// Returns an event handler that dispatches `action`.
+#[must_use]
+pub fn action<E>(dispatch: &Dispatch, action: Action) -> Callback<E> {
+    let dispatch = dispatch.clone();
+    Callback::from(move |_| dispatch.dispatch(action.clone()))
 }

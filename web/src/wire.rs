@@ -6,11 +6,13 @@
 use std::sync::Arc;
 
 use ringlab_sim::dataset::loading::{ImportReport, Loading};
-use ringlab_sim::engine::protocol::{ClusterSpec, KeySource, PollRequest, Snapshot};
+use ringlab_sim::engine::protocol::{ClusterSpec, KeySource};
+use ringlab_sim::lab::protocol::{Frame, Poll};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 mod channel;
+pub(crate) mod link;
 #[cfg(test)]
 mod tests;
 
@@ -28,8 +30,8 @@ pub enum ToWorker {
     Load(KeySource),
     /// Cancels the running load and keeps the previous keys.
     CancelLoading,
-    /// Applies commands, advances the simulation and requests a snapshot.
-    Poll(PollRequest),
+    /// Polls the cluster of this generation. Ignored if another has been opened since.
+    Poll(u32, Box<Poll>),
     /// A request to a view's service.
     Request(Envelope),
 }
@@ -39,10 +41,10 @@ pub enum ToWorker {
 pub enum FromWorker {
     /// The worker is ready to receive messages.
     Started,
-    /// The cluster requested by `Open` is ready, and its revisions start over.
-    Opened,
+    /// A new cluster with this generation number is ready, and its revisions start over.
+    Opened(u32),
     /// The reply to a poll.
-    Snapshot(Box<Snapshot>),
+    Frame(Box<Frame>),
     /// A key load made progress.
     Loading(LoadingState),
     /// A key load ended, successfully or not.

@@ -4,7 +4,7 @@
 mod job;
 mod state;
 mod loading;
-mod warmup;
+mod link;
 mod scope;
 mod service;
 
@@ -26,7 +26,7 @@ pub fn start() {
         scope::post(&FromWorker::Panicked(panic.to_string()))
     }));
     let worker = Rc::new(WorkerState::default());
-    let services = Services::default();
+    let services = Services::default().with::<link::Links>();
     let listener = EventListener::new(&scope::scope(), "message", move |event| {
         let Some(event) = event.dyn_ref::<MessageEvent>() else {
             return;

@@ -1,7 +1,5 @@
 //! The dialog that lists the keyboard shortcuts.
 
-pub mod text;
-
 use web_sys::HtmlDialogElement;
 use yew::{Callback, Html, Properties, component, html, use_effect_with, use_node_ref};
 
@@ -11,7 +9,7 @@ use crate::ui::text as ui_text;
 
 /// Properties of [`Shortcuts`].
 #[derive(Clone, Debug, PartialEq, Eq, Properties)]
-pub struct Props {
+pub(super) struct Props {
     /// Whether the panel is open.
     pub is_open: bool,
     /// Whether single-character shortcuts are disabled.
@@ -20,7 +18,7 @@ pub struct Props {
 
 /// Renders the list in a native `<dialog>`, which traps the focus and restores it on closing.
 #[component]
-pub fn Shortcuts(props: &Props) -> Html {
+pub(super) fn Shortcuts(props: &Props) -> Html {
     let dialog = use_node_ref();
     let dispatch = use_dispatch();
     let dialog_ref = dialog.clone();
@@ -48,13 +46,13 @@ pub fn Shortcuts(props: &Props) -> Html {
     html! {
         <dialog ref={dialog} class="dialog" aria-labelledby="shortcuts-title" {oncancel}>
             <header class="dialog-header">
-                <h2 id="shortcuts-title">{ text::SHORTCUTS }</h2>
+                <h2 id="shortcuts-title">{ "Keyboard shortcuts" }</h2>
                 <button class="button quiet" onclick={move |_| close.emit(())}>
                     { ui_text::CLOSE }
                 </button>
             </header>
             <dl class="shortcut-list">
-                for (keys, meaning) in text::SHORTCUT_LIST {
+                for (keys, meaning) in super::keyboard::SHORTCUTS {
                     <div>
                         <dt>
                             for key in keys.split(' ') {
@@ -67,7 +65,7 @@ pub fn Shortcuts(props: &Props) -> Html {
             </dl>
             <label>
                 <input type="checkbox" checked={!props.letters_off} {onchange} />
-                { text::LETTERS }
+                { "Enable single-key shortcuts" }
             </label>
         </dialog>
     }

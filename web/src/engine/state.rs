@@ -6,30 +6,24 @@ use std::sync::Arc;
 
 use ringlab::time::Instant;
 use ringlab_sim::engine::protocol::{
-    ChangeReport, ClusterSpec, Command, CurrentSettings, Flight, Inspection, NodeTable, Revisions,
-    RingPicture, Snapshot, Subject, Trace, TransferProgress, UndoAction,
+    ChangeReport, ClusterSpec, CurrentSettings, Flight, Inspection, NodeTable, RingPicture,
+    Snapshot, Subject, Trace, TransferProgress, UndoAction,
 };
-use yew::Reducible;
+use ringlab_sim::lab::protocol::{Action, BranchId, Control, Frame, Ownership, Series};
+use yew::{AttrValue, Reducible};
 
+use crate::ui::text::reason;
 use crate::wire::{LoadOutcome, LoadingState};
 
 mod refusals;
 mod pending;
+mod section;
 #[cfg(test)]
 mod tests;
 
 pub use pending::PendingEdits;
 pub use refusals::Refusals;
-
-/// One section of a snapshot. Sections are compared by revision, because comparing their contents
-/// on every frame would be too slow.
-#[derive(Debug)]
-pub struct Section<T> {
-    revision: u64,
-    // Distinguishes clusters, since revisions restart with each `Open`.
-    generation: u32,
-    content: Option<Rc<T>>,
-}
+pub use section::Section;
 
 /// The number of commands sent so far.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -84,8 +78,44 @@ pub struct EngineState {
     pub report: Option<Rc<LoadOutcome>>,
     /// The number of key loads that have ended, successfully or not.
     pub load_count: u32,
+    /// The parts of the latest frame that have no field of their own here.
+    pub frame: Rc<Frame>,
+    /// The ring's points and the ranges that last moved.
+    pub ownership: Section<Ownership>,
+    /// The current branch's metrics.
+    pub series: Section<Series>,
+    /// The overlaid branch's metrics.
+    pub overlay: Section<Series>,
+    overlay_branch: Option<BranchId>,
+    /// The time that the user asked for, until it is reached.
+    pub seek_target: Option<Instant>,
+    /// The reason the latest control was rejected.
+    pub error: Option<AttrValue>,
+    // The number of the poll that carries the latest control.
+    awaited: u64,
+    // Incremented by every update that `Throttled` lets through.
+    refreshes: u64,
     /// The reason the worker failed, if it has.
     pub stopped: Option<Rc<str>>,
+}
+
+/// The state as a property that changes at once after a user's action, but only a few times a second
+/// while the simulation runs.
+#[derive(Clone)]
+pub struct Throttled(pub Rc<EngineState>);
+
+impl PartialEq for Throttled {
+    fn eq(&self, other: &Self) -> bool {
+        self.refreshes == other.refreshes
+    }
+}
+
+impl std::ops::Deref for Throttled {
+    type Target = EngineState;
+
+    fn deref(&self) -> &EngineState {
+        &self.0
+    }
 }
 
 /// An event that updates [`EngineState`].
@@ -94,9 +124,16 @@ pub enum EngineUpdate {
     /// A new cluster was opened, and its revisions start over.
     Opened,
     /// The worker replied to a poll.
-    Snapshot(Box<Snapshot>),
+    Frame {
+        /// The reply.
+        frame: Box<Frame>,
+        /// Whether [`Throttled`] lets it through.
+        refresh: bool,
+    },
+    /// The user chose a branch to overlay.
+    Overlay(Option<BranchId>),
     /// A command was queued for the poll with this number. Clears earlier refusals.
-    CommandSent(Command, u64),
+    Sent(Control, u64),
     /// The user edited a subject. Clears its refusal.
     Edited(Subject),
     /// A key load made progress.
@@ -107,75 +144,52 @@ pub enum EngineUpdate {
     Stopped(String),
 }
 
-impl<T> Section<T> {
-    /// Returns the content, if there is any.
-    #[must_use]
-    pub fn get(&self) -> Option<&T> {
-        self.content.as_deref()
-    }
-
-    /// Returns the revision.
-    #[must_use]
-    pub const fn revision(&self) -> u64 {
-        self.revision
-    }
-
-    fn update(&mut self, generation: u32, revision: u64, content: Option<T>) {
-        if (generation, revision) != (self.generation, self.revision) {
-            *self = Self {
-                revision,
-                generation,
-                content: content.map(Rc::new),
-            };
-        }
-    }
-}
-
-impl<T> Clone for Section<T> {
-    fn clone(&self) -> Self {
-        Self {
-            revision: self.revision,
-            generation: self.generation,
-            content: self.content.clone(),
-        }
-    }
-}
-
-impl<T> Default for Section<T> {
-    fn default() -> Self {
-        Self {
-            revision: 0,
-            generation: 0,
-            content: None,
-        }
-    }
-}
-
-impl<T> PartialEq for Section<T> {
-    fn eq(&self, other: &Self) -> bool {
-        (self.generation, self.revision) == (other.generation, other.revision)
-    }
-}
-
 impl EngineState {
-    /// Returns the revision of each stored section.
+    /// Returns whether the user's latest action has yet to take effect.
     #[must_use]
-    pub const fn seen(&self) -> Revisions {
-        Revisions {
-            situation: self.spec.revision,
-            nodes: self.nodes.revision,
-            settings: self.settings.revision,
-            ring: self.ring.revision,
-            change: self.change.revision,
-            trace: self.trace.revision,
-            inspection: self.inspection.revision,
-        }
+    pub fn is_busy(&self) -> bool {
+        self.number < self.awaited.max(1) || self.frame.seeking.is_some()
     }
 
     /// Drops the report of a failed or cancelled load once the user has moved on.
     fn clear_failure(&mut self) {
         let report = self.report.take();
         self.report = report.filter(|report| matches!(**report, LoadOutcome::Loaded(_)));
+    }
+
+    fn record_sent(&mut self, control: &Control, number: u64) {
+        match control {
+            Control::Act(Action::Command(command)) => {
+                self.pending = self.pending.with(command, number)
+            }
+            Control::Seek(target) => self.seek_target = Some(*target),
+            _ => {}
+        }
+        self.awaited = number;
+        self.sent.0 += 1;
+        self.refusals = Refusals::default();
+        self.error = None;
+        self.clear_failure();
+    }
+
+    fn apply_frame(&mut self, mut frame: Frame) {
+        self.apply_snapshot(std::mem::take(&mut frame.snapshot));
+        let (generation, number) = (self.generation, self.number);
+        self.ownership
+            .replace(generation, number, frame.ownership.take());
+        self.series.replace(generation, number, frame.series.take());
+        let overlay = frame
+            .overlay
+            .take()
+            .filter(|series| Some(series.branch) == self.overlay_branch);
+        self.overlay.replace(generation, number, overlay);
+        if let Some(error) = frame.errors.last() {
+            self.error = Some(reason(error).into());
+        }
+        self.frame = Rc::new(frame);
+        if !self.is_busy() {
+            self.seek_target = None;
+        }
     }
 
     fn apply_snapshot(&mut self, snapshot: Snapshot) {
@@ -222,6 +236,9 @@ impl Reducible for EngineState {
             return self;
         }
         let mut state = (*self).clone();
+        if !matches!(update, EngineUpdate::Frame { refresh: false, .. }) {
+            state.refreshes += 1;
+        }
         match update {
             EngineUpdate::Opened => {
                 // Load reports do not depend on the cluster, so keep them.
@@ -230,16 +247,15 @@ impl Reducible for EngineState {
                     report: state.report,
                     load_count: state.load_count,
                     sent: state.sent,
+                    refreshes: state.refreshes,
                     ..Self::default()
                 };
             }
-            EngineUpdate::Snapshot(snapshot) => state.apply_snapshot(*snapshot),
-            EngineUpdate::CommandSent(command, number) => {
-                state.pending = state.pending.with(&command, number);
-                state.sent.0 += 1;
-                state.refusals = Refusals::default();
-                state.clear_failure();
+            EngineUpdate::Frame { frame, .. } => state.apply_frame(*frame),
+            EngineUpdate::Overlay(branch) => {
+                (state.overlay_branch, state.overlay) = (branch, Section::default())
             }
+            EngineUpdate::Sent(control, number) => state.record_sent(&control, number),
             EngineUpdate::Edited(subject) => state.refusals = state.refusals.without(&subject),
             EngineUpdate::Loading(loading) => {
                 state.loading = Some(loading);

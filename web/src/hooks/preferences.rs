@@ -1,12 +1,13 @@
 //! Applies the theme and persists the theme and shortcut preferences in `localStorage`.
 
 use gloo::events::EventListener;
-use web_sys::{MediaQueryList, Storage, window};
+use web_sys::{Storage, window};
 use yew::{UseReducerHandle, hook, use_effect_with};
 
 use crate::ui::state::{Action, Theme, ViewState};
 
 const DARK_QUERY: &str = "(prefers-color-scheme: dark)";
+const MOTION_QUERY: &str = "(prefers-reduced-motion: reduce)";
 const THEME_KEY: &str = "ringlab-theme";
 const LETTERS_KEY: &str = "ringlab-letters";
 const OFF: &str = "off";
@@ -22,17 +23,11 @@ pub fn use_preferences(view: &UseReducerHandle<ViewState>) {
         if stored(LETTERS_KEY).as_deref() == Some(OFF) {
             dispatcher.dispatch(Action::ToggleLetters);
         }
-        let query = dark_query();
-        if let Some(query) = &query {
-            dispatcher.dispatch(Action::SystemDark(query.matches()));
-        }
-        let listener = query.map(|query| {
-            let watched = query.clone();
-            EventListener::new(&query, "change", move |_| {
-                dispatcher.dispatch(Action::SystemDark(watched.matches()));
-            })
-        });
-        move || drop(listener)
+        let listeners = [
+            follow(DARK_QUERY, Action::SystemDark, dispatcher.clone()),
+            follow(MOTION_QUERY, Action::ReducedMotion, dispatcher),
+        ];
+        move || drop(listeners)
     });
     use_effect_with(view.theme, |theme| {
         let root = window().and_then(|page| page.document()?.document_element());
@@ -50,8 +45,17 @@ pub fn use_preferences(view: &UseReducerHandle<ViewState>) {
     });
 }
 
-fn dark_query() -> Option<MediaQueryList> {
-    window()?.match_media(DARK_QUERY).ok()?
+/// Dispatches whether a media query matches, now and whenever that changes.
+fn follow(
+    query: &str,
+    action: fn(bool) -> Action,
+    dispatch: super::Dispatch,
+) -> Option<EventListener> {
+    let query = window()?.match_media(query).ok()??;
+    dispatch.dispatch(action(query.matches()));
+    Some(EventListener::new(&query.clone(), "change", move |_| {
+        dispatch.dispatch(action(query.matches()))
+    }))
 }
 
 const fn theme_name(theme: Theme) -> Option<&'static str> {

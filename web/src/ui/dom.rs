@@ -11,3 +11,10 @@ pub fn focus(id: &str) {
         let _ = element.focus();
     }
 }
+
+/// Returns whether the focus is on or inside an element that matches `selector`.
+#[must_use]
+pub fn has_focus_within(selector: &str) -> bool {
+    let active = gloo::utils::document().active_element();
+    active.is_some_and(|active| matches!(active.closest(selector), Ok(Some(_))))
+}

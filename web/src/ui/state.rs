@@ -1,17 +1,15 @@
-//! State that belongs to the user interface: selection, sort order, theme, pace and open panels.
+//! State that belongs to the user interface: selection, theme, playback and open panels.
 //! The cluster's state is in [`crate::engine::state`].
 
 use std::rc::Rc;
 
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
-use ringlab_sim::engine::protocol::User;
 use yew::Reducible;
 
 use super::palette::ColourScheme;
 use super::route::Route;
-use crate::engine::pace::Pace;
-use crate::views::cluster::nodes::model::{Column, Order};
+use crate::engine::pace::Playback;
 
 #[cfg(test)]
 mod tests;
@@ -40,25 +38,57 @@ pub enum Focus {
     Token(Token),
 }
 
+/// A tab of the Cluster view's side panel.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Panel {
+    /// The node table, or the selected node.
+    #[default]
+    Nodes,
+    /// The workload and the network.
+    Traffic,
+    /// One traced request.
+    Request,
+    /// The key set.
+    Keys,
+    /// The store's settings.
+    Settings,
+}
+
+impl Panel {
+    pub(crate) const ALL: [Self; 5] = [
+        Self::Nodes,
+        Self::Traffic,
+        Self::Request,
+        Self::Keys,
+        Self::Settings,
+    ];
+
+    pub(crate) const fn title(self) -> &'static str {
+        match self {
+            Self::Nodes => "Nodes",
+            Self::Traffic => "Traffic",
+            Self::Request => "Request",
+            Self::Keys => "Keys",
+            Self::Settings => "Settings",
+        }
+    }
+}
+
 /// The state of the user interface. Only `theme` and `letters_off` persist between visits.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct ViewState {
     /// The selected theme.
     pub theme: Theme,
     /// Whether the system prefers a dark colour scheme.
     pub system_dark: bool,
-    /// The selected simulation speed.
-    pub pace: Pace,
+    /// Whether the simulation runs, and how fast.
+    pub playback: Playback,
     /// The current selection.
     pub focus: Focus,
-    /// The sort order of the node table.
-    pub order: Order,
-    /// Whether the settings panel is open.
-    pub settings_open: bool,
-    /// Whether the faults panel is open.
-    pub faults_open: bool,
-    /// The simulated user who sends requests.
-    pub user: User,
+    /// The open tab of the side panel.
+    pub panel: Panel,
+    /// The current step of the tour, if it is running.
+    pub tour: Option<usize>,
     /// Whether the shortcuts dialog is open.
     pub shortcuts_open: bool,
     /// Whether single-character shortcuts are disabled. Speech input can trigger them by accident.
@@ -70,35 +100,35 @@ pub struct ViewState {
 }
 
 /// An update to [`ViewState`].
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 pub enum Action {
     /// Sets the theme.
     Theme(Theme),
     /// Records the system's colour scheme.
     SystemDark(bool),
     /// Sets the simulation speed.
-    Pace(Pace),
+    Speed(f64),
+    /// Pauses or resumes the simulation.
+    Pause(bool),
+    /// Records whether the system prefers reduced motion.
+    ReducedMotion(bool),
     /// Selects a node or range, or deselects it if it is already selected.
     Focus(Focus),
     /// Selects the range that contains a token. Unlike `Focus`, it never deselects.
     Find(Token),
     /// Clears any selection that would hide a request for this token.
     Request(Token),
-    /// Sorts the node table by a column, or reverses the order.
-    SortBy(Column),
-    /// Opens or closes the settings panel.
-    ToggleSettings,
-    /// Opens or closes the faults panel.
-    ToggleFaults,
-    /// Sets the user who sends requests.
-    User(User),
+    /// Opens a tab of the side panel.
+    Panel(Panel),
+    /// Shows a step of the tour, or ends it.
+    Tour(Option<usize>),
     /// Opens or closes the shortcuts dialog.
     ToggleShortcuts,
     /// Enables or disables single-character shortcuts.
     ToggleLetters,
     /// Shows a view.
     Navigate(Route),
-    /// Closes one open panel, or clears the selection if none is open.
+    /// Closes the dialog, or else ends the tour, or else clears the selection.
     Escape,
 }
 
@@ -129,67 +159,28 @@ impl ViewState {
         }
     }
 
-    fn apply(&self, action: Action) -> Self {
-        let view = self.clone();
+    fn apply(&mut self, action: Action) {
         match action {
-            Action::Theme(theme) => Self { theme, ..view },
-            Action::SystemDark(system_dark) => Self {
-                system_dark,
-                ..view
-            },
-            Action::Pace(pace) => Self { pace, ..view },
-            Action::Focus(focus) if focus == self.focus => Self {
-                focus: Focus::Ring,
-                ..view
-            },
-            Action::Focus(focus) => Self { focus, ..view },
-            Action::Find(token) => Self {
-                focus: Focus::Token(token),
-                ..view
-            },
-            Action::Request(token) if self.focus.shows(token) => view,
-            Action::Request(_) => Self {
-                focus: Focus::Ring,
-                ..view
-            },
-            Action::SortBy(column) => Self {
-                order: self.order.clicked(column),
-                ..view
-            },
-            Action::ToggleFaults => Self {
-                faults_open: !self.faults_open,
-                ..view
-            },
-            Action::User(user) => Self { user, ..view },
-            Action::ToggleSettings => Self {
-                settings_open: !self.settings_open,
-                ..view
-            },
-            Action::ToggleShortcuts => Self {
-                shortcuts_open: !self.shortcuts_open,
-                ..view
-            },
-            Action::ToggleLetters => Self {
-                letters_off: !self.letters_off,
-                ..view
-            },
-            Action::Navigate(route) => Self { route, ..view },
-            Action::Escape if self.shortcuts_open => Self {
-                shortcuts_open: false,
-                ..view
-            },
-            Action::Escape if self.faults_open => Self {
-                faults_open: false,
-                ..view
-            },
-            Action::Escape if self.settings_open => Self {
-                settings_open: false,
-                ..view
-            },
-            Action::Escape => Self {
-                focus: Focus::Ring,
-                ..view
-            },
+            Action::Theme(theme) => self.theme = theme,
+            Action::SystemDark(dark) => self.system_dark = dark,
+            Action::ReducedMotion(reduced) => self.reduced_motion = reduced,
+            Action::Speed(speed) => self.playback.speed = speed,
+            Action::Pause(paused) => self.playback.paused = paused,
+            Action::Focus(focus) if focus == self.focus => self.focus = Focus::Ring,
+            Action::Focus(focus @ Focus::Node(_)) => {
+                (self.focus, self.panel) = (focus, Panel::Nodes)
+            }
+            Action::Focus(focus) => self.focus = focus,
+            Action::Find(token) => self.focus = Focus::Token(token),
+            Action::Request(token) if self.focus.shows(token) => {}
+            Action::Panel(panel) => self.panel = panel,
+            Action::Tour(step) => self.tour = step,
+            Action::ToggleShortcuts => self.shortcuts_open = !self.shortcuts_open,
+            Action::ToggleLetters => self.letters_off = !self.letters_off,
+            Action::Navigate(route) => self.route = route,
+            Action::Escape if self.shortcuts_open => self.shortcuts_open = false,
+            Action::Escape if self.tour.is_some() => self.tour = None,
+            Action::Escape | Action::Request(_) => self.focus = Focus::Ring,
         }
     }
 }
@@ -198,7 +189,8 @@ impl Reducible for ViewState {
     type Action = Action;
 
     fn reduce(self: Rc<Self>, action: Action) -> Rc<Self> {
-        let next = self.apply(action);
+        let mut next = (*self).clone();
+        next.apply(action);
         // Returning the same `Rc` makes Yew skip the render.
         if *self == next { self } else { Rc::new(next) }
     }

@@ -6,16 +6,14 @@ use super::numbers::count;
 
 /// Button that closes a dialog or notice.
 pub const CLOSE: &str = "Close";
-/// The skip link at the top of the page.
-pub const SKIP: &str = "Skip to the node table";
 /// Tooltip of an edit that is queued behind another change.
-pub const PENDING: &str = "waits for the change under way";
+pub const PENDING: &str = "Queued behind the current change";
 
 /// Formats the error for input that is not an integer in `low..=high`.
 #[must_use]
 pub fn integer_expected(low: u64, high: u64) -> String {
     format!(
-        "A whole number from {} to {} is expected.",
+        "Enter a whole number from {} to {}.",
         count(low),
         count(high)
     )
@@ -47,36 +45,6 @@ pub fn reason(error: &impl Display) -> String {
     characters.next().map_or_else(String::new, |first| {
         format!("{}{}.", first.to_uppercase(), characters.as_str())
     })
-}
-
-/// Formats the notice for an invalid link when the default cluster is opened instead.
-#[must_use]
-pub fn bad_link(error: &impl Display) -> String {
-    let reason = reason(error);
-    format!("This link cannot be opened. {reason} The default ring is shown instead.")
-}
-
-/// Formats the notice for an invalid link when the current cluster is kept.
-#[must_use]
-pub fn bad_link_here(error: &impl Display) -> String {
-    let reason = reason(error);
-    format!("This link cannot be opened. {reason} Nothing has changed.")
-}
-
-/// Formats the notice for a link whose key file is not loaded.
-#[must_use]
-pub fn own_keys_missing(label: &str, keys: u64) -> String {
-    format!(
-        "The link was made with {} from {label}; your own keys are not in a link. \
-         The sample is shown instead; load the file to have its keys on these nodes.",
-        plural(keys, "key", "keys")
-    )
-}
-
-/// Formats the notice for a spec that is too large for a link.
-#[must_use]
-pub fn no_link(reason: &str) -> String {
-    format!("The address does not hold this ring: {reason}.")
 }
 
 /// Formats a token range as a half-open interval that excludes `after`.

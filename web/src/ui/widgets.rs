@@ -1,10 +1,12 @@
 //! Small presentational components. Their styles are in `components.css`.
 
 mod choice;
+mod inputs;
 
 use yew::{AttrValue, Callback, Classes, Html, Properties, classes, component, html};
 
 pub use self::choice::{Segments, SegmentsProps, Tabs, TabsProps};
+pub use self::inputs::{Select, Slider, SliderProps};
 
 /// Whether something is good or bad news.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -1,10 +1,121 @@
-//! The Cluster view.
+//! The Cluster view: the headline, the ring, a tabbed side panel and the timeline.
+//!
+//! Only the ring and the playback bar render on every frame. The other panels take the state as
+//! [`Throttled`], and follow it a few times a second.
 
-pub mod faults;
+pub(crate) mod faults;
+mod figures;
+mod headline;
+mod node;
 pub mod nodes;
+mod playback;
 pub mod request;
 pub mod settings;
-pub mod verdict;
+mod summary;
+mod tour;
+mod traffic;
 
-#[cfg(test)]
-mod tests;
+use std::rc::Rc;
+
+use yew::prelude::*;
+
+use self::headline::Headline;
+use self::nodes::Nodes;
+use self::playback::PlaybackBar;
+use self::request::Request;
+use self::settings::Settings;
+use self::tour::Tour;
+use self::traffic::Traffic;
+use super::keys::KeyPicker;
+use crate::engine::state::{EngineState, Throttled};
+use crate::hooks::{use_dispatch, use_engine};
+use crate::ui::state::{Action, Panel, ViewState};
+use crate::ui::widgets::Tabs;
+
+/// The element id of the side panel, and the prefix of its tabs' ids.
+pub(crate) const PANEL_ID: &str = "cluster-panel";
+
+/// Properties of a component that renders on every frame.
+#[derive(Clone, Properties)]
+pub(crate) struct FrameProps {
+    pub state: Rc<EngineState>,
+    pub view: Rc<ViewState>,
+}
+
+/// Properties of a component that renders a few times a second.
+#[derive(Clone, PartialEq, Properties)]
+pub(crate) struct PanelProps {
+    pub state: Throttled,
+    pub view: Rc<ViewState>,
+}
+
+impl FrameProps {
+    pub(crate) fn throttled(&self) -> PanelProps {
+        PanelProps {
+            state: Throttled(self.state.clone()),
+            view: self.view.clone(),
+        }
+    }
+}
+
+impl PartialEq for FrameProps {
+    fn eq(&self, other: &Self) -> bool {
+        Rc::ptr_eq(&self.state, &other.state) && self.view == other.view
+    }
+}
+
+#[component]
+pub(crate) fn ClusterView(props: &FrameProps) -> Html {
+    let (engine, dispatch) = (use_engine(), use_dispatch());
+    let FrameProps { state, view } = props;
+    html! {
+        <div class="cluster" data-tour={view.tour.and_then(tour::highlight)}>
+            <Tour ..props.throttled() />
+            <Headline ..props.throttled() />
+            <div class="cluster-stage">
+                <div class="card cluster-ring">{ figures::ring(state, view, &engine, &dispatch) }</div>
+                <SidePanel ..props.throttled() />
+            </div>
+            <section class="card cluster-timeline" aria-label="Timeline">
+                <PlaybackBar ..props.clone() />
+                <Charts ..props.throttled() />
+            </section>
+        </div>
+    }
+}
+
+#[component]
+fn Charts(props: &PanelProps) -> Html {
+    let (engine, dispatch) = (use_engine(), use_dispatch());
+    let on_seek = use_memo((), |()| playback::seek(&engine, &dispatch));
+    html! { <div class="cluster-charts">{ figures::charts(&props.state, &on_seek) }</div> }
+}
+
+#[component]
+fn SidePanel(props: &PanelProps) -> Html {
+    let dispatch = use_dispatch();
+    let current = props.view.panel;
+    // A panel that the user has left keeps its last rendering, and with it any unsent input.
+    let rendered = use_mut_ref(<[Html; Panel::ALL.len()]>::default);
+    rendered.borrow_mut()[current as usize] = match current {
+        Panel::Nodes => html! { <Nodes ..props.clone() /> },
+        Panel::Traffic => html! { <Traffic ..props.clone() /> },
+        Panel::Request => html! { <Request ..props.clone() /> },
+        Panel::Keys => html! { <KeyPicker id="cluster-keys" /> },
+        Panel::Settings => html! { <Settings ..props.clone() /> },
+    };
+    let panels = Panel::ALL.into_iter().zip(rendered.borrow().clone());
+    let options = Panel::ALL
+        .map(|panel| (panel, panel.title().into()))
+        .to_vec();
+    let on_change = move |panel| dispatch.dispatch(Action::Panel(panel));
+    html! {
+        <section class="card cluster-side" aria-label="Controls">
+            <Tabs<Panel> id={PANEL_ID} label="Controls" {options} value={current} {on_change}>
+                for (panel, content) in panels {
+                    <div class="side-page" hidden={panel != current}>{ content }</div>
+                }
+            </Tabs<Panel>>
+        </section>
+    }
+}

@@ -9,12 +9,12 @@ use super::*;
 
 #[test]
 fn poll_round_trips() {
-    let request = PollRequest {
-        number: 7,
-        commands: vec![Command::Settle, Command::Undo],
-        ..PollRequest::default()
-    };
-    let Some(ToWorker::Poll(decoded)) = decode(&encode(&ToWorker::Poll(request.clone()))) else {
+    let request = Box::new(Poll::new(
+        vec![Command::Undo.into()],
+        std::time::Duration::ZERO,
+    ));
+    let Some(ToWorker::Poll(7, decoded)) = decode(&encode(&ToWorker::Poll(7, request.clone())))
+    else {
         panic!("failed to decode the poll");
     };
     assert_eq!(decoded, request);

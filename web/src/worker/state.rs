@@ -5,13 +5,14 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
-use ringlab_sim::engine::Engine;
 use ringlab_sim::engine::protocol::{ClusterSpec, KeySource};
-use wasm_bindgen_futures::spawn_local;
+use ringlab_sim::lab::Lab;
+use ringlab_sim::lab::protocol::{Link, Poll};
 use web_sys::File;
 
+use super::link::{self, MissingKeys};
 use super::service::Services;
-use super::{loading, scope, warmup};
+use super::{loading, scope};
 use crate::wire::{FromWorker, LoadOutcome, ToWorker};
 
 /// The wall-clock budget for answering a poll. A longer delay would be visible, so any remaining
@@ -21,8 +22,10 @@ const POLL_BUDGET_MS: f64 = 12.0;
 /// The engine, the most recently loaded keys, and the running background tasks.
 #[derive(Default)]
 pub(super) struct WorkerState {
-    engine: RefCell<Option<Engine>>,
-    spec: RefCell<Option<Arc<ClusterSpec>>>,
+    lab: RefCell<Option<Lab>>,
+    // The number of clusters opened so far.
+    generation: Cell<u32>,
+    missing: RefCell<Option<MissingKeys>>,
     loaded: RefCell<Option<(KeySource, Arc<Keyspace>)>>,
     // Incremented whenever a load starts or stops. A load whose id is older stops itself.
     task_id: Cell<u64>,
@@ -33,7 +36,7 @@ pub(super) struct WorkerState {
 #[derive(Clone, Debug)]
 pub(super) enum Purpose {
     /// Opening a new cluster.
-    Open(Arc<ClusterSpec>),
+    Open(Rc<Link>),
     /// Replacing the keys of the current cluster.
     Replace,
 }
@@ -46,26 +49,11 @@ pub(super) fn handle_message(
     file: Option<File>,
 ) {
     match message {
-        ToWorker::Open(spec) => match worker.cached_keys(&spec.keys) {
-            Some(keyspace) => {
-                worker.stop_loading();
-                worker.open(&spec, keyspace);
-            }
-            None => loading::load_source(worker, spec.keys.clone(), Purpose::Open(spec)),
-        },
+        ToWorker::Open(spec) => worker.load_and_open(Link::new(Arc::unwrap_or_clone(spec)), None),
         ToWorker::Load(source) => loading::load_source(worker, source, Purpose::Replace),
         ToWorker::CancelLoading => worker.cancel(),
         ToWorker::Request(envelope) => services.dispatch(worker, &envelope, file),
-        ToWorker::Poll(request) => {
-            if let Some(engine) = &mut *worker.engine.borrow_mut() {
-                let until_ms = scope::now_ms() + POLL_BUDGET_MS;
-                let snapshot = engine.poll(request, || scope::now_ms() < until_ms);
-                if let Some(spec) = &snapshot.situation {
-                    worker.spec.replace(Some(Arc::clone(spec)));
-                }
-                scope::post(&FromWorker::Snapshot(Box::new(snapshot)));
-            }
-        }
+        ToWorker::Poll(generation, poll) => worker.poll(generation, *poll),
     }
 }
 
@@ -95,81 +83,109 @@ impl WorkerState {
 
     /// Returns the keys of the current cluster.
     pub(super) fn keys(&self) -> Option<Arc<Keyspace>> {
-        let engine = self.engine.borrow();
-        engine.as_ref().map(|engine| Arc::clone(engine.keyspace()))
+        let lab = self.lab.borrow();
+        lab.as_ref().map(|lab| Arc::clone(lab.engine().keyspace()))
     }
 
     /// Returns the spec of the current cluster.
     pub(super) fn spec(&self) -> Option<Arc<ClusterSpec>> {
-        self.spec.borrow().clone()
+        self.lab.borrow().as_ref().map(Lab::spec)
     }
 
-    /// Caches newly loaded keys and passes them to the current engine or a new one.
+    /// Returns the run so far. It still names a missing key file, so that a reload asks again.
+    pub(super) fn link(&self) -> Option<Link> {
+        let mut link = self.lab.borrow().as_ref()?.link();
+        if let (Some(missing), KeySource::Sample) = (&*self.missing.borrow(), &link.spec.keys) {
+            missing.restore(&mut link);
+        }
+        Some(link)
+    }
+
+    /// Replaces the current run with `link` once its keys are loaded.
+    pub(super) fn load_and_open(self: &Rc<Self>, link: Link, missing: Option<MissingKeys>) {
+        self.missing.replace(missing);
+        match self.cached_keys(&link.spec.keys) {
+            Some(keyspace) => {
+                self.cancel();
+                self.open(link, keyspace);
+            }
+            None => {
+                loading::load_source(self, link.spec.keys.clone(), Purpose::Open(Rc::new(link)))
+            }
+        }
+    }
+
+    /// Caches newly loaded keys and passes them to the current cluster or a new one.
     pub(super) fn install_keys(
-        &self,
+        self: &Rc<Self>,
         purpose: &Purpose,
         source: KeySource,
         keyspace: Arc<Keyspace>,
     ) {
-        *self.loaded.borrow_mut() = Some((source.clone(), Arc::clone(&keyspace)));
-        match (purpose, &mut *self.engine.borrow_mut()) {
-            (Purpose::Replace, Some(engine)) => return engine.load(source, keyspace),
-            (Purpose::Replace, None) => return,
-            (Purpose::Open(_), _) => {}
+        self.loaded
+            .replace(Some((source.clone(), Arc::clone(&keyspace))));
+        if let Purpose::Open(link) = purpose {
+            return self.open(Link::clone(link), keyspace);
         }
-        if let Purpose::Open(spec) = purpose {
-            self.open(spec, keyspace);
+        if source == KeySource::Sample {
+            // The user chose the sample, so it no longer stands in for a file.
+            self.missing.take();
+        }
+        let found = self
+            .missing
+            .borrow_mut()
+            .take_if(|missing| missing.keys == source);
+        if let Some(found) = found
+            && let Some(mut link) = self.link()
+        {
+            found.restore(&mut link);
+            self.open(link, keyspace);
+        } else if let Some(lab) = &mut *self.lab.borrow_mut() {
+            lab.load(source, keyspace);
         }
     }
 
-    /// Opens a cluster with the cached keys, or with none, unless one is already open. This keeps
-    /// the dashboard usable when the initial load fails or is cancelled.
-    pub(super) fn open_fallback(&self, purpose: &Purpose) {
-        let Purpose::Open(spec) = purpose else {
-            return;
-        };
-        if self.engine.borrow().is_some() {
-            return;
+    /// Opens a cluster without keys, unless one is already open. This keeps the dashboard usable
+    /// when the initial load fails or is cancelled.
+    pub(super) fn open_fallback(self: &Rc<Self>, purpose: &Purpose) {
+        if let (Purpose::Open(link), None) = (purpose, self.keys()) {
+            self.open(
+                Link::clone(link),
+                Arc::new(KeyspaceBuilder::new(0).finish()),
+            );
         }
-        let loaded = self.loaded.borrow().clone();
-        let (keys, keyspace) = loaded.unwrap_or_else(|| {
-            let empty = KeyspaceBuilder::new(0).finish();
-            (spec.keys.clone(), Arc::new(empty))
-        });
-        let spec = ClusterSpec {
-            keys,
-            ..ClusterSpec::clone(spec)
-        };
-        self.open(&spec, keyspace);
     }
 
-    fn open(&self, spec: &ClusterSpec, keyspace: Arc<Keyspace>) {
-        match Engine::new(spec.clone(), keyspace) {
-            Ok(engine) => {
-                let is_first = self.engine.replace(Some(engine)).is_none();
-                scope::post(&FromWorker::Opened);
-                if is_first {
-                    spawn_local(warmup::run());
-                }
+    fn open(self: &Rc<Self>, link: Link, keyspace: Arc<Keyspace>) {
+        match Lab::open(link, keyspace) {
+            Ok(lab) => {
+                self.lab.replace(Some(lab));
+                self.generation.set(self.generation.get() + 1);
+                scope::post(&FromWorker::Opened(self.generation.get()));
             }
-            Err(error) => {
-                let (label, reason) = (String::new(), error.to_string());
-                scope::post(&FromWorker::Loaded(LoadOutcome::Failed { label, reason }));
-            }
+            Err(error) => link::reject(self, error.to_string()),
         }
     }
 
-    fn cached_keys(&self, source: &KeySource) -> Option<Arc<Keyspace>> {
+    fn poll(&self, generation: u32, poll: Poll) {
+        // A poll that was meant for an earlier cluster must not advance or change this one.
+        if let Some(lab) = &mut *self.lab.borrow_mut()
+            && generation == self.generation.get()
+        {
+            let until_ms = scope::now_ms() + POLL_BUDGET_MS;
+            let frame = lab.poll(poll, || scope::now_ms() < until_ms);
+            scope::post(&FromWorker::Frame(Box::new(frame)));
+        }
+    }
+
+    pub(super) fn cached_keys(&self, source: &KeySource) -> Option<Arc<Keyspace>> {
         let loaded = self.loaded.borrow();
         if let Some((_, keyspace)) = loaded.as_ref().filter(|(cached, _)| cached == source) {
             return Some(Arc::clone(keyspace));
         }
         // Undo may have restored keys other than the most recently loaded ones.
-        let engine = self.engine.borrow();
-        let engine = engine
-            .as_ref()
-            .filter(|engine| engine.key_source() == source && !engine.keyspace().is_empty())?;
-        Some(Arc::clone(engine.keyspace()))
+        let is_current = self.lab.borrow().as_ref()?.engine().key_source() == source;
+        self.keys().filter(|keys| is_current && !keys.is_empty())
     }
 
     /// Cancels the running load. If it has already ended, its outcome was reported then.

@@ -20,6 +20,17 @@ impl Refusals {
         Some(text::reason(&refusal.reason).into())
     }
 
+    /// Returns the reason a removal or replacement was refused.
+    #[must_use]
+    pub fn departure(&self) -> Option<AttrValue> {
+        let mut subjects = self.0.iter().map(|refusal| &refusal.subject);
+        self.reason(
+            subjects.rfind(|subject| {
+                matches!(subject, Subject::Removal(_) | Subject::Replacement(_))
+            })?,
+        )
+    }
+
     pub(super) fn without(&self, subject: &Subject) -> Self {
         let others = self.0.iter().filter(|refusal| refusal.subject != *subject);
         Self(Rc::new(others.cloned().collect()))

@@ -5,12 +5,25 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab::ring::NodeId;
 use ringlab_sim::dataset::loading::{Loading, Stage};
-use ringlab_sim::engine::protocol::{CommandError, Refusal, Setting};
+use ringlab_sim::engine::protocol::{Command, CommandError, Refusal, Revisions, Setting};
 
 use super::*;
 
+fn frame(snapshot: Snapshot) -> EngineUpdate {
+    let mut frame = Box::<Frame>::default();
+    frame.snapshot = snapshot;
+    EngineUpdate::Frame {
+        frame,
+        refresh: false,
+    }
+}
+
+fn command(command: Command, number: u64) -> EngineUpdate {
+    EngineUpdate::Sent(command.into(), number)
+}
+
 fn snapshot(number: u64, nodes: u64, table: Option<NodeTable>) -> EngineUpdate {
-    EngineUpdate::Snapshot(Box::new(Snapshot {
+    frame(Snapshot {
         number,
         revisions: Revisions {
             nodes,
@@ -18,17 +31,17 @@ fn snapshot(number: u64, nodes: u64, table: Option<NodeTable>) -> EngineUpdate {
         },
         nodes: table,
         ..Snapshot::default()
-    }))
+    })
 }
 
 /// Returns a snapshot with one queued change.
 fn waiting(spec: Option<Arc<ClusterSpec>>) -> EngineUpdate {
-    EngineUpdate::Snapshot(Box::new(Snapshot {
+    frame(Snapshot {
         number: 6,
         waiting: 1,
         situation: spec,
         ..Snapshot::default()
-    }))
+    })
 }
 
 fn reduce_all(update: Vec<EngineUpdate>) -> Rc<EngineState> {
@@ -43,7 +56,7 @@ fn keeps_section_with_unchanged_revision() {
         snapshot(1, 4, Some(NodeTable::default())),
         snapshot(2, 4, None),
     ]);
-    assert_eq!((state.number, state.seen().nodes), (2, 4));
+    assert_eq!((state.number, state.nodes.revision()), (2, 4));
     assert!(state.nodes.get().is_some());
 }
 
@@ -64,8 +77,8 @@ fn sections_of_different_clusters_differ() {
     ]);
     let second = Rc::clone(&first).reduce(EngineUpdate::Opened);
     assert_eq!(
-        second.seen(),
-        Revisions::default(),
+        second.nodes.revision(),
+        0,
         "opening a cluster resets all revisions"
     );
     let second = second.reduce(snapshot(1, 1, Some(NodeTable::default())));
@@ -83,7 +96,7 @@ fn edit_or_command_clears_refusal() {
         ..Snapshot::default()
     };
     let state = reduce_all(vec![
-        EngineUpdate::Snapshot(Box::new(refused)),
+        frame(refused),
         snapshot(2, 0, None),
         EngineUpdate::Edited(weight(3)),
     ]);
@@ -94,10 +107,7 @@ fn edit_or_command_clears_refusal() {
     );
     assert_eq!(state.refusals.reason(&weight(3)), None);
     assert_eq!(state.refusals.reason(&Subject::Zone(NodeId(2))), None);
-    for update in [
-        EngineUpdate::Edited(weight(2)),
-        EngineUpdate::CommandSent(Command::Settle, 3),
-    ] {
+    for update in [EngineUpdate::Edited(weight(2)), command(Command::Settle, 3)] {
         let state = Rc::clone(&state).reduce(update);
         assert_eq!(state.refusals, Refusals::default());
     }
@@ -117,7 +127,7 @@ fn counts_only_sent_commands() {
         EngineUpdate::Edited(Subject::Setting(Setting::N)),
     ]);
     assert_eq!(before.sent, CommandCount::default());
-    let sent = Rc::clone(&before).reduce(EngineUpdate::CommandSent(Command::Settle, 1));
+    let sent = Rc::clone(&before).reduce(command(Command::Settle, 1));
     assert!(sent.sent != before.sent);
     let opened = Rc::clone(&sent).reduce(EngineUpdate::Opened);
     assert_eq!(opened.sent, sent.sent, "opening is not a command");
@@ -133,13 +143,13 @@ fn counts_loads_with_identical_outcomes() {
 #[test]
 fn edit_is_pending_until_applied_or_refused() {
     let (subject, weight) = (Subject::Weight(NodeId(2)), "3".parse().unwrap());
-    let sent = EngineUpdate::CommandSent(Command::Reweight(NodeId(2), weight), 5);
+    let sent = command(Command::Reweight(NodeId(2), weight), 5);
     let reply = |number, waiting| {
-        EngineUpdate::Snapshot(Box::new(Snapshot {
+        frame(Snapshot {
             number,
             waiting,
             ..Snapshot::default()
-        }))
+        })
     };
     let queued = reduce_all(vec![sent, reply(4, 0), reply(5, 2)]);
     assert_eq!(queued.pending.get(&subject).as_deref(), Some("3"));
@@ -148,15 +158,15 @@ fn edit_is_pending_until_applied_or_refused() {
     assert_eq!(ended.pending, PendingEdits::default());
     let mut spec = ClusterSpec::fresh(1);
     spec.nodes[1].weight = weight;
-    let applied = EngineUpdate::Snapshot(Box::new(Snapshot {
+    let applied = frame(Snapshot {
         number: 6,
         waiting: 1,
         situation: Some(Arc::new(spec)),
         ..Snapshot::default()
-    }));
+    });
     let applied = Rc::clone(&queued).reduce(applied);
     assert_eq!(applied.pending, PendingEdits::default());
-    let refused = EngineUpdate::Snapshot(Box::new(Snapshot {
+    let refused = frame(Snapshot {
         number: 6,
         waiting: 1,
         refusals: vec![Refusal {
@@ -164,14 +174,14 @@ fn edit_is_pending_until_applied_or_refused() {
             reason: CommandError::TooManyWaiting,
         }],
         ..Snapshot::default()
-    }));
+    });
     assert_eq!(queued.reduce(refused).pending, PendingEdits::default());
 }
 
 #[test]
 fn removal_is_pending_until_node_leaves_spec() {
     let subject = Subject::Removal(vec![NodeId(2)]);
-    let sent = EngineUpdate::CommandSent(Command::Remove(vec![NodeId(2)]), 5);
+    let sent = command(Command::Remove(vec![NodeId(2)]), 5);
     let mut spec = ClusterSpec::fresh(1);
     let queued = reduce_all(vec![sent, waiting(Some(Arc::new(spec.clone())))]);
     assert!(queued.pending.get(&subject).is_some());
@@ -195,7 +205,7 @@ fn command_or_load_clears_failure_report() {
         label: String::new(),
         loading,
     });
-    for update in [EngineUpdate::CommandSent(Command::Settle, 1), loading] {
+    for update in [command(Command::Settle, 1), loading] {
         assert!(Rc::clone(&failed).reduce(update).report.is_none());
     }
 }
@@ -203,7 +213,7 @@ fn command_or_load_clears_failure_report() {
 #[test]
 fn virtual_node_count_is_pending_until_reply() {
     let queued = reduce_all(vec![
-        EngineUpdate::CommandSent(Command::VirtualNodes(99), 5),
+        command(Command::VirtualNodes(99), 5),
         snapshot(4, 0, None),
     ]);
     let shown = queued.pending.get(&Subject::VirtualNodes);
@@ -217,11 +227,19 @@ fn virtual_node_count_is_pending_until_reply() {
 #[test]
 fn layout_setting_is_pending_until_applied() {
     let subject = Subject::Setting(Setting::N);
-    let sent = EngineUpdate::CommandSent(Command::Set(vec![(Setting::N, 5)]), 5);
+    let sent = command(Command::Set(vec![(Setting::N, 5)]), 5);
     let queued = reduce_all(vec![sent, waiting(None)]);
     assert_eq!(queued.pending.get(&subject).as_deref(), Some("5"));
     let mut spec = ClusterSpec::fresh(1);
     spec.settings = spec.settings.with(&[(Setting::N, 5)]).unwrap();
     let applied = queued.reduce(waiting(Some(Arc::new(spec))));
     assert_eq!(applied.pending, PendingEdits::default());
+}
+
+#[test]
+fn panels_skip_routine_frames_but_not_commands() {
+    let state = reduce_all(vec![snapshot(1, 1, None)]);
+    let is_skipped = |update| Throttled(state.clone()) == Throttled(state.clone().reduce(update));
+    assert!(is_skipped(snapshot(2, 2, None)));
+    assert!(!is_skipped(command(Command::Undo, 2)));
 }

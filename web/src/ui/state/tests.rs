@@ -44,10 +44,10 @@ fn selection_hides_request_until_next_request() {
     let other = Action::Focus(Focus::Token(Token(8)));
     assert!(apply(&[]).focus.shows(token));
     assert!(
-        apply(&[found.clone()]).focus.shows(token),
+        apply(std::slice::from_ref(&found)).focus.shows(token),
         "the request's own token is selected"
     );
-    assert!(!apply(&[other.clone()]).focus.shows(token));
+    assert!(!apply(std::slice::from_ref(&other)).focus.shows(token));
     assert!(
         !apply(&[Action::Focus(Focus::Node(NodeId(1)))])
             .focus
@@ -62,22 +62,22 @@ fn selection_hides_request_until_next_request() {
 fn escape_closes_one_thing_at_a_time() {
     let open = [
         Action::Focus(Focus::Node(NodeId(1))),
-        Action::ToggleSettings,
+        Action::Tour(Some(0)),
         Action::ToggleShortcuts,
         Action::Escape,
     ];
     let view = apply(&open);
-    assert!(!view.shortcuts_open && view.settings_open);
+    assert!(!view.shortcuts_open && view.tour.is_some());
     let view = view.reduce(Action::Escape);
-    assert!(!view.settings_open && view.selected().is_some());
+    assert!(view.tour.is_none() && view.selected().is_some());
     assert_eq!(view.reduce(Action::Escape).focus, Focus::Ring);
 }
 
 #[test]
 fn no_op_action_returns_same_state() {
     let view = Rc::new(ViewState::default());
-    let same = Rc::clone(&view).reduce(Action::Pace(Pace::Normal));
+    let same = Rc::clone(&view).reduce(Action::Speed(1.0));
     assert!(Rc::ptr_eq(&view, &same));
-    let other = Rc::clone(&view).reduce(Action::Pace(Pace::Fast));
+    let other = Rc::clone(&view).reduce(Action::Speed(4.0));
     assert!(!Rc::ptr_eq(&view, &other));
 }

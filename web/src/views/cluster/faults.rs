@@ -1,236 +1,82 @@
-//! The faults panel: injects faults and lists the affected nodes.
-
-pub mod model;
-pub mod replace;
-pub mod text;
-
-use std::rc::Rc;
+//! Names a node's condition, and finds the faults that cause and end it.
 
 use ringlab::ring::NodeId;
-use ringlab_sim::engine::protocol::{Command, Condition, Fault, NodeRow, NodeTable, Subject};
-use web_sys::{HtmlSelectElement, MouseEvent};
-use yew::{
-    Callback, Event, Html, Properties, TargetCast, classes, component, html, use_effect_with,
-    use_node_ref, use_state_eq,
-};
+use ringlab_sim::engine::protocol::{Condition, Fault, NodeRow, NodeState, NodeTable};
+use ringlab_sim::lab::protocol::Impairments;
 
-use self::model::{
-    Replaceable, affected, conditions, counts, fault_targets, is_down, is_replaceable, omitted,
-    partition_with,
-};
-use self::replace::Replace;
-use crate::engine::state::{Refusals, Section};
-use crate::hooks::{use_dispatch, use_engine};
-use crate::ui::click::on_single_click;
-use crate::ui::numbers::count;
-use crate::ui::palette::ColourScheme;
-use crate::ui::state::Action;
-use crate::ui::swatch::Swatch;
-use crate::ui::text_field::inline_error;
+use crate::ui::widgets::Tone;
 
-/// Properties of [`Faults`].
-#[derive(Clone, Debug, PartialEq, Properties)]
-pub struct Props {
-    /// The node table.
-    pub nodes: Section<NodeTable>,
-    /// The selected node, which is the default target of a fault.
-    pub selected: Option<NodeId>,
-    /// Whether the panel is open.
-    pub is_open: bool,
-    /// The active colour scheme.
-    pub scheme: ColourScheme,
-    /// The commands that the engine most recently refused.
-    pub refusals: Refusals,
-}
+#[cfg(test)]
+mod tests;
 
-/// Renders a collapsible panel with a one-line summary.
-#[component]
-pub fn Faults(props: &Props) -> Html {
-    let dispatch = use_dispatch();
-    let toggle = Callback::from(move |_: MouseEvent| dispatch.dispatch(Action::ToggleFaults));
-    let Some(table) = props.nodes.get() else {
-        return Html::default();
-    };
-    let (nodes, hints) = counts(table);
-    let has_faults = nodes > 0 || hints > 0;
-    html! {
-        <section class={classes!("settings", "faults", has_faults.then_some("uneasy"))} aria-label={text::TITLE}>
-            <button
-                class="settings-toggle"
-                aria-expanded={props.is_open.to_string()}
-                aria-controls="faults-fields"
-                onclick={toggle}
-            >
-                <strong>{ text::TITLE }</strong>
-                <span>{ text::summary(nodes, hints) }</span>
-                <span class="chevron" aria-hidden="true">{ "›" }</span>
-            </button>
-            <div id="faults-fields" hidden={!props.is_open}>
-                if props.is_open {
-                    <div class="settings-fields">
-                        <Actions ..props.clone() />
-                        <AffectedNodes ..props.clone() />
-                        <p class="settings-note">{ text::NOTE }</p>
-                    </div>
-                }
-            </div>
-        </section>
+/// Returns the label and tone of a node's fault, or else of its membership state.
+pub(super) const fn status(row: &NodeRow, is_slow: bool) -> (&'static str, Tone) {
+    match (row.condition, row.state) {
+        (_, NodeState::Removed) => ("removed", Tone::Neutral),
+        (Condition::Apart, _) => ("partitioned", Tone::Warn),
+        (Condition::Paused, _) => ("paused", Tone::Warn),
+        (Condition::Crashed, _) => ("crashed", Tone::Bad),
+        (Condition::Wiped, _) => ("wiped", Tone::Bad),
+        (Condition::Blank, _) => ("empty", Tone::Bad),
+        (_, NodeState::Joining) => ("joining", Tone::Neutral),
+        (_, NodeState::Leaving) => ("leaving", Tone::Neutral),
+        _ if is_slow => ("slow", Tone::Warn),
+        _ => ("up", Tone::Good),
     }
 }
 
-/// Renders the node selector and the fault buttons.
-#[component]
-fn Actions(props: &Props) -> Html {
-    let engine = use_engine();
-    // Track the target by name, because a replacement node keeps the name but not the id.
-    let chosen = use_state_eq(|| None::<String>);
-    let selected_name = props.nodes.get().zip(props.selected);
-    let selected_name =
-        selected_name.and_then(|(table, node)| fault_targets(table).find(|row| row.id == node));
-    let selected_name = selected_name.map(|row| row.name.to_string());
-    let chosen_handle = chosen.clone();
-    use_effect_with(selected_name, move |name| {
-        // Keep the target when the selection is cleared.
-        if name.is_some() {
-            chosen_handle.set(name.clone());
-        }
-    });
-    let list = use_node_ref();
-    let shown = list.clone();
-    let name = target_row(props, chosen.as_deref()).map(|row| row.name.to_string());
-    use_effect_with((name, props.nodes.revision()), move |(name, _)| {
-        // Set the value directly: `selected` attributes are ignored once the user has chosen.
-        if let (Some(list), Some(name)) = (shown.cast::<HtmlSelectElement>(), name) {
-            list.set_value(name);
-        }
-    });
-    let Some(table) = props.nodes.get() else {
-        return Html::default();
-    };
-    let Some(row) = target_row(props, chosen.as_deref()) else {
-        return Html::default();
-    };
-    let onchange = Callback::from(move |event: Event| {
-        let select = event.target_dyn_into::<HtmlSelectElement>();
-        chosen.set(select.map(|select| select.value()));
-    });
-    let fault_button = |label: &'static str, fault: Fault| {
-        let engine = engine.clone();
-        let onclick = on_single_click(move || engine.send(Command::Fault(fault.clone())));
-        html! { <button class="button" {onclick}>{ label }</button> }
-    };
-    let refusal = props.refusals.reason(&Subject::Fault);
-    let is_down = is_down(row);
-    html! {
-        <div class="fault-actions">
-            <label class="inline" for="fault-node">{ text::NODE }</label>
-            <select id="fault-node" ref={list} class="input" {onchange}>
-                for candidate in fault_targets(table) {
-                    <option key={candidate.id.0} value={candidate.name.to_string()}>
-                        { candidate.name.as_str() }
-                    </option>
-                }
-            </select>
-            if row.condition == Condition::Paused {
-                { fault_button(text::RESUME, Fault::Resume(row.id)) }
-            } else if !is_down {
-                { fault_button(text::PAUSE, Fault::Pause(row.id)) }
-            }
-            if row.is_apart {
-                { fault_button(text::RECONNECT, Fault::Partition(partition_with(table, row.id, false))) }
-            } else {
-                { fault_button(text::CUT_OFF, Fault::Partition(partition_with(table, row.id, true))) }
-            }
-            if is_down {
-                { fault_button(text::RESTART, Fault::Restart(row.id)) }
-            } else {
-                { fault_button(text::CRASH, Fault::Crash(row.id)) }
-            }
-            if is_replaceable(row) {
-                <Replace
-                    id="replace"
-                    down={Rc::new(Replaceable::new(table))}
-                    refusals={props.refusals.clone()}
-                />
-            }
-            if row.condition != Condition::Wiped {
-                { fault_button(text::WIPE, Fault::Wipe(row.id)) }
-            }
-            { fault_button(text::HEAL, Fault::Heal) }
-            { inline_error("fault-error", refusal.as_ref()) }
-        </div>
+/// Explains a condition and how to recover from it.
+pub(super) const fn advice(condition: Condition) -> &'static str {
+    match condition {
+        Condition::Well => "Inject a fault, then watch the headline and the charts.",
+        Condition::Apart => "It can reach only other partitioned nodes. Reconnect it to catch up.",
+        Condition::Paused => "Its messages are queued until you resume it.",
+        Condition::Crashed => "Restart it from its disk, or replace it with a new node.",
+        Condition::Wiped => "Its data is gone. Replace it to copy the data from other replicas.",
+        Condition::Blank => "It serves nothing until you replace it or change the membership.",
     }
 }
 
-/// Returns the target node: the one called `name`, else the selected one, else the first.
-fn target_row<'a>(props: &'a Props, name: Option<&str>) -> Option<&'a NodeRow> {
-    let table = props.nodes.get()?;
-    let row = fault_targets(table).find(|row| Some(row.name.as_str()) == name);
-    let row = row.or_else(|| fault_targets(table).find(|row| Some(row.id) == props.selected));
-    row.or_else(|| fault_targets(table).next())
+/// Returns the delay of a slow node in milliseconds, or 0.
+pub(super) fn delay_of(impairments: &Impairments, node: NodeId) -> u32 {
+    let slow = impairments.slow.iter().find(|(slow, _)| *slow == node);
+    slow.map_or(0, |(_, delay)| *delay)
 }
 
-/// Renders the affected nodes with their actual condition and their detected health.
-#[component]
-fn AffectedNodes(props: &Props) -> Html {
-    let Some(table) = props.nodes.get() else {
-        return Html::default();
-    };
-    let shown: Vec<&NodeRow> = affected(table).collect();
-    if shown.is_empty() {
-        return Html::default();
-    }
-    let omitted = omitted(table);
-    html! {
-        <>
-            <div class="troubled">
-                <table>
-                    <caption class="hidden">{ text::AFFECTED }</caption>
-                    <thead>
-                        <tr>
-                            for heading in [
-                                text::NODE,
-                                text::CONDITION,
-                                text::HEALTH,
-                            ] {
-                                <th scope="col">{ heading }</th>
-                            }
-                            for heading in [text::HINTS, text::DIFFERING] {
-                                <th scope="col" class="number">{ heading }</th>
-                            }
-                        </tr>
-                    </thead>
-                    <tbody>
-                        for row in shown {
-                            { affected_row(row, props.scheme) }
-                        }
-                    </tbody>
-                </table>
-                if omitted > 0 {
-                    <p class="field-note">{ text::omitted(omitted) }</p>
-                }
-            </div>
-            <ul class="advice">
-                for advice in conditions(table).into_iter().filter_map(text::advice) {
-                    <li>{ advice }</li>
-                }
-            </ul>
-        </>
+/// Returns whether a node has stopped and can be restarted.
+pub(super) const fn is_stopped(row: &NodeRow) -> bool {
+    matches!(row.condition, Condition::Crashed | Condition::Wiped)
+}
+
+/// Returns the label and fault of the button that crashes a running node or restarts a stopped one.
+pub(super) const fn crash_or_restart(row: &NodeRow) -> (&'static str, Fault) {
+    if is_stopped(row) {
+        ("Restart", Fault::Restart(row.id))
+    } else {
+        ("Crash", Fault::Crash(row.id))
     }
 }
 
-fn affected_row(row: &NodeRow, scheme: ColourScheme) -> Html {
-    html! {
-        <tr key={row.id.0}>
-            <th scope="row">
-                <Swatch node={row.id} name={row.name.to_string()} {scheme} />
-                { " " }
-                { row.name.as_str() }
-            </th>
-            <td>{ text::condition(row.condition) }</td>
-            <td>{ text::health(row.health) }</td>
-            <td class="number">{ count(row.hints) }</td>
-            <td class="number">{ row.differing.map_or("–".to_owned(), count) }</td>
-        </tr>
-    }
+/// Returns `node` and the stopped nodes to replace with it, which would otherwise block the change.
+pub(super) fn replaced_with(table: &NodeTable, node: NodeId) -> Vec<NodeId> {
+    let members = table
+        .rows
+        .iter()
+        .filter(|row| matches!(row.state, NodeState::Live | NodeState::Joining));
+    members
+        .filter(|row| row.id == node || is_stopped(row))
+        .map(|row| row.id)
+        .collect()
+}
+
+/// Returns the far side of the partition after adding `node` to it or removing `node` from it.
+pub(super) fn partition_with(table: &NodeTable, node: NodeId, is_apart: bool) -> Vec<NodeId> {
+    let others = table
+        .rows
+        .iter()
+        .filter(|row| row.is_apart && row.id != node);
+    others
+        .map(|row| row.id)
+        .chain(is_apart.then_some(node))
+        .collect()
 }

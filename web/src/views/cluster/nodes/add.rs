@@ -10,7 +10,6 @@ use yew::{
     use_state_eq,
 };
 
-use super::text;
 use crate::engine::EngineHandle;
 use crate::engine::state::Refusals;
 use crate::hooks::{use_command_count, use_engine, use_invalid_fields};
@@ -24,7 +23,7 @@ const BULK_COUNT_DEFAULT: u32 = 10;
 
 /// Properties of [`AddNode`].
 #[derive(Clone, Debug, PartialEq, Properties)]
-pub struct Props {
+pub(super) struct Props {
     /// The number of nodes that can still be added.
     pub capacity: u32,
     /// Whether the queue of layout changes is full.
@@ -33,6 +32,8 @@ pub struct Props {
     pub newest: Option<AttrValue>,
     /// The commands that the engine most recently refused.
     pub refusals: Refusals,
+    /// Further controls for the toolbar.
+    pub children: Html,
 }
 
 /// Validation errors for the name, weight and zone fields.
@@ -40,9 +41,10 @@ type FieldErrors = [Option<String>; 3];
 
 /// Renders the form that adds one node, followed by the bulk form.
 #[component]
-pub fn AddNode(props: &Props) -> Html {
+pub(super) fn AddNode(props: &Props) -> Html {
     let engine = use_engine();
     let [name, weight, zone] = [use_node_ref(), use_node_ref(), use_node_ref()];
+    let expanded = use_state_eq(|| false);
     let error = use_state_eq(FieldErrors::default);
     let onsubmit = {
         let (engine, error) = (engine.clone(), error.clone());
@@ -80,19 +82,37 @@ pub fn AddNode(props: &Props) -> Html {
     let [name_error, weight_error, zone_error] =
         (*error).clone().map(|reason| reason.map(Into::into));
     let name_error = name_error.or_else(|| props.refusals.reason(&Subject::NewName));
-    let refused = props.refusals.reason(&Subject::NewNodes);
+    let refused = props
+        .refusals
+        .reason(&Subject::NewNodes)
+        .or_else(|| props.refusals.departure());
     let refused = refused.or_else(|| {
         let full = || ui_text::reason(&CommandError::TooManyWaiting).into();
         props.is_full.then(full)
     });
+    let is_expanded =
+        *expanded || name_error.is_some() || weight_error.is_some() || zone_error.is_some();
     html! {
-        <div class="add-node form-line">
-            <form class="form-parts" {onsubmit}>
+        <div class="add-node">
+            <div class="row">
+                <button class="button primary" type="submit" form="add-node" disabled={props.is_full}>
+                    { "Add node" }
+                </button>
+                <button
+                    class="button"
+                    aria-expanded={is_expanded.to_string()}
+                    onclick={move |_| expanded.set(!is_expanded)}
+                >
+                    { "Options" }
+                </button>
+                { props.children.clone() }
+            </div>
+            <form id="add-node" class="row form-line" hidden={!is_expanded} {onsubmit}>
                 <TextField
                     id="new-name"
                     class="inline"
-                    label={text::NAME}
-                    placeholder={text::NAME_HINT}
+                    label="Name"
+                    placeholder="automatic"
                     error={name_error}
                     input={name}
                     oninput={&oninput}
@@ -100,7 +120,7 @@ pub fn AddNode(props: &Props) -> Html {
                 <TextField
                     id="new-weight"
                     class="inline short"
-                    label={text::WEIGHT}
+                    label="Weight"
                     placeholder="1"
                     error={weight_error}
                     input={weight}
@@ -109,25 +129,17 @@ pub fn AddNode(props: &Props) -> Html {
                 <TextField
                     id="new-zone"
                     class="inline"
-                    label={text::ZONE}
-                    placeholder={text::ZONE_HINT}
+                    label="Zone"
+                    placeholder="automatic"
                     error={zone_error}
                     input={zone}
                     {oninput}
                 />
-                <span class="add-buttons">
-                    <button
-                        class="button primary"
-                        type="submit"
-                        disabled={props.is_full}
-                        aria-describedby={refused.is_some().then_some(REFUSED_ID)}
-                    >
-                        { text::ADD }
-                    </button>
-                    { inline_error(REFUSED_ID, refused.as_ref()) }
-                </span>
             </form>
-            <AddMany capacity={props.capacity} is_full={props.is_full} />
+            if is_expanded {
+                <AddMany capacity={props.capacity} is_full={props.is_full} />
+            }
+            { inline_error("nodes-error", refused.as_ref()) }
         </div>
     }
 }
@@ -166,23 +178,22 @@ fn AddMany(props: &ManyProps) -> Html {
         })
     };
     html! {
-        <form class="form-parts" {onsubmit}>
+        <form class="row form-line" {onsubmit}>
             <Field
                 id={HOW_MANY}
-                class="short how-many"
-                label={text::HOW_MANY}
+                class="inline short"
+                label="Number of nodes"
                 value={count.to_string()}
                 {on_commit}
                 {on_edit}
                 is_number={true}
-                hide_label={true}
             />
             <button
                 class="button"
                 type="submit"
                 disabled={props.is_full || !invalid_fields.is_empty()}
             >
-                { text::add_many(*count) }
+                { format!("Add {}", ui_text::plural((*count).into(), "node", "nodes")) }
             </button>
         </form>
     }
@@ -190,8 +201,6 @@ fn AddMany(props: &ManyProps) -> Html {
 
 /// The element id of the node count field.
 const HOW_MANY: &str = "how-many";
-/// The element id of the error shown when no node can be added.
-const REFUSED_ID: &str = "new-nodes-error";
 
 fn clear_refusals(engine: &EngineHandle) {
     engine.clear_refusal(Subject::NewName);

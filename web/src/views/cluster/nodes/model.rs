@@ -4,15 +4,15 @@ use std::cmp::Ordering;
 
 use ringlab::keyspace::Load;
 use ringlab::ring::NodeId;
-use ringlab_sim::engine::protocol::{NodeRow, NodeState, NodeTable};
+use ringlab_sim::engine::protocol::{Condition, NodeRow, NodeState, NodeTable};
 
 pub use crate::ui::swatch::tag;
 
 #[cfg(test)]
 mod tests;
 
-/// The height of a row in CSS pixels. Must match `--row` in `tokens.css`.
-pub const ROW_HEIGHT: f64 = 31.0;
+/// The height of a row in CSS pixels. Must match `--row` in `nodes.css`.
+pub const ROW_HEIGHT: f64 = 28.0;
 /// The height of the heading row in CSS pixels. Must match `--head` in `tokens.css`.
 pub const HEAD_HEIGHT: f64 = 30.0;
 /// Extra rows rendered on each side of the viewport, so that fast scrolling shows no gap.
@@ -24,6 +24,8 @@ pub enum Column {
     /// The node, in order of joining.
     #[default]
     Node,
+    /// The node's fault or membership state.
+    Status,
     /// The node's weight.
     Weight,
     /// The number of virtual nodes.
@@ -58,8 +60,6 @@ pub struct Order {
 pub struct Scale {
     /// The largest current, previous or fair key count of any node.
     pub keys: u64,
-    /// The largest number of copies on any node.
-    pub held: u64,
     /// The load of the whole cluster.
     pub total: Load,
     /// Whether there are previous counts to compare with.
@@ -120,13 +120,6 @@ impl Scale {
         };
         Self {
             keys: table.rows.iter().map(keys).max().unwrap_or(0).max(1),
-            held: table
-                .rows
-                .iter()
-                .map(|row| row.held.keys)
-                .max()
-                .unwrap_or(0)
-                .max(1),
             total: table.total,
             is_changed: table.rows.iter().any(|row| row.before.is_some()),
         }
@@ -177,6 +170,7 @@ pub fn present(table: &NodeTable) -> impl Iterator<Item = &NodeRow> {
 fn compare(column: Column, one: &NodeRow, other: &NodeRow) -> Ordering {
     match column {
         Column::Node => one.id.cmp(&other.id),
+        Column::Status => severity(one).cmp(&severity(other)),
         Column::Weight => one.weight.cmp(&other.weight),
         Column::VirtualNodes => one.virtual_nodes.cmp(&other.virtual_nodes),
         Column::Zone => one.zone.cmp(&other.zone),
@@ -192,4 +186,11 @@ fn compare(column: Column, one: &NodeRow, other: &NodeRow) -> Ordering {
 fn delta(row: &NodeRow) -> i128 {
     let before = row.before.map_or(0, |before| before.keys);
     i128::from(row.primary.keys) - i128::from(before)
+}
+
+fn severity(row: &NodeRow) -> (bool, bool) {
+    (
+        row.condition != Condition::Well,
+        row.state != NodeState::Live,
+    )
 }

@@ -15,7 +15,7 @@ use crate::ui::text_field::TextField;
 
 /// Properties of [`Siblings`].
 #[derive(Clone, Debug, PartialEq, Properties)]
-pub struct Props {
+pub(super) struct Props {
     /// The user whose read returned the siblings.
     pub user: User,
     /// The concurrent values.
@@ -28,7 +28,7 @@ pub struct Props {
 
 /// Renders the siblings and the merge form.
 #[component]
-pub fn Siblings(props: &Props) -> Html {
+pub(super) fn Siblings(props: &Props) -> Html {
     let engine = use_engine();
     let input = use_state_eq(|| None::<String>);
     let merged = (*input).clone();
@@ -45,23 +45,23 @@ pub fn Siblings(props: &Props) -> Html {
         engine.clear_refusal(Subject::Value);
     });
     html! {
-        <div class="siblings" role="group" aria-label={text::SIBLINGS}>
-            <p class="trace-note">{ text::siblings(props.values.len() as u64, props.user) }</p>
+        <div class="siblings" role="group" aria-label="Siblings">
+            <p class="muted small">{ text::siblings(props.values.len() as u64, props.user) }</p>
             <ul>
                 for value in &props.values {
                     { sibling(value, &props.resolve) }
                 }
             </ul>
-            <form class="form-line siblings-merge" {onsubmit}>
+            <form class="row form-line" {onsubmit}>
                 <TextField
                     id="merged-value"
                     class="inline grow"
-                    label={text::MERGED}
+                    label="Merged value"
                     value={AttrValue::from(merged)}
                     error={props.refusals.reason(&Subject::Value)}
                     {oninput}
                 />
-                <button class="button" type="submit">{ text::PUT_MERGED }</button>
+                <button class="button" type="submit">{ "Put merged" }</button>
             </form>
         </div>
     }
@@ -75,7 +75,7 @@ fn sibling(value: &[u8], resolve: &Callback<Vec<u8>>) -> Html {
         <li>
             <code>{ &shown }</code>
             <button class="button small" aria-label={text::keep(&shown)} {onclick}>
-                { text::KEEP }
+                { "Keep" }
             </button>
         </li>
     }
@@ -84,7 +84,7 @@ fn sibling(value: &[u8], resolve: &Callback<Vec<u8>>) -> Html {
 /// Returns a callback that overwrites the values read in `trace`, as the same user. Once the put
 /// succeeds, the key is read again to show the single remaining value.
 #[hook]
-pub fn use_resolve(trace: &Section<Trace>) -> Callback<Vec<u8>> {
+pub(super) fn use_resolve(trace: &Section<Trace>) -> Callback<Vec<u8>> {
     let engine = use_engine();
     let put = use_state_eq(|| None::<Request>);
     let read = trace

@@ -1,155 +1,121 @@
-//! Shows the steps of a request with their simulated times.
+//! Shows the response to the latest request and how it came about.
 
-use std::sync::Arc;
-
-use ringlab::ring::NodeId;
 use ringlab::time::Instant;
-use ringlab_sim::engine::protocol::{
-    Answer, ChangeReport, ClusterSpec, NodeTable, Request, StepKind, Trace,
-};
-use yew::{Html, Properties, classes, component, html};
+use ringlab_sim::engine::protocol::{Answer, Command, NodeTable, Request, Trace};
+use yew::prelude::*;
 
 use super::model::{is_current, is_preloaded};
 use super::siblings::{Siblings, use_resolve};
 use super::text;
-use crate::engine::state::{Refusals, Section};
+use crate::engine::state::EngineState;
+use crate::hooks::use_engine;
 use crate::ui::numbers::{bytes, duration, token};
-use crate::ui::palette::{ColourScheme, node_colour};
-use crate::views::cluster::nodes::model::{name_of, row_of};
+use crate::ui::text::key;
+use crate::ui::widgets::Table;
+use crate::views::cluster::nodes::model::name_of;
+use crate::views::cluster::{PanelProps, figures};
 
-/// The longest response, in bytes, that fits in three lines.
+/// The longest response, in bytes, that is sure to be shown in full.
 const SHORT_ANSWER_BYTES: u64 = 90;
 
-/// Properties of [`TraceView`].
-#[derive(Clone, Debug, PartialEq, Properties)]
-pub struct Props {
-    /// The trace of the latest request.
-    pub trace: Section<Trace>,
-    /// The current cluster spec.
-    pub spec: Section<Arc<ClusterSpec>>,
-    /// The report on the latest layout change.
-    pub change: Section<ChangeReport>,
-    /// The node table.
-    pub nodes: Section<NodeTable>,
-    /// The active colour scheme.
-    pub scheme: ColourScheme,
-    /// The commands that the engine most recently refused.
-    pub refusals: Refusals,
-}
-
-/// Renders the response, any siblings, and the list of steps.
 #[component]
-pub fn TraceView(props: &Props) -> Html {
-    let resolve = use_resolve(&props.trace);
-    let (Some(trace), Some(table)) = (props.trace.get(), props.nodes.get()) else {
-        return html! { <p class="empty">{ text::NO_TRACE }</p> };
+pub(super) fn TraceView(PanelProps { state, view }: &PanelProps) -> Html {
+    let engine = use_engine();
+    let resolve = use_resolve(&state.trace);
+    let (Some(trace), Some(table)) = (state.trace.get(), state.nodes.get()) else {
+        return html! {
+            <>
+                <p class="muted">{ "Send a request to see every message it causes." }</p>
+                <p class="muted">{ "To create a conflict, get a key as Ada and as Ben, then put it as each." }</p>
+            </>
+        };
     };
-    let name = |node: NodeId| match row_of(table, node) {
-        None if node == trace.coordinator => text::COORDINATOR.to_owned(),
-        _ => name_of(table, node),
-    };
-    let started = trace.steps.first().map_or(Instant::ZERO, |step| step.at);
     let verb = match &trace.request {
-        Request::Put { .. } => text::PUT,
-        Request::Get { .. } => text::GET,
-        Request::Delete { .. } => text::DELETE,
+        Request::Put { .. } => "Put ",
+        Request::Get { .. } => "Get ",
+        Request::Delete { .. } => "Delete ",
     };
-    let key = String::from_utf8_lossy(trace.request.key());
-    let answer = trace.answer.as_ref();
-    let answer = answer.map(|answer| text::answer(&trace.request, answer));
+    let answer = trace
+        .answer
+        .as_ref()
+        .map(|answer| text::answer(&trace.request, answer));
     html! {
-        <div class="trace">
-            <div class="trace-head">
+        <>
+            <div class="divided">
                 <p class="trace-answer" aria-live="polite">
-                    <span class="trace-verb">{ verb }</span>
-                    { " " }
-                    <code>{ crate::ui::text::key(&key) }</code>
+                    { verb }
+                    <code>{ key(&String::from_utf8_lossy(trace.request.key())) }</code>
                     { " → " }
-                    <strong>{ answer.unwrap_or_else(|| text::IN_PROGRESS.to_owned()) }</strong>
+                    <strong>{ answer.as_deref().unwrap_or("waiting…") }</strong>
                 </p>
-                if props.spec.get().is_some_and(|spec| is_preloaded(trace, spec)) {
-                    <p class="trace-note">{ text::PRELOADED_VALUE }</p>
-                }
-                if !trace.fallbacks.is_empty() {
-                    <p class="trace-note">{ text::sloppy(&trace.fallbacks, name) }</p>
-                }
-                if let Some(length) = long_answer(trace.answer.as_ref()) {
-                    <p class="trace-note">{ bytes(length) }</p>
-                }
-                if !is_current(trace, props.change.get()) {
-                    <p class="trace-note">{ text::RING_CHANGED }</p>
-                }
+                <p class="muted small">{ notes(trace, table, state).join(" ") }</p>
             </div>
-            if let Some(values) = siblings(trace.answer.as_ref()) {
+            if answer.is_none() && view.playback.paused {
+                <p class="row">
+                    { "Time is paused. Step through the messages, or" }
+                    <button class="button" onclick={engine.on_click(Command::Settle)}>{ "Run to the reply" }</button>
+                </p>
+            }
+            if values(trace).len() > 1 {
                 <Siblings
                     key={trace.id}
                     user={trace.user}
-                    values={values.to_vec()}
+                    values={values(trace).to_vec()}
                     {resolve}
-                    refusals={props.refusals.clone()}
+                    refusals={state.refusals.clone()}
                 />
             }
-            <ol class="trace-steps">
-                { step_line(text::STEP_HASH, &text::hashed(&key, &token(trace.token)), None, "") }
-                for step in &trace.steps {
-                    { step_row(step.at.since(started), &step.what, trace, name, props.scheme) }
-                }
-            </ol>
-        </div>
+            { figures::sequence(state) }
+            { steps(trace, table) }
+        </>
     }
 }
 
-/// Returns the values of a read that found more than one.
-fn siblings(answer: Option<&Answer>) -> Option<&[Vec<u8>]> {
-    match answer {
-        Some(Answer::Values(values)) if values.len() > 1 => Some(values),
-        _ => None,
+fn values(trace: &Trace) -> &[Vec<u8>] {
+    match &trace.answer {
+        Some(Answer::Values(values)) => values,
+        _ => &[],
     }
 }
 
-/// Returns the size of a response that may be too long to display in full.
-fn long_answer(answer: Option<&Answer>) -> Option<u64> {
-    let Some(Answer::Values(values)) = answer else {
-        return None;
-    };
-    let length = values.iter().map(|value| value.len() as u64).sum();
-    (length > SHORT_ANSWER_BYTES).then_some(length)
-}
-
-fn step_row(
-    elapsed: std::time::Duration,
-    kind: &StepKind,
-    trace: &Trace,
-    name: impl Fn(NodeId) -> String,
-    scheme: ColourScheme,
-) -> Html {
-    let (label, mut sentence) = text::step(kind, &name);
-    if matches!(kind, StepKind::Coordinate { .. }) {
-        sentence = format!("{} {sentence}", name(trace.coordinator));
+fn notes(trace: &Trace, table: &NodeTable, state: &EngineState) -> Vec<String> {
+    let mut notes = vec![format!("The key hashes to {}.", token(trace.token))];
+    if state
+        .spec
+        .get()
+        .is_some_and(|spec| is_preloaded(trace, spec))
+    {
+        notes.push("Its initial value is its request count.".to_owned());
     }
-    let node = match kind {
-        StepKind::Reply { from, .. } | StepKind::Late { from } => Some(*from),
-        StepKind::Coordinate { .. }
-        | StepKind::Ask { .. }
-        | StepKind::Fallbacks(_)
-        | StepKind::Hedge
-        | StepKind::Quorum
-        | StepKind::Repaired(_)
-        | StepKind::Dropped(_)
-        | StepKind::Answer => None,
-    };
-    let colour = node.map(|node| node_colour(node, scheme).to_string());
-    step_line(label, &sentence, colour, &duration(elapsed))
+    if !trace.fallbacks.is_empty() {
+        notes.push(text::sloppy(&trace.fallbacks, |node| name_of(table, node)));
+    }
+    let length = values(trace).iter().map(|value| value.len() as u64).sum();
+    if length > SHORT_ANSWER_BYTES {
+        notes.push(format!("The reply is {}.", bytes(length)));
+    }
+    if !is_current(trace, state.change.get()) {
+        notes.push("The ring has changed since this request.".to_owned());
+    }
+    notes
 }
 
-fn step_line(label: &'static str, sentence: &str, colour: Option<String>, elapsed: &str) -> Html {
-    let class = classes!("trace-step", label.to_lowercase());
-    let style = colour.map(|colour| format!("--node: {colour}"));
+fn steps(trace: &Trace, table: &NodeTable) -> Html {
+    let started = trace.steps.first().map_or(Instant::ZERO, |step| step.at);
+    let rows = trace.steps.iter().map(|step| {
+        let (label, description) = text::step(&step.what, |node| name_of(table, node));
+        html! {
+            <tr>
+                <td class="number muted">{ duration(step.at.since(started)) }</td>
+                <th scope="row">{ label }</th>
+                <td>{ description }</td>
+            </tr>
+        }
+    });
     html! {
-        <li {class} {style}>
-            <span class="trace-time">{ elapsed }</span>
-            <span class="trace-label">{ label }</span>
-            <span class="trace-sentence">{ sentence }</span>
-        </li>
+        <details class="trace-steps">
+            <summary>{ "The coordinator's steps" }</summary>
+            <Table label="Steps"><tbody>{ for rows }</tbody></Table>
+        </details>
     }
 }

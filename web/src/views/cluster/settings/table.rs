@@ -7,7 +7,7 @@ use ringlab_sim::engine::protocol::{
 };
 use web_sys::{Event, HtmlSelectElement};
 use yew::{
-    AttrValue, Callback, Html, Properties, TargetCast, classes, component, html, use_effect_with,
+    AttrValue, Callback, Html, Properties, TargetCast, component, html, use_effect_with,
     use_node_ref,
 };
 
@@ -55,28 +55,10 @@ pub fn SettingsTable(props: &Props) -> Html {
         }
     };
     html! {
-        <div class="settings-box">
-            <table class="settings-table">
-                <caption class="hidden">{ text::LIVE }</caption>
-                <thead>
-                    <tr>
-                        for heading in text::COLUMNS {
-                            <th scope="col">{ heading }</th>
-                        }
-                    </tr>
-                </thead>
-                for (name, rows) in groups() {
-                    <tbody>
-                        <tr class="settings-group">
-                            <th scope="rowgroup" colspan={text::COLUMNS.len().to_string()}>{ name }</th>
-                        </tr>
-                        for setting in rows.iter().map(|row| row.setting) {
-                            { current.all.get(setting as usize).map(row).unwrap_or_default() }
-                        }
-                    </tbody>
-                }
-            </table>
-        </div>
+        for (name, rows) in groups() {
+            <h3 class="divided">{ name }</h3>
+            { for rows.iter().filter_map(|entry| current.all.get(entry.setting as usize)).map(row) }
+        }
     }
 }
 
@@ -104,23 +86,24 @@ struct RowProps {
 #[component]
 fn SettingRow(props: &RowProps) -> Html {
     let row = props.current.setting.row();
-    let is_customized = props.value != row.default();
+    let default = value_text(row.setting, row.default());
     html! {
-        <tr class={classes!(is_customized.then_some("is-chosen"))}>
-            <th scope="row">{ row.name }</th>
-            <td class="setting-value">
-                if let Unit::Choice(choices) = row.unit {
-                    <Choice {choices} row={props.clone()} />
-                } else {
-                    <Number ..props.clone() />
-                }
-            </td>
-            <td class="setting-state">{ state(props) }</td>
-            <td class="setting-default">{ value_text(row.setting, row.default()) }</td>
-            <td class="setting-bounds">{ bounds_text(row) }</td>
-            <td class="setting-about">{ row.setting.description() }</td>
-            <td class="setting-source">{ row.setting.source() }</td>
-        </tr>
+        <div class="setting" role="group" aria-label={row.name}>
+            <details>
+                <summary>
+                    <strong>{ row.name }</strong>{ " " }{ state(props) }
+                    <span class="setting-about">{ ui_text::reason(&row.setting.description()) }</span>
+                </summary>
+                <p class="muted small">
+                    { format!("Allowed: {}. Default: {default} ({}).", bounds_text(row), row.setting.source()) }
+                </p>
+            </details>
+            if let Unit::Choice(choices) = row.unit {
+                <Choice {choices} row={props.clone()} />
+            } else {
+                <Number ..props.clone() />
+            }
+        </div>
     }
 }
 
@@ -135,9 +118,9 @@ fn state(props: &RowProps) -> Html {
     let capped = capped.filter(|&size| value == props.value && u64::from(size) < value);
     html! {
         if value != props.value {
-            <span class="setting-still">{ text::still(&value_text(setting, value)) }</span>
+            <span class="badge warn">{ text::still(&value_text(setting, value)) }</span>
         } else if let Some(size) = capped {
-            <span class="setting-still">{ text::effective(size) }</span>
+            <span class="badge warn">{ text::effective(size) }</span>
         } else {
             { text::since(setting, since) }
         }

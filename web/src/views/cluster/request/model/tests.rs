@@ -11,7 +11,7 @@ use ringlab_sim::engine::protocol::{Request, Setting, Step, UndoAction};
 use ringlab_sim::engine::protocol::User;
 
 use super::*;
-use crate::views::cluster::verdict::model::tests::change;
+use crate::views::cluster::summary::tests::report;
 
 fn trace_at(at: u64) -> Trace {
     Trace {
@@ -37,7 +37,7 @@ fn layout_change_outdates_trace() {
     let during = ChangeReport {
         began: Instant(100),
         ended: None,
-        ..change()
+        ..report()
     };
     let after = ChangeReport {
         ended: Some(Instant(200)),
@@ -68,7 +68,7 @@ fn trace_without_replicas_is_current() {
         steps: Vec::new(),
         ..trace_at(0)
     };
-    assert!(is_current(&trace, Some(&change())));
+    assert!(is_current(&trace, Some(&report())));
 }
 
 #[test]

@@ -1,10 +1,11 @@
-//! Tests of the faults panel's view model.
+//! Tests of choosing the nodes that a fault applies to.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab::keyspace::Load;
 use ringlab::ring::{Weight, Zone};
+use ringlab_sim::engine::protocol::Health;
 
 use super::*;
 
@@ -34,7 +35,7 @@ fn table(conditions: &[Condition]) -> NodeTable {
 }
 
 #[test]
-fn only_stopped_nodes_are_replaceable() {
+fn stopped_members_are_replaced_together() {
     let mut table = table(&[
         Condition::Crashed,
         Condition::Paused,
@@ -44,16 +45,7 @@ fn only_stopped_nodes_are_replaceable() {
         Condition::Crashed,
     ]);
     table.rows[5].state = NodeState::Leaving;
-    let down = Replaceable::new(&table);
-    assert_eq!(down.ids, [NodeId(0), NodeId(2), NodeId(4)]);
-    assert_eq!(down.names, ["node-0", "node-2", "node-4"]);
-    let distinct = [
-        Condition::Crashed,
-        Condition::Paused,
-        Condition::Wiped,
-        Condition::Blank,
-    ];
-    assert_eq!(conditions(&table), distinct);
+    assert_eq!(replaced_with(&table, NodeId(3)), [0, 2, 3, 4].map(NodeId));
 }
 
 #[test]
@@ -72,34 +64,4 @@ fn partition_keeps_other_isolated_nodes() {
         [NodeId(0), NodeId(2)],
         "a crashed node stays partitioned"
     );
-}
-
-#[test]
-fn lists_affected_nodes_up_to_limit() {
-    let mut table = table(&[Condition::Well; 4]);
-    assert_eq!(counts(&table), (0, 0));
-    table.rows[1].health = Health::Suspect;
-    table.rows[2].hints = 3;
-    table.rows[3].condition = Condition::Paused;
-    assert_eq!(counts(&table), (2, 3), "storing hints is not unhealthy");
-    assert_eq!(
-        faulty_nodes(&table),
-        [NodeId(3)],
-        "a suspected node is not faulty"
-    );
-    assert_eq!(affected(&table).count(), 3);
-    let mut many = table.clone();
-    many.rows = vec![table.rows[3].clone(); 2 * AFFECTED_SHOWN_MAX];
-    assert_eq!(affected(&many).count(), AFFECTED_SHOWN_MAX);
-    assert_eq!(omitted(&many), AFFECTED_SHOWN_MAX as u64);
-}
-
-#[test]
-fn lists_recovered_node_until_in_sync() {
-    let mut table = table(&[Condition::Well; 3]);
-    table.rows[0].differing = Some(0);
-    table.rows[1].differing = Some(1);
-    let listed: Vec<_> = affected(&table).map(|row| row.id).collect();
-    assert_eq!(listed, [NodeId(1)]);
-    assert_eq!(counts(&table), (0, 0));
 }

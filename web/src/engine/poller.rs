@@ -1,0 +1,104 @@
+//! Decides when to poll the worker and what to ask for.
+
+use ringlab_sim::engine::protocol::{Command, Revisions};
+use ringlab_sim::lab::protocol::{Action, Control, Frame, Poll, Watch};
+
+use super::pace::{Pacer, Playback};
+
+/// How often text and tables follow a running simulation. Faster updates would be unreadable.
+const REFRESH_MS: f64 = 200.0;
+
+/// The polling state. At most one poll is in flight.
+#[derive(Default)]
+pub(super) struct Poller {
+    /// The next poll, as far as it is known.
+    next: Poll,
+    /// Whether the user is waiting for the next poll, so that it is due even while paused.
+    is_dirty: bool,
+    /// Whether the worker has work that continues while paused.
+    is_working: bool,
+    in_flight: bool,
+    refresh_due: bool,
+    playback: Playback,
+    pacer: Pacer,
+    last_poll_ms: Option<f64>,
+    last_refresh_ms: f64,
+}
+
+impl Poller {
+    /// Queues `control` and returns the number of the poll that will carry it.
+    pub(super) fn push(&mut self, control: Control) -> u64 {
+        if is_inspection(&control) {
+            self.next.controls.retain(|queued| !is_inspection(queued));
+        }
+        self.next.controls.push(control);
+        self.is_dirty = true;
+        self.next.number + 1
+    }
+
+    pub(super) fn watch(&mut self) -> &mut Watch {
+        self.is_dirty = true;
+        &mut self.next.watch
+    }
+
+    pub(super) fn set_playback(&mut self, playback: Playback) {
+        self.playback = playback;
+        self.last_poll_ms = None;
+        self.is_dirty = true;
+    }
+
+    /// Schedules a poll because the cluster changed outside one.
+    pub(super) fn invalidate(&mut self) {
+        self.is_dirty = true;
+    }
+
+    /// Starts over with a new cluster, which ignores any poll in flight.
+    pub(super) fn reset(&mut self) {
+        self.next.seen = Revisions::default();
+        self.in_flight = false;
+        self.set_playback(self.playback);
+    }
+
+    pub(super) fn has_work(&self) -> bool {
+        self.is_dirty || self.is_working || !self.playback.paused
+    }
+
+    /// Returns the poll to send in this animation frame, if any.
+    pub(super) fn poll(&mut self, now_ms: f64) -> Option<Poll> {
+        if self.in_flight || !self.has_work() {
+            return None;
+        }
+        self.in_flight = true;
+        self.refresh_due =
+            std::mem::take(&mut self.is_dirty) || now_ms - self.last_refresh_ms >= REFRESH_MS;
+        if self.refresh_due {
+            self.last_refresh_ms = now_ms;
+        }
+        let frame_ms = now_ms - self.last_poll_ms.replace(now_ms).unwrap_or(now_ms);
+        self.next.number += 1;
+        self.next.advance = self.pacer.tick(frame_ms, self.playback);
+        let poll = self.next.clone();
+        self.next.controls.clear();
+        Some(poll)
+    }
+
+    /// Records the reply to a poll. Returns whether text and tables should show it.
+    pub(super) fn receive(&mut self, frame: &Frame) -> bool {
+        let snapshot = &frame.snapshot;
+        self.in_flight = false;
+        self.next.seen = snapshot.revisions;
+        let transfer = snapshot
+            .transfer
+            .as_ref()
+            .filter(|transfer| !transfer.is_stalled);
+        self.pacer
+            .observe(transfer.map(|transfer| (transfer.version, transfer.remaining)));
+        let was_working = std::mem::replace(&mut self.is_working, frame.seeking.is_some());
+        self.refresh_due || was_working != self.is_working
+    }
+}
+
+/// Returns whether `control` only selects what to report.
+pub(super) const fn is_inspection(control: &Control) -> bool {
+    matches!(control, Control::Act(Action::Command(Command::Inspect(_))))
+}

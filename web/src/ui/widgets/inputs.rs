@@ -1,0 +1,81 @@
+//! A drop-down and a slider over fixed options.
+
+use web_sys::{HtmlInputElement, HtmlSelectElement};
+use yew::prelude::*;
+
+use super::SegmentsProps;
+
+/// Renders a drop-down. Its label is the accessible name and the tooltip.
+#[component]
+pub fn Select<T: Copy + PartialEq + 'static>(props: &SegmentsProps<T>) -> Html {
+    let select = use_node_ref();
+    let values: Vec<T> = props.options.iter().map(|(value, _)| *value).collect();
+    let index = values
+        .iter()
+        .position(|value| *value == props.value)
+        .unwrap_or(0);
+    // `selected` attributes are ignored once the user has chosen, so set the property.
+    use_effect_with(
+        (select.clone(), index, values.clone()),
+        |(select, index, _)| {
+            if let Some(select) = select.cast::<HtmlSelectElement>() {
+                select.set_selected_index(*index as i32);
+            }
+        },
+    );
+    let onchange = props.on_change.filter_reform(move |event: Event| {
+        let select: HtmlSelectElement = event.target_unchecked_into();
+        values.get(select.selected_index() as usize).copied()
+    });
+    html! {
+        <select ref={select} class="input compact" aria-label={&props.label} title={&props.label} {onchange}>
+            for (_, label) in &props.options {
+                <option>{ label }</option>
+            }
+        </select>
+    }
+}
+
+/// Properties of [`Slider`].
+#[derive(PartialEq, Properties)]
+pub struct SliderProps {
+    /// The visible label.
+    pub label: AttrValue,
+    /// The values that the slider stops at, in ascending order.
+    pub stops: &'static [u32],
+    /// The current value, which may lie between stops.
+    pub value: u32,
+    /// Formats a value with its unit.
+    pub format: Callback<u32, String>,
+    /// Called when the user releases the slider.
+    pub on_change: Callback<u32>,
+}
+
+/// Renders a labelled slider and its value.
+#[component]
+pub fn Slider(props: &SliderProps) -> Html {
+    let dragged = use_state_eq(|| None);
+    let setter = dragged.setter();
+    use_effect_with(props.value, move |_| setter.set(None));
+    let (stops, value) = (props.stops, dragged.unwrap_or(props.value));
+    let stop = move |event: &Event| {
+        stops[event
+            .target_unchecked_into::<HtmlInputElement>()
+            .value_as_number() as usize]
+    };
+    let text = props.format.emit(value);
+    html! {
+        <label class="slider">
+            <span>{ &props.label }</span>
+            <input
+                type="range"
+                max={(stops.len() - 1).to_string()}
+                value={stops.partition_point(|&stop| stop < value).to_string()}
+                aria-valuetext={text.clone()}
+                oninput={move |event: InputEvent| dragged.set(Some(stop(&event)))}
+                onchange={props.on_change.reform(move |event| stop(&event))}
+            />
+            <span class="slider-value" aria-hidden="true">{ text }</span>
+        </label>
+    }
+}

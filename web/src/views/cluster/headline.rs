@@ -1,0 +1,165 @@
+//! The top of the view: health first, then balance, beside live figures or the running change.
+
+use ringlab_sim::engine::protocol::{
+    Command, Condition, Fault, NodeTable, Phase, Subject, TransferProgress,
+};
+use ringlab_sim::lab::protocol::{Impairments, Skew};
+use yew::prelude::*;
+
+use super::PanelProps;
+use super::nodes::model::name_of;
+use super::summary::{balance, change, health};
+use crate::engine::EngineHandle;
+use crate::engine::state::EngineState;
+use crate::hooks::use_engine;
+use crate::ui::numbers::{count, duration, percent_of, ratio};
+use crate::ui::text::plural;
+use crate::ui::widgets::{Notice, Progress, Stat, Tone};
+
+#[component]
+pub(super) fn Headline(PanelProps { state, .. }: &PanelProps) -> Html {
+    let engine = use_engine();
+    let refusal = [Subject::Fault, Subject::Situation]
+        .iter()
+        .find_map(|subject| state.refusals.reason(subject));
+    html! {
+        <section class="cluster-summary" aria-label="Summary">
+            if let Some(table) = state.nodes.get() {
+                { sentences(state, table) }
+            } else {
+                <h2 class="headline muted">{ "Starting the cluster…" }</h2>
+            }
+            if let Some(error) = state.error.clone().or(refusal) {
+                <Notice tone={Tone::Bad}>{ error }</Notice>
+            } else {
+                { activity(state, &engine) }
+            }
+        </section>
+    }
+}
+
+fn sentences(state: &EngineState, table: &NodeTable) -> Html {
+    let (frame, change) = (&state.frame, state.change.get());
+    let tone = health::tone(&frame.health, &frame.impairments);
+    let second = match change {
+        _ if tone != Tone::Good => health::impact(&frame.health),
+        Some(change) => change::cost(change),
+        None => balance::fullest(table),
+    };
+    let mut details = health::details(&frame.health);
+    details.extend(change.and_then(change::data_loss));
+    if frame.health.down.is_empty() {
+        details.extend(match frame.workload.skew {
+            Skew::Dataset => {
+                balance::busiest(table, change.and_then(|change| change.hottest.as_ref()))
+            }
+            _ => balance::busiest_measured(table, &frame.served),
+        });
+    }
+    // Only the status is announced: the figures after it change too often.
+    html! {
+        <div class={classes!("summary-text", tone.class())}>
+            <h2 class="headline">
+                <span aria-live="polite">{ health::status(table, &frame.health, &frame.impairments) }</span>
+                { " " }
+                <span class="summary-second">{ second }</span>
+            </h2>
+            <p class="muted">{ details.join(" ") }</p>
+        </div>
+    }
+}
+
+/// Renders what the cluster is busy with, or else its vital signs.
+fn activity(state: &EngineState, engine: &EngineHandle) -> Html {
+    let Some(table) = state.nodes.get() else {
+        let engine = engine.clone();
+        return html! {
+            if let Some(load) = &state.loading {
+                <Progress
+                    label="Loading keys"
+                    fraction={load.loading.total.map(|total| ratio(load.loading.done, total))}
+                    on_cancel={move |()| engine.cancel_loading()}
+                />
+            }
+        };
+    };
+    match (&*state.frame.blockers, &state.transfer) {
+        ([first, others @ ..], _) => {
+            let mut names = name_of(table, first.node);
+            if !others.is_empty() {
+                names += &format!(" and {}", plural(others.len() as u64, "other", "others"));
+            }
+            html! {
+                <Notice tone={Tone::Warn}>
+                    <div class="row">
+                        <strong>{ format!("The change is waiting for {names}.") }</strong>
+                        <button class="button primary push" onclick={engine.on_click(first.remedy.clone())}>
+                            { &first.remedy_label }
+                        </button>
+                    </div>
+                </Notice>
+            }
+        }
+        ([], Some(transfer)) => progress(transfer, state.waiting, engine),
+        ([], None) => vitals(state, engine),
+    }
+}
+
+fn progress(transfer: &TransferProgress, queued: u32, engine: &EngineHandle) -> Html {
+    let phase = match transfer.phase {
+        Phase::Announce => "Announcing the change",
+        Phase::Transfer => "Copying keys",
+        Phase::Commit => "Switching reads",
+        Phase::Retire => "Deleting old copies",
+    };
+    let (copied, planned) = (transfer.copied.keys, transfer.planned.keys);
+    let mut facts = vec![format!(
+        "{} of {}",
+        count(copied),
+        plural(planned, "copy", "copies")
+    )];
+    facts.push(if transfer.is_stalled {
+        "retrying".to_owned()
+    } else {
+        format!("{} left", duration(transfer.remaining))
+    });
+    facts.extend((queued > 0).then(|| plural(queued.into(), "change queued", "changes queued")));
+    html! {
+        <div class="transfer">
+            <p><strong>{ phase }</strong>{ " " }<span class="muted small">{ facts.join(" · ") }</span></p>
+            <progress class="progress" max="1" value={format!("{:.3}", ratio(copied, planned))} aria-label={phase} />
+            <button class="button" onclick={engine.on_click(Command::Settle)}>{ "Finish now" }</button>
+        </div>
+    }
+}
+
+fn vitals(state: &EngineState, engine: &EngineHandle) -> Html {
+    let (frame, health) = (&state.frame, &state.frame.health);
+    let samples = state.series.get().map_or(&[][..], |series| &series.samples);
+    let latest = samples
+        .iter()
+        .rfind(|sample| state.now.since(sample.start) >= sample.length);
+    let unknown = || "–".to_owned();
+    let failed = (health.recent_requests > 0)
+        .then(|| percent_of(health.recent_errors, health.recent_requests));
+    let tone = |count: u64, tone| if count > 0 { tone } else { Tone::Neutral };
+    // Healing does not refill a node that restarted with an empty disk.
+    let can_heal = frame.impairments != Impairments::default()
+        || health
+            .down
+            .iter()
+            .any(|(_, condition)| *condition != Condition::Blank);
+    html! {
+        <div class="row">
+            <dl class="stats vitals">
+                <Stat label="Requests/s" value={count(frame.workload.rate.into())} />
+                <Stat label="Failed" value={failed.unwrap_or_else(unknown)} tone={tone(health.recent_errors, Tone::Bad)} />
+                <Stat label="p99 latency" value={latest.and_then(|sample| sample.p99).map_or_else(unknown, duration)} />
+                <Stat label="Hints" value={count(health.hints)} tone={tone(health.hints, Tone::Warn)} />
+            </dl>
+            if can_heal {
+                <button class="button primary push" onclick={engine.on_click(Fault::Heal)}>{ "Heal all" }</button>
+            }
+        </div>
+    }
+}

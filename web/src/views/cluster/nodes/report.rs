@@ -1,0 +1,80 @@
+//! The figures below the node table: the cost of the last change, or else the balance.
+
+use ringlab::keyspace::Imbalance;
+use ringlab_sim::engine::protocol::{ChangeReport, NodeTable};
+use yew::prelude::*;
+
+use super::model::present;
+use crate::ui::numbers::{bytes, count, percent, percent_of};
+use crate::ui::text::plural;
+use crate::ui::widgets::{Stat, Tone};
+use crate::views::cluster::summary::change::{baselines, describe, extra_traffic};
+
+/// With more nodes than this, the report starts collapsed to leave room for the table.
+const EXPANDED_NODES_MAX: usize = 12;
+
+pub(super) fn report(table: &NodeTable, change: Option<&ChangeReport>) -> Html {
+    let nodes = present(table).count();
+    let virtual_nodes = present(table).map(|row| u64::from(row.virtual_nodes)).sum();
+    let totals = [
+        plural(nodes as u64, "node", "nodes"),
+        plural(virtual_nodes, "virtual node", "virtual nodes"),
+    ];
+    html! {
+        <details class="node-report" open={nodes <= EXPANDED_NODES_MAX}>
+            <summary>
+                <strong>{ change.map_or_else(|| "Balance".to_owned(), |change| describe(&change.deed)) }</strong>
+                <span>{ totals.join(" · ") }</span>
+            </summary>
+            { change.map_or_else(|| balance(table), cost) }
+        </details>
+    }
+}
+
+fn balance(table: &NodeTable) -> Html {
+    let peak = |imbalance: &Imbalance| format!("{:.2}×", imbalance.max_over_mean);
+    html! {
+        <dl class="stats">
+            <Stat label="Peak keys" value={peak(&table.keys)} note="fair share" />
+            <Stat label="Peak requests" value={peak(&table.requests)} note="fair share" />
+            <Stat label="Key spread" value={percent(table.keys.coefficient_of_variation)} note="std dev / mean" />
+            <Stat label="Data" value={bytes(table.total.bytes)} note="before replication" />
+        </dl>
+    }
+}
+
+fn cost(change: &ChangeReport) -> Html {
+    let peak = |label: &'static str, (before, after): &(Imbalance, Imbalance)| {
+        html! {
+            <Stat {label} value={format!("{:.2}×", after.max_over_mean)} note={format!("was {:.2}×", before.max_over_mean)} />
+        }
+    };
+    let traffic = format!(
+        "{} of requests",
+        percent_of(change.moved.requests, change.total.requests)
+    );
+    html! {
+        <>
+            <div class="baselines">
+                for (label, fraction) in baselines(change) {
+                    <span class="muted">{ label }</span>
+                    <span class="baseline-bar" style={format!("--part: {fraction:.4}")} />
+                    <span>{ percent(fraction) }</span>
+                }
+            </div>
+            <dl class="stats">
+                <Stat label="Data moved" value={bytes(change.moved.bytes)} note={traffic} />
+                <Stat label="New copies" value={count(change.to_copy.keys)} note={bytes(change.to_copy.bytes)} />
+                <Stat label="Rerouted" value={count(change.rerouted.keys)} note="had a copy" />
+                if change.lost.keys > 0 {
+                    <Stat label="Lost" value={count(change.lost.keys)} note="no copy left" tone={Tone::Bad} />
+                }
+                { peak("Peak keys", &change.keys) }
+                { peak("Peak requests", &change.requests) }
+            </dl>
+            if let Some(note) = extra_traffic(change) {
+                <p class="muted small">{ note }</p>
+            }
+        </>
+    }
+}

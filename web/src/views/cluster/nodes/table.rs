@@ -1,0 +1,131 @@
+//! The sortable node table. Only the rows near the viewport are in the document.
+
+use ringlab_sim::engine::protocol::{NodeState, NodeTable};
+use ringlab_sim::lab::protocol::Impairments;
+use web_sys::Element;
+use yew::prelude::*;
+
+use super::TABLE_ID;
+use super::model::{Column, HEAD_HEIGHT, Order, ROW_HEIGHT, Scale, Window};
+use super::row::Row;
+use crate::engine::state::Section;
+use crate::hooks::use_size;
+use crate::ui::palette::ColourScheme;
+use crate::views::cluster::faults::delay_of;
+
+/// A set of columns that fits beside the ring.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Columns {
+    Load,
+    Layout,
+}
+
+impl Columns {
+    const fn list(self, is_changed: bool) -> &'static [Column] {
+        use Column::*;
+        match self {
+            Self::Load if is_changed => &[Node, Status, Keys, Delta, Requests, Held],
+            Self::Load => &[Node, Status, Keys, Requests, Held],
+            Self::Layout => &[Node, Zone, Weight, VirtualNodes, Share, Bytes],
+        }
+    }
+}
+
+#[derive(PartialEq, Properties)]
+pub(super) struct Props {
+    pub nodes: Section<NodeTable>,
+    pub impairments: Impairments,
+    pub columns: Columns,
+    pub scheme: ColourScheme,
+}
+
+#[component]
+pub(super) fn NodeList(props: &Props) -> Html {
+    let viewport = use_node_ref();
+    let (_, height) = use_size(&viewport);
+    let scrolled = use_state_eq(|| 0.0);
+    let order = use_state_eq(Order::default);
+    let rows = props.nodes.get().map_or(&[][..], |table| &table.rows);
+    let indices = order.sorted_indices(rows);
+    let joining = indices
+        .iter()
+        .rposition(|&row| rows[row].state == NodeState::Joining);
+    use_effect_with((joining, viewport.clone()), |(joining, viewport)| {
+        if let (Some(index), Some(viewport)) = (joining, viewport.cast()) {
+            reveal(&viewport, *index);
+        }
+    });
+    let scale = props.nodes.get().map(Scale::new).unwrap_or_default();
+    let columns = props.columns.list(scale.is_changed);
+    let window = Window::new(rows.len(), *scrolled, height);
+    let onscroll = move |event: Event| {
+        // Round to whole rows, so that scrolling within a row causes no render.
+        let top = f64::from(event.target_unchecked_into::<Element>().scroll_top());
+        scrolled.set((top / ROW_HEIGHT).floor() * ROW_HEIGHT);
+    };
+    let visible = (window.first..window.end).map(|position| {
+        let row = &rows[indices[position]];
+        let is_slow = delay_of(&props.impairments, row.id) > 0;
+        html! { <Row key={row.id.0} row={row.clone()} {position} {columns} {scale} {is_slow} scheme={props.scheme} /> }
+    });
+    html! {
+        <div class="node-list" id={TABLE_ID} ref={viewport} {onscroll}>
+            <table class="table" aria-label="Nodes" aria-rowcount={(rows.len() + 1).to_string()}>
+                <thead>
+                    <tr aria-rowindex="1">
+                        { for columns.iter().map(|&column| heading(column, &order)) }
+                        <th><span class="hidden">{ "Actions" }</span></th>
+                    </tr>
+                </thead>
+                <tbody>
+                    { spacer(window.first) }
+                    { visible.collect::<Html>() }
+                    { spacer(rows.len() - window.end) }
+                </tbody>
+            </table>
+        </div>
+    }
+}
+
+/// Scrolls as little as possible to show the row at `position`.
+fn reveal(viewport: &Element, position: usize) {
+    let top = (position as f64 * ROW_HEIGHT) as i32;
+    let least = top + (HEAD_HEIGHT + ROW_HEIGHT) as i32 - viewport.client_height();
+    viewport.set_scroll_top(viewport.scroll_top().clamp(least.min(top), top));
+}
+
+fn spacer(rows: usize) -> Html {
+    html! { <tr style={format!("height: {}px", rows as f64 * ROW_HEIGHT)} aria-hidden="true" /> }
+}
+
+fn heading(column: Column, order: &UseStateHandle<Order>) -> Html {
+    let (label, title) = match column {
+        Column::Node => ("Node", "In order of joining"),
+        Column::Status => ("Status", "Sort to list faulty nodes first"),
+        Column::Weight => ("Weight", "Relative capacity"),
+        Column::VirtualNodes => ("Virtual nodes", "Points on the ring"),
+        Column::Zone => ("Zone", "Rack or data centre"),
+        Column::Keys => (
+            "Keys",
+            "Keys owned as primary. The tick marks the fair share.",
+        ),
+        Column::Delta => ("Change", "Keys gained or lost in the last change"),
+        Column::Bytes => ("Data", "Size of the keys owned as primary"),
+        Column::Requests => ("Requests", "Share of the key set's requests, as primary"),
+        Column::Share => ("Ring", "Share of the ring"),
+        Column::Held => ("Copies", "Keys stored, including replicas"),
+    };
+    let direction = if order.descending {
+        "descending"
+    } else {
+        "ascending"
+    };
+    let sort = (order.column == column).then_some(direction);
+    let is_number = !matches!(column, Column::Node | Column::Status | Column::Zone);
+    let order = order.clone();
+    html! {
+        <th scope="col" aria-sort={sort} class={classes!(is_number.then_some("number"))} {title}>
+            <button class="sort" onclick={move |_| order.set(order.clicked(column))}>{ label }</button>
+        </th>
+    }
+}

@@ -1,0 +1,198 @@
+//! The playback bar: play, step, speed, the timeline, branches and undo.
+
+use ringlab::time::Instant;
+use ringlab_sim::engine::protocol::{Command, UndoAction};
+use ringlab_sim::lab::protocol::{BranchId, BranchInfo, Control, Marker, MarkerKind};
+use web_sys::HtmlInputElement;
+use yew::prelude::*;
+
+use super::summary::change::describe;
+use super::{FrameProps, PanelProps};
+use crate::engine::EngineHandle;
+use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
+use crate::ui::numbers::{clock, ratio};
+use crate::ui::state::Action;
+use crate::ui::widgets::{Progress, Select, Tone};
+
+const SPEEDS: [f64; 7] = [0.001, 0.01, 0.1, 1.0, 4.0, 15.0, 60.0];
+/// The number of steps along the timeline.
+const TICKS: u64 = 1_000;
+
+/// Returns a callback that pauses and moves to a time.
+pub(super) fn seek(engine: &EngineHandle, dispatch: &Dispatch) -> Callback<Instant> {
+    let dispatch = dispatch.clone();
+    engine.callback(move |time| {
+        dispatch.dispatch(Action::Pause(true));
+        Control::Seek(time)
+    })
+}
+
+#[component]
+pub(super) fn PlaybackBar(props: &FrameProps) -> Html {
+    html! {
+        <div class="playback row">
+            <Transport ..props.throttled() />
+            <span class="clock" role="timer" aria-label="Simulated time">{ time(props.state.now) }</span>
+            <Scrubber ..props.throttled() />
+            <Branches ..props.throttled() />
+            <History ..props.throttled() />
+        </div>
+    }
+}
+
+#[component]
+fn Transport(props: &PanelProps) -> Html {
+    let (engine, dispatch) = (use_engine(), use_dispatch());
+    let playback = props.view.playback;
+    let toggle = action(&dispatch, Action::Pause(!playback.paused));
+    let pause = action(&dispatch, Action::Pause(true));
+    let step = engine.callback(move |_| {
+        pause.emit(());
+        Control::Step
+    });
+    let (label, icon) = if playback.paused {
+        ("Play", "M2 1l9 5-9 5z")
+    } else {
+        ("Pause", "M2 1h3v10H2zM7 1h3v10H7z")
+    };
+    html! {
+        <>
+            <button class={classes!("button", "play", playback.paused.then_some("primary"))} onclick={toggle}>
+                <svg viewBox="0 0 12 12" aria-hidden="true"><path d={icon} /></svg>
+                { label }
+            </button>
+            <button class="button" title="Run to the next message or timer" onclick={step}>{ "Step" }</button>
+            <Select<f64>
+                label="Speed"
+                options={SPEEDS.map(|speed| (speed, format!("{speed}×").into())).to_vec()}
+                value={playback.speed}
+                on_change={move |speed| dispatch.dispatch(Action::Speed(speed))}
+            />
+        </>
+    }
+}
+
+#[component]
+fn Scrubber(PanelProps { state, .. }: &PanelProps) -> Html {
+    let (engine, dispatch) = (use_engine(), use_dispatch());
+    let end = state.frame.end;
+    // The thumb stays where the user put it while the simulation catches up.
+    let shown = state.seek_target.unwrap_or(state.now);
+    let position = if shown >= end {
+        1.0
+    } else {
+        ratio(shown.0, end.0)
+    };
+    let oninput = seek(&engine, &dispatch).reform(move |event: InputEvent| {
+        let tick = event
+            .target_unchecked_into::<HtmlInputElement>()
+            .value_as_number();
+        Instant(end.0 * tick as u64 / TICKS)
+    });
+    let markers = state.series.get().map_or(&[][..], |series| &series.markers);
+    html! {
+        <div class="scrubber">
+            <input
+                type="range"
+                aria-label="Time"
+                aria-valuetext={format!("{} of {}", time(shown), time(end))}
+                max={TICKS.to_string()}
+                value={format!("{:.0}", position * TICKS as f64)}
+                {oninput}
+            />
+            <div class="scrubber-marks" aria-hidden="true">
+                { for markers.iter().map(|marker| mark(marker, end)) }
+            </div>
+            if let Some(seeking) = state.frame.seeking {
+                <div class="scrubber-note seeking">
+                    <Progress
+                        label={if seeking.target.is_some() { "Replaying" } else { "Finishing" }}
+                        fraction={seeking.fraction}
+                        on_cancel={engine.callback(|()| Control::CancelSeek)}
+                    />
+                </div>
+            } else if state.now < end {
+                <p class="scrubber-note">
+                    { "You are in the past. Any action starts a branch. " }
+                    <button class="link" onclick={engine.on_click(Control::Seek(end))}>{ "Go to latest" }</button>
+                </p>
+            }
+        </div>
+    }
+}
+
+fn mark(marker: &Marker, end: Instant) -> Html {
+    let tone = match marker.kind {
+        MarkerKind::Fault => Tone::Bad,
+        MarkerKind::Recovery => Tone::Good,
+        _ => Tone::Neutral,
+    };
+    let style = format!("left: {:.1}%", 100.0 * ratio(marker.at.0, end.0).min(1.0));
+    html! { <span class={tone.class()} {style} title={format!("{} at {}", marker.label, time(marker.at))} /> }
+}
+
+/// Renders the choice of the current branch, and of another to overlay on the charts.
+#[component]
+fn Branches(PanelProps { state, .. }: &PanelProps) -> Html {
+    let engine = use_engine();
+    let (current, branches) = (state.frame.branch, &state.frame.branches);
+    let others = || branches.iter().filter(|branch| branch.id != current);
+    let chosen = use_state_eq(|| None);
+    // Leaving a branch overlays it, since comparing the two is the reason to branch.
+    let setter = chosen.setter();
+    use_effect_with(current, move |&left| move || setter.set(Some(left)));
+    let overlay = chosen.filter(|&id| others().any(|branch| branch.id == id));
+    use_effect_with((engine.clone(), overlay), |(engine, overlay)| {
+        engine.set_overlay(*overlay)
+    });
+    if branches.len() < 2 {
+        return Html::default();
+    }
+    let name = |branch: &BranchInfo| format!("{}. {}", branch.id, branch.label);
+    let options: Vec<_> = branches
+        .iter()
+        .map(|branch| (branch.id, name(branch).into()))
+        .collect();
+    let mut overlays = vec![(None, "No overlay".into())];
+    overlays
+        .extend(others().map(|branch| (Some(branch.id), format!("vs {}", name(branch)).into())));
+    html! {
+        <>
+            <Select<BranchId> label="Branch" {options} value={current} on_change={engine.callback(Control::Switch)} />
+            <Select<Option<BranchId>>
+                label="Overlay on the charts"
+                options={overlays}
+                value={overlay}
+                on_change={move |branch| chosen.set(branch)}
+            />
+        </>
+    }
+}
+
+#[component]
+fn History(PanelProps { state, .. }: &PanelProps) -> Html {
+    let engine = use_engine();
+    // The buttons use `aria-disabled`, because a natively disabled button would lose focus.
+    let button = |label: &'static str, done: Option<&UndoAction>, command: Command| {
+        html! {
+            <button
+                class="button"
+                aria-disabled={done.is_none().to_string()}
+                title={done.map(|done| format!("{label}: {}", describe(done)))}
+                onclick={done.map(|_| engine.callback(move |_| command.clone()))}
+            >
+                { label }
+            </button>
+        }
+    };
+    html! {
+        <>
+            { button("Undo", state.undo.as_ref(), Command::Undo) }
+            { button("Redo", state.redo.as_ref(), Command::Redo) }
+        </>
+    }
+}
+
+pub(super) fn time(instant: Instant) -> String {
+    clock(instant.since(Instant::ZERO))
+}

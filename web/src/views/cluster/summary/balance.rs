@@ -1,0 +1,79 @@
+//! Describes how evenly keys and requests are spread, and why.
+
+use ringlab::ring::NodeId;
+use ringlab_sim::engine::protocol::{Hottest, NodeRow, NodeTable};
+
+use crate::ui::numbers::{percent, percent_of, ratio};
+use crate::ui::text::{key, plural};
+use crate::views::cluster::nodes::model::{name_of, present};
+
+fn storing(table: &NodeTable) -> impl Iterator<Item = &NodeRow> {
+    present(table).filter(|row| row.fair > 0.0)
+}
+
+/// Names the node with the most keys for its weight.
+pub(crate) fn fullest(table: &NodeTable) -> String {
+    let excess = |row: &NodeRow| ratio(row.primary.keys, table.total.keys) / row.fair - 1.0;
+    match storing(table).max_by(|one, other| excess(one).total_cmp(&excess(other))) {
+        _ if table.total.keys == 0 => "No keys are loaded.".to_owned(),
+        Some(row) if excess(row) > 1e-9 => {
+            format!(
+                "The fullest, {}, is {} over its fair share.",
+                row.name,
+                percent(excess(row))
+            )
+        }
+        _ if storing(table).count() > 1 => "The keys are perfectly balanced.".to_owned(),
+        _ => format!("It stores {}.", plural(table.total.keys, "key", "keys")),
+    }
+}
+
+/// Names the primary with the most requests in the key set, and the main cause.
+///
+/// Its excess over an equal share is the sum of three parts: the share that its weight adds, the
+/// keys it owns beyond that share, and the requests beyond its share of keys. The largest is named.
+pub(crate) fn busiest(table: &NodeTable, hottest: Option<&Hottest>) -> Option<String> {
+    let row = storing(table).max_by_key(|row| row.primary.requests)?;
+    let equal = ratio(1, storing(table).count() as u64);
+    let keys = ratio(row.primary.keys, table.total.keys);
+    let requests = ratio(row.primary.requests, table.total.requests);
+    if requests <= equal {
+        return None;
+    }
+    let (weight, ranges, popularity) = (row.fair - equal, keys - row.fair, requests - keys);
+    let top_key = hottest
+        .filter(|hottest| hottest.node == row.id)
+        .and_then(|hottest| hottest.keys.first());
+    let cause = if weight >= ranges.max(popularity) {
+        format!("its weight is {}", row.weight)
+    } else if ranges >= popularity {
+        format!("its ranges hold {} of the keys", percent(keys))
+    } else if let Some(top) = top_key
+        && ratio(top.requests, table.total.requests) >= popularity / 2.0
+    {
+        format!(
+            "it owns the hot key {}",
+            key(&String::from_utf8_lossy(&top.key))
+        )
+    } else {
+        "it owns popular keys".to_owned()
+    };
+    Some(format!(
+        "{} gets the most requests ({}), mainly because {cause}.",
+        row.name,
+        percent(requests)
+    ))
+}
+
+/// Names the replica that has served the most traffic, for workloads that ignore the key set's
+/// request counts.
+pub(crate) fn busiest_measured(table: &NodeTable, served: &[(NodeId, u64)]) -> Option<String> {
+    let &(node, most) = served.iter().max_by_key(|(_, count)| count)?;
+    let share = percent_of(most, served.iter().map(|(_, count)| count).sum());
+    (most > 0).then(|| {
+        format!(
+            "{} is the busiest replica, with {share} of reads and writes.",
+            name_of(table, node)
+        )
+    })
+}

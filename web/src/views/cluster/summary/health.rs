@@ -1,0 +1,131 @@
+//! Describes the faults and what they cost.
+
+use ringlab_sim::engine::protocol::{Condition, NodeTable};
+use ringlab_sim::lab::protocol::{ClusterHealth, Impairments};
+
+use crate::ui::numbers::{count, percent_of};
+use crate::ui::text::plural;
+use crate::ui::widgets::Tone;
+use crate::views::cluster::nodes::model::name_of;
+
+pub(crate) fn tone(health: &ClusterHealth, impairments: &Impairments) -> Tone {
+    if below_quorum(health) > 0 || health.recent_errors > 0 {
+        Tone::Bad
+    } else if !health.down.is_empty() || *impairments != Impairments::default() || health.hints > 0
+    {
+        Tone::Warn
+    } else {
+        Tone::Good
+    }
+}
+
+/// Says which nodes are down, or else what is wrong with the network.
+pub(crate) fn status(
+    table: &NodeTable,
+    health: &ClusterHealth,
+    impairments: &Impairments,
+) -> String {
+    let nodes = count(health.nodes.into());
+    match *health.down {
+        [] => {
+            let up = match health.nodes {
+                1 => "The only node is up".to_owned(),
+                _ => format!("All {nodes} nodes are up"),
+            };
+            match impairment(table, impairments) {
+                Some(problem) => format!("{up}, but {problem}."),
+                None => format!("{up}."),
+            }
+        }
+        [(node, condition)] => {
+            let predicate = match condition {
+                Condition::Apart => "is partitioned",
+                Condition::Paused => "is paused",
+                Condition::Wiped | Condition::Blank => "has lost its data",
+                Condition::Crashed | Condition::Well => "is down",
+            };
+            format!("{} {predicate}.", name_of(table, node))
+        }
+        _ => format!(
+            "{} of {nodes} nodes are down.",
+            count(health.down.len() as u64)
+        ),
+    }
+}
+
+fn impairment(table: &NodeTable, impairments: &Impairments) -> Option<String> {
+    Some(
+        match (
+            impairments.loss_percent,
+            impairments.delay_ms,
+            &*impairments.slow,
+        ) {
+            (0, 0, []) => return None,
+            (0, 0, [(node, _)]) => format!("{} is slow", name_of(table, *node)),
+            (0, 0, slow) => format!("{} are slow", slow.len()),
+            (0, delay, _) => format!("messages take {delay}\u{202f}ms longer"),
+            (loss, _, _) => format!("{loss}\u{202f}% of messages are lost"),
+        },
+    )
+}
+
+/// States the most serious effect of the faults on clients.
+pub(crate) fn impact(health: &ClusterHealth) -> String {
+    if below_quorum(health) > 0 {
+        let quorum = match health.below_read_quorum.cmp(&health.below_write_quorum) {
+            std::cmp::Ordering::Greater => "read quorum",
+            std::cmp::Ordering::Less => "write quorum",
+            std::cmp::Ordering::Equal => "quorum",
+        };
+        format!(
+            "{} too few replicas for a {quorum}.",
+            keys_have(below_quorum(health), health)
+        )
+    } else if health.recent_errors > 0 {
+        format!(
+            "{} of recent requests failed.",
+            percent_of(health.recent_errors, health.recent_requests)
+        )
+    } else if !health.down.is_empty() {
+        "Every key still has a quorum.".to_owned()
+    } else {
+        String::new()
+    }
+}
+
+/// Lists the other effects of the faults.
+pub(crate) fn details(health: &ClusterHealth) -> Vec<String> {
+    let mut details = Vec::new();
+    if health.without_replica > 0 {
+        details.push(format!(
+            "{} no replica up.",
+            keys_have(health.without_replica, health)
+        ));
+    } else if health.under_replicated > 0 {
+        details.push(format!(
+            "{} a replica down.",
+            keys_have(health.under_replicated, health)
+        ));
+    }
+    if health.is_sloppy && below_quorum(health) > 0 && health.down.len() < health.nodes as usize {
+        details.push("Other nodes may stand in, so reads can be stale.".to_owned());
+    }
+    if health.hints > 0 {
+        let writes = plural(health.hints, "missed write is", "missed writes are");
+        details.push(format!("{writes} waiting for hinted handoff."));
+    }
+    details
+}
+
+fn below_quorum(health: &ClusterHealth) -> u64 {
+    health.below_read_quorum.max(health.below_write_quorum)
+}
+
+fn keys_have(keys: u64, health: &ClusterHealth) -> String {
+    let verb = if keys == 1 { "has" } else { "have" };
+    format!(
+        "{} ({}) {verb}",
+        plural(keys, "key", "keys"),
+        percent_of(keys, health.keys)
+    )
+}

@@ -1,0 +1,221 @@
+//! Tests of the headline's sentences.
+
+#[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+use wasm_bindgen_test::wasm_bindgen_test as test;
+
+use ringlab::keyspace::{Imbalance, Load};
+use ringlab::ring::hash::Token;
+use ringlab::ring::{NodeId, Weight, Zone};
+use ringlab::time::Instant;
+use ringlab_sim::engine::protocol::{
+    ChangeReport, Condition, Health, Hottest, KeyLoad, NodeRow, NodeState, NodeTable,
+    PossibleDataLoss, Setting, UndoAction,
+};
+use ringlab_sim::lab::protocol::{ClusterHealth, Impairments};
+
+use super::*;
+
+fn load(keys: u64, requests: u64, bytes: u64) -> Load {
+    Load {
+        keys,
+        requests,
+        bytes,
+    }
+}
+
+fn row(id: u32, primary: Load) -> NodeRow {
+    NodeRow {
+        id: NodeId(id),
+        name: format!("node-{id}")
+            .parse()
+            .expect("a short name without control characters"),
+        state: NodeState::Live,
+        weight: Weight::ONE,
+        zone: Zone::default(),
+        virtual_nodes: 150,
+        share: 0.5,
+        fair: 0.5,
+        primary,
+        before: None,
+        held: primary,
+        condition: Condition::Well,
+        is_apart: false,
+        health: Health::Up,
+        hints: 0,
+        differing: None,
+    }
+}
+
+fn table() -> NodeTable {
+    NodeTable {
+        rows: vec![
+            row(3, load(30_000, 900, 700_000)),
+            row(9, load(20_000, 100, 500_000)),
+        ],
+        total: load(50_000, 1_000, 1_200_000),
+        keys: Imbalance {
+            max_over_mean: 1.2,
+            ..Imbalance::default()
+        },
+        ..NodeTable::default()
+    }
+}
+
+pub(crate) fn report() -> ChangeReport {
+    let evenness = (Imbalance::default(), Imbalance::default());
+    ChangeReport {
+        deed: UndoAction::Add(1, Some("node-9".parse().expect("a short name"))),
+        began: Instant(0),
+        ended: Some(Instant(9)),
+        total: load(50_000, 1_000, 1_280_000),
+        moved: load(5_411, 121, 128_000),
+        rerouted: load(1_000, 0, 0),
+        to_copy: load(9_000, 0, 90_000),
+        sent_again: Load::default(),
+        sent: load(9_000, 0, 90_000),
+        lost: Load::default(),
+        bereft: None,
+        share_moved: 0.1,
+        balance: load(5_555, 0, 0),
+        modulo: Some(load(44_444, 0, 0)),
+        keys: evenness,
+        requests: evenness,
+        hottest: Some(Hottest {
+            node: NodeId(3),
+            load: load(30_000, 180, 0),
+            keys: vec![KeyLoad {
+                key: b"semver".to_vec(),
+                token: Token(1),
+                requests: 21,
+                bytes: 9,
+            }],
+        }),
+        links: Vec::new(),
+        links_left_out: 0,
+    }
+}
+
+/// Replaces narrow spaces with plain ones to keep the expected strings readable.
+fn plain(text: &str) -> String {
+    text.replace('\u{202f}', " ")
+}
+
+#[test]
+fn busiest_node_is_attributed_to_the_largest_cause() {
+    // An equal share is 25,000 keys and 500 requests. `semver` has 21 requests.
+    for (fair, keys, requests, cause) in [
+        (0.71, 35_000, 730, "its weight is 2.5."),
+        (0.5, 30_000, 620, "its ranges hold 60.0 % of the keys."),
+        (0.5, 25_000, 530, "it owns the hot key semver."),
+        (0.55, 27_000, 900, "it owns popular keys."),
+    ] {
+        let mut table = table();
+        table.rows[0] = NodeRow {
+            fair,
+            weight: "2.5".parse().unwrap(),
+            ..row(3, load(keys, requests, 0))
+        };
+        let sentence = plain(&balance::busiest(&table, report().hottest.as_ref()).unwrap());
+        assert!(sentence.ends_with(cause), "{sentence}");
+    }
+}
+
+#[test]
+fn fullest_node_is_relative_to_weight() {
+    let mut table = table();
+    (table.rows[0].fair, table.rows[1].fair) = (0.75, 0.25);
+    assert_eq!(
+        plain(&balance::fullest(&table)),
+        "The fullest, node-9, is 60.0 % over its fair share."
+    );
+    table.total = Load::default();
+    assert_eq!(balance::fullest(&table), "No keys are loaded.");
+    assert_eq!(balance::busiest(&table, None), None);
+}
+
+#[test]
+fn a_node_that_is_down_comes_before_network_trouble() {
+    let (mut cluster, mut network) = (ClusterHealth::default(), Impairments::default());
+    cluster.nodes = 2;
+    network.slow = vec![(NodeId(9), 200)];
+    assert_eq!(
+        health::status(&table(), &cluster, &network),
+        "All 2 nodes are up, but node-9 is slow."
+    );
+    cluster.down = vec![(NodeId(3), Condition::Crashed)];
+    assert_eq!(
+        health::status(&table(), &cluster, &network),
+        "node-3 is down."
+    );
+}
+
+#[test]
+fn impact_names_the_quorum_that_is_lost() {
+    let mut cluster = ClusterHealth::default();
+    (cluster.keys, cluster.below_write_quorum) = (10, 1);
+    assert_eq!(
+        plain(&health::impact(&cluster)),
+        "1 key (10.0 %) has too few replicas for a write quorum."
+    );
+}
+
+#[test]
+fn cost_distinguishes_moves_from_copies() {
+    let mut report = report();
+    assert_eq!(
+        plain(&change::cost(&report)),
+        "Adding node-9 moved 5,411 keys (10.8 %)."
+    );
+    (report.deed, report.moved, report.ended) =
+        (UndoAction::Set(Setting::N, 4), Load::default(), None);
+    assert_eq!(
+        change::cost(&report),
+        "Setting n to 4 makes 9,000 new copies."
+    );
+    assert_eq!(change::baselines(&report), []);
+}
+
+#[test]
+fn modulo_baseline_appears_only_when_it_applies() {
+    let bars = |modulo| change::baselines(&ChangeReport { modulo, ..report() }).len();
+    assert_eq!(
+        [None, Some(Load::default()), Some(load(9, 0, 0))].map(bars),
+        [2, 2, 3]
+    );
+}
+
+#[test]
+fn repeated_copies_are_explained() {
+    assert_eq!(change::extra_traffic(&report()), None);
+    let repeated = ChangeReport {
+        sent: load(27_000, 0, 0),
+        ..report()
+    };
+    assert!(change::extra_traffic(&repeated).unwrap().contains("27,000"));
+}
+
+#[test]
+fn replacement_distinguishes_certain_from_possible_loss() {
+    let describe = |of_all, of_a_quorum| {
+        let bereft = Some(PossibleDataLoss {
+            of_all,
+            of_a_quorum,
+        });
+        plain(&change::data_loss(&ChangeReport { bereft, ..report() }).unwrap())
+    };
+    assert_eq!(describe(0.0, 0.0), "No data was lost.");
+    assert_eq!(
+        describe(0.012, 0.0),
+        "The data in 1.2 % of the ring is lost."
+    );
+    assert_eq!(
+        describe(0.0, 0.083),
+        "Recent writes may be lost in 8.3 % of the ring."
+    );
+}
+
+#[test]
+fn long_keys_are_truncated() {
+    let sentence = change::describe(&UndoAction::Put("ä".repeat(900).into()));
+    assert_eq!(sentence, format!("Writing {}…", "ä".repeat(40)));
+}
