@@ -16,6 +16,7 @@ const KINDS = {
   '.js': 'text/javascript; charset=utf-8',
   '.svg': 'image/svg+xml',
   '.wasm': 'application/wasm',
+  '.woff2': 'font/woff2',
 };
 
 // Trunk starts the page by an inline module, hence 'unsafe-inline'; everything else comes from here.

@@ -30,8 +30,6 @@ use crate::ui::palette::ColourScheme;
 use crate::ui::state::{Action, Focus};
 use crate::ui::swatch::Swatch;
 use crate::ui::text as ui_text;
-use crate::views::cluster::faults::model::faulty_nodes;
-use crate::views::cluster::faults::text as faults_text;
 use crate::views::cluster::nodes::model::{name_of, present, row_of, tag};
 use crate::views::cluster::request::model::is_current;
 
@@ -192,7 +190,7 @@ fn use_ring_layer(
         bars: Rc::clone(&shapes.1),
         markers: Rc::clone(markers),
         tags: Rc::new(tags.unwrap_or_default()),
-        hollow: props.nodes.get().map(faulty_nodes).unwrap_or_default(),
+        hollow: props.nodes.get().map(|table| table.rows.iter().filter(|row| row.condition != Default::default()).map(|row| row.id).collect()).unwrap_or_default(),
         selected,
         tokens,
     };
@@ -402,7 +400,7 @@ fn tooltip(hover: &Hover, props: &Props, size: f64) -> Html {
     };
     let sentence = match row_of(table, hover.owner).map(|row| row.condition) {
         None | Some(Condition::Well) => sentence,
-        Some(condition) => text::with_condition(&sentence, faults_text::condition(condition)),
+        Some(condition) => text::with_condition(&sentence, &format!("{condition:?}")),
     };
     // Place the tooltip below the pointer. Shift it left in proportion to the pointer's x position,
     // so that it stays inside the container.

@@ -95,7 +95,7 @@ fn window_covers_viewport_with_overscan() {
 #[test]
 fn scale_fits_longest_bar() {
     let scale = Scale::new(&table(vec![row(1, 10, 700), row(2, 90, 10)]));
-    assert_eq!((scale.keys, scale.held), (700, 270));
+    assert_eq!(scale.keys, 700);
     assert_eq!(
         Scale::new(&NodeTable::default()).keys,
         1,

@@ -1,0 +1,99 @@
+// Links: what they carry, older versions, and broken ones.
+
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+
+import { expect, test } from '../support/cluster.mjs';
+import { firstFragment, fragment, packed } from '../support/link.mjs';
+import { linkText, runLink } from '../support/run-link.mjs';
+
+test('a link replays to the same digest in the browser and natively', async ({ cluster, page }) => {
+  // Cargo may have to build the simulator first.
+  test.setTimeout(600_000);
+  await cluster.open({ rate: 20, seconds: 1 });
+  await cluster.click('Add node');
+  await cluster.finish();
+  await cluster.click('Crash node-3');
+  await cluster.request('Put', 'colour', 'blue');
+  await cluster.tab('Traffic');
+  await cluster.slide('Packet loss', 'ArrowRight');
+  await cluster.click('Zipf');
+  await cluster.playUntil(cluster.summary, 'hinted handoff');
+  await cluster.click('Step');
+  const digest = await cluster.digest();
+  await cluster.role('link', 'Learn').click();
+  const link = await cluster.copyLink();
+
+  await cluster.open(link);
+  await expect(page.locator('#view-learn')).toBeVisible();
+  await cluster.role('link', 'Cluster').click();
+  await expect(cluster.summary).toContainText('node-3 is down.');
+  expect(await cluster.digest()).toBe(digest);
+
+  const command = ['run', '-q', '-p', 'ringlab-sim', '--bin', 'sim', '--', '--link', link];
+  const { stdout } = await promisify(execFile)('cargo', command);
+  expect(stdout).toContain(`digest ${digest}`);
+});
+
+for (const [version, encode] of Object.entries({ v1: firstFragment, v2: fragment })) {
+  test(`a ${version} link still opens`, async ({ cluster }) => {
+    await cluster.open(encode({ nodes: 5, keys: 500, settings: { virtual: 64, n: 4 } }));
+    await expect(cluster.report).toContainText('5 nodes · 320 virtual nodes');
+    await expect(cluster.summary).toContainText('Requests/s0');
+    expect(await cluster.total('Copies')).toBe(4 * 500);
+  });
+}
+
+test('a broken link is explained and keeps the open cluster', async ({ cluster, page }) => {
+  await cluster.open('#hello');
+  await expect(page.getByRole('alert')).toContainText('Showing the default cluster.');
+  await cluster.paste(runLink({ nodes: 3 }));
+  await expect(cluster.summary).toContainText('All 3 nodes');
+  for (const [link, reason] of [
+    [runLink().slice(0, -9), /missing or changed/],
+    ['#v2.äöü', /missing or changed/],
+    [runLink().replace('v3', 'v7'), /"v7"/],
+    [runLink({ rate: 1e6 }), /request rate is 1000000/],
+    [fragment({ settings: { n: 9 } }), /from 1 to 8/],
+    [fragment({ keys: 4e9 }), /1 to 5000000/],
+    [fragment({ nodes: 2_000 }), /1 to 1000/],
+    [fragment({ weight: 0 }), /weight above 0/],
+    [packed(Buffer.alloc(30_000_000)), /missing or changed/],
+    [`#v3.${'A'.repeat(100_000)}`, /limit is 65536/],
+  ]) {
+    await cluster.paste(link);
+    await expect(page.getByRole('alert')).toContainText(reason);
+    await expect(page.getByRole('alert')).toContainText('Nothing has changed.');
+    await cluster.click('Close');
+  }
+  await expect.poll(() => page.url().length).toBeLessThan(2_000);
+  await page.reload();
+  await expect(cluster.summary).toContainText('All 3 nodes');
+});
+
+test('a link omits a key file, and is restored when the file is loaded', async ({ cluster, page }) => {
+  const dropKeys = () =>
+    page.evaluate(() => {
+      const dataTransfer = new DataTransfer();
+      dataTransfer.items.add(new File(['alpha\nbeta\n'], 'mine.txt'));
+      window.dispatchEvent(new DragEvent('drop', { dataTransfer }));
+    });
+  await cluster.open();
+  await dropKeys();
+  await expect.poll(() => cluster.total('Keys')).toBe(2);
+  await cluster.click('Undo');
+  expect(await cluster.total('Keys')).toBe(1_000);
+  await cluster.click('Redo');
+  await cluster.request('Put', 'gamma', 'mine too');
+  const digest = await cluster.digest();
+  const link = await cluster.copyLink();
+  expect(linkText(link)).not.toContain('alpha');
+
+  await cluster.open(link);
+  await expect(page.getByRole('alert')).toContainText('2 keys from mine.txt');
+  expect(linkText(await cluster.copyLink())).toContain('mine.txt');
+  await dropKeys();
+  await expect.poll(() => cluster.total('Keys')).toBe(3);
+  await expect(page.getByRole('alert')).toBeHidden();
+  expect(await cluster.digest()).toBe(digest);
+});

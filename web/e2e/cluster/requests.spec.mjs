@@ -1,0 +1,63 @@
+// Single requests: quorums, siblings and invalid input.
+
+import { expect, test } from '../support/cluster.mjs';
+import { replicasOf } from '../support/oracle.mjs';
+import { expectWrong } from '../support/test.mjs';
+
+test('a request asks the preference list and needs a quorum or fallbacks', async ({ cluster, page }) => {
+  const replicas = replicasOf('semver');
+  await cluster.open({ keys: 'sample' });
+  await cluster.request('Get', 'semver');
+  await expect(cluster.answer).toHaveText('Get semver → 2399072936');
+  await expect(page.locator('.trace-steps')).toContainText(`${replicas.join(', ')} (needs 2)`);
+  await expect(page.locator('.trace-steps')).toContainText(/1 of 2.*2 of 2.*Quorum.*Answer/);
+  await cluster.tab('Nodes');
+  for (const node of replicas.slice(1)) await cluster.click(`Crash ${node}`);
+  await cluster.request('Put', 'semver', 'new');
+  await expect(cluster.answer).toHaveText('Put semver → Stored');
+  await expect(cluster.controls).toContainText('Sloppy quorum, with node-');
+  await cluster.tab('Settings');
+  await cluster.choose('strictness', 'strict');
+  await cluster.request('Get', 'semver');
+  await expect(cluster.answer).toHaveText(/Failed: 1 of 2 replicas|Refused: too few/);
+});
+
+test('a value survives a removal, and its deletion can be undone', async ({ cluster }) => {
+  await cluster.open();
+  await cluster.request('Put', 'semver', '<i>blue</i>');
+  await cluster.tab('Nodes');
+  await cluster.click(`Remove ${replicasOf('semver')[0]}`);
+  await cluster.finish();
+  await cluster.tab('Request');
+  await expect(cluster.controls).toContainText('The ring has changed since this request.');
+  await expect(cluster.field('Value')).toHaveValue('<i>blue</i>');
+  await cluster.request('Get', 'semver');
+  await expect(cluster.answer).toHaveText('Get semver → <i>blue</i>');
+  await cluster.request('Delete', 'semver');
+  await cluster.request('Get', 'semver');
+  await expect(cluster.answer).toHaveText('Get semver → Not found');
+  await cluster.click('Undo');
+  await cluster.request('Get', 'semver');
+  await expect(cluster.answer).toHaveText('Get semver → <i>blue</i>');
+  await cluster.enter('Key', '');
+  await expectWrong(cluster.field('Key'), /empty/);
+});
+
+for (const [button, result] of [
+  ['Keep bread', /→ bread$/],
+  ['Put merged', /→ milk, bread$/],
+]) {
+  test(`concurrent writes leave siblings, which "${button}" resolves`, async ({ cluster }) => {
+    await cluster.open();
+    await cluster.request('Get', 'cart');
+    await cluster.click('Ben');
+    await cluster.request('Put', 'cart', 'milk');
+    await cluster.click('Ada');
+    await cluster.request('Put', 'cart', 'bread');
+    await expect(cluster.answer).toContainText('alongside 1 sibling');
+    await cluster.request('Get', 'cart');
+    await expect(cluster.answer).toHaveText('Get cart → milk | bread');
+    await cluster.click(button);
+    await cluster.playUntil(cluster.answer, result);
+  });
+}

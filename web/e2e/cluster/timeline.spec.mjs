@@ -1,0 +1,86 @@
+// Playback, rewinding and branches.
+
+import { expect, test } from '../support/cluster.mjs';
+
+test('a first visit has traffic running and offers a tour', async ({ cluster, page }) => {
+  await cluster.open('');
+  await expect(cluster.summary).toContainText(/All 8 nodes are up.*p99 latency\d/);
+  await cluster.click('Pause');
+  await cluster.click('Take the tour');
+  await cluster.click('Next');
+  await cluster.click('Add a node');
+  await cluster.finish();
+  for (const [offer, result] of [
+    ['Crash a node', 'node-1 is down'],
+    ['Heal the cluster', 'All 9 nodes are up'],
+  ]) {
+    await cluster.click('Next');
+    await cluster.click(offer);
+    await expect(cluster.summary).toContainText(result);
+  }
+  await cluster.click('Next');
+  await cluster.click('Open the lessons');
+  await expect(page.locator('#view-learn')).toBeVisible();
+});
+
+test('acting in the past starts a branch and keeps the original', async ({ cluster }) => {
+  await cluster.open({ rate: 20, seconds: 4 });
+  await cluster.click('Crash node-3');
+  await cluster.click('Step');
+  const original = await cluster.digest();
+  await cluster.role('slider', 'Time').fill('500');
+  await expect(cluster.clock).toContainText(/^2\.0/);
+  await expect(cluster.summary).toContainText('All 8 nodes are up.');
+  await cluster.tab('Nodes');
+  await cluster.click('Crash node-5');
+  await expect(cluster.summary).toContainText('node-5 is down.');
+  await expect(cluster.role('combobox', 'Overlay on the charts')).toHaveValue('vs 1. Original');
+  await cluster.choose('Branch', '1. Original');
+  await expect(cluster.summary).toContainText('node-3 is down.');
+  expect(await cluster.digest()).toBe(original);
+  await cluster.click('Clear history');
+  await expect(cluster.clock).toHaveText('0.000 s');
+});
+
+test('a long replay can be cancelled', async ({ cluster }) => {
+  const opened = cluster.open({ rate: 5_000, seconds: 3_000 });
+  await cluster.click('Cancel', cluster.timeline);
+  await opened;
+  await expect(cluster.clock).toHaveText(/^\d{1,3}\./);
+});
+
+test('time stands still in another view and without animation frames', async ({ cluster, page }) => {
+  const expectStill = () =>
+    expect(async () => {
+      const before = await page.locator('.playback .clock').textContent();
+      await page.waitForTimeout(400);
+      expect(await page.locator('.playback .clock').textContent()).toBe(before);
+    }).toPass();
+  await cluster.open({ paused: false });
+  await cluster.role('link', 'Learn').click();
+  await expectStill();
+  await cluster.role('link', 'Cluster').click();
+  await expect(cluster.clock).not.toHaveText(await cluster.clock.textContent());
+  // Headless tabs are never hidden, so withhold the frames as a hidden tab does.
+  await page.evaluate(() => void (window.requestAnimationFrame = () => 0));
+  await expectStill();
+});
+
+test('seeded random clicks leave a run that its link reproduces', async ({ cluster, page }) => {
+  let seed = Number(process.env.RINGLAB_SEED ?? 31);
+  await cluster.open({ rate: 5, seconds: 2, virtualNodes: 10 });
+  // Loading other keys takes too long, and so may playing.
+  const buttons = page
+    .locator('.cluster button:visible:enabled:not([role=tab]:text-is("Keys"), .play)')
+    .filter({ hasNotText: /^(SVG|PNG)$/ });
+  for (let click = 1; click <= 80; click += 1) {
+    seed = (seed * 48_271) % 2_147_483_647;
+    await buttons.evaluateAll((all, pick) => all[pick % all.length].click(), seed);
+    await cluster.idle();
+    if (click % 20 === 0) await cluster.slide('Time', 'PageDown');
+    if (click % 10 === 0) await cluster.tab('Nodes');
+  }
+  const digest = await cluster.digest();
+  await cluster.open(await cluster.copyLink());
+  expect(await cluster.digest()).toBe(digest);
+});
