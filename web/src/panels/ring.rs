@@ -190,7 +190,18 @@ fn use_ring_layer(
         bars: Rc::clone(&shapes.1),
         markers: Rc::clone(markers),
         tags: Rc::new(tags.unwrap_or_default()),
-        hollow: props.nodes.get().map(|table| table.rows.iter().filter(|row| row.condition != Default::default()).map(|row| row.id).collect()).unwrap_or_default(),
+        hollow: props
+            .nodes
+            .get()
+            .map(|table| {
+                table
+                    .rows
+                    .iter()
+                    .filter(|row| row.condition != Default::default())
+                    .map(|row| row.id)
+                    .collect()
+            })
+            .unwrap_or_default(),
         selected,
         tokens,
     };

@@ -23,9 +23,9 @@ pub fn Select<T: Copy + PartialEq + 'static>(props: &SegmentsProps<T>) -> Html {
             }
         },
     );
-    let onchange = props.on_change.filter_reform(move |event: Event| {
+    let onchange = props.on_change.reform(move |event: Event| {
         let select: HtmlSelectElement = event.target_unchecked_into();
-        values.get(select.selected_index() as usize).copied()
+        values[select.selected_index() as usize]
     });
     html! {
         <select ref={select} class="input compact" aria-label={&props.label} title={&props.label} {onchange}>

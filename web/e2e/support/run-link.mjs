@@ -1,0 +1,41 @@
+// Writes and reads version 3 links without the product's code.
+
+import { deflateSync, inflateSync } from 'node:zlib';
+
+/** The settings of a first visit. */
+const SETTINGS = {
+  Strictness: 1,
+  Gossip: 1,
+  AntiEntropy: 1,
+  AntiEntropyInterval: 10_000,
+  BucketCount: 64,
+  MemtableBytes: 8_192,
+  LogSegmentBytes: 8_192,
+};
+
+/** Returns the fragment of a run. `keys` is a number of generated keys, or 'sample'. */
+export function runLink(options = {}) {
+  const { nodes = 8, virtualNodes = 256, keys = 1_000, rate = 0, seconds = 0, paused = true } = options;
+  const node = (_, index) => ({ id: index + 1, name: `node-${index + 1}`, weight: 1_000, zone: 'abc'[index % 3] });
+  const link = {
+    view: options.view ?? 'cluster',
+    paused,
+    spec: {
+      seed: 42,
+      settings: { virtual_nodes: virtualNodes, chosen: SETTINGS },
+      keys: keys === 'sample' ? 'Sample' : { Generated: { shape: 'Uniform', keys, seed: 1 } },
+      nodes: Array.from({ length: nodes }, node),
+      next_id: nodes + 1,
+      writes: [],
+    },
+    workload: { rate, write_percent: 20, skew: 'Dataset' },
+    actions: [],
+    at: seconds * 1e6,
+  };
+  return `#v3.${deflateSync(JSON.stringify(link)).toString('base64url')}`;
+}
+
+/** Returns the JSON inside a link. */
+export function linkText(url) {
+  return inflateSync(Buffer.from(url.split('#v3.')[1], 'base64url')).toString();
+}
