@@ -1,12 +1,12 @@
 //! SVG charts of plain data. They fill their parent's width and take their colours from the theme.
 
 pub(crate) mod band;
+pub(crate) mod figure;
 pub(crate) mod geometry;
 pub(crate) mod labels;
 mod bars;
 mod colour;
 mod export;
-mod figure;
 mod line;
 mod matrix;
 mod ring;

@@ -13,7 +13,7 @@ pub mod app;
 pub mod charts;
 pub mod engine;
 pub mod hooks;
-pub mod panels;
+mod ownership;
 pub mod ui;
 pub mod views;
 pub mod wire;

@@ -6,7 +6,7 @@
 use yew::{Html, html};
 
 use super::geometry::{Path, Projection};
-use super::spans::coverage;
+use super::spans::{coverage, smooth};
 use super::{Colour, Span};
 
 /// The most owners that can be told apart by colour.
@@ -15,7 +15,8 @@ pub(crate) const COLOURS_MAX: usize = 12;
 const SOLID_WIDTH_MIN: f64 = 12.0;
 /// The smallest mean width in pixels of ranges that are drawn one by one on tracks.
 const EXACT_WIDTH_MIN: f64 = 2.0;
-const SLICE_WIDTH: f64 = 9.0;
+/// The distance in pixels between the points on the edge of a ribbon.
+const SLICE_WIDTH: f64 = 4.0;
 /// Narrower ranges are widened to this many pixels, or they would be invisible.
 const HAIRLINE: f64 = 0.8;
 
@@ -26,8 +27,8 @@ pub(crate) enum Detail {
     Solid,
     /// Every range, on its owner's track.
     Tracks,
-    /// A track per owner, whose thickness is the owner's share of each slice.
-    Slices,
+    /// A track per owner, whose thickness is a moving average of the owner's share.
+    Ribbons,
     /// Only the highlighted ranges.
     Highlights,
 }
@@ -47,7 +48,7 @@ impl Detail {
         if ranges as f64 * EXACT_WIDTH_MIN <= pixels {
             Self::Tracks
         } else {
-            Self::Slices
+            Self::Ribbons
         }
     }
 
@@ -56,7 +57,7 @@ impl Detail {
         match self {
             Self::Solid => "Each block is one range, in its owner's colour.",
             Self::Tracks => "One track per node. Each block is a range that it owns.",
-            Self::Slices => "One track per node, thicker where it owns more.",
+            Self::Ribbons => "One track per node, thicker where it owns more (a moving average).",
             Self::Highlights => "Only highlighted ranges are drawn, widened to be visible.",
         }
     }
@@ -83,18 +84,19 @@ impl Band<'_> {
         // All tracks share one scale, so that their areas can be compared.
         let peak = groups
             .iter()
-            .flat_map(|spans| coverage(spans, self.slice_count()))
+            .flat_map(|spans| self.shares(spans))
             .fold(0.0, f64::max);
+        let ribbons = (self.detail == Detail::Ribbons).then_some(peak);
         html! {
             <g>
-                if self.detail != Detail::Solid {
+                if self.detail == Detail::Tracks {
                     for (index, &owner) in self.owners.iter().enumerate() {
                         <g style={(self.colour)(owner).style()}>{ self.background(self.track(index)).draw("c-tint") }</g>
                     }
                 }
-                <g data-layer="ranges">{ self.layer(&groups, peak, if highlight.is_some() { "c-faded" } else { "c-fill" }) }</g>
+                <g data-layer="ranges">{ self.layer(&groups, ribbons, if highlight.is_some() { "c-faded" } else { "c-fill" }) }</g>
                 if let Some(highlight) = highlight {
-                    <g data-layer="highlight">{ self.layer(&self.by_owner(highlight), peak, "c-fill") }</g>
+                    <g data-layer="highlight">{ self.layer(&self.by_owner(highlight), ribbons.filter(|_| self.is_dense(highlight)), "c-fill") }</g>
                 }
             </g>
         }
@@ -106,8 +108,10 @@ impl Band<'_> {
             .max(1.0)
     }
 
-    fn slice_count(&self) -> usize {
-        (self.pixels() / SLICE_WIDTH).ceil() as usize
+    fn shares(&self, spans: &[Span]) -> Vec<f64> {
+        let slices = (self.pixels() / SLICE_WIDTH).ceil() as usize;
+        let wraps = matches!(self.projection, Projection::Circle { gap: 0.0, .. });
+        smooth(&coverage(spans, slices), (slices / 30).max(4), wraps)
     }
 
     fn by_owner(&self, spans: &[Span]) -> Vec<Vec<Span>> {
@@ -123,20 +127,21 @@ impl Band<'_> {
     fn track(&self, index: usize) -> (f64, f64) {
         let pitch = (self.levels.1 - self.levels.0) / self.owners.len() as f64;
         let edge = self.levels.0 + pitch * index as f64;
-        (edge + pitch * 0.05, edge + pitch * 0.95)
+        (edge + pitch * 0.03, edge + pitch * 0.97)
     }
 
-    fn layer(&self, groups: &[Vec<Span>], peak: f64, class: &'static str) -> Html {
+    fn is_dense(&self, spans: &[Span]) -> bool {
+        spans.len() as f64 * HAIRLINE * 1.5 > self.pixels()
+    }
+
+    /// Draws ribbons on the scale of `peak` if there is one, or else every range.
+    fn layer(&self, groups: &[Vec<Span>], peak: Option<f64>, class: &'static str) -> Html {
         let drawn = groups
             .iter()
             .enumerate()
             .filter(|(_, spans)| !spans.is_empty());
         let paths = drawn.map(|(index, spans)| {
-            let path = match self.detail {
-                Detail::Slices => self.slices(spans, self.track(index), peak),
-                Detail::Tracks => self.blocks(spans, self.track(index)),
-                Detail::Solid | Detail::Highlights => self.blocks(spans, self.levels),
-            };
+            let path = match peak { Some(peak) => self.ribbon(spans, self.track(index), peak), None if self.detail == Detail::Solid => self.blocks(spans, self.levels), None => self.blocks(spans, self.track(index)), };
             let owner = self.owners[index];
             html! { <g style={(self.colour)(owner).style()} data-owner={owner.to_string()}>{ path.draw(class) }</g> }
         });
@@ -145,14 +150,23 @@ impl Band<'_> {
 
     fn highlights_only(&self, spans: &[Span]) -> Html {
         let colour = match spans {
-            [first, rest @ ..] if rest.iter().all(|span| span.owner == first.owner) => {
+            [first, rest @ ..]
+                if rest
+                    .iter()
+                    .all(|span| (self.colour)(span.owner) == (self.colour)(first.owner)) =>
+            {
                 (self.colour)(first.owner)
             }
             _ => Colour::Accent,
         };
-        let path = match Detail::for_tracks(spans.len(), self.pixels()) {
-            Detail::Slices => self.slices(spans, self.levels, 1.0),
-            _ => self.blocks(spans, self.levels),
+        let path = if self.is_dense(spans) {
+            self.ribbon(
+                spans,
+                self.levels,
+                self.shares(spans).into_iter().fold(0.0, f64::max),
+            )
+        } else {
+            self.blocks(spans, self.levels)
         };
         html! {
             <g>
@@ -183,21 +197,19 @@ impl Band<'_> {
         path
     }
 
-    /// Draws a bar in each slice. One that covers a fraction `peak` of its slice fills the track.
-    fn slices(&self, spans: &[Span], (low, high): (f64, f64), peak: f64) -> Path {
-        let (mut path, count) = (Path::default(), self.slice_count());
-        let middle = low.midpoint(high);
-        for (slice, share) in coverage(spans, count).into_iter().enumerate() {
-            if share > 0.0 {
+    /// Draws a ribbon that fills the track where `spans` cover a fraction `peak` of the band.
+    fn ribbon(&self, spans: &[Span], (low, high): (f64, f64), peak: f64) -> Path {
+        let shares = self.shares(spans);
+        let edge = |side: f64| {
+            let last = (shares.len() - 1) as f64;
+            shares.iter().enumerate().map(move |(index, share)| {
                 let half = (high - low) / 2.0 * (share / peak).min(1.0);
-                let along = (
-                    slice as f64 / count as f64,
-                    (slice + 1) as f64 / count as f64,
-                );
                 self.projection
-                    .block(&mut path, along, (middle - half, middle + half));
-            }
-        }
+                    .point(index as f64 / last, low.midpoint(high) + side * half)
+            })
+        };
+        let mut path = Path::default();
+        path.line(edge(1.0).chain(edge(-1.0).rev()));
         path
     }
 }

@@ -29,14 +29,14 @@ pub(super) fn use_width() -> (NodeRef, f64) {
 
 /// An entry of a legend or a tooltip.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Entry {
+pub(crate) struct Entry {
     pub(super) symbol: &'static str,
     pub(super) colour: Colour,
     pub(super) text: String,
 }
 
 impl Entry {
-    pub(super) fn new(symbol: &'static str, colour: Colour, text: impl Into<String>) -> Self {
+    pub(crate) fn new(symbol: &'static str, colour: Colour, text: impl Into<String>) -> Self {
         Self {
             symbol,
             colour,
@@ -44,7 +44,7 @@ impl Entry {
         }
     }
 
-    pub(super) fn draw(&self) -> Html {
+    pub(crate) fn draw(&self) -> Html {
         html! { <li><i style={self.colour.style()} data-symbol={self.symbol} aria-hidden="true" />{ &self.text }</li> }
     }
 }

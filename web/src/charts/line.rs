@@ -112,8 +112,9 @@ pub fn LineChart(props: &Props) -> Html {
     let y = Scale::new(
         &props.y,
         points().map(|point| point.1).chain(bands).chain([0.0]),
-        (bottom, top + 4.0),
-    );
+        (bottom, top),
+    )
+    .with_headroom(&props.y);
     let (left, y_axis) = y.draw_vertical(right);
     let x = Scale::new(&props.x, points().map(|point| point.0), (left, right));
     let named = props

@@ -230,7 +230,7 @@ fn ring(props: &Props, width: f64) -> Layout {
         projection.length(radius),
     );
     let inner = radius
-        * if matches!(detail, Detail::Tracks | Detail::Slices) {
+        * if matches!(detail, Detail::Tracks | Detail::Ribbons) {
             0.52
         } else {
             0.8
@@ -292,7 +292,7 @@ fn strip(props: &Props, width: f64) -> Layout {
     let room = widest(keys.iter().map(|key| &key.name)).min(90.0);
     let top = if keys.is_empty() { 2.0 } else { room + 30.0 };
     let bottom = top
-        + if matches!(detail, Detail::Tracks | Detail::Slices) {
+        + if matches!(detail, Detail::Tracks | Detail::Ribbons) {
             18.0 * props.owners.len() as f64
         } else {
             48.0

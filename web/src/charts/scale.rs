@@ -49,6 +49,7 @@ impl Unit {
     pub(super) fn tick(self, value: f64) -> String {
         match self {
             _ if value == 0.0 => "0".to_owned(),
+            Self::Count if (1e3..1e4).contains(&value) => format!("{}k", decimal(value / 1e3, 3)),
             Self::Count if value >= 10.0 => numbers::short_count(value.round() as u64),
             Self::Percent => format!("{}%", decimal(value * 100.0, 3)),
             Self::Factor => format!("{}×", decimal(value, 3)),
@@ -152,6 +153,16 @@ impl Scale {
             bounds: (low, high),
             pixels,
         }
+    }
+
+    /// Extends the scale a little, so that the highest value is not on the edge.
+    pub(super) fn with_headroom(self, axis: &Axis) -> Self {
+        let (low, high) = self.bounds;
+        Self::new(
+            axis,
+            [low, high + (high - low) * 0.08].into_iter(),
+            self.pixels,
+        )
     }
 
     pub(super) fn contains(&self, value: f64) -> bool {

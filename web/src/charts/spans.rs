@@ -75,3 +75,19 @@ pub(super) fn coverage(spans: &[Span], slices: usize) -> Vec<f64> {
     }
     covered
 }
+
+/// Returns a weighted mean of the `reach` slices on either side of each boundary, ends included.
+pub(super) fn smooth(slices: &[f64], reach: usize, wraps: bool) -> Vec<f64> {
+    let (count, reach) = (slices.len() as isize, reach as isize);
+    let mean_at = |boundary: isize| {
+        let (mut sum, mut weights) = (0.0, 0.0);
+        for step in (-reach..reach).filter(|step| wraps || (0..count).contains(&(boundary + step)))
+        {
+            let weight = (1.0 - ((step as f64 + 0.5) / reach as f64).powi(2)).powi(2);
+            sum += weight * slices[(boundary + step).rem_euclid(count) as usize];
+            weights += weight;
+        }
+        sum / weights
+    };
+    (0..=count).map(mean_at).collect()
+}

@@ -39,6 +39,13 @@ fn coverage_splits_spans_between_slices() {
 }
 
 #[test]
+fn smoothing_keeps_the_total_and_wraps_only_on_a_ring() {
+    let slices = [1.0, 0.0, 0.0, 0.0];
+    assert_eq!(spans::smooth(&slices, 1, true), [0.5, 0.5, 0.0, 0.0, 0.5]);
+    assert_eq!(spans::smooth(&slices, 1, false), [1.0, 0.5, 0.0, 0.0, 0.0]);
+}
+
+#[test]
 fn detail_falls_as_ranges_and_owners_multiply() {
     let chosen = [(24, 3), (400, 8), (2_048, 8), (12_800, 50)]
         .map(|(ranges, owners)| Detail::choose(ranges, owners, 1_500.0));
@@ -47,7 +54,7 @@ fn detail_falls_as_ranges_and_owners_multiply() {
         [
             Detail::Solid,
             Detail::Tracks,
-            Detail::Slices,
+            Detail::Ribbons,
             Detail::Highlights
         ]
     );

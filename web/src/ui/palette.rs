@@ -1,8 +1,8 @@
 //! Node colours. A colour depends only on the node's id, so membership changes never recolour other
 //! nodes.
 //!
-//! Hues advance by the golden angle, which keeps consecutive ids far apart. Lightness varies too,
-//! for users with a colour vision deficiency.
+//! Consecutive ids have distant hues. Lightness varies too, for users with a colour vision
+//! deficiency.
 
 use std::fmt;
 
@@ -38,21 +38,39 @@ impl fmt::Display for Rgb {
     }
 }
 
+const CHROMA: f64 = 0.16;
+/// The Oklch hue in degrees, and the lightness on a light and on a dark background. The first entry
+/// is for id 0, so node 1 is blue.
+const COLOURS: [(f64, f64, f64); 12] = [
+    (35.0, 0.50, 0.62),
+    (258.0, 0.555, 0.70),
+    (55.0, 0.66, 0.77),
+    (172.0, 0.62, 0.80),
+    (300.0, 0.50, 0.66),
+    (358.0, 0.64, 0.70),
+    (222.0, 0.64, 0.84),
+    (92.0, 0.60, 0.88),
+    (268.0, 0.42, 0.58),
+    (138.0, 0.55, 0.74),
+    (325.0, 0.59, 0.80),
+    (200.0, 0.48, 0.64),
+];
+/// How far the hues turn each time the ids have used up [`COLOURS`].
 const GOLDEN_ANGLE_DEGREES: f64 = 137.508;
-const FIRST_HUE_DEGREES: f64 = 20.0;
-const CHROMA: f64 = 0.14;
-const LIGHTNESS_STEPS: usize = 4;
-const LIGHTNESS_ON_LIGHT: [f64; LIGHTNESS_STEPS] = [0.44, 0.60, 0.50, 0.63];
-const LIGHTNESS_ON_DARK: [f64; LIGHTNESS_STEPS] = [0.56, 0.74, 0.86, 0.68];
+/// Above this lightness, some hues have too little contrast with white.
+const ANY_HUE_LIGHTNESS_MAX: f64 = 0.63;
 
 /// Returns the colour of `node`. O(1).
 #[must_use]
 pub fn node_colour(node: NodeId, scheme: ColourScheme) -> Rgb {
+    let round = node.0.saturating_sub(1) as usize / COLOURS.len();
+    let (hue, on_light, on_dark) = COLOURS[node.0 as usize % COLOURS.len()];
     let lightness = match scheme {
-        ColourScheme::Light => LIGHTNESS_ON_LIGHT,
-        ColourScheme::Dark => LIGHTNESS_ON_DARK,
-    }[node.0 as usize % LIGHTNESS_STEPS];
-    let hue = FIRST_HUE_DEGREES + GOLDEN_ANGLE_DEGREES * f64::from(node.0);
+        ColourScheme::Light if round == 0 => on_light,
+        ColourScheme::Light => on_light.min(ANY_HUE_LIGHTNESS_MAX),
+        ColourScheme::Dark => on_dark,
+    };
+    let hue = hue + GOLDEN_ANGLE_DEGREES * round as f64;
     fit_to_gamut(lightness, CHROMA, hue.to_radians())
 }
 

@@ -6,7 +6,7 @@ use yew::{AttrValue, Html, Properties, component, html};
 use super::palette::{ColourScheme, node_colour};
 
 /// The maximum length of a node's tag, in characters.
-const TAG_CHARACTERS: usize = 3;
+const TAG_CHARACTERS: usize = 4;
 
 /// Properties of [`Swatch`].
 #[derive(Clone, Debug, PartialEq, Properties)]
@@ -27,7 +27,7 @@ pub fn Swatch(props: &Props) -> Html {
     html! { <span class="swatch" {style} aria-hidden="true">{ tag(&props.name) }</span> }
 }
 
-/// Returns a tag of up to three characters: the number that `name` ends with, or else its first
+/// Returns a tag of up to four characters: the number that `name` ends with, or else its first
 /// letters. A port is ignored, since many nodes may share it.
 #[must_use]
 pub fn tag(name: &str) -> String {
@@ -37,5 +37,5 @@ pub fn tag(name: &str) -> String {
     if (1..=TAG_CHARACTERS).contains(&number.len()) {
         return number.to_owned();
     }
-    host.chars().take(TAG_CHARACTERS - 1).collect()
+    host.chars().take(2).collect()
 }

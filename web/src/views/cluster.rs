@@ -66,14 +66,13 @@ impl PartialEq for FrameProps {
 
 #[component]
 pub(crate) fn ClusterView(props: &FrameProps) -> Html {
-    let (engine, dispatch) = (use_engine(), use_dispatch());
-    let FrameProps { state, view } = props;
+    let view = &props.view;
     html! {
         <div class="cluster" data-tour={view.tour.and_then(tour::highlight)}>
             <Tour ..props.throttled() />
             <Headline ..props.throttled() />
             <div class="cluster-stage">
-                <div class="card cluster-ring">{ figures::ring(state, view, &engine, &dispatch) }</div>
+                <div class="card cluster-ring"><figures::Ring ..props.clone() /></div>
                 <SidePanel ..props.throttled() />
             </div>
             <section class="card cluster-timeline" aria-label="Timeline">

@@ -1,0 +1,164 @@
+//! The text beside the drawing: the selected range or node, the keys in view, or an overview.
+
+use ringlab::ring::TokenRange;
+use ringlab::ring::hash::{self, Token};
+use ringlab_sim::engine::protocol::{Inspection, KeyLoad};
+use yew::prelude::*;
+
+use super::Props;
+use super::scene::{Node, Scene};
+use super::sidebar::{Find, describe};
+use super::window::Move;
+use crate::charts::position;
+use crate::ui::numbers::{bytes, count, percent, short_count, token};
+use crate::ui::state::Focus;
+use crate::ui::swatch::Swatch;
+use crate::ui::text::{self, plural};
+
+const KEYS_LISTED: usize = 6;
+
+pub(super) fn details(
+    props: &Props,
+    scene: &Scene,
+    found: Option<&[u8]>,
+    on_find: &Find,
+    on_move: &Callback<Move>,
+) -> Html {
+    let inspection = props
+        .inspection
+        .get()
+        .filter(|_| props.focus != Focus::Ring);
+    let body = match (inspection, &scene.keys) {
+        (
+            Some(Inspection::Range {
+                token,
+                has_key,
+                range,
+                share,
+                owners,
+                load,
+                hottest,
+            }),
+            _,
+        ) => html! {
+            <>
+                { heading(scene, *token, *has_key, found) }
+                <div>
+                    <h3>{ "Replicas, primary first" }</h3>
+                    <ol aria-label="Replicas">{ for owners.iter().filter_map(|&id| scene.node(id)).map(|node| node_row(props, node, String::new())) }</ol>
+                </div>
+                <div>
+                    { range_bounds(*range, &props.on_focus, on_move) }
+                    <p>{ format!("{} of the ring, {}, {}", percent(*share), plural(load.keys, "key", "keys"), bytes(load.bytes)) }</p>
+                </div>
+                { key_list(hottest, on_find) }
+            </>
+        },
+        (
+            Some(Inspection::Node {
+                node,
+                hottest,
+                tokens,
+                tokens_left_out,
+            }),
+            _,
+        ) => html! {
+            if let Some(node) = scene.node(*node) {
+                <div>
+                    <strong>{ node.title() }</strong>
+                    <p>{ format!("Primary for {}, in {}.", node.load(), plural(tokens.len() as u64 + u64::from(*tokens_left_out), "range", "ranges")) }</p>
+                </div>
+                { key_list(hottest, on_find) }
+            }
+        },
+        (_, Some(window)) => key_list(&window.keys, on_find),
+        _ => overview(props, scene),
+    };
+    html! {
+        <div class="ownership-details">
+            if !scene.window.is_whole() { <output class="muted">{ describe(scene.window) }</output> }
+            { body }
+        </div>
+    }
+}
+
+fn heading(scene: &Scene, at: Token, has_key: bool, found: Option<&[u8]>) -> Html {
+    let in_view = || Some(&*scene.named_keys()?.iter().find(|key| key.token == at)?.key);
+    let key = found.filter(|key| hash::token(key) == at).or_else(in_view);
+    html! {
+        <p role="status">
+            if let Some(key) = key {
+                <strong>{ text::key(&String::from_utf8_lossy(key)) }</strong>
+                { if has_key { " hashes to " } else { " is not stored. It hashes to " } }
+            } else {
+                { "Token " }
+            }
+            <code>{ token(at) }</code>
+        </p>
+    }
+}
+
+fn range_bounds(range: TokenRange, on_focus: &Callback<Focus>, on_move: &Callback<Move>) -> Html {
+    let neighbour = |label: &'static str, symbol: &'static str, target: Token| {
+        let (on_focus, on_move) = (on_focus.clone(), on_move.clone());
+        let onclick = move |_| {
+            on_focus.emit(Focus::Token(target));
+            on_move.emit(Move::Reveal(position(target)));
+        };
+        html! { <button type="button" class="button quiet small" aria-label={label} title={label} {onclick}>{ symbol }</button> }
+    };
+    html! {
+        <div class="ownership-range">
+            <code>{ text::range(&token(range.after), &token(range.to)) }</code>
+            { neighbour("Previous range", "‹", range.after) }
+            { neighbour("Next range", "›", Token(range.to.0.wrapping_add(1))) }
+        </div>
+    }
+}
+
+fn overview(props: &Props, scene: &Scene) -> Html {
+    let mut nodes: Vec<_> = scene.nodes.iter().collect();
+    nodes.sort_by_key(|node| node.keys);
+    let listed = (nodes.len() / 2).min(if scene.is_crowded() { 3 } else { 1 });
+    let row = |node: &&Node| node_row(props, node, count(node.keys));
+    html! {
+        <>
+            <p class="muted">{ format!(
+                "The ring has {}, one per virtual node. A key belongs to the owner of the range that it hashes into. Select a node to see its ranges, or zoom in to see them all.",
+                plural(scene.ranges.virtual_nodes, "range", "ranges")
+            ) }</p>
+            if listed > 0 {
+                <div><h3>{ "Most keys" }</h3><ol>{ for nodes.iter().rev().take(listed).map(row) }</ol></div>
+                <div><h3>{ "Fewest keys" }</h3><ol>{ for nodes.iter().take(listed).map(row) }</ol></div>
+            }
+        </>
+    }
+}
+
+fn node_row(props: &Props, node: &Node, value: String) -> Html {
+    let id = node.id;
+    html! {
+        <li>
+            <button type="button" class="ownership-row" onclick={props.on_focus.reform(move |_| Focus::Node(id))}>
+                <Swatch node={id} name={node.name.clone()} scheme={props.scheme} />
+                <bdi>{ node.title() }</bdi>
+                <span class="muted">{ value }</span>
+            </button>
+        </li>
+    }
+}
+
+fn key_list(keys: &[KeyLoad], on_find: &Find) -> Html {
+    let rows = keys.iter().take(KEYS_LISTED).map(|key| {
+        let (name, target) = (text::key(&String::from_utf8_lossy(&key.key)), (key.token, Some(key.key.clone())));
+        html! {
+            <li>
+                <button type="button" class="ownership-row" title={name.clone()} onclick={on_find.reform(move |_| target.clone())}>
+                    <bdi>{ name }</bdi>
+                    <span class="muted">{ short_count(key.requests) }</span>
+                </button>
+            </li>
+        }
+    });
+    html! { if !keys.is_empty() { <div><h3>{ "Most requested keys here" }</h3><ol>{ for rows }</ol></div> } }
+}

@@ -1,0 +1,236 @@
+//! Small charts of the run's metrics over simulated time.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use std::time::Duration;
+
+use ringlab::ring::NodeId;
+use ringlab::time::Instant;
+use ringlab_sim::lab::protocol::{self, MarkerKind, Sample};
+use yew::prelude::*;
+
+use crate::charts::{Axis, Colour, LineChart, Marker, Series, Unit};
+use crate::engine::state::Section;
+
+/// The time axis grows in steps of this many seconds, so that it does not creep.
+const AXIS_STEP: f64 = 10.0;
+/// The highest latency, in seconds, that is drawn on a linear axis.
+const LINEAR_LATENCY_MAX: f64 = 0.1;
+
+type Line = (&'static str, Colour, fn(&Sample) -> f64);
+
+struct Metric {
+    title: &'static str,
+    unit: Unit,
+    lines: &'static [Line],
+}
+
+const KEYS: Metric = Metric {
+    title: "Keys held per node",
+    unit: Unit::Count,
+    lines: &[("Mean, with replicas", Colour::Accent, |sample| {
+        sample.keys_mean
+    })],
+};
+
+const OTHERS: [Metric; 5] = [
+    Metric {
+        title: "Requests/s",
+        unit: Unit::Count,
+        lines: &[("Succeeded", Colour::Good, |sample| rate(sample.ok, sample))],
+    },
+    Metric {
+        title: "Errors/s",
+        unit: Unit::Count,
+        lines: &[("Failed", Colour::Bad, |sample| rate(sample.errors, sample))],
+    },
+    Metric {
+        title: "p50, p99",
+        unit: Unit::Seconds,
+        lines: &[
+            ("p50 latency", Colour::Accent, |sample| latency(sample.p50)),
+            ("p99 latency", Colour::Series(1), |sample| {
+                latency(sample.p99)
+            }),
+        ],
+    },
+    Metric {
+        title: "Hints",
+        unit: Unit::Count,
+        lines: &[("Held", Colour::Warn, |sample| sample.hints as f64)],
+    },
+    Metric {
+        title: "Bytes moved/s",
+        unit: Unit::Bytes,
+        lines: &[
+            ("Transfers", Colour::Accent, |sample| {
+                rate(sample.bytes_moved, sample)
+            }),
+            ("Hints and repair", Colour::Warn, |sample| {
+                rate(sample.bytes_repaired, sample)
+            }),
+        ],
+    },
+];
+
+fn rate(amount: u64, sample: &Sample) -> f64 {
+    amount as f64 / sample.length.as_secs_f64()
+}
+
+fn latency(duration: Option<Duration>) -> f64 {
+    duration.map_or(f64::NAN, |duration| duration.as_secs_f64())
+}
+
+fn seconds(at: Instant) -> f64 {
+    at.since(Instant::ZERO).as_secs_f64()
+}
+
+fn end_of(sample: &Sample) -> f64 {
+    seconds(sample.start) + sample.length.as_secs_f64()
+}
+
+#[derive(PartialEq, Properties)]
+pub(crate) struct Props {
+    pub series: Section<protocol::Series>,
+    /// Another branch, which is drawn dashed.
+    pub overlay: Section<protocol::Series>,
+    pub names: Rc<Vec<(NodeId, String)>>,
+    /// The current time, if it is in the past.
+    pub cursor: Option<Instant>,
+    pub on_seek: Callback<Instant>,
+}
+
+#[component]
+pub(crate) fn TimeCharts(props: &Props) -> Html {
+    let [samples, overlay] = [&props.series, &props.overlay]
+        .map(|series| series.get().map_or(&[][..], |series| &series.samples));
+    let markers: Vec<_> = props
+        .series
+        .get()
+        .iter()
+        .flat_map(|series| &series.markers)
+        .map(marker)
+        .collect();
+    let end = samples
+        .last()
+        .into_iter()
+        .chain(overlay.last())
+        .map(end_of)
+        .fold(0.0, f64::max);
+    let x = Axis::new("", Unit::Seconds)
+        .min(0.0)
+        .max(((end / AXIS_STEP).floor() + 1.0) * AXIS_STEP);
+    let cursor = props.cursor.map(seconds);
+    let current = samples
+        .iter()
+        .rfind(|sample| cursor.is_none_or(|now| end_of(sample) <= now));
+    let on_pick = props
+        .on_seek
+        .reform(|seconds: f64| Instant((seconds * 1e6).round() as u64));
+    let chart = |metric: &Metric, mut series: Vec<Series>| {
+        if let Some(other) = props.overlay.get() {
+            let dashed = |line: Series| Series {
+                name: format!("{} (branch {})", line.name, other.branch),
+                dashed: true,
+                ..line
+            };
+            series.extend(lines(metric, overlay).into_iter().map(dashed));
+        }
+        let values = metric.lines.iter().map(|&(name, colour, value)| html! {
+            <span title={name} style={format!("border-color: {}", colour.css())}>{ metric.unit.format(current.map_or(f64::NAN, value)) }</span>
+        });
+        // On a linear axis, one timeout would flatten all other latencies.
+        let log = metric.unit == Unit::Seconds
+            && series
+                .iter()
+                .flat_map(|line| &line.points)
+                .any(|point| point.1 > LINEAR_LATENCY_MAX);
+        let y = Axis {
+            log,
+            ..Axis::new("", metric.unit)
+        };
+        let readout = Some(html! { <span class="time-readout">{ for values }</span> });
+        html! { <LineChart title={metric.title} {series} x={x.clone()} {y} markers={markers.clone()} {cursor} on_pick={on_pick.clone()} height={108.0} {readout} /> }
+    };
+    html! {
+        <div class="time-charts">
+            { chart(&KEYS, keys_per_node(samples, &props.names)) }
+            { for OTHERS.iter().map(|metric| chart(metric, lines(metric, samples))) }
+        </div>
+    }
+}
+
+fn marker(marker: &protocol::Marker) -> Marker {
+    let colour = match marker.kind {
+        MarkerKind::Fault => Colour::Bad,
+        MarkerKind::Recovery => Colour::Good,
+        MarkerKind::Change => Colour::Accent,
+        _ => Colour::Muted,
+    };
+    Marker {
+        x: seconds(marker.at),
+        label: marker.label.clone(),
+        colour,
+    }
+}
+
+fn points(samples: &[Sample], value: impl Fn(&Sample) -> f64) -> Vec<(f64, f64)> {
+    samples
+        .iter()
+        .map(|sample| (end_of(sample), value(sample)))
+        .collect()
+}
+
+fn lines(metric: &Metric, samples: &[Sample]) -> Vec<Series> {
+    metric
+        .lines
+        .iter()
+        .map(|&(name, colour, value)| Series::new(name, colour, points(samples, value)))
+        .collect()
+}
+
+/// Returns a line per node, or the mean and the range if the cluster has been too large for that.
+fn keys_per_node(samples: &[Sample], names: &[(NodeId, String)]) -> Vec<Series> {
+    if samples.iter().any(|sample| sample.keys.is_empty()) {
+        let mut mean = lines(&KEYS, samples);
+        mean[0].band = samples
+            .iter()
+            .map(|sample| {
+                (
+                    end_of(sample),
+                    sample.keys_min as f64,
+                    sample.keys_max as f64,
+                )
+            })
+            .collect();
+        return mean;
+    }
+    let nodes: BTreeSet<_> = samples
+        .iter()
+        .flat_map(|sample| &sample.keys)
+        .map(|&(node, _)| node)
+        .collect();
+    let line = |node| {
+        let held = |sample: &Sample| {
+            sample
+                .keys
+                .iter()
+                .find(|entry| entry.0 == node)
+                .map_or(f64::NAN, |entry| entry.1 as f64)
+        };
+        Series::new(
+            name_of(names, node),
+            Colour::Node(node),
+            points(samples, held),
+        )
+    };
+    nodes.into_iter().map(line).collect()
+}
+
+/// Returns a node's name, or its id if it is not a member at this time.
+pub(super) fn name_of(names: &[(NodeId, String)], node: NodeId) -> String {
+    names
+        .iter()
+        .find(|entry| entry.0 == node)
+        .map_or_else(|| format!("#{}", node.0), |entry| entry.1.clone())
+}

@@ -1,4 +1,0 @@
-//! The ring and its inspector.
-
-pub mod inspect;
-pub mod ring;
