@@ -5,6 +5,7 @@ mod crowd;
 
 use std::ffi::OsString;
 use std::fs;
+use std::path::Path;
 
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
@@ -14,7 +15,12 @@ const CORE: &str = "crates/ringlab-bench/Cargo.toml";
 
 /// The name and launcher of a benchmark outside `ringlab-bench`.
 type Bench = (&'static str, fn(&Checkout) -> Result<(), Failure>);
-const OTHERS: [Bench; 3] = [("npm", npm), ("page", page), ("crowd", crowd::run)];
+const OTHERS: [Bench; 4] = [
+    ("npm", npm),
+    ("page", |checkout| page(checkout, None)),
+    ("crowd", crowd::run),
+    ("crowd-worker", crowd_worker),
+];
 
 /// Runs the benchmark named in `args`, or all of them if `args` is empty. Arguments that name none
 /// of [`OTHERS`] are passed to `ringlab-bench`. The server benchmark needs etcd and Valkey, so it
@@ -24,6 +30,12 @@ pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure>
         && name == "server"
     {
         return server(checkout, options);
+    }
+    if let [name, option, baseline] = args
+        && name == "page"
+        && option == "--baseline"
+    {
+        return page(checkout, Some(Path::new(baseline)));
     }
     let results = checkout.path("target/bench");
     fs::create_dir_all(&results).map_err(|error| Failure::File {
@@ -87,10 +99,24 @@ fn npm(checkout: &Checkout) -> Result<(), Failure> {
     process::run(script("bench.mjs").arg(format!("--json={}", json.display())))
 }
 
-fn page(checkout: &Checkout) -> Result<(), Failure> {
+/// Measures the dashboard. `baseline` is another build's `dist`, to compare startup times with.
+fn page(checkout: &Checkout, baseline: Option<&Path>) -> Result<(), Failure> {
+    node::packages(checkout)?;
+    let mut playwright = checks::playwright(checkout, &browser::browser(checkout)?, "bench");
+    if let Some(baseline) = baseline {
+        let path = baseline.join("index.html");
+        let mut folder = fs::canonicalize(&path).map_err(|error| Failure::File { path, error })?;
+        folder.pop();
+        playwright.env("RINGLAB_BASELINE", folder);
+    }
+    checks::release_build(checkout)?;
+    process::run(playwright.args(["--grep", "page.bench"]))
+}
+
+fn crowd_worker(checkout: &Checkout) -> Result<(), Failure> {
     node::packages(checkout)?;
     let browser = browser::browser(checkout)?;
     checks::release_build(checkout)?;
     crowd::for_worker(checkout)?;
-    process::run(&mut checks::playwright(checkout, &browser, "bench"))
+    process::run(checks::playwright(checkout, &browser, "bench").args(["--grep", "crowd.bench"]))
 }

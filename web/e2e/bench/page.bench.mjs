@@ -1,111 +1,136 @@
-// The page at its largest: frames while a node joins, the time and the memory that a large file
-// takes, the time the worker takes to count everything anew.
+// Measures the dashboard's frame time, scrubbing and startup against their targets.
+//
+// RINGLAB_BASELINE names another build to compare startup with. RINGLAB_BENCH_SECONDS shortens the
+// run that is scrubbed, to try the benchmark out.
 
-import { execFileSync } from 'node:child_process';
-import { openSync, closeSync, writeSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
 import { fileURLToPath } from 'node:url';
 
-import { fragment } from '../support/link.mjs';
-import { expect, test } from '../support/test.mjs';
-import { appears, clickOn, framesDuring } from './frames.mjs';
+import { ADDRESS, BASE } from '../support/address.mjs';
+import { expect, test } from '../support/cluster.mjs';
+import { runLink } from '../support/run-link.mjs';
+import { framesDuring } from './frames.mjs';
 import { close, median, note } from './report.mjs';
-import { memoryOf, watchWorker } from './watch.mjs';
 
-const NODES = 1_000;
-const MADE_KEYS = 1_000_000;
-const FILE_KEYS = 3_771_841;
-// Changes timed in the worker: the first ones of a page run before its code is compiled well.
-const CHANGES = 8;
+const CLUSTER = { nodes: 100, keys: 100_000, rate: 1_000 };
+const SECONDS = Number(process.env.RINGLAB_BENCH_SECONDS ?? 600);
+const SAMPLE_MS = 8_000;
+const SEEKS = 20;
+const VISITS = 9;
+const viewport = { width: 1440, height: 900 };
+/** The text in the middle of the ring, in this build and in builds that drew on a canvas. */
+const RING = '.ownership [data-layer=centre], .ring .centre-number';
+const IDLE = 'main[data-ready=true][data-busy=false]';
 
-const about = { nodes: NODES, virtual_nodes: 256, keys: `${FILE_KEYS} generated` };
+test.use({ trace: 'off', screenshot: 'off', viewport });
+test.afterAll(() => close('browser', { ...CLUSTER, seconds: SECONDS }));
 
-// Its own pictures and recordings would be measured too.
-test.use({ trace: 'off', screenshot: 'off', viewport: { width: 1440, height: 900 } });
+const verdict = (target, isMet) => `${target}: ${isMet ? 'met' : 'missed'}`;
+const clockOf = async (cluster) => Number.parseFloat(await cluster.clock.textContent());
 
-test.afterAll(() => close('browser', about));
+test('frames under load', async ({ page, cluster }) => {
+  await cluster.open({ ...CLUSTER, paused: false });
+  await page.waitForTimeout(3_000);
+  const frames = await framesDuring(page, () => page.waitForTimeout(SAMPLE_MS));
+  const work = frames.map(({ wall }) => wall).sort((one, other) => one - other);
+  note('Main-thread time per frame, median', median(work), 'ms', verdict('16 ms or less', median(work) <= 16));
+  note('Main-thread time per frame, 99th percentile', work[Math.floor(work.length * 0.99)], 'ms');
 
-test('frames while a node joins a thousand, with a million keys', async ({ page, ringlab }) => {
-  await ringlab.open(fragment({ nodes: NODES - 2, keys: MADE_KEYS }));
-  await expect(page.getByRole('img', { name: /1,000,000 keys/ })).toBeVisible({ timeout: 60_000 });
-  const place = await ringlab.button('Add node').boundingBox();
-  const join = () =>
-    framesDuring(page, async () => {
-      await clickOn(page, place);
-      await appears(page, 'body:has(.transfer)');
-      await appears(page, 'body:not(:has(.transfer))');
-    });
-  // While the first one joins, the browser compiles what the worker's rehearsal left cold again,
-  // for speed: on both cores, where there are two, and the page waits for one.
-  const first = await join();
-  await ringlab.settle();
-  const frames = await join();
-  await expect(ringlab.nodes).toContainText('1,000 nodes');
-  expect(frames.length, 'a join takes seconds').toBeGreaterThan(20);
-  const worst = (frames, of) => Math.max(...frames.map((frame) => frame[of]));
-  note('a frame while a node joins, at the median', median(frames.map(({ wall }) => wall)), 'ms');
-  note('a frame while a node joins, at the worst', worst(frames, 'wall'), 'ms');
-  note('the same in processor time', worst(frames, 'busy'), 'ms');
-  note('a frame while the first one joins, at the worst', worst(first, 'wall'), 'ms');
-  note('the same in processor time', worst(first, 'busy'), 'ms');
-  note('frames while a node joins', frames.length, 'frames');
+  // Cheap frames would mean little if they were dropped, or if the simulation fell behind.
+  const [clock, began] = [await clockOf(cluster), performance.now()];
+  note('Frame rate', await page.evaluate(frameRate, SAMPLE_MS), 'per second');
+  const simulated = (await clockOf(cluster)) - clock;
+  note('Simulated time per real second', simulated / ((performance.now() - began) / 1_000), 's');
 });
 
-test('a large file is loaded, and counted anew after a change', async ({ page, ringlab }, info) => {
-  const worker = await watchWorker(page);
-  await ringlab.open(fragment({ nodes: NODES - 1 - CHANGES }));
-  await ringlab.source('Your file');
-  const field = await ringlab.keys.getByLabel('Choose a file').elementHandle();
-  const keys = file(info);
-  const frames = await framesDuring(page, async () => {
-    await field.setInputFiles(keys);
-    await appears(page, '.report', '3,771,841 distinct keys');
-  });
-  const { fileAt, loadedAt, memory } = await worker.read();
-  const resident = await memoryOf(page);
-  note('loading 3,771,841 keys from a file', (loadedAt - fileAt) / 1_000, 's');
-  const walls = frames.map(({ wall }) => wall);
-  note('a frame while they are loaded, at the worst', Math.max(...walls), 'ms');
-  note('the same in processor time', Math.max(...frames.map(({ busy }) => busy)), 'ms');
-  note("the worker's memory with them, at its highest", memory / 1e6, 'MB');
-  note("the page's whole process then, resident", resident.now / 1e6, 'MB');
-  note("the page's whole process, at its highest", resident.highest / 1e6, 'MB');
+test('scrubbing against replaying', async ({ page, cluster }) => {
+  await page.addInitScript(recordFirstMatch, { ring: RING, idle: `${IDLE} [data-layer=centre]` });
+  await page.goto(`./${runLink({ ...CLUSTER, seconds: SECONDS })}`);
+  const replay = await page.evaluate(async () => (await window.firstMatch.idle) - (await window.firstMatch.ring));
+  expect(await clockOf(cluster)).toBe(SECONDS);
 
-  for (let change = 0; change < CHANGES; change += 1) {
-    await ringlab.button('Add node').click();
-    await expect(ringlab.finish).toBeVisible({ timeout: 30_000 });
-    await ringlab.settle();
+  const seeks = [];
+  for (let index = 1; index <= SEEKS; index += 1) {
+    // Multiples of the golden ratio cover the run evenly, and jump in both directions.
+    const fraction = (index * 0.618_034) % 1;
+    seeks.push(await cluster.role('slider', 'Time').evaluate(timeSeek, { fraction, idle: IDLE }));
+    expect((await clockOf(cluster)) / SECONDS).toBeCloseTo(fraction, 2);
   }
-  const { adds } = await worker.read();
-  expect(adds).toHaveLength(CHANGES);
-  // Includes planning the transfer and counting what `hash mod n` would move.
-  note('one more node: all that the worker does at once', median(adds), 'ms');
-  note('the same for the first node', adds[0], 'ms');
+  const speedup = replay / Math.max(...seeks);
+  note(`Replaying ${SECONDS} simulated seconds`, replay / 1_000, 's');
+  note(`Scrubbing, median of ${SEEKS}`, median(seeks), 'ms');
+  note('Scrubbing, slowest', Math.max(...seeks), 'ms');
+  note('Replaying / slowest scrub', speedup, '×', verdict('20× or more', speedup >= 20));
 });
 
-test('what a first visit loads', () => {
-  const root = fileURLToPath(new URL('../../..', import.meta.url));
-  const folder = process.env.RINGLAB_DIST ?? 'dist';
-  const sizes = execFileSync('node', ['web/e2e/support/sizes.mjs', folder], { cwd: root });
-  const packed = Number(String(sizes).match(/app and worker wasm as brotli: (\d+)/)[1]);
-  note('app and worker wasm as brotli', packed / 1e3, 'kB');
-});
-
-// Generates the key file and returns its path.
-function file(info) {
-  const path = info.outputPath('made.csv');
-  const made = openSync(path, 'w');
-  writeSync(made, 'key,requests\n');
-  for (let from = 0; from < FILE_KEYS; from += 100_000) {
-    const length = Math.min(100_000, FILE_KEYS - from);
-    const rows = Array.from({ length }, (_, place) => row(from + place));
-    writeSync(made, rows.join(''));
+test('time to the first ring', async ({ browser }) => {
+  const baseline = process.env.RINGLAB_BASELINE ? await serve(process.env.RINGLAB_BASELINE) : undefined;
+  const builds = [ADDRESS, baseline?.url].filter(Boolean).map((url) => ({ url, times: [] }));
+  try {
+    for (let visit = 0; visit <= VISITS; visit += 1) {
+      for (const { url, times } of visit % 2 ? builds : builds.toReversed()) times.push(await firstRing(browser, url));
+    }
+  } finally {
+    baseline?.server.kill();
   }
-  closeSync(made);
-  return path;
+  // The first visit warms the browser and the file cache.
+  const [current, before] = builds.map(({ times }) => median(times.slice(1)));
+  note(`First ring, median of ${VISITS}`, current, 'ms', baseline ? '' : 'pass --baseline DIR to compare');
+  if (!baseline) return;
+  note('First ring of the baseline', before, 'ms');
+  note('First ring / baseline', current / before, '×', verdict('1.25× or less', current / before <= 1.25));
+});
+
+/** Returns the milliseconds from navigation to the first ring, with an empty cache. */
+async function firstRing(browser, url) {
+  const page = await browser.newPage({ viewport });
+  await page.addInitScript(recordFirstMatch, { ring: RING });
+  await page.goto(url);
+  const time = await page.evaluate(() => window.firstMatch.ring);
+  await page.close();
+  return time;
 }
 
-// About as long as npm's names are, the same on every run.
-function row(number) {
-  const scrambled = Math.imul(number + 1, 0x9e3779b1) >>> 0;
-  return `package-${number}-${scrambled.toString(36)},${scrambled % 1_000}\n`;
+/** Serves a build on a free port, the same way as the build under test. */
+async function serve(folder) {
+  const probe = createServer().listen(0, '127.0.0.1');
+  await once(probe, 'listening');
+  const { port } = probe.address();
+  await once(probe.close(), 'close');
+  const script = fileURLToPath(new URL('../support/serve.mjs', import.meta.url));
+  const server = spawn(process.execPath, [script, folder], { env: { ...process.env, RINGLAB_PORT: port } });
+  process.once('exit', () => server.kill());
+  const url = `http://127.0.0.1:${port}${BASE}`;
+  await expect(async () => expect((await fetch(url)).ok, `${folder} has an index.html`).toBe(true)).toPass({ timeout: 10_000 });
+  return { url, server };
+}
+
+// The functions below run in the page, so that Playwright's round trips are not measured.
+
+function recordFirstMatch(selectors) {
+  const timeOf = async (selector) => {
+    while (!document.querySelector(selector)) await new Promise(requestAnimationFrame);
+    // The element has been painted by the time the next frame starts.
+    await new Promise(requestAnimationFrame);
+    return performance.now();
+  };
+  window.firstMatch = Object.fromEntries(Object.entries(selectors).map(([name, selector]) => [name, timeOf(selector)]));
+}
+
+async function frameRate(milliseconds) {
+  const began = performance.now();
+  let frames = 0;
+  for (; performance.now() - began < milliseconds; frames += 1) await new Promise(requestAnimationFrame);
+  return frames / ((performance.now() - began) / 1_000);
+}
+
+async function timeSeek(slider, { fraction, idle }) {
+  const began = performance.now();
+  slider.value = Math.round(fraction * slider.max);
+  slider.dispatchEvent(new InputEvent('input', { bubbles: true }));
+  do await new Promise(requestAnimationFrame);
+  while (!document.querySelector(idle));
+  return performance.now() - began;
 }

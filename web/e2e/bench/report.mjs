@@ -8,14 +8,17 @@ const FOLDER = fileURLToPath(new URL('../../../target/bench/', import.meta.url))
 const lines = [];
 
 // Records one measurement.
-export function note(what, figure, unit) {
-  lines.push({ what, figure, unit });
+export function note(what, figure, unit, target) {
+  lines.push({ what, figure, unit, target });
 }
 
 // Prints what was measured since the last one and writes it down in a file of this name.
 export function close(name, about) {
   const figures = lines.splice(0);
-  for (const { what, figure, unit } of figures) console.log(`${what}: ${rounded(figure)} ${unit}`);
+  console.log('\n| Measurement | Result | Target |\n|---|---:|---|');
+  for (const { what, figure, unit, target = '' } of figures) {
+    console.log(`| ${what} | ${rounded(figure)} ${unit} | ${target} |`);
+  }
   mkdirSync(FOLDER, { recursive: true });
   writeFileSync(`${FOLDER}${name}.json`, `${JSON.stringify({ about, figures }, null, 2)}\n`);
 }

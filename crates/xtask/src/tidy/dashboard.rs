@@ -12,7 +12,7 @@ const SHARED: &[&str] = &[
     "ringlab::time",
     "ringlab_sim::dataset::loading",
     "ringlab_sim::engine::protocol",
-"ringlab_sim::lab::protocol",
+    "ringlab_sim::lab::protocol",
     "ringlab_sim::spec",
 ];
 
