@@ -342,6 +342,11 @@ impl Coordinator {
         self.in_flight.len()
     }
 
+    /// Estimates the memory that a clone allocates.
+    pub(crate) fn clone_bytes(&self) -> usize {
+        self.len() * size_of::<InFlight>()
+    }
+
     /// Records a replica's generation and resends the write, once per new generation.
     ///
     /// The latest report wins even if it is lower, because a wiped node picks a random generation.

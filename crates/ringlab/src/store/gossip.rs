@@ -80,6 +80,12 @@ struct PendingProbe {
 }
 
 impl Gossip {
+    /// Estimates the memory that a clone allocates. A status may also be queued for broadcast.
+    pub(crate) fn clone_bytes(&self) -> usize {
+        self.probe_order.len() * size_of::<NodeId>()
+            + 2 * self.states.len() * size_of::<GossipUpdate>()
+    }
+
     /// Sets the members, which must be sorted by ID. Gossip stops if the local node is alone or not
     /// a member. O(log nodes) if `nodes` is the same `Arc` as before, otherwise O(nodes).
     pub(crate) fn set_members(

@@ -145,3 +145,17 @@ fn without_traffic_the_history_is_the_engines() {
     }
     assert_eq!(lab.engine().history(), engine.history());
 }
+
+/// Runs natively and as WebAssembly. A new digest means that shared links replay differently.
+#[test]
+fn the_digest_is_the_same_on_every_platform() {
+    let mut lab = lab(50);
+    lab.then(Workload::new(50, 50, Skew::Zipf(900)), 3);
+    lab.then(Action::PacketLoss(5), 1);
+    lab.then(Fault::Wipe(NodeId(3)), 3);
+    lab.then(Workload::LIGHT, 1);
+    lab.then(Fault::Heal, 3);
+    lab.then(add_node(), 3);
+    let frame = lab.then(Command::Undo, 1);
+    assert_eq!(format_digest(frame.snapshot.history), "c07be2e52e5808ca");
+}

@@ -18,6 +18,11 @@ pub(super) struct PeerStates {
 }
 
 impl PeerStates {
+    /// Returns the number of peers whose status has changed.
+    pub(super) fn len(&self) -> usize {
+        self.statuses.len()
+    }
+
     pub(super) fn status(&self, node: NodeId) -> Status {
         self.statuses.get(&node).copied().unwrap_or_default()
     }

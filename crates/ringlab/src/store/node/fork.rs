@@ -1,6 +1,5 @@
 //! Copies a running node, so that a simulator can return to an earlier state.
 
-use crate::ring::NodeId;
 use crate::store::storage::disk::Disk;
 
 use super::Node;
@@ -20,7 +19,7 @@ impl<D: Disk + Clone> Node<D> {
     /// and values are shared.
     #[must_use]
     pub fn fork_bytes(&self) -> u64 {
-        let peers = self.layout().map_or(0, |layout| layout.reads().len());
-        (size_of::<Self>() + peers * size_of::<NodeId>()) as u64 + self.replica.clone_bytes()
+        let protocols = self.gossip.clone_bytes() + self.coordinator.clone_bytes();
+        (size_of::<Self>() + protocols) as u64 + self.replica.clone_bytes()
     }
 }
