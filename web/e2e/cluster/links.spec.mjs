@@ -59,7 +59,7 @@ test('a broken link is explained and keeps the open cluster', async ({ cluster, 
     [fragment({ nodes: 2_000 }), /1 to 1000/],
     [fragment({ weight: 0 }), /weight above 0/],
     [packed(Buffer.alloc(30_000_000)), /missing or changed/],
-    [`#v3.${'A'.repeat(100_000)}`, /limit is 65536/],
+    [`#v3.${'A'.repeat(100_000)}`, /limit of 65536/],
   ]) {
     await cluster.paste(link);
     await expect(page.getByRole('alert')).toContainText(reason);

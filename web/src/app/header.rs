@@ -14,9 +14,9 @@ use crate::views::cluster::PanelProps;
 pub(super) fn Header(PanelProps { state, view }: &PanelProps) -> Html {
     let dispatch = use_dispatch();
     let themes = vec![
-        (Theme::System, "Auto".into()),
-        (Theme::Light, "Light".into()),
-        (Theme::Dark, "Dark".into()),
+        (Theme::System, "◐ Auto".into()),
+        (Theme::Light, "○ Light".into()),
+        (Theme::Dark, "● Dark".into()),
     ];
     let start_tour = action(&dispatch, Action::Tour(Some(0)));
     let show_shortcuts = action(&dispatch, Action::ToggleShortcuts);

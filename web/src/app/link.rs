@@ -61,7 +61,10 @@ impl Problem {
                 plural(*keys, "key", "keys")
             ),
             Self::TooLarge(reason) => {
-                format!("The address no longer saves this run. {}", sentence(reason))
+                format!(
+                    "The address no longer saves this run. {} Settings > Clear history shortens it.",
+                    sentence(reason)
+                )
             }
         }
     }

@@ -20,7 +20,7 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 use self::headline::Headline;
-use self::nodes::Nodes;
+use self::nodes::{Nodes, use_selection};
 use self::playback::PlaybackBar;
 use self::request::Request;
 use self::settings::Settings;
@@ -93,6 +93,7 @@ fn Charts(props: &PanelProps) -> Html {
 #[component]
 fn SidePanel(props: &PanelProps) -> Html {
     let dispatch = use_dispatch();
+    use_selection(props);
     let current = props.view.panel;
     // A panel that the user has left keeps its last rendering, and with it any unsent input.
     let rendered = use_mut_ref(<[Html; Panel::ALL.len()]>::default);

@@ -10,7 +10,7 @@ use crate::ui::widgets::Tone;
 mod tests;
 
 /// Returns the label and tone of a node's fault, or else of its membership state.
-pub(super) const fn status(row: &NodeRow, is_slow: bool) -> (&'static str, Tone) {
+pub(super) fn status(row: &NodeRow, is_slow: bool) -> (&'static str, Tone) {
     match (row.condition, row.state) {
         (_, NodeState::Removed) => ("removed", Tone::Neutral),
         (Condition::Apart, _) => ("partitioned", Tone::Warn),
@@ -19,7 +19,7 @@ pub(super) const fn status(row: &NodeRow, is_slow: bool) -> (&'static str, Tone)
         (Condition::Wiped, _) => ("wiped", Tone::Bad),
         (Condition::Blank, _) => ("empty", Tone::Bad),
         (_, NodeState::Joining) => ("joining", Tone::Neutral),
-        (_, NodeState::Leaving) => ("leaving", Tone::Neutral),
+        _ if is_leaving(row) => ("leaving", Tone::Neutral),
         _ if is_slow => ("slow", Tone::Warn),
         _ => ("up", Tone::Good),
     }
@@ -41,6 +41,11 @@ pub(super) const fn advice(condition: Condition) -> &'static str {
 pub(super) fn delay_of(impairments: &Impairments, node: NodeId) -> u32 {
     let slow = impairments.slow.iter().find(|(slow, _)| *slow == node);
     slow.map_or(0, |(_, delay)| *delay)
+}
+
+/// Returns whether a node is being removed, even if the announcement has yet to reach it.
+pub(super) fn is_leaving(row: &NodeRow) -> bool {
+    row.state == NodeState::Leaving || (row.fair == 0.0 && row.weight.thousandths() > 0)
 }
 
 /// Returns whether a node has stopped and can be restarted.

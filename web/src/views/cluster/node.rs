@@ -5,16 +5,15 @@ mod internals;
 use std::fmt::Display;
 use std::str::FromStr;
 
-use ringlab_sim::engine::protocol::{
-    Command, Condition, Fault, NodeRow, NodeState, NodeTable, Subject,
-};
+use ringlab_sim::engine::protocol::{Command, Condition, Fault, NodeRow, NodeTable, Subject};
 use ringlab_sim::lab::protocol::{Action as LabAction, Control};
 use yew::prelude::*;
 
 use self::internals::Internals;
 use super::PanelProps;
 use super::faults::{
-    advice, crash_or_restart, delay_of, is_stopped, partition_with, replaced_with, status,
+    advice, crash_or_restart, delay_of, is_leaving, is_stopped, partition_with, replaced_with,
+    status,
 };
 use super::nodes::model::row_of;
 use super::traffic::{DELAYS, milliseconds};
@@ -71,7 +70,7 @@ pub(super) fn NodePanel(props: &PanelProps) -> Html {
                     on_change={engine.callback(move |delay| LabAction::Slow(node, delay))}
                 />
             }
-            if row.state != NodeState::Leaving {
+            if !is_leaving(row) {
                 { membership(row, table, state, &engine) }
             }
             <Internals ..props.clone() />
@@ -136,7 +135,7 @@ fn membership(
             { replace_button(row, table, engine) }
             <button
                 class="button danger"
-                title="Hand its keys to the other nodes, then leave"
+                title="Move its keys to the other nodes"
                 disabled={state.pending.get(&Subject::Removal(vec![node])).is_some()}
                 onclick={engine.on_click(Command::Remove(vec![node]))}
             >

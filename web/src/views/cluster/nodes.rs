@@ -17,7 +17,7 @@ use super::PanelProps;
 use super::node::{BACK_ID, NodePanel};
 use crate::hooks::{use_dispatch, use_engine};
 use crate::ui::dom::{focus, has_focus_within};
-use crate::ui::state::{Action, Focus};
+use crate::ui::state::{Action, Focus, Panel};
 use crate::ui::widgets::Segments;
 
 /// The element id of the table's scroll container.
@@ -27,7 +27,6 @@ pub const TABLE_ID: &str = "node-table";
 pub(super) fn Nodes(props: &PanelProps) -> Html {
     let PanelProps { state, view } = props;
     let columns = use_state_eq(|| Columns::Load);
-    use_selection(props);
     let Some(table) = state.nodes.get() else {
         return Html::default();
     };
@@ -70,7 +69,7 @@ pub(super) fn Nodes(props: &PanelProps) -> Html {
 
 /// Watches the selected node, deselects it once it has left, and moves the focus along with it.
 #[hook]
-fn use_selection(props: &PanelProps) {
+pub(super) fn use_selection(props: &PanelProps) {
     let (engine, dispatch) = (use_engine(), use_dispatch());
     let selected = props.view.selected();
     let is_gone = selected
@@ -83,11 +82,14 @@ fn use_selection(props: &PanelProps) {
             dispatch.dispatch(Action::Focus(Focus::Ring));
         }
     });
+    let watched = selected.filter(|_| props.view.panel == Panel::Nodes);
+    use_effect_with(watched, move |&node| {
+        engine.watch(|watch| watch.node = node)
+    });
     // A selection made on the ring leaves the focus there.
-    let had_focus = has_focus_within(".side-page");
+    let had_focus = has_focus_within(".cluster-side");
     let previous = use_mut_ref(|| None);
     use_effect_with(selected, move |_| {
-        engine.watch(|watch| watch.node = selected);
         match (previous.replace(selected), selected) {
             (_, Some(_)) if had_focus => focus(BACK_ID),
             (Some(node), None) if had_focus => focus(&row::button_id(node)),

@@ -186,10 +186,10 @@ fn History(PanelProps { state, .. }: &PanelProps) -> Html {
         }
     };
     html! {
-        <>
+        <div class="row push">
             { button("Undo", state.undo.as_ref(), Command::Undo) }
             { button("Redo", state.redo.as_ref(), Command::Redo) }
-        </>
+        </div>
     }
 }
 

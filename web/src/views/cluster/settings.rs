@@ -148,7 +148,7 @@ fn RebuildSettings(props: &RebuildProps) -> Html {
                 on_commit={reseed}
                 is_number={true}
             />
-            <p class="muted small">{ "Changing either rebuilds the cluster and ends all faults." }</p>
+            <p class="muted small">{ "Changing either rebuilds the cluster at once, without a transfer." }</p>
         </div>
     }
 }

@@ -98,7 +98,7 @@ fn peers(node: &NodeDetails, table: &NodeTable) -> Html {
                 <Stat label="Suspect" value={votes(Health::Suspect)} />
                 <Stat label="Down" value={votes(Health::Down)} />
             </dl>
-            <h4>{ "How it sees its peers" }</h4>
+            <h4>{ "How it last saw its peers" }</h4>
             <ul class="row">
                 { for badges }
                 if peers.len() > PEERS_SHOWN_MAX {

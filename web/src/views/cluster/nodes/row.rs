@@ -10,7 +10,7 @@ use crate::ui::numbers::{bytes, count, percent, percent_of, ratio, signed};
 use crate::ui::palette::{ColourScheme, node_colour};
 use crate::ui::state::{Action, Focus};
 use crate::ui::swatch::Swatch;
-use crate::views::cluster::faults::{crash_or_restart, status};
+use crate::views::cluster::faults::{crash_or_restart, is_leaving, status};
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
@@ -50,7 +50,7 @@ pub(super) fn Row(props: &Props) -> Html {
                         class="button small quiet"
                         aria-label={remove.clone()}
                         title={remove}
-                        disabled={row.state == NodeState::Leaving}
+                        disabled={is_leaving(row)}
                         onclick={engine.on_click(Command::Remove(vec![row.id]))}
                     >
                         { "×" }

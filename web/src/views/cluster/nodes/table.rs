@@ -13,6 +13,9 @@ use crate::hooks::use_size;
 use crate::ui::palette::ColourScheme;
 use crate::views::cluster::faults::delay_of;
 
+/// Rows are rendered for at least this many pixels, so that they stay while the table is hidden.
+const VIEWPORT_HEIGHT_MIN: f64 = 480.0;
+
 /// A set of columns that fits beside the ring.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Columns {
@@ -57,7 +60,7 @@ pub(super) fn NodeList(props: &Props) -> Html {
     });
     let scale = props.nodes.get().map(Scale::new).unwrap_or_default();
     let columns = props.columns.list(scale.is_changed);
-    let window = Window::new(rows.len(), *scrolled, height);
+    let window = Window::new(rows.len(), *scrolled, height.max(VIEWPORT_HEIGHT_MIN));
     let onscroll = move |event: Event| {
         // Round to whole rows, so that scrolling within a row causes no render.
         let top = f64::from(event.target_unchecked_into::<Element>().scroll_top());

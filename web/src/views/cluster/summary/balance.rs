@@ -24,7 +24,7 @@ pub(crate) fn fullest(table: &NodeTable) -> String {
             )
         }
         _ if storing(table).count() > 1 => "The keys are perfectly balanced.".to_owned(),
-        _ => format!("It stores {}.", plural(table.total.keys, "key", "keys")),
+        _ => format!("One node owns {}.", plural(table.total.keys, "key", "keys")),
     }
 }
 
