@@ -1,0 +1,71 @@
+// The time charts, the sequence diagram and image export.
+
+import { readFile } from 'node:fs/promises';
+
+import { expect, test } from '../support/cluster.mjs';
+import { replicasOf } from '../support/oracle.mjs';
+
+test('time charts show the workload, rewind, and overlay a branch', async ({ cluster }) => {
+  await cluster.open({ rate: 20, seconds: 5 });
+  const requests = cluster.role('figure', 'Requests/s');
+  await expect(requests.locator('.time-readout')).toHaveText('20');
+  await expect(cluster.role('figure', 'Keys held per node').locator('.time-readout')).toHaveText(`${(1_000 * 3) / 8}`);
+
+  const reader = requests.getByRole('application');
+  for (const key of ['Home', 'ArrowRight', 'Enter']) await reader.press(key);
+  await expect(reader).toContainText('Succeeded: 20');
+  await expect(cluster.clock).toHaveText('2.000 s');
+  await cluster.click('Crash node-3');
+  await expect(requests.locator('[data-marker="Crash node-3"]')).toHaveCount(1);
+  await expect(requests.locator('[data-series="Succeeded (branch 1)"] .c-dashed')).toHaveCount(1);
+});
+
+test('a sequence diagram shows the replicas and a lost message', async ({ cluster }) => {
+  const replicas = replicasOf('react');
+  await cluster.open();
+  await cluster.click(`Crash ${replicas[1]}`);
+  await cluster.request('Get', 'react');
+  const diagram = cluster.role('figure', 'Messages');
+  await expect(diagram.locator('[data-actor] title')).toHaveText(['Client', 'Coordinator', ...replicas]);
+  await expect(diagram.getByRole('img')).toHaveAccessibleName(new RegExp(`Coordinator to ${replicas[1]}, lost`));
+});
+
+test('the version vectors of siblings name the write that both replaced', async ({ cluster }) => {
+  const column = (number) => cluster.role('table', 'Versions').locator(`td:nth-child(${number})`);
+  await cluster.open();
+  await cluster.request('Put', 'cart', 'eggs');
+  await cluster.request('Get', 'cart');
+  const ancestor = await column(2).textContent();
+  for (const [client, value] of [['Ben', 'milk'], ['Ada', 'bread']]) {
+    await cluster.click(client);
+    await cluster.request('Put', 'cart', value);
+  }
+  await cluster.request('Get', 'cart');
+  await expect(column(1)).toHaveText(['milk', 'bread']);
+  await expect(column(3)).toHaveText([`{${ancestor}}`, `{${ancestor}}`]);
+});
+
+test('exported images stand alone and keep names as text', async ({ page, cluster }) => {
+  const name = '<a>&"é';
+  await cluster.open({ nodes: 3 });
+  await cluster.add({ name });
+  await cluster.finish();
+  await cluster.click('Distribution');
+  const save = async (format) => {
+    const [file] = await Promise.all([page.waitForEvent('download'), cluster.click(`Save Primary keys per node as ${format}`)]);
+    return readFile(await file.path());
+  };
+
+  const source = String(await save('SVG'));
+  expect(source).not.toMatch(/var\(|light-dark|currentcolor/i);
+  const svg = await page.evaluate((source) => {
+    const root = new DOMParser().parseFromString(source, 'image/svg+xml').documentElement;
+    const texts = (selector) => [...root.querySelectorAll(selector)].map((element) => element.textContent);
+    return { labels: texts('text'), unwanted: texts('a, parsererror'), width: Number(root.getAttribute('width')) };
+  }, source);
+  expect(svg.labels).toContain(name);
+  expect(svg.unwanted).toEqual([]);
+
+  const png = await save('PNG');
+  expect([png.toString('latin1', 1, 4), png.readUInt32BE(16)]).toEqual(['PNG', svg.width * 2]);
+});
