@@ -18,7 +18,7 @@ const EXACT_WIDTH_MIN: f64 = 2.0;
 /// The distance in pixels between the points on the edge of a ribbon.
 const SLICE_WIDTH: f64 = 4.0;
 /// Narrower ranges are widened to this many pixels, or they would be invisible.
-const HAIRLINE: f64 = 0.8;
+const HAIRLINE: f64 = 0.6;
 
 /// How ownership is drawn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -82,11 +82,13 @@ impl Band<'_> {
         }
         let groups = self.by_owner(spans);
         // All tracks share one scale, so that their areas can be compared.
-        let peak = groups
-            .iter()
-            .flat_map(|spans| self.shares(spans))
-            .fold(0.0, f64::max);
-        let ribbons = (self.detail == Detail::Ribbons).then_some(peak);
+        let peak = || {
+            groups
+                .iter()
+                .flat_map(|spans| self.shares(spans))
+                .fold(0.0, f64::max)
+        };
+        let ribbons = (self.detail == Detail::Ribbons).then(peak);
         html! {
             <g>
                 if self.detail == Detail::Tracks {
@@ -131,7 +133,7 @@ impl Band<'_> {
     }
 
     fn is_dense(&self, spans: &[Span]) -> bool {
-        spans.len() as f64 * HAIRLINE * 1.5 > self.pixels()
+        spans.len() as f64 * HAIRLINE * 2.0 > self.pixels()
     }
 
     /// Draws ribbons on the scale of `peak` if there is one, or else every range.
@@ -140,8 +142,12 @@ impl Band<'_> {
             .iter()
             .enumerate()
             .filter(|(_, spans)| !spans.is_empty());
+        // On a ring of ribbons, one owner's hairlines would be too faint on its own track.
+        let is_ring = matches!(self.projection, Projection::Circle { .. });
+        let fills_band = self.detail == Detail::Solid
+            || (self.detail == Detail::Ribbons && is_ring && drawn.clone().count() == 1);
         let paths = drawn.map(|(index, spans)| {
-            let path = match peak { Some(peak) => self.ribbon(spans, self.track(index), peak), None if self.detail == Detail::Solid => self.blocks(spans, self.levels), None => self.blocks(spans, self.track(index)), };
+            let path = match peak { Some(peak) => self.ribbon(spans, self.track(index), peak), None if fills_band => self.blocks(spans, self.levels), None => self.blocks(spans, self.track(index)), };
             let owner = self.owners[index];
             html! { <g style={(self.colour)(owner).style()} data-owner={owner.to_string()}>{ path.draw(class) }</g> }
         });

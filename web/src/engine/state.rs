@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use ringlab::time::Instant;
 use ringlab_sim::engine::protocol::{
-    ChangeReport, ClusterSpec, CurrentSettings, Flight, Inspection, NodeTable, RingPicture,
-    Snapshot, Subject, Trace, TransferProgress, UndoAction,
+    ChangeReport, ClusterSpec, CurrentSettings, Flight, Inspection, NodeTable, Snapshot, Subject,
+    Trace, TransferProgress, UndoAction,
 };
 use ringlab_sim::lab::protocol::{Action, BranchId, Control, Frame, Ownership, Series};
 use yew::{AttrValue, Reducible};
@@ -48,8 +48,6 @@ pub struct EngineState {
     pub nodes: Section<NodeTable>,
     /// The settings that the nodes currently use.
     pub settings: Section<CurrentSettings>,
-    /// Range ownership and key density, for drawing.
-    pub ring: Section<RingPicture>,
     /// The report on the latest layout change.
     pub change: Section<ChangeReport>,
     /// The trace of the latest request.
@@ -205,7 +203,6 @@ impl EngineState {
             .update(generation, revisions.nodes, snapshot.nodes);
         self.settings
             .update(generation, revisions.settings, snapshot.settings);
-        self.ring.update(generation, revisions.ring, snapshot.ring);
         self.change
             .update(generation, revisions.change, snapshot.change);
         self.trace

@@ -14,6 +14,8 @@ use crate::ui::text::plural;
 
 /// The distance between the tags around the load bars, in pixels.
 const TAG_SPACING: f64 = 22.0;
+/// If more nodes than this have a status, badges would overlap, so they get small marks instead.
+const BADGES_MAX: usize = 4;
 
 pub(super) fn draw(scene: &Scene, layout: &Layout, hub: Hub) -> Html {
     html! {
@@ -85,6 +87,17 @@ fn cross((x, y): Point) -> Html {
     html! { <g>{ circle("o-alarm", (x, y), 7.0) }{ polyline("o-cross", strokes.map(|(dx, dy)| (x + dx, y + dy))) }</g> }
 }
 
+/// Marks the load bar of a node that is selected or not simply up.
+fn mark(scene: &Scene, node: &Node, at: Point, has_badges: bool) -> Html {
+    if has_badges || scene.selected == Some(node.id) {
+        badge(scene, node, at, 11.0)
+    } else if node.is_down {
+        cross(at)
+    } else {
+        circle("c-line", at, 3.5)
+    }
+}
+
 fn load_bars(scene: &Scene, hub: Hub, edge: f64) -> Html {
     let (projection, rim) = (hub.projection(), edge - 13.0);
     let peak = scene
@@ -108,6 +121,12 @@ fn load_bars(scene: &Scene, hub: Hub, edge: f64) -> Html {
         .find(|&step| step >= tag_every)
         .unwrap_or(50);
     let [mut within, mut excess, mut fair] = [(); 3].map(|()| Path::default());
+    let has_badges = scene
+        .nodes
+        .iter()
+        .filter(|node| node.status.is_some())
+        .count()
+        <= BADGES_MAX;
     let (mut tags, mut marked) = (Vec::new(), Vec::new());
     for (index, node) in scene.nodes.iter().enumerate() {
         let around = |half: f64| (index as f64 * pitch - half, index as f64 * pitch + half);
@@ -133,7 +152,7 @@ fn load_bars(scene: &Scene, hub: Hub, edge: f64) -> Html {
             } else {
                 Colour::Accent
             };
-            marked.push(html! { <g style={colour.style()}>{ bar.draw("c-fill") }{ badge(scene, node, at, 11.0) }</g> });
+            marked.push(html! { <g style={colour.style()}>{ bar.draw("c-fill") }{ mark(scene, node, at, has_badges) }</g> });
         } else if (index + 1).is_multiple_of(tag_every) {
             tags.push(html! { <g data-node={node.name.clone()}>{ label("o-small c-middle", at, &tag(&node.name)) }</g> });
         }

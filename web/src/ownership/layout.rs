@@ -156,6 +156,11 @@ impl Layout {
         self.levels.1 + depth * (self.levels.1 - self.levels.0).signum()
     }
 
+    /// Returns whether a point is inside the ring's inner edge.
+    pub(super) fn encloses(&self, at: Point) -> bool {
+        locate(self.projection, at).1 < self.levels.1
+    }
+
     pub(super) fn hit(&self, scene: &Scene, at: Point) -> Option<Target> {
         let (offset, level) = locate(self.projection, at);
         let depth = (level - self.levels.0) / (self.levels.1 - self.levels.0);

@@ -187,7 +187,7 @@ fn named_keys(scene: &Scene, layout: &Layout, keys: &[KeyLoad]) -> Html {
     });
     let dots: Html = dots.collect();
     keys.sort_by_key(|(_, key)| !is_pinned(key));
-    keys.truncate((0.8 / gap) as usize);
+    keys.truncate((0.6 / gap) as usize);
     keys.sort_by(|one, other| one.0.total_cmp(&other.0));
     let mut places: Vec<_> = keys.iter().map(|(offset, _)| *offset).collect();
     spread(&mut places, gap, (0.0, 1.0));

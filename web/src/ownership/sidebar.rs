@@ -85,7 +85,7 @@ pub(super) fn Finder(props: &FinderProps) -> Html {
 pub(super) fn change_switch(scene: &Scene, onchange: Callback<Event>) -> Html {
     let changed = &scene.ranges.changed;
     html! {
-        if !changed.is_empty() {
+        if !changed.is_empty() && scene.selected.is_none() {
             <label class="switch">
                 <input type="checkbox" role="switch" checked={scene.shows_change} {onchange} />
                 { format!("Highlight the {} of the ring that changed owner", percent(changed.iter().map(Span::width).sum())) }

@@ -49,7 +49,10 @@ pub(super) fn Stage(props: &Props) -> Html {
     let size = use_size(&node);
     let hover: Hover = use_state_eq(|| None);
     let mut scene = props.scene.clone();
-    if let Some((Target::Node(id), _)) = *hover {
+    // Hovering previews a node's ranges, except on the tracks, which would flicker when crossed.
+    if let Some((Target::Node(id), at)) = *hover
+        && (props.mode == Mode::Lanes || Layout::ring(&scene, size).encloses(at))
+    {
         scene.selected = Some(id);
     }
     let lane = use_lane_in_view(&scene);
