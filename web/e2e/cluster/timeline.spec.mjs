@@ -42,6 +42,27 @@ test('acting in the past starts a branch and keeps the original', async ({ clust
   await expect(cluster.clock).toHaveText('0.000 s');
 });
 
+test('typing and dragging are not disturbed while time runs', async ({ cluster, page }) => {
+  const drag = async (name, fraction) => {
+    const { x, y, width, height } = await cluster.role('slider', name).boundingBox();
+    await page.mouse.move(x + width / 2, y + height / 2);
+    await page.mouse.down();
+    await page.mouse.move(x + width * fraction, y + height / 2, { steps: 5 });
+    await page.waitForTimeout(400);
+    await page.mouse.up();
+  };
+  await cluster.open({ rate: 5, seconds: 2, paused: false });
+  await cluster.click('Options');
+  await cluster.field('Name').pressSequentially('spare\n', { delay: 100 });
+  await expect(cluster.summary).toContainText('Adding spare moved');
+  await cluster.tab('Traffic');
+  await drag('Request rate', 0);
+  await expect(cluster.summary).toContainText('Requests/s0');
+  await drag('Time', 0);
+  await expect(cluster.clock).toHaveText('0.000 s');
+  await expect(cluster.summary).toContainText('All 8 nodes are up.');
+});
+
 test('a long replay can be cancelled', async ({ cluster }) => {
   const opened = cluster.open({ rate: 5_000, seconds: 3_000 });
   await cluster.click('Cancel', cluster.timeline);

@@ -149,10 +149,16 @@ fn use_navigation(links: &Sender<LinkChannel>) -> u32 {
         let link = Some(fragment()).filter(|fragment| Route::parse(fragment).is_none());
         links.send(&LinkRequest::Open(link.unwrap_or_default()));
         let mut count = 0;
-        let listener = EventListener::new(&window(), "hashchange", move |_| {
-            match Route::parse(&fragment()) {
+        let listener = EventListener::new(&window(), "hashchange", move |event| {
+            // The address itself may have been rewritten since the user changed it.
+            let url = js_sys::Reflect::get(event, &"newURL".into())
+                .ok()
+                .and_then(|url| url.as_string())
+                .unwrap_or_default();
+            let (_, fragment) = url.split_once('#').unwrap_or_default();
+            match Route::parse(fragment) {
                 Some(route) => dispatch.dispatch(Action::Navigate(route)),
-                None => links.send(&LinkRequest::Open(fragment())),
+                None => links.send(&LinkRequest::Open(fragment.to_owned())),
             }
             count += 1;
             setter.set(count);

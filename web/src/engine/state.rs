@@ -38,8 +38,6 @@ pub struct EngineState {
     pub number: u64,
     /// The current simulated time.
     pub now: Instant,
-    /// The number of events simulated so far.
-    pub events: u64,
     /// The digest of the event history.
     pub history: u64,
     /// The current cluster spec.
@@ -195,7 +193,6 @@ impl EngineState {
         self.pending = self.pending.after(&snapshot);
         self.number = snapshot.number;
         self.now = snapshot.now;
-        self.events = snapshot.events;
         self.history = snapshot.history;
         self.spec
             .update(generation, revisions.situation, snapshot.situation);

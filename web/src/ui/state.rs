@@ -114,8 +114,6 @@ pub enum Action {
     ReducedMotion(bool),
     /// Selects a node or range, or deselects it if it is already selected.
     Focus(Focus),
-    /// Selects the range that contains a token. Unlike `Focus`, it never deselects.
-    Find(Token),
     /// Clears any selection that would hide a request for this token.
     Request(Token),
     /// Opens a tab of the side panel.
@@ -171,7 +169,6 @@ impl ViewState {
                 (self.focus, self.panel) = (focus, Panel::Nodes)
             }
             Action::Focus(focus) => self.focus = focus,
-            Action::Find(token) => self.focus = Focus::Token(token),
             Action::Request(token) if self.focus.shows(token) => {}
             Action::Panel(panel) => self.panel = panel,
             Action::Tour(step) => self.tour = step,

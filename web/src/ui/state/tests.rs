@@ -33,8 +33,6 @@ fn selecting_twice_deselects() {
     assert_eq!(apply(&[node.clone(), node.clone()]).focus, Focus::Ring);
     let other = Action::Focus(Focus::Token(Token(9)));
     assert_eq!(apply(&[node, other]).focus, Focus::Token(Token(9)));
-    let found = Action::Find(Token(9));
-    assert_eq!(apply(&[found.clone(), found]).focus, Focus::Token(Token(9)));
 }
 
 #[test]
