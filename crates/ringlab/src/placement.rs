@@ -23,6 +23,7 @@ mod rebuilt;
 mod redis;
 mod rendezvous;
 mod system;
+pub mod topology;
 mod virtual_nodes;
 
 #[cfg(test)]
@@ -43,6 +44,7 @@ pub use self::rebuilt::{Rebuilt, Table};
 pub use self::redis::{REDIS_SLOTS, RedisCluster, RedisGroup, redis_slot};
 pub use self::rendezvous::{Rendezvous, RendezvousTable};
 pub use self::system::{Compatible, Continuum, System, SystemTable};
+pub use self::topology::Topology;
 pub use self::virtual_nodes::VirtualNodes;
 
 /// Number of CRC lookup tables, and so of bytes processed per step. WebAssembly builds use one

@@ -11,9 +11,9 @@ use super::{
 use crate::ring::NODES_MAX;
 
 /// Virtual nodes per unit of weight.
-const VIRTUAL_NODES: u32 = 160;
+pub(super) const VIRTUAL_NODES: u32 = 160;
 /// Default partition count, enough for a thousand nodes.
-const PARTITIONS: u32 = 1 << 16;
+pub(super) const PARTITIONS: u32 = 1 << 16;
 /// AnchorHash capacity as a multiple of the initial node count. Spare capacity lets nodes join
 /// later but adds lookup steps.
 const ANCHOR_CAPACITY_FACTOR: u32 = 2;

@@ -210,15 +210,33 @@ impl Cassandra {
 
     fn replicas(&self, key: &[u8]) -> &[u16] {
         let point = self.circle.at_or_after(unsigned(cassandra_token(key)));
-        point.map_or(&[], |point| {
-            let (start, end) = (self.offsets[point], self.offsets[point + 1]);
-            &self.replicas[start as usize..end as usize]
-        })
+        point.map_or(&[], |point| self.replicas_at(point))
+    }
+
+    /// Returns the replicas of the range that ends at the `point`th lowest token.
+    pub(super) fn replicas_at(&self, point: usize) -> &[u16] {
+        let (start, end) = (self.offsets[point], self.offsets[point + 1]);
+        &self.replicas[start as usize..end as usize]
+    }
+
+    /// Returns the owner of the key's token range: the first of its replicas clockwise.
+    ///
+    /// [`Placement::primary`] follows the drivers instead, which list one datacenter's replicas
+    /// first for every key.
+    #[must_use]
+    pub fn range_owner(&self, key: &[u8]) -> Option<usize> {
+        self.range_owner_at(self.circle.at_or_after(unsigned(cassandra_token(key)))?)
+    }
+
+    pub(super) fn range_owner_at(&self, point: usize) -> Option<usize> {
+        let replicas = self.replicas_at(point);
+        let mut clockwise = self.circle.clockwise(point);
+        clockwise.find(|&node| replicas.contains(&(node as u16)))
     }
 }
 
 /// Maps a signed token to `u64`, preserving order.
-const fn unsigned(token: i64) -> u64 {
+pub(super) const fn unsigned(token: i64) -> u64 {
     (token as u64) ^ (1 << 63)
 }
 
@@ -256,7 +274,7 @@ fn validate(
     Ok(())
 }
 
-const FIXED_TOPOLOGY: PlacementError = PlacementError::Unable {
+pub(super) const FIXED_TOPOLOGY: PlacementError = PlacementError::Unable {
     algorithm: NAME,
     what: "change nodes: they choose their own tokens, so import the updated ring instead",
 };

@@ -106,6 +106,25 @@ impl Circle {
         first_distinct(self.clockwise(position), self.nodes, owners)
     }
 
+    /// Fills `owners` with the distinct owners in order of distance from `point`, in either
+    /// direction, and returns the count. The preceding point wins a tie.
+    pub(super) fn nearest(&self, point: u64, owners: &mut [usize]) -> usize {
+        let Some(mut after) = self.at_or_after(point) else {
+            return 0;
+        };
+        let mut before = self.before(after);
+        let outward = (0..self.len()).map(|_| {
+            let nearer;
+            if point.wrapping_sub(self.point(before)) <= self.point(after).wrapping_sub(point) {
+                (nearer, before) = (before, self.before(before));
+            } else {
+                (nearer, after) = (after, (after + 1) % self.len());
+            }
+            self.owner(nearer)
+        });
+        first_distinct(outward, self.nodes, owners)
+    }
+
     #[inline]
     fn wrapped(&self, position: usize) -> Option<usize> {
         if position < self.points.len() {

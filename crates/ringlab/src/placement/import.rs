@@ -13,6 +13,10 @@ mod redis_groups;
 mod twemproxy;
 mod values;
 mod words;
+mod yaml;
+mod text;
+mod source;
+mod node_list;
 
 #[cfg(test)]
 mod tests;
@@ -22,13 +26,17 @@ pub use self::cassandra_ranges::cassandra_ranges;
 pub use self::format::Format;
 pub use self::haproxy::haproxy_backends;
 pub use self::nginx::nginx_upstreams;
+pub(crate) use self::node_list::NodeList;
 pub use self::redis::redis_nodes;
 pub use self::redis_groups::redis_groups;
+pub use self::source::Source;
+pub(crate) use self::text::decode;
 pub use self::twemproxy::twemproxy_pools;
 
 use super::error::PlacementError;
 use super::nodes::WeightedNode;
 use super::system::{Compatible, System};
+use super::topology::Node;
 
 /// Maximum input size in bytes.
 pub const IMPORT_BYTES_MAX: usize = 16 << 20;
@@ -55,6 +63,47 @@ impl Pool {
     pub fn place(self) -> Result<Compatible, PlacementError> {
         Compatible::with_settings(self.system, self.nodes)
     }
+}
+
+/// The contents of a file.
+pub(crate) enum Imported {
+    Pools(Pools),
+    Redis(Vec<super::RedisGroup>),
+    Cassandra(Vec<Node>, Option<super::CassandraStrategy>),
+    Nodes(NodeList),
+}
+
+/// Parses text that [`decode`] returned.
+pub(crate) fn read(text: &str, source: Source) -> Result<Imported, ImportError> {
+    Ok(match source {
+        Source::Twemproxy => Imported::Pools(twemproxy_pools(text)?),
+        Source::Nginx => Imported::Pools(nginx_upstreams(text)?),
+        Source::Haproxy => Imported::Pools(haproxy_backends(text)?),
+        Source::Envoy => {
+            return Err(ImportError::new(
+                Position::START,
+                "Envoy files are not supported",
+            ));
+        }
+        Source::Redis if Format::detect(text) == Some(Format::RedisGroups) => {
+            Imported::Redis(redis_groups(text)?)
+        }
+        Source::Redis => Imported::Redis(redis_nodes(text)?),
+        Source::Cassandra => {
+            let (nodes, listed) = match text.contains("TokenRange") {
+                true => cassandra_ranges(text).map(|(nodes, listed)| (nodes, Some(listed)))?,
+                false => (cassandra_ring(text)?, None),
+            };
+            let nodes = nodes.into_iter().map(|node| Node {
+                datacenter: Some(node.datacenter),
+                weight: node.tokens.len() as f64,
+                tokens: node.tokens.into_iter().map(i128::from).collect(),
+                ..Node::new(node.name.as_str()).with_zone(node.rack)
+            });
+            Imported::Cassandra(nodes.collect(), listed)
+        }
+        Source::Nodes => Imported::Nodes(node_list::read(text)?),
+    })
 }
 
 /// A syntax error or unsupported setting, with its position in the input.
@@ -93,14 +142,16 @@ impl Position {
 
 /// Enforces the size limit and strips any byte order mark.
 fn check_input(text: &str) -> Result<&str, ImportError> {
-    if text.len() > IMPORT_BYTES_MAX {
-        let message = format!(
-            "the input has {} bytes; the limit is {IMPORT_BYTES_MAX}",
-            text.len()
-        );
+    check_size(text.len())?;
+    Ok(strip_bom(text))
+}
+
+fn check_size(bytes: usize) -> Result<(), ImportError> {
+    if bytes > IMPORT_BYTES_MAX {
+        let message = format!("the input has {bytes} bytes; the limit is {IMPORT_BYTES_MAX}");
         return Err(ImportError::new(Position::START, message));
     }
-    Ok(strip_bom(text))
+    Ok(())
 }
 
 /// Strips the byte order mark that some editors put at the start of a file.

@@ -92,6 +92,12 @@ impl Default for TableSize {
     }
 }
 
+impl MaglevTable {
+    pub(super) fn owners(&self) -> &[u16] {
+        &self.owners
+    }
+}
+
 impl Table for MaglevTable {
     type Settings = TableSize;
 

@@ -95,6 +95,10 @@ impl<T: Table> Rebuilt<T> {
         })
     }
 
+    pub(super) const fn table(&self) -> &T {
+        &self.table
+    }
+
     /// Replaces the nodes and the table. Changes nothing on error.
     fn rebuild(&mut self, nodes: Nodes) -> Result<(), PlacementError> {
         self.table = T::build(&self.settings, nodes.as_slice())?;

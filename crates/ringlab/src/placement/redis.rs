@@ -27,13 +27,14 @@ static CRC16: Crc<u16, Table<CRC_TABLES>> = Crc::<u16, Table<CRC_TABLES>>::new(&
 /// ```
 #[must_use]
 pub fn redis_slot(key: &[u8]) -> u16 {
-    CRC16.checksum(hash_tag(key).unwrap_or(key)) % REDIS_SLOTS
+    CRC16.checksum(hash_tag(key, *b"{}").unwrap_or(key)) % REDIS_SLOTS
 }
 
-fn hash_tag(key: &[u8]) -> Option<&[u8]> {
-    let opening = key.iter().position(|&byte| byte == b'{')?;
+/// Returns the bytes between the first pair of delimiters, unless there are none.
+pub(super) fn hash_tag(key: &[u8], [open, close]: [u8; 2]) -> Option<&[u8]> {
+    let opening = key.iter().position(|&byte| byte == open)?;
     let after = &key[opening + 1..];
-    let closing = after.iter().position(|&byte| byte == b'}')?;
+    let closing = after.iter().position(|&byte| byte == close)?;
     (closing > 0).then(|| &after[..closing])
 }
 
@@ -138,7 +139,7 @@ impl RedisCluster {
     }
 }
 
-const FIXED_TOPOLOGY: PlacementError = PlacementError::Unable {
+pub(super) const FIXED_TOPOLOGY: PlacementError = PlacementError::Unable {
     algorithm: NAME,
     what: "change nodes: operators assign the slots, so import the updated table instead",
 };

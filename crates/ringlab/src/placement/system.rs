@@ -2,22 +2,27 @@
 //! key hash and search rule. `vectors/systems/README.md` describes the algorithms and how their
 //! test vectors were recorded.
 
-mod envoy;
-mod hashes;
-mod ketama;
+mod continuum;
+pub(super) mod envoy;
+pub(super) mod hashes;
+pub(super) mod hashkit;
+pub(super) mod ketama;
 mod libraries;
-mod proxies;
+pub(super) mod proxies;
 
-use super::circle::Circle;
 use super::error::PlacementError;
 use super::maglev::TableSize;
 use super::nodes::WeightedNode;
 use super::rebuilt::{Rebuilt, Table};
 
+pub use self::continuum::Continuum;
+use self::continuum::Rule;
 use self::envoy::EnvoyMaglevTable;
 pub(super) use self::proxies::HAPROXY_WEIGHT_MAX;
 
 /// A placement that gives the same results as another [`System`].
+///
+/// Like libmemcached and twemproxy, it hashes `host:11211` as `host` for those systems.
 ///
 /// ```
 /// use ringlab::placement::{Compatible, Placement, PlacementError, System, WeightedNode};
@@ -85,25 +90,6 @@ pub enum SystemTable {
     Table(EnvoyMaglevTable),
 }
 
-/// A ring of points with a system's key hash and search rule.
-#[derive(Clone, Debug)]
-pub struct Continuum {
-    circle: Circle,
-    hash: fn(&[u8]) -> u64,
-    rule: Rule,
-}
-
-/// How a key's hash selects a point. Distances are measured clockwise.
-#[derive(Clone, Copy, Debug)]
-enum Rule {
-    /// The first point at or after the hash.
-    AtOrAfter,
-    /// The first point strictly after the hash.
-    After,
-    /// The closer of the two neighbouring points. The preceding point wins a tie.
-    Nearer,
-}
-
 impl System {
     /// All systems, with default settings.
     pub const ALL: [Self; 15] = [
@@ -167,22 +153,26 @@ impl Table for SystemTable {
             super::nodes::require_unit_weights(system.name(), nodes)?;
         }
         let continuum = match system {
-            System::LibmemcachedKetama => ketama::plain(nodes)?,
+            System::LibmemcachedKetama => ketama::plain(&ketama::hashed_names(nodes)?)?,
             System::LibmemcachedWeighted => {
                 let weighted = |node: &WeightedNode| WeightedNode {
                     weight: node.weight.max(1),
                     ..node.clone()
                 };
                 let nodes: Vec<_> = nodes.iter().map(weighted).collect();
-                ketama::weighted(&nodes, hashes::md5_low)?
+                ketama::weighted(&ketama::hashed_names(&nodes)?, hashes::md5_low)?
             }
-            System::Twemproxy => ketama::weighted(nodes, hashes::fnv1a_64_low)?,
-            System::TwemproxyMd5 => ketama::weighted(nodes, hashes::md5_low)?,
+            System::Twemproxy => {
+                ketama::weighted(&ketama::hashed_names(nodes)?, hashes::fnv1a_64_low)?
+            }
+            System::TwemproxyMd5 => {
+                ketama::weighted(&ketama::hashed_names(nodes)?, hashes::md5_low)?
+            }
             System::Nginx => proxies::nginx(nodes)?,
             System::Haproxy => proxies::haproxy(nodes, hashes::sdbm_avalanche)?,
             System::HaproxyDjb2 => proxies::haproxy(nodes, hashes::djb2)?,
             System::HaproxyDjb2Avalanche => proxies::haproxy(nodes, hashes::djb2_avalanche)?,
-            System::EnvoyRingHash { minimum } => envoy::ring_hash(minimum, nodes)?,
+            System::EnvoyRingHash { minimum } => envoy::ring_hash(minimum, envoy::RING_MAX, nodes)?,
             System::EnvoyMaglev { size } => {
                 return Ok(Self::Table(EnvoyMaglevTable::build(size, nodes)?));
             }
@@ -199,49 +189,23 @@ impl Table for SystemTable {
     #[inline]
     fn primary(&self, key: &[u8]) -> Option<usize> {
         match self {
-            Self::Points(continuum) => continuum
-                .locate(key)
-                .map(|position| continuum.circle.owner(position)),
+            Self::Points(continuum) => continuum.owner(continuum.hash(key)),
             Self::Table(table) => table.primary(key),
         }
     }
 
     /// Collects distinct owners from the primary's point onwards, like a client that fails over to
-    /// the next node. O(n) on average.
+    /// the next node. HAProxy takes the next nearest point in either direction. O(n) on average.
     fn first(&self, key: &[u8], owners: &mut [usize]) -> usize {
         match self {
-            Self::Points(continuum) => continuum.circle.first_from(continuum.locate(key), owners),
+            Self::Points(continuum) => continuum.first(continuum.hash(key), owners),
             Self::Table(table) => table.first(key, owners),
         }
     }
 }
 
-impl Continuum {
-    /// Creates a continuum. If points collide, the first in `points` wins.
-    fn new(points: Vec<(u64, u16)>, hash: fn(&[u8]) -> u64, rule: Rule) -> Self {
-        let circle = Circle::new(points);
-        Self { circle, hash, rule }
-    }
-
-    #[inline]
-    fn locate(&self, key: &[u8]) -> Option<usize> {
-        let hash = (self.hash)(key);
-        match self.rule {
-            Rule::AtOrAfter => self.circle.at_or_after(hash),
-            Rule::After => self.circle.after(hash),
-            Rule::Nearer => {
-                let after = self.circle.at_or_after(hash)?;
-                let before = self.circle.before(after);
-                let forward = self.circle.point(after).wrapping_sub(hash);
-                let back = hash.wrapping_sub(self.circle.point(before));
-                Some(if back <= forward { before } else { after })
-            }
-        }
-    }
-}
-
 /// Maps a 32-bit point or hash onto the 64-bit ring, preserving order.
-const fn widen(point: u32) -> u64 {
+pub(super) const fn widen(point: u32) -> u64 {
     (point as u64) << 32
 }
 

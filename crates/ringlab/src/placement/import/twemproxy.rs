@@ -1,14 +1,11 @@
 //! Parser for twemproxy (nutcracker) configuration, a YAML mapping of pool names to settings.
 
-use saphyr_parser::{Event, Marker, Parser, ScanError, StrInput};
-
 use super::words::{Names, Word};
+use super::yaml::Yaml;
 use super::{ImportError, Pool, Pools, Position, check_input};
 use crate::placement::nodes::WeightedNode;
 use crate::placement::system::System;
 
-/// Maximum YAML nesting depth. A valid file needs only pools, settings and a server list.
-const DEPTH_MAX: usize = 8;
 /// The default memcached port, which twemproxy omits from the names it hashes.
 const KETAMA_PORT: &str = "11211";
 
@@ -31,11 +28,7 @@ const KETAMA_PORT: &str = "11211";
 /// duplicate node names, or uses hash tags or an unsupported distribution or hash.
 pub fn twemproxy_pools(text: &str) -> Result<Pools, ImportError> {
     let text = check_input(text)?;
-    let mut events = Events::new(text);
-    let Some(root) = events.document()? else {
-        let message = "the input is empty: expected a mapping of pools";
-        return Err(ImportError::new(Position::START, message));
-    };
+    let root = Yaml::parse(text, "a mapping of pools")?;
     let pools = root.entries("a mapping of pools")?;
     if pools.is_empty() {
         return root.expected("a pool");
@@ -114,189 +107,4 @@ fn server(value: &Yaml, names: &mut Names) -> Result<WeightedNode, ImportError> 
         None => return Err(malformed()),
     };
     names.node(whole.with_text(name.unwrap_or(default_name)), weight)
-}
-
-/// A YAML value and its position in the input.
-struct Yaml {
-    position: Position,
-    /// Whether the value appears literally at `position` in the source.
-    is_verbatim: bool,
-    value: Value,
-}
-
-enum Value {
-    Scalar(String),
-    List(Vec<Yaml>),
-    Mapping(Vec<(Yaml, Yaml)>),
-}
-
-impl Yaml {
-    fn expected<T>(&self, what: &str) -> Result<T, ImportError> {
-        Err(ImportError::new(self.position, format!("expected {what}")))
-    }
-
-    fn text(&self) -> &str {
-        match &self.value {
-            Value::Scalar(text) => text,
-            Value::List(_) => "a list",
-            Value::Mapping(_) => "a mapping",
-        }
-    }
-
-    fn scalar(&self, what: &str) -> Result<&str, ImportError> {
-        match &self.value {
-            Value::Scalar(text) => Ok(text),
-            _ => self.expected(what),
-        }
-    }
-
-    fn items(&self, what: &str) -> Result<&[Self], ImportError> {
-        match &self.value {
-            Value::List(items) => Ok(items),
-            _ => self.expected(what),
-        }
-    }
-
-    fn entries(&self, what: &str) -> Result<&[(Self, Self)], ImportError> {
-        match &self.value {
-            Value::Mapping(entries) => Ok(entries),
-            _ => self.expected(what),
-        }
-    }
-}
-
-/// Builds [`Yaml`] values from parser events.
-struct Events<'a> {
-    parser: Parser<'a, StrInput<'a>>,
-    source: Source<'a>,
-}
-
-impl<'a> Events<'a> {
-    fn new(text: &'a str) -> Self {
-        Self {
-            parser: Parser::new_from_str(text),
-            source: Source::new(text),
-        }
-    }
-
-    /// Parses the first document, if there is one.
-    fn document(&mut self) -> Result<Option<Yaml>, ImportError> {
-        loop {
-            match self.next()? {
-                (Event::StreamEnd, _) => return Ok(None),
-                (Event::StreamStart | Event::DocumentStart(_), _) => {}
-                (event, position) => return self.value(event, position, 0).map(Some),
-            }
-        }
-    }
-
-    fn next(&mut self) -> Result<(Event<'a>, Position), ImportError> {
-        let source = &self.source;
-        let to_error =
-            |error: ScanError| ImportError::new(source.position(*error.marker()), error.info());
-        match self.parser.next() {
-            Some(event) => {
-                let (event, span) = event.map_err(to_error)?;
-                Ok((event, source.position(span.start)))
-            }
-            None => Ok((Event::StreamEnd, Position::START)),
-        }
-    }
-
-    fn value(
-        &mut self,
-        event: Event<'a>,
-        position: Position,
-        depth: usize,
-    ) -> Result<Yaml, ImportError> {
-        if depth > DEPTH_MAX {
-            return Err(ImportError::new(position, "values are nested too deeply"));
-        }
-        let mut is_verbatim = false;
-        let value = match event {
-            Event::Scalar(text, ..) => {
-                is_verbatim = self.source.matches_at(&text, position);
-                Value::Scalar(text.into_owned())
-            }
-            Event::SequenceStart(..) => {
-                let mut items = Vec::new();
-                loop {
-                    match self.next()? {
-                        (Event::SequenceEnd, _) => break Value::List(items),
-                        (event, position) => items.push(self.value(event, position, depth + 1)?),
-                    }
-                }
-            }
-            Event::MappingStart(..) => {
-                let mut entries = Vec::new();
-                loop {
-                    let key = match self.next()? {
-                        (Event::MappingEnd, _) => break Value::Mapping(entries),
-                        (event, position) => self.value(event, position, depth + 1)?,
-                    };
-                    let (event, position) = self.next()?;
-                    entries.push((key, self.value(event, position, depth + 1)?));
-                }
-            }
-            _ => return Err(ImportError::new(position, "expected a value")),
-        };
-        Ok(Yaml {
-            position,
-            is_verbatim,
-            value,
-        })
-    }
-}
-
-/// A line index of the input. YAML also breaks lines at a lone carriage return, so positions are
-/// recomputed to match the other importers.
-struct Source<'a> {
-    /// Each line's starting character offset, length in characters and text.
-    lines: Vec<(usize, usize, &'a str)>,
-}
-
-impl<'a> Source<'a> {
-    fn new(text: &'a str) -> Self {
-        let mut first = 0;
-        let line = |line: &'a str| {
-            let start = first;
-            first += line.chars().count();
-            let line = line.trim_end_matches(['\r', '\n']);
-            (start, line.chars().count(), line)
-        };
-        Self {
-            lines: text.split_inclusive('\n').map(line).collect(),
-        }
-    }
-
-    /// Converts a parser marker to a line and column.
-    fn position(&self, marker: Marker) -> Position {
-        let line = self
-            .lines
-            .partition_point(|(start, ..)| *start <= marker.index());
-        let Some((start, length, _)) = line.checked_sub(1).and_then(|line| self.lines.get(line))
-        else {
-            return Position::START;
-        };
-        let column = (marker.index() - start).min(*length);
-        Position {
-            line,
-            column: column + 1,
-        }
-    }
-
-    /// Returns whether `text` appears literally at `position`.
-    fn matches_at(&self, text: &str, position: Position) -> bool {
-        let Position { line, column } = position;
-        let Some((_, length, line)) = self.lines.get(line - 1) else {
-            return false;
-        };
-        // In an ASCII line the column gives the byte offset without a scan.
-        let start = match *length == line.len() {
-            true => Some(column - 1),
-            false => line.char_indices().nth(column - 1).map(|(start, _)| start),
-        };
-        let rest = start.and_then(|start| line.get(start..));
-        rest.is_some_and(|rest| rest.starts_with(text))
-    }
 }

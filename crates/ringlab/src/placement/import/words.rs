@@ -7,7 +7,8 @@ use std::num::NonZeroU32;
 use super::{ImportError, Position};
 use crate::placement::error::PlacementError;
 use crate::placement::nodes::WeightedNode;
-use crate::ring::NodeName;
+use crate::placement::topology::Node;
+use crate::ring::{NODES_MAX, NodeName};
 
 /// A token and its 1-based position in the input.
 #[derive(Clone, Copy, Debug)]
@@ -70,6 +71,21 @@ impl<'a> Word<'a> {
 pub(super) struct Names(BTreeSet<NodeName>);
 
 impl Names {
+    /// Validates `node` and records its name, reporting errors at `word`.
+    pub(super) fn admit(&mut self, node: Node, word: Word<'_>) -> Result<Node, ImportError> {
+        if node.name.contains(char::REPLACEMENT_CHARACTER) {
+            return Err(word.error("this name is not valid text: save the file as UTF-8"));
+        }
+        if self.0.len() >= NODES_MAX {
+            return Err(word.error(format!("too many nodes: the limit is {NODES_MAX}")));
+        }
+        let checked = node
+            .rounded()
+            .map_err(|error| word.error(error.to_string()))?;
+        self.insert(&checked.name, word)?;
+        Ok(node)
+    }
+
     /// Records `name`, reporting a duplicate at `word`.
     pub(super) fn insert(&mut self, name: &NodeName, word: Word<'_>) -> Result<(), ImportError> {
         if self.0.insert(name.clone()) {
@@ -88,6 +104,15 @@ impl Names {
         self.insert(&node.name, word)?;
         Ok(node)
     }
+}
+
+/// Iterates over the lines of `text`, each as one word.
+pub(super) fn whole_lines(text: &str) -> impl Iterator<Item = Word<'_>> {
+    (1..).zip(text.lines()).map(|(line, text)| Word {
+        text,
+        line,
+        column: 1,
+    })
 }
 
 /// Splits each line of `text` into words.

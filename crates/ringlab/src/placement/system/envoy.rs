@@ -8,17 +8,21 @@ use super::hashes::xxh64;
 use super::{Continuum, Rule, check_point_limit, numbered, total_weight};
 
 /// Envoy's default `maximum_ring_size`.
-const RING_MAX: f64 = 8_388_608.0;
+pub(crate) const RING_MAX: u32 = 8_388_608;
 
 /// Builds Envoy's ring. Nodes get points in configuration order, and each node's rounding error
 /// carries over to the next.
-pub(super) fn ring_hash(minimum: u32, nodes: &[WeightedNode]) -> Result<Continuum, PlacementError> {
+pub(crate) fn ring_hash(
+    minimum: u32,
+    maximum: u32,
+    nodes: &[WeightedNode],
+) -> Result<Continuum, PlacementError> {
     let total = total_weight(nodes) as f64;
     let weighted = || numbered(nodes).filter(|(_, node)| node.weight > 0);
     let shares = weighted().map(|(_, node)| f64::from(node.weight) / total);
     let mut points = Vec::new();
     if let Some(min_share) = shares.min_by(f64::total_cmp) {
-        let scale = ((min_share * f64::from(minimum)).ceil() / min_share).min(RING_MAX);
+        let scale = ((min_share * f64::from(minimum)).ceil() / min_share).min(maximum.into());
         check_point_limit(scale as u64)?;
         let mut target_points = 0.0;
         for (owner, node) in weighted() {
@@ -42,7 +46,7 @@ pub struct EnvoyMaglevTable {
 
 impl EnvoyMaglevTable {
     /// Fills the table in name order, with turns proportional to each node's share of the weight.
-    pub(super) fn build(size: TableSize, nodes: &[WeightedNode]) -> Result<Self, PlacementError> {
+    pub(crate) fn build(size: TableSize, nodes: &[WeightedNode]) -> Result<Self, PlacementError> {
         let entries = u64::from(size.entries());
         let total = total_weight(nodes) as f64;
         let mut weighted: Vec<(u16, &WeightedNode)> = numbered(nodes)
@@ -67,13 +71,17 @@ impl EnvoyMaglevTable {
         Ok(Self { owners, nodes })
     }
 
+    pub(crate) fn into_owners(self) -> Vec<u16> {
+        self.owners
+    }
+
     #[inline]
-    pub(super) fn primary(&self, key: &[u8]) -> Option<usize> {
+    pub(crate) fn primary(&self, key: &[u8]) -> Option<usize> {
         let entry = xxh64(key).checked_rem(self.owners.len() as u64)?;
         Some(self.owners[entry as usize].into())
     }
 
-    pub(super) fn first(&self, key: &[u8], owners: &mut [usize]) -> usize {
+    pub(crate) fn first(&self, key: &[u8], owners: &mut [usize]) -> usize {
         let entry = xxh64(key).checked_rem(self.owners.len() as u64);
         let (before, from) = self.owners.split_at(entry.unwrap_or_default() as usize);
         let onward = from.iter().chain(before).map(|&owner| owner.into());

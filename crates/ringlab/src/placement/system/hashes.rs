@@ -8,46 +8,46 @@ use super::super::CRC_TABLES;
 use super::widen;
 
 /// IEEE CRC-32.
-pub(super) static CRC32: Crc<u32, Table<CRC_TABLES>> =
+pub(crate) static CRC32: Crc<u32, Table<CRC_TABLES>> =
     Crc::<u32, Table<CRC_TABLES>>::new(&CRC_32_ISO_HDLC);
 
 /// Splits the MD5 digest of `data` into four little-endian words.
-pub(super) fn md5_points(data: &[u8]) -> [u32; 4] {
+pub(crate) fn md5_points(data: &[u8]) -> [u32; 4] {
     let digest: [u8; 16] = Md5::digest(data).into();
     let (words, _) = digest.as_chunks::<4>();
     [0, 1, 2, 3].map(|word| u32::from_le_bytes(words[word]))
 }
 
 /// Returns the first word of [`md5_points`].
-pub(super) fn md5_low(data: &[u8]) -> u64 {
+pub(crate) fn md5_low(data: &[u8]) -> u64 {
     widen(md5_points(data)[0])
 }
 
 /// Returns the top 64 bits of the MD5 digest read as a big-endian integer. Two points are very
 /// unlikely to differ only in the discarded bits.
-pub(super) fn md5_high(data: &[u8]) -> u64 {
+pub(crate) fn md5_high(data: &[u8]) -> u64 {
     let digest: [u8; 16] = Md5::digest(data).into();
     let (words, _) = digest.as_chunks::<8>();
     u64::from_be_bytes(words[0])
 }
 
 /// Computes IEEE CRC-32.
-pub(super) fn crc32(data: &[u8]) -> u64 {
+pub(crate) fn crc32(data: &[u8]) -> u64 {
     widen(CRC32.checksum(data))
 }
 
 /// Computes XXH64 with seed 0.
-pub(super) fn xxh64(data: &[u8]) -> u64 {
+pub(crate) fn xxh64(data: &[u8]) -> u64 {
     xxhash_rust::xxh64::xxh64(data, 0)
 }
 
 /// Sign-extends a byte like a C `char` on x86-64.
-const fn sign_extend(character: u8) -> u32 {
+pub(super) const fn sign_extend(character: u8) -> u32 {
     character.cast_signed() as u32
 }
 
 /// Computes Jenkins' one-at-a-time hash.
-pub(super) fn one_at_a_time(data: &[u8]) -> u64 {
+pub(crate) fn one_at_a_time(data: &[u8]) -> u64 {
     let step = |hash: u32, &byte: &u8| {
         let hash = hash.wrapping_add(sign_extend(byte));
         let hash = hash.wrapping_add(hash << 10);
@@ -60,7 +60,7 @@ pub(super) fn one_at_a_time(data: &[u8]) -> u64 {
 }
 
 /// Computes twemproxy's `fnv1a_64`, which truncates the 64-bit offset basis and prime to 32 bits.
-pub(super) fn fnv1a_64_low(data: &[u8]) -> u64 {
+pub(crate) fn fnv1a_64_low(data: &[u8]) -> u64 {
     const OFFSET_BASIS: u32 = 0xcbf2_9ce4_8422_2325_u64 as u32;
     const PRIME: u32 = 0x0000_0100_0000_01b3_u64 as u32;
     let step = |hash: u32, &byte: &u8| (hash ^ sign_extend(byte)).wrapping_mul(PRIME);
@@ -68,26 +68,30 @@ pub(super) fn fnv1a_64_low(data: &[u8]) -> u64 {
 }
 
 /// Computes HAProxy's default key hash: sdbm followed by [`avalanche`].
-pub(super) fn sdbm_avalanche(data: &[u8]) -> u64 {
+pub(crate) fn sdbm_avalanche(data: &[u8]) -> u64 {
+    widen(avalanche(sdbm(data)))
+}
+
+pub(crate) fn sdbm(data: &[u8]) -> u32 {
     let step = |hash: u32, &byte: &u8| {
         let shifted = (hash << 6).wrapping_add(hash << 16);
         shifted.wrapping_add(byte.into()).wrapping_sub(hash)
     };
-    widen(avalanche(data.iter().fold(0, step)))
+    data.iter().fold(0, step)
 }
 
 /// Computes Bernstein's djb2 hash.
-pub(super) fn djb2(data: &[u8]) -> u64 {
+pub(crate) fn djb2(data: &[u8]) -> u64 {
     widen(djb2_32(data))
 }
 
 /// Computes djb2 followed by [`avalanche`].
-pub(super) fn djb2_avalanche(data: &[u8]) -> u64 {
+pub(crate) fn djb2_avalanche(data: &[u8]) -> u64 {
     widen(avalanche(djb2_32(data)))
 }
 
 /// Applies HAProxy's integer mixer: Jenkins' 32-bit hash multiplied by a prime.
-pub(super) const fn avalanche(number: u32) -> u32 {
+pub(crate) const fn avalanche(number: u32) -> u32 {
     let mixed = number.wrapping_add(0x7ed5_5d16).wrapping_add(number << 12);
     let mixed = (mixed ^ 0xc761_c23c) ^ (mixed >> 19);
     let mixed = mixed.wrapping_add(0x1656_67b1).wrapping_add(mixed << 5);
@@ -97,7 +101,22 @@ pub(super) const fn avalanche(number: u32) -> u32 {
     mixed.wrapping_mul(3_221_225_473)
 }
 
-fn djb2_32(data: &[u8]) -> u32 {
+pub(crate) fn djb2_32(data: &[u8]) -> u32 {
     let step = |hash: u32, &byte: &u8| (hash << 5).wrapping_add(hash).wrapping_add(byte.into());
     data.iter().fold(5_381, step)
+}
+
+/// Computes HAProxy's `wt6`: two words that swap places, rotated by amounts that the state picks.
+pub(crate) fn wt6(data: &[u8]) -> u32 {
+    let (mut left, mut right) = (0xa53c_965a_u32, 0x5ca6_953a_u32);
+    let mut rotations = (6, 18);
+    for byte in data.iter().copied().map(u32::from) {
+        (left, right) = (
+            (!right.wrapping_add(byte)).rotate_left(rotations.0),
+            (!(left ^ byte)).rotate_left(rotations.1),
+        );
+        let selector = ((left >> 16) ^ right) & 0xffff;
+        rotations = (selector & 31, selector >> 11);
+    }
+    left ^ right
 }

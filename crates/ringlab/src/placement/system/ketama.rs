@@ -10,8 +10,22 @@ const POINTS: f32 = 160.0;
 /// Points per node in the unweighted variant.
 const PLAIN_POINTS: u32 = 100;
 
+/// Strips memcached's default port, which libmemcached and twemproxy do not hash.
+pub(crate) fn without_default_port(address: &str) -> &str {
+    let host = address.strip_suffix(":11211");
+    host.filter(|host| !host.is_empty()).unwrap_or(address)
+}
+
+/// Renames the nodes with [`without_default_port`].
+pub(super) fn hashed_names(nodes: &[WeightedNode]) -> Result<Vec<WeightedNode>, PlacementError> {
+    let renamed = |node: &WeightedNode| {
+        WeightedNode::with_weight(without_default_port(node.name.as_str()), node.weight)
+    };
+    nodes.iter().map(renamed).collect()
+}
+
 /// Builds libmemcached's unweighted ring, which uses one hash for both points and keys.
-pub(super) fn plain(nodes: &[WeightedNode]) -> Result<Continuum, PlacementError> {
+pub(crate) fn plain(nodes: &[WeightedNode]) -> Result<Continuum, PlacementError> {
     check_point_limit(nodes.len() as u64 * u64::from(PLAIN_POINTS))?;
     let mut points = Vec::new();
     for (owner, node) in numbered(nodes) {
@@ -22,7 +36,7 @@ pub(super) fn plain(nodes: &[WeightedNode]) -> Result<Continuum, PlacementError>
 }
 
 /// Builds a ketama ring with points proportional to each node's share of the weight.
-pub(super) fn weighted(
+pub(crate) fn weighted(
     nodes: &[WeightedNode],
     hash: fn(&[u8]) -> u64,
 ) -> Result<Continuum, PlacementError> {
@@ -39,7 +53,7 @@ pub(super) fn weighted(
 
 /// Generates four points from the MD5 of each of `name-0`, `name-1`, and so on. `digests` gives the
 /// number of digests for a node.
-pub(super) fn digest_points(
+pub(crate) fn digest_points(
     nodes: &[WeightedNode],
     digests: impl Fn(&WeightedNode) -> u64,
 ) -> Result<Vec<(u64, u16)>, PlacementError> {

@@ -14,7 +14,7 @@ const HAPROXY: &str = "HAProxy";
 pub(in crate::placement) const HAPROXY_WEIGHT_MAX: u32 = 256;
 
 /// Builds nginx's ring. Each point is the CRC-32 of the host, the port and the previous point.
-pub(super) fn nginx(nodes: &[WeightedNode]) -> Result<Continuum, PlacementError> {
+pub(crate) fn nginx(nodes: &[WeightedNode]) -> Result<Continuum, PlacementError> {
     check_point_limit(u64::from(NGINX_POINTS) * total_weight(nodes))?;
     let mut points = Vec::new();
     for (owner, node) in numbered(nodes) {
@@ -49,17 +49,11 @@ fn host_and_port(name: &str) -> (&str, &str) {
 }
 
 /// Builds HAProxy's ring, whose points derive from server ids instead of names.
-pub(super) fn haproxy(
+pub(crate) fn haproxy(
     nodes: &[WeightedNode],
     hash: fn(&[u8]) -> u64,
 ) -> Result<Continuum, PlacementError> {
-    if let Some(node) = nodes.iter().find(|node| node.weight > HAPROXY_WEIGHT_MAX) {
-        return Err(PlacementError::Weight {
-            algorithm: HAPROXY,
-            weight: node.weight,
-            known: "expected 0 to 256",
-        });
-    }
+    check_haproxy_weights(nodes)?;
     check_point_limit(u64::from(HAPROXY_POINTS) * total_weight(nodes))?;
     let explicit = explicit_ids(nodes)?;
     let mut next_id = 0;
@@ -75,6 +69,17 @@ pub(super) fn haproxy(
         points.extend((0..HAPROXY_POINTS * node.weight).map(|index| (point(index), owner)));
     }
     Ok(Continuum::new(points, hash, Rule::Nearer))
+}
+
+pub(crate) fn check_haproxy_weights(nodes: &[WeightedNode]) -> Result<(), PlacementError> {
+    if let Some(node) = nodes.iter().find(|node| node.weight > HAPROXY_WEIGHT_MAX) {
+        return Err(PlacementError::Weight {
+            algorithm: HAPROXY,
+            weight: node.weight,
+            known: "expected 0 to 256",
+        });
+    }
+    Ok(())
 }
 
 /// Returns the explicit ids in sorted order, rejecting duplicates.

@@ -1,0 +1,116 @@
+//! The systems whose files can be imported, and how to recognise them.
+
+use std::fmt;
+use std::str::FromStr;
+
+use super::{Format, node_list};
+use crate::placement::PlacementError;
+
+/// The system that a configuration file or command output comes from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Source {
+    /// twemproxy (nutcracker) YAML.
+    Twemproxy,
+    /// An nginx configuration.
+    Nginx,
+    /// An HAProxy configuration.
+    Haproxy,
+    /// An Envoy configuration in YAML or JSON.
+    Envoy,
+    /// The slot assignment of a Redis or Valkey cluster.
+    Redis,
+    /// The output of `nodetool ring` or `nodetool describering`.
+    Cassandra,
+    /// A list of nodes as lines, CSV, JSON or YAML.
+    Nodes,
+}
+
+impl Source {
+    /// All sources.
+    pub const ALL: &[Self] = &[
+        Self::Twemproxy,
+        Self::Nginx,
+        Self::Haproxy,
+        Self::Envoy,
+        Self::Redis,
+        Self::Cassandra,
+        Self::Nodes,
+    ];
+
+    /// Returns the lowercase name that [`FromStr`] accepts.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Twemproxy => "twemproxy",
+            Self::Nginx => "nginx",
+            Self::Haproxy => "haproxy",
+            Self::Envoy => "envoy",
+            Self::Redis => "redis",
+            Self::Cassandra => "cassandra",
+            Self::Nodes => "nodes",
+        }
+    }
+
+    pub(crate) fn names() -> String {
+        let names: Vec<_> = Self::ALL.iter().map(|source| source.name()).collect();
+        names.join(", ")
+    }
+
+    /// Guesses the source without validating the text.
+    pub(crate) fn detect(text: &str) -> Option<Self> {
+        let has_any = |markers: &[&str]| {
+            let mut lines = text
+                .lines()
+                .filter(|line| !line.trim_start().starts_with('#'));
+            lines.any(|line| markers.iter().any(|marker| line.contains(marker)))
+        };
+        if has_any(&[
+            "lb_policy",
+            "lb_endpoints",
+            "lbPolicy",
+            "lbEndpoints",
+            "static_resources",
+        ]) {
+            return Some(Self::Envoy);
+        }
+        Some(match Format::detect(text) {
+            Some(Format::Twemproxy) => Self::Twemproxy,
+            Some(Format::Nginx) => Self::Nginx,
+            Some(Format::Haproxy) => Self::Haproxy,
+            Some(Format::Cassandra | Format::CassandraRanges) => Self::Cassandra,
+            // A node list in JSON starts with a bracket too.
+            Some(Format::RedisGroups) if node_list::is_json_list(text) => Self::Nodes,
+            Some(Format::RedisNodes | Format::RedisGroups) => Self::Redis,
+            None if node_list::is_plausible(text) => Self::Nodes,
+            None => return None,
+        })
+    }
+}
+
+impl fmt::Display for Source {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+impl FromStr for Source {
+    type Err = PlacementError;
+
+    fn from_str(name: &str) -> Result<Self, Self::Err> {
+        let source = match name.to_ascii_lowercase().as_str() {
+            "valkey" => Some(Self::Redis),
+            "nutcracker" => Some(Self::Twemproxy),
+            name => Self::ALL
+                .iter()
+                .copied()
+                .find(|source| source.name() == name),
+        };
+        source.ok_or_else(|| {
+            PlacementError::Topology(format!(
+                "unknown system {name:?}: expected one of {}",
+                Self::names()
+            ))
+        })
+    }
+}

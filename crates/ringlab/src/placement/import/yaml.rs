@@ -1,0 +1,225 @@
+//! YAML and JSON values with their positions in the input.
+
+use saphyr_parser::{Event, Marker, Parser, ScanError, StrInput};
+
+use super::words::Word;
+use super::{ImportError, Position};
+
+/// Maximum nesting depth, which bounds recursion.
+const DEPTH_MAX: usize = 8;
+
+/// A YAML value and its position in the input.
+pub(super) struct Yaml {
+    pub(super) position: Position,
+    /// Whether the value appears literally at `position` in the source.
+    pub(super) is_verbatim: bool,
+    value: Value,
+}
+
+enum Value {
+    Scalar(String),
+    List(Vec<Yaml>),
+    Mapping(Vec<(Yaml, Yaml)>),
+}
+
+impl Yaml {
+    /// Parses the first document. `expected` describes it in the error for empty input.
+    pub(super) fn parse(text: &str, expected: &str) -> Result<Self, ImportError> {
+        let empty = || {
+            ImportError::new(
+                Position::START,
+                format!("the input is empty: expected {expected}"),
+            )
+        };
+        Events::new(text).document()?.ok_or_else(empty)
+    }
+
+    /// Looks up a key if this is a mapping.
+    pub(super) fn get(&self, key: &str) -> Option<&Self> {
+        let Value::Mapping(entries) = &self.value else {
+            return None;
+        };
+        entries
+            .iter()
+            .find(|(name, _)| name.text() == key)
+            .map(|(_, value)| value)
+    }
+
+    pub(super) fn word(&self) -> Word<'_> {
+        let Position { line, column } = self.position;
+        Word {
+            text: self.text(),
+            line,
+            column,
+        }
+    }
+
+    pub(super) fn expected<T>(&self, what: &str) -> Result<T, ImportError> {
+        Err(ImportError::new(self.position, format!("expected {what}")))
+    }
+
+    pub(super) fn text(&self) -> &str {
+        match &self.value {
+            Value::Scalar(text) => text,
+            Value::List(_) => "a list",
+            Value::Mapping(_) => "a mapping",
+        }
+    }
+
+    pub(super) fn scalar(&self, what: &str) -> Result<&str, ImportError> {
+        match &self.value {
+            Value::Scalar(text) => Ok(text),
+            _ => self.expected(what),
+        }
+    }
+
+    pub(super) fn items(&self, what: &str) -> Result<&[Self], ImportError> {
+        match &self.value {
+            Value::List(items) => Ok(items),
+            _ => self.expected(what),
+        }
+    }
+
+    pub(super) fn entries(&self, what: &str) -> Result<&[(Self, Self)], ImportError> {
+        match &self.value {
+            Value::Mapping(entries) => Ok(entries),
+            _ => self.expected(what),
+        }
+    }
+}
+
+/// Builds [`Yaml`] values from parser events.
+struct Events<'a> {
+    parser: Parser<'a, StrInput<'a>>,
+    source: Source<'a>,
+}
+
+impl<'a> Events<'a> {
+    fn new(text: &'a str) -> Self {
+        Self {
+            parser: Parser::new_from_str(text),
+            source: Source::new(text),
+        }
+    }
+
+    /// Parses the first document, if there is one.
+    fn document(&mut self) -> Result<Option<Yaml>, ImportError> {
+        loop {
+            match self.next()? {
+                (Event::StreamEnd, _) => return Ok(None),
+                (Event::StreamStart | Event::DocumentStart(_), _) => {}
+                (event, position) => return self.value(event, position, 0).map(Some),
+            }
+        }
+    }
+
+    fn next(&mut self) -> Result<(Event<'a>, Position), ImportError> {
+        let source = &self.source;
+        let to_error =
+            |error: ScanError| ImportError::new(source.position(*error.marker()), error.info());
+        match self.parser.next() {
+            Some(event) => {
+                let (event, span) = event.map_err(to_error)?;
+                Ok((event, source.position(span.start)))
+            }
+            None => Ok((Event::StreamEnd, Position::START)),
+        }
+    }
+
+    fn value(
+        &mut self,
+        event: Event<'a>,
+        position: Position,
+        depth: usize,
+    ) -> Result<Yaml, ImportError> {
+        if depth > DEPTH_MAX {
+            return Err(ImportError::new(position, "values are nested too deeply"));
+        }
+        let mut is_verbatim = false;
+        let value = match event {
+            Event::Scalar(text, ..) => {
+                is_verbatim = self.source.matches_at(&text, position);
+                Value::Scalar(text.into_owned())
+            }
+            Event::SequenceStart(..) => {
+                let mut items = Vec::new();
+                loop {
+                    match self.next()? {
+                        (Event::SequenceEnd, _) => break Value::List(items),
+                        (event, position) => items.push(self.value(event, position, depth + 1)?),
+                    }
+                }
+            }
+            Event::MappingStart(..) => {
+                let mut entries = Vec::new();
+                loop {
+                    let key = match self.next()? {
+                        (Event::MappingEnd, _) => break Value::Mapping(entries),
+                        (event, position) => self.value(event, position, depth + 1)?,
+                    };
+                    let (event, position) = self.next()?;
+                    entries.push((key, self.value(event, position, depth + 1)?));
+                }
+            }
+            _ => return Err(ImportError::new(position, "expected a value")),
+        };
+        Ok(Yaml {
+            position,
+            is_verbatim,
+            value,
+        })
+    }
+}
+
+/// A line index of the input. YAML also breaks lines at a lone carriage return, so positions are
+/// recomputed to match the other importers.
+struct Source<'a> {
+    /// Each line's starting character offset, length in characters and text.
+    lines: Vec<(usize, usize, &'a str)>,
+}
+
+impl<'a> Source<'a> {
+    fn new(text: &'a str) -> Self {
+        let mut first = 0;
+        let line = |line: &'a str| {
+            let start = first;
+            first += line.chars().count();
+            let line = line.trim_end_matches(['\r', '\n']);
+            (start, line.chars().count(), line)
+        };
+        Self {
+            lines: text.split_inclusive('\n').map(line).collect(),
+        }
+    }
+
+    /// Converts a parser marker to a line and column.
+    fn position(&self, marker: Marker) -> Position {
+        let line = self
+            .lines
+            .partition_point(|(start, ..)| *start <= marker.index());
+        let Some((start, length, _)) = line.checked_sub(1).and_then(|line| self.lines.get(line))
+        else {
+            return Position::START;
+        };
+        let column = (marker.index() - start).min(*length);
+        Position {
+            line,
+            column: column + 1,
+        }
+    }
+
+    /// Returns whether `text` appears literally at `position`.
+    fn matches_at(&self, text: &str, position: Position) -> bool {
+        let Position { line, column } = position;
+        let Some((_, length, line)) = self.lines.get(line - 1) else {
+            return false;
+        };
+        // In an ASCII line the column gives the byte offset without a scan.
+        let start = match *length == line.len() {
+            true => Some(column - 1),
+            false => line.char_indices().nth(column - 1).map(|(start, _)| start),
+        };
+        let rest = start.and_then(|start| line.get(start..));
+        rest.is_some_and(|rest| rest.starts_with(text))
+    }
+}

@@ -1,0 +1,366 @@
+//! A cluster as its operator describes it: the nodes, and the system that places keys on them.
+//!
+//! [`Topology`] holds the nodes and applies [`Edit`]s. Everything specific to one system is behind
+//! the `Router` trait. See `docs/topologies.md` for the supported files and settings.
+
+mod edit;
+mod layout;
+mod node;
+mod parse;
+pub(super) mod router;
+
+use std::fmt;
+use std::sync::Arc;
+
+pub use self::edit::Edit;
+pub use self::layout::{Layout, LayoutKind, OwnedRange};
+pub use self::node::{Node, Role, WeightRange};
+pub use self::parse::{Contents, ParseOptions, TopologyError};
+pub use super::import::Source;
+
+use self::router::{RingRouter, Router};
+use super::nodes::Nodes;
+use super::{Algorithm, Placement, PlacementError, WeightedNode};
+use crate::ring::{REPLICAS_MAX, Replication, Ring};
+
+/// Any placement, Ringlab's or imported, with its nodes. Clones share the lookup tables.
+///
+/// Lookups identify a node by its index in [`Self::nodes`].
+///
+/// ```
+/// use ringlab::placement::topology::{Edit, ParseOptions, Topology};
+///
+/// let config = "upstream cache { hash $request_uri consistent; server a:80; server b:80; }";
+/// let before = Topology::parse(config.as_bytes(), &ParseOptions::default())?;
+/// let mut after = before.clone();
+/// after.apply(&[Edit::Add(before.new_node("c:80 weight=2")?)])?;
+/// // A key stays where it is or moves to the new server.
+/// let owner = after.owner(b"/logo.png");
+/// assert!(owner == before.owner(b"/logo.png") || owner == Some(after.find("c:80")?));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Clone)]
+pub struct Topology {
+    nodes: Vec<Node>,
+    /// The same nodes as [`Placement`] presents them, indexed by name.
+    weighted: Nodes,
+    down_count: usize,
+    router: Arc<dyn Router>,
+    /// The number of copies, unless the router dictates it.
+    replicas: usize,
+    pool: Option<String>,
+    warnings: Vec<String>,
+}
+
+/// What happens to the keys of a node that is down but still configured.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Failover {
+    /// Nothing moves, and the surviving copies serve the key.
+    Replicas,
+    /// Requests for the node's keys fail.
+    Unavailable,
+    /// Only the node's keys move, each to the first live node of [`Topology::fallbacks`].
+    NextNode,
+    /// The table is rebuilt without the node, which can move other nodes' keys too.
+    Rehash,
+}
+
+impl Topology {
+    /// Places one copy of each key on `nodes`.
+    ///
+    /// # Errors
+    ///
+    /// See [`Placement::add`].
+    pub fn new(algorithm: Algorithm, nodes: Vec<Node>) -> Result<Self, PlacementError> {
+        Self::build(nodes, |nodes| router::for_algorithm(algorithm, nodes))
+    }
+
+    /// Creates Ringlab's ring with `virtual_nodes` points per unit of weight.
+    ///
+    /// # Errors
+    ///
+    /// See [`Placement::add`].
+    pub fn with_virtual_nodes(
+        virtual_nodes: u32,
+        nodes: Vec<Node>,
+    ) -> Result<Self, PlacementError> {
+        Self::build(nodes, |nodes| RingRouter::build(virtual_nodes, nodes))
+    }
+
+    /// Wraps a store's ring. Nodes keep the order of [`Ring::nodes`].
+    #[must_use]
+    pub fn from_ring(ring: Ring, replication: Replication) -> Self {
+        let nodes = ring.nodes().map(Node::from).collect();
+        let router = RingRouter::new(ring, replication.spread);
+        let topology = Self::build(nodes, |_| Ok(Arc::new(router)));
+        Self {
+            replicas: replication.replica_count().max(1),
+            ..topology.expect("a ring's nodes are valid and uniquely named")
+        }
+    }
+
+    /// Checks the names and the node limit, on which routers rely, then builds the router.
+    fn build(
+        nodes: Vec<Node>,
+        router: impl FnOnce(&[Node]) -> router::Built,
+    ) -> Result<Self, PlacementError> {
+        let weighted: Result<Vec<_>, _> = nodes.iter().map(Node::rounded).collect();
+        Ok(Self {
+            weighted: Nodes::new(weighted?)?,
+            down_count: nodes.iter().filter(|node| node.is_down).count(),
+            router: router(&nodes)?,
+            nodes,
+            replicas: 1,
+            pool: None,
+            warnings: Vec::new(),
+        })
+    }
+
+    /// Keeps each key on its first `replicas` nodes. Ringlab's ring prefers distinct zones.
+    ///
+    /// # Errors
+    ///
+    /// Fails unless the count is 1 to [`REPLICAS_MAX`], and for Redis and Cassandra, which define
+    /// their own replicas.
+    pub fn set_replicas(&mut self, replicas: usize) -> Result<(), PlacementError> {
+        if self.router.replicas().is_some() {
+            return Err(self.unable("change the replica count: its topology defines the replicas"));
+        }
+        if !(1..=REPLICAS_MAX).contains(&replicas) {
+            return Err(invalid(format!(
+                "expected 1 to {REPLICAS_MAX} replicas, found {replicas}"
+            )));
+        }
+        self.replicas = replicas;
+        Ok(())
+    }
+
+    /// Returns the name of the algorithm or system, such as `"ring"` or `"nginx"`.
+    #[must_use]
+    pub fn name(&self) -> &'static str {
+        self.router.name()
+    }
+
+    /// Names the system and the settings that affect placement.
+    #[must_use]
+    pub fn description(&self) -> String {
+        self.router.description()
+    }
+
+    /// Returns the name of the imported pool, upstream, backend or Envoy cluster.
+    #[must_use]
+    pub fn pool(&self) -> Option<&str> {
+        self.pool.as_deref()
+    }
+
+    /// Returns the assumptions and surprises from importing and editing. Show them to the user.
+    #[must_use]
+    pub fn warnings(&self) -> &[String] {
+        &self.warnings
+    }
+
+    /// Returns the equivalent algorithm, unless the settings go beyond what one can express.
+    #[must_use]
+    pub fn algorithm(&self) -> Option<Algorithm> {
+        self.router.algorithm()
+    }
+
+    /// Returns the nodes in index order. Removing a node shifts all later indices down.
+    #[must_use]
+    pub fn nodes(&self) -> &[Node] {
+        &self.nodes
+    }
+
+    /// Finds a node by its name, or else by its address, host or id.
+    ///
+    /// # Errors
+    ///
+    /// Fails with a list of candidates unless exactly one node matches.
+    pub fn find(&self, name: &str) -> Result<usize, PlacementError> {
+        let by_name = self.weighted.position(name);
+        by_name.or_else(|_| node::find(&self.nodes, name))
+    }
+
+    /// Returns the largest number of copies of any key.
+    #[must_use]
+    pub fn replicas(&self) -> usize {
+        self.router.replicas().unwrap_or(self.replicas)
+    }
+
+    /// Returns the accepted weights, or `None` if weights do not affect placement.
+    #[must_use]
+    pub fn weights(&self) -> Option<WeightRange> {
+        self.router.weights()
+    }
+
+    /// Returns the node that serves `key`, if any. For Cassandra this is the range's owner.
+    #[must_use]
+    #[inline]
+    pub fn owner(&self, key: &[u8]) -> Option<usize> {
+        let owner = self.router.owner(key)?;
+        if self.down_count == 0 || !self.nodes[owner].is_down {
+            return Some(owner);
+        }
+        let mut next = [0];
+        (self.fallbacks(key, &mut next) > 0).then_some(next[0])
+    }
+
+    /// Fills `owners` with the live nodes that have a copy of `key`, [`Self::owner`] first, and
+    /// returns how many were written.
+    #[inline]
+    pub fn owners(&self, key: &[u8], owners: &mut [usize]) -> usize {
+        match self.replicas() {
+            1 => router::fill(owners, self.owner(key)),
+            replicas => self.live(owners, replicas, |all| self.router.copies(key, all)),
+        }
+    }
+
+    /// Returns how the system treats a node that is down.
+    #[must_use]
+    pub fn failover(&self) -> Failover {
+        match self.replicas {
+            1 => self.router.failover(),
+            _ => Failover::Replicas,
+        }
+    }
+
+    /// Fills `nodes` with the key's owner, followed by each node that serves it when all before are
+    /// down, and returns the count. With [`Failover::Rehash`] there is no such order, so only the
+    /// owner is listed.
+    pub fn fallbacks(&self, key: &[u8], nodes: &mut [usize]) -> usize {
+        match self.failover() {
+            Failover::Replicas => {
+                self.live(nodes, self.replicas(), |all| self.router.copies(key, all))
+            }
+            Failover::NextNode => {
+                self.live(nodes, usize::MAX, |all| self.router.preference(key, all))
+            }
+            Failover::Unavailable | Failover::Rehash => {
+                self.live(nodes, 1, |all| router::fill(all, self.router.owner(key)))
+            }
+        }
+    }
+
+    /// Fills `nodes` with the live ones among the first `limit` results of `lookup`.
+    #[inline]
+    fn live(
+        &self,
+        nodes: &mut [usize],
+        limit: usize,
+        lookup: impl Fn(&mut [usize]) -> usize,
+    ) -> usize {
+        let needed = (nodes.len() + self.down_count).min(limit);
+        if self.down_count == 0 {
+            return lookup(&mut nodes[..needed]);
+        }
+        let (mut stack, mut heap) = ([0; 16], Vec::new());
+        let all = stack.get_mut(..needed).unwrap_or_else(|| {
+            heap.resize(needed, 0);
+            &mut heap
+        });
+        let found = lookup(all);
+        let candidates = all[..found].iter().copied();
+        router::fill(nodes, candidates.filter(|&node| !self.nodes[node].is_down))
+    }
+
+    /// Returns the topology during an outage of `nodes`. Indices stay the same.
+    ///
+    /// # Errors
+    ///
+    /// Fails if an index is out of range.
+    pub fn with_down(&self, nodes: &[usize]) -> Result<Self, PlacementError> {
+        let mut outage = self.clone();
+        for &index in nodes {
+            let missing = || invalid(format!("no node has index {index}"));
+            let node = outage.nodes.get_mut(index).ok_or_else(missing)?;
+            outage.down_count += usize::from(!std::mem::replace(&mut node.is_down, true));
+        }
+        if self.failover() == Failover::Rehash {
+            outage.router = self.router.rebuilt(&outage.nodes, &[])?;
+        }
+        Ok(outage)
+    }
+
+    /// Returns the system's own ring, slots or buckets, or `None` if it has no such table.
+    #[must_use]
+    pub fn layout(&self) -> Option<Layout> {
+        self.router.layout()
+    }
+
+    /// Returns the position of `key` in [`Self::layout`].
+    #[must_use]
+    pub fn position(&self, key: &[u8]) -> Option<u64> {
+        self.router.position(key)
+    }
+
+    /// Returns the master of each slot if this is a Redis Cluster.
+    #[must_use]
+    pub fn slots(&self) -> Option<&[Option<u16>]> {
+        self.router.slots()
+    }
+
+    /// Returns the ring if this is Ringlab's own.
+    #[must_use]
+    pub fn ring(&self) -> Option<&Ring> {
+        self.router.ring()
+    }
+
+    fn unable(&self, what: &'static str) -> PlacementError {
+        let algorithm = self.name();
+        PlacementError::Unable { algorithm, what }
+    }
+
+    /// Resolves a name for [`Placement`], whose callers expect `UnknownNode`.
+    fn changeable(&self, name: &str) -> Result<String, PlacementError> {
+        self.router.check_automatic()?;
+        let unknown = |_| PlacementError::UnknownNode(name.to_owned());
+        Ok(self.nodes[self.find(name).map_err(unknown)?].name.clone())
+    }
+}
+
+fn invalid(message: impl Into<String>) -> PlacementError {
+    PlacementError::Topology(message.into())
+}
+
+/// Weights are rounded up, and Cassandra's replicas are in the drivers' order.
+impl Placement for Topology {
+    fn nodes(&self) -> &[WeightedNode] {
+        self.weighted.as_slice()
+    }
+
+    fn primary(&self, key: &[u8]) -> Option<usize> {
+        let mut first = [0];
+        (self.first(key, &mut first) > 0).then_some(first[0])
+    }
+
+    fn first(&self, key: &[u8], owners: &mut [usize]) -> usize {
+        self.live(owners, usize::MAX, |all| self.router.preference(key, all))
+    }
+
+    fn add(&mut self, node: WeightedNode) -> Result<(), PlacementError> {
+        self.router.check_automatic()?;
+        self.apply(&[Edit::Add(Node::from(&node))])
+    }
+
+    fn remove(&mut self, name: &str) -> Result<(), PlacementError> {
+        self.apply(&[Edit::Remove(self.changeable(name)?)])
+    }
+
+    fn reweight(&mut self, name: &str, weight: u32) -> Result<(), PlacementError> {
+        self.apply(&[Edit::Reweight(self.changeable(name)?, weight.into())])
+    }
+
+    fn boxed(&self) -> Box<dyn Placement> {
+        Box::new(self.clone())
+    }
+}
+
+impl fmt::Debug for Topology {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Topology")
+            .field("system", &self.description())
+            .field("nodes", &self.nodes)
+            .finish_non_exhaustive()
+    }
+}

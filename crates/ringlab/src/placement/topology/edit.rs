@@ -1,0 +1,128 @@
+//! Changes to a topology, with the effect that editing the system's configuration would have.
+
+use std::ops::RangeInclusive;
+
+use super::node::find;
+use super::{Node, Role, Topology, invalid};
+use crate::placement::PlacementError;
+
+/// One change. Nodes are named as for [`Topology::find`].
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub enum Edit {
+    /// Appends a node. A Redis master starts without slots, and a Cassandra node needs tokens.
+    Add(Node),
+    /// Deletes a node. A Redis master takes its replicas with it, and the same batch must move its
+    /// slots away.
+    Remove(String),
+    /// Sets a node's weight. For Redis this only records the share that the node should get.
+    Reweight(String, f64),
+    /// Takes a node out of service but keeps its line, like `down` or `disabled`.
+    Disable(String),
+    /// Returns a node to service.
+    Enable(String),
+    /// Assigns Redis slots to another master.
+    MoveSlots {
+        /// The slots to move.
+        slots: RangeInclusive<u16>,
+        /// The new master.
+        to: String,
+    },
+}
+
+impl Topology {
+    /// Parses a node for [`Edit::Add`]: a name or address, followed by attributes such as
+    /// `weight=2 zone=a`. twemproxy's `host:port:weight name` and HAProxy's `name host:port` work
+    /// too. The weight defaults as it would in the configuration.
+    ///
+    /// # Errors
+    ///
+    /// Fails if an attribute is unknown or malformed.
+    pub fn new_node(&self, description: &str) -> Result<Node, PlacementError> {
+        self.router.parse_node(description).map_err(invalid)
+    }
+
+    /// Applies the edits in order, or none of them.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a node is unknown or already exists, or the system cannot make the change.
+    pub fn apply(&mut self, edits: &[Edit]) -> Result<(), PlacementError> {
+        let mut nodes = self.nodes.clone();
+        let mut edits = edits.to_vec();
+        for edit in &mut edits {
+            self.edit_nodes(&mut nodes, edit)?;
+        }
+        let mut changed = Self::build(nodes, |nodes| self.router.rebuilt(nodes, &edits))?;
+        changed.replicas = self.replicas;
+        changed.pool = self.pool.take();
+        changed.warnings = std::mem::take(&mut self.warnings);
+        for warning in edits.iter().filter_map(|edit| self.warning(edit)) {
+            if !changed.warnings.contains(&warning) {
+                changed.warnings.push(warning);
+            }
+        }
+        *self = changed;
+        Ok(())
+    }
+
+    /// Applies `edit` to the node list, and replaces any alias in it with the node's name.
+    fn edit_nodes(&self, nodes: &mut Vec<Node>, edit: &mut Edit) -> Result<(), PlacementError> {
+        match edit {
+            Edit::Add(node) => {
+                self.admit(node, nodes)?;
+                nodes.push(node.clone());
+            }
+            Edit::Remove(name) => {
+                resolve(nodes, name)?;
+                nodes.retain(|node| node.name != *name && !node.is_replica_of(name));
+            }
+            Edit::Reweight(name, weight) => resolve(nodes, name)?.weight = *weight,
+            Edit::Disable(name) => resolve(nodes, name)?.is_down = true,
+            Edit::Enable(name) => resolve(nodes, name)?.is_down = false,
+            Edit::MoveSlots { to, .. } => {
+                if self.slots().is_none() {
+                    return Err(self.unable("move slots: only Redis Cluster has them"));
+                }
+                resolve(nodes, to)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks that `node` can join `nodes`, and fills in its defaults.
+    fn admit(&self, node: &mut Node, nodes: &mut [Node]) -> Result<(), PlacementError> {
+        let is_same = |other: &&Node| other.name == node.name || other.endpoint() == node.name;
+        if let Some(existing) = nodes.iter().find(is_same) {
+            return Err(PlacementError::NameTaken(existing.name.parse()?));
+        }
+        if let Role::Replica { of } = &mut node.role {
+            if self.slots().is_none() {
+                return Err(self.unable("add a replica of one node: only Redis Cluster has them"));
+            }
+            resolve(nodes, of)?;
+            node.weight = 0.0;
+        }
+        self.router.admit(node, &self.nodes)
+    }
+
+    fn warning(&self, edit: &Edit) -> Option<String> {
+        let Edit::Add(node) = edit else {
+            return self.router.warning(edit, &self.nodes);
+        };
+        let serving = self.nodes.iter().filter(|node| node.is_serving());
+        let lightest = serving.map(|node| node.weight).reduce(f64::min)?;
+        (self.weights().is_some() && node.weight == 1.0 && lightest >= 2.0).then(|| {
+            format!(
+                "{} has weight 1, while every other node has at least {lightest}",
+                node.name
+            )
+        })
+    }
+}
+
+fn resolve<'a>(nodes: &'a mut [Node], name: &mut String) -> Result<&'a mut Node, PlacementError> {
+    let node = &mut nodes[find(nodes, name)?];
+    name.clone_from(&node.name);
+    Ok(node)
+}

@@ -1,0 +1,290 @@
+//! The nodes of a topology, and the one-line syntax that describes one.
+
+use super::invalid;
+use crate::placement::{PlacementError, WeightedNode};
+use crate::ring::{NodeName, NodeSpec, Zone};
+
+/// The most names that an error message lists.
+const LISTED_MAX: usize = 12;
+
+/// A server in a [`Topology`](super::Topology).
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Node {
+    /// The unique name by which the system knows the node.
+    pub name: String,
+    /// The address, if the configuration gives one besides the name.
+    pub address: Option<String>,
+    /// The weight in the configuration's units. Redis masters have 1 and replicas 0. For Cassandra
+    /// it is the number of tokens.
+    pub weight: f64,
+    /// The availability zone or rack.
+    pub zone: Option<String>,
+    /// The Cassandra datacenter.
+    pub datacenter: Option<String>,
+    /// When the node serves keys.
+    pub role: Role,
+    /// Whether the node is configured but out of service.
+    pub is_down: bool,
+    /// An explicit HAProxy server id, or a Redis node id.
+    pub id: Option<String>,
+    /// The Cassandra tokens.
+    pub tokens: Vec<i128>,
+}
+
+/// When a [`Node`] serves keys.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Role {
+    /// The node owns keys.
+    Active,
+    /// The node serves only when every active node is down.
+    Backup,
+    /// The node copies a Redis master.
+    Replica {
+        /// The master's name.
+        of: String,
+    },
+}
+
+/// The weights with which a node owns keys: multiples of `step` from `min` to `max`.
+#[derive(Clone, Copy, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct WeightRange {
+    /// The smallest positive weight.
+    pub min: f64,
+    /// The largest weight.
+    pub max: f64,
+    /// The smallest difference between two weights.
+    pub step: f64,
+}
+
+impl WeightRange {
+    /// For systems that have no practical limit of their own.
+    pub(super) const WHOLE: Self = Self::whole_up_to(i32::MAX as u32);
+
+    pub(super) const fn whole_up_to(max: u32) -> Self {
+        Self {
+            min: 1.0,
+            max: max as f64,
+            step: 1.0,
+        }
+    }
+}
+
+impl Node {
+    /// Creates an active node with weight 1.
+    #[must_use]
+    pub fn new(name: impl Into<String>) -> Self {
+        Self {
+            name: name.into(),
+            address: None,
+            weight: 1.0,
+            zone: None,
+            datacenter: None,
+            role: Role::Active,
+            is_down: false,
+            id: None,
+            tokens: Vec::new(),
+        }
+    }
+
+    /// Sets the weight.
+    #[must_use]
+    pub fn with_weight(self, weight: f64) -> Self {
+        Self { weight, ..self }
+    }
+
+    /// Sets the zone. An empty name means none.
+    #[must_use]
+    pub fn with_zone(self, zone: impl Into<String>) -> Self {
+        let zone = Some(zone.into()).filter(|zone| !zone.is_empty());
+        Self { zone, ..self }
+    }
+
+    /// Returns whether the node is active and up, with a positive weight.
+    #[must_use]
+    pub fn is_serving(&self) -> bool {
+        self.role == Role::Active && !self.is_down && self.weight > 0.0
+    }
+
+    /// Returns whether the node is a backup that could take over.
+    pub(super) fn is_standing_by(&self) -> bool {
+        self.role == Role::Backup && !self.is_down && self.weight > 0.0
+    }
+
+    pub(super) fn is_replica_of(&self, master: &str) -> bool {
+        matches!(&self.role, Role::Replica { of } if of == master)
+    }
+
+    pub(super) fn endpoint(&self) -> &str {
+        self.address.as_deref().unwrap_or(&self.name)
+    }
+
+    /// Validates the node and converts it, rounding the weight up.
+    pub(crate) fn rounded(&self) -> Result<WeightedNode, PlacementError> {
+        let mut node = WeightedNode::named(&self.name)?;
+        for label in self.zone.iter().chain(&self.datacenter) {
+            label.parse::<Zone>()?;
+        }
+        for alias in self.address.iter().chain(&self.id) {
+            alias.parse::<NodeName>()?;
+        }
+        if !(0.0..=u32::MAX.into()).contains(&self.weight) {
+            return Err(self.bad_weight("a number from 0 to 4294967295"));
+        }
+        if !matches!(self.role, Role::Replica { .. }) {
+            node.weight = self.weight.ceil() as u32;
+        }
+        node.id = self.id.as_ref().and_then(|id| id.parse().ok());
+        Ok(node)
+    }
+
+    /// Converts the node for a system whose weights are integers.
+    pub(super) fn weighted(&self) -> Result<WeightedNode, PlacementError> {
+        if self.weight.fract() != 0.0 {
+            return Err(self.bad_weight("a whole number; scale all weights up for finer steps"));
+        }
+        self.rounded()
+    }
+
+    fn bad_weight(&self, expected: &str) -> PlacementError {
+        invalid(format!(
+            "{:?} has weight {}: expected {expected}",
+            self.name, self.weight
+        ))
+    }
+
+    /// Parses `name [address] [weight [zone]] [attribute=value]...`, separated by spaces or commas.
+    pub(crate) fn parse(line: &str, default_weight: f64) -> Result<Self, String> {
+        let is_separator = |character: char| character.is_whitespace() || character == ',';
+        let mut words = line.split(is_separator).filter(|word| !word.is_empty());
+        let name = words.next().filter(|name| !name.contains('='));
+        let mut node = Self::new(name.ok_or("expected a node's name or address first")?);
+        node.weight = default_weight;
+        let mut previous = "";
+        while let Some(word) = words.next() {
+            let (attribute, value) = match (word.split_once('='), previous) {
+                (Some(pair), _) => pair,
+                _ if matches!(word, "weight" | "id") => (word, words.next().unwrap_or_default()),
+                _ if matches!(word, "backup" | "down" | "disabled") => ("state", word),
+                (_, "token" | "tokens") => ("tokens", word),
+                (_, "" | "address") if word.parse::<f64>().is_ok() => ("weight", word),
+                (_, "") if word.contains(':') => ("address", word),
+                (_, "") if node.name.contains(':') => ("name", word),
+                // A number here would be the second half of a weight with a decimal comma.
+                (_, "weight") if word.parse::<f64>().is_err() => ("zone", word),
+                _ => {
+                    return Err(format!(
+                        "expected weight=NUMBER or zone=NAME, found {word:?}"
+                    ));
+                }
+            };
+            node.set(attribute, value)?;
+            previous = attribute;
+        }
+        Ok(node)
+    }
+
+    /// Sets an attribute by name.
+    pub(crate) fn set(&mut self, attribute: &str, value: &str) -> Result<(), String> {
+        let text = Some(value.to_owned()).filter(|text| !text.is_empty());
+        let expected = |what: &str| format!("expected {what} for {attribute}, found {value:?}");
+        match attribute {
+            "name" | "node" => {
+                let address = std::mem::replace(&mut self.name, value.to_owned());
+                if !address.is_empty() {
+                    self.address.get_or_insert(address);
+                }
+            }
+            "address" | "host" | "server" => self.address = text,
+            "weight" => self.weight = value.parse().map_err(|_| expected("a number"))?,
+            "zone" | "rack" | "az" => self.zone = text,
+            "datacenter" | "dc" => self.datacenter = text,
+            "id" => self.id = text,
+            "token" | "tokens" => self
+                .tokens
+                .push(value.parse().map_err(|_| expected("an integer"))?),
+            "replica-of" => {
+                self.role = Role::Replica {
+                    of: value.to_owned(),
+                }
+            }
+            "state" => match value {
+                "up" => self.is_down = false,
+                "down" | "disabled" => self.is_down = true,
+                "backup" => self.role = Role::Backup,
+                _ => return Err(expected("up, down or backup")),
+            },
+            _ => {
+                return Err(format!(
+                    "unknown node attribute {attribute:?}: expected name, address, weight, zone, \
+                     state, id, dc, rack, tokens or replica-of"
+                ));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl From<&WeightedNode> for Node {
+    fn from(node: &WeightedNode) -> Self {
+        Self {
+            id: node.id.map(|id| id.to_string()),
+            ..Self::new(node.name.as_str()).with_weight(node.weight.into())
+        }
+    }
+}
+
+impl From<&NodeSpec> for Node {
+    fn from(node: &NodeSpec) -> Self {
+        Self::new(node.name.as_str())
+            .with_weight(f64::from(node.weight.thousandths()) / 1_000.0)
+            .with_zone(node.zone.as_str())
+    }
+}
+
+/// Finds a node by its name, or else by an alias that only it has.
+pub(super) fn find(nodes: &[Node], name: &str) -> Result<usize, PlacementError> {
+    if let Some(index) = nodes.iter().position(|node| node.name == name) {
+        return Ok(index);
+    }
+    let has_alias = |node: &Node| {
+        let host = node.endpoint().rsplit_once(':').map(|(host, _)| host);
+        [Some(node.endpoint()), host, node.id.as_deref()].contains(&Some(name))
+    };
+    let matches: Vec<usize> = (0..nodes.len())
+        .filter(|&index| has_alias(&nodes[index]))
+        .collect();
+    match matches[..] {
+        [index] => Ok(index),
+        [] => {
+            let known = list(nodes.iter().map(|node| &node.name));
+            Err(invalid(format!(
+                "no node is named {name:?}; the nodes are: {known}"
+            )))
+        }
+        _ => {
+            let known = list(matches.iter().map(|&index| &nodes[index].name));
+            Err(invalid(format!(
+                "{name:?} matches several nodes; choose one of: {known}"
+            )))
+        }
+    }
+}
+
+/// Joins names for a message, abbreviating a long list.
+pub(super) fn list<'a>(names: impl IntoIterator<Item = &'a String>) -> String {
+    let mut names = names
+        .into_iter()
+        .map(|name| name.escape_debug().to_string());
+    let shown = names
+        .by_ref()
+        .take(LISTED_MAX)
+        .collect::<Vec<_>>()
+        .join(", ");
+    match names.count() {
+        0 => shown,
+        more => format!("{shown} and {more} more"),
+    }
+}

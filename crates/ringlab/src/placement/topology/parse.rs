@@ -1,0 +1,266 @@
+//! Builds a topology from a configuration file, command output or node list.
+
+use std::collections::BTreeSet;
+
+use super::node::list;
+use super::router::{SlotRouter, TokenRouter};
+use super::{Node, Source, Topology};
+use crate::placement::import::{self, ImportError, Imported, NodeList};
+use crate::placement::{Algorithm, CassandraStrategy, PlacementError};
+
+/// What a file does not say, or what overrides it.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct ParseOptions {
+    /// The system, which is otherwise detected.
+    pub system: Option<Source>,
+    /// The pool, upstream, backend or Envoy cluster. Required if several of them hash.
+    pub pool: Option<String>,
+    /// The number of copies. For Cassandra it selects `SimpleStrategy`.
+    pub replicas: Option<usize>,
+    /// The replication factors of Cassandra's `NetworkTopologyStrategy`.
+    pub datacenters: Vec<(String, usize)>,
+    /// The algorithm for a node list. Defaults to Ringlab's ring.
+    pub algorithm: Option<Algorithm>,
+    /// The points per unit of weight, for a node list on Ringlab's ring.
+    pub virtual_nodes: Option<u32>,
+}
+
+/// The choices that a file leaves open. See [`Topology::inspect`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Contents {
+    /// The detected or given system.
+    pub system: Source,
+    /// Each pool's name, with the reason if it cannot be imported.
+    pub pools: Vec<(String, Option<ImportError>)>,
+    /// The Cassandra datacenters.
+    pub datacenters: Vec<String>,
+    /// Whether parsing requires a replication factor.
+    pub needs_replicas: bool,
+}
+
+/// Why a file does not yield a topology.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum TopologyError {
+    /// The text is malformed or uses a setting that cannot be reproduced.
+    #[error(transparent)]
+    Text(#[from] ImportError),
+    /// The nodes cannot be placed.
+    #[error(transparent)]
+    Placement(#[from] PlacementError),
+    /// An option is missing or does not fit the file.
+    #[error("{message}")]
+    Option {
+        /// `"system"`, `"pool"`, `"replicas"` or `"algorithm"`.
+        option: &'static str,
+        /// A description of the problem.
+        message: String,
+    },
+}
+
+fn bad_option(option: &'static str, message: impl Into<String>) -> TopologyError {
+    TopologyError::Option {
+        option,
+        message: message.into(),
+    }
+}
+
+impl Topology {
+    /// Reads a configuration file, command output or node list in UTF-8 or UTF-16.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the text is malformed or truncated, its placement cannot be reproduced exactly, or
+    /// an option is missing or does not apply.
+    pub fn parse(bytes: &[u8], options: &ParseOptions) -> Result<Self, TopologyError> {
+        let (system, imported) = read(bytes, options.system)?;
+        options.check(system)?;
+        match imported {
+            Imported::Nodes(list) => Self::from_list(list, options),
+            Imported::Pools(pools) => {
+                let (name, pool) = choose(pools, options.pool.as_deref())?;
+                let topology = Self::new(
+                    Algorithm::Compatible(pool.system),
+                    pool.nodes.iter().map(Node::from).collect(),
+                )?;
+                Self {
+                    pool: Some(name),
+                    ..topology
+                }
+                .replicated(options.replicas)
+            }
+            Imported::Redis(groups) => {
+                let (mut nodes, mut owners) = (Vec::new(), vec![None; 16_384]);
+                for group in &groups {
+                    let master = group.nodes[0].as_str();
+                    nodes.push(Node::new(master));
+                    nodes.extend(group.nodes[1..].iter().map(|name| Node {
+                        role: super::Role::Replica {
+                            of: master.to_owned(),
+                        },
+                        weight: 0.0,
+                        ..Node::new(name.as_str())
+                    }));
+                    group
+                        .slots
+                        .iter()
+                        .cloned()
+                        .flatten()
+                        .for_each(|slot| owners[usize::from(slot)] = Some(master));
+                }
+                Self::build(nodes, |nodes| SlotRouter::build(nodes, &owners))?
+                    .replicated(options.replicas)
+            }
+            Imported::Cassandra(nodes, listed) => {
+                let strategy = options.strategy(&nodes, listed)?;
+                Ok(Self::build(nodes, |nodes| {
+                    TokenRouter::build(nodes, strategy)
+                })?)
+            }
+        }
+    }
+
+    /// Lists a file's pools and datacenters, so that a user can choose the [`ParseOptions`].
+    ///
+    /// # Errors
+    ///
+    /// Fails if the system is not recognised or the text as a whole is malformed.
+    pub fn inspect(bytes: &[u8], system: Option<Source>) -> Result<Contents, TopologyError> {
+        let (system, imported) = read(bytes, system)?;
+        let mut contents = Contents {
+            system,
+            pools: Vec::new(),
+            datacenters: Vec::new(),
+            needs_replicas: false,
+        };
+        match imported {
+            Imported::Pools(pools) => {
+                contents.pools = pools
+                    .into_iter()
+                    .map(|(name, pool)| (name, pool.err()))
+                    .collect()
+            }
+            Imported::Cassandra(nodes, listed) => {
+                contents.datacenters = datacenters(&nodes).into_iter().cloned().collect();
+                contents.needs_replicas = listed.is_none();
+            }
+            Imported::Redis(_) | Imported::Nodes(_) => {}
+        }
+        Ok(contents)
+    }
+
+    fn from_list(list: NodeList, options: &ParseOptions) -> Result<Self, TopologyError> {
+        let algorithm = options
+            .algorithm
+            .or(list.algorithm)
+            .unwrap_or(Algorithm::Ring);
+        let topology = match (algorithm, options.virtual_nodes.or(list.virtual_nodes)) {
+            (Algorithm::Ring, Some(count)) => Self::with_virtual_nodes(count, list.nodes)?,
+            _ if options.virtual_nodes.is_some() => {
+                return Err(bad_option(
+                    "algorithm",
+                    "only the ring algorithm has virtual nodes",
+                ));
+            }
+            _ => Self::new(algorithm, list.nodes)?,
+        };
+        topology.replicated(options.replicas.or(list.replicas))
+    }
+
+    fn replicated(mut self, replicas: Option<usize>) -> Result<Self, TopologyError> {
+        if let Some(replicas) = replicas {
+            self.set_replicas(replicas)
+                .map_err(|error| bad_option("replicas", error.to_string()))?;
+        }
+        Ok(self)
+    }
+}
+
+impl ParseOptions {
+    /// Rejects options that would have no effect.
+    fn check(&self, system: Source) -> Result<(), TopologyError> {
+        let (option, problem) = match system {
+            Source::Redis | Source::Cassandra | Source::Nodes if self.pool.is_some() => {
+                ("pool", "has no pools")
+            }
+            _ if system != Source::Nodes
+                && (self.algorithm.is_some() || self.virtual_nodes.is_some()) =>
+            {
+                ("algorithm", "defines its own algorithm")
+            }
+            _ if system != Source::Cassandra && !self.datacenters.is_empty() => {
+                ("replicas", "has no datacenters")
+            }
+            _ => return Ok(()),
+        };
+        Err(bad_option(
+            option,
+            format!("this {system} topology {problem}"),
+        ))
+    }
+
+    fn strategy(
+        &self,
+        nodes: &[Node],
+        listed: Option<CassandraStrategy>,
+    ) -> Result<CassandraStrategy, TopologyError> {
+        let known = datacenters(nodes);
+        let problem = match (listed, self.replicas, &self.datacenters[..]) {
+            (Some(listed), None, []) => return Ok(listed),
+            (Some(_), ..) => return Err(bad_option("replicas", "`nodetool describering` already lists the replicas")),
+            (None, Some(factor), []) => return Ok(CassandraStrategy::Simple(factor)),
+            (None, None, []) => "`nodetool ring` omits the keyspace's replication factor: give one in total, or one per datacenter".to_owned(),
+            (None, Some(_), _) => "give a replication factor in total or per datacenter, not both".to_owned(),
+            (None, None, factors) => match factors.iter().find(|(name, _)| !known.contains(name)) {
+                Some((name, _)) => format!("no datacenter is named {name:?}"),
+                None => return Ok(CassandraStrategy::NetworkTopology(factors.iter().cloned().collect())),
+            },
+        };
+        Err(bad_option(
+            "replicas",
+            format!("{problem}; the datacenters are: {}", list(known)),
+        ))
+    }
+}
+
+fn datacenters(nodes: &[Node]) -> BTreeSet<&String> {
+    nodes
+        .iter()
+        .filter_map(|node| node.datacenter.as_ref())
+        .collect()
+}
+
+fn read(bytes: &[u8], system: Option<Source>) -> Result<(Source, Imported), TopologyError> {
+    let text = import::decode(bytes)?;
+    let unknown = || {
+        bad_option(
+            "system",
+            format!(
+                "the format is not recognised: expected one of {}",
+                Source::names()
+            ),
+        )
+    };
+    let system = system
+        .or_else(|| Source::detect(&text))
+        .ok_or_else(unknown)?;
+    Ok((system, import::read(&text, system)?))
+}
+
+fn choose(
+    mut pools: import::Pools,
+    wanted: Option<&str>,
+) -> Result<(String, import::Pool), TopologyError> {
+    let known = list(pools.iter().map(|(name, _)| name));
+    pools.retain(|(name, _)| wanted.is_none_or(|wanted| wanted == name));
+    if pools.len() != 1 {
+        return Err(bad_option(
+            "pool",
+            format!("choose one of the pools: {known}"),
+        ));
+    }
+    let (name, pool) = pools.remove(0);
+    Ok((name, pool?))
+}

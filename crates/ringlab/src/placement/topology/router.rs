@@ -1,0 +1,194 @@
+//! The behaviour that differs between systems: lookups, failover and the effect of edits.
+
+mod cassandra;
+mod client;
+mod envoy;
+mod general;
+mod haproxy;
+mod key;
+mod nginx;
+mod redis;
+mod ring;
+mod table;
+mod twemproxy;
+
+use std::sync::Arc;
+
+pub(crate) use self::cassandra::TokenRouter;
+pub(crate) use self::envoy::{Envoy, EnvoyPolicy};
+pub(crate) use self::haproxy::{Haproxy, HaproxyHash};
+pub(crate) use self::key::{Case, KeyPart};
+pub(crate) use self::nginx::{Nginx, NginxMethod};
+pub(crate) use self::redis::SlotRouter;
+pub(crate) use self::ring::RingRouter;
+pub(crate) use self::twemproxy::Twemproxy;
+
+use super::{Edit, Failover, Layout, Node, WeightRange, invalid};
+use crate::placement::algorithm::VIRTUAL_NODES;
+use crate::placement::system::hashkit::KeyHash;
+use crate::placement::{Algorithm, PlacementError, System};
+use crate::ring::Ring;
+
+pub(crate) type Built = Result<Arc<dyn Router>, PlacementError>;
+
+/// An immutable lookup structure over a node list. Undocumented methods back those of the same name
+/// on [`Topology`](super::Topology).
+///
+/// Lookups may return nodes that are down. `Topology` filters them according to [`Failover`].
+pub(crate) trait Router: Send + Sync {
+    fn name(&self) -> &'static str;
+
+    fn description(&self) -> String {
+        self.name().to_owned()
+    }
+
+    fn algorithm(&self) -> Option<Algorithm> {
+        None
+    }
+
+    fn weights(&self) -> Option<WeightRange> {
+        None
+    }
+
+    fn failover(&self) -> Failover;
+
+    /// Returns the number of copies if the system decides it.
+    fn replicas(&self) -> Option<usize> {
+        None
+    }
+
+    fn owner(&self, key: &[u8]) -> Option<usize>;
+
+    /// Lists distinct nodes in the order in which a client would try them.
+    fn preference(&self, key: &[u8], nodes: &mut [usize]) -> usize;
+
+    /// Lists the nodes that hold copies, owner first.
+    fn copies(&self, key: &[u8], nodes: &mut [usize]) -> usize {
+        self.preference(key, nodes)
+    }
+
+    fn layout(&self) -> Option<Layout>;
+
+    fn position(&self, key: &[u8]) -> Option<u64>;
+
+    fn slots(&self) -> Option<&[Option<u16>]> {
+        None
+    }
+
+    fn ring(&self) -> Option<&Ring> {
+        None
+    }
+
+    /// Builds the router for `nodes`, which are the result of `edits`.
+    fn rebuilt(&self, nodes: &[Node], edits: &[Edit]) -> Built;
+
+    /// Parses a node with the system's syntax and defaults.
+    fn parse_node(&self, description: &str) -> Result<Node, String> {
+        Node::parse(description, 1.0)
+    }
+
+    /// Checks and completes a node that is about to join.
+    fn admit(&self, node: &mut Node, _members: &[Node]) -> Result<(), PlacementError> {
+        if node.tokens.is_empty() {
+            return Ok(());
+        }
+        Err(invalid(format!(
+            "{} does not take tokens: only Cassandra does",
+            self.name()
+        )))
+    }
+
+    /// Describes a side effect of the edit that an operator might not expect.
+    fn warning(&self, _edit: &Edit, _members: &[Node]) -> Option<String> {
+        None
+    }
+
+    /// Fails if ownership is assigned by an operator instead of following from names and weights.
+    fn check_automatic(&self) -> Result<(), PlacementError> {
+        Ok(())
+    }
+}
+
+/// A proxy's placement settings, as read from its configuration.
+#[derive(Clone)]
+pub(crate) enum Proxy {
+    Twemproxy(Twemproxy),
+    Nginx(Nginx),
+    Haproxy(Haproxy),
+    Envoy(Envoy),
+}
+
+impl Proxy {
+    pub(super) fn build(&self, nodes: &[Node]) -> Built {
+        match self {
+            Self::Twemproxy(settings) => settings.build(nodes),
+            Self::Nginx(settings) => settings.build(nodes),
+            Self::Haproxy(settings) => settings.build(nodes),
+            Self::Envoy(settings) => settings.build(nodes),
+        }
+    }
+
+    /// Returns the system that places keys in the same way, if there is one.
+    pub(crate) fn system(&self) -> Option<System> {
+        match self {
+            Self::Twemproxy(settings) => settings.system(),
+            Self::Nginx(settings) => settings.system(),
+            Self::Haproxy(settings) => settings.system(),
+            Self::Envoy(settings) => settings.system(),
+        }
+    }
+}
+
+pub(super) fn for_algorithm(algorithm: Algorithm, nodes: &[Node]) -> Built {
+    let system = match algorithm {
+        Algorithm::Ring => return RingRouter::build(VIRTUAL_NODES, nodes),
+        Algorithm::Compatible(system) => system,
+        _ => return general::build(algorithm, nodes),
+    };
+    let haproxy = |hash, avalanche| Haproxy {
+        hash,
+        avalanche,
+        is_consistent: true,
+        ..Haproxy::default()
+    };
+    match system {
+        System::Twemproxy => Twemproxy::new(KeyHash::DEFAULT).build(nodes),
+        System::TwemproxyMd5 => Twemproxy::new(KeyHash::MD5).build(nodes),
+        System::Nginx => Nginx::default().build(nodes),
+        System::Haproxy => haproxy(HaproxyHash::Sdbm, true).build(nodes),
+        System::HaproxyDjb2 => haproxy(HaproxyHash::Djb2, false).build(nodes),
+        System::HaproxyDjb2Avalanche => haproxy(HaproxyHash::Djb2, true).build(nodes),
+        System::EnvoyRingHash { minimum } => Envoy::new(EnvoyPolicy::ring(minimum)).build(nodes),
+        System::EnvoyMaglev { size } => Envoy::new(EnvoyPolicy::Maglev(size)).build(nodes),
+        _ => client::build(system, nodes),
+    }
+}
+
+/// Copies as many `nodes` as fit into `buffer` and returns the count.
+#[inline]
+pub(super) fn fill(buffer: &mut [usize], nodes: impl IntoIterator<Item = usize>) -> usize {
+    let mut count = 0;
+    for (entry, node) in buffer.iter_mut().zip(nodes) {
+        *entry = node;
+        count += 1;
+    }
+    count
+}
+
+/// Returns the indices of the nodes that pass `test`.
+fn select(nodes: &[Node], test: impl Fn(&Node) -> bool) -> Vec<usize> {
+    (0..nodes.len())
+        .filter(|&index| test(&nodes[index]))
+        .collect()
+}
+
+/// Rejects backups and replicas, for systems that have neither.
+fn require_active(algorithm: &'static str, nodes: &[Node]) -> Result<(), PlacementError> {
+    if nodes.iter().all(|node| node.role == super::Role::Active) {
+        return Ok(());
+    }
+    Err(PlacementError::Unable {
+        algorithm,
+        what: "have backup or replica nodes",
+    })
+}

@@ -1,0 +1,263 @@
+//! A Cassandra keyspace under `Murmur3Partitioner` or `RandomPartitioner`.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use md5::{Digest, Md5};
+
+use super::super::node::list;
+use super::super::{Edit, Failover, Layout, Node, invalid};
+use super::{Built, Router, fill, require_active};
+use crate::placement::cassandra::{FIXED_TOPOLOGY, unsigned};
+use crate::placement::{
+    Cassandra, CassandraNode, CassandraStrategy, PlacementError, cassandra_token,
+};
+
+#[derive(Clone, Copy, Debug)]
+enum Partitioner {
+    Murmur3,
+    Random,
+}
+
+impl Partitioner {
+    #[inline]
+    fn token(self, key: &[u8]) -> i128 {
+        match self {
+            Self::Murmur3 => cassandra_token(key).into(),
+            Self::Random => i128::from_be_bytes(Md5::digest(key).into()).saturating_abs(),
+        }
+    }
+
+    fn accepts(self, token: i128) -> bool {
+        match self {
+            Self::Murmur3 => i64::try_from(token).is_ok(),
+            Self::Random => token >= 0,
+        }
+    }
+
+    const fn position(self, token: i128) -> u64 {
+        match self {
+            Self::Murmur3 => unsigned(token as i64),
+            Self::Random => (token >> 63) as u64,
+        }
+    }
+}
+
+pub(crate) struct TokenRouter {
+    partitioner: Partitioner,
+    strategy: CassandraStrategy,
+    /// All tokens in ascending order.
+    tokens: Vec<i128>,
+    /// The owner of the range that ends at each token.
+    owners: Vec<Option<usize>>,
+    /// Replicas depend only on the order of the tokens, so this holds their ranks, which fit in 64
+    /// bits under either partitioner.
+    ranked: Cassandra,
+    most_replicas: usize,
+}
+
+impl TokenRouter {
+    /// Builds the ring, inferring the partitioner from the size of the tokens.
+    pub(crate) fn build(nodes: &[Node], strategy: CassandraStrategy) -> Built {
+        let mut tokens = nodes.iter().flat_map(|node| &node.tokens);
+        let is_random = tokens.any(|&token| token > u64::MAX.into());
+        let partitioner = if is_random {
+            Partitioner::Random
+        } else {
+            Partitioner::Murmur3
+        };
+        Self::with_partitioner(nodes, strategy, partitioner)
+    }
+
+    fn with_partitioner(
+        nodes: &[Node],
+        strategy: CassandraStrategy,
+        partitioner: Partitioner,
+    ) -> Built {
+        require_active("Cassandra", nodes)?;
+        let tokens = sorted_tokens(nodes, partitioner)?;
+        let rank = |token: &i128| tokens.partition_point(|other| other < token) as i64;
+        let mut ranked = Vec::new();
+        for node in nodes {
+            ranked.push(CassandraNode {
+                name: node.name.parse()?,
+                datacenter: node.datacenter.clone().unwrap_or_default(),
+                rack: node.zone.clone().unwrap_or_default(),
+                tokens: node.tokens.iter().map(rank).collect(),
+            });
+        }
+        let ranked = Cassandra::new(&ranked, &strategy)?;
+        let counts = (0..tokens.len()).map(|range| ranked.replicas_at(range).len());
+        Ok(Arc::new(Self {
+            partitioner,
+            strategy,
+            most_replicas: counts.fold(1, usize::max),
+            owners: (0..tokens.len())
+                .map(|range| ranked.range_owner_at(range))
+                .collect(),
+            tokens,
+            ranked,
+        }))
+    }
+
+    #[inline]
+    fn range(&self, key: &[u8]) -> usize {
+        let token = self.partitioner.token(key);
+        self.tokens.partition_point(|&end| end < token) % self.tokens.len()
+    }
+
+    fn replicas_at(&self, range: usize) -> impl Iterator<Item = usize> {
+        self.ranked
+            .replicas_at(range)
+            .iter()
+            .map(|&node| node.into())
+    }
+}
+
+fn sorted_tokens(nodes: &[Node], partitioner: Partitioner) -> Result<Vec<i128>, PlacementError> {
+    let mut tokens = BTreeSet::new();
+    for Node {
+        name, tokens: own, ..
+    } in nodes
+    {
+        for &token in own {
+            if !partitioner.accepts(token) {
+                return Err(invalid(format!(
+                    "token {token} of {name} is out of range for {partitioner:?}Partitioner"
+                )));
+            }
+            if !tokens.insert(token) {
+                return Err(invalid(format!(
+                    "token {token} of {name} is already in the ring"
+                )));
+            }
+        }
+    }
+    if tokens.is_empty() {
+        return Err(invalid("a Cassandra ring needs at least one node"));
+    }
+    Ok(tokens.into_iter().collect())
+}
+
+/// Returns the value that all members share for an attribute that a new node omits.
+fn shared<'a>(
+    attribute: &str,
+    values: impl Iterator<Item = &'a Option<String>>,
+) -> Result<Option<String>, PlacementError> {
+    let values: BTreeSet<&String> = values.flatten().collect();
+    if values.len() > 1 {
+        return Err(invalid(format!(
+            "the new node needs {attribute}=NAME; the ring has: {}",
+            list(values)
+        )));
+    }
+    Ok(values.into_iter().next().cloned())
+}
+
+impl Router for TokenRouter {
+    fn name(&self) -> &'static str {
+        "cassandra"
+    }
+
+    fn description(&self) -> String {
+        let strategy = match &self.strategy {
+            CassandraStrategy::Simple(factor) => format!("SimpleStrategy {factor}"),
+            CassandraStrategy::NetworkTopology(factors) => {
+                let factors: Vec<_> = factors
+                    .iter()
+                    .map(|(name, factor)| format!("{name}={factor}"))
+                    .collect();
+                format!("NetworkTopologyStrategy {}", factors.join(" "))
+            }
+            CassandraStrategy::Listed(_) => "replicas as listed".to_owned(),
+        };
+        format!("Cassandra ({:?}Partitioner, {strategy})", self.partitioner)
+    }
+
+    fn failover(&self) -> Failover {
+        Failover::Replicas
+    }
+
+    fn replicas(&self) -> Option<usize> {
+        Some(self.most_replicas)
+    }
+
+    fn owner(&self, key: &[u8]) -> Option<usize> {
+        self.owners[self.range(key)]
+    }
+
+    fn preference(&self, key: &[u8], nodes: &mut [usize]) -> usize {
+        fill(nodes, self.replicas_at(self.range(key)))
+    }
+
+    fn copies(&self, key: &[u8], nodes: &mut [usize]) -> usize {
+        let range = self.range(key);
+        let owner = self.owners[range];
+        let others = self.replicas_at(range).filter(|&node| Some(node) != owner);
+        fill(nodes, owner.into_iter().chain(others))
+    }
+
+    fn layout(&self) -> Option<Layout> {
+        let position = |&token: &i128| self.partitioner.position(token);
+        Some(Layout::ring(self.tokens.iter().map(position), |end| {
+            let range = self.tokens.partition_point(|token| position(token) < end);
+            self.owners[range % self.tokens.len()]
+        }))
+    }
+
+    fn position(&self, key: &[u8]) -> Option<u64> {
+        Some(self.partitioner.position(self.partitioner.token(key)))
+    }
+
+    fn rebuilt(&self, nodes: &[Node], edits: &[Edit]) -> Built {
+        let is_listed = matches!(self.strategy, CassandraStrategy::Listed(_));
+        for edit in edits {
+            let what = match edit {
+                Edit::Reweight(..) => "reweight a node: its tokens decide its share",
+                Edit::Add(_) | Edit::Remove(_) if is_listed => {
+                    "be changed from `nodetool describering`, which omits the replication strategy: \
+                     use `nodetool ring`"
+                }
+                _ => continue,
+            };
+            return Err(PlacementError::Unable {
+                algorithm: "Cassandra",
+                what,
+            });
+        }
+        Self::with_partitioner(nodes, self.strategy.clone(), self.partitioner)
+    }
+
+    fn admit(&self, node: &mut Node, members: &[Node]) -> Result<(), PlacementError> {
+        if node.tokens.is_empty() {
+            return Err(invalid(format!(
+                "{:?} needs its tokens: add tokens=T1,T2,... or compare with a second ring",
+                node.name
+            )));
+        }
+        node.weight = node.tokens.len() as f64;
+        if !matches!(self.strategy, CassandraStrategy::NetworkTopology(_)) {
+            return Ok(());
+        }
+        if node.datacenter.is_none() {
+            node.datacenter = shared("dc", members.iter().map(|member| &member.datacenter))?;
+        }
+        let local = || {
+            members
+                .iter()
+                .filter(|member| member.datacenter == node.datacenter)
+        };
+        if local().next().is_none() {
+            let name = node.datacenter.as_deref().unwrap_or_default();
+            return Err(invalid(format!("the ring has no datacenter {name:?}")));
+        }
+        if node.zone.is_none() {
+            node.zone = shared("rack", local().map(|member| &member.zone))?;
+        }
+        Ok(())
+    }
+
+    fn check_automatic(&self) -> Result<(), PlacementError> {
+        Err(FIXED_TOPOLOGY)
+    }
+}

@@ -1,0 +1,138 @@
+//! The general-purpose algorithms other than the ring. Some depend on the order of past changes,
+//! so edits are replayed on a copy instead of building afresh.
+
+use std::sync::Arc;
+
+use super::super::layout::entry_position;
+use super::super::{Edit, Failover, Layout, LayoutKind, Node, WeightRange};
+use super::{Built, Router, require_active};
+use crate::placement::algorithm::PARTITIONS;
+use crate::placement::{Algorithm, Maglev, Partitions, Placement};
+use crate::ring::WEIGHT_MAX;
+use crate::ring::hash::token;
+
+#[derive(Clone)]
+struct General {
+    algorithm: Algorithm,
+    state: State,
+}
+
+/// The algorithms with a table keep their type, so that the table can be drawn.
+#[derive(Clone)]
+enum State {
+    Partitions(Partitions),
+    Maglev(Maglev),
+    Other(Box<dyn Placement>),
+}
+
+pub(super) fn build(algorithm: Algorithm, nodes: &[Node]) -> Built {
+    require_active(algorithm.name(), nodes)?;
+    let nodes = nodes
+        .iter()
+        .map(Node::weighted)
+        .collect::<Result<Vec<_>, _>>()?;
+    let state = match algorithm {
+        Algorithm::Partitions => State::Partitions(Partitions::new(PARTITIONS, nodes)?),
+        Algorithm::Maglev => State::Maglev(Maglev::new(nodes)?),
+        _ => State::Other(algorithm.place(nodes)?),
+    };
+    Ok(Arc::new(General { algorithm, state }))
+}
+
+impl General {
+    fn placement(&self) -> &dyn Placement {
+        match &self.state {
+            State::Partitions(partitions) => partitions,
+            State::Maglev(maglev) => maglev,
+            State::Other(other) => other.as_ref(),
+        }
+    }
+
+    fn placement_mut(&mut self) -> &mut dyn Placement {
+        match &mut self.state {
+            State::Partitions(partitions) => partitions,
+            State::Maglev(maglev) => maglev,
+            State::Other(other) => other.as_mut(),
+        }
+    }
+
+    fn table(&self) -> Option<&[u16]> {
+        match &self.state {
+            State::Partitions(partitions) => Some(partitions.owners()),
+            State::Maglev(maglev) => Some(maglev.table().owners()),
+            State::Other(_) => None,
+        }
+    }
+}
+
+impl Router for General {
+    fn name(&self) -> &'static str {
+        self.algorithm.name()
+    }
+
+    fn algorithm(&self) -> Option<Algorithm> {
+        Some(self.algorithm)
+    }
+
+    fn weights(&self) -> Option<WeightRange> {
+        match self.algorithm {
+            Algorithm::BoundedLoads { .. } => Some(WeightRange::whole_up_to(WEIGHT_MAX)),
+            Algorithm::Partitions
+            | Algorithm::Rendezvous
+            | Algorithm::Maglev
+            | Algorithm::MultiProbe => Some(WeightRange::WHOLE),
+            _ => None,
+        }
+    }
+
+    fn failover(&self) -> Failover {
+        Failover::NextNode
+    }
+
+    fn owner(&self, key: &[u8]) -> Option<usize> {
+        self.placement().primary(key)
+    }
+
+    fn preference(&self, key: &[u8], nodes: &mut [usize]) -> usize {
+        self.placement().first(key, nodes)
+    }
+
+    fn layout(&self) -> Option<Layout> {
+        let kind = LayoutKind::Buckets;
+        if self.algorithm == Algorithm::Modulo {
+            return Some(Layout::table(kind, self.placement().nodes().len(), Some));
+        }
+        let owners = self.table()?;
+        Some(Layout::table(kind, owners.len(), |entry| {
+            Some(owners[entry].into())
+        }))
+    }
+
+    fn position(&self, key: &[u8]) -> Option<u64> {
+        if self.algorithm == Algorithm::Modulo {
+            return Some(entry_position(
+                self.owner(key)?,
+                self.placement().nodes().len(),
+            ));
+        }
+        self.table().map(|_| token(key).0)
+    }
+
+    fn rebuilt(&self, nodes: &[Node], edits: &[Edit]) -> Built {
+        require_active(self.name(), nodes)?;
+        let mut changed = self.clone();
+        let placement = changed.placement_mut();
+        for edit in edits {
+            match edit {
+                Edit::Add(node) => placement.add(node.weighted()?)?,
+                Edit::Remove(name) => placement.remove(name)?,
+                Edit::Reweight(name, weight) => {
+                    let node = Node::new(name).with_weight(*weight).weighted()?;
+                    placement.reweight(name, node.weight)?;
+                }
+                _ => {}
+            }
+        }
+        Ok(Arc::new(changed))
+    }
+}
