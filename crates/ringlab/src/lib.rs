@@ -11,6 +11,7 @@
 //! | work with tokens, ranges and data movement | [`ring`] |
 //! | measure how millions of keys distribute | [`keyspace`] |
 //! | use another algorithm, or reproduce nginx, Redis or Cassandra | [`placement`] |
+//! | predict what a change or an outage does | [`plan`] |
 //! | run the store: client, coordinator and replicas | [`store`] |
 
 #![doc(test(attr(deny(deprecated))))]
@@ -18,6 +19,7 @@
 pub mod ring;
 pub mod keyspace;
 pub mod placement;
+pub mod plan;
 pub mod store;
 pub mod codec;
 pub mod sorted;

@@ -18,6 +18,7 @@ const CRATES: &[(&str, &[&str])] = &[
             "ring",
             "keyspace",
             "placement",
+            "plan",
             "store::model",
             "store::storage",
             "store::protocol",

@@ -1,0 +1,51 @@
+//! Answers "what happens if I change my cluster?" for any [`Topology`](crate::placement::Topology).
+//!
+//! [`plan`], [`balance`], [`failures`] and [`compare`] each return an [`Analysis`], which takes a
+//! stream of keys in bounded memory. Every result is plain data, and renders as text, CSV or
+//! Markdown through [`Report`].
+//!
+//! ```
+//! use ringlab::placement::Algorithm;
+//! use ringlab::placement::topology::{Edit, Node, Topology};
+//! use ringlab::plan::{self, Change, Options};
+//!
+//! let topology = Topology::new(Algorithm::Ring, vec![Node::new("a"), Node::new("b")])?;
+//! let change = Change::Edits(vec![Edit::Add(Node::new("c"))]);
+//! let mut analysis = plan::plan(&topology, &change, &Options::default())?;
+//! for user in 0..1_000 {
+//!     analysis.push(format!("user:{user}").as_bytes(), 1, Some(200))?;
+//! }
+//! let plan = analysis.finish()?;
+//! assert!(plan.transfers.iter().all(|transfer| transfer.to == "c"));
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+
+mod options;
+mod analysis;
+mod change;
+mod diff;
+mod slots;
+mod locate;
+mod movement;
+mod migration;
+mod balance;
+mod failures;
+mod compare;
+mod document;
+pub mod format;
+
+#[cfg(test)]
+mod tests;
+
+pub use self::analysis::{Analysis, HotKey, Input, Step};
+pub use self::balance::{Balance, WeightChange, balance};
+pub use self::change::Change;
+pub use self::compare::{Comparison, Contender, CurvePoint, compare};
+pub use self::diff::{NodeLoad, Transfer};
+pub use self::document::{Cell, Document, Report, Table};
+pub use self::failures::{Failures, Heir, Outage, failures};
+pub use self::locate::{Location, Locations, locate};
+pub use self::migration::{KeyMove, Migration, MoveFormat};
+pub use self::movement::{Plan, plan};
+pub use self::options::{Measure, Options, PlanError};
+pub use self::slots::SlotMove;

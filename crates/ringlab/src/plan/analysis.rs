@@ -1,0 +1,283 @@
+//! Feeds keys to an analysis, then runs it in steps.
+
+mod distinct;
+mod heavy;
+mod sample;
+mod table;
+
+use std::fmt;
+use std::sync::Arc;
+
+pub(super) use self::distinct::{Distinct, Seen};
+use self::heavy::HeavyKeys;
+use self::sample::Sampler;
+pub(super) use self::table::Row;
+use super::options::invalid;
+use super::{Location, Measure, Options, PlanError, format};
+use crate::keyspace::{KEY_BYTES_MAX, KeyError, Keyspace, LOAD_MAX, Load};
+use crate::placement::topology::{Node, Topology};
+use crate::ring::hash::token;
+
+/// The keys handled in one step, where the work can be divided.
+pub(super) const STEP_KEYS: usize = 8_192;
+
+/// An analysis that produces an `R`. [`push`](Self::push) the keys, then call
+/// [`finish`](Self::finish), or [`step`](Self::step) to show progress and allow cancelling.
+pub struct Analysis<R> {
+    task: Box<dyn Task<R>>,
+    context: Context,
+    /// `None` once the input has ended.
+    collectors: Option<Collectors>,
+    /// A keyspace and its next row.
+    source: Option<(Arc<Keyspace>, u32)>,
+}
+
+/// The result of one step.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Step<R> {
+    /// The share of the work that is done, from 0 to 1.
+    Working(f64),
+    /// The result.
+    Done(R),
+}
+
+/// The keys that an analysis read.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
+#[non_exhaustive]
+pub struct Input {
+    /// The number of rows, including repeats.
+    pub rows: u64,
+    /// The distinct keys, with their requests and bytes.
+    pub total: Load,
+    /// Rows counted as new keys unchecked, because [`Options::tracked_keys`] was reached.
+    pub unchecked_rows: u64,
+    /// The size of the sample, if some figures are estimated from one.
+    pub sampled_keys: Option<u64>,
+}
+
+/// A key with an above-average load.
+#[derive(Clone, Debug, PartialEq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
+#[non_exhaustive]
+pub struct HotKey {
+    /// The key, in printable form.
+    pub key: String,
+    /// The node that serves it today.
+    pub owner: Option<String>,
+    /// Its load.
+    pub load: Load,
+    /// If false, `load` is a lower bound: the key's first rows came before it stood out.
+    pub is_exact: bool,
+}
+
+/// The part of an analysis that is specific to its kind.
+pub(super) trait Task<R>: Send {
+    /// Whether [`Context::sample`] must be filled.
+    fn needs_sample(&self) -> bool;
+
+    /// Counts a row. `load.keys` is 0 if the key came before.
+    fn count(&mut self, topology: &Topology, key: &[u8], load: Load);
+
+    fn step(&mut self, context: &Context) -> Result<Step<R>, PlanError>;
+}
+
+/// Everything that a task knows once the input has ended.
+pub(super) struct Context {
+    pub(super) topology: Topology,
+    pub(super) options: Options,
+    pub(super) input: Input,
+    /// Heaviest first: by bytes if that is the measure, and otherwise by requests.
+    pub(super) hot_keys: Vec<HotKey>,
+    /// All keys, or a sample whose loads are scaled up to stand for them, in random order.
+    pub(super) sample: Vec<Row>,
+}
+
+struct Collectors {
+    distinct: Distinct,
+    heavy: HeavyKeys,
+    sampler: Option<Sampler>,
+}
+
+impl<R> Analysis<R> {
+    pub(super) fn new(topology: &Topology, options: &Options, task: impl Task<R> + 'static) -> Result<Self, PlanError> {
+        options.check()?;
+        check_serving(topology)?;
+        Ok(Self {
+            collectors: Some(Collectors {
+                distinct: Distinct::new(options.tracked_keys),
+                heavy: HeavyKeys::new(heat(options.measure())),
+                sampler: task.needs_sample().then(|| Sampler::new(options.sample_keys)),
+            }),
+            task: Box::new(task),
+            context: Context {
+                topology: topology.clone(),
+                options: options.clone(),
+                input: Input::default(),
+                hot_keys: Vec::new(),
+                sample: Vec::new(),
+            },
+            source: None,
+        })
+    }
+
+    /// Reads `keyspace` during the first steps. Its loads count as given, except that if it has no
+    /// size for a key, the key and its placeholder value stand in.
+    #[must_use]
+    pub fn with_keyspace(self, keyspace: Arc<Keyspace>) -> Self {
+        Self { source: Some((keyspace, 0)), ..self }
+    }
+
+    /// Adds a row. A repeated key counts once, and its requests and bytes are summed.
+    ///
+    /// # Errors
+    ///
+    /// Fails, without counting the row, if the key is empty or too long or a total would overflow.
+    ///
+    /// # Panics
+    ///
+    /// Panics if called after [`step`](Self::step).
+    pub fn push(&mut self, key: &[u8], requests: u64, bytes: Option<u64>) -> Result<(), KeyError> {
+        let Context { topology, options, input, .. } = &mut self.context;
+        let collectors = self.collectors.as_mut().expect("keys come before the first step");
+        let size = bytes.or(options.default_bytes).unwrap_or(0);
+        if key.is_empty() {
+            return Err(KeyError::Empty);
+        } else if key.len() > KEY_BYTES_MAX {
+            return Err(KeyError::TooLong { bytes: key.len() as u64 });
+        } else if requests > LOAD_MAX - input.total.requests || size > LOAD_MAX - input.total.bytes {
+            return Err(KeyError::TooMuchLoad { limit: LOAD_MAX });
+        }
+        let hash = token(key).0;
+        let seen = collectors.distinct.insert(hash);
+        let load = match seen {
+            Seen::Before => Load { keys: 0, requests, bytes: bytes.unwrap_or(0) },
+            Seen::Never | Seen::Unknown => Load { keys: 1, requests, bytes: size },
+        };
+        input.rows += 1;
+        input.unchecked_rows += u64::from(seen == Seen::Unknown);
+        input.total += load;
+        collectors.heavy.add(key, hash, load, seen);
+        if let Some(sampler) = &mut collectors.sampler {
+            sampler.add(key, hash, load);
+        }
+        self.task.count(topology, key, load);
+        Ok(())
+    }
+
+    /// Does a part of the work.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the keys do not suit the options, or the system refuses a proposed change.
+    pub fn step(&mut self) -> Result<Step<R>, PlanError> {
+        if let Some(done) = self.read_source()? {
+            return Ok(Step::Working(done / 2.0));
+        }
+        if let Some(collectors) = self.collectors.take() {
+            self.context.complete(collectors);
+        }
+        let (by, total) = (self.context.options.measure(), self.context.input.total);
+        if total.keys > 0 && by.of(total) == 0 {
+            return Err(invalid("by", format!("the input gives no {by}; measure keys instead")));
+        }
+        Ok(match self.task.step(&self.context)? {
+            Step::Working(done) if self.source.is_some() => Step::Working(done.midpoint(1.0)),
+            step => step,
+        })
+    }
+
+    /// Does all the remaining work.
+    ///
+    /// # Errors
+    ///
+    /// See [`step`](Self::step).
+    pub fn finish(mut self) -> Result<R, PlanError> {
+        loop {
+            if let Step::Done(result) = self.step()? {
+                return Ok(result);
+            }
+        }
+    }
+
+    /// Pushes some rows of the keyspace, if any are left, and returns the share read so far.
+    fn read_source(&mut self) -> Result<Option<f64>, KeyError> {
+        let Some((keys, start)) = self.source.take_if(|(keys, next)| *next < keys.len()) else {
+            return Ok(None);
+        };
+        let end = keys.len().min(start.saturating_add(STEP_KEYS as u32));
+        for row in start..end {
+            let load = keys.load_of(row);
+            self.push(keys.key(row), load.requests, Some(load.bytes))?;
+        }
+        let done = f64::from(end) / f64::from(keys.len());
+        self.source = Some((keys, end));
+        Ok(Some(done))
+    }
+}
+
+impl<R> fmt::Debug for Analysis<R> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Analysis").field(&self.context.input).finish()
+    }
+}
+
+impl Context {
+    fn complete(&mut self, Collectors { heavy, sampler, .. }: Collectors) {
+        let heavy = heavy.finish(self.input.total);
+        let describe = |row: &Row| {
+            let Location { key, owners, .. } = Location::new(&self.topology, &row.key);
+            HotKey { key, owner: owners.into_iter().next(), load: row.load, is_exact: row.missed == 0 }
+        };
+        self.hot_keys = heavy.iter().take(self.options.hot_keys).map(describe).collect();
+        if let Some(sampler) = sampler {
+            let is_complete = sampler.is_complete();
+            self.sample = sampler.finish(heavy);
+            self.input.sampled_keys = (!is_complete).then_some(self.sample.len() as u64);
+        }
+    }
+
+    pub(super) fn require_keys(&self) -> Result<(), PlanError> {
+        if self.input.rows == 0 { Err(PlanError::NoKeys) } else { Ok(()) }
+    }
+
+    /// Returns the caveats of the input and of `topologies`.
+    pub(super) fn notes(&self, topologies: &[&Topology]) -> Vec<String> {
+        let Input { rows, total, unchecked_rows, sampled_keys } = self.input;
+        let mut notes = Vec::new();
+        for warning in topologies.iter().flat_map(|topology| topology.warnings()) {
+            if !notes.contains(warning) {
+                notes.push(warning.clone());
+            }
+        }
+        if rows > total.keys {
+            notes.push(format!(
+                "{} repeated a key. Each key counts once, with its requests and bytes summed.",
+                format::plural(rows - total.keys, "row")
+            ));
+        }
+        if unchecked_rows > 0 {
+            notes.push(format!(
+                "Repeats are recognized for the first {} keys. After those, {} counted as new keys \
+                 unchecked; if they contain repeats, key counts are too high.",
+                format::count(self.options.tracked_keys as u64),
+                format::plural(unchecked_rows, "row")
+            ));
+        }
+        notes.extend(sampled_keys.map(|keys| {
+            format!("Loads are estimated from {} keys, including the hottest.", format::count(keys))
+        }));
+        notes
+    }
+}
+
+/// Returns the measure by which a single key can be hot.
+pub(super) fn heat(by: Measure) -> Measure {
+    if by == Measure::Keys { Measure::Requests } else { by }
+}
+
+pub(super) fn check_serving(topology: &Topology) -> Result<(), PlanError> {
+    if topology.nodes().iter().any(Node::is_serving) { Ok(()) } else { Err(PlanError::NoNodes) }
+}

@@ -1,0 +1,81 @@
+//! The change to plan for.
+
+use super::analysis::check_serving;
+use super::{PlanError, SlotMove};
+use crate::placement::topology::{Edit, Role, Topology};
+
+/// A change to a topology. The default changes nothing.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum Change {
+    /// Edits that are made at once.
+    Edits(Vec<Edit>),
+    /// A move to another topology, which may belong to another system.
+    To(Box<Topology>),
+}
+
+impl Default for Change {
+    fn default() -> Self {
+        Self::Edits(Vec::new())
+    }
+}
+
+impl Change {
+    /// Returns whether there are no edits.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        matches!(self, Self::Edits(edits) if edits.is_empty())
+    }
+
+    /// Returns whether the planner has to choose Redis slots. If so, the new topology is known only
+    /// after all keys have been read.
+    #[must_use]
+    pub fn needs_slot_moves(&self, before: &Topology) -> bool {
+        let changes_shares = |edit: &Edit| match edit {
+            Edit::Add(node) => node.role == Role::Active,
+            Edit::Remove(name) | Edit::Reweight(name, _) => {
+                before.find(name).is_ok_and(|node| before.nodes()[node].role == Role::Active)
+            }
+            _ => false,
+        };
+        before.slots().is_some()
+            && self.edits().iter().any(changes_shares)
+            && !self.edits().iter().any(|edit| matches!(edit, Edit::MoveSlots { .. }))
+    }
+
+    /// Returns the topology after the change and the `slot_moves` of its plan.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the system cannot make the change, or no node would serve keys.
+    pub fn apply(&self, before: &Topology, slot_moves: &[SlotMove]) -> Result<Topology, PlanError> {
+        let after = match self {
+            Self::To(after) => Topology::clone(after),
+            Self::Edits(edits) => {
+                let moves = slot_moves.iter().flat_map(SlotMove::edits);
+                let mut after = before.clone();
+                after.apply(&edits.iter().cloned().chain(moves).collect::<Vec<_>>())?;
+                after
+            }
+        };
+        check_serving(&after)?;
+        Ok(after)
+    }
+
+    /// Returns a Redis Cluster before any slot moves: new masters are empty, and those that leave
+    /// have weight 0.
+    pub(super) fn stage(&self, before: &Topology) -> Result<Topology, PlanError> {
+        let edits = self.edits().iter().cloned().map(|edit| match edit {
+            Edit::Remove(name) => Edit::Reweight(name, 0.0),
+            other => other,
+        });
+        Self::Edits(edits.collect()).apply(before, &[])
+    }
+
+    fn edits(&self) -> &[Edit] {
+        match self {
+            Self::Edits(edits) => edits,
+            Self::To(_) => &[],
+        }
+    }
+}

@@ -1,0 +1,127 @@
+//! Places the same keys, through the same change, under each algorithm. Only primaries count.
+
+mod curve;
+mod report;
+mod trial;
+
+use self::curve::Curve;
+pub use self::report::{Comparison, Contender, CurvePoint};
+use self::trial::{Trial, members};
+use super::analysis::{Context, Task};
+use super::diff::Tally;
+use super::options::invalid;
+use super::slots::SlotLoads;
+use super::{Analysis, Change, Options, PlanError, Step, diff};
+use crate::keyspace::Load;
+use crate::placement::Algorithm;
+use crate::placement::topology::{Edit, Node, Topology};
+
+/// Compares the topology's own placement with other algorithms on the same nodes. With no edits,
+/// the change is to add one node.
+///
+/// # Errors
+///
+/// Fails if an option is invalid, or the system cannot make the change.
+pub fn compare(topology: &Topology, change: &Change, options: &Options) -> Result<Analysis<Comparison>, PlanError> {
+    let parse = |name: &String| name.parse::<Algorithm>().map_err(|error| invalid("algorithms", error.to_string()));
+    let algorithms = match options.algorithms.as_slice() {
+        [] => Algorithm::OWN.to_vec(),
+        names => names.iter().map(parse).collect::<Result<_, _>>()?,
+    };
+    let is_example = change.is_empty();
+    let change = if is_example { Change::Edits(vec![Edit::Add(example_node(topology)?)]) } else { change.clone() };
+    let slots = change.needs_slot_moves(topology).then(SlotLoads::new);
+    let after = if slots.is_some() { change.stage(topology)? } else { change.apply(topology, &[])? };
+    let task = Comparing { change, is_example, after, slots, algorithms, trial: None, contenders: Vec::new(), curve: None };
+    Analysis::new(topology, options, task)
+}
+
+/// Returns a new node like the first that serves keys. In Cassandra it gets random tokens.
+fn example_node(topology: &Topology) -> Result<Node, PlanError> {
+    let model = topology.nodes().iter().find(|node| node.is_serving()).ok_or(PlanError::NoNodes)?;
+    let mut names = (1..).map(|port| format!("new-node:{port}"));
+    let name = names.find(|name| topology.find(name).is_err()).unwrap_or_default();
+    let tokens = || topology.nodes().iter().flat_map(|node| &node.tokens);
+    let is_wide = tokens().any(|&token| i64::try_from(token).is_err());
+    let token = |index: usize| {
+        let random = seahash::hash(format!("{name}#{index}").as_bytes());
+        if is_wide { i128::from(random) << 63 } else { i128::from(random.cast_signed()) }
+    };
+    Ok(Node { tokens: (0..model.tokens.len()).map(token).collect(), name, address: None, id: None, ..model.clone() })
+}
+
+struct Comparing {
+    change: Change,
+    is_example: bool,
+    after: Topology,
+    /// Present until the slot moves of a Redis Cluster have been chosen.
+    slots: Option<SlotLoads>,
+    algorithms: Vec<Algorithm>,
+    trial: Option<Trial>,
+    /// The topology's own placement, then one for each algorithm.
+    contenders: Vec<Contender>,
+    curve: Option<Curve>,
+}
+
+impl Task<Comparison> for Comparing {
+    fn needs_sample(&self) -> bool {
+        true
+    }
+
+    fn count(&mut self, _: &Topology, key: &[u8], load: Load) {
+        if let Some(slots) = &mut self.slots {
+            slots.add(key, load);
+        }
+    }
+
+    fn step(&mut self, context: &Context) -> Result<Step<Comparison>, PlanError> {
+        context.require_keys()?;
+        let before = &context.topology;
+        if let Some(slots) = self.slots.take() {
+            let moves = slots.propose(&self.after, context.options.measure(), 1.0);
+            self.after = self.change.apply(before, &moves)?;
+        }
+        if let Some(trial) = &mut self.trial {
+            if let Some(contender) = trial.step(context) {
+                self.contenders.push(contender);
+                self.trial = None;
+            }
+        } else if self.contenders.is_empty() {
+            self.trial = Some(Trial::current(before, &self.after));
+        } else if let Some(&algorithm) = self.algorithms.get(self.contenders.len() - 1) {
+            match Trial::of(algorithm, before, &self.after) {
+                Ok(trial) => self.trial = Some(trial),
+                Err(error) => self.contenders.push(Contender { name: algorithm.to_string(), note: Some(error.to_string()), ..Contender::default() }),
+            }
+        } else {
+            let curve = self.curve.get_or_insert_with(|| Curve::new(context, members(before, before)));
+            return Ok(match curve.step()? {
+                Step::Working(done) => Step::Working(done.midpoint(1.0)),
+                Step::Done(curve) => Step::Done(self.report(context, curve)),
+            });
+        }
+        Ok(Step::Working(self.contenders.len() as f64 / (self.algorithms.len() + 1) as f64 / 2.0))
+    }
+}
+
+impl Comparing {
+    fn report(&self, context: &Context, curve: Vec<CurvePoint>) -> Comparison {
+        let nodes = Tally::new(&context.topology, &self.after).nodes;
+        let mut notes = context.notes(&[&context.topology]);
+        if self.is_example {
+            notes.push("No change was given, so the comparison adds one node.".to_owned());
+        }
+        let mut comparison = Comparison {
+            summary: String::new(),
+            placement: context.topology.description(),
+            input: context.input.clone(),
+            notes,
+            by: context.options.measure(),
+            ideal_share: diff::ideal_share(nodes.iter().map(|node| (node.weight_before, node.weight_after))),
+            contenders: self.contenders.clone(),
+            curve,
+        };
+        comparison.summary = comparison.summarize();
+        comparison
+    }
+}

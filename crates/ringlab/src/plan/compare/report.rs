@@ -1,0 +1,103 @@
+//! The result of comparing algorithms.
+
+use super::curve::RINGS;
+use crate::plan::format::{factor, percent};
+use crate::plan::{Cell, Document, Input, Measure, Report, Table};
+
+/// The same keys and change under several algorithms.
+#[derive(Clone, Debug, PartialEq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
+#[non_exhaustive]
+pub struct Comparison {
+    /// The answer in words.
+    pub summary: String,
+    /// The system and its settings.
+    pub placement: String,
+    /// The keys that were read.
+    pub input: Input,
+    /// Assumptions and caveats.
+    pub notes: Vec<String>,
+    /// The measure of the peaks.
+    pub by: Measure,
+    /// The share of keys that a perfectly even placement would move.
+    pub ideal_share: f64,
+    /// The topology's own placement, then each algorithm with its default settings.
+    pub contenders: Vec<Contender>,
+    /// The ring's peak load on today's nodes, by number of virtual nodes.
+    pub curve: Vec<CurvePoint>,
+}
+
+/// One algorithm's figures. They are `None` if it cannot place keys on these nodes.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
+#[non_exhaustive]
+pub struct Contender {
+    /// The algorithm or system.
+    pub name: String,
+    /// Whether this is the topology's own placement.
+    pub is_current: bool,
+    /// The share of keys whose owner changes.
+    pub moved_share: Option<f64>,
+    /// The highest load of any node relative to its share by weight.
+    pub peak_before: Option<f64>,
+    /// The same after the change.
+    pub peak_after: Option<f64>,
+    /// A caveat, or the reason that there are no figures.
+    pub note: Option<String>,
+}
+
+/// The peak load of many rings with the same number of virtual nodes.
+#[derive(Clone, Debug, PartialEq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
+#[non_exhaustive]
+pub struct CurvePoint {
+    /// Virtual nodes for a node of median weight.
+    pub virtual_nodes: u32,
+    /// The 5th percentile.
+    pub low: f64,
+    /// The median.
+    pub median: f64,
+    /// The 95th percentile.
+    pub high: f64,
+}
+
+impl Contender {
+    /// Returns the name, marked if this is the topology's own placement.
+    #[must_use]
+    pub fn label(&self) -> String {
+        format!("{}{}", self.name, if self.is_current { " (current)" } else { "" })
+    }
+}
+
+impl Comparison {
+    pub(super) fn summarize(&self) -> String {
+        let moved = self.contenders.first().and_then(|current| current.moved_share);
+        let mut summary = format!("The current placement moves {} of the keys; an ideal one moves {}.", percent(moved.unwrap_or_default()), percent(self.ideal_share));
+        let peaks = self.contenders.iter().filter_map(|row| Some((row.peak_after?, row.moved_share?, row)));
+        if let Some((peak, moved, row)) = peaks.min_by(|a, b| a.0.total_cmp(&b.0)) {
+            summary += &format!(" The most even is {}, which peaks at {} a fair share and moves {}.", row.label(), factor(peak), percent(moved));
+        }
+        summary
+    }
+}
+
+impl Report for Comparison {
+    fn document(&self) -> Document {
+        let algorithms = Table::of("algorithms", "Algorithms", &self.contenders)
+            .column("Algorithm", |row| Cell::text(&row.label()))
+            .column("Keys moved", |row| row.moved_share.map_or(Cell::Empty, Cell::Share))
+            .column("Peak before", |row| row.peak_before.map_or(Cell::Empty, Cell::Factor))
+            .column("Peak after", |row| row.peak_after.map_or(Cell::Empty, Cell::Factor))
+            .column("Note", |row| Cell::list(row.note.as_slice()));
+        let curve = Table::of("virtual-nodes", &format!("Peak by virtual nodes, over {RINGS} rings"), &self.curve)
+            .column("Virtual nodes", |row| Cell::Count(row.virtual_nodes.into()))
+            .column("5th percentile", |row| Cell::Factor(row.low))
+            .column("Median", |row| Cell::Factor(row.median))
+            .column("95th percentile", |row| Cell::Factor(row.high));
+        let details = vec![format!("Placement: {}", self.placement), format!("Peak: the busiest node's {} relative to its share by weight, counting primaries", self.by)];
+        Document { details, notes: self.notes.clone(), ..Document::new("Algorithm comparison", &self.summary, [algorithms.build(), curve.build()]) }
+    }
+}

@@ -1,0 +1,130 @@
+//! Keys grouped by their list of owners, which is all that an outage depends on.
+
+use std::collections::BTreeMap;
+
+use hashbrown::HashTable;
+
+use crate::keyspace::Load;
+use crate::placement::Topology;
+
+/// The keys with no copy, no write quorum and no read quorum. Worse outages compare greater.
+pub(super) type Losses = [i64; 3];
+
+pub(super) struct Groups {
+    /// The copies needed to avoid each kind of loss.
+    needed: [usize; 3],
+    groups: Vec<Group>,
+    /// Indices into `groups`.
+    by_owners: HashTable<usize>,
+    by_node: Vec<Vec<usize>>,
+    /// The losses with no further node down, and those that each node adds.
+    base: Losses,
+    added_by: Vec<Losses>,
+    buffer: Vec<usize>,
+}
+
+struct Group {
+    owners: Box<[usize]>,
+    load: Load,
+}
+
+impl Groups {
+    pub(super) fn new(topology: &Topology, read_quorum: usize, write_quorum: usize) -> Self {
+        let nodes = topology.nodes().len();
+        Self {
+            needed: [1, write_quorum, read_quorum],
+            groups: Vec::new(),
+            by_owners: HashTable::new(),
+            by_node: vec![Vec::new(); nodes],
+            base: Losses::default(),
+            added_by: vec![Losses::default(); nodes],
+            buffer: vec![0; topology.replicas()],
+        }
+    }
+
+    pub(super) fn add(&mut self, topology: &Topology, key: &[u8], load: Load) {
+        let found = topology.owners(key, &mut self.buffer);
+        let (owners, groups) = (&self.buffer[..found], &mut self.groups);
+        let entry = self.by_owners.entry(hash(owners), |&index| *groups[index].owners == *owners, |&index| hash(&groups[index].owners));
+        let index = *entry.or_insert(groups.len()).get();
+        match groups.get_mut(index) {
+            Some(group) => group.load += load,
+            None => groups.push(Group { owners: owners.into(), load }),
+        }
+    }
+
+    /// Prepares for queries. Call it once, after the last key.
+    pub(super) fn index(&mut self) {
+        for (index, group) in self.groups.iter().enumerate() {
+            let [none, one] = [0, 1].map(|down| self.lost(group, down));
+            self.base = plus(self.base, none);
+            for &node in &group.owners {
+                self.by_node[node].push(index);
+                self.added_by[node] = plus(self.added_by[node], minus(one, none));
+            }
+        }
+    }
+
+    /// `down` is in ascending order.
+    pub(super) fn losses(&self, down: &[usize]) -> Losses {
+        let mut losses = self.base;
+        for node in down {
+            for group in self.of(*node) {
+                let mut failed = group.owners.iter().filter(|owner| down.binary_search(owner).is_ok());
+                // Count each group once, at its first failed owner.
+                if failed.next() == Some(node) {
+                    losses = plus(losses, minus(self.lost(group, 1 + failed.count()), self.lost(group, 0)));
+                }
+            }
+        }
+        losses
+    }
+
+    /// Returns the losses of `first` together with each other node. Two nodes' losses add up,
+    /// except in the groups that they share, so only those need a visit.
+    pub(super) fn pair_losses(&self, first: usize) -> Vec<Losses> {
+        let alone = plus(self.base, self.added_by[first]);
+        let mut losses: Vec<_> = self.added_by.iter().map(|&added| plus(alone, added)).collect();
+        for group in self.of(first) {
+            let [none, one, two] = [0, 1, 2].map(|down| self.lost(group, down));
+            for &second in &group.owners {
+                losses[second] = plus(losses[second], minus(minus(two, one), minus(one, none)));
+            }
+        }
+        losses
+    }
+
+    /// Gives the keys that the `down` nodes served to their first surviving copies.
+    pub(super) fn heirs(&self, down: &[usize]) -> BTreeMap<usize, Load> {
+        let mut heirs = BTreeMap::<_, Load>::new();
+        for &node in down {
+            for group in self.of(node).filter(|group| group.owners[0] == node) {
+                if let Some(&heir) = group.owners.iter().find(|owner| down.binary_search(owner).is_err()) {
+                    *heirs.entry(heir).or_default() += group.load;
+                }
+            }
+        }
+        heirs
+    }
+
+    fn of(&self, node: usize) -> impl Iterator<Item = &Group> {
+        self.by_node[node].iter().map(|&index| &self.groups[index])
+    }
+
+    fn lost(&self, group: &Group, down: usize) -> Losses {
+        self.needed.map(|needed| if group.owners.len() < needed + down { group.load.keys as i64 } else { 0 })
+    }
+}
+
+fn hash(owners: &[usize]) -> u64 {
+    let hash = |hash: u64, &node: &usize| seahash::hash(&(hash ^ node as u64).to_le_bytes());
+    owners.iter().fold(0, hash)
+}
+
+fn plus(a: Losses, b: Losses) -> Losses {
+    std::array::from_fn(|kind| a[kind] + b[kind])
+}
+
+fn minus(a: Losses, b: Losses) -> Losses {
+    std::array::from_fn(|kind| a[kind] - b[kind])
+}

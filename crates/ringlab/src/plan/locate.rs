@@ -1,0 +1,64 @@
+//! Finds the owners of given keys.
+
+use super::{Cell, Document, Report, Table, format};
+use crate::placement::{Topology, redis_slot};
+
+/// The owners of some keys.
+#[derive(Clone, Debug, PartialEq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
+#[non_exhaustive]
+pub struct Locations {
+    /// The system and its settings.
+    pub placement: String,
+    /// The keys, in the order given.
+    pub keys: Vec<Location>,
+}
+
+/// The owners of one key.
+#[derive(Clone, Debug, PartialEq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
+#[non_exhaustive]
+pub struct Location {
+    /// The key, in printable form.
+    pub key: String,
+    /// The node that serves it, then those with other copies. Empty if none does.
+    pub owners: Vec<String>,
+    /// Its slot in a Redis Cluster.
+    pub slot: Option<u16>,
+}
+
+/// Finds the owners of `keys`.
+pub fn locate(topology: &Topology, keys: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Locations {
+    Locations {
+        placement: topology.description(),
+        keys: keys.into_iter().map(|key| Location::new(topology, key.as_ref())).collect(),
+    }
+}
+
+impl Location {
+    /// Finds the owners of `key`.
+    #[must_use]
+    pub fn new(topology: &Topology, key: &[u8]) -> Self {
+        let mut owners = vec![0; topology.replicas()];
+        let found = topology.owners(key, &mut owners);
+        Self {
+            key: format::key(key),
+            owners: owners[..found].iter().map(|&node| topology.nodes()[node].name.clone()).collect(),
+            slot: topology.slots().map(|_| redis_slot(key)),
+        }
+    }
+}
+
+impl Report for Locations {
+    fn document(&self) -> Document {
+        let table = Table::of("keys", "Owners", &self.keys)
+            .column("Key", |row| Cell::text(&row.key))
+            .column("Slot", |row| row.slot.map_or(Cell::Empty, |slot| Cell::Number(slot.into())))
+            .column("Owner", |row| Cell::text(row.owners.first().map_or("(none)", String::as_str)))
+            .column("Other copies", |row| Cell::list(row.owners.get(1..).unwrap_or_default()));
+        let summary = format!("{} under {}.", format::plural(self.keys.len() as u64, "key"), self.placement);
+        Document::new("Key locations", &summary, [table.build()])
+    }
+}

@@ -1,0 +1,102 @@
+//! Counts what a change moves.
+
+mod report;
+
+pub use self::report::Plan;
+pub(super) use self::report::{hot_key_table, node_table, slot_table};
+use super::analysis::{Context, Task};
+use super::diff::{Tally, ideal_share, peak};
+use super::slots::SlotLoads;
+use super::{Analysis, Change, NodeLoad, Options, PlanError, SlotMove, Step, format};
+use crate::keyspace::Load;
+use crate::placement::Topology;
+
+/// Plans `change`. With no edits, the plan shows today's balance and hot keys.
+///
+/// # Errors
+///
+/// Fails if an option is invalid, or the system cannot make the change.
+pub fn plan(topology: &Topology, change: &Change, options: &Options) -> Result<Analysis<Plan>, PlanError> {
+    let target = if change.needs_slot_moves(topology) { change.stage(topology)? } else { change.apply(topology, &[])? };
+    let counts = match (topology.slots(), target.slots()) {
+        (Some(_), Some(_)) => Counts::BySlot(SlotLoads::new()),
+        _ => Counts::ByKey(Box::new(Tally::new(topology, &target))),
+    };
+    Analysis::new(topology, options, Planning { change: change.clone(), target, counts })
+}
+
+struct Planning {
+    change: Change,
+    /// The topology after the change, but before any slot moves that are still to be chosen.
+    target: Topology,
+    counts: Counts,
+}
+
+enum Counts {
+    ByKey(Box<Tally>),
+    BySlot(SlotLoads),
+}
+
+impl Task<Plan> for Planning {
+    fn needs_sample(&self) -> bool {
+        false
+    }
+
+    fn count(&mut self, _: &Topology, key: &[u8], load: Load) {
+        match &mut self.counts {
+            Counts::ByKey(tally) => tally.add(key, load),
+            Counts::BySlot(slots) => slots.add(key, load),
+        }
+    }
+
+    fn step(&mut self, context: &Context) -> Result<Step<Plan>, PlanError> {
+        let before = &context.topology;
+        let slots = match &self.counts {
+            Counts::ByKey(tally) => return Ok(Step::Done(self.report(context, tally, Vec::new()))),
+            Counts::BySlot(slots) => slots,
+        };
+        let moves = if self.change.needs_slot_moves(before) {
+            slots.propose(&self.target, context.options.measure(), 1.0)
+        } else {
+            slots.moves_between(before, &self.target)
+        };
+        let tally = Tally::of_slots(before, &self.change.apply(before, &moves)?, &slots.0);
+        Ok(Step::Done(self.report(context, &tally, moves)))
+    }
+}
+
+impl Planning {
+    fn report(&self, context: &Context, tally: &Tally, slot_moves: Vec<SlotMove>) -> Plan {
+        let (by, nodes) = (context.options.measure(), tally.active_nodes());
+        let has_sizes = context.input.total.bytes > 0;
+        let most = |bytes: fn(&NodeLoad) -> u64| nodes.iter().map(bytes).max().filter(|_| has_sizes);
+        let mut notes = context.notes(&[&context.topology, &tally.diff.after]);
+        if tally.unserved > 0 {
+            let keys = format::plural(tally.unserved, "key");
+            notes.push(format!("No node serves {keys} before or after the change, so no transfer includes them."));
+        }
+        let mut plan = Plan {
+            summary: String::new(),
+            placement: context.topology.description(),
+            input: context.input.clone(),
+            has_change: !self.change.is_empty(),
+            by,
+            peak_before: peak(nodes.iter().map(|node| (by.of(node.before), node.weight_before))),
+            peak_after: peak(nodes.iter().map(|node| (by.of(node.after), node.weight_after))),
+            moved: tally.moved,
+            copied: nodes.iter().map(|node| node.received).sum(),
+            minimum_copies: nodes.iter().map(|node| node.after.keys.saturating_sub(node.before.keys)).sum(),
+            ideal_share: ideal_share(nodes.iter().map(|node| (node.weight_before, node.weight_after))),
+            bandwidth: context.options.bandwidth,
+            seconds: most(|node| node.sent.bytes.max(node.received.bytes)).map(|bytes| bytes as f64 / context.options.bandwidth),
+            peak_extra_bytes: most(|node| node.received.bytes),
+            nodes,
+            transfers: tally.transfers(),
+            slot_moves,
+            hot_keys: context.hot_keys.clone(),
+            notes,
+        };
+        plan.summary = plan.summarize();
+        plan
+    }
+}

@@ -1,0 +1,148 @@
+//! The result of planning a change.
+
+use crate::keyspace::Load;
+use crate::plan::format::{bytes, count, duration, factor, percent, plural};
+use crate::plan::{Cell, Document, HotKey, Input, Measure, NodeLoad, Report, SlotMove, Table, Transfer};
+
+/// The cost and effect of a change.
+#[derive(Clone, Debug, PartialEq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
+#[non_exhaustive]
+pub struct Plan {
+    /// The answer in words.
+    pub summary: String,
+    /// The system and its settings.
+    pub placement: String,
+    /// The keys that were read.
+    pub input: Input,
+    /// Assumptions and caveats.
+    pub notes: Vec<String>,
+    /// If false, the plan describes today's cluster.
+    pub has_change: bool,
+    /// The measure of the peaks, and the one that slot moves even out.
+    pub by: Measure,
+    /// The highest load of any node relative to its share by weight.
+    pub peak_before: f64,
+    /// The same after the change.
+    pub peak_after: f64,
+    /// The keys that get at least one new copy.
+    pub moved: Load,
+    /// All new copies. Its bytes are the cluster's extra disk space until old copies are deleted.
+    pub copied: Load,
+    /// The fewest copies that could give the same key counts: the sum of the nodes' net gains.
+    pub minimum_copies: u64,
+    /// The share of all copies that a perfectly even placement would move.
+    pub ideal_share: f64,
+    /// Bytes per second and node.
+    pub bandwidth: f64,
+    /// The time of the node that sends or receives most. `None` if the keys have no sizes.
+    pub seconds: Option<f64>,
+    /// The most extra disk space on one node, if all copies are made before any is deleted.
+    pub peak_extra_bytes: Option<u64>,
+    /// The nodes, with new ones last.
+    pub nodes: Vec<NodeLoad>,
+    /// The transfers, largest first.
+    pub transfers: Vec<Transfer>,
+    /// The Redis slots to move.
+    pub slot_moves: Vec<SlotMove>,
+    /// The hottest keys.
+    pub hot_keys: Vec<HotKey>,
+}
+
+impl Plan {
+    pub(super) fn summarize(&self) -> String {
+        let (total, by) = (self.input.total, self.by);
+        if total.keys == 0 {
+            return match self.slot_moves.iter().map(|slots| u64::from(slots.slots)).sum() {
+                0 => "There are no keys to place.".to_owned(),
+                slots => format!("The change moves {}.", plural(slots, "slot")),
+            };
+        }
+        let busiest = self.nodes.iter().max_by_key(|node| by.of(node.before));
+        if let Some(node) = busiest.filter(|_| !self.has_change) {
+            let nodes = plural(self.nodes.len() as u64, "node");
+            return format!("The busiest of {nodes} is {}, with {} of the {by}.", node.name, percent(by.share(node.before, total)));
+        }
+        let share = |measure: Measure| percent(measure.share(self.moved, total));
+        let mut summary = format!("The change moves {} of {} ({})", count(self.moved.keys), plural(total.keys, "key"), share(Measure::Keys));
+        if total.requests != total.keys {
+            summary += &format!(", which get {} of the requests", share(Measure::Requests));
+        }
+        summary + "."
+    }
+
+    fn details(&self) -> Vec<String> {
+        let (before, after) = (factor(self.peak_before), factor(self.peak_after));
+        let mut details = vec![format!("Placement: {}", self.placement)];
+        if !self.has_change {
+            details.push(format!("Peak load: {before} a fair share of the {}", self.by));
+            return details;
+        }
+        details.push(format!("Peak load: {before} a fair share of the {} before, {after} after", self.by));
+        details.push(format!(
+            "Copies to make: {}; the minimum for the same key counts is {}, and an ideal placement moves {} of the data",
+            count(self.copied.keys), count(self.minimum_copies), percent(self.ideal_share)
+        ));
+        if let (Some(seconds), Some(extra)) = (self.seconds, self.peak_extra_bytes) {
+            details.push(format!("Duration: {} at {}/s per node, with all transfers in parallel", duration(seconds), bytes(self.bandwidth as u64)));
+            details.push(format!("Peak extra disk: {} in all, and at most {} on one node", bytes(self.copied.bytes), bytes(extra)));
+        } else {
+            details.push("Duration and extra disk: unknown until the keys have sizes or a default size".into());
+        }
+        details
+    }
+}
+
+impl Report for Plan {
+    fn document(&self) -> Document {
+        let total = self.input.total;
+        let transfers = Table::of("transfers", "Transfers", &self.transfers)
+            .column("From", |row| Cell::text(&row.from))
+            .column("To", |row| Cell::text(&row.to))
+            .loads(total, |row| row.load);
+        let (title, nodes) = if self.has_change {
+            ("Migration plan", node_table(&self.nodes, total))
+        } else {
+            let nodes = Table::of("nodes", "Nodes", &self.nodes)
+                .column("Node", |row| Cell::text(&row.name))
+                .column("Weight", |row| Cell::Number(row.weight_before))
+                .loads(total, |row| row.before);
+            ("Current balance", nodes.build())
+        };
+        let tables = [nodes, transfers.build(), slot_table(&self.slot_moves, total), hot_key_table(&self.hot_keys, total)];
+        Document { details: self.details(), notes: self.notes.clone(), ..Document::new(title, &self.summary, tables) }
+    }
+}
+
+pub(crate) fn node_table(nodes: &[NodeLoad], total: Load) -> Table {
+    let mut table = Table::of("nodes", "Nodes", nodes).column("Node", |row| Cell::text(&row.name));
+    for (name, by) in Table::MEASURES {
+        table = table
+            .column(&format!("{name} before"), |row| Cell::load(by, row.before, total))
+            .column(&format!("{name} after"), |row| Cell::load(by, row.after, total));
+    }
+    table.build()
+}
+
+pub(crate) fn slot_table(moves: &[SlotMove], total: Load) -> Table {
+    let range = |&(first, last): &(u16, u16)| if first == last { first.to_string() } else { format!("{first}-{last}") };
+    Table::of("slots", "Slots to move", moves)
+        .column("From", |row| Cell::text(&row.from))
+        .column("To", |row| Cell::text(&row.to))
+        .column("Slots", |row| Cell::Count(row.slots.into()))
+        .loads(total, |row| row.load)
+        .column("Ranges", |row| Cell::list(&row.ranges.iter().map(range).collect::<Vec<_>>()))
+        .build()
+}
+
+pub(crate) fn hot_key_table(keys: &[HotKey], total: Load) -> Table {
+    Table::of("hot-keys", "Hot keys", keys)
+        .column("Key", |row| Cell::text(&row.key))
+        .column("Owner", |row| Cell::list(row.owner.as_slice()))
+        .column("Bytes", |row| Cell::load(Measure::Bytes, row.load, total))
+        .column("Requests", |row| Cell::Count(row.load.requests))
+        .column("Share of requests", |row| Cell::Share(Measure::Requests.share(row.load, total)))
+        .column("Note", |row| Cell::text(if row.is_exact { "" } else { "at least" }))
+        .build()
+}
