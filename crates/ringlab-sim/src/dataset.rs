@@ -3,3 +3,4 @@
 pub mod keyfile;
 pub mod loading;
 pub mod population;
+pub mod reader;

@@ -1,58 +1,15 @@
-//! A streaming parser for key files: plain lines, CSV, TSV or JSON Lines, optionally gzipped.
-//!
-//! The caller supplies the file in chunks of any size. Memory use is bounded for any input, because
-//! an overlong row is reported as bad instead of being buffered.
-//!
-//! # Format detection
-//!
-//! The format is detected from the first [`HEAD_BYTES`] bytes:
-//!
-//! - JSON Lines, if the first line opens an object, or if there is no header and the first few
-//!   lines are all objects or strings.
-//! - A table separated by tabs, commas or semicolons, if the first row is a header or starts with a
-//!   quote, or if an early row has a number after its key.
-//! - Otherwise, one key per line.
-//!
-//! A byte order mark, blank lines and blank rows are skipped. Lines end with LF or CRLF, or with CR
-//! if those first bytes contain no LF.
-//!
-//! # Columns
-//!
-//! Without a header, the columns are the key and, optionally, requests and bytes. A header contains
-//! no numbers and may list these columns in any order; others are ignored:
-//!
-//! - `key`, or `name` if there is no `key`.
-//! - `requests`, `count`, `downloads` or `hits`. The default is 1.
-//! - `bytes` or `size`. The default is the length of the key plus that of its value.
-//!
-//! JSON objects use the same names. Numbers may end in `.0`, and in JSON they may be strings.
-//!
-//! # Quotes
-//!
-//! A quoted field may span lines. If a quote stays open past the row size limit, or closes in the
-//! middle of a field on a later line, its line is reported as bad and the following lines are
-//! parsed again as separate rows. A quoted key may span at most 16 lines. That limit applies to all
-//! fields once more bytes have been reparsed than read. A quote that closes mid-field on the line
-//! where it opened is dropped.
-//!
-//! [`HEAD_BYTES`]: crate::dataset::keyfile::HEAD_BYTES
+//! Loads a key file into a keyspace, through a [`Reader`].
 
-mod format;
-mod gzip;
-mod json;
-mod lines;
-mod rows;
-mod table;
 #[cfg(test)]
 mod tests;
-mod text;
 
-pub use self::gzip::GZIP_SLICE_BYTES;
-pub use self::text::HEAD_BYTES;
+use ringlab::keyspace::KeyspaceBuilder;
 
-use self::gzip::Gunzip;
-use self::text::TextParser;
-use crate::dataset::loading::{ImportError, ImportReport, Loader, Loading, Stage};
+use super::loading::{
+    BadRow, BadRowReason, Format, ImportError, ImportReport, Loader, Loading, Stage, builder,
+};
+pub use super::reader::{GZIP_SLICE_BYTES, HEAD_BYTES};
+use super::reader::{Options, ReadError, Reader, Report, Syntax};
 
 /// Maximum file size in bytes, both before and after decompression.
 pub const FILE_BYTES_MAX: u64 = 500_000_000;
@@ -76,31 +33,31 @@ pub struct KeyFile {
     label: String,
     bytes_total: Option<u64>,
     bytes_read: u64,
-    encoding: Encoding,
-    text: TextParser,
+    reader: Reader,
+    builder: KeyspaceBuilder,
 }
-
-enum Encoding {
-    /// Too few bytes have arrived to check for the gzip magic number.
-    Unknown(Vec<u8>),
-    Plain,
-    Gzip(Box<Gunzip>),
-}
-
-/// The first two bytes of every gzip file.
-const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
 
 impl KeyFile {
     /// Creates a parser. `label` names the file in the report, and `bytes_total` is its size, if
     /// known.
     #[must_use]
     pub fn new(label: impl Into<String>, bytes_total: Option<u64>) -> Self {
+        Self::with_options(label, bytes_total, Options::default())
+    }
+
+    /// Creates a parser whose guesses `options` override.
+    #[must_use]
+    pub fn with_options(
+        label: impl Into<String>,
+        bytes_total: Option<u64>,
+        options: Options,
+    ) -> Self {
         Self {
             label: label.into(),
             bytes_total,
             bytes_read: 0,
-            encoding: Encoding::Unknown(Vec::new()),
-            text: TextParser::new(),
+            reader: Reader::with_limit(options, FILE_BYTES_MAX),
+            builder: builder(),
         }
     }
 
@@ -108,66 +65,79 @@ impl KeyFile {
     ///
     /// # Errors
     ///
-    /// The parser must be discarded after any error.
-    ///
-    /// - [`ImportError::TooLarge`] if the file exceeds [`FILE_BYTES_MAX`].
-    /// - [`ImportError::GzipCorrupt`] if decompression fails.
-    /// - [`ImportError::Utf16`], [`ImportError::NotText`] or [`ImportError::JsonArray`] if the
-    ///   format is unsupported.
-    /// - [`ImportError::Full`] if the keyspace is full.
-    pub fn push(&mut self, bytes: &[u8]) -> Result<(), ImportError> {
-        self.bytes_read += bytes.len() as u64;
-        let expected = self.bytes_total.unwrap_or(0).max(self.bytes_read);
-        if expected > FILE_BYTES_MAX {
+    /// Fails like [`Reader::push`], and if the file exceeds [`FILE_BYTES_MAX`] or has too many keys.
+    pub fn feed(&mut self, chunk: &[u8]) -> Result<(), ReadError> {
+        self.bytes_read += chunk.len() as u64;
+        if self.bytes_total.unwrap_or(0).max(self.bytes_read) > FILE_BYTES_MAX {
             return Err(ImportError::TooLarge {
                 limit: FILE_BYTES_MAX,
-            });
-        }
-        match &mut self.encoding {
-            Encoding::Plain => self.text.push(bytes),
-            Encoding::Gzip(gunzip) => gunzip.push(bytes, &mut self.text),
-            Encoding::Unknown(start) => {
-                start.extend_from_slice(bytes);
-                if start.len() < GZIP_MAGIC.len() {
-                    return Ok(());
-                }
-                let start = std::mem::take(start);
-                self.detect_encoding(&start)
             }
+            .into());
         }
+        self.reader.push(chunk, &mut |key, requests, bytes| {
+            self.builder.push(key, requests, bytes)
+        })
     }
 
     /// Parses any buffered input and returns a loader that sorts the keys.
     ///
     /// # Errors
     ///
-    /// Fails like [`push`](Self::push). Also returns [`ImportError::GzipEnd`] if gzip data is
-    /// truncated, [`ImportError::Empty`] if there are no rows, or [`ImportError::EveryRowBad`] if
-    /// no row is valid.
-    pub fn finish(mut self) -> Result<Loader, ImportError> {
-        match &mut self.encoding {
-            Encoding::Plain => {}
-            Encoding::Gzip(gunzip) => gunzip.finish()?,
-            Encoding::Unknown(start) => {
-                let start = std::mem::take(start);
-                self.detect_encoding(&start)?;
-            }
-        }
-        let (format, rows) = self.text.finish()?;
-        let (builder, counted) = rows.finish()?;
+    /// See [`Reader::finish`].
+    pub fn complete(&mut self) -> Result<Loader, ReadError> {
+        self.reader
+            .finish(&mut |key, requests, bytes| self.builder.push(key, requests, bytes))?;
+        let Report {
+            format,
+            gzip,
+            rows,
+            bad_rows,
+            first_bad,
+            ..
+        } = self.report().clone();
         let report = ImportReport {
-            label: self.label,
-            format: Some(format),
-            gzip: matches!(self.encoding, Encoding::Gzip(_)),
-            ..counted
+            label: self.label.clone(),
+            format: format.map(nearest_format),
+            gzip,
+            rows,
+            bad_rows,
+            first_bad,
+            ..ImportReport::default()
         };
-        Ok(Loader::sorting(builder, report))
+        Ok(Loader::sorting(
+            std::mem::replace(&mut self.builder, builder()),
+            report,
+        ))
+    }
+
+    /// Returns the format, columns and bad rows found so far.
+    #[must_use]
+    pub fn report(&self) -> &Report {
+        self.reader.report()
+    }
+
+    /// Like [`feed`](Self::feed), with a less specific error.
+    ///
+    /// # Errors
+    ///
+    /// An ambiguous or cut-off file is an [`ImportError::EveryRowBad`] with no rows.
+    pub fn push(&mut self, bytes: &[u8]) -> Result<(), ImportError> {
+        self.feed(bytes).map_err(nearest_error)
+    }
+
+    /// Like [`complete`](Self::complete), with a less specific error.
+    ///
+    /// # Errors
+    ///
+    /// See [`push`](Self::push).
+    pub fn finish(mut self) -> Result<Loader, ImportError> {
+        self.complete().map_err(nearest_error)
     }
 
     /// Returns the number of bytes and rows read so far.
     #[must_use]
     pub fn progress(&self) -> Loading {
-        let (rows, bad_rows) = self.text.row_counts();
+        let Report { rows, bad_rows, .. } = *self.report();
         Loading {
             stage: Stage::Reading,
             done: self.bytes_read,
@@ -176,16 +146,30 @@ impl KeyFile {
             bad_rows,
         }
     }
+}
 
-    /// Detects compression from the first bytes and parses them.
-    fn detect_encoding(&mut self, start: &[u8]) -> Result<(), ImportError> {
-        if start.starts_with(&GZIP_MAGIC) {
-            let mut gunzip = Gunzip::new();
-            let result = gunzip.push(start, &mut self.text);
-            self.encoding = Encoding::Gzip(Box::new(gunzip));
-            return result;
-        }
-        self.encoding = Encoding::Plain;
-        self.text.push(start)
+/// [`Format`] is exhaustive, so it cannot name the newer formats.
+fn nearest_format(syntax: Syntax) -> Format {
+    match syntax {
+        Syntax::Csv => Format::Csv,
+        Syntax::Tsv => Format::Tsv,
+        Syntax::SemicolonCsv => Format::SemicolonCsv,
+        Syntax::Json | Syntax::JsonLines => Format::JsonLines,
+        _ => Format::Lines,
     }
+}
+
+/// [`ImportError`] is exhaustive too, and has only this way to carry a message.
+fn nearest_error(error: ReadError) -> ImportError {
+    let ReadError::Import(error) = error else {
+        let reason = BadRowReason::Json {
+            column: 0,
+            text: error.to_string(),
+        };
+        return ImportError::EveryRowBad {
+            rows: 0,
+            first: BadRow { line: 1, reason },
+        };
+    };
+    error
 }

@@ -102,14 +102,20 @@ struct Collectors {
 }
 
 impl<R> Analysis<R> {
-    pub(super) fn new(topology: &Topology, options: &Options, task: impl Task<R> + 'static) -> Result<Self, PlanError> {
+    pub(super) fn new(
+        topology: &Topology,
+        options: &Options,
+        task: impl Task<R> + 'static,
+    ) -> Result<Self, PlanError> {
         options.check()?;
         check_serving(topology)?;
         Ok(Self {
             collectors: Some(Collectors {
                 distinct: Distinct::new(options.tracked_keys),
                 heavy: HeavyKeys::new(heat(options.measure())),
-                sampler: task.needs_sample().then(|| Sampler::new(options.sample_keys)),
+                sampler: task
+                    .needs_sample()
+                    .then(|| Sampler::new(options.sample_keys)),
             }),
             task: Box::new(task),
             context: Context {
@@ -127,7 +133,10 @@ impl<R> Analysis<R> {
     /// size for a key, the key and its placeholder value stand in.
     #[must_use]
     pub fn with_keyspace(self, keyspace: Arc<Keyspace>) -> Self {
-        Self { source: Some((keyspace, 0)), ..self }
+        Self {
+            source: Some((keyspace, 0)),
+            ..self
+        }
     }
 
     /// Adds a row. A repeated key counts once, and its requests and bytes are summed.
@@ -140,21 +149,40 @@ impl<R> Analysis<R> {
     ///
     /// Panics if called after [`step`](Self::step).
     pub fn push(&mut self, key: &[u8], requests: u64, bytes: Option<u64>) -> Result<(), KeyError> {
-        let Context { topology, options, input, .. } = &mut self.context;
-        let collectors = self.collectors.as_mut().expect("keys come before the first step");
+        let Context {
+            topology,
+            options,
+            input,
+            ..
+        } = &mut self.context;
+        let collectors = self
+            .collectors
+            .as_mut()
+            .expect("keys come before the first step");
         let size = bytes.or(options.default_bytes).unwrap_or(0);
         if key.is_empty() {
             return Err(KeyError::Empty);
         } else if key.len() > KEY_BYTES_MAX {
-            return Err(KeyError::TooLong { bytes: key.len() as u64 });
-        } else if requests > LOAD_MAX - input.total.requests || size > LOAD_MAX - input.total.bytes {
+            return Err(KeyError::TooLong {
+                bytes: key.len() as u64,
+            });
+        } else if requests > LOAD_MAX - input.total.requests || size > LOAD_MAX - input.total.bytes
+        {
             return Err(KeyError::TooMuchLoad { limit: LOAD_MAX });
         }
         let hash = token(key).0;
         let seen = collectors.distinct.insert(hash);
         let load = match seen {
-            Seen::Before => Load { keys: 0, requests, bytes: bytes.unwrap_or(0) },
-            Seen::Never | Seen::Unknown => Load { keys: 1, requests, bytes: size },
+            Seen::Before => Load {
+                keys: 0,
+                requests,
+                bytes: bytes.unwrap_or(0),
+            },
+            Seen::Never | Seen::Unknown => Load {
+                keys: 1,
+                requests,
+                bytes: size,
+            },
         };
         input.rows += 1;
         input.unchecked_rows += u64::from(seen == Seen::Unknown);
@@ -181,7 +209,10 @@ impl<R> Analysis<R> {
         }
         let (by, total) = (self.context.options.measure(), self.context.input.total);
         if total.keys > 0 && by.of(total) == 0 {
-            return Err(invalid("by", format!("the input gives no {by}; measure keys instead")));
+            return Err(invalid(
+                "by",
+                format!("the input gives no {by}; measure keys instead"),
+            ));
         }
         Ok(match self.task.step(&self.context)? {
             Step::Working(done) if self.source.is_some() => Step::Working(done.midpoint(1.0)),
@@ -220,7 +251,9 @@ impl<R> Analysis<R> {
 
 impl<R> fmt::Debug for Analysis<R> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Analysis").field(&self.context.input).finish()
+        f.debug_tuple("Analysis")
+            .field(&self.context.input)
+            .finish()
     }
 }
 
@@ -229,9 +262,18 @@ impl Context {
         let heavy = heavy.finish(self.input.total);
         let describe = |row: &Row| {
             let Location { key, owners, .. } = Location::new(&self.topology, &row.key);
-            HotKey { key, owner: owners.into_iter().next(), load: row.load, is_exact: row.missed == 0 }
+            HotKey {
+                key,
+                owner: owners.into_iter().next(),
+                load: row.load,
+                is_exact: row.missed == 0,
+            }
         };
-        self.hot_keys = heavy.iter().take(self.options.hot_keys).map(describe).collect();
+        self.hot_keys = heavy
+            .iter()
+            .take(self.options.hot_keys)
+            .map(describe)
+            .collect();
         if let Some(sampler) = sampler {
             let is_complete = sampler.is_complete();
             self.sample = sampler.finish(heavy);
@@ -240,12 +282,21 @@ impl Context {
     }
 
     pub(super) fn require_keys(&self) -> Result<(), PlanError> {
-        if self.input.rows == 0 { Err(PlanError::NoKeys) } else { Ok(()) }
+        if self.input.rows == 0 {
+            Err(PlanError::NoKeys)
+        } else {
+            Ok(())
+        }
     }
 
     /// Returns the caveats of the input and of `topologies`.
     pub(super) fn notes(&self, topologies: &[&Topology]) -> Vec<String> {
-        let Input { rows, total, unchecked_rows, sampled_keys } = self.input;
+        let Input {
+            rows,
+            total,
+            unchecked_rows,
+            sampled_keys,
+        } = self.input;
         let mut notes = Vec::new();
         for warning in topologies.iter().flat_map(|topology| topology.warnings()) {
             if !notes.contains(warning) {
@@ -267,7 +318,10 @@ impl Context {
             ));
         }
         notes.extend(sampled_keys.map(|keys| {
-            format!("Loads are estimated from {} keys, including the hottest.", format::count(keys))
+            format!(
+                "Loads are estimated from {} keys, including the hottest.",
+                format::count(keys)
+            )
         }));
         notes
     }
@@ -275,9 +329,17 @@ impl Context {
 
 /// Returns the measure by which a single key can be hot.
 pub(super) fn heat(by: Measure) -> Measure {
-    if by == Measure::Keys { Measure::Requests } else { by }
+    if by == Measure::Keys {
+        Measure::Requests
+    } else {
+        by
+    }
 }
 
 pub(super) fn check_serving(topology: &Topology) -> Result<(), PlanError> {
-    if topology.nodes().iter().any(Node::is_serving) { Ok(()) } else { Err(PlanError::NoNodes) }
+    if topology.nodes().iter().any(Node::is_serving) {
+        Ok(())
+    } else {
+        Err(PlanError::NoNodes)
+    }
 }

@@ -21,7 +21,11 @@ const BISECTIONS: u32 = 24;
 ///
 /// Fails if an option is invalid.
 pub fn balance(topology: &Topology, options: &Options) -> Result<Analysis<Balance>, PlanError> {
-    let options = Options { by: options.by.or(Some(Measure::Requests)), hot_keys: options.hot_keys.max(1), ..options.clone() };
+    let options = Options {
+        by: options.by.or(Some(Measure::Requests)),
+        hot_keys: options.hot_keys.max(1),
+        ..options.clone()
+    };
     let task = match topology.slots() {
         Some(_) => Balancing::Slots(SlotLoads::new()),
         None => Balancing::Weights(None),
@@ -53,7 +57,12 @@ impl Task<Balance> for Balancing {
                 let search = search.get_or_insert_with(|| Box::new(Search::new(context)));
                 Ok(match search.step(context) {
                     Some(done) => Step::Working(done),
-                    None => Step::Done(report(context, &search.best, Vec::new(), search.is_limited_by_budget())),
+                    None => Step::Done(report(
+                        context,
+                        &search.best,
+                        Vec::new(),
+                        search.is_limited_by_budget(),
+                    )),
                 })
             }
         }
@@ -61,7 +70,11 @@ impl Task<Balance> for Balancing {
 }
 
 fn balance_slots(context: &Context, slots: &SlotLoads) -> Result<Balance, PlanError> {
-    let (cluster, by, total) = (&context.topology, context.options.measure(), context.input.total);
+    let (cluster, by, total) = (
+        &context.topology,
+        context.options.measure(),
+        context.input.total,
+    );
     let affordable = |tolerance| {
         let moves = slots.propose(cluster, by, tolerance);
         let moved = moves.iter().map(|slots| slots.load).sum();
@@ -77,7 +90,11 @@ fn balance_slots(context: &Context, slots: &SlotLoads) -> Result<Balance, PlanEr
         }
     }
     let evaluate = |moves: Vec<SlotMove>| -> Result<Balance, PlanError> {
-        let tally = Tally::of_slots(cluster, &Change::default().apply(cluster, &moves)?, &slots.0);
+        let tally = Tally::of_slots(
+            cluster,
+            &Change::default().apply(cluster, &moves)?,
+            &slots.0,
+        );
         Ok(report(context, &tally, moves, is_limited))
     };
     let mut balance = evaluate(best.unwrap_or_default())?;
@@ -85,29 +102,50 @@ fn balance_slots(context: &Context, slots: &SlotLoads) -> Result<Balance, PlanEr
         balance = evaluate(Vec::new())?;
     }
     let fair_share = 1.0 / balance.nodes.len() as f64;
-    let hot_slot = slots.0.iter().position(|&load| by.share(load, total) > fair_share);
+    let hot_slot = slots
+        .0
+        .iter()
+        .position(|&load| by.share(load, total) > fair_share);
     if let (Some(slot), None) = (hot_slot, &balance.limiting_key) {
         let share = format::percent(by.share(slots.0[slot], total));
-        balance.summary += &format!(" Slot {slot} alone has {share} of the {by} and cannot be split; look for a shared hash tag.");
+        balance.summary += &format!(
+            " Slot {slot} alone has {share} of the {by} and cannot be split; look for a shared hash tag."
+        );
     }
     Ok(balance)
 }
 
 /// Returns the weight that a node's load should follow.
 fn capacity(node: &NodeLoad, options: &Options) -> f64 {
-    if options.weights_are_capacity || node.weight_before == 0.0 { node.weight_before } else { 1.0 }
+    if options.weights_are_capacity || node.weight_before == 0.0 {
+        node.weight_before
+    } else {
+        1.0
+    }
 }
 
-fn report(context: &Context, tally: &Tally, slot_moves: Vec<SlotMove>, is_limited_by_budget: bool) -> Balance {
-    let Context { topology, options, .. } = context;
+fn report(
+    context: &Context,
+    tally: &Tally,
+    slot_moves: Vec<SlotMove>,
+    is_limited_by_budget: bool,
+) -> Balance {
+    let Context {
+        topology, options, ..
+    } = context;
     let (by, nodes) = (options.measure(), tally.active_nodes());
     let capacities = || nodes.iter().map(|node| capacity(node, options));
     let total: f64 = nodes.iter().map(|node| by.of(node.before) as f64).sum();
     let largest_share = total * capacities().fold(0.0, f64::max) / capacities().sum::<f64>();
-    let changed = nodes.iter().filter(|node| node.weight_after != node.weight_before);
+    let changed = nodes
+        .iter()
+        .filter(|node| node.weight_after != node.weight_before);
     let mut notes = context.notes(&[topology]);
     if topology.weights().is_none() && topology.slots().is_none() {
-        notes.push(format!("{} has no weights to adjust; plan a change of nodes or tokens instead.", topology.name()));
+        notes.push(format!(
+            "{} has no weights to adjust; plan a change of nodes or tokens instead.",
+            topology.name()
+        ));
     }
     let mut balance = Balance {
         summary: String::new(),
@@ -115,12 +153,27 @@ fn report(context: &Context, tally: &Tally, slot_moves: Vec<SlotMove>, is_limite
         input: context.input.clone(),
         notes,
         by,
-        peak_before: peak(nodes.iter().map(|node| by.of(node.before)).zip(capacities())),
+        peak_before: peak(
+            nodes
+                .iter()
+                .map(|node| by.of(node.before))
+                .zip(capacities()),
+        ),
         peak_after: peak(nodes.iter().map(|node| by.of(node.after)).zip(capacities())),
         moved_share: tally.moved_share(),
         is_limited_by_budget,
-        limiting_key: context.hot_keys.first().filter(|key| by.of(key.load) as f64 > largest_share).cloned(),
-        weights: changed.map(|node| WeightChange { name: node.name.clone(), before: node.weight_before, after: node.weight_after }).collect(),
+        limiting_key: context
+            .hot_keys
+            .first()
+            .filter(|key| by.of(key.load) as f64 > largest_share)
+            .cloned(),
+        weights: changed
+            .map(|node| WeightChange {
+                name: node.name.clone(),
+                before: node.weight_before,
+                after: node.weight_after,
+            })
+            .collect(),
         slot_moves,
         nodes,
         hot_keys: context.hot_keys.clone(),

@@ -33,14 +33,17 @@ impl Change {
     pub fn needs_slot_moves(&self, before: &Topology) -> bool {
         let changes_shares = |edit: &Edit| match edit {
             Edit::Add(node) => node.role == Role::Active,
-            Edit::Remove(name) | Edit::Reweight(name, _) => {
-                before.find(name).is_ok_and(|node| before.nodes()[node].role == Role::Active)
-            }
+            Edit::Remove(name) | Edit::Reweight(name, _) => before
+                .find(name)
+                .is_ok_and(|node| before.nodes()[node].role == Role::Active),
             _ => false,
         };
         before.slots().is_some()
             && self.edits().iter().any(changes_shares)
-            && !self.edits().iter().any(|edit| matches!(edit, Edit::MoveSlots { .. }))
+            && !self
+                .edits()
+                .iter()
+                .any(|edit| matches!(edit, Edit::MoveSlots { .. }))
     }
 
     /// Returns the topology after the change and the `slot_moves` of its plan.

@@ -22,32 +22,72 @@ use crate::placement::topology::{Edit, Node, Topology};
 /// # Errors
 ///
 /// Fails if an option is invalid, or the system cannot make the change.
-pub fn compare(topology: &Topology, change: &Change, options: &Options) -> Result<Analysis<Comparison>, PlanError> {
-    let parse = |name: &String| name.parse::<Algorithm>().map_err(|error| invalid("algorithms", error.to_string()));
+pub fn compare(
+    topology: &Topology,
+    change: &Change,
+    options: &Options,
+) -> Result<Analysis<Comparison>, PlanError> {
+    let parse = |name: &String| {
+        name.parse::<Algorithm>()
+            .map_err(|error| invalid("algorithms", error.to_string()))
+    };
     let algorithms = match options.algorithms.as_slice() {
         [] => Algorithm::OWN.to_vec(),
         names => names.iter().map(parse).collect::<Result<_, _>>()?,
     };
     let is_example = change.is_empty();
-    let change = if is_example { Change::Edits(vec![Edit::Add(example_node(topology)?)]) } else { change.clone() };
+    let change = if is_example {
+        Change::Edits(vec![Edit::Add(example_node(topology)?)])
+    } else {
+        change.clone()
+    };
     let slots = change.needs_slot_moves(topology).then(SlotLoads::new);
-    let after = if slots.is_some() { change.stage(topology)? } else { change.apply(topology, &[])? };
-    let task = Comparing { change, is_example, after, slots, algorithms, trial: None, contenders: Vec::new(), curve: None };
+    let after = if slots.is_some() {
+        change.stage(topology)?
+    } else {
+        change.apply(topology, &[])?
+    };
+    let task = Comparing {
+        change,
+        is_example,
+        after,
+        slots,
+        algorithms,
+        trial: None,
+        contenders: Vec::new(),
+        curve: None,
+    };
     Analysis::new(topology, options, task)
 }
 
 /// Returns a new node like the first that serves keys. In Cassandra it gets random tokens.
 fn example_node(topology: &Topology) -> Result<Node, PlanError> {
-    let model = topology.nodes().iter().find(|node| node.is_serving()).ok_or(PlanError::NoNodes)?;
+    let model = topology
+        .nodes()
+        .iter()
+        .find(|node| node.is_serving())
+        .ok_or(PlanError::NoNodes)?;
     let mut names = (1..).map(|port| format!("new-node:{port}"));
-    let name = names.find(|name| topology.find(name).is_err()).unwrap_or_default();
+    let name = names
+        .find(|name| topology.find(name).is_err())
+        .unwrap_or_default();
     let tokens = || topology.nodes().iter().flat_map(|node| &node.tokens);
     let is_wide = tokens().any(|&token| i64::try_from(token).is_err());
     let token = |index: usize| {
         let random = seahash::hash(format!("{name}#{index}").as_bytes());
-        if is_wide { i128::from(random) << 63 } else { i128::from(random.cast_signed()) }
+        if is_wide {
+            i128::from(random) << 63
+        } else {
+            i128::from(random.cast_signed())
+        }
     };
-    Ok(Node { tokens: (0..model.tokens.len()).map(token).collect(), name, address: None, id: None, ..model.clone() })
+    Ok(Node {
+        tokens: (0..model.tokens.len()).map(token).collect(),
+        name,
+        address: None,
+        id: None,
+        ..model.clone()
+    })
 }
 
 struct Comparing {
@@ -91,16 +131,24 @@ impl Task<Comparison> for Comparing {
         } else if let Some(&algorithm) = self.algorithms.get(self.contenders.len() - 1) {
             match Trial::of(algorithm, before, &self.after) {
                 Ok(trial) => self.trial = Some(trial),
-                Err(error) => self.contenders.push(Contender { name: algorithm.to_string(), note: Some(error.to_string()), ..Contender::default() }),
+                Err(error) => self.contenders.push(Contender {
+                    name: algorithm.to_string(),
+                    note: Some(error.to_string()),
+                    ..Contender::default()
+                }),
             }
         } else {
-            let curve = self.curve.get_or_insert_with(|| Curve::new(context, members(before, before)));
+            let curve = self
+                .curve
+                .get_or_insert_with(|| Curve::new(context, members(before, before)));
             return Ok(match curve.step()? {
                 Step::Working(done) => Step::Working(done.midpoint(1.0)),
                 Step::Done(curve) => Step::Done(self.report(context, curve)),
             });
         }
-        Ok(Step::Working(self.contenders.len() as f64 / (self.algorithms.len() + 1) as f64 / 2.0))
+        Ok(Step::Working(
+            self.contenders.len() as f64 / (self.algorithms.len() + 1) as f64 / 2.0,
+        ))
     }
 }
 
@@ -117,7 +165,11 @@ impl Comparing {
             input: context.input.clone(),
             notes,
             by: context.options.measure(),
-            ideal_share: diff::ideal_share(nodes.iter().map(|node| (node.weight_before, node.weight_after))),
+            ideal_share: diff::ideal_share(
+                nodes
+                    .iter()
+                    .map(|node| (node.weight_before, node.weight_after)),
+            ),
             contenders: self.contenders.clone(),
             curve,
         };

@@ -57,18 +57,36 @@ pub(super) struct Diff {
 
 impl Diff {
     pub(super) fn new(before: &Topology, after: &Topology) -> Self {
-        let mut names: Vec<_> = before.nodes().iter().map(|node| node.name.clone()).collect();
+        let mut names: Vec<_> = before
+            .nodes()
+            .iter()
+            .map(|node| node.name.clone())
+            .collect();
         let mut number = |(node, known): (&Node, Option<usize>)| {
             known.unwrap_or_else(|| {
                 names.push(match &node.address {
-                    Some(address) if names.contains(&node.name) => format!("{} ({address})", node.name),
+                    Some(address) if names.contains(&node.name) => {
+                        format!("{} ({address})", node.name)
+                    }
                     _ => node.name.clone(),
                 });
                 names.len() - 1
             })
         };
-        let numbers = after.nodes().iter().zip(match_nodes(before.nodes(), after.nodes())).map(&mut number).collect();
-        Self { before: before.clone(), after: after.clone(), numbers, names, old: Vec::new(), new: Vec::new() }
+        let numbers = after
+            .nodes()
+            .iter()
+            .zip(match_nodes(before.nodes(), after.nodes()))
+            .map(&mut number)
+            .collect();
+        Self {
+            before: before.clone(),
+            after: after.clone(),
+            numbers,
+            names,
+            old: Vec::new(),
+            new: Vec::new(),
+        }
     }
 
     pub(super) fn locate(&mut self, key: &[u8]) {
@@ -108,13 +126,23 @@ pub(super) fn match_nodes(old: &[Node], new: &[Node]) -> Vec<Option<usize>> {
         }
     };
     let matches: Vec<_> = new.iter().map(&mut same_name).collect();
-    let mut by_address: BTreeMap<_, _> = by_name.into_values().map(|index| (endpoint(&old[index]), index)).collect();
-    new.iter().zip(matches).map(|(node, found)| found.or_else(|| by_address.remove(&endpoint(node)))).collect()
+    let mut by_address: BTreeMap<_, _> = by_name
+        .into_values()
+        .map(|index| (endpoint(&old[index]), index))
+        .collect();
+    new.iter()
+        .zip(matches)
+        .map(|(node, found)| found.or_else(|| by_address.remove(&endpoint(node))))
+        .collect()
 }
 
 /// Lists the nodes whose load includes `key`. A Redis replica only mirrors its master.
 pub(super) fn holders(topology: &Topology, key: &[u8], nodes: &mut Vec<usize>) {
-    let copies = if topology.slots().is_some() { 1 } else { topology.replicas() };
+    let copies = if topology.slots().is_some() {
+        1
+    } else {
+        topology.replicas()
+    };
     nodes.resize(copies, 0);
     let found = topology.owners(key, nodes);
     nodes.truncate(found);
@@ -129,7 +157,9 @@ pub(super) fn relative_loads(nodes: impl Iterator<Item = (u64, f64)> + Clone) ->
     let total_load: f64 = nodes.clone().map(|(load, _)| load as f64).sum();
     let total_weight: f64 = nodes.clone().map(|(_, weight)| weight).sum();
     let ratios = nodes.map(|(load, weight)| (load as f64 / total_load) / (weight / total_weight));
-    ratios.map(|ratio| if ratio.is_finite() { ratio } else { 0.0 }).collect()
+    ratios
+        .map(|ratio| if ratio.is_finite() { ratio } else { 0.0 })
+        .collect()
 }
 
 /// Returns the highest of the [`relative_loads`].
@@ -152,7 +182,10 @@ pub(super) struct Tally {
 impl Tally {
     pub(super) fn new(before: &Topology, after: &Topology) -> Self {
         let diff = Diff::new(before, after);
-        let named = |name: &String| NodeLoad { name: name.clone(), ..NodeLoad::default() };
+        let named = |name: &String| NodeLoad {
+            name: name.clone(),
+            ..NodeLoad::default()
+        };
         let mut nodes: Vec<_> = diff.names.iter().map(named).collect();
         for (row, node) in nodes.iter_mut().zip(before.nodes()) {
             row.weight_before = serving_weight(node);
@@ -160,7 +193,14 @@ impl Tally {
         for (&number, node) in diff.numbers.iter().zip(after.nodes()) {
             nodes[number].weight_after = serving_weight(node);
         }
-        Self { diff, nodes, transfers: BTreeMap::new(), total: Load::default(), moved: Load::default(), unserved: 0 }
+        Self {
+            diff,
+            nodes,
+            transfers: BTreeMap::new(),
+            total: Load::default(),
+            moved: Load::default(),
+            unserved: 0,
+        }
     }
 
     /// Totals the load of each slot of two Redis Clusters.
@@ -206,7 +246,11 @@ impl Tally {
     /// Returns the transfers, those with the most keys first.
     pub(super) fn transfers(&self) -> Vec<Transfer> {
         let name = |node: usize| self.diff.names[node].clone();
-        let named = self.transfers.iter().map(|(&(from, to), &load)| Transfer { from: name(from), to: name(to), load });
+        let named = self.transfers.iter().map(|(&(from, to), &load)| Transfer {
+            from: name(from),
+            to: name(to),
+            load,
+        });
         let mut transfers: Vec<_> = named.collect();
         transfers.sort_by_key(|transfer| std::cmp::Reverse(transfer.load.keys));
         transfers
@@ -214,7 +258,9 @@ impl Tally {
 
     /// Returns the nodes, without Redis replicas and others that never hold a key.
     pub(super) fn active_nodes(&self) -> Vec<NodeLoad> {
-        let is_active = |node: &&NodeLoad| node.weight_before + node.weight_after > 0.0 || node.before.keys + node.after.keys > 0;
+        let is_active = |node: &&NodeLoad| {
+            node.weight_before + node.weight_after > 0.0 || node.before.keys + node.after.keys > 0
+        };
         self.nodes.iter().filter(is_active).cloned().collect()
     }
 }
@@ -224,5 +270,7 @@ impl Tally {
 pub(super) fn ideal_share(weights: impl Iterator<Item = (f64, f64)> + Clone) -> f64 {
     let old_total: f64 = weights.clone().map(|(old, _)| old).sum();
     let new_total: f64 = weights.clone().map(|(_, new)| new).sum();
-    weights.map(|(old, new)| (new / new_total - old / old_total).max(0.0)).sum()
+    weights
+        .map(|(old, new)| (new / new_total - old / old_total).max(0.0))
+        .sum()
 }

@@ -31,7 +31,13 @@ pub struct Document {
 
 impl Document {
     pub(super) fn new(title: &str, summary: &str, tables: impl Into<Vec<Table>>) -> Self {
-        Self { title: title.to_owned(), summary: summary.to_owned(), details: Vec::new(), tables: tables.into(), notes: Vec::new() }
+        Self {
+            title: title.to_owned(),
+            summary: summary.to_owned(),
+            details: Vec::new(),
+            tables: tables.into(),
+            notes: Vec::new(),
+        }
     }
 
     /// Finds a table by its [`Table::id`].
@@ -43,7 +49,10 @@ impl Document {
     /// Renders for a terminal, with at most `max_rows` of each table.
     #[must_use]
     pub fn text(&self, max_rows: usize) -> String {
-        let mut blocks = vec![printable(&self.summary) + "\n", lines("", &self.details, printable)];
+        let mut blocks = vec![
+            printable(&self.summary) + "\n",
+            lines("", &self.details, printable),
+        ];
         blocks.extend(self.filled().map(|table| table.text(max_rows)));
         blocks.push(lines("Note: ", &self.notes, printable));
         join(blocks)
@@ -52,10 +61,16 @@ impl Document {
     /// Renders as Markdown, with at most `max_rows` of each table.
     #[must_use]
     pub fn markdown(&self, max_rows: usize) -> String {
-        let mut blocks = vec![format!("# {}\n\n{}\n", self.title, markdown(&self.summary)), lines("- ", &self.details, markdown)];
+        let mut blocks = vec![
+            format!("# {}\n\n{}\n", self.title, markdown(&self.summary)),
+            lines("- ", &self.details, markdown),
+        ];
         blocks.extend(self.filled().map(|table| table.markdown(max_rows)));
         if !self.notes.is_empty() {
-            blocks.push(format!("## Notes\n\n{}", lines("- ", &self.notes, markdown)));
+            blocks.push(format!(
+                "## Notes\n\n{}",
+                lines("- ", &self.notes, markdown)
+            ));
         }
         join(blocks)
     }
@@ -72,7 +87,10 @@ impl Document {
 }
 
 fn lines(prefix: &str, lines: &[String], escape: fn(&str) -> String) -> String {
-    lines.iter().map(|line| format!("{prefix}{}\n", escape(line))).collect()
+    lines
+        .iter()
+        .map(|line| format!("{prefix}{}\n", escape(line)))
+        .collect()
 }
 
 fn join(mut blocks: Vec<String>) -> String {

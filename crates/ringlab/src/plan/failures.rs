@@ -24,13 +24,25 @@ const HEIRS_MAX: usize = 10;
 /// Fails if an option is invalid, such as a quorum above the number of copies.
 pub fn failures(topology: &Topology, options: &Options) -> Result<Analysis<Failures>, PlanError> {
     let copies = topology.replicas().min(topology.nodes().len()).max(1);
-    let default = if topology.slots().is_some() { 1 } else { copies / 2 + 1 };
+    let default = if topology.slots().is_some() {
+        1
+    } else {
+        copies / 2 + 1
+    };
     let quorum = |option, given: Option<usize>| match given.unwrap_or(default) {
         quorum if (1..=copies).contains(&quorum) => Ok(quorum),
-        _ => Err(invalid(option, format!("a quorum must be from 1 to {copies}, the number of copies"))),
+        _ => Err(invalid(
+            option,
+            format!("a quorum must be from 1 to {copies}, the number of copies"),
+        )),
     };
-    let (read_quorum, write_quorum) = (quorum("read_quorum", options.read_quorum)?, quorum("write_quorum", options.write_quorum)?);
-    let live: Vec<_> = (0..topology.nodes().len()).filter(|&node| !topology.nodes()[node].is_down).collect();
+    let (read_quorum, write_quorum) = (
+        quorum("read_quorum", options.read_quorum)?,
+        quorum("write_quorum", options.write_quorum)?,
+    );
+    let live: Vec<_> = (0..topology.nodes().len())
+        .filter(|&node| !topology.nodes()[node].is_down)
+        .collect();
     let task = Outages {
         groups: Groups::new(topology, read_quorum, write_quorum),
         reroutes: matches!(topology.failover(), Failover::NextNode | Failover::Rehash),
@@ -38,7 +50,12 @@ pub fn failures(topology: &Topology, options: &Options) -> Result<Analysis<Failu
         zones: zones(topology, &live),
         live,
         worst_pairs: BinaryHeap::new(),
-        report: Failures { copies, read_quorum, write_quorum, ..Failures::default() },
+        report: Failures {
+            copies,
+            read_quorum,
+            write_quorum,
+            ..Failures::default()
+        },
     };
     Analysis::new(topology, options, task)
 }
@@ -50,7 +67,10 @@ fn zones(topology: &Topology, live: &[usize]) -> Vec<(String, Vec<usize>)> {
         let node = &topology.nodes()[index];
         let path: Vec<_> = node.datacenter.iter().chain(&node.zone).cloned().collect();
         for depth in 1..=path.len() {
-            zones.entry(path[..depth].join("/")).or_default().push(index);
+            zones
+                .entry(path[..depth].join("/"))
+                .or_default()
+                .push(index);
         }
     }
     zones.into_iter().collect()
@@ -92,7 +112,10 @@ impl Task<Failures> for Outages {
         } else if let Some((_, pair)) = self.worst_pairs.pop() {
             self.report.pairs.push(self.outage(context, &pair)?);
         } else if let Some((name, nodes)) = self.zones.pop() {
-            self.report.zones.push(Outage { name, ..self.outage(context, &nodes)? });
+            self.report.zones.push(Outage {
+                name,
+                ..self.outage(context, &nodes)?
+            });
         } else {
             return Ok(Step::Done(self.report.clone().complete(context)));
         }
@@ -118,7 +141,8 @@ impl Outages {
         for &second in &self.live[position + 1..] {
             self.report.pairs_evaluated += 1;
             self.report.pairs_with_losses += u64::from(losses[second] != Losses::default());
-            self.worst_pairs.push((Reverse(losses[second]), [first, second]));
+            self.worst_pairs
+                .push((Reverse(losses[second]), [first, second]));
             if self.worst_pairs.len() > limit {
                 self.worst_pairs.pop();
             }
@@ -129,10 +153,17 @@ impl Outages {
     fn outage(&self, context: &Context, down: &[usize]) -> Result<Outage, PlanError> {
         let name = |node: usize| context.topology.nodes()[node].name.clone();
         let nodes: Vec<_> = down.iter().copied().map(name).collect();
-        let inherited = if self.reroutes { self.rerouted(context, down)? } else { self.groups.heirs(down) };
+        let inherited = if self.reroutes {
+            self.rerouted(context, down)?
+        } else {
+            self.groups.heirs(down)
+        };
         let mut heirs = Vec::from_iter(inherited);
         heirs.sort_by_key(|(_, load)| Reverse((load.requests, load.keys)));
-        let [no_copy, no_write_quorum, no_read_quorum] = self.groups.losses(down).map(|keys| keys as f64 / context.input.total.keys as f64);
+        let [no_copy, no_write_quorum, no_read_quorum] = self
+            .groups
+            .losses(down)
+            .map(|keys| keys as f64 / context.input.total.keys as f64);
         Ok(Outage {
             name: nodes.join(" + "),
             nodes,
@@ -141,11 +172,22 @@ impl Outages {
             no_copy,
             inherited: heirs.iter().map(|&(_, load)| load).sum(),
             heir_count: heirs.len(),
-            heirs: heirs.into_iter().take(HEIRS_MAX).map(|(node, load)| Heir { name: name(node), load }).collect(),
+            heirs: heirs
+                .into_iter()
+                .take(HEIRS_MAX)
+                .map(|(node, load)| Heir {
+                    name: name(node),
+                    load,
+                })
+                .collect(),
         })
     }
 
-    fn rerouted(&self, context: &Context, down: &[usize]) -> Result<BTreeMap<usize, Load>, PlanError> {
+    fn rerouted(
+        &self,
+        context: &Context,
+        down: &[usize],
+    ) -> Result<BTreeMap<usize, Load>, PlanError> {
         let outage = context.topology.with_down(down)?;
         let mut heirs = BTreeMap::<_, Load>::new();
         for &index in down.iter().flat_map(|&node| &self.rows_by_owner[node]) {

@@ -3,7 +3,15 @@
 /// Formats a key, with control characters and invalid UTF-8 escaped.
 #[must_use]
 pub fn key(key: &[u8]) -> String {
-    key.utf8_chunks().map(|chunk| format!("{}{}", printable(chunk.valid()), chunk.invalid().escape_ascii())).collect()
+    key.utf8_chunks()
+        .map(|chunk| {
+            format!(
+                "{}{}",
+                printable(chunk.valid()),
+                chunk.invalid().escape_ascii()
+            )
+        })
+        .collect()
 }
 
 /// Escapes control characters, and those that reorder the text around them.
@@ -37,7 +45,13 @@ pub(super) fn is_formula(text: &str) -> bool {
 }
 
 pub(super) fn markdown(text: &str) -> String {
-    let escape = |char| r"\`*_[]<>|&~$".contains(char).then_some('\\').into_iter().chain([char]);
+    let escape = |char| {
+        r"\`*_[]<>|&~$"
+            .contains(char)
+            .then_some('\\')
+            .into_iter()
+            .chain([char])
+    };
     printable(text).chars().flat_map(escape).collect()
 }
 
@@ -53,7 +67,11 @@ pub fn count(number: u64) -> String {
 /// Formats a number with a noun whose plural ends in "s".
 #[must_use]
 pub fn plural(number: u64, noun: &str) -> String {
-    format!("{} {noun}{}", count(number), if number == 1 { "" } else { "s" })
+    format!(
+        "{} {noun}{}",
+        count(number),
+        if number == 1 { "" } else { "s" }
+    )
 }
 
 /// Formats a size in decimal units.

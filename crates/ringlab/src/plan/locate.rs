@@ -33,7 +33,10 @@ pub struct Location {
 pub fn locate(topology: &Topology, keys: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Locations {
     Locations {
         placement: topology.description(),
-        keys: keys.into_iter().map(|key| Location::new(topology, key.as_ref())).collect(),
+        keys: keys
+            .into_iter()
+            .map(|key| Location::new(topology, key.as_ref()))
+            .collect(),
     }
 }
 
@@ -45,7 +48,10 @@ impl Location {
         let found = topology.owners(key, &mut owners);
         Self {
             key: format::key(key),
-            owners: owners[..found].iter().map(|&node| topology.nodes()[node].name.clone()).collect(),
+            owners: owners[..found]
+                .iter()
+                .map(|&node| topology.nodes()[node].name.clone())
+                .collect(),
             slot: topology.slots().map(|_| redis_slot(key)),
         }
     }
@@ -55,10 +61,21 @@ impl Report for Locations {
     fn document(&self) -> Document {
         let table = Table::of("keys", "Owners", &self.keys)
             .column("Key", |row| Cell::text(&row.key))
-            .column("Slot", |row| row.slot.map_or(Cell::Empty, |slot| Cell::Number(slot.into())))
-            .column("Owner", |row| Cell::text(row.owners.first().map_or("(none)", String::as_str)))
-            .column("Other copies", |row| Cell::list(row.owners.get(1..).unwrap_or_default()));
-        let summary = format!("{} under {}.", format::plural(self.keys.len() as u64, "key"), self.placement);
+            .column("Slot", |row| {
+                row.slot
+                    .map_or(Cell::Empty, |slot| Cell::Number(slot.into()))
+            })
+            .column("Owner", |row| {
+                Cell::text(row.owners.first().map_or("(none)", String::as_str))
+            })
+            .column("Other copies", |row| {
+                Cell::list(row.owners.get(1..).unwrap_or_default())
+            });
+        let summary = format!(
+            "{} under {}.",
+            format::plural(self.keys.len() as u64, "key"),
+            self.placement
+        );
         Document::new("Key locations", &summary, [table.build()])
     }
 }

@@ -53,29 +53,46 @@ impl Migration {
     /// Prepares to compare two topologies.
     #[must_use]
     pub fn new(before: &Topology, after: &Topology) -> Self {
-        Self { diff: Diff::new(before, after), listed: Distinct::new(Options::default().tracked_keys) }
+        Self {
+            diff: Diff::new(before, after),
+            listed: Distinct::new(Options::default().tracked_keys),
+        }
     }
 
     /// Returns the copies of `key` to make, or none if it came before.
     pub fn moves<'a>(&'a mut self, key: &'a [u8]) -> impl Iterator<Item = KeyMove<'a>> {
         self.diff.locate(key);
-        let is_new = self.diff.copies().next().is_some() && self.listed.insert(token(key).0) != Seen::Before;
+        let is_new =
+            self.diff.copies().next().is_some() && self.listed.insert(token(key).0) != Seen::Before;
         let names = &self.diff.names;
         let copies = self.diff.copies().take_while(move |_| is_new);
-        copies.map(move |(from, to)| KeyMove { key, from: &names[from], to: &names[to] })
+        copies.map(move |(from, to)| KeyMove {
+            key,
+            from: &names[from],
+            to: &names[to],
+        })
     }
 
     /// Appends the [`moves`](Self::moves) of `key` to `out`. Returns `false` if the format made it
     /// alter the key.
     pub fn write(&mut self, key: &[u8], format: MoveFormat, out: &mut Vec<u8>) -> bool {
-        let lines = if format == MoveFormat::Keys { 1 } else { usize::MAX };
+        let lines = if format == MoveFormat::Keys {
+            1
+        } else {
+            usize::MAX
+        };
         let mut is_exact = true;
         for KeyMove { from, to, .. } in self.moves(key).take(lines) {
             match format {
                 MoveFormat::Csv => {
                     let text = format::key(key);
                     is_exact = text.as_bytes() == key && !format::is_formula(&text);
-                    out.extend([text.as_str(), from, to].map(format::csv_field).join(",").bytes());
+                    out.extend(
+                        [text.as_str(), from, to]
+                            .map(format::csv_field)
+                            .join(",")
+                            .bytes(),
+                    );
                 }
                 MoveFormat::JsonLines => out.extend(json_line(key, from, to).bytes()),
                 MoveFormat::Keys if key.contains(&b'\n') || key.contains(&b'\r') => {
@@ -93,7 +110,10 @@ impl Migration {
 fn json_line(key: &[u8], from: &str, to: &str) -> String {
     let (field, key) = match str::from_utf8(key) {
         Ok(key) => ("key", key.to_owned()),
-        Err(_) => ("keyHex", key.iter().map(|byte| format!("{byte:02x}")).collect()),
+        Err(_) => (
+            "keyHex",
+            key.iter().map(|byte| format!("{byte:02x}")).collect(),
+        ),
     };
     let [key, from, to] = [key.as_str(), from, to].map(json_string);
     format!(r#"{{"{field}":{key},"from":{from},"to":{to}}}"#)

@@ -16,13 +16,29 @@ use crate::placement::Topology;
 /// # Errors
 ///
 /// Fails if an option is invalid, or the system cannot make the change.
-pub fn plan(topology: &Topology, change: &Change, options: &Options) -> Result<Analysis<Plan>, PlanError> {
-    let target = if change.needs_slot_moves(topology) { change.stage(topology)? } else { change.apply(topology, &[])? };
+pub fn plan(
+    topology: &Topology,
+    change: &Change,
+    options: &Options,
+) -> Result<Analysis<Plan>, PlanError> {
+    let target = if change.needs_slot_moves(topology) {
+        change.stage(topology)?
+    } else {
+        change.apply(topology, &[])?
+    };
     let counts = match (topology.slots(), target.slots()) {
         (Some(_), Some(_)) => Counts::BySlot(SlotLoads::new()),
         _ => Counts::ByKey(Box::new(Tally::new(topology, &target))),
     };
-    Analysis::new(topology, options, Planning { change: change.clone(), target, counts })
+    Analysis::new(
+        topology,
+        options,
+        Planning {
+            change: change.clone(),
+            target,
+            counts,
+        },
+    )
 }
 
 struct Planning {
@@ -69,11 +85,14 @@ impl Planning {
     fn report(&self, context: &Context, tally: &Tally, slot_moves: Vec<SlotMove>) -> Plan {
         let (by, nodes) = (context.options.measure(), tally.active_nodes());
         let has_sizes = context.input.total.bytes > 0;
-        let most = |bytes: fn(&NodeLoad) -> u64| nodes.iter().map(bytes).max().filter(|_| has_sizes);
+        let most =
+            |bytes: fn(&NodeLoad) -> u64| nodes.iter().map(bytes).max().filter(|_| has_sizes);
         let mut notes = context.notes(&[&context.topology, &tally.diff.after]);
         if tally.unserved > 0 {
             let keys = format::plural(tally.unserved, "key");
-            notes.push(format!("No node serves {keys} before or after the change, so no transfer includes them."));
+            notes.push(format!(
+                "No node serves {keys} before or after the change, so no transfer includes them."
+            ));
         }
         let mut plan = Plan {
             summary: String::new(),
@@ -81,14 +100,30 @@ impl Planning {
             input: context.input.clone(),
             has_change: !self.change.is_empty(),
             by,
-            peak_before: peak(nodes.iter().map(|node| (by.of(node.before), node.weight_before))),
-            peak_after: peak(nodes.iter().map(|node| (by.of(node.after), node.weight_after))),
+            peak_before: peak(
+                nodes
+                    .iter()
+                    .map(|node| (by.of(node.before), node.weight_before)),
+            ),
+            peak_after: peak(
+                nodes
+                    .iter()
+                    .map(|node| (by.of(node.after), node.weight_after)),
+            ),
             moved: tally.moved,
             copied: nodes.iter().map(|node| node.received).sum(),
-            minimum_copies: nodes.iter().map(|node| node.after.keys.saturating_sub(node.before.keys)).sum(),
-            ideal_share: ideal_share(nodes.iter().map(|node| (node.weight_before, node.weight_after))),
+            minimum_copies: nodes
+                .iter()
+                .map(|node| node.after.keys.saturating_sub(node.before.keys))
+                .sum(),
+            ideal_share: ideal_share(
+                nodes
+                    .iter()
+                    .map(|node| (node.weight_before, node.weight_after)),
+            ),
             bandwidth: context.options.bandwidth,
-            seconds: most(|node| node.sent.bytes.max(node.received.bytes)).map(|bytes| bytes as f64 / context.options.bandwidth),
+            seconds: most(|node| node.sent.bytes.max(node.received.bytes))
+                .map(|bytes| bytes as f64 / context.options.bandwidth),
             peak_extra_bytes: most(|node| node.received.bytes),
             nodes,
             transfers: tally.transfers(),

@@ -114,7 +114,12 @@ impl FromStr for Measure {
         [Self::Keys, Self::Bytes, Self::Requests]
             .into_iter()
             .find(|measure| measure.to_string() == name)
-            .ok_or_else(|| invalid("by", format!("expected keys, bytes or requests, found {name:?}")))
+            .ok_or_else(|| {
+                invalid(
+                    "by",
+                    format!("expected keys, bytes or requests, found {name:?}"),
+                )
+            })
     }
 }
 
@@ -140,9 +145,15 @@ impl Default for Options {
 impl Options {
     pub(super) fn check(&self) -> Result<(), PlanError> {
         if !(1.0..f64::INFINITY).contains(&self.bandwidth) {
-            Err(invalid("bandwidth", "the bandwidth must be at least 1 byte a second"))
+            Err(invalid(
+                "bandwidth",
+                "the bandwidth must be at least 1 byte a second",
+            ))
         } else if !(0.0..=1.0).contains(&self.budget) {
-            Err(invalid("budget", "the budget is a share of the keys, from 0 to 1 (100%)"))
+            Err(invalid(
+                "budget",
+                "the budget is a share of the keys, from 0 to 1 (100%)",
+            ))
         } else if self.sample_keys < 100 {
             Err(invalid("sample_keys", "a sample needs at least 100 keys"))
         } else {
@@ -156,5 +167,8 @@ impl Options {
 }
 
 pub(super) fn invalid(option: &'static str, message: impl Into<String>) -> PlanError {
-    PlanError::Option { option, message: message.into() }
+    PlanError::Option {
+        option,
+        message: message.into(),
+    }
 }

@@ -37,7 +37,10 @@ pub struct SlotMove {
 
 impl SlotMove {
     pub(super) fn edits(&self) -> impl Iterator<Item = Edit> {
-        self.ranges.iter().map(|&(first, last)| Edit::MoveSlots { slots: first..=last, to: self.to.clone() })
+        self.ranges.iter().map(|&(first, last)| Edit::MoveSlots {
+            slots: first..=last,
+            to: self.to.clone(),
+        })
     }
 
     fn push(&mut self, slot: u16, load: Load) {
@@ -86,12 +89,25 @@ impl SlotLoads {
         self.moves(before, |slot| master(after, slot))
     }
 
-    fn moves<'a>(&self, before: &Topology, after: impl Fn(usize) -> Option<&'a str>) -> Vec<SlotMove> {
+    fn moves<'a>(
+        &self,
+        before: &Topology,
+        after: impl Fn(usize) -> Option<&'a str>,
+    ) -> Vec<SlotMove> {
         let mut moves = BTreeMap::new();
         for (slot, &load) in self.0.iter().enumerate() {
-            if let (Some(from), Some(to)) = (master(before, slot), after(slot)) && from != to {
-                let empty = || SlotMove { from: from.into(), to: to.into(), ..SlotMove::default() };
-                moves.entry((from, to)).or_insert_with(empty).push(slot as u16, load);
+            if let (Some(from), Some(to)) = (master(before, slot), after(slot))
+                && from != to
+            {
+                let empty = || SlotMove {
+                    from: from.into(),
+                    to: to.into(),
+                    ..SlotMove::default()
+                };
+                moves
+                    .entry((from, to))
+                    .or_insert_with(empty)
+                    .push(slot as u16, load);
             }
         }
         moves.into_values().collect()
@@ -99,7 +115,10 @@ impl SlotLoads {
 
     fn costs(&self, by: Measure) -> Vec<f64> {
         let mean = by.of(self.0.iter().copied().sum()).max(1) as f64 / SLOTS as f64;
-        self.0.iter().map(|&load| by.of(load) as f64 + EMPTY_COST * mean).collect()
+        self.0
+            .iter()
+            .map(|&load| by.of(load) as f64 + EMPTY_COST * mean)
+            .collect()
     }
 }
 
@@ -130,7 +149,13 @@ impl Proposal {
             }
         }
         let unit_load = loads.iter().sum::<f64>() / weights.iter().sum::<f64>();
-        Self { costs, owners, weights, loads, unit_load }
+        Self {
+            costs,
+            owners,
+            weights,
+            loads,
+            unit_load,
+        }
     }
 
     fn masters(&self) -> impl Iterator<Item = usize> {
@@ -139,8 +164,10 @@ impl Proposal {
 
     /// Returns the heavy slots, largest first, and the others, those that must move first.
     fn partition(&self) -> (Vec<usize>, Vec<usize>) {
-        let threshold = HEAVY_SHARE * self.loads.iter().sum::<f64>() / self.masters().count() as f64;
-        let (mut heavy, mut light): (Vec<_>, Vec<_>) = (0..SLOTS).partition(|&slot| self.costs[slot] > threshold);
+        let threshold =
+            HEAVY_SHARE * self.loads.iter().sum::<f64>() / self.masters().count() as f64;
+        let (mut heavy, mut light): (Vec<_>, Vec<_>) =
+            (0..SLOTS).partition(|&slot| self.costs[slot] > threshold);
         heavy.sort_by(|&a, &b| self.costs[b].total_cmp(&self.costs[a]));
         light.sort_by_key(|&slot| self.owners[slot].is_some_and(|owner| self.weights[owner] > 0.0));
         (heavy, light)
@@ -149,7 +176,10 @@ impl Proposal {
     /// A slot larger than a fair share fills a master by itself, and leaves less for the others.
     fn reserve_masters(&mut self, heavy: &[usize]) {
         let masters = self.masters().count();
-        let (mut load, mut weight) = (self.loads.iter().sum::<f64>(), self.weights.iter().sum::<f64>());
+        let (mut load, mut weight) = (
+            self.loads.iter().sum::<f64>(),
+            self.weights.iter().sum::<f64>(),
+        );
         let mean_weight = weight / masters as f64;
         for &slot in heavy.iter().take(masters - 1) {
             if self.costs[slot] > mean_weight * load / weight {
@@ -164,13 +194,17 @@ impl Proposal {
     }
 
     fn neediest(&self) -> usize {
-        let neediest = self.masters().min_by(|&a, &b| self.surplus(a).total_cmp(&self.surplus(b)));
+        let neediest = self
+            .masters()
+            .min_by(|&a, &b| self.surplus(a).total_cmp(&self.surplus(b)));
         neediest.expect("some master has a weight")
     }
 
     /// Moves `slot` if its master is leaving, or if that brings both nodes nearer their shares.
     fn consider(&mut self, slot: usize, to: usize, tolerance: f64) {
-        let Some(from) = self.owners[slot] else { return };
+        let Some(from) = self.owners[slot] else {
+            return;
+        };
         let cost = self.costs[slot];
         let excess = self.loads[from] - tolerance * self.weights[from] * self.unit_load;
         let helps = excess > cost / 2.0 && self.surplus(from) - self.surplus(to) > cost;

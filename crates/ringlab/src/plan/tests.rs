@@ -19,19 +19,34 @@ type Keys = Vec<(String, Load)>;
 /// Returns keys with uneven sizes and mildly skewed requests.
 fn keys(count: u64) -> Keys {
     let key = |n: u64| format!("{:x}:user", seahash::hash(&n.to_le_bytes()));
-    (0..count).map(|n| (key(n), Load { keys: 1, requests: 1 + 2_000 / (n + 20), bytes: 100 + n % 900 })).collect()
+    (0..count)
+        .map(|n| {
+            (
+                key(n),
+                Load {
+                    keys: 1,
+                    requests: 1 + 2_000 / (n + 20),
+                    bytes: 100 + n % 900,
+                },
+            )
+        })
+        .collect()
 }
 
 fn run<R>(analysis: Result<Analysis<R>, PlanError>, keys: &Keys) -> R {
     let mut analysis = analysis.unwrap();
     for (key, load) in keys {
-        analysis.push(key.as_bytes(), load.requests, Some(load.bytes)).unwrap();
+        analysis
+            .push(key.as_bytes(), load.requests, Some(load.bytes))
+            .unwrap();
     }
     analysis.finish().unwrap()
 }
 
 fn nodes(count: usize) -> Vec<Node> {
-    (1..=count).map(|n| Node::new(format!("192.0.2.{n}:80")).with_zone(["a", "b"][n % 2])).collect()
+    (1..=count)
+        .map(|n| Node::new(format!("192.0.2.{n}:80")).with_zone(["a", "b"][n % 2]))
+        .collect()
 }
 
 fn cluster(algorithm: &str) -> Topology {
@@ -74,7 +89,10 @@ fn holders(topology: &Topology, key: &str) -> Vec<String> {
 }
 
 fn sum(keys: &Keys, is_counted: impl Fn(&str) -> bool) -> Load {
-    keys.iter().filter(|(key, _)| is_counted(key)).map(|&(_, load)| load).sum()
+    keys.iter()
+        .filter(|(key, _)| is_counted(key))
+        .map(|&(_, load)| load)
+        .sum()
 }
 
 fn loads(topology: &Topology, keys: &Keys) -> BTreeMap<String, Load> {
@@ -89,16 +107,30 @@ fn loads(topology: &Topology, keys: &Keys) -> BTreeMap<String, Load> {
 
 /// Returns the highest load over the mean.
 fn peak(topology: &Topology, keys: &Keys, by: Measure) -> f64 {
-    let loads: Vec<_> = loads(topology, keys).into_values().map(|load| by.of(load)).collect();
-    let nodes = topology.nodes().iter().filter(|node| node.is_serving()).count();
+    let loads: Vec<_> = loads(topology, keys)
+        .into_values()
+        .map(|load| by.of(load))
+        .collect();
+    let nodes = topology
+        .nodes()
+        .iter()
+        .filter(|node| node.is_serving())
+        .count();
     (loads.iter().max().unwrap() * nodes as u64) as f64 / loads.iter().sum::<u64>() as f64
 }
 
 fn moved(before: &Topology, after: &Topology, keys: &Keys) -> Load {
-    sum(keys, |key| holders(after, key).iter().any(|node| !holders(before, key).contains(node)))
+    sum(keys, |key| {
+        holders(after, key)
+            .iter()
+            .any(|node| !holders(before, key).contains(node))
+    })
 }
 
 #[track_caller]
 fn assert_close(actual: f64, expected: f64) {
-    assert!((actual - expected).abs() < 1e-9, "{actual} is not {expected}");
+    assert!(
+        (actual - expected).abs() < 1e-9,
+        "{actual} is not {expected}"
+    );
 }

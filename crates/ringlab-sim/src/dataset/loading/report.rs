@@ -100,13 +100,13 @@ pub enum ImportError {
     /// The file has no rows.
     #[error("the file has no rows")]
     Empty,
-    /// The file is encoded as UTF-16.
+    /// Never returned: UTF-16 is supported.
     #[error("the file is UTF-16; save it as UTF-8")]
     Utf16,
     /// The file appears to be binary.
-    #[error("the file is not text")]
+    #[error("the file is not text; save it as CSV, or unpack it")]
     NotText,
-    /// The file is a single JSON array, which cannot be parsed line by line.
+    /// Never returned: JSON arrays are supported.
     #[error("the file is a JSON array; write one object per line (jq -c '.[]')")]
     JsonArray,
     /// The gzip data is truncated or its final checksum is wrong. The decoder does not distinguish
@@ -152,7 +152,7 @@ impl fmt::Display for BadRowReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Key(reason) => reason.fmt(f),
-            Self::NoKey => write!(f, "the row ends before its key"),
+            Self::NoKey => write!(f, "the row has no key"),
             Self::Requests { text } => fmt_invalid_number(f, "requests", text),
             Self::Bytes { text } => fmt_invalid_number(f, "bytes", text),
             Self::TooManyColumns { most } => write!(f, "more than {most} columns"),
@@ -180,7 +180,11 @@ impl fmt::Display for BadRow {
 
 fn fmt_every_row_bad(rows: &u64, first: &BadRow, f: &mut fmt::Formatter<'_>) -> fmt::Result {
     match rows {
+        0 => write!(f, "{}", first.reason),
         1 => write!(f, "the file's only row is bad: {first}"),
-        _ => write!(f, "all {rows} rows are bad, starting with {first}"),
+        _ => write!(
+            f,
+            "all {rows} rows are bad, starting with {first}; set the format or the columns"
+        ),
     }
 }

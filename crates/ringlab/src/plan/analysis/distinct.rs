@@ -21,7 +21,10 @@ pub(crate) struct Distinct {
 
 impl Distinct {
     pub(crate) fn new(limit: usize) -> Self {
-        Self { shards: vec![HashTable::new(); SHARDS], room: limit }
+        Self {
+            shards: vec![HashTable::new(); SHARDS],
+            room: limit,
+        }
     }
 
     pub(crate) fn insert(&mut self, hash: u64) -> Seen {

@@ -20,7 +20,11 @@ pub(super) struct HeavyKeys {
 
 impl HeavyKeys {
     pub(super) fn new(by: Measure) -> Self {
-        Self { by, table: KeyTable::default(), floor: 0 }
+        Self {
+            by,
+            table: KeyTable::default(),
+            floor: 0,
+        }
     }
 
     pub(super) fn add(&mut self, key: &[u8], hash: u64, load: Load, seen: Seen) {

@@ -14,7 +14,11 @@ pub(super) struct Sampler {
 
 impl Sampler {
     pub(super) fn new(limit: usize) -> Self {
-        Self { table: KeyTable::default(), limit, level: 0 }
+        Self {
+            table: KeyTable::default(),
+            limit,
+            level: 0,
+        }
     }
 
     pub(super) fn add(&mut self, key: &[u8], hash: u64, load: Load) {
@@ -23,7 +27,8 @@ impl Sampler {
         }
         if self.table.exceeds(self.limit) {
             self.level += 1;
-            self.table.retain(|row| rank(row.hash).leading_zeros() >= self.level);
+            self.table
+                .retain(|row| rank(row.hash).leading_zeros() >= self.level);
         }
     }
 
@@ -38,7 +43,11 @@ impl Sampler {
             heavy.clear();
         }
         heavy.sort_unstable_by_key(|row| row.hash);
-        self.table.retain(|row| heavy.binary_search_by_key(&row.hash, |row| row.hash).is_err());
+        self.table.retain(|row| {
+            heavy
+                .binary_search_by_key(&row.hash, |row| row.hash)
+                .is_err()
+        });
         let scaled = self.table.rows.into_iter().map(|row| Row {
             load: Load {
                 keys: 1 << self.level,

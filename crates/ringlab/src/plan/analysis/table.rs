@@ -23,13 +23,23 @@ pub(super) struct KeyTable {
 
 impl KeyTable {
     pub(super) fn add(&mut self, key: &[u8], hash: u64, load: Load, missed: u64) {
-        let entry = self.rows.entry(hash, |row| row.hash == hash, |row| row.hash);
+        let entry = self
+            .rows
+            .entry(hash, |row| row.hash == hash, |row| row.hash);
         let entry = entry.or_insert_with(|| {
             self.key_bytes += key.len();
-            Row { key: key.into(), hash, load: Load::default(), missed }
+            Row {
+                key: key.into(),
+                hash,
+                load: Load::default(),
+                missed,
+            }
         });
         let row = entry.into_mut();
-        row.load = Load { keys: 1, ..row.load + load };
+        row.load = Load {
+            keys: 1,
+            ..row.load + load
+        };
     }
 
     /// Returns whether there are more than `limit` keys, or they are too long to keep.

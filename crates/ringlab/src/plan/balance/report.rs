@@ -3,7 +3,9 @@
 use crate::placement::topology::Edit;
 use crate::plan::format::{factor, percent, plural};
 use crate::plan::movement::{hot_key_table, node_table, slot_table};
-use crate::plan::{Cell, Change, Document, HotKey, Input, Measure, NodeLoad, Report, SlotMove, Table};
+use crate::plan::{
+    Cell, Change, Document, HotKey, Input, Measure, NodeLoad, Report, SlotMove, Table,
+};
 
 /// A proposal for a better balance. It has no weights or slot moves if none was found.
 #[derive(Clone, Debug, PartialEq)]
@@ -59,22 +61,40 @@ impl Balance {
     /// Returns the proposal as a change to plan or apply.
     #[must_use]
     pub fn change(&self) -> Change {
-        let weights = self.weights.iter().map(|weight| Edit::Reweight(weight.name.clone(), weight.after));
-        Change::Edits(weights.chain(self.slot_moves.iter().flat_map(SlotMove::edits)).collect())
+        let weights = self
+            .weights
+            .iter()
+            .map(|weight| Edit::Reweight(weight.name.clone(), weight.after));
+        Change::Edits(
+            weights
+                .chain(self.slot_moves.iter().flat_map(SlotMove::edits))
+                .collect(),
+        )
     }
 
     pub(super) fn summarize(&self) -> String {
         let (by, before, after) = (self.by, factor(self.peak_before), factor(self.peak_after));
-        let effect = format!("lowers the peak from {before} to {after} a fair share of the {by}, and moves {} of the keys.", percent(self.moved_share));
-        let slots = self.slot_moves.iter().map(|slots| u64::from(slots.slots)).sum();
+        let effect = format!(
+            "lowers the peak from {before} to {after} a fair share of the {by}, and moves {} of the keys.",
+            percent(self.moved_share)
+        );
+        let slots = self
+            .slot_moves
+            .iter()
+            .map(|slots| u64::from(slots.slots))
+            .sum();
         let mut summary = match (self.weights.len() as u64, slots) {
-            (0, 0) => format!("No change within the budget was found that lowers the peak, which is {before} a fair share of the {by}."),
+            (0, 0) => format!(
+                "No change within the budget was found that lowers the peak, which is {before} a fair share of the {by}."
+            ),
             (0, slots) => format!("Moving {} {effect}", plural(slots, "slot")),
             (weights, _) => format!("Changing {} {effect}", plural(weights, "weight")),
         };
         if let Some(HotKey { key, load, .. }) = &self.limiting_key {
             let share = percent(by.share(*load, self.input.total));
-            summary += &format!(" An even load is impossible, because the key \"{key}\" alone has {share} of the {by}; cache or split it.");
+            summary += &format!(
+                " An even load is impossible, because the key \"{key}\" alone has {share} of the {by}; cache or split it."
+            );
         }
         if self.is_limited_by_budget {
             summary += " A larger budget would do better.";
@@ -90,7 +110,16 @@ impl Report for Balance {
             .column("Node", |row| Cell::text(&row.name))
             .column("Weight before", |row| Cell::Number(row.before))
             .column("Weight after", |row| Cell::Number(row.after));
-        let tables = [weights.build(), slot_table(&self.slot_moves, total), node_table(&self.nodes, total), hot_key_table(&self.hot_keys, total)];
-        Document { details: vec![format!("Placement: {}", self.placement)], notes: self.notes.clone(), ..Document::new("Balance proposal", &self.summary, tables) }
+        let tables = [
+            weights.build(),
+            slot_table(&self.slot_moves, total),
+            node_table(&self.nodes, total),
+            hot_key_table(&self.hot_keys, total),
+        ];
+        Document {
+            details: vec![format!("Placement: {}", self.placement)],
+            notes: self.notes.clone(),
+            ..Document::new("Balance proposal", &self.summary, tables)
+        }
     }
 }

@@ -60,7 +60,10 @@ impl Search {
 
     /// Tries one candidate and returns the progress, or `None` at the end.
     pub(super) fn step(&mut self, context: &Context) -> Option<f64> {
-        let range = context.topology.weights().filter(|_| self.trial < TRIALS && self.best_peak > GOOD_ENOUGH)?;
+        let range = context
+            .topology
+            .weights()
+            .filter(|_| self.trial < TRIALS && self.best_peak > GOOD_ENOUGH)?;
         let kind = self.trial % self.gains.len();
         let weights = self.nudge(kind, range);
         if weights == self.current.weights || !self.attempt(context, &weights) {
@@ -74,10 +77,13 @@ impl Search {
 
     fn nudge(&self, kind: usize, range: WeightRange) -> Vec<f64> {
         let (mut weights, loads) = (self.current.weights.clone(), &self.current.loads);
-        let mut nodes: Vec<_> = (0..weights.len()).filter(|&node| weights[node] > 0.0).collect();
+        let mut nodes: Vec<_> = (0..weights.len())
+            .filter(|&node| weights[node] > 0.0)
+            .collect();
         nodes.sort_by(|&a, &b| loads[b].total_cmp(&loads[a]));
         for &node in [&nodes[..], &nodes[..1], &nodes[nodes.len() - 1..]][kind] {
-            let factor = libm::pow(loads[node], -self.gains[kind]).clamp(STEP_MAX.recip(), STEP_MAX);
+            let factor =
+                libm::pow(loads[node], -self.gains[kind]).clamp(STEP_MAX.recip(), STEP_MAX);
             let steps = ((weights[node] * factor).min(self.weight_max) / range.step).round();
             // Dividing gives the nearest float to a decimal such as 0.937; multiplying does not.
             weights[node] = (steps / range.step.recip()).clamp(range.min, range.max);
@@ -87,7 +93,9 @@ impl Search {
 
     /// Returns whether `weights` became the current candidate.
     fn attempt(&mut self, context: &Context, weights: &[f64]) -> bool {
-        let Some(tally) = evaluate(context, weights) else { return false };
+        let Some(tally) = evaluate(context, weights) else {
+            return false;
+        };
         let candidate = Candidate::new(context, &tally);
         if tally.moved_share() > context.options.budget {
             self.unaffordable_peak = self.unaffordable_peak.min(candidate.peak());
@@ -107,8 +115,14 @@ impl Search {
 impl Candidate {
     fn new(context: &Context, tally: &Tally) -> Self {
         let options = &context.options;
-        let loads = tally.nodes.iter().map(|node| (options.measure().of(node.after), capacity(node, options)));
-        Self { weights: tally.nodes.iter().map(|node| node.weight_after).collect(), loads: relative_loads(loads) }
+        let loads = tally
+            .nodes
+            .iter()
+            .map(|node| (options.measure().of(node.after), capacity(node, options)));
+        Self {
+            weights: tally.nodes.iter().map(|node| node.weight_after).collect(),
+            loads: relative_loads(loads),
+        }
     }
 
     fn peak(&self) -> f64 {
@@ -128,7 +142,9 @@ impl Candidate {
         while self.weights.iter().sum::<f64>() / serving < RESOLUTION * step {
             let scaled: Vec<_> = self.weights.iter().map(|weight| weight * 10.0).collect();
             match evaluate(context, &scaled) {
-                Some(tally) if tally.moved_share() <= context.options.budget => self = Self::new(context, &tally),
+                Some(tally) if tally.moved_share() <= context.options.budget => {
+                    self = Self::new(context, &tally)
+                }
                 _ => break,
             }
         }

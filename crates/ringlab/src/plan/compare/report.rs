@@ -68,17 +68,36 @@ impl Contender {
     /// Returns the name, marked if this is the topology's own placement.
     #[must_use]
     pub fn label(&self) -> String {
-        format!("{}{}", self.name, if self.is_current { " (current)" } else { "" })
+        format!(
+            "{}{}",
+            self.name,
+            if self.is_current { " (current)" } else { "" }
+        )
     }
 }
 
 impl Comparison {
     pub(super) fn summarize(&self) -> String {
-        let moved = self.contenders.first().and_then(|current| current.moved_share);
-        let mut summary = format!("The current placement moves {} of the keys; an ideal one moves {}.", percent(moved.unwrap_or_default()), percent(self.ideal_share));
-        let peaks = self.contenders.iter().filter_map(|row| Some((row.peak_after?, row.moved_share?, row)));
+        let moved = self
+            .contenders
+            .first()
+            .and_then(|current| current.moved_share);
+        let mut summary = format!(
+            "The current placement moves {} of the keys; an ideal one moves {}.",
+            percent(moved.unwrap_or_default()),
+            percent(self.ideal_share)
+        );
+        let peaks = self
+            .contenders
+            .iter()
+            .filter_map(|row| Some((row.peak_after?, row.moved_share?, row)));
         if let Some((peak, moved, row)) = peaks.min_by(|a, b| a.0.total_cmp(&b.0)) {
-            summary += &format!(" The most even is {}, which peaks at {} a fair share and moves {}.", row.label(), factor(peak), percent(moved));
+            summary += &format!(
+                " The most even is {}, which peaks at {} a fair share and moves {}.",
+                row.label(),
+                factor(peak),
+                percent(moved)
+            );
         }
         summary
     }
@@ -88,16 +107,40 @@ impl Report for Comparison {
     fn document(&self) -> Document {
         let algorithms = Table::of("algorithms", "Algorithms", &self.contenders)
             .column("Algorithm", |row| Cell::text(&row.label()))
-            .column("Keys moved", |row| row.moved_share.map_or(Cell::Empty, Cell::Share))
-            .column("Peak before", |row| row.peak_before.map_or(Cell::Empty, Cell::Factor))
-            .column("Peak after", |row| row.peak_after.map_or(Cell::Empty, Cell::Factor))
+            .column("Keys moved", |row| {
+                row.moved_share.map_or(Cell::Empty, Cell::Share)
+            })
+            .column("Peak before", |row| {
+                row.peak_before.map_or(Cell::Empty, Cell::Factor)
+            })
+            .column("Peak after", |row| {
+                row.peak_after.map_or(Cell::Empty, Cell::Factor)
+            })
             .column("Note", |row| Cell::list(row.note.as_slice()));
-        let curve = Table::of("virtual-nodes", &format!("Peak by virtual nodes, over {RINGS} rings"), &self.curve)
-            .column("Virtual nodes", |row| Cell::Count(row.virtual_nodes.into()))
-            .column("5th percentile", |row| Cell::Factor(row.low))
-            .column("Median", |row| Cell::Factor(row.median))
-            .column("95th percentile", |row| Cell::Factor(row.high));
-        let details = vec![format!("Placement: {}", self.placement), format!("Peak: the busiest node's {} relative to its share by weight, counting primaries", self.by)];
-        Document { details, notes: self.notes.clone(), ..Document::new("Algorithm comparison", &self.summary, [algorithms.build(), curve.build()]) }
+        let curve = Table::of(
+            "virtual-nodes",
+            &format!("Peak by virtual nodes, over {RINGS} rings"),
+            &self.curve,
+        )
+        .column("Virtual nodes", |row| Cell::Count(row.virtual_nodes.into()))
+        .column("5th percentile", |row| Cell::Factor(row.low))
+        .column("Median", |row| Cell::Factor(row.median))
+        .column("95th percentile", |row| Cell::Factor(row.high));
+        let details = vec![
+            format!("Placement: {}", self.placement),
+            format!(
+                "Peak: the busiest node's {} relative to its share by weight, counting primaries",
+                self.by
+            ),
+        ];
+        Document {
+            details,
+            notes: self.notes.clone(),
+            ..Document::new(
+                "Algorithm comparison",
+                &self.summary,
+                [algorithms.build(), curve.build()],
+            )
+        }
     }
 }

@@ -31,17 +31,36 @@ struct Side {
 
 impl Trial {
     pub(super) fn current(before: &Topology, after: &Topology) -> Self {
-        let contender = Contender { name: before.name().to_owned(), is_current: true, ..Contender::default() };
+        let contender = Contender {
+            name: before.name().to_owned(),
+            is_current: true,
+            ..Contender::default()
+        };
         Self::new(contender, before.clone().into(), after.clone().into())
     }
 
-    pub(super) fn of(algorithm: Algorithm, before: &Topology, after: &Topology) -> Result<Self, PlacementError> {
-        let mut contender = Contender { name: algorithm.to_string(), ..Contender::default() };
+    pub(super) fn of(
+        algorithm: Algorithm,
+        before: &Topology,
+        after: &Topology,
+    ) -> Result<Self, PlacementError> {
+        let mut contender = Contender {
+            name: algorithm.to_string(),
+            ..Contender::default()
+        };
         let (old, new) = (members(before, before), members(after, before));
         if algorithm == Algorithm::Ring {
-            return Ok(Self::new(contender, Topology::new(algorithm, old)?.into(), Topology::new(algorithm, new)?.into()));
+            return Ok(Self::new(
+                contender,
+                Topology::new(algorithm, old)?.into(),
+                Topology::new(algorithm, new)?.into(),
+            ));
         }
-        let is_whole = |scale: &u32| old.iter().chain(&new).all(|node| (node.weight * f64::from(*scale) + 0.01).fract() < 0.02);
+        let is_whole = |scale: &u32| {
+            old.iter()
+                .chain(&new)
+                .all(|node| (node.weight * f64::from(*scale) + 0.01).fract() < 0.02)
+        };
         let scale = (1..=SCALE_MAX).find(is_whole).unwrap_or_else(|| {
             contender.note = Some("weights are rounded".to_owned());
             SCALE_MAX
@@ -55,20 +74,32 @@ impl Trial {
     }
 
     fn new(contender: Contender, before: Side, after: Side) -> Self {
-        Self { contender, previous: match_nodes(&before.nodes, &after.nodes), before, after, next_row: 0, moved: Load::default() }
+        Self {
+            contender,
+            previous: match_nodes(&before.nodes, &after.nodes),
+            before,
+            after,
+            next_row: 0,
+            moved: Load::default(),
+        }
     }
 
     /// Places some keys, and returns the result after the last.
     pub(super) fn step(&mut self, context: &Context) -> Option<Contender> {
         for row in context.sample[self.next_row..].iter().take(STEP_KEYS) {
-            let (old, new) = (self.before.place(&row.key, row.load), self.after.place(&row.key, row.load));
+            let (old, new) = (
+                self.before.place(&row.key, row.load),
+                self.after.place(&row.key, row.load),
+            );
             if old != new.and_then(|node| self.previous[node]) {
                 self.moved += row.load;
             }
             self.next_row += 1;
         }
         (self.next_row == context.sample.len()).then(|| Contender {
-            moved_share: Some(Measure::Keys.share(self.moved, context.sample.iter().map(|row| row.load).sum())),
+            moved_share: Some(
+                Measure::Keys.share(self.moved, context.sample.iter().map(|row| row.load).sum()),
+            ),
             peak_before: Some(self.before.peak(context.options.measure())),
             peak_after: Some(self.after.peak(context.options.measure())),
             ..self.contender.clone()
@@ -79,30 +110,48 @@ impl Trial {
 /// Returns the serving nodes, with weights relative to the median one in `reference`. Systems use
 /// different units, and a weight of 100 should not mean 100 times the virtual nodes.
 pub(super) fn members(topology: &Topology, reference: &Topology) -> Vec<Node> {
-    let mut weights: Vec<_> = reference.nodes().iter().map(serving_weight).filter(|&weight| weight > 0.0).collect();
+    let mut weights: Vec<_> = reference
+        .nodes()
+        .iter()
+        .map(serving_weight)
+        .filter(|&weight| weight > 0.0)
+        .collect();
     weights.sort_by(f64::total_cmp);
     let unit = weights[(weights.len() - 1) / 2];
     let relative = |node: &Node| (1e3 * node.weight / unit).round().clamp(1.0, 1e5) / 1e3;
     let serving = topology.nodes().iter().filter(|node| node.is_serving());
-    serving.map(|node| Node::new(&node.name).with_weight(relative(node))).collect()
+    serving
+        .map(|node| Node::new(&node.name).with_weight(relative(node)))
+        .collect()
 }
 
 fn scaled(nodes: &[Node], scale: u32) -> Result<Vec<WeightedNode>, PlacementError> {
     let weight = |node: &Node| (node.weight * f64::from(scale)).round().max(1.0);
-    nodes.iter().map(|node| node.clone().with_weight(weight(node)).rounded()).collect()
+    nodes
+        .iter()
+        .map(|node| node.clone().with_weight(weight(node)).rounded())
+        .collect()
 }
 
 /// Edits `placement` in place, because some algorithms depend on their history.
-fn changed(mut placement: Box<dyn Placement>, nodes: &[WeightedNode]) -> Result<Box<dyn Placement>, PlacementError> {
+fn changed(
+    mut placement: Box<dyn Placement>,
+    nodes: &[WeightedNode],
+) -> Result<Box<dyn Placement>, PlacementError> {
     let old = placement.nodes().to_vec();
     for node in old.iter().rev() {
         match nodes.iter().find(|new| new.name == node.name) {
             None => placement.remove(node.name.as_str())?,
-            Some(new) if new.weight != node.weight => placement.reweight(node.name.as_str(), new.weight)?,
+            Some(new) if new.weight != node.weight => {
+                placement.reweight(node.name.as_str(), new.weight)?
+            }
             Some(_) => {}
         }
     }
-    for node in nodes.iter().filter(|node| old.iter().all(|old| old.name != node.name)) {
+    for node in nodes
+        .iter()
+        .filter(|node| old.iter().all(|old| old.name != node.name))
+    {
         placement.add(node.clone())?;
     }
     Ok(placement)
@@ -110,7 +159,11 @@ fn changed(mut placement: Box<dyn Placement>, nodes: &[WeightedNode]) -> Result<
 
 impl Side {
     fn new(nodes: Vec<Node>, owner: Lookup) -> Self {
-        Self { loads: vec![Load::default(); nodes.len()], nodes, owner }
+        Self {
+            loads: vec![Load::default(); nodes.len()],
+            nodes,
+            owner,
+        }
     }
 
     fn place(&mut self, key: &[u8], load: Load) -> Option<usize> {
@@ -118,13 +171,21 @@ impl Side {
     }
 
     fn peak(&self, by: Measure) -> f64 {
-        peak(self.loads.iter().map(|&load| by.of(load)).zip(self.nodes.iter().map(serving_weight)))
+        peak(
+            self.loads
+                .iter()
+                .map(|&load| by.of(load))
+                .zip(self.nodes.iter().map(serving_weight)),
+        )
     }
 }
 
 impl From<Topology> for Side {
     fn from(topology: Topology) -> Self {
-        Self::new(topology.nodes().to_vec(), Box::new(move |key| topology.owner(key)))
+        Self::new(
+            topology.nodes().to_vec(),
+            Box::new(move |key| topology.owner(key)),
+        )
     }
 }
 

@@ -53,56 +53,100 @@ pub(crate) struct Builder<'a, T> {
 }
 
 impl Table {
-    pub(crate) const MEASURES: [(&str, Measure); 3] = [("Keys", Measure::Keys), ("Bytes", Measure::Bytes), ("Requests", Measure::Requests)];
+    pub(crate) const MEASURES: [(&str, Measure); 3] = [
+        ("Keys", Measure::Keys),
+        ("Bytes", Measure::Bytes),
+        ("Requests", Measure::Requests),
+    ];
 
     pub(crate) fn of<'a, T>(id: &str, title: &str, items: &'a [T]) -> Builder<'a, T> {
-        let table = Self { id: id.to_owned(), title: title.to_owned(), columns: Vec::new(), rows: vec![Vec::new(); items.len()] };
+        let table = Self {
+            id: id.to_owned(),
+            title: title.to_owned(),
+            columns: Vec::new(),
+            rows: vec![Vec::new(); items.len()],
+        };
         Builder { table, items }
     }
 
     /// Returns whether a column holds numbers, and so is aligned to the right.
     #[must_use]
     pub fn is_numeric(&self, column: usize) -> bool {
-        !self.rows.iter().any(|row| matches!(row[column], Cell::Text(_)))
+        !self
+            .rows
+            .iter()
+            .any(|row| matches!(row[column], Cell::Text(_)))
     }
 
     /// Renders as CSV that is safe to open in a spreadsheet. Shares are fractions of 1.
     #[must_use]
     pub fn csv(&self) -> String {
-        self.grid(usize::MAX, Cell::csv).iter().map(|row| row.join(",") + "\n").collect()
+        self.grid(usize::MAX, Cell::csv)
+            .iter()
+            .map(|row| row.join(",") + "\n")
+            .collect()
     }
 
     pub(super) fn text(&self, max_rows: usize) -> String {
         let mut grid = self.grid(max_rows, Cell::to_string);
         for column in 0..self.columns.len() {
-            let width = grid.iter().map(|row| row[column].chars().count()).fold(0, usize::max).min(WIDTH_MAX);
+            let width = grid
+                .iter()
+                .map(|row| row[column].chars().count())
+                .fold(0, usize::max)
+                .min(WIDTH_MAX);
             let is_numeric = self.is_numeric(column);
             for cell in grid.iter_mut().map(|row| &mut row[column]) {
-                *cell = if is_numeric { format!("{cell:>width$}") } else { format!("{cell:width$}") };
+                *cell = if is_numeric {
+                    format!("{cell:>width$}")
+                } else {
+                    format!("{cell:width$}")
+                };
             }
         }
-        let rows: String = grid.iter().map(|row| format!("  {}\n", row.join("  ").trim_end())).collect();
+        let rows: String = grid
+            .iter()
+            .map(|row| format!("  {}\n", row.join("  ").trim_end()))
+            .collect();
         format!("{}\n{rows}", self.heading(max_rows))
     }
 
     pub(super) fn markdown(&self, max_rows: usize) -> String {
         let mut grid = self.grid(max_rows, |cell| format::markdown(&cell.to_string()));
-        let rule = |column| if self.is_numeric(column) { "--:" } else { "---" }.to_owned();
+        let rule = |column| {
+            if self.is_numeric(column) {
+                "--:"
+            } else {
+                "---"
+            }
+            .to_owned()
+        };
         grid.insert(1, (0..self.columns.len()).map(rule).collect());
-        let rows: String = grid.iter().map(|row| format!("| {} |\n", row.join(" | "))).collect();
+        let rows: String = grid
+            .iter()
+            .map(|row| format!("| {} |\n", row.join(" | ")))
+            .collect();
         format!("## {}\n\n{rows}", self.heading(max_rows))
     }
 
     fn heading(&self, max_rows: usize) -> String {
         match self.rows.len() {
-            rows if rows > max_rows => format!("{} (first {max_rows} of {})", self.title, format::count(rows as u64)),
+            rows if rows > max_rows => format!(
+                "{} (first {max_rows} of {})",
+                self.title,
+                format::count(rows as u64)
+            ),
             _ => self.title.clone(),
         }
     }
 
     /// Returns the header and the rendered rows.
     fn grid(&self, max_rows: usize, render: fn(&Cell) -> String) -> Vec<Vec<String>> {
-        let rows = self.rows.iter().take(max_rows).map(|row| row.iter().map(render).collect());
+        let rows = self
+            .rows
+            .iter()
+            .take(max_rows)
+            .map(|row| row.iter().map(render).collect());
         std::iter::once(self.columns.clone()).chain(rows).collect()
     }
 }
@@ -120,7 +164,9 @@ impl<T> Builder<'_, T> {
 
     /// Adds a column for each measure.
     pub(crate) fn loads(self, total: Load, load: impl Fn(&T) -> Load) -> Self {
-        Table::MEASURES.into_iter().fold(self, |table, (name, by)| table.column(name, |item| Cell::load(by, load(item), total)))
+        Table::MEASURES.into_iter().fold(self, |table, (name, by)| {
+            table.column(name, |item| Cell::load(by, load(item), total))
+        })
     }
 
     pub(crate) fn build(self) -> Table {
@@ -130,7 +176,11 @@ impl<T> Builder<'_, T> {
 
 impl Cell {
     pub(crate) fn text(text: &str) -> Self {
-        if text.is_empty() { Self::Empty } else { Self::Text(text.to_owned()) }
+        if text.is_empty() {
+            Self::Empty
+        } else {
+            Self::Text(text.to_owned())
+        }
     }
 
     pub(crate) fn list(items: &[String]) -> Self {

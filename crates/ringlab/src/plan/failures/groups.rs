@@ -45,11 +45,18 @@ impl Groups {
     pub(super) fn add(&mut self, topology: &Topology, key: &[u8], load: Load) {
         let found = topology.owners(key, &mut self.buffer);
         let (owners, groups) = (&self.buffer[..found], &mut self.groups);
-        let entry = self.by_owners.entry(hash(owners), |&index| *groups[index].owners == *owners, |&index| hash(&groups[index].owners));
+        let entry = self.by_owners.entry(
+            hash(owners),
+            |&index| *groups[index].owners == *owners,
+            |&index| hash(&groups[index].owners),
+        );
         let index = *entry.or_insert(groups.len()).get();
         match groups.get_mut(index) {
             Some(group) => group.load += load,
-            None => groups.push(Group { owners: owners.into(), load }),
+            None => groups.push(Group {
+                owners: owners.into(),
+                load,
+            }),
         }
     }
 
@@ -70,10 +77,16 @@ impl Groups {
         let mut losses = self.base;
         for node in down {
             for group in self.of(*node) {
-                let mut failed = group.owners.iter().filter(|owner| down.binary_search(owner).is_ok());
+                let mut failed = group
+                    .owners
+                    .iter()
+                    .filter(|owner| down.binary_search(owner).is_ok());
                 // Count each group once, at its first failed owner.
                 if failed.next() == Some(node) {
-                    losses = plus(losses, minus(self.lost(group, 1 + failed.count()), self.lost(group, 0)));
+                    losses = plus(
+                        losses,
+                        minus(self.lost(group, 1 + failed.count()), self.lost(group, 0)),
+                    );
                 }
             }
         }
@@ -84,7 +97,11 @@ impl Groups {
     /// except in the groups that they share, so only those need a visit.
     pub(super) fn pair_losses(&self, first: usize) -> Vec<Losses> {
         let alone = plus(self.base, self.added_by[first]);
-        let mut losses: Vec<_> = self.added_by.iter().map(|&added| plus(alone, added)).collect();
+        let mut losses: Vec<_> = self
+            .added_by
+            .iter()
+            .map(|&added| plus(alone, added))
+            .collect();
         for group in self.of(first) {
             let [none, one, two] = [0, 1, 2].map(|down| self.lost(group, down));
             for &second in &group.owners {
@@ -99,7 +116,11 @@ impl Groups {
         let mut heirs = BTreeMap::<_, Load>::new();
         for &node in down {
             for group in self.of(node).filter(|group| group.owners[0] == node) {
-                if let Some(&heir) = group.owners.iter().find(|owner| down.binary_search(owner).is_err()) {
+                if let Some(&heir) = group
+                    .owners
+                    .iter()
+                    .find(|owner| down.binary_search(owner).is_err())
+                {
                     *heirs.entry(heir).or_default() += group.load;
                 }
             }
@@ -112,7 +133,13 @@ impl Groups {
     }
 
     fn lost(&self, group: &Group, down: usize) -> Losses {
-        self.needed.map(|needed| if group.owners.len() < needed + down { group.load.keys as i64 } else { 0 })
+        self.needed.map(|needed| {
+            if group.owners.len() < needed + down {
+                group.load.keys as i64
+            } else {
+                0
+            }
+        })
     }
 }
 

@@ -82,9 +82,16 @@ impl Outage {
     }
 
     fn describe(&self, kind: &str) -> String {
-        let mut losses = self.severity().into_iter().zip(["a copy", "a write quorum", "a read quorum"]);
+        let mut losses =
+            self.severity()
+                .into_iter()
+                .zip(["a copy", "a write quorum", "a read quorum"]);
         match losses.find(|&(share, _)| share > 0.0) {
-            Some((share, what)) => format!("Losing the worst {kind}, {}, leaves {} of the keys without {what}.", self.name, percent(share)),
+            Some((share, what)) => format!(
+                "Losing the worst {kind}, {}, leaves {} of the keys without {what}.",
+                self.name,
+                percent(share)
+            ),
             None => format!("Every key keeps its quorums if any one {kind} fails."),
         }
     }
@@ -93,21 +100,44 @@ impl Outage {
 impl Failures {
     pub(super) fn complete(mut self, context: &Context) -> Self {
         let mut sentences = Vec::new();
-        for (kind, outages) in [("node", &mut self.nodes), ("pair", &mut self.pairs), ("zone", &mut self.zones)] {
-            outages.sort_by(|a, b| b.severity().partial_cmp(&a.severity()).unwrap_or(Ordering::Equal).then(a.name.cmp(&b.name)));
+        for (kind, outages) in [
+            ("node", &mut self.nodes),
+            ("pair", &mut self.pairs),
+            ("zone", &mut self.zones),
+        ] {
+            outages.sort_by(|a, b| {
+                b.severity()
+                    .partial_cmp(&a.severity())
+                    .unwrap_or(Ordering::Equal)
+                    .then(a.name.cmp(&b.name))
+            });
             sentences.extend(outages.first().map(|worst| worst.describe(kind)));
         }
         let topology = &context.topology;
         let model = match topology.failover() {
-            _ if topology.slots().is_some() => "This counts copies. Promoting a replica also needs a majority of the masters.",
-            Failover::Replicas => "Quorums are strict, and a key's first surviving copy takes over its requests.",
-            Failover::Unavailable => "This configuration does not reroute, so requests for a failed node's keys fail.",
+            _ if topology.slots().is_some() => {
+                "This counts copies. Promoting a replica also needs a majority of the masters."
+            }
+            Failover::Replicas => {
+                "Quorums are strict, and a key's first surviving copy takes over its requests."
+            }
+            Failover::Unavailable => {
+                "This configuration does not reroute, so requests for a failed node's keys fail."
+            }
             Failover::NextNode => "A failed node's keys go to nodes that have no copy of them.",
-            Failover::Rehash => "The table is rebuilt without a failed node, which can move other nodes' keys too; plan its removal to count those.",
+            Failover::Rehash => {
+                "The table is rebuilt without a failed node, which can move other nodes' keys too; plan its removal to count those."
+            }
         };
         let mut notes = context.notes(&[topology]);
         notes.push(model.to_owned());
-        Self { summary: sentences.join(" "), placement: topology.description(), input: context.input.clone(), notes, ..self }
+        Self {
+            summary: sentences.join(" "),
+            placement: topology.description(),
+            input: context.input.clone(),
+            notes,
+            ..self
+        }
     }
 
     fn table(&self, id: &str, title: &str, outages: &[Outage]) -> Table {
@@ -118,20 +148,41 @@ impl Failures {
             .column("No write quorum", |row| Cell::Share(row.no_write_quorum))
             .column("No copy", |row| Cell::Share(row.no_copy))
             .column("Heirs", |row| Cell::Count(row.heir_count as u64))
-            .column("Main heir", |row| row.heirs.first().map_or(Cell::Empty, |heir| Cell::text(&heir.name)))
-            .column("Requests it gains", |row| row.heirs.first().map_or(Cell::Empty, share))
+            .column("Main heir", |row| {
+                row.heirs
+                    .first()
+                    .map_or(Cell::Empty, |heir| Cell::text(&heir.name))
+            })
+            .column("Requests it gains", |row| {
+                row.heirs.first().map_or(Cell::Empty, share)
+            })
             .build()
     }
 }
 
 impl Report for Failures {
     fn document(&self) -> Document {
-        let tables = [self.table("nodes", "One node", &self.nodes), self.table("pairs", "Two nodes", &self.pairs), self.table("zones", "One zone", &self.zones)];
+        let tables = [
+            self.table("nodes", "One node", &self.nodes),
+            self.table("pairs", "Two nodes", &self.pairs),
+            self.table("zones", "One zone", &self.zones),
+        ];
         let details = vec![
             format!("Placement: {}", self.placement),
-            format!("Copies: {}; a read needs {} and a write {}", self.copies, self.read_quorum, self.write_quorum),
-            format!("Pairs that cost some key its quorum: {} of {}", count(self.pairs_with_losses), count(self.pairs_evaluated)),
+            format!(
+                "Copies: {}; a read needs {} and a write {}",
+                self.copies, self.read_quorum, self.write_quorum
+            ),
+            format!(
+                "Pairs that cost some key its quorum: {} of {}",
+                count(self.pairs_with_losses),
+                count(self.pairs_evaluated)
+            ),
         ];
-        Document { details, notes: self.notes.clone(), ..Document::new("Failure impact", &self.summary, tables) }
+        Document {
+            details,
+            notes: self.notes.clone(),
+            ..Document::new("Failure impact", &self.summary, tables)
+        }
     }
 }

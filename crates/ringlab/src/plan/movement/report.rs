@@ -2,7 +2,9 @@
 
 use crate::keyspace::Load;
 use crate::plan::format::{bytes, count, duration, factor, percent, plural};
-use crate::plan::{Cell, Document, HotKey, Input, Measure, NodeLoad, Report, SlotMove, Table, Transfer};
+use crate::plan::{
+    Cell, Document, HotKey, Input, Measure, NodeLoad, Report, SlotMove, Table, Transfer,
+};
 
 /// The cost and effect of a change.
 #[derive(Clone, Debug, PartialEq)]
@@ -54,7 +56,12 @@ impl Plan {
     pub(super) fn summarize(&self) -> String {
         let (total, by) = (self.input.total, self.by);
         if total.keys == 0 {
-            return match self.slot_moves.iter().map(|slots| u64::from(slots.slots)).sum() {
+            return match self
+                .slot_moves
+                .iter()
+                .map(|slots| u64::from(slots.slots))
+                .sum()
+            {
                 0 => "There are no keys to place.".to_owned(),
                 slots => format!("The change moves {}.", plural(slots, "slot")),
             };
@@ -62,10 +69,19 @@ impl Plan {
         let busiest = self.nodes.iter().max_by_key(|node| by.of(node.before));
         if let Some(node) = busiest.filter(|_| !self.has_change) {
             let nodes = plural(self.nodes.len() as u64, "node");
-            return format!("The busiest of {nodes} is {}, with {} of the {by}.", node.name, percent(by.share(node.before, total)));
+            return format!(
+                "The busiest of {nodes} is {}, with {} of the {by}.",
+                node.name,
+                percent(by.share(node.before, total))
+            );
         }
         let share = |measure: Measure| percent(measure.share(self.moved, total));
-        let mut summary = format!("The change moves {} of {} ({})", count(self.moved.keys), plural(total.keys, "key"), share(Measure::Keys));
+        let mut summary = format!(
+            "The change moves {} of {} ({})",
+            count(self.moved.keys),
+            plural(total.keys, "key"),
+            share(Measure::Keys)
+        );
         if total.requests != total.keys {
             summary += &format!(", which get {} of the requests", share(Measure::Requests));
         }
@@ -76,19 +92,36 @@ impl Plan {
         let (before, after) = (factor(self.peak_before), factor(self.peak_after));
         let mut details = vec![format!("Placement: {}", self.placement)];
         if !self.has_change {
-            details.push(format!("Peak load: {before} a fair share of the {}", self.by));
+            details.push(format!(
+                "Peak load: {before} a fair share of the {}",
+                self.by
+            ));
             return details;
         }
-        details.push(format!("Peak load: {before} a fair share of the {} before, {after} after", self.by));
+        details.push(format!(
+            "Peak load: {before} a fair share of the {} before, {after} after",
+            self.by
+        ));
         details.push(format!(
             "Copies to make: {}; the minimum for the same key counts is {}, and an ideal placement moves {} of the data",
             count(self.copied.keys), count(self.minimum_copies), percent(self.ideal_share)
         ));
         if let (Some(seconds), Some(extra)) = (self.seconds, self.peak_extra_bytes) {
-            details.push(format!("Duration: {} at {}/s per node, with all transfers in parallel", duration(seconds), bytes(self.bandwidth as u64)));
-            details.push(format!("Peak extra disk: {} in all, and at most {} on one node", bytes(self.copied.bytes), bytes(extra)));
+            details.push(format!(
+                "Duration: {} at {}/s per node, with all transfers in parallel",
+                duration(seconds),
+                bytes(self.bandwidth as u64)
+            ));
+            details.push(format!(
+                "Peak extra disk: {} in all, and at most {} on one node",
+                bytes(self.copied.bytes),
+                bytes(extra)
+            ));
         } else {
-            details.push("Duration and extra disk: unknown until the keys have sizes or a default size".into());
+            details.push(
+                "Duration and extra disk: unknown until the keys have sizes or a default size"
+                    .into(),
+            );
         }
         details
     }
@@ -110,8 +143,17 @@ impl Report for Plan {
                 .loads(total, |row| row.before);
             ("Current balance", nodes.build())
         };
-        let tables = [nodes, transfers.build(), slot_table(&self.slot_moves, total), hot_key_table(&self.hot_keys, total)];
-        Document { details: self.details(), notes: self.notes.clone(), ..Document::new(title, &self.summary, tables) }
+        let tables = [
+            nodes,
+            transfers.build(),
+            slot_table(&self.slot_moves, total),
+            hot_key_table(&self.hot_keys, total),
+        ];
+        Document {
+            details: self.details(),
+            notes: self.notes.clone(),
+            ..Document::new(title, &self.summary, tables)
+        }
     }
 }
 
@@ -119,20 +161,32 @@ pub(crate) fn node_table(nodes: &[NodeLoad], total: Load) -> Table {
     let mut table = Table::of("nodes", "Nodes", nodes).column("Node", |row| Cell::text(&row.name));
     for (name, by) in Table::MEASURES {
         table = table
-            .column(&format!("{name} before"), |row| Cell::load(by, row.before, total))
-            .column(&format!("{name} after"), |row| Cell::load(by, row.after, total));
+            .column(&format!("{name} before"), |row| {
+                Cell::load(by, row.before, total)
+            })
+            .column(&format!("{name} after"), |row| {
+                Cell::load(by, row.after, total)
+            });
     }
     table.build()
 }
 
 pub(crate) fn slot_table(moves: &[SlotMove], total: Load) -> Table {
-    let range = |&(first, last): &(u16, u16)| if first == last { first.to_string() } else { format!("{first}-{last}") };
+    let range = |&(first, last): &(u16, u16)| {
+        if first == last {
+            first.to_string()
+        } else {
+            format!("{first}-{last}")
+        }
+    };
     Table::of("slots", "Slots to move", moves)
         .column("From", |row| Cell::text(&row.from))
         .column("To", |row| Cell::text(&row.to))
         .column("Slots", |row| Cell::Count(row.slots.into()))
         .loads(total, |row| row.load)
-        .column("Ranges", |row| Cell::list(&row.ranges.iter().map(range).collect::<Vec<_>>()))
+        .column("Ranges", |row| {
+            Cell::list(&row.ranges.iter().map(range).collect::<Vec<_>>())
+        })
         .build()
 }
 
@@ -142,7 +196,11 @@ pub(crate) fn hot_key_table(keys: &[HotKey], total: Load) -> Table {
         .column("Owner", |row| Cell::list(row.owner.as_slice()))
         .column("Bytes", |row| Cell::load(Measure::Bytes, row.load, total))
         .column("Requests", |row| Cell::Count(row.load.requests))
-        .column("Share of requests", |row| Cell::Share(Measure::Requests.share(row.load, total)))
-        .column("Note", |row| Cell::text(if row.is_exact { "" } else { "at least" }))
+        .column("Share of requests", |row| {
+            Cell::Share(Measure::Requests.share(row.load, total))
+        })
+        .column("Note", |row| {
+            Cell::text(if row.is_exact { "" } else { "at least" })
+        })
         .build()
 }

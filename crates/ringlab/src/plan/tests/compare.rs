@@ -8,7 +8,10 @@ use super::*;
 #[test]
 fn each_algorithm_and_the_band_match_a_count() {
     let (keys, change) = (keys(1_000), Change::Edits(vec![add()]));
-    let report = run(compare(&cluster("nginx"), &change, &Options::default()), &keys);
+    let report = run(
+        compare(&cluster("nginx"), &change, &Options::default()),
+        &keys,
+    );
     assert_eq!(report.contenders.len(), 1 + Algorithm::OWN.len());
     for row in &report.contenders {
         if row.name == "bounded-loads" {
@@ -17,8 +20,14 @@ fn each_algorithm_and_the_band_match_a_count() {
         }
         let before = cluster(&row.name);
         let after = change.apply(&before, &[]).unwrap();
-        assert_close(row.moved_share.unwrap(), moved(&before, &after, &keys).keys as f64 / 1e3);
-        assert_close(row.peak_before.unwrap(), peak(&before, &keys, Measure::Keys));
+        assert_close(
+            row.moved_share.unwrap(),
+            moved(&before, &after, &keys).keys as f64 / 1e3,
+        );
+        assert_close(
+            row.peak_before.unwrap(),
+            peak(&before, &keys, Measure::Keys),
+        );
         assert_close(row.peak_after.unwrap(), peak(&after, &keys, Measure::Keys));
     }
 
@@ -27,7 +36,9 @@ fn each_algorithm_and_the_band_match_a_count() {
         let nodes = (0..5).map(|node| Node::new(format!("ring-{ring}-node-{node}")));
         Topology::with_virtual_nodes(point.virtual_nodes, nodes.collect()).unwrap()
     };
-    let mut peaks: Vec<_> = (0..41).map(|index| peak(&ring(index), &keys, Measure::Keys)).collect();
+    let mut peaks: Vec<_> = (0..41)
+        .map(|index| peak(&ring(index), &keys, Measure::Keys))
+        .collect();
     peaks.sort_by(f64::total_cmp);
     for (actual, rank) in [(point.low, 2), (point.median, 20), (point.high, 38)] {
         assert_close(actual, peaks[rank]);
@@ -37,7 +48,16 @@ fn each_algorithm_and_the_band_match_a_count() {
 #[test]
 fn says_when_an_algorithm_cannot_make_the_change() {
     let change = Change::Edits(vec![Edit::Remove("192.0.2.1:80".into())]);
-    let options = Options { algorithms: vec!["jump".into()], ..Options::default() };
+    let options = Options {
+        algorithms: vec!["jump".into()],
+        ..Options::default()
+    };
     let report = run(compare(&redis(), &change, &options), &keys(100));
-    assert!(report.contenders[1].note.as_ref().unwrap().starts_with("rebuilt"));
+    assert!(
+        report.contenders[1]
+            .note
+            .as_ref()
+            .unwrap()
+            .starts_with("rebuilt")
+    );
 }

@@ -12,12 +12,16 @@ fn checked_plan(before: &Topology, change: &Change, options: &Options) -> Plan {
     let after = change.apply(before, &plan.slot_moves).unwrap();
     let (old, new) = (loads(before, &keys), loads(&after, &keys));
     for node in &plan.nodes {
-        assert_eq!(node.before, old.get(&node.name).copied().unwrap_or_default());
+        assert_eq!(
+            node.before,
+            old.get(&node.name).copied().unwrap_or_default()
+        );
         assert_eq!(node.after, new.get(&node.name).copied().unwrap_or_default());
     }
     assert_eq!(plan.moved, moved(before, &after, &keys));
 
-    let (mut migration, mut transfers) = (Migration::new(before, &after), BTreeMap::<_, Load>::new());
+    let (mut migration, mut transfers) =
+        (Migration::new(before, &after), BTreeMap::<_, Load>::new());
     for (key, load) in &keys {
         let (sources, mut targets) = (holders(before, key), holders(&after, key));
         targets.retain(|node| !sources.contains(node));
@@ -25,11 +29,17 @@ fn checked_plan(before: &Topology, change: &Change, options: &Options) -> Plan {
         assert!(copies.iter().map(|copy| copy.to).eq(&targets));
         for KeyMove { from, to, .. } in copies {
             assert!(sources.iter().any(|source| source == from));
-            *transfers.entry((from.to_owned(), to.to_owned())).or_default() += *load;
+            *transfers
+                .entry((from.to_owned(), to.to_owned()))
+                .or_default() += *load;
         }
         assert_eq!(migration.moves(key.as_bytes()).count(), 0);
     }
-    let planned = plan.transfers.iter().cloned().map(|row| ((row.from, row.to), row.load));
+    let planned = plan
+        .transfers
+        .iter()
+        .cloned()
+        .map(|row| ((row.from, row.to), row.load));
     assert_eq!(transfers, planned.collect());
     plan
 }
@@ -40,14 +50,27 @@ fn every_placement_matches_a_count() {
     for before in all.chain([replicated()]) {
         let change = Change::Edits(vec![Edit::Remove("192.0.2.5:80".into()), add()]);
         let plan = checked_plan(&before, &change, &Options::default());
-        assert!((1..=plan.copied.keys).contains(&plan.minimum_copies), "{before:?}");
-        checked_plan(&before, &Change::To(replicated().into()), &Options::default());
+        assert!(
+            (1..=plan.copied.keys).contains(&plan.minimum_copies),
+            "{before:?}"
+        );
+        checked_plan(
+            &before,
+            &Change::To(replicated().into()),
+            &Options::default(),
+        );
     }
 }
 
 #[test]
 fn a_join_is_minimal_on_a_ring_and_limited_by_the_new_node() {
-    let (change, options) = (Change::Edits(vec![add()]), Options { bandwidth: 1e3, ..Options::default() });
+    let (change, options) = (
+        Change::Edits(vec![add()]),
+        Options {
+            bandwidth: 1e3,
+            ..Options::default()
+        },
+    );
     let ring = checked_plan(&cluster("ring"), &change, &options);
     assert_eq!(ring.minimum_copies, ring.moved.keys);
     assert_close(ring.ideal_share, 1.0 / 6.0);
@@ -62,10 +85,16 @@ fn redis_slots_even_out_the_chosen_measure() {
     let remove = || Edit::Remove("192.0.2.1:80".into());
     for edits in [vec![add()], vec![remove()], vec![remove(), add()]] {
         for by in [Measure::Keys, Measure::Bytes, Measure::Requests] {
-            let options = Options { by: Some(by), ..Options::default() };
+            let options = Options {
+                by: Some(by),
+                ..Options::default()
+            };
             let plan = checked_plan(&redis(), &Change::Edits(edits.clone()), &options);
             assert!(plan.peak_after < 1.02, "{by}: {plan:?}");
-            assert_eq!(plan.moved, plan.slot_moves.iter().map(|slots| slots.load).sum());
+            assert_eq!(
+                plan.moved,
+                plan.slot_moves.iter().map(|slots| slots.load).sum()
+            );
             assert_eq!(plan.copied.keys, plan.minimum_copies);
         }
     }
@@ -73,17 +102,37 @@ fn redis_slots_even_out_the_chosen_measure() {
 
 #[test]
 fn redis_without_keys_evens_out_slot_counts() {
-    let plan = run(plan(&redis(), &Change::Edits(vec![add()]), &Options::default()), &keys(0));
-    let moves: Vec<_> = plan.slot_moves.iter().map(|slots| (slots.slots, slots.ranges.len())).collect();
+    let plan = run(
+        plan(&redis(), &Change::Edits(vec![add()]), &Options::default()),
+        &keys(0),
+    );
+    let moves: Vec<_> = plan
+        .slot_moves
+        .iter()
+        .map(|slots| (slots.slots, slots.ranges.len()))
+        .collect();
     assert_eq!(moves, [(96, 1), (712, 1), (4_096, 1)]);
 }
 
 #[test]
 fn a_new_address_moves_the_keys_even_if_the_name_stays() {
     let pool = |address: &str| {
-        let node = Node { address: Some(address.into()), ..Node::new("cache") };
+        let node = Node {
+            address: Some(address.into()),
+            ..Node::new("cache")
+        };
         Topology::new(Algorithm::Ring, vec![node]).unwrap()
     };
-    let plan = run(plan(&pool("old:1"), &Change::To(pool("new:1").into()), &Options::default()), &keys(9));
-    assert_eq!((plan.moved.keys, plan.transfers[0].to.as_str()), (9, "cache (new:1)"));
+    let plan = run(
+        plan(
+            &pool("old:1"),
+            &Change::To(pool("new:1").into()),
+            &Options::default(),
+        ),
+        &keys(9),
+    );
+    assert_eq!(
+        (plan.moved.keys, plan.transfers[0].to.as_str()),
+        (9, "cache (new:1)")
+    );
 }

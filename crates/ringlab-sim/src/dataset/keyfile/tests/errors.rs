@@ -47,14 +47,13 @@ fn reports_bad_row_reasons() {
         "{\"key\":\"b\"",
         "EOF while parsing an object at column 10",
     );
-    bad_row("{\"key\":\"a\"}", "{}", "missing field `key` at column 2");
     bad_row(
         "{\"key\":\"a\"}",
-        "[1]",
-        "expected text, found a number at column 2",
+        "{}",
+        r#"no text or number in the field "key""#,
     );
     bad_row("\"a\"", "\"\"", "the key is empty");
-    let negative = "expected a whole number, found -5 at column 24";
+    let negative = &format!("requests \"-5\": {whole}");
     bad_row(
         "{\"key\":\"a\"}",
         "{\"key\":\"b\",\"requests\":-5}",
@@ -78,7 +77,7 @@ fn rejects_row_without_key() {
     let loaded = read(&[b"requests,key\n1,a\n1\n"]).unwrap();
     assert_eq!(
         loaded.report.first_bad[0].to_string(),
-        "line 3: the row ends before its key"
+        "line 3: the row has no key"
     );
 }
 
@@ -144,18 +143,14 @@ fn reports_file_errors() {
         assert_eq!(error(empty), "the file has no rows");
     }
     assert_eq!(error(&gzip(b"")), "the file has no rows");
-    assert_eq!(error(b"PK\x03\x04\0\0"), "the file is not text");
-    for utf_16 in [b"\xff\xfea\0b\0", b"\xfe\xff\0a\0b"] {
-        assert_eq!(error(utf_16), "the file is UTF-16; save it as UTF-8");
-    }
-    for array in [&b"[{\"key\":\"a\"}]"[..], b"[\n  \"a\",\n  \"b\"\n]\n"] {
-        let message = "the file is a JSON array; write one object per line (jq -c '.[]')";
-        assert_eq!(error(array), message);
-    }
+    assert_eq!(
+        error(b"PK\x03\x04\0\0"),
+        "the file is not text; save it as CSV, or unpack it"
+    );
     assert_eq!(
         error(b"a,x\nb,-1\n"),
         "all 2 rows are bad, starting with line 1: requests \"x\": a whole number is expected, \
-         at most 1152921504606846976"
+         at most 1152921504606846976; set the format or the columns"
     );
     let long = "x".repeat(65_537);
     let only = "the file's only row is bad: line 1: the key has 65537 bytes; the limit is 65536";
@@ -228,9 +223,9 @@ fn rejects_oversized_file() {
     (0..50).for_each(|_| unknown_size.push(&chunk).unwrap());
     assert_eq!(unknown_size.push(b"x").unwrap_err().to_string(), too_large);
     // The limit also applies to decompressed output.
-    let mut decompressed = TextParser::new();
-    (0..50).for_each(|_| decompressed.push(&chunk).unwrap());
-    assert_eq!(decompressed.push(b"x").unwrap_err().to_string(), too_large);
+    let mut reader = Reader::with_limit(Options::default(), 1_000);
+    let outcome = reader.push(&gzip(&chunk[..1_001]), &mut |_, _, _| Ok(()));
+    assert_eq!(outcome, Err(ImportError::TooLarge { limit: 1_000 }.into()));
 }
 
 #[test]

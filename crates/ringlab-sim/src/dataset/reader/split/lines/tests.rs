@@ -7,7 +7,7 @@ use super::*;
 
 #[test]
 fn overlong_line_is_not_buffered() {
-    let mut lines = Lines::new(b'\n');
+    let mut lines = Lines::new(b'\n', 1);
     let chunk = vec![b'x'; 100_000];
     for _ in 0..100 {
         lines

@@ -17,16 +17,17 @@ fn delivers_output_larger_than_window() {
         encoder.write_all(&b"left-pad\n".repeat(20_000)).unwrap();
         let file = encoder.finish().unwrap().repeat(2);
         for chunk_len in [7, GZIP_SLICE_BYTES, file.len()] {
-            let (mut gunzip, mut text) = (Gunzip::new(), TextParser::new());
+            let (mut gunzip, mut text) = (Gunzip::new(), 0);
             for chunk in file.chunks(chunk_len) {
-                gunzip.push(chunk, &mut text).unwrap();
+                gunzip
+                    .push(chunk, |output| {
+                        text += output.len();
+                        Ok(())
+                    })
+                    .unwrap();
             }
             gunzip.finish().unwrap();
-            assert_eq!(
-                text.row_counts(),
-                (40_000, 0),
-                "level {level}, chunks of {chunk_len}"
-            );
+            assert_eq!(text, 360_000, "level {level}, chunks of {chunk_len}");
         }
     }
 }

@@ -7,7 +7,7 @@ use std::io::Write;
 
 use flate2::write::MultiGzDecoder;
 
-use super::text::TextParser;
+use super::ReadError;
 use crate::dataset::loading::ImportError;
 
 /// Number of compressed bytes decoded at a time. Deflate expands data by at most about 1,000 times,
@@ -32,8 +32,8 @@ impl Gunzip {
     pub(super) fn push(
         &mut self,
         mut bytes: &[u8],
-        text: &mut TextParser,
-    ) -> Result<(), ImportError> {
+        mut text: impl FnMut(&[u8]) -> Result<(), ReadError>,
+    ) -> Result<(), ReadError> {
         while !bytes.is_empty() {
             // Align slices to file offsets, so that errors do not depend on the caller's chunking.
             let offset = self.bytes_read % GZIP_SLICE_BYTES as u64;
@@ -49,7 +49,7 @@ impl Gunzip {
                 let _ = self.decoder.try_finish();
             }
             let output = self.decoder.get_mut();
-            text.push(output)?;
+            text(output)?;
             output.clear();
             let at = self.bytes_read - offset;
             result.map_err(|_| ImportError::GzipCorrupt { at })?;

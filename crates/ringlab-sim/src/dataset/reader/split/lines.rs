@@ -3,8 +3,8 @@
 #[cfg(test)]
 mod tests;
 
-use super::rows::Row;
-use crate::dataset::loading::{BadRowReason, ImportError};
+use crate::dataset::loading::BadRowReason;
+use crate::dataset::reader::ReadError;
 
 /// Maximum line length: enough for the longest key with every character escaped, plus other fields.
 pub(super) const LINE_BYTES_MAX: usize = 512 * 1024;
@@ -20,10 +20,10 @@ pub(super) struct Lines {
 }
 
 impl Lines {
-    pub(super) const fn new(terminator: u8) -> Self {
+    pub(super) const fn new(terminator: u8, line: u64) -> Self {
         Self {
             terminator,
-            line: 1,
+            line,
             partial: Vec::new(),
             too_long: false,
         }
@@ -33,8 +33,8 @@ impl Lines {
     pub(super) fn push(
         &mut self,
         mut bytes: &[u8],
-        mut on_line: impl FnMut(u64, Result<&[u8], BadRowReason>) -> Result<(), ImportError>,
-    ) -> Result<(), ImportError> {
+        mut on_line: impl FnMut(u64, Result<&[u8], BadRowReason>) -> Result<(), ReadError>,
+    ) -> Result<(), ReadError> {
         while let Some(end) = bytes.iter().position(|byte| *byte == self.terminator) {
             let (line, rest) = bytes.split_at(end);
             if self.partial.is_empty() && !self.too_long && line.len() <= LINE_BYTES_MAX {
@@ -53,8 +53,8 @@ impl Lines {
     /// Emits the buffered line, which may lack a terminator.
     pub(super) fn finish(
         &mut self,
-        mut on_line: impl FnMut(u64, Result<&[u8], BadRowReason>) -> Result<(), ImportError>,
-    ) -> Result<(), ImportError> {
+        mut on_line: impl FnMut(u64, Result<&[u8], BadRowReason>) -> Result<(), ReadError>,
+    ) -> Result<(), ReadError> {
         if std::mem::take(&mut self.too_long) {
             let limit = LINE_BYTES_MAX as u64;
             return on_line(self.line, Err(BadRowReason::TooLong { limit }));
@@ -75,20 +75,11 @@ impl Lines {
     }
 }
 
-/// Treats a whole line as a key with one request.
-pub(super) fn plain_row(key: &[u8]) -> Result<Row<'_>, BadRowReason> {
-    Ok(Row {
-        key,
-        requests: 1,
-        bytes: None,
-    })
-}
-
 fn emit(
     number: u64,
     line: &[u8],
-    mut on_line: impl FnMut(u64, Result<&[u8], BadRowReason>) -> Result<(), ImportError>,
-) -> Result<(), ImportError> {
+    mut on_line: impl FnMut(u64, Result<&[u8], BadRowReason>) -> Result<(), ReadError>,
+) -> Result<(), ReadError> {
     let line = line.strip_suffix(b"\r").unwrap_or(line);
     if line.trim_ascii().is_empty() {
         return Ok(());

@@ -1,0 +1,54 @@
+//! Splits the lines of `uniq -c`, of tables with rules and of access logs.
+
+/// The response's size is left out, because it is not the size of anything stored.
+pub(super) const LOG_COLUMNS: [&str; 4] = ["uri", "path", "client", "method"];
+
+pub(super) fn words(line: &[u8]) -> impl Iterator<Item = &[u8]> {
+    line.split(u8::is_ascii_whitespace)
+        .filter(|word| !word.is_empty())
+}
+
+/// Returns the count and the key, which may contain spaces.
+pub(crate) fn counted(line: &[u8]) -> impl Iterator<Item = &[u8]> {
+    line.trim_ascii_start().splitn(2, u8::is_ascii_whitespace)
+}
+
+/// Splits at vertical bars. One with text directly on both sides belongs to its cell.
+pub(super) fn cells(line: &[u8]) -> Vec<&[u8]> {
+    let (mut cells, mut start) = (Vec::new(), 0);
+    for at in 0..line.len() {
+        let bar = ["|", "│", "┃"]
+            .into_iter()
+            .find(|bar| line[at..].starts_with(bar.as_bytes()));
+        if let Some(end) = bar.map(|bar| at + bar.len())
+            && [line[..at].last(), line.get(end)]
+                .iter()
+                .any(|side| matches!(side, None | Some(b' ')))
+        {
+            cells.push(line[start..at].trim_ascii());
+            start = end;
+        }
+    }
+    cells.push(line[start..].trim_ascii());
+    match cells.as_slice() {
+        [[], bordered @ .., []] if !line.starts_with(b" ") => bordered.to_vec(),
+        _ => cells,
+    }
+}
+
+/// Returns the [`LOG_COLUMNS`] of a line that has a quoted HTTP request line.
+pub(crate) fn request(line: &[u8]) -> Option<[&[u8]; 4]> {
+    line.split(|&byte| byte == b'"').skip(1).find_map(|quoted| {
+        let mut parts = words(quoted);
+        let (method, uri) = (parts.next()?, parts.next()?);
+        parts
+            .next()
+            .filter(|protocol| protocol.starts_with(b"HTTP/"))?;
+        Some([
+            uri,
+            uri.split(|&byte| byte == b'?').next()?,
+            words(line).next()?,
+            method,
+        ])
+    })
+}
