@@ -12,6 +12,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 mod channel;
+pub(crate) mod learn;
 pub(crate) mod link;
 #[cfg(test)]
 mod tests;

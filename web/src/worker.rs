@@ -4,6 +4,7 @@
 mod job;
 mod state;
 mod loading;
+mod learn;
 mod link;
 mod scope;
 mod service;
@@ -26,7 +27,9 @@ pub fn start() {
         scope::post(&FromWorker::Panicked(panic.to_string()))
     }));
     let worker = Rc::new(WorkerState::default());
-    let services = Services::default().with::<link::Links>();
+    let services = Services::default()
+        .with::<link::Links>()
+        .with::<learn::Lessons>();
     let listener = EventListener::new(&scope::scope(), "message", move |event| {
         let Some(event) = event.dyn_ref::<MessageEvent>() else {
             return;

@@ -10,7 +10,7 @@ function diffuse(value) {
   return u64((scaled ^ ((scaled >> 32n) >> (scaled >> 60n))) * 0x6eed0e9da4d94a4fn);
 }
 
-function seahash(text) {
+export function seahash(text) {
   const lanes = [0x16f11fe89b0d677cn, 0xb480a793d8e6c86cn, 0x6fe2e5aaf078ebc9n, 0x14f994a4c5259381n];
   const padded = Buffer.from(text + '\0'.repeat(8));
   const length = padded.length - 8;
@@ -20,7 +20,7 @@ function seahash(text) {
   return diffuse(lanes.reduce((all, lane) => all ^ lane, BigInt(length)));
 }
 
-function splitMix(seed, index) {
+export function splitMix(seed, index) {
   let value = u64(seed + BigInt(index + 1) * 0x9e3779b97f4a7c15n);
   value = u64((value ^ (value >> 30n)) * 0xbf58476d1ce4e5b9n);
   value = u64((value ^ (value >> 27n)) * 0x94d049bb133111ebn);

@@ -1,7 +1,6 @@
 //! The links between views, and the containers that keep visited views mounted.
 
-use web_sys::MouseEvent;
-use yew::{Html, Properties, component, html, use_mut_ref};
+use yew::{Callback, Html, Properties, component, html, use_mut_ref};
 
 use crate::hooks::{use_dispatch, use_shared};
 use crate::ui::route::{Route, View};
@@ -34,13 +33,8 @@ fn ViewLink(&LinkProps { view }: &LinkProps) -> Html {
     }
     let route = last_visited.borrow().clone();
     let href = format!("#{route}");
-    let onclick = move |event: MouseEvent| {
-        if !(event.ctrl_key() || event.meta_key() || event.shift_key()) {
-            // Following the link would overwrite the cluster in the URL.
-            event.prevent_default();
-            dispatch.dispatch(Action::Navigate(route.clone()));
-        }
-    };
+    let navigate = Callback::from(move |route| dispatch.dispatch(Action::Navigate(route)));
+    let onclick = route.on_click(navigate);
     html! { <a {href} {onclick} aria-current={is_current.then_some("page")}>{ view.title() }</a> }
 }
 

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use yew::AttrValue;
+use yew::{AttrValue, Callback, MouseEvent};
 
 /// The maximum length of [`Route::detail`].
 const DETAIL_MAX: usize = 64;
@@ -57,6 +57,17 @@ impl Route {
     pub fn new(view: View, detail: impl Into<AttrValue>) -> Self {
         let detail = detail.into();
         Self { view, detail }
+    }
+
+    /// Returns the click handler of a link to this route. Opening a new tab is left to the browser.
+    pub(crate) fn on_click(self, navigate: Callback<Self>) -> Callback<MouseEvent> {
+        Callback::from(move |event: MouseEvent| {
+            if !(event.ctrl_key() || event.meta_key() || event.shift_key()) {
+                // Following the link would overwrite the cluster in the URL.
+                event.prevent_default();
+                navigate.emit(self.clone());
+            }
+        })
     }
 
     /// Parses the form that `Display` writes.

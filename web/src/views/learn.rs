@@ -1,9 +1,99 @@
-//! The Learn view.
+//! The Learn view: eight guided lessons. Their steps are in `worker/learn`.
 
-use yew::{Html, component, html};
+mod catalogue;
+mod guide;
+mod peers;
+mod pictures;
+mod tree;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+use yew::prelude::*;
+
+use self::catalogue::{entry, from_slug};
+use self::guide::Guide;
+use crate::hooks::{use_channel, use_dispatch, use_shared};
+use crate::ui::route::{Route, View};
+use crate::ui::state::Action;
+use crate::wire::learn::{Attempt, LearnChannel, Lesson, Step};
+
+#[derive(Clone, Default)]
+struct Progress {
+    steps: BTreeMap<Lesson, Rc<Step>>,
+    completed: BTreeSet<Lesson>,
+}
+
+impl Reducible for Progress {
+    type Action = Step;
+
+    fn reduce(mut self: Rc<Self>, step: Step) -> Rc<Self> {
+        let progress = Rc::make_mut(&mut self);
+        if step.prompt.is_none() {
+            progress.completed.insert(step.attempt.lesson);
+        }
+        progress.steps.insert(step.attempt.lesson, Rc::new(step));
+        self
+    }
+}
 
 /// Renders the Learn view.
 #[component]
 pub fn LearnView() -> Html {
-    html! { <div class="view"><h2 class="headline">{ "Learn" }</h2></div> }
+    let (shared, dispatch) = (use_shared(), use_dispatch());
+    let progress = use_reducer(Progress::default);
+    let record = progress.dispatcher();
+    let worker = use_channel::<LearnChannel>(move |step| record.dispatch(step));
+    let lesson = from_slug(&shared.route.detail);
+    let step = progress.steps.get(&lesson).cloned();
+    let on_choices = Callback::from(move |choices| worker.send(&Attempt { lesson, choices }));
+    let on_navigate = Callback::from(move |route| dispatch.dispatch(Action::Navigate(route)));
+
+    let start = on_choices.clone();
+    let is_new = shared.route.view == View::Learn && step.is_none();
+    use_effect_with((lesson, is_new), move |_| {
+        if is_new {
+            start.emit(Vec::new());
+        }
+    });
+
+    html! {
+        <div class="view learn">
+            <nav class="lessons" aria-label="Lessons">
+                for listed in Lesson::ALL {
+                    { link(listed, lesson, &progress, on_navigate.clone()) }
+                }
+                <p class="muted small">{ "Each lesson runs the real store on a small cluster of its own. Yours is not affected." }</p>
+            </nav>
+            <div class="lesson">
+                <div>
+                    <h2 class="headline">{ entry(lesson).title }</h2>
+                    <p class="lesson-goal muted">{ "Goal: " }{ entry(lesson).goal }</p>
+                </div>
+                <Guide step={step.clone()} {on_choices} {on_navigate} />
+                <div class="lesson-pictures">
+                    for picture in step.iter().flat_map(|step| &step.pictures) {
+                        <div class="card">{ pictures::draw(picture) }</div>
+                    }
+                </div>
+            </div>
+        </div>
+    }
+}
+
+fn link(
+    lesson: Lesson,
+    current: Lesson,
+    progress: &Progress,
+    on_navigate: Callback<Route>,
+) -> Html {
+    let entry = entry(lesson);
+    let is_completed = progress.completed.contains(&lesson);
+    html! {
+        <a href={format!("#{}", entry.route())} onclick={entry.route().on_click(on_navigate)} aria-current={(lesson == current).then_some("page")}>
+            <span class={classes!("lesson-number", is_completed.then_some("completed"))}>{ lesson as usize + 1 }</span>
+            <span class="lesson-title">{ entry.title }</span>
+            if is_completed { <span class="lesson-title small muted push">{ "Done" }</span> }
+        </a>
+    }
 }
