@@ -6,12 +6,14 @@
 use std::collections::BTreeSet;
 
 use ringlab::placement::import::{self, ImportError, Pool, Pools};
+use ringlab::placement::topology::{ParseOptions, Source, Topology, TopologyError};
 use ringlab::placement::{
     Cassandra, CassandraStrategy, Placement, PlacementError, RedisCluster, System,
 };
 use ringlab::ring::POINTS_MAX;
 use ringlab::sorted::SortedMap;
 
+use crate::INPUT_BYTES_MAX;
 use crate::text::{assert_within, text};
 
 /// Sample keys to look up in each placement.
@@ -19,23 +21,27 @@ const KEYS: [&[u8]; 5] = [b"", b"a", b"user:42", b"{tag}rest", b"\xff\x00\xfe"];
 /// Maximum total weight of a pool to build. Heavier pools take too long.
 const WEIGHT_MAX: u64 = 1_000;
 
-/// Checks the importer of twemproxy configurations.
+/// Checks the importer of twemproxy configurations, and the other importers of YAML.
 pub fn twemproxy(bytes: &[u8]) {
+    topology(bytes, &[Source::Twemproxy, Source::Envoy, Source::Nodes]);
     pools(import::twemproxy_pools, bytes);
 }
 
 /// Checks the importer of nginx configurations.
 pub fn nginx(bytes: &[u8]) {
+    topology(bytes, &[Source::Nginx]);
     pools(import::nginx_upstreams, bytes);
 }
 
 /// Checks the importer of `HAProxy` configurations.
 pub fn haproxy(bytes: &[u8]) {
+    topology(bytes, &[Source::Haproxy]);
     pools(import::haproxy_backends, bytes);
 }
 
 /// Checks the importers of Redis Cluster node and group lists.
 pub fn redis(bytes: &[u8]) {
+    topology(bytes, &[Source::Redis]);
     for reader in [import::redis_nodes, import::redis_groups] {
         let Some(groups) = read(reader, bytes) else {
             continue;
@@ -48,6 +54,7 @@ pub fn redis(bytes: &[u8]) {
 
 /// Checks the importers of `nodetool describering` and `nodetool ring` output.
 pub fn cassandra(bytes: &[u8]) {
+    topology(bytes, &[Source::Cassandra]);
     if let Some((nodes, listed)) = read(import::cassandra_ranges, bytes) {
         let cluster = Cassandra::new(&nodes, &listed).expect("imported ranges are valid");
         assert_placed(&cluster, true);
@@ -66,6 +73,40 @@ pub fn cassandra(bytes: &[u8]) {
     ] {
         let cluster = Cassandra::new(&nodes, &strategy).expect("imported nodes are valid");
         assert_placed(&cluster, true);
+    }
+}
+
+/// Checks [`Topology::parse`] as each of `sources`, and with the system detected.
+fn topology(bytes: &[u8], sources: &[Source]) {
+    if bytes.len() > INPUT_BYTES_MAX {
+        return;
+    }
+    let detected = Topology::inspect(bytes, None)
+        .ok()
+        .map(|contents| contents.system);
+    for &system in sources
+        .iter()
+        .chain(&detected.filter(|system| !sources.contains(system)))
+    {
+        let mut options = ParseOptions::default();
+        options.system = Some(system);
+        if let Ok(contents) = Topology::inspect(bytes, options.system) {
+            options.replicas = contents.needs_replicas.then_some(2);
+            options.pool = contents
+                .pools
+                .into_iter()
+                .find_map(|(name, error)| error.is_none().then_some(name));
+        }
+        match Topology::parse(bytes, &options) {
+            Ok(topology) => assert_placed(
+                &topology,
+                matches!(system, Source::Redis | Source::Cassandra),
+            ),
+            Err(TopologyError::Text(error)) => {
+                assert!((1..=bytes.len() + 1).contains(&error.line), "{error}")
+            }
+            Err(error) => assert!(!error.to_string().is_empty(), "empty error message"),
+        }
     }
 }
 

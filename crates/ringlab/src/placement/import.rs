@@ -2,6 +2,9 @@
 //! configuration files and command output.
 //!
 //! A setting whose placement cannot be reproduced exactly is rejected, never approximated.
+//!
+//! [`Topology::parse`](super::Topology::parse) accepts every supported setting. The functions here
+//! use the same parsers, but accept only what their result types can express.
 
 mod cassandra;
 mod cassandra_ranges;
@@ -9,9 +12,9 @@ mod format;
 mod haproxy;
 mod nginx;
 mod redis;
-mod redis_groups;
+mod config;
+mod envoy;
 mod twemproxy;
-mod values;
 mod words;
 mod yaml;
 mod text;
@@ -23,12 +26,13 @@ mod tests;
 
 pub use self::cassandra::cassandra_ring;
 pub use self::cassandra_ranges::cassandra_ranges;
+pub(crate) use self::config::{Balancing, NamedConfig};
 pub use self::format::Format;
 pub use self::haproxy::haproxy_backends;
 pub use self::nginx::nginx_upstreams;
 pub(crate) use self::node_list::NodeList;
-pub use self::redis::redis_nodes;
-pub use self::redis_groups::redis_groups;
+pub(crate) use self::redis::SlotMap;
+pub use self::redis::{redis_groups, redis_nodes};
 pub use self::source::Source;
 pub(crate) use self::text::decode;
 pub use self::twemproxy::twemproxy_pools;
@@ -36,7 +40,6 @@ pub use self::twemproxy::twemproxy_pools;
 use super::error::PlacementError;
 use super::nodes::WeightedNode;
 use super::system::{Compatible, System};
-use super::topology::Node;
 
 /// Maximum input size in bytes.
 pub const IMPORT_BYTES_MAX: usize = 16 << 20;
@@ -67,41 +70,24 @@ impl Pool {
 
 /// The contents of a file.
 pub(crate) enum Imported {
-    Pools(Pools),
-    Redis(Vec<super::RedisGroup>),
-    Cassandra(Vec<Node>, Option<super::CassandraStrategy>),
+    Pools(Vec<NamedConfig>),
+    Redis(SlotMap),
+    Cassandra(cassandra::TokenRing),
     Nodes(NodeList),
 }
 
 /// Parses text that [`decode`] returned.
 pub(crate) fn read(text: &str, source: Source) -> Result<Imported, ImportError> {
     Ok(match source {
-        Source::Twemproxy => Imported::Pools(twemproxy_pools(text)?),
-        Source::Nginx => Imported::Pools(nginx_upstreams(text)?),
-        Source::Haproxy => Imported::Pools(haproxy_backends(text)?),
-        Source::Envoy => {
-            return Err(ImportError::new(
-                Position::START,
-                "Envoy files are not supported",
-            ));
+        Source::Twemproxy => Imported::Pools(twemproxy::read(text)?),
+        Source::Nginx => Imported::Pools(nginx::read(text)?),
+        Source::Haproxy => Imported::Pools(haproxy::read(text)?),
+        Source::Envoy => Imported::Pools(envoy::read(text)?),
+        Source::Redis => Imported::Redis(redis::read(text)?),
+        Source::Cassandra if text.contains("TokenRange") => {
+            Imported::Cassandra(cassandra_ranges::read(text)?)
         }
-        Source::Redis if Format::detect(text) == Some(Format::RedisGroups) => {
-            Imported::Redis(redis_groups(text)?)
-        }
-        Source::Redis => Imported::Redis(redis_nodes(text)?),
-        Source::Cassandra => {
-            let (nodes, listed) = match text.contains("TokenRange") {
-                true => cassandra_ranges(text).map(|(nodes, listed)| (nodes, Some(listed)))?,
-                false => (cassandra_ring(text)?, None),
-            };
-            let nodes = nodes.into_iter().map(|node| Node {
-                datacenter: Some(node.datacenter),
-                weight: node.tokens.len() as f64,
-                tokens: node.tokens.into_iter().map(i128::from).collect(),
-                ..Node::new(node.name.as_str()).with_zone(node.rack)
-            });
-            Imported::Cassandra(nodes.collect(), listed)
-        }
+        Source::Cassandra => Imported::Cassandra(cassandra::read(text)?),
         Source::Nodes => Imported::Nodes(node_list::read(text)?),
     })
 }
@@ -140,10 +126,10 @@ impl Position {
     const START: Self = Self { line: 1, column: 1 };
 }
 
-/// Enforces the size limit and strips any byte order mark.
-fn check_input(text: &str) -> Result<&str, ImportError> {
+/// Enforces the size limit and strips any byte order mark, prompts and warnings.
+fn check_input(text: &str) -> Result<String, ImportError> {
     check_size(text.len())?;
-    Ok(strip_bom(text))
+    Ok(text::without_terminal_noise(strip_bom(text)))
 }
 
 fn check_size(bytes: usize) -> Result<(), ImportError> {

@@ -282,7 +282,8 @@ impl Topology {
         Ok(outage)
     }
 
-    /// Returns the system's own ring, slots or buckets, or `None` if it has no such table.
+    /// Returns the system's own ring, slots or buckets, or `None` if it has no such table. A node
+    /// that is down may keep its ranges, although [`Self::owner`] passes over it.
     #[must_use]
     pub fn layout(&self) -> Option<Layout> {
         self.router.layout()

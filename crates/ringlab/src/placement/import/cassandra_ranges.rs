@@ -1,7 +1,7 @@
 //! Parser for Cassandra's `nodetool describering` output, which lists the replicas of each token
 //! range in a keyspace.
 
-use super::cassandra::NodeCollector;
+use super::cassandra::{NodeCollector, TokenRing, join};
 use super::words::{Word, lines};
 use super::{ImportError, Position, check_input};
 use crate::placement::cassandra::{CassandraNode, CassandraStrategy};
@@ -30,7 +30,14 @@ use crate::placement::cassandra::{CassandraNode, CassandraStrategy};
 pub fn cassandra_ranges(
     text: &str,
 ) -> Result<(Vec<CassandraNode>, CassandraStrategy), ImportError> {
-    let text = check_input(text)?;
+    let ring = read(&check_input(text)?)?;
+    Ok((
+        ring.murmur3_nodes()?,
+        ring.listed.expect("ranges list their replicas"),
+    ))
+}
+
+pub(super) fn read(text: &str) -> Result<TokenRing, ImportError> {
     let mut collector = NodeCollector::default();
     let mut ranges = Vec::new();
     // Ignore line breaks, because web pages and terminals wrap these long lines.
@@ -43,7 +50,10 @@ pub fn cassandra_ranges(
         ranges.push((token, trim_delimiters(start), replicas));
     }
     let lists = sorted_replica_lists(ranges)?;
-    Ok((collector.nodes, CassandraStrategy::Listed(lists)))
+    Ok(TokenRing {
+        listed: Some(CassandraStrategy::Listed(lists)),
+        ..collector.finish()
+    })
 }
 
 /// Parses the replicas that follow a range's end token and returns at least one node index.
@@ -59,23 +69,38 @@ fn replicas<'a>(
     loop {
         let host = expect_field(detail, previous, "EndpointDetails(host:")?;
         let datacenter = expect_field(words.next(), host, "datacenter:")?;
+        let (datacenter_name, datacenter) = spaced_name(datacenter, words, &[","])?;
         let rack = expect_field(words.next(), datacenter, "rack:")?;
-        replicas.push(collector.node(
-            trim_delimiters(host),
-            trim_delimiters(datacenter).text,
-            trim_delimiters(rack).text,
-        )?);
-        if !rack.text.ends_with(',') {
+        let (rack_name, rack) = spaced_name(rack, words, &["),", "])"])?;
+        replicas.push(collector.node(trim_delimiters(host), &datacenter_name, &rack_name)?);
+        if !rack.text.ends_with(',') || rack.text.contains(']') {
             return Ok(replicas);
         }
         (detail, previous) = (words.next(), rack);
     }
 }
 
+/// Reads a name that may contain spaces, up to one of `ends`. Returns it with its last word.
+fn spaced_name<'a>(
+    mut last: Word<'a>,
+    words: &mut impl Iterator<Item = Word<'a>>,
+    ends: &[&str],
+) -> Result<(String, Word<'a>), ImportError> {
+    let mut parts = vec![trim_delimiters(last)];
+    while !ends.iter().any(|end| last.text.ends_with(end)) {
+        last = words
+            .next()
+            .filter(|word| !word.text.contains(':'))
+            .ok_or_else(|| last.expected_after("the rest of the range"))?;
+        parts.push(trim_delimiters(last));
+    }
+    Ok((join(&parts), last))
+}
+
 /// Sorts `(end token, start token, replicas)` entries, checks that they cover the whole ring, and
 /// returns the replica lists.
 fn sorted_replica_lists(
-    mut ranges: Vec<(i64, Word<'_>, Vec<usize>)>,
+    mut ranges: Vec<(i128, Word<'_>, Vec<usize>)>,
 ) -> Result<Vec<Vec<usize>>, ImportError> {
     ranges.sort_by_key(|&(token, ..)| token);
     let Some(&(mut previous, ..)) = ranges.last() else {

@@ -1,6 +1,7 @@
 //! Detects the input format from keywords that are unique to one system.
 
 use super::strip_bom;
+use super::text::without_terminal_noise;
 
 /// A supported input format. See [`Self::detect`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,7 +46,9 @@ impl Format {
     /// ```
     #[must_use]
     pub fn detect(text: &str) -> Option<Self> {
-        strip_bom(text).lines().find_map(Self::detect_line)
+        without_terminal_noise(strip_bom(text))
+            .lines()
+            .find_map(Self::detect_line)
     }
 
     /// Returns the format that this line identifies, if any.
@@ -57,6 +60,7 @@ impl Format {
         // Match Redis's `ip:port@port` but not HAProxy's `quic4@:443`.
         let is_node = |(address, _): (&str, &str)| address.contains(':');
         match first {
+            _ if first.starts_with('#') => None,
             "Datacenter:" => Some(Self::Cassandra),
             "upstream" if !second.is_empty() => Some(Self::Nginx),
             // nginx also has `listen`, but ends it with a semicolon.
@@ -66,7 +70,9 @@ impl Format {
             "slots" | "1)" => Some(Self::RedisGroups),
             "servers:" | "distribution:" => Some(Self::Twemproxy),
             _ if first.starts_with("TokenRange") => Some(Self::CassandraRanges),
-            _ if first.starts_with('[') => Some(Self::RedisGroups),
+            _ if first.starts_with('[') || first.starts_with("\"slots\",") => {
+                Some(Self::RedisGroups)
+            }
             _ if is_id || second.split_once('@').is_some_and(is_node) => Some(Self::RedisNodes),
             _ => None,
         }

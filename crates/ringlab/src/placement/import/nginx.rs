@@ -1,9 +1,26 @@
-//! Parser for the nginx `upstream` blocks that use consistent hashing.
+//! Parser for nginx `upstream` blocks.
 
+mod tokens;
+
+use std::collections::BTreeMap;
+
+use super::config::{Balancing, Config, NamedConfig, consistent_pools};
+use super::text::check_not_elided;
 use super::words::{Names, Word};
-use super::{ImportError, Pool, Pools, Position, check_input};
-use crate::placement::nodes::WeightedNode;
-use crate::placement::system::System;
+use super::{ImportError, Pools, Position, check_input};
+use crate::placement::topology::router::{KeyPart, Nginx, NginxMethod, Proxy};
+use crate::placement::topology::{Node, Role};
+
+const METHODS: [&str; 8] = [
+    "hash",
+    "ip_hash",
+    "least_conn",
+    "least_time",
+    "random",
+    "fair",
+    "consistent_hash",
+    "balancer_by_lua_block",
+];
 
 /// Parses the upstreams that have a `hash ... consistent` directive. Others are ignored.
 ///
@@ -21,164 +38,227 @@ use crate::placement::system::System;
 /// # Errors
 ///
 /// Fails if the input is malformed or no upstream uses consistent hashing. An individual pool fails
-/// if a server is duplicated or marked `backup` or `down`.
+/// if nginx would reject it or its servers are not listed. `backup` and `down` servers get weight 0.
 pub fn nginx_upstreams(text: &str) -> Result<Pools, ImportError> {
-    let text = check_input(text)?;
-    let words = tokenize(text)?;
-    let mut pools = Vec::new();
-    let mut offset = 0;
-    while offset < words.len() {
-        if words[offset].text == "upstream"
-            && words.get(offset + 2).is_some_and(|word| word.text == "{")
-        {
-            offset = parse_upstream(words[offset + 1], &words, offset + 3, &mut pools)?;
-        } else {
-            offset += 1;
+    consistent_pools(read(&check_input(text)?)?)
+}
+
+pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
+    let words = tokens::tokenize(text)?;
+    let (mut rest, mut pools) = (&words[..], Vec::new());
+    while let [keyword, name, brace, body @ ..] = rest {
+        if keyword.text != "upstream" || brace.text != "{" {
+            rest = &rest[1..];
+            continue;
         }
+        let end = body.iter().position(|word| matches!(word.text, "{" | "}"));
+        let Some(end) = end.filter(|&end| body[end].text == "}") else {
+            return Err(name.error(format!("upstream {:?} has no closing brace", name.text)));
+        };
+        pools.push(upstream(*name, &body[..end]));
+        rest = &body[end..];
     }
     if pools.is_empty() {
-        let message =
-            "no upstream uses consistent hashing: only \"hash ... consistent\" is supported";
-        return Err(ImportError::new(Position::START, message));
+        return Err(ImportError::new(
+            Position::START,
+            "the input has no upstream block: `nginx -T` prints the included files too",
+        ));
     }
     Ok(pools)
 }
 
-/// Parses the block whose body begins at `start` and returns the index after its closing brace.
-fn parse_upstream(
-    name: Word<'_>,
-    words: &[Word<'_>],
-    start: usize,
-    pools: &mut Pools,
-) -> Result<usize, ImportError> {
-    let system = System::Nginx;
-    let mut nodes = Vec::new();
-    let mut names = Names::default();
-    let mut is_consistent = false;
-    let mut first_error = None;
-    let mut offset = start;
-    loop {
-        let rest = &words[offset.min(words.len())..];
-        if rest.first().is_some_and(|word| word.text == "}") {
-            break;
+fn upstream(name: Word<'_>, body: &[Word<'_>]) -> NamedConfig {
+    let directives = || body.split_inclusive(|word| word.text == ";");
+    // The last method wins.
+    let method = directives().rfind(|words| METHODS.contains(&words[0].text));
+    let balancing = match method {
+        Some([_, _, modifier, ..]) if modifier.text == "consistent" => Balancing::Consistent,
+        Some([method, ..]) if matches!(method.text, "hash" | "ip_hash") => Balancing::Hashed,
+        _ => Balancing::Other,
+    };
+    let mut upstream = Upstream::default();
+    let config = directives()
+        .try_for_each(|words| upstream.directive(words))
+        .and_then(|()| {
+            if balancing == Balancing::Other {
+                let method = method.map_or("round robin", |words| words[0].text);
+                return Err(name.error(format!(
+                    "upstream {:?} uses {method}: only \"hash\" and \"ip_hash\" can be placed",
+                    name.text
+                )));
+            }
+            upstream.finish()
+        });
+    NamedConfig::new(name, balancing, config)
+}
+
+#[derive(Default)]
+struct Upstream<'a> {
+    settings: Nginx,
+    /// Whether the method seen last hashes.
+    hashes: bool,
+    servers: Vec<(Word<'a>, Node)>,
+    warnings: Vec<String>,
+}
+
+impl<'a> Upstream<'a> {
+    /// Processes a directive, including its semicolon.
+    fn directive(&mut self, words: &[Word<'a>]) -> Result<(), ImportError> {
+        let name = words[0];
+        check_not_elided(name)?;
+        let arguments = arguments(words)?;
+        if METHODS.contains(&name.text) {
+            self.hashes = name.text.ends_with("hash");
         }
-        let Some(end) = rest.iter().position(|word| word.text == ";") else {
-            return Err(name.error(format!("upstream {:?} has no closing brace", name.text)));
-        };
-        match rest[..end] {
-            // The last method wins.
-            [directive, ref arguments @ ..]
-                if matches!(directive.text, "hash" | "ip_hash" | "least_conn" | "random") =>
+        match (name.text, arguments) {
+            ("server", [address, options @ ..]) => self.server(*address, options)?,
+            ("server", []) => return Err(name.expected_after("an address")),
+            ("hash", [key]) => self.hash(*key, NginxMethod::Plain),
+            ("hash", [key, last]) if last.text == "consistent" => {
+                self.hash(*key, NginxMethod::Consistent)
+            }
+            ("hash", [.., last]) => {
+                return Err(last.expected("one key, and then \"consistent\" or \";\""));
+            }
+            ("hash", []) => return Err(name.expected_after("a key")),
+            ("ip_hash", _) => {
+                (self.settings.method, self.settings.key) = (NginxMethod::IpHash, KeyPart::Address)
+            }
+            ("include" | "state" | "upsync" | "balancer_by_lua_file", _) => {
+                return Err(name.error(format!(
+                    "{:?} is not supported: list the servers explicitly",
+                    name.text
+                )));
+            }
+            ("sticky", _) => self
+                .warnings
+                .push(name.warning("requests in a sticky session bypass the hash")),
+            (other, _)
+                if other.contains(['.', ':', '='])
+                    || matches!(other, "down" | "backup" | "consistent") =>
             {
-                is_consistent = matches!(arguments, [_, last] if last.text == "consistent");
+                return Err(name.expected("a directive"));
             }
-            [directive, address, ref options @ ..] if directive.text == "server" => {
-                match parse_server(address, options, &mut names) {
-                    Ok(node) => nodes.push(node),
-                    Err(error) => first_error = first_error.or(Some(error)),
-                }
-            }
-            [directive, ..] if directive.text == "include" => {
-                let message = "\"include\" is not supported: list the servers explicitly";
-                first_error = first_error.or_else(|| Some(directive.error(message)));
-            }
-            _ => {}
+            _ => name.check_spelling(&["server", "hash", "ip_hash", "include"])?,
         }
-        offset += end + 1;
+        Ok(())
     }
-    if is_consistent {
-        let pool = first_error.map_or(Ok(Pool { system, nodes }), Err);
-        pools.push((name.text.to_owned(), pool));
-    }
-    Ok(offset + 1)
-}
 
-fn parse_server(
-    address: Word<'_>,
-    options: &[Word<'_>],
-    names: &mut Names,
-) -> Result<WeightedNode, ImportError> {
-    let mut weight = 1;
-    for option in options {
-        if let Some(number) = option.text.strip_prefix("weight=") {
-            weight = option
-                .slice_from(option.text.len() - number.len())
-                .weight()?;
-        }
-        if matches!(option.text, "backup" | "down") {
-            let message = format!(
-                "a server marked {:?} is not supported: remove it",
-                option.text
-            );
-            return Err(option.error(message));
-        }
-    }
-    names.node(address, weight)
-}
-
-/// Splits the input into words, braces and semicolons, dropping comments and quotes.
-fn tokenize(text: &str) -> Result<Vec<Word<'_>>, ImportError> {
-    let mut words = Vec::new();
-    let (mut rest, mut line, mut column) = (text, 1, 1);
-    while let Some(first) = rest.chars().next() {
-        let word = |text| Word { text, line, column };
-        let length = match first {
-            '#' => rest.find(['\n', '\r']).unwrap_or(rest.len()),
-            '"' | '\'' => {
-                let Some(end) = quote_end(rest, first) else {
-                    return Err(word(rest).error("unterminated quote"));
-                };
-                words.push(word(&rest[1..end]));
-                end + 1
+    fn hash(&mut self, key: Word<'_>, method: NginxMethod) {
+        let is_name = |name: &&str| {
+            name.bytes()
+                .all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
+        };
+        let variable = key
+            .text
+            .strip_prefix('$')
+            .map(|name| name.trim_matches(['{', '}']))
+            .filter(is_name);
+        self.settings.method = method;
+        self.settings.key = match variable {
+            Some("uri" | "document_uri") => {
+                self.warnings.push(
+                    key.warning("nginx decodes and normalises $uri, so keys must be in that form"),
+                );
+                KeyPart::path(false)
             }
-            space if space.is_whitespace() => space.len_utf8(),
-            _ => {
-                let end = match first {
-                    '{' | '}' | ';' => 1,
-                    _ => word_end(rest),
-                };
-                words.push(word(&rest[..end]));
-                end
+            Some("binary_remote_addr") => KeyPart::Address,
+            Some(name) => name
+                .strip_prefix("arg_")
+                .map_or(KeyPart::Whole, |name| KeyPart::Parameter(name.to_owned())),
+            None => {
+                self.warnings.push(key.warning(&format!(
+                    "each key must be the whole value of {:?}",
+                    key.text
+                )));
+                KeyPart::Whole
             }
         };
-        let (consumed, after) = rest.split_at(length);
-        column = match consumed.rfind('\n') {
-            Some(end) => consumed[end..].chars().count(),
-            None => column + consumed.chars().count(),
-        };
-        line += consumed.matches('\n').count();
-        rest = after;
     }
-    Ok(words)
+
+    fn server(&mut self, address: Word<'a>, options: &[Word<'a>]) -> Result<(), ImportError> {
+        let mut node = Node::new(address.text);
+        for option in options {
+            match option.text.split_inclusive('=').next().unwrap_or_default() {
+name @ "weight=" => node.weight = option.slice_from(name.len()).weight()?.into(),
+"down" | "drain" => node.is_down = true,
+"backup" if self.hashes => return Err(option.error("nginx rejects \"backup\" after a hash method: move the method below the servers")),
+"backup" => node.role = Role::Backup,
+"service=" => return Err(option.error("these servers come from DNS SRV records: list them explicitly")),
+"max_fails=" | "fail_timeout=" | "max_conns=" | "slow_start=" | "route=" | "sid=" | "resolve" => {}
+name => return Err(option.with_text(name).unknown(&["weight=", "down", "backup"])),
+}
+        }
+        self.servers.push((address, node));
+        Ok(())
+    }
+
+    /// Merges the lines that name the same server.
+    fn finish(self) -> Result<Config, ImportError> {
+        let Self {
+            mut settings,
+            servers,
+            mut warnings,
+            ..
+        } = self;
+        let is_consistent = settings.method == NginxMethod::Consistent;
+        if let Some((address, _)) = servers
+            .iter()
+            .find(|(address, _)| !is_consistent && is_host_name(address.text))
+        {
+            warnings.push(address.warning("each host name is assumed to resolve to one address"));
+        }
+        let (mut nodes, mut names, mut indices) = (Vec::new(), Names::default(), BTreeMap::new());
+        for (address, node) in servers {
+            settings.lines.push((node.name.clone(), node.weight as u32));
+            let index = *indices.entry(address.text).or_insert(nodes.len());
+            if index == nodes.len() {
+                nodes.push(names.admit(node, address)?);
+                continue;
+            }
+            let first = &mut nodes[index];
+            if first.role != node.role || !is_consistent && first.is_down != node.is_down {
+                return Err(
+                    address.error("this server is listed twice in different states: keep one line")
+                );
+            }
+            first.is_down &= node.is_down;
+            // On the ring both lines yield the same points, and nginx drops the duplicates.
+            first.weight = if is_consistent {
+                first.weight.max(node.weight)
+            } else {
+                first.weight + node.weight
+            };
+            warnings.push(address.warning(&format!(
+                "{} is listed again; its effective weight is {}",
+                first.name, first.weight
+            )));
+        }
+        Ok(Config {
+            proxy: Proxy::Nginx(settings),
+            nodes,
+            warnings,
+        })
+    }
 }
 
-/// Returns the offset of the unescaped quote that closes the one at the start of `text`.
-fn quote_end(text: &str, quote: char) -> Option<usize> {
-    let mut characters = text.char_indices().skip(1);
-    while let Some((offset, character)) = characters.next() {
-        if character == quote {
-            return Some(offset);
-        }
-        if character == '\\' {
-            characters.next();
-        }
+/// Returns a directive's arguments, checking that it ends before the next one begins.
+fn arguments<'a, 'b>(words: &'b [Word<'a>]) -> Result<&'b [Word<'a>], ImportError> {
+    let runs_on = |pair: &&[Word<'_>]| {
+        let is_zone_name = pair[0].text == "zone";
+        matches!(pair[1].text, "server" | "hash" | "ip_hash") && !is_zone_name
+    };
+    match (words.windows(2).find(runs_on), words) {
+        (None, [_, arguments @ .., end]) if end.text == ";" => Ok(arguments),
+        (None, [only]) if only.text == ";" => Err(only.expected("a directive")),
+        (pair, _) => Err(pair
+            .map_or(words[words.len() - 1], |pair| pair[0])
+            .expected_after("\";\"")),
     }
-    None
 }
 
-/// Returns the length of an unquoted word. The brace in `${name}` does not end it.
-fn word_end(text: &str) -> usize {
-    let mut last = ' ';
-    for (offset, character) in text.char_indices() {
-        let ends = match character {
-            '{' => last != '$',
-            ';' => true,
-            other => other.is_whitespace(),
-        };
-        if ends {
-            return offset;
-        }
-        last = character;
-    }
-    text.len()
+fn is_host_name(address: &str) -> bool {
+    !address.starts_with('[')
+        && !address.starts_with("unix:")
+        && address.contains(char::is_alphabetic)
 }

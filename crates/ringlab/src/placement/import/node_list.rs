@@ -1,5 +1,6 @@
 //! Parser for plain lists of nodes: one per line, a table with a header, JSON or YAML.
 
+use super::text::check_not_elided;
 use super::words::{Names, Word, whole_lines};
 use super::yaml::Yaml;
 use super::{ImportError, Position};
@@ -179,6 +180,7 @@ impl NodeList {
     }
 
     fn push(&mut self, mut node: Node, source: Word<'_>) -> Result<(), ImportError> {
+        check_not_elided(source)?;
         if node.name.is_empty() {
             node.name = node.address.take().unwrap_or_default();
         }

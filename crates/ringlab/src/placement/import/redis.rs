@@ -1,103 +1,176 @@
-//! Parser for the `CLUSTER NODES` output of Redis Cluster and Valkey, which has one line per node.
+//! Parsers for the ways in which Redis Cluster and Valkey print their slot assignment.
+
+mod check;
+mod nodes;
+mod shards;
+mod slots;
+mod values;
 
 use std::collections::BTreeMap;
-use std::iter;
 use std::ops::RangeInclusive;
 
-use super::words::{Names, Word, lines};
-use super::{ImportError, Position, check_input};
+pub use self::nodes::redis_nodes;
+pub use self::shards::redis_groups;
+
+use super::text::check_not_elided;
+use super::words::{Names, Word, lines, whole_lines};
+use super::{Format, ImportError, Position, check_input};
 use crate::placement::redis::{REDIS_SLOTS, RedisGroup};
-use crate::ring::NodeName;
+use crate::placement::topology::{Node, Role};
 
-/// A node name with its source word, for error reporting.
-type LocatedName<'a> = (Word<'a>, NodeName);
+/// A master, its replicas and its slots.
+pub(crate) struct Shard {
+    /// The master comes first.
+    pub(crate) nodes: Vec<Node>,
+    pub(crate) slots: Vec<RangeInclusive<u16>>,
+}
 
-/// Number of fields before the slots: id, address, flags, master, ping and pong times, epoch and
-/// link state.
-const FIXED_FIELDS: usize = 8;
+pub(crate) struct SlotMap {
+    pub(crate) shards: Vec<Shard>,
+    pub(crate) warnings: Vec<String>,
+}
 
-/// Parses `CLUSTER NODES` output into the masters that own slots and their replicas, in input
-/// order.
-///
-/// Nodes are named by address, or by id if the address is unknown. A migrating slot belongs to its
-/// current owner.
-///
-/// ```
-/// use ringlab::placement::{Placement, RedisCluster, import};
-///
-/// let text = "07c3 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 0-16383\n";
-/// let cluster = RedisCluster::new(&import::redis_nodes(text)?)?;
-/// assert_eq!(cluster.primary(b"foo"), Some(0));
-/// # Ok::<(), Box<dyn std::error::Error>>(())
-/// ```
-///
-/// # Errors
-///
-/// Fails if a line is malformed, a slot has two masters, or two nodes share an address.
-pub fn redis_nodes(text: &str) -> Result<Vec<RedisGroup>, ImportError> {
-    let text = check_input(text)?;
-    let mut masters: Vec<(&str, LocatedName<'_>, Vec<RangeInclusive<u16>>)> = Vec::new();
-    let mut replicas: BTreeMap<&str, Vec<LocatedName<'_>>> = BTreeMap::new();
-    let mut taken = [false; REDIS_SLOTS as usize];
-    for words in lines(text).filter(|words| !words.is_empty()) {
-        let Some((fields, slots)) = words.split_at_checked(FIXED_FIELDS) else {
-            return Err(words[0].error(format!(
-                "expected {FIXED_FIELDS} fields (id, address, flags, master, ping time, pong time, \
-                 epoch and link state), found {}",
-                words.len()
-            )));
-        };
-        let is_master = fields[3].text == "-";
-        let has_no_address = fields[2].text.split(',').any(|flag| flag == "noaddr");
-        let named = match has_no_address {
-            false => (fields[1], address(fields[1])?),
-            // A master without an address still owns its slots, so name it by id.
-            true if is_master => (fields[0], parse_name(fields[0], fields[0].text)?),
-            true => continue,
-        };
-        match fields[3].text {
-            "-" => {
-                let slots = slots.iter().filter(|word| !word.text.starts_with('['));
-                let slots = slots.map(|&word| range(word, &mut taken));
-                let slots = slots.collect::<Result<Vec<_>, _>>()?;
-                masters.push((fields[0].text, named, slots));
-            }
-            master => replicas.entry(master).or_default().push(named),
+/// A node as the text lists it.
+struct Entry<'a> {
+    id: &'a str,
+    name: String,
+    source: Word<'a>,
+    /// The id of a replica's master.
+    master: Option<&'a str>,
+    slots: Vec<RangeInclusive<u16>>,
+    has_failed: bool,
+}
+
+impl<'a> Entry<'a> {
+    fn new(id: &'a str, name: impl Into<String>, source: Word<'a>) -> Self {
+        Self {
+            id,
+            name: name.into(),
+            source,
+            master: None,
+            slots: Vec::new(),
+            has_failed: false,
         }
     }
-    masters.retain(|(_, _, slots)| !slots.is_empty());
-    if masters.is_empty() {
+
+    fn node(&self) -> Node {
+        Node {
+            id: Some(self.id.to_owned()).filter(|id| !id.is_empty()),
+            ..Node::new(&self.name)
+        }
+    }
+}
+
+/// Returns whether the text is in one of the forms that [`Format`] does not name.
+pub(super) fn is_other_form(text: &str) -> bool {
+    check::matches(text) || slots::matches(text)
+}
+
+/// Parses any of the forms. Every slot must have a master.
+pub(super) fn read(text: &str) -> Result<SlotMap, ImportError> {
+    whole_lines(text).try_for_each(check_not_elided)?;
+    // `--csv` and `--json` print `CLUSTER NODES` as one string.
+    let unquoted = text
+        .trim()
+        .strip_prefix('"')
+        .and_then(|text| text.strip_suffix("\\n\""))
+        .map(|text| text.replace("\\n", "\n"));
+    let text = unquoted.as_deref().unwrap_or(text);
+    let entries = match Format::detect(text) {
+        _ if check::matches(text) => check::read(text),
+        _ if slots::matches(text) => slots::read(text),
+        Some(Format::RedisGroups) => shards::read(text),
+        _ => nodes::read(text),
+    }?;
+    let covered: usize = entries
+        .iter()
+        .flat_map(|entry| &entry.slots)
+        .map(ExactSizeIterator::len)
+        .sum();
+    let mut map = assemble(&entries)?;
+    if let Some(last) = entries.last().filter(|_| covered < REDIS_SLOTS.into()) {
+        return Err(last.source.error(format!("only {covered} of {REDIS_SLOTS} slots have a master: the text is truncated, or the cluster needs `redis-cli --cluster fix`")));
+    }
+    if ["->-", "-<-", "slots are open"]
+        .iter()
+        .any(|mark| text.contains(mark))
+    {
+        map.warnings
+            .push("slots that are migrating count for their current owners".to_owned());
+    }
+    Ok(map)
+}
+
+/// Groups the nodes into shards. Masters without slots come last.
+fn assemble(entries: &[Entry<'_>]) -> Result<SlotMap, ImportError> {
+    let mut by_master: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for entry in entries {
+        by_master.entry(entry.master).or_default().push(entry);
+    }
+    let mut masters = by_master.remove(&None).unwrap_or_default();
+    masters.sort_by_key(|master| master.slots.is_empty());
+    if masters.first().is_none_or(|master| master.slots.is_empty()) {
         return Err(ImportError::new(
             Position::START,
             "the input contains no master with slots",
         ));
     }
-    let mut names = Names::default();
-    let mut groups = Vec::new();
-    for (id, master, slots) in masters {
-        let mut nodes = Vec::new();
-        for (word, name) in iter::once(master).chain(replicas.remove(id).unwrap_or_default()) {
-            names.insert(&name, word)?;
-            nodes.push(name);
+    let (mut names, mut shards, mut warnings) = (Names::default(), Vec::new(), Vec::new());
+    for master in masters {
+        let node = names.admit(master.node(), master.source);
+        // A replaced master stays listed until it is forgotten, and its address may be reused.
+        if master.slots.is_empty() && (master.has_failed || node.is_err()) {
+            continue;
         }
-        groups.push(RedisGroup { nodes, slots });
+        let mut nodes = vec![node?];
+        let replicas = by_master.remove(&Some(master.id)).unwrap_or_default();
+        for replica in &replicas {
+            let role = Role::Replica {
+                of: master.name.clone(),
+            };
+            nodes.push(names.admit(
+                Node {
+                    role,
+                    weight: 0.0,
+                    ..replica.node()
+                },
+                replica.source,
+            )?);
+        }
+        let failed = [master]
+            .into_iter()
+            .chain(replicas)
+            .filter(|entry| entry.has_failed);
+        warnings
+            .extend(failed.map(|entry| format!("{} has failed, but is counted as up", entry.name)));
+        shards.push(Shard {
+            nodes,
+            slots: master.slots.clone(),
+        });
     }
-    Ok(groups)
+    let orphans = by_master.values().flatten();
+    warnings
+        .extend(orphans.map(|entry| entry.source.warning("ignored a replica that has no master")));
+    Ok(SlotMap { shards, warnings })
 }
 
-/// Extracts `ip:port` from `ip:port@bus-port,hostname`.
-fn address(word: Word<'_>) -> Result<NodeName, ImportError> {
-    let text = word.text.split('@').next().unwrap_or_default();
-    if !text.contains(':') {
-        return Err(word.expected("an address ip:port"));
-    }
-    parse_name(word, text)
+/// Returns the shards that own slots.
+fn groups(entries: &[Entry<'_>]) -> Result<Vec<RedisGroup>, ImportError> {
+    let shards = assemble(entries)?
+        .shards
+        .into_iter()
+        .filter(|shard| !shard.slots.is_empty());
+    let name = |node: &Node| node.name.parse().expect("admitted names are valid");
+    Ok(shards
+        .map(|Shard { nodes, slots }| RedisGroup {
+            nodes: nodes.iter().map(name).collect(),
+            slots,
+        })
+        .collect())
 }
 
-/// Parses `text` as a node name, reporting errors at `word`.
-pub(super) fn parse_name(word: Word<'_>, text: &str) -> Result<NodeName, ImportError> {
-    text.parse()
-        .map_err(|error: crate::ring::RingError| word.error(error.to_string()))
+fn is_node_id(text: &str) -> bool {
+    text.len() == 40 && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 /// Parses and claims `first-last` or a single slot.
@@ -113,7 +186,7 @@ fn range(word: Word<'_>, taken: &mut [bool]) -> Result<RangeInclusive<u16>, Impo
 }
 
 /// Parses an inclusive slot range and marks it in `taken`. Fails if a slot is already taken.
-pub(super) fn claim_slots(
+fn claim_slots(
     first: Word<'_>,
     last: Word<'_>,
     taken: &mut [bool],

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use super::{Format, node_list};
+use super::{Format, node_list, redis};
 use crate::placement::PlacementError;
 
 /// The system that a configuration file or command output comes from.
@@ -74,6 +74,9 @@ impl Source {
         ]) {
             return Some(Self::Envoy);
         }
+        if redis::is_other_form(text) {
+            return Some(Self::Redis);
+        }
         Some(match Format::detect(text) {
             Some(Format::Twemproxy) => Self::Twemproxy,
             Some(Format::Nginx) => Self::Nginx,
@@ -82,6 +85,15 @@ impl Source {
             // A node list in JSON starts with a bracket too.
             Some(Format::RedisGroups) if node_list::is_json_list(text) => Self::Nodes,
             Some(Format::RedisNodes | Format::RedisGroups) => Self::Redis,
+            // Excerpts and one-line files lack the lines that `Format` looks for.
+            None if has_any(&["upstream ", "proxy_pass ", "http {", " consistent;"]) => Self::Nginx,
+            None if has_any(&["servers:", "listen:"]) => Self::Twemproxy,
+            None if has_any(&["hash-type ", "balance ", "timeout ", "maxconn "])
+                || text.trim() == "global" =>
+            {
+                Self::Haproxy
+            }
+            None if has_any(&[" Normal "]) => Self::Cassandra,
             None if node_list::is_plausible(text) => Self::Nodes,
             None => return None,
         })

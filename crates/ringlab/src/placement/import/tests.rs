@@ -120,18 +120,6 @@ fn twemproxy_rejects_invalid_input() {
         "line 1, column 1: the input is empty: expected a mapping of pools"
     );
     assert_eq!(
-        pool("  hash: crc32\n"),
-        "line 2, column 9: only fnv1a_64 or md5 is supported, found \"crc32\""
-    );
-    assert_eq!(
-        pool("  distribution: modula\n"),
-        "line 2, column 17: only ketama is supported, found \"modula\""
-    );
-    assert_eq!(
-        pool("  hash_tag: '{}'\n"),
-        "line 2, column 3: hash tags are not supported"
-    );
-    assert_eq!(
         pool("  servers:\n   - here:1:x\n"),
         "line 3, column 13: expected a positive integer weight, found \"x\""
     );
@@ -160,6 +148,9 @@ fn twemproxy_rejects_invalid_input() {
         error_message(twemproxy_pools("# none\n{}\n")),
         "line 2, column 1: expected a pool"
     );
+    for setting in ["hash: crc32", "distribution: modula", "hash_tag: '{}'"] {
+        assert!(pool(&format!("  {setting}\n  servers: [a:1:1]")).ends_with("use Topology::parse"));
+    }
     let deep = "[".repeat(100);
     assert!(pool(&format!("  servers: {deep}")).contains("too deep"));
 }
@@ -173,7 +164,7 @@ fn twemproxy_error_positions_refer_to_source() {
         (error.line, error.column)
     };
     assert_eq!(position("a:\r  hash: é\r  servers: 1\r"), (1, 12));
-    assert_eq!(position("a:\r\n  hash: crc32\r\n"), (2, 9));
+    assert_eq!(position("a:\r\n  hash: crc33\r\n"), (2, 9));
     assert_eq!(position("a:\n  servers: [\"\\x68ere:1:x\"]\n"), (2, 13));
     assert_eq!(
         position("a:\n  servers:\n   - >-\n     here:1:x\n     b\n"),
@@ -210,10 +201,6 @@ http {
         ))))
     };
     assert_eq!(
-        upstream("server x:80 down;\n}"),
-        "line 3, column 14: a server marked \"down\" is not supported: remove it"
-    );
-    assert_eq!(
         upstream("server x:80 weight=many;\n}"),
         "line 3, column 21: expected a positive integer weight, found \"many\""
     );
@@ -226,10 +213,6 @@ http {
         "line 4, column 2: \"include\" is not supported: list the servers explicitly"
     );
     assert_eq!(
-        upstream("server x:80;\n server x:80;\n}"),
-        "line 4, column 9: a node named x:80 already exists"
-    );
-    assert_eq!(
         upstream("server x:80;"),
         "line 1, column 10: upstream \"a\" has no closing brace"
     );
@@ -239,7 +222,7 @@ http {
     );
     assert_eq!(
         error_message(nginx_upstreams("upstream a { server x; }")),
-        "line 1, column 1: no upstream uses consistent hashing: only \"hash ... consistent\" is supported"
+        "line 1, column 10: upstream \"a\" uses round robin: only \"hash\" and \"ip_hash\" can be placed"
     );
 }
 
@@ -311,7 +294,7 @@ fn rejects_malformed_cluster_output() {
     let ring = |row: &str| error_message(cassandra_ring(&format!("Datacenter: dc1\n{row}\n")));
     assert_eq!(
         ring("10.0.0.1 r1 Up Normal 1 KiB ? x"),
-        "line 2, column 31: expected a 64-bit integer token, found \"x\""
+        "line 2, column 31: expected an integer token, found \"x\""
     );
     assert_eq!(
         ring("10.0.0.1 r1 Gone Normal 1 KiB ? 5"),

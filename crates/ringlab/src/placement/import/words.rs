@@ -6,7 +6,6 @@ use std::num::NonZeroU32;
 
 use super::{ImportError, Position};
 use crate::placement::error::PlacementError;
-use crate::placement::nodes::WeightedNode;
 use crate::placement::topology::Node;
 use crate::ring::{NODES_MAX, NodeName};
 
@@ -34,6 +33,38 @@ impl<'a> Word<'a> {
         self.error(format!("expected {description} after {:?}", self.text))
     }
 
+    /// Formats a warning about this word's line.
+    pub(super) fn warning(self, message: &str) -> String {
+        format!("line {}: {message}", self.line)
+    }
+
+    /// Rejects a word that is close to one of `keywords` without being one.
+    pub(super) fn check_spelling(self, keywords: &[&str]) -> Result<(), ImportError> {
+        let is_close = |keyword: &&&str| {
+            let tolerance = if keyword.len() < 6 { 1 } else { 2 };
+            keyword.len().abs_diff(self.text.len()) <= tolerance
+                && strsim::osa_distance(keyword, &self.text.to_ascii_lowercase()) <= tolerance
+        };
+        match keywords.iter().find(is_close) {
+            Some(keyword) if !keywords.contains(&self.text) => Err(self.error(format!(
+                "unknown setting {:?}: did you mean {keyword:?}?",
+                self.text
+            ))),
+            _ => Ok(()),
+        }
+    }
+
+    /// Creates an error for an unknown setting, suggesting one of `keywords` if it is close.
+    pub(super) fn unknown(self, keywords: &[&str]) -> ImportError {
+        let suggestion = self.check_spelling(keywords).err();
+        suggestion.unwrap_or_else(|| {
+            self.error(format!(
+                "unknown setting {:?}: correct or remove it",
+                self.text
+            ))
+        })
+    }
+
     /// Returns the suffix that starts at byte `offset`, with its column adjusted.
     pub(super) fn slice_from(self, offset: usize) -> Self {
         let (before, text) = self.text.split_at(offset);
@@ -59,11 +90,6 @@ impl<'a> Word<'a> {
         self.number("a positive integer weight")
             .map(NonZeroU32::get)
     }
-
-    /// Creates a node named by this word.
-    pub(super) fn node(self, weight: u32) -> Result<WeightedNode, ImportError> {
-        WeightedNode::with_weight(self.text, weight).map_err(|error| self.error(error.to_string()))
-    }
 }
 
 /// The node names seen so far, used to reject duplicates.
@@ -87,22 +113,11 @@ impl Names {
     }
 
     /// Records `name`, reporting a duplicate at `word`.
-    pub(super) fn insert(&mut self, name: &NodeName, word: Word<'_>) -> Result<(), ImportError> {
+    fn insert(&mut self, name: &NodeName, word: Word<'_>) -> Result<(), ImportError> {
         if self.0.insert(name.clone()) {
             return Ok(());
         }
         Err(word.error(PlacementError::NameTaken(name.clone()).to_string()))
-    }
-
-    /// Creates a node named by `word`, rejecting a duplicate name.
-    pub(super) fn node(
-        &mut self,
-        word: Word<'_>,
-        weight: u32,
-    ) -> Result<WeightedNode, ImportError> {
-        let node = word.node(weight)?;
-        self.insert(&node.name, word)?;
-        Ok(node)
     }
 }
 

@@ -6,7 +6,7 @@ use super::words::Word;
 use super::{ImportError, Position};
 
 /// Maximum nesting depth, which bounds recursion.
-const DEPTH_MAX: usize = 8;
+const DEPTH_MAX: usize = 64;
 
 /// A YAML value and its position in the input.
 pub(super) struct Yaml {
@@ -18,6 +18,8 @@ pub(super) struct Yaml {
 
 enum Value {
     Scalar(String),
+    /// A reference to an anchor. It is not expanded, so it is an error wherever it is read.
+    Alias,
     List(Vec<Yaml>),
     Mapping(Vec<(Yaml, Yaml)>),
 }
@@ -45,6 +47,16 @@ impl Yaml {
             .map(|(_, value)| value)
     }
 
+    /// Iterates over the items of a list or the values of a mapping.
+    pub(super) fn children(&self) -> impl Iterator<Item = &Self> {
+        let (items, entries): (&[_], &[_]) = match &self.value {
+            Value::Scalar(_) | Value::Alias => (&[], &[]),
+            Value::List(items) => (items, &[]),
+            Value::Mapping(entries) => (&[], entries),
+        };
+        items.iter().chain(entries.iter().map(|(_, value)| value))
+    }
+
     pub(super) fn word(&self) -> Word<'_> {
         let Position { line, column } = self.position;
         Word {
@@ -55,12 +67,21 @@ impl Yaml {
     }
 
     pub(super) fn expected<T>(&self, what: &str) -> Result<T, ImportError> {
-        Err(ImportError::new(self.position, format!("expected {what}")))
+        let hint = if matches!(self.value, Value::Alias) {
+            ": replace the alias with its value"
+        } else {
+            ""
+        };
+        Err(ImportError::new(
+            self.position,
+            format!("expected {what}{hint}"),
+        ))
     }
 
     pub(super) fn text(&self) -> &str {
         match &self.value {
             Value::Scalar(text) => text,
+            Value::Alias => "an alias",
             Value::List(_) => "a list",
             Value::Mapping(_) => "a mapping",
         }
@@ -141,6 +162,7 @@ impl<'a> Events<'a> {
                 is_verbatim = self.source.matches_at(&text, position);
                 Value::Scalar(text.into_owned())
             }
+            Event::Alias(_) => Value::Alias,
             Event::SequenceStart(..) => {
                 let mut items = Vec::new();
                 loop {

@@ -109,7 +109,7 @@ impl Node {
     }
 
     /// Returns whether the node is a backup that could take over.
-    pub(super) fn is_standing_by(&self) -> bool {
+    pub(crate) fn is_standing_by(&self) -> bool {
         self.role == Role::Backup && !self.is_down && self.weight > 0.0
     }
 

@@ -5,8 +5,10 @@ use std::collections::BTreeSet;
 use super::node::list;
 use super::router::{SlotRouter, TokenRouter};
 use super::{Node, Source, Topology};
-use crate::placement::import::{self, ImportError, Imported, NodeList};
-use crate::placement::{Algorithm, CassandraStrategy, PlacementError};
+use crate::placement::import::{
+    self, Balancing, ImportError, Imported, NamedConfig, NodeList, SlotMap,
+};
+use crate::placement::{Algorithm, CassandraStrategy, PlacementError, REDIS_SLOTS};
 
 /// What a file does not say, or what overrides it.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -14,7 +16,8 @@ use crate::placement::{Algorithm, CassandraStrategy, PlacementError};
 pub struct ParseOptions {
     /// The system, which is otherwise detected.
     pub system: Option<Source>,
-    /// The pool, upstream, backend or Envoy cluster. Required if several of them hash.
+    /// The pool, upstream, backend or Envoy cluster. It may be omitted if only one hashes, or only
+    /// one hashes consistently.
     pub pool: Option<String>,
     /// The number of copies. For Cassandra it selects `SimpleStrategy`.
     pub replicas: Option<usize>,
@@ -80,44 +83,15 @@ impl Topology {
         match imported {
             Imported::Nodes(list) => Self::from_list(list, options),
             Imported::Pools(pools) => {
-                let (name, pool) = choose(pools, options.pool.as_deref())?;
-                let topology = Self::new(
-                    Algorithm::Compatible(pool.system),
-                    pool.nodes.iter().map(Node::from).collect(),
-                )?;
-                Self {
-                    pool: Some(name),
-                    ..topology
-                }
-                .replicated(options.replicas)
+                Self::from_pools(pools, options.pool.as_deref())?.replicated(options.replicas)
             }
-            Imported::Redis(groups) => {
-                let (mut nodes, mut owners) = (Vec::new(), vec![None; 16_384]);
-                for group in &groups {
-                    let master = group.nodes[0].as_str();
-                    nodes.push(Node::new(master));
-                    nodes.extend(group.nodes[1..].iter().map(|name| Node {
-                        role: super::Role::Replica {
-                            of: master.to_owned(),
-                        },
-                        weight: 0.0,
-                        ..Node::new(name.as_str())
-                    }));
-                    group
-                        .slots
-                        .iter()
-                        .cloned()
-                        .flatten()
-                        .for_each(|slot| owners[usize::from(slot)] = Some(master));
-                }
-                Self::build(nodes, |nodes| SlotRouter::build(nodes, &owners))?
-                    .replicated(options.replicas)
-            }
-            Imported::Cassandra(nodes, listed) => {
-                let strategy = options.strategy(&nodes, listed)?;
-                Ok(Self::build(nodes, |nodes| {
-                    TokenRouter::build(nodes, strategy)
-                })?)
+            Imported::Redis(map) => Self::from_slots(map)?.replicated(options.replicas),
+            Imported::Cassandra(ring) => {
+                let strategy = options.strategy(&ring.nodes, ring.listed)?;
+                Ok(Self {
+                    warnings: ring.warnings,
+                    ..Self::build(ring.nodes, |nodes| TokenRouter::build(nodes, strategy))?
+                })
             }
         }
     }
@@ -139,16 +113,54 @@ impl Topology {
             Imported::Pools(pools) => {
                 contents.pools = pools
                     .into_iter()
-                    .map(|(name, pool)| (name, pool.err()))
+                    .map(|pool| (pool.name.clone(), pool.into_config().err()))
                     .collect()
             }
-            Imported::Cassandra(nodes, listed) => {
-                contents.datacenters = datacenters(&nodes).into_iter().cloned().collect();
-                contents.needs_replicas = listed.is_none();
+            Imported::Cassandra(ring) => {
+                contents.datacenters = datacenters(&ring.nodes).into_iter().cloned().collect();
+                contents.needs_replicas = ring.listed.is_none();
             }
             Imported::Redis(_) | Imported::Nodes(_) => {}
         }
         Ok(contents)
+    }
+
+    fn from_pools(
+        mut pools: Vec<NamedConfig>,
+        wanted: Option<&str>,
+    ) -> Result<Self, TopologyError> {
+        let pool = pools.remove(choose(&pools, wanted)?);
+        let name = pool.name.clone();
+        let mut config = pool.into_config()?;
+        pools.retain(|other| other.balancing != Balancing::Other);
+        if wanted.is_none() && !pools.is_empty() {
+            config.warnings.push(format!(
+                "chose pool {name:?}; the file also has: {}",
+                list(pools.iter().map(|pool| &pool.name))
+            ));
+        }
+        Ok(Self {
+            pool: Some(name),
+            warnings: config.warnings,
+            ..Self::build(config.nodes, |nodes| config.proxy.build(nodes))?
+        })
+    }
+
+    fn from_slots(SlotMap { shards, warnings }: SlotMap) -> Result<Self, PlacementError> {
+        let mut owners = vec![None; REDIS_SLOTS.into()];
+        for shard in &shards {
+            for slot in shard.slots.iter().cloned().flatten() {
+                owners[usize::from(slot)] = Some(shard.nodes[0].name.as_str());
+            }
+        }
+        let nodes = shards
+            .iter()
+            .flat_map(|shard| shard.nodes.clone())
+            .collect();
+        Ok(Self {
+            warnings,
+            ..Self::build(nodes, |nodes| SlotRouter::build(nodes, &owners))?
+        })
     }
 
     fn from_list(list: NodeList, options: &ParseOptions) -> Result<Self, TopologyError> {
@@ -249,18 +261,37 @@ fn read(bytes: &[u8], system: Option<Source>) -> Result<(Source, Imported), Topo
     Ok((system, import::read(&text, system)?))
 }
 
-fn choose(
-    mut pools: import::Pools,
-    wanted: Option<&str>,
-) -> Result<(String, import::Pool), TopologyError> {
-    let known = list(pools.iter().map(|(name, _)| name));
-    pools.retain(|(name, _)| wanted.is_none_or(|wanted| wanted == name));
-    if pools.len() != 1 {
-        return Err(bad_option(
-            "pool",
-            format!("choose one of the pools: {known}"),
-        ));
-    }
-    let (name, pool) = pools.remove(0);
-    Ok((name, pool?))
+/// Returns the index of the wanted pool, or else of the only one of the preferred kind.
+fn choose(pools: &[NamedConfig], wanted: Option<&str>) -> Result<usize, TopologyError> {
+    let preferred = pools.iter().map(|pool| pool.balancing).min();
+    let none_hashes = preferred == Some(Balancing::Other);
+    let fits = |pool: &NamedConfig| {
+        wanted.map_or(Some(pool.balancing) == preferred, |name| name == pool.name)
+    };
+    let matches: Vec<_> = (0..pools.len())
+        .filter(|&index| fits(&pools[index]))
+        .collect();
+    let problem = match (&matches[..], wanted) {
+        ([only], _) => return Ok(*only),
+        // Its error says why it cannot be placed.
+        ([first, ..], None) if none_hashes => return Ok(*first),
+        (_, None) => "a pool name is required".to_owned(),
+        ([], Some(name)) => format!("no pool is named {name:?}"),
+        (_, Some(name)) => {
+            return Err(bad_option(
+                "pool",
+                format!("several pools are named {name:?}: keep only one in the file"),
+            ));
+        }
+    };
+    let choices = pools
+        .iter()
+        .filter(|pool| none_hashes || pool.balancing != Balancing::Other);
+    Err(bad_option(
+        "pool",
+        format!(
+            "{problem}; choose one of: {}",
+            list(choices.map(|pool| &pool.name))
+        ),
+    ))
 }

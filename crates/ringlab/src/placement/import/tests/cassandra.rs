@@ -74,7 +74,7 @@ fn rejects_malformed_ranges() {
     let ranges = |second: &str| error_message(cassandra_ranges(&(range("9", "5", node) + second)));
     assert_eq!(
         ranges(&range("5", "x", node)),
-        "line 2, column 37: expected a 64-bit integer token, found \"x\""
+        "line 2, column 37: expected an integer token, found \"x\""
     );
     assert_eq!(
         ranges(&range("5", "5", node)),

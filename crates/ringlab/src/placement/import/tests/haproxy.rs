@@ -34,10 +34,6 @@ frontend in
         ))))
     };
     assert_eq!(
-        backend(" server a b:1 backup"),
-        "line 3, column 15: \"backup\" is not supported"
-    );
-    assert_eq!(
         backend(" server a b:1 weight"),
         "line 3, column 15: expected a number after \"weight\""
     );
@@ -48,10 +44,6 @@ frontend in
     assert_eq!(
         backend(" default-server weight 257"),
         "line 3, column 24: expected a weight from 0 to 256, found 257"
-    );
-    assert_eq!(
-        backend(" server a b:1\n server-template b 3 b:1"),
-        "line 4, column 2: \"server-template\" is not supported: list the servers explicitly"
     );
     assert_eq!(
         backend(" server a"),
@@ -69,10 +61,11 @@ frontend in
         backend(" server a b:1 id 0"),
         "line 3, column 18: expected an id of at least 1, found 0"
     );
-    assert!(backend(" hash-type consistent crc32").starts_with("line 3, column 23: hash function"));
+    assert!(backend(" hash-type consistent crc32").ends_with("use Topology::parse"));
+    assert!(backend(" server a b:1 backup").ends_with("use Topology::parse"));
     assert_eq!(
         error_message(haproxy_backends("backend a\n server a b:1\n")),
-        "line 1, column 1: no backend uses consistent hashing: only \"hash-type consistent\" is supported"
+        "line 1, column 9: backend \"a\" does not hash: it has no \"balance\" method"
     );
 }
 
@@ -135,11 +128,7 @@ backend named from further
     };
     assert_eq!(
         defaults(" hash-balance-factor 150"),
-        "line 3, column 2: \"hash-balance-factor\" is not supported"
-    );
-    assert_eq!(
-        defaults(" default-server disabled\n default-server weight 2"),
-        "line 3, column 17: \"disabled\" is not supported"
+        "line 3, column 2: \"hash-balance-factor\" makes owners depend on load: remove it to place keys as when idle"
     );
     assert_eq!(
         defaults("backend b from nowhere"),
@@ -155,7 +144,7 @@ fn requires_balance_method_that_hashes_whole_key() {
             "backend a\n balance {method}\n hash-type consistent\n server a h:1\n{mode}"
         )))
     };
-    let no_effect = "line 3, column 2: this has no effect without a \"balance\" that hashes, as \"balance uri\" does in \"mode http\"";
+    let no_effect = "line 2, column 10: this method does not hash outside \"mode http\": HAProxy uses round robin";
     for method in ["uri", "url_param id", "hdr(host)"] {
         assert!(parse(method, "").is_ok(), "{method}");
         assert!(parse(method, " mode http\n").is_ok(), "{method}");
@@ -167,27 +156,30 @@ fn requires_balance_method_that_hashes_whole_key() {
     }
     let default_mode =
         "defaults\n timeout client 1m\nbackend a\n hash-type consistent\n balance uri\n";
-    let without_mode = no_effect.replace("line 3", "line 4");
+    let without_mode = no_effect.replace("line 2", "line 5");
     assert_eq!(error_message(haproxy_backends(default_mode)), without_mode);
     for method in ["rdp-cookie", "hash path"] {
         assert!(parse(method, " mode tcp\n").is_ok(), "{method}");
     }
     for method in ["roundrobin", "leastconn", "random(2)", ""] {
-        assert_eq!(error_message(parse(method, "")), no_effect, "{method}");
+        assert!(
+            error_message(parse(method, "")).contains("does not hash"),
+            "{method}"
+        );
     }
-    let message = "only hashing of whole keys is supported";
-    for (method, column) in [
-        ("source", 10),
-        ("hash src", 15),
-        ("hash src,ipmask(24)", 15),
-        ("hash req.hdr_ip(x-forwarded-for)", 15),
-        ("uri depth 2", 14),
-        ("uri whole len 9", 20),
-        ("hdr(host) use_domain_only", 20),
+    for method in [
+        "source",
+        "hash src",
+        "hash req.hdr_ip(x-forwarded-for)",
+        "uri depth 2",
+        "uri whole len 9",
     ] {
-        let expected = format!("line 2, column {column}: {message}");
-        assert_eq!(error_message(parse(method, "")), expected, "{method}");
+        assert!(
+            error_message(parse(method, "")).ends_with("use Topology::parse"),
+            "{method}"
+        );
     }
+    assert!(error_message(parse("hash src,ipmask(24)", "")).contains("cannot be reproduced"));
     assert!(parse("url_param len", "").is_ok());
 }
 

@@ -157,7 +157,7 @@ fn rejects_malformed_shards() {
     );
     assert_eq!(
         error_message(file("", "")),
-        "line 1, column 1: the input contains no shard with slots"
+        "line 1, column 1: the input contains no master with slots"
     );
     assert_eq!(
         error_message(file("0\n1", "id\ncd\nport\n7002\nip\n::1\nrole\nmaster\n")),

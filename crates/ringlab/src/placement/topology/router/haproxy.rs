@@ -69,6 +69,8 @@ impl Haproxy {
             self.key,
             KeyPart::Whole
                 | KeyPart::Parameter(_)
+                | KeyPart::SampledParameter(_)
+                | KeyPart::Query
                 | KeyPart::Uri {
                     depth: None,
                     length: None,

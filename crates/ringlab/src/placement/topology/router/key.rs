@@ -19,11 +19,13 @@ pub(crate) enum KeyPart {
     },
     /// A parameter of the query string. A key without a query is taken as the value itself.
     Parameter(String),
-    /// The label before the top-level domain.
-    Domain,
+    /// Like `Parameter`, but a semicolon separates parameters too.
+    SampledParameter(String),
+    /// The query string. A key without one is taken as the query itself.
+    Query,
     /// An IP address in network byte order.
     Address,
-    /// A decimal number as eight big-endian bytes.
+    /// A decimal number, wrapped to 32 bits, as eight big-endian bytes.
     Integer,
 }
 
@@ -61,13 +63,18 @@ impl KeyPart {
                 let ends = [query, too_deep, length].into_iter().flatten();
                 hash(&uri[..ends.fold(uri.len(), usize::min)])
             }
-            Self::Parameter(name) => hash(parameter(key, name)?),
-            Self::Domain => hash(key.rsplit(|&byte| byte == b'.').nth(1).unwrap_or(key)),
+            Self::Parameter(name) => hash(parameter(key, name, b"&")?),
+            Self::SampledParameter(name) => hash(parameter(key, name, b"&;")?),
+            Self::Query => hash(
+                offsets(key, b'?')
+                    .next()
+                    .map_or(key, |mark| &key[mark + 1..]),
+            ),
             Self::Address => match parse(key)? {
                 IpAddr::V4(address) => hash(&address.octets()),
                 IpAddr::V6(address) => hash(&address.octets()),
             },
-            Self::Integer => hash(&parse::<i64>(key)?.to_be_bytes()),
+            Self::Integer => hash(&i64::from(parse::<i128>(key)? as i32).to_be_bytes()),
         })
     }
 }
@@ -89,10 +96,10 @@ fn without_origin(uri: &[u8]) -> &[u8] {
         .map_or(b"/", |start| &uri[start..])
 }
 
-fn parameter<'a>(key: &'a [u8], name: &str) -> Option<&'a [u8]> {
+fn parameter<'a>(key: &'a [u8], name: &str, separators: &[u8]) -> Option<&'a [u8]> {
     let Some(query) = offsets(key, b'?').next() else {
         return Some(key);
     };
-    let mut pairs = key[query + 1..].split(|&byte| byte == b'&');
+    let mut pairs = key[query + 1..].split(|byte| separators.contains(byte));
     pairs.find_map(|pair| pair.strip_prefix(name.as_bytes())?.strip_prefix(b"="))
 }

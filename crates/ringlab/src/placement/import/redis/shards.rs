@@ -1,15 +1,11 @@
-//! Parser for the `CLUSTER SHARDS` output of Redis Cluster and Valkey. Accepts the raw, terminal
-//! and `--json` formats of `redis-cli`, which all list the same values in the same order.
+//! Parser for the `CLUSTER SHARDS` output of Redis Cluster and Valkey. Accepts the raw, terminal,
+//! `--csv` and `--json` formats of `redis-cli`, which all list the same values in the same order.
 
 use std::iter::Peekable;
 use std::vec::IntoIter;
 
-use super::redis::{claim_slots, parse_name};
-use super::values::values;
-use super::words::{Names, Word};
-use super::{ImportError, Position, check_input};
-use crate::placement::redis::{REDIS_SLOTS, RedisGroup};
-use crate::ring::NodeName;
+use super::values::{check_complete, values};
+use super::{Entry, ImportError, REDIS_SLOTS, RedisGroup, Word, check_input, claim_slots, groups};
 
 /// Parses `CLUSTER SHARDS` output into the shards that own slots, in input order. Each lists its
 /// master first. Nodes are named by address, as in [`redis_nodes`](super::redis_nodes).
@@ -28,11 +24,13 @@ use crate::ring::NodeName;
 /// Fails if a value is malformed, a slot has two masters, a shard does not have exactly one master,
 /// or two nodes share an address.
 pub fn redis_groups(text: &str) -> Result<Vec<RedisGroup>, ImportError> {
-    let text = check_input(text)?;
+    groups(&read(&check_input(text)?)?)
+}
+
+pub(super) fn read(text: &str) -> Result<Vec<Entry<'_>>, ImportError> {
     let mut values = Values(values(text).into_iter().peekable());
     let mut taken = [false; REDIS_SLOTS as usize];
-    let mut names = Names::default();
-    let mut groups = Vec::new();
+    let mut entries = Vec::new();
     while let Some(start) = values.next_non_empty() {
         if start.text != "slots" {
             return Err(start.expected("\"slots\""));
@@ -44,24 +42,16 @@ pub fn redis_groups(text: &str) -> Result<Vec<RedisGroup>, ImportError> {
             ranges.push(claim_slots(word, last, &mut taken)?);
             word = values.expect_next(last)?;
         }
-        let nodes = values.nodes(word)?;
-        // A node without slots owns no keys, but may be listed as a shard of its own.
-        if ranges.is_empty() {
-            continue;
-        }
-        for (word, name) in &nodes {
-            names.insert(name, *word)?;
-        }
-        groups.push(RedisGroup {
-            nodes: nodes.into_iter().map(|(_, name)| name).collect(),
-            slots: ranges,
-        });
+        let mut nodes = match values.nodes(word) {
+            // A node that has just joined or left can be listed as an incomplete shard of its own.
+            Err(_) if ranges.is_empty() && values.0.peek().is_some() => continue,
+            nodes => nodes?,
+        };
+        nodes[0].slots = ranges;
+        entries.extend(nodes);
     }
-    if groups.is_empty() {
-        let message = "the input contains no shard with slots";
-        return Err(ImportError::new(Position::START, message));
-    }
-    Ok(groups)
+    check_complete(text)?;
+    Ok(entries)
 }
 
 /// A cursor over the remaining values.
@@ -79,8 +69,8 @@ impl<'a> Values<'a> {
             .ok_or_else(|| previous.expected_after("another value"))
     }
 
-    /// Parses a shard's nodes, master first. Each name is paired with its source word.
-    fn nodes(&mut self, start: Word<'a>) -> Result<Vec<(Word<'a>, NodeName)>, ImportError> {
+    /// Parses a shard's nodes, master first.
+    fn nodes(&mut self, start: Word<'a>) -> Result<Vec<Entry<'a>>, ImportError> {
         let mut nodes: Vec<NodeFields<'a>> = Vec::new();
         while let Some(name) = self.0.next_if(|word| word.text != "slots") {
             if name.text.is_empty() {
@@ -91,7 +81,7 @@ impl<'a> Values<'a> {
                 .next()
                 .ok_or_else(|| name.expected_after("a value"))?;
             if name.text == "id" {
-                nodes.push(NodeFields::new(name));
+                nodes.push(NodeFields::new(name, value.text));
             }
             let Some(node) = nodes.last_mut() else {
                 return Err(name.expected("\"id\""));
@@ -105,6 +95,8 @@ impl<'a> Values<'a> {
                 _ => {}
             }
         }
+        // Valkey 9 puts the shard's own id after its nodes.
+        nodes.pop_if(|last| last.ip.or(last.port).or(last.tls_port).is_none());
         let masters = nodes.iter().filter(|node| node.is_master()).count();
         if masters > 1 {
             // After a failover, the failed master is still listed next to its replacement.
@@ -118,18 +110,24 @@ impl<'a> Values<'a> {
                     return Err(role.error("this shard has more than one master"));
                 }
                 "master" => master = Some(named),
-                _ => replicas.push(named),
+                "replica" | "slave" => replicas.push(named),
+                _ => return Err(role.expected("master or replica")),
             }
         }
         let missing = || start.error("this shard has no node with the role \"master\"");
-        replicas.insert(0, master.ok_or_else(missing)?);
+        let master = master.ok_or_else(missing)?;
+        for replica in &mut replicas {
+            replica.master = Some(master.id);
+        }
+        replicas.insert(0, master);
         Ok(replicas)
     }
 }
 
 /// The fields parsed so far for one node.
 struct NodeFields<'a> {
-    id: Word<'a>,
+    start: Word<'a>,
+    id: &'a str,
     ip: Option<Word<'a>>,
     port: Option<Word<'a>>,
     tls_port: Option<Word<'a>>,
@@ -138,8 +136,9 @@ struct NodeFields<'a> {
 }
 
 impl<'a> NodeFields<'a> {
-    const fn new(id: Word<'a>) -> Self {
+    const fn new(start: Word<'a>, id: &'a str) -> Self {
         Self {
+            start,
             id,
             ip: None,
             port: None,
@@ -154,20 +153,27 @@ impl<'a> NodeFields<'a> {
     }
 
     fn has_failed(&self) -> bool {
-        self.health.is_some_and(|health| health.text == "fail")
+        self.health
+            .is_some_and(|health| matches!(health.text, "fail" | "failed"))
     }
 
-    /// Returns the node's role, and its name paired with the `ip` word.
-    fn finish(self) -> Result<(Word<'a>, (Word<'a>, NodeName)), ImportError> {
+    /// Returns the node's role and its entry.
+    fn finish(self) -> Result<(Word<'a>, Entry<'a>), ImportError> {
         let (Some(ip), Some(port), Some(role)) = (self.ip, self.port.or(self.tls_port), self.role)
         else {
             let message = "expected \"ip\", \"port\" and \"role\" after this \"id\"";
-            return Err(self.id.error(message));
+            return Err(self.start.error(message));
         };
         if ip.text.is_empty() {
             return Err(ip.error("missing ip: query a node that has joined the cluster"));
         }
-        let name = parse_name(ip, &format!("{}:{}", ip.text, port.text))?;
-        Ok((role, (ip, name)))
+        let entry = Entry::new(self.id, format!("{}:{}", ip.text, port.text), ip);
+        Ok((
+            role,
+            Entry {
+                has_failed: self.has_failed(),
+                ..entry
+            },
+        ))
     }
 }

@@ -1,6 +1,6 @@
 //! Flattens a reply printed by `redis-cli` into its scalar values, discarding the formatting.
 
-use super::words::Word;
+use super::{ImportError, Word, whole_lines};
 
 /// Characters that separate values in JSON.
 const JSON_DELIMITERS: &str = "[]{},:";
@@ -9,12 +9,15 @@ const JSON_DELIMITERS: &str = "[]{},:";
 pub(super) fn values(text: &str) -> Vec<Word<'_>> {
     let mut values = Vec::new();
     let start = text.trim_start();
-    let is_json = start.starts_with('[');
+    // CSV reads like JSON without the brackets.
+    let is_json = start.starts_with('[')
+        || start
+            .lines()
+            .next()
+            .is_some_and(|line| line.contains(",\""));
     let is_terminal = start.starts_with("1)");
     let in_pairs = text.lines().any(|line| line.trim().contains(' '));
-    for (line, text) in (1..).zip(text.lines()) {
-        let column = 1;
-        let whole_line = Word { text, line, column };
+    for whole_line in whole_lines(text) {
         if is_json || is_terminal {
             parse_formatted(
                 whole_line,
@@ -26,6 +29,17 @@ pub(super) fn values(text: &str) -> Vec<Word<'_>> {
         }
     }
     values
+}
+
+/// Rejects JSON whose brackets are not all closed.
+pub(super) fn check_complete(text: &str) -> Result<(), ImportError> {
+    let is_open = text.matches('[').count() > text.matches(']').count();
+    match whole_lines(text).last() {
+        Some(last) if is_open => {
+            Err(last.error("the text is truncated: a closing bracket is missing"))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Parses a line of raw output: one value or, if `in_pairs` is set, field names followed by a
@@ -55,7 +69,7 @@ fn parse_formatted<'a>(line: Word<'a>, delimiters: &str, values: &mut Vec<Word<'
         let (word, after) = rest.text.split_at(length);
         match word {
             "" => {}
-            "null" | "(nil)" => values.push(rest.with_text("")),
+            "null" | "NULL" | "(nil)" => values.push(rest.with_text("")),
             _ if is_decoration(word) => {}
             _ => values.push(rest.with_text(word)),
         }
@@ -66,7 +80,7 @@ fn parse_formatted<'a>(line: Word<'a>, delimiters: &str, values: &mut Vec<Word<'
 
 /// Returns whether `word` is terminal formatting, such as an item number or type label.
 fn is_decoration(word: &str) -> bool {
-    matches!(word, "=>" | "(integer)" | "(empty" | "array)") || word.ends_with([')', '#'])
+    matches!(word, "=>" | "(integer)" | "(empty" | "list" | "or") || word.ends_with([')', '#'])
 }
 
 /// Returns the offset of the closing quote, or the end of the line if there is none.

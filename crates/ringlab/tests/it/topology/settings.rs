@@ -1,0 +1,149 @@
+//! Settings, node lists and refusals that need no recorded answers.
+
+use ringlab::placement::topology::Node;
+use ringlab::placement::{Algorithm, System, TableSize, WeightedNode};
+
+use super::*;
+
+const ENVOY: &str = "\
+static_resources:
+  clusters:
+  - { name: admin, lb_policy: ROUND_ROBIN, connect_timeout: &timeout 1s }
+  - name: cache
+    connect_timeout: *timeout
+    lb_policy: RING_HASH
+    ring_hash_lb_config: { minimum_ring_size: 64 }
+    load_assignment:
+      endpoints:
+      - lb_endpoints:
+        - endpoint: { address: { socket_address: { address: 10.0.0.1, port_value: 80 } } }
+        - endpoint: { address: { socketAddress: { address: '::1', portValue: 80 } } }
+          load_balancing_weight: 3
+        - endpoint: { address: { socket_address: { address: 10.0.0.3, port_value: 80 } } }
+          health_status: DRAINING
+";
+
+#[test]
+fn envoy_clusters_match_their_algorithms() {
+    let typed = "load_balancing_policy: { policies: [{ typed_extension_config: { typed_config: { '@type': v3.Maglev, table_size: 251 } } }] }";
+    for (text, system) in [
+        (ENVOY.to_owned(), System::EnvoyRingHash { minimum: 64 }),
+        (
+            ENVOY.replace("lb_policy: RING_HASH", typed),
+            System::EnvoyMaglev {
+                size: TableSize::new(251).unwrap(),
+            },
+        ),
+    ] {
+        let nodes = [("10.0.0.1:80", 1), ("[::1]:80", 3)]
+            .map(|(name, weight)| WeightedNode::with_weight(name, weight).unwrap());
+        let expected = Algorithm::Compatible(system).place(nodes.into()).unwrap();
+        let topology = parse(&text).unwrap();
+        assert!((0..=255).all(|key| topology.owner(&[key]) == expected.primary(&[key])));
+    }
+}
+
+#[test]
+fn node_list_formats_are_equivalent() {
+    let expected = [
+        Node::new("a").with_weight(2.5).with_zone("x"),
+        Node::new("b"),
+    ];
+    for text in [
+        "# cache\na 2.5 x\n\nb # new\n",
+        "a zone=x weight=2.5\nb",
+        "sep=;\nZone;Name;Weight\nx;\"a\";2.5\n;b;\n;;\n",
+        r#"[{"name":"a","weight":2.5,"zone":"x"},"b"]"#,
+        "replicas: 2\nnodes:\n- { name: a, weight: 2.5, zone: x }\n- b\n",
+    ] {
+        assert_eq!(parse(text).unwrap().nodes(), expected, "{text}");
+    }
+}
+
+#[test]
+fn refusals_name_their_cause() {
+    let haproxy = |line| format!("backend a\n balance uri\n server a h:1\n {line}\n");
+    let nginx = |line| format!("upstream a {{ hash $uri; server h:1; {line} }}");
+    for (text, cause) in [
+        (
+            haproxy("hash_type consistent"),
+            "did you mean \"hash-type\"",
+        ),
+        (
+            haproxy("server b h:2 init-addr none disable"),
+            "did you mean \"disabled\"",
+        ),
+        (haproxy("server b h:2 hash-key addr"), "hash-key id"),
+        (haproxy("server b 10.0."), "complete address"),
+        (
+            haproxy("server-template b 4000000000 h:2"),
+            "too many nodes",
+        ),
+        (
+            haproxy("balance hash path,field(2,/)"),
+            "cannot be reproduced",
+        ),
+        (haproxy("http-request set-path /x"), "changes the URI"),
+        (
+            haproxy("balance hdr(host) use_domain_only"),
+            "cannot be reproduced",
+        ),
+        (haproxy("stick on src"), "stick table"),
+        (haproxy("[...]"), "truncated"),
+        (nginx("sever h:2;"), "did you mean \"server\""),
+        (nginx("keepalive 8 server h:2;"), "expected \";\""),
+        (nginx("hash $uri consistant;"), "\"consistent\""),
+        (nginx("server h service=http resolve;"), "SRV"),
+        (nginx("} upstream b { ip_hash;"), "choose one of: a, b"),
+        (ENVOY.replace("minimum_", "min_"), "unknown setting"),
+        (
+            ENVOY.replace("ring_hash_lb_config", "ring_hash_config"),
+            "unknown setting",
+        ),
+        (ENVOY.replace("10.0.0.1", "cache-1"), "resolved address"),
+        (
+            "Datacenter: a\nStatus=Up/Down\n".into(),
+            "run `nodetool ring`",
+        ),
+        (
+            fixture("cassandra-datacenter-with-space.txt"),
+            "are: east, west 2",
+        ),
+        ("NOAUTH Authentication required.".into(), "not recognised"),
+    ] {
+        let error = parse(&text).unwrap_err().to_string();
+        assert!(error.contains(cause), "{text}: {error}");
+    }
+}
+
+#[test]
+fn explains_why_a_named_pool_is_not_placed() {
+    let text = "upstream a { server h; } init_by_lua_block { x = #t .. [[}']] -- it's\n } upstream b { ip_hash; server h; }";
+    assert_eq!(parse(text).unwrap().pool(), Some("b"));
+    let mut options = ParseOptions::default();
+    options.pool = Some("a".into());
+    let error = Topology::parse(text.as_bytes(), &options).unwrap_err();
+    assert!(error.to_string().contains("uses round robin"));
+}
+
+#[test]
+fn redis_master_leaves_only_once_its_slots_have_moved() {
+    let mut topology = parse(&fixture("redis-slots.txt")).unwrap();
+    let remove = Edit::Remove("127.0.0.1:25102".into());
+    assert!(topology.apply(std::slice::from_ref(&remove)).is_err());
+    assert_eq!(topology.nodes().len(), 6);
+    let to = "127.0.0.1:25103".into();
+    topology
+        .apply(&[
+            remove,
+            Edit::MoveSlots {
+                slots: 5_522..=10_922,
+                to,
+            },
+        ])
+        .unwrap();
+    assert_eq!(
+        (topology.nodes().len(), owner(&topology, "{}x")),
+        (4, "127.0.0.1:25103")
+    );
+}
