@@ -58,7 +58,7 @@ pub(super) fn Guide(props: &Props) -> Html {
             </div>
             <div class="row" onclick={on_press}>
                 for (index, (label, onclick)) in actions.into_iter().enumerate() {
-                    <button type="button" class="button primary" ref={if index == 0 { first_action.clone() } else { NodeRef::default() }} {onclick}>{ label }</button>
+                    <button key={index} type="button" class="button primary" ref={if index == 0 { first_action.clone() } else { NodeRef::default() }} {onclick}>{ label }</button>
                 }
                 if let Some((_, earlier)) = choices.split_last() {
                     <div class="row push">
@@ -89,8 +89,9 @@ fn use_refocus(target: NodeRef, attempt: Option<Attempt>) -> Callback<MouseEvent
         let focused = gloo::utils::document().active_element();
         if attempt.is_some()
             && pending.take()
-            && focused.is_none_or(|element| element.tag_name() == "BODY")
             && let Some(target) = target.cast::<HtmlElement>()
+            // A removed button leaves the focus on the body or on the card.
+            && focused.is_none_or(|element| element.contains(Some(&target)))
         {
             let _ = target.focus();
         }

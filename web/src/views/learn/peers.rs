@@ -8,7 +8,7 @@ use yew::prelude::*;
 use crate::wire::learn::{PeerView, node_name};
 
 /// Leaves room for the later steps, so that the lanes grow instead of rescaling.
-const AXIS_MIN: Duration = Duration::from_secs(16);
+const AXIS_MIN: Duration = Duration::from_secs(18);
 const SECONDS_PER_LABEL: usize = 4;
 
 pub(super) fn draw(elapsed: Duration, peers: &[PeerView], events: &[(Duration, String)]) -> Html {
