@@ -1,4 +1,5 @@
-//! The `ringlab` command. `serve` runs a server, and the other subcommands call its HTTP API.
+//! The `ringlab` command. `serve` runs a server, the planning commands work on files, and the
+//! others call a server's HTTP API.
 
 mod serve;
 mod keys;
@@ -6,6 +7,7 @@ mod status;
 mod node;
 mod settings;
 mod backup;
+mod planning;
 mod valkey;
 #[cfg(feature = "dashboard")]
 mod dashboard;
@@ -20,7 +22,7 @@ use clap::{Args, Parser};
 use crate::client::{Client, Connection};
 use crate::output::Output;
 
-/// A replicated key-value store with an HTTP API
+/// A replicated key-value store, and a planner for changes to sharded systems
 #[derive(Parser)]
 #[command(name = "ringlab", version)]
 #[command(after_help = "Exit status: 0 success, 1 failure, 2 usage, 3 key not found, 4 siblings")]
@@ -45,6 +47,8 @@ enum Command {
     Export(Remote<backup::Export>),
     /// Restore a backup, replacing keys that already exist
     Import(Remote<backup::Import>),
+    #[command(flatten)]
+    Planning(planning::Command),
 }
 
 /// A subcommand that calls a running server.
@@ -82,5 +86,6 @@ fn main() -> ExitCode {
         Command::Settings(command) => command.run(),
         Command::Export(command) => command.run(),
         Command::Import(command) => command.run(),
+        Command::Planning(command) => command.run(),
     }
 }

@@ -98,7 +98,7 @@ pub(crate) fn set_total(bar: &ProgressBar, keys: u64) {
     ));
 }
 
-fn style(template: &str) -> ProgressStyle {
+pub(crate) fn style(template: &str) -> ProgressStyle {
     ProgressStyle::with_template(template).expect("the template is valid")
 }
 

@@ -29,14 +29,6 @@ impl Cluster {
         cluster
     }
 
-    /// Adds a primary without slots.
-    pub fn add_primary(&mut self) -> &Node {
-        self.spawn(None);
-        self.wait_until_acquainted();
-        self.wait_for("INFO", |info| info.contains("cluster_state:ok"));
-        &self.nodes[self.nodes.len() - 1]
-    }
-
     /// Returns the URL of the first node.
     pub fn url(&self) -> String {
         self.nodes[0].url()

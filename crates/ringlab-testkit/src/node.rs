@@ -52,7 +52,7 @@ impl Node {
 
     /// Returns the URL, with the password.
     pub fn url(&self) -> String {
-        format!("redis://:{URL_PASSWORD}@{}", self.address())
+        format!("redis://default:{URL_PASSWORD}@{}", self.address())
     }
 
     /// Runs a command on a new connection.

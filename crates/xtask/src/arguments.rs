@@ -78,7 +78,7 @@ Usage: cargo xtask TASK
   test --quick            Run the steps marked *, which need neither Node nor a browser
   [test] STEP...          Run only the named steps
   bench [NAME] [OPTIONS]  Run benchmarks and write JSON to target/bench/. NAME is one of
-                          ring, placement, keyspace, storage, comparison, npm, page, crowd,
+                          ring, placement, plan, keyspace, storage, comparison, npm, page, crowd,
                           crowd-worker
   bench page --baseline DIR
                           Also compare startup with the dashboard built in DIR

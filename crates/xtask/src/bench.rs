@@ -15,7 +15,8 @@ const CORE: &str = "crates/ringlab-bench/Cargo.toml";
 
 /// The name and launcher of a benchmark outside `ringlab-bench`.
 type Bench = (&'static str, fn(&Checkout) -> Result<(), Failure>);
-const OTHERS: [Bench; 4] = [
+const OTHERS: [Bench; 5] = [
+    ("plan", plan),
     ("npm", npm),
     ("page", |checkout| page(checkout, None)),
     ("crowd", crowd::run),
@@ -82,6 +83,22 @@ fn server(checkout: &Checkout, options: &[OsString]) -> Result<(), Failure> {
         process::run(&mut cargo("build", "ringlab-cli"))?;
     }
     process::exec(cargo("run", "ringlab-loadgen").arg("--").args(options))
+}
+
+fn plan(checkout: &Checkout) -> Result<(), Failure> {
+    node::consumers(checkout)?;
+    process::run(checkout.cargo().args([
+        "build",
+        "--release",
+        "--package=ringlab-cli",
+        "--target-dir=target",
+    ]))?;
+    process::run(
+        checkout
+            .command("node")
+            .arg(format!("{}/bench/plan.mjs", node::PACKAGE))
+            .args(["target/release/ringlab", "target/bench"]),
+    )
 }
 
 fn npm(checkout: &Checkout) -> Result<(), Failure> {

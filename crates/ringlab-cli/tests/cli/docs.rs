@@ -1,13 +1,29 @@
-//! Runs the `console` blocks of docs/server.md, in order, in one shell. Requires curl.
+//! Runs the `console` blocks of a manual page, in order, in one shell. Requires curl.
 
-use crate::support::Server;
+use std::fs;
+use std::path::Path;
+
+use crate::support::{Server, files};
 
 const PAGE: &str = include_str!("../../../../docs/server.md");
 const SEPARATOR: &str = "--- next example ---";
 
 #[test]
-fn examples_print_what_the_page_shows() {
-    let blocks = PAGE
+fn server_examples_print_what_the_page_shows() {
+    check_examples(PAGE, &Server::start(&[]));
+}
+
+#[test]
+fn planning_examples_print_what_the_page_shows() {
+    let workspace = Server::new(&[]);
+    for file in files(Path::new("../../docs/examples")) {
+        fs::copy(&file, workspace.path("").join(file.file_name().unwrap())).unwrap();
+    }
+    check_examples(include_str!("../../../../docs/planning.md"), &workspace);
+}
+
+fn check_examples(page: &str, server: &Server) {
+    let blocks = page
         .split("```console")
         .skip(1)
         .map(|rest| rest.split_once("```").unwrap().0);
@@ -15,7 +31,6 @@ fn examples_print_what_the_page_shows() {
         .flat_map(|block| block.split("\n$ ").skip(1))
         .map(|example| example.split_once('\n').unwrap_or((example, "")))
         .collect();
-    let server = Server::start(&[]);
     let commands: Vec<_> = examples.iter().map(|(command, _)| *command).collect();
     let script = commands
         .join(&format!("\necho {SEPARATOR}\n"))

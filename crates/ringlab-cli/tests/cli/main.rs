@@ -9,6 +9,7 @@ mod support;
 mod commands;
 mod backup;
 mod docs;
+mod planning;
 mod directories;
 mod crash;
 #[cfg(target_os = "linux")]

@@ -11,6 +11,8 @@ use crate::placement::{Topology, redis_slot};
 pub struct Locations {
     /// The system and its settings.
     pub placement: String,
+    /// Assumptions and caveats.
+    pub notes: Vec<String>,
     /// The keys, in the order given.
     pub keys: Vec<Location>,
 }
@@ -33,6 +35,7 @@ pub struct Location {
 pub fn locate(topology: &Topology, keys: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Locations {
     Locations {
         placement: topology.description(),
+        notes: topology.warnings().to_vec(),
         keys: keys
             .into_iter()
             .map(|key| Location::new(topology, key.as_ref()))
@@ -76,6 +79,9 @@ impl Report for Locations {
             format::plural(self.keys.len() as u64, "key"),
             self.placement
         );
-        Document::new("Key locations", &summary, [table.build()])
+        Document {
+            notes: self.notes.clone(),
+            ..Document::new("Key locations", &summary, [table.build()])
+        }
     }
 }

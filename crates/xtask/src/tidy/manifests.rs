@@ -9,7 +9,7 @@ const INTERNAL: &[(&str, &[&str])] = &[
     ("ringlab-sim", &["ringlab"]),
     ("ringlab-disk", &["ringlab"]),
     ("ringlab-server", &["ringlab", "ringlab-disk"]),
-    ("ringlab-cli", &["ringlab", "ringlab-server"]),
+    ("ringlab-cli", &["ringlab", "ringlab-server", "ringlab-sim"]),
     ("ringlab-loadgen", &[]),
     ("ringlab-wasm", &["ringlab", "ringlab-sim"]),
     ("ringlab-web", &["ringlab", "ringlab-sim"]),

@@ -1,0 +1,244 @@
+//! The planning commands. They read files, call [`ringlab::plan`] and print its reports.
+
+mod cluster;
+mod change;
+mod keys;
+mod artifacts;
+mod reshard;
+mod present;
+mod units;
+
+use std::ffi::OsString;
+use std::os::unix::ffi::OsStringExt;
+use std::process::ExitCode;
+
+use anyhow::{Result, ensure};
+use clap::{Args, Subcommand};
+use ringlab::keyspace::KeyError;
+use ringlab::plan::{self, Measure, Options};
+
+use self::artifacts::Artifacts;
+use self::change::ChangeArgs;
+use self::cluster::{Cluster, ClusterArgs};
+use self::keys::KeyArgs;
+use self::present::{Presentation, name_flag};
+
+/// `locate` holds its whole table in memory.
+const LOCATE_KEYS_MAX: u64 = 1_000_000;
+
+#[derive(Subcommand)]
+pub(crate) enum Command {
+    /// Show which nodes own some keys, in any supported system
+    #[command(after_help = "Example: ringlab locate --topology nginx.conf /index.html /cart")]
+    Locate(Box<Invocation<Locate>>),
+    /// Show what a change moves or, with no change, today's balance and hot keys
+    #[command(
+        after_help = "Example: ringlab plan --topology nutcracker.yml --keys hot-keys.csv \
+                            --add 192.0.2.9:6379 --remove cache-2"
+    )]
+    Plan(Box<Invocation<Plan>>),
+    /// Propose weights or slot moves that relieve the busiest node
+    #[command(after_help = "Example: ringlab balance --topology haproxy.cfg --keys access.log")]
+    Balance(Box<Invocation<Balance>>),
+    /// Show what losing each node, pair of nodes or zone costs
+    #[command(after_help = "Example: ringlab failures --topology ring.txt --replicas 3 --keys ids")]
+    Failures(Box<Invocation<Failures>>),
+    /// Compare placement algorithms and virtual-node counts on the same keys
+    #[command(after_help = "Example: seq 100000 | ringlab compare --nodes 8 --keys -")]
+    Compare(Box<Invocation<Compare>>),
+}
+
+impl Command {
+    pub(crate) fn run(self) -> ExitCode {
+        match self {
+            Self::Locate(command) => command.run(),
+            Self::Plan(command) => command.run(),
+            Self::Balance(command) => command.run(),
+            Self::Failures(command) => command.run(),
+            Self::Compare(command) => command.run(),
+        }
+    }
+}
+
+pub(crate) trait Question: Args {
+    fn answer(self, common: &Common, cluster: Cluster) -> Result<()>;
+}
+
+#[derive(Args)]
+pub(crate) struct Invocation<Q: Question> {
+    #[command(flatten)]
+    question: Q,
+    #[command(flatten)]
+    common: Common,
+}
+
+#[derive(Args)]
+pub(crate) struct Common {
+    #[command(flatten)]
+    cluster: ClusterArgs,
+    #[command(flatten)]
+    keys: KeyArgs,
+    #[command(flatten)]
+    presentation: Presentation,
+}
+
+impl<Q: Question> Invocation<Q> {
+    fn run(self) -> ExitCode {
+        let Self { question, common } = self;
+        let result = common
+            .cluster
+            .open(&common.keys)
+            .and_then(|cluster| question.answer(&common, cluster));
+        common.presentation.output.finish(result.map_err(name_flag))
+    }
+}
+
+#[derive(Args)]
+pub(crate) struct Locate {
+    /// Keys to look up, instead of --keys
+    #[arg(conflicts_with = "keys")]
+    key: Vec<OsString>,
+}
+
+impl Question for Locate {
+    fn answer(self, common: &Common, mut cluster: Cluster) -> Result<()> {
+        let mut keys: Vec<_> = self.key.into_iter().map(OsString::into_vec).collect();
+        if keys.is_empty() {
+            cluster.keys.read(&mut |key, _, _| {
+                if keys.len() as u64 == LOCATE_KEYS_MAX {
+                    return Err(KeyError::TooMany {
+                        limit: LOCATE_KEYS_MAX,
+                    });
+                }
+                keys.push(key.to_vec());
+                Ok(())
+            })?;
+        }
+        ensure!(!keys.is_empty(), "no keys; name some, or give --keys FILE");
+        common
+            .presentation
+            .unabridged()
+            .print(&plan::locate(&cluster.topology, keys), &cluster)
+    }
+}
+
+#[derive(Args)]
+pub(crate) struct Plan {
+    /// Load to report on, and to even out Redis slots by: keys, bytes or requests
+    #[arg(long, value_name = "MEASURE", default_value = "keys")]
+    by: Measure,
+    /// Transfer rate of each node, such as 50MB/s or 1Gbit/s
+    #[arg(long, value_name = "RATE", default_value = "100MB/s", value_parser = units::rate)]
+    bandwidth: f64,
+    /// Size of a key for which the file gives none, such as 2kB
+    #[arg(long, value_name = "SIZE", value_parser = units::size)]
+    default_bytes: Option<u64>,
+    /// Number of hot keys to list
+    #[arg(long, value_name = "COUNT", default_value_t = Options::default().hot_keys)]
+    hot_keys: usize,
+    #[command(flatten)]
+    change: ChangeArgs,
+    #[command(flatten)]
+    artifacts: Artifacts,
+}
+
+impl Question for Plan {
+    fn answer(self, common: &Common, mut cluster: Cluster) -> Result<()> {
+        let mut options = Options::default();
+        (options.by, options.bandwidth) = (Some(self.by), self.bandwidth);
+        (options.default_bytes, options.hot_keys) = (self.default_bytes, self.hot_keys);
+        let change = self.change.resolve(&mut cluster, &common.cluster)?;
+        let analysis = plan::plan(&cluster.topology, &change, &options)?;
+        let files = self.artifacts.prepare(&mut cluster)?;
+        let mut plan = cluster.keys.analyze(analysis)?;
+        // Without keys, only Redis slots can be planned.
+        ensure!(
+            plan.input.rows > 0 || cluster.topology.slots().is_some(),
+            plan::PlanError::NoKeys
+        );
+        plan.notes
+            .extend(files.write(&mut cluster, &change, &plan.slot_moves)?);
+        common.presentation.print(&plan, &cluster)
+    }
+}
+
+#[derive(Args)]
+pub(crate) struct Balance {
+    /// Load to even out: keys, bytes or requests
+    #[arg(long, value_name = "MEASURE", default_value = "requests")]
+    by: Measure,
+    /// Share of the keys that may move
+    #[arg(long, value_name = "SHARE", default_value = "10%", value_parser = units::share)]
+    budget: f64,
+    /// Aim for loads in proportion to today's weights, instead of equal loads
+    #[arg(long)]
+    weights_are_capacity: bool,
+    #[command(flatten)]
+    artifacts: Artifacts,
+}
+
+impl Question for Balance {
+    fn answer(self, common: &Common, mut cluster: Cluster) -> Result<()> {
+        let mut options = Options::default();
+        (options.by, options.budget) = (Some(self.by), self.budget);
+        options.weights_are_capacity = self.weights_are_capacity;
+        let files = self.artifacts.prepare(&mut cluster)?;
+        let mut balance = cluster
+            .keys
+            .analyze(plan::balance(&cluster.topology, &options)?)?;
+        balance
+            .notes
+            .extend(files.write(&mut cluster, &balance.change(), &balance.slot_moves)?);
+        common.presentation.print(&balance, &cluster)
+    }
+}
+
+#[derive(Args)]
+pub(crate) struct Failures {
+    /// Copies that a read needs [default: a majority, or 1 for Redis]
+    #[arg(short, long, value_name = "COUNT")]
+    read_quorum: Option<usize>,
+    /// Copies that a write needs [default: a majority, or 1 for Redis]
+    #[arg(short, long, value_name = "COUNT")]
+    write_quorum: Option<usize>,
+    /// Number of worst pairs to list; all are evaluated
+    #[arg(long, value_name = "COUNT", default_value_t = Options::default().pairs)]
+    pairs: usize,
+}
+
+impl Question for Failures {
+    fn answer(self, common: &Common, mut cluster: Cluster) -> Result<()> {
+        let mut options = Options::default();
+        (options.read_quorum, options.write_quorum) = (self.read_quorum, self.write_quorum);
+        options.pairs = self.pairs;
+        let failures = cluster
+            .keys
+            .analyze(plan::failures(&cluster.topology, &options)?)?;
+        common.presentation.print(&failures, &cluster)
+    }
+}
+
+#[derive(Args)]
+pub(crate) struct Compare {
+    /// Load to report on: keys, bytes or requests
+    #[arg(long, value_name = "MEASURE", default_value = "keys")]
+    by: Measure,
+    /// Algorithms to compare [default: all general-purpose ones]
+    #[arg(long, value_name = "NAME,...", value_delimiter = ',')]
+    algorithms: Vec<String>,
+    #[command(flatten)]
+    change: ChangeArgs,
+}
+
+impl Question for Compare {
+    fn answer(self, common: &Common, mut cluster: Cluster) -> Result<()> {
+        let mut options = Options::default();
+        (options.by, options.algorithms) = (Some(self.by), self.algorithms);
+        let change = self.change.resolve(&mut cluster, &common.cluster)?;
+        let comparison =
+            cluster
+                .keys
+                .analyze(plan::compare(&cluster.topology, &change, &options)?)?;
+        common.presentation.print(&comparison, &cluster)
+    }
+}

@@ -1,0 +1,74 @@
+//! The flags that describe a change.
+
+use std::path::PathBuf;
+
+use anyhow::{Context, Result};
+use clap::Args;
+use ringlab::placement::topology::{Edit, Topology};
+use ringlab::plan::Change;
+
+use super::cluster::{Cluster, ClusterArgs};
+
+#[derive(Args)]
+#[command(next_help_heading = "Change (each flag can be repeated)")]
+pub(super) struct ChangeArgs {
+    /// Add a node: HOST:PORT, optionally followed by name=, weight=, zone= or tokens=
+    #[arg(long, value_name = "NODE")]
+    add: Vec<String>,
+    /// Remove a node, by name or address
+    #[arg(long, value_name = "NODE")]
+    remove: Vec<String>,
+    /// Set a node's weight
+    #[arg(long, value_name = "NODE=WEIGHT", value_parser = weight)]
+    reweight: Vec<Edit>,
+    /// Mark a node as down or disabled, keeping its line in the configuration
+    #[arg(long, value_name = "NODE")]
+    disable: Vec<String>,
+    /// Return a node to service
+    #[arg(long, value_name = "NODE")]
+    enable: Vec<String>,
+    /// Change to the topology in this file instead
+    #[arg(long, value_name = "FILE")]
+    #[arg(conflicts_with_all = ["add", "remove", "reweight", "disable", "enable"])]
+    to: Option<PathBuf>,
+}
+
+impl ChangeArgs {
+    pub(super) fn resolve(self, cluster: &mut Cluster, source: &ClusterArgs) -> Result<Change> {
+        if let Some(path) = self.to {
+            let after = source.read(&path)?;
+            cluster.inputs.push(path);
+            return Ok(Change::To(after.into()));
+        }
+        // Removals come first, so that a new node can take over a name.
+        let mut edits: Vec<_> = self.remove.into_iter().map(Edit::Remove).collect();
+        for node in &self.add {
+            edits.push(add(&cluster.topology, node).with_context(|| format!("--add {node}"))?);
+        }
+        edits.extend(self.reweight);
+        edits.extend(self.disable.into_iter().map(Edit::Disable));
+        edits.extend(self.enable.into_iter().map(Edit::Enable));
+        Ok(Change::Edits(edits))
+    }
+}
+
+/// A Redis master that has joined but has no slots yet counts as new.
+fn add(topology: &Topology, description: &str) -> Result<Edit> {
+    let node = topology.new_node(description)?;
+    Ok(match (topology.slots(), topology.find(&node.name)) {
+        (Some(slots), Ok(index))
+            if topology.nodes()[index].is_serving() && !slots.contains(&Some(index as u16)) =>
+        {
+            Edit::Reweight(node.name, node.weight)
+        }
+        _ => Edit::Add(node),
+    })
+}
+
+fn weight(text: &str) -> Result<Edit> {
+    let (node, weight) = text.rsplit_once('=').context("expected NODE=WEIGHT")?;
+    Ok(Edit::Reweight(
+        node.to_owned(),
+        weight.parse().context("the weight is not a number")?,
+    ))
+}

@@ -1,0 +1,185 @@
+//! Streams keys from a file, stdin or a live cluster, with a progress bar.
+
+use std::fs::File;
+use std::io::{self, IsTerminal, Read};
+use std::num::NonZeroU32;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, anyhow};
+use clap::Args;
+use indicatif::ProgressBar;
+use ringlab::plan::{Analysis, Step};
+use ringlab_server::valkey::{self, Survey};
+use ringlab_sim::dataset::reader::{Options, Reader, Report, Sink, Syntax};
+use tokio::runtime::Runtime;
+
+use super::artifacts::Spool;
+use crate::output::{Output, set_total, style};
+
+const CHUNK_BYTES: usize = 256 << 10;
+
+#[derive(Args)]
+#[command(next_help_heading = "Keys (detected unless given)")]
+pub(super) struct KeyArgs {
+    /// A list, table, JSON file or access log, optionally gzipped; - for stdin
+    #[arg(long, value_name = "FILE")]
+    pub(super) keys: Option<PathBuf>,
+    /// Format of the key file: lines, csv, tsv, semicolon-csv, pipes, spaces, uniq, table, json,
+    /// json-lines, redis-cli or access-log
+    #[arg(long, value_name = "NAME")]
+    format: Option<Syntax>,
+    /// Character encoding, such as windows-1251; utf-8 takes the bytes as they are
+    #[arg(long, value_name = "NAME")]
+    encoding: Option<String>,
+    /// Lines before the header or the first row
+    #[arg(long, value_name = "COUNT")]
+    skip_lines: Option<u32>,
+    /// Whether the first row names the columns
+    #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new())]
+    #[arg(hide_possible_values = true)]
+    header: Option<bool>,
+    /// Column of the keys, by name or number
+    #[arg(long, value_name = "COLUMN")]
+    key_column: Option<String>,
+    /// Column of the request counts, or none
+    #[arg(long, value_name = "COLUMN")]
+    requests_column: Option<String>,
+    /// Column of the sizes, or none
+    #[arg(long, value_name = "COLUMN")]
+    bytes_column: Option<String>,
+    /// Decimal mark, . or ,; fractions are then rounded
+    #[arg(long, value_name = "MARK")]
+    decimal: Option<char>,
+    /// Read a row such as "Total" as a key
+    #[arg(long)]
+    keep_totals: bool,
+}
+
+impl KeyArgs {
+    fn options(&self) -> Options {
+        let mut options = Options::default();
+        options.format = self.format;
+        options.encoding = self.encoding.clone();
+        options.skip_lines = self.skip_lines;
+        options.header = self.header;
+        options.key_column = self.key_column.clone();
+        options.requests_column = self.requests_column.clone();
+        options.bytes_column = self.bytes_column.clone();
+        options.decimal = self.decimal;
+        options.keep_totals = self.keep_totals;
+        options
+    }
+}
+
+pub(super) struct Keys {
+    path: Option<PathBuf>,
+    options: Options,
+    live: Option<Live>,
+    /// How the file was read.
+    pub(super) report: Option<Report>,
+    /// Keeps the keys of an analysis for a second pass.
+    pub(super) spool: Option<Spool>,
+}
+
+impl Keys {
+    pub(super) fn new(args: &KeyArgs, live: Option<Live>) -> Self {
+        Self {
+            path: args.keys.clone(),
+            options: args.options(),
+            live,
+            report: None,
+            spool: None,
+        }
+    }
+
+    pub(super) fn analyze<R>(&mut self, mut analysis: Analysis<R>) -> Result<R> {
+        let mut spool = self.spool.take();
+        self.read(&mut |key, requests, bytes| {
+            analysis.push(key, requests, bytes)?;
+            if let Some(spool) = &mut spool {
+                spool.push(key);
+            }
+            Ok(())
+        })?;
+        self.spool = spool;
+        let bar = ProgressBar::new(1_000).with_style(style("{bar:24} analyzing, {elapsed}"));
+        loop {
+            match analysis.step()? {
+                Step::Working(done) => bar.set_position((1e3 * done) as u64),
+                Step::Done(result) => return Ok(result),
+            }
+        }
+    }
+
+    pub(super) fn read(&mut self, sink: &mut Sink<'_>) -> Result<()> {
+        match (&self.path, &mut self.live) {
+            (Some(path), _) => {
+                let report = read_file(path, self.options.clone(), sink);
+                self.report =
+                    Some(report.with_context(|| format!("cannot read {}", path.display()))?);
+            }
+            (None, Some(live)) => live.read(sink)?,
+            (None, None) => {}
+        }
+        Ok(())
+    }
+}
+
+/// Opens a file, or stdin for `-`.
+pub(super) fn open(path: &Path) -> io::Result<Box<dyn Read>> {
+    if path != Path::new("-") {
+        return Ok(Box::new(File::open(path)?));
+    }
+    if io::stdin().is_terminal() {
+        eprintln!("Paste the text, then press Ctrl-D.");
+    }
+    Ok(Box::new(io::stdin()))
+}
+
+fn read_file(path: &Path, options: Options, sink: &mut Sink<'_>) -> Result<Report> {
+    let bar = match path.metadata() {
+        Ok(file) if file.is_file() => ProgressBar::new(file.len())
+            .with_style(style("{bar:24} {bytes}/{total_bytes}, {eta} left")),
+        _ => ProgressBar::no_length().with_style(style("{spinner} {bytes}, {elapsed}")),
+    };
+    let (mut file, mut reader, mut chunk) = (
+        bar.wrap_read(open(path)?),
+        Reader::new(options),
+        vec![0; CHUNK_BYTES],
+    );
+    while let length @ 1.. = file.read(&mut chunk)? {
+        reader.push(&chunk[..length], sink)?;
+    }
+    reader.finish(sink)?;
+    Ok(reader.report().clone())
+}
+
+pub(super) struct Live {
+    pub(super) survey: Survey,
+    runtime: Runtime,
+}
+
+impl Live {
+    pub(super) fn connect(options: &valkey::Options, rate: NonZeroU32) -> Result<Self> {
+        let runtime = Runtime::new()?;
+        // The error's message already includes its sources.
+        let survey = runtime
+            .block_on(Survey::start(options, rate))
+            .map_err(|error| anyhow!("{error}"))?;
+        Ok(Self { survey, runtime })
+    }
+
+    fn read(&mut self, sink: &mut Sink<'_>) -> Result<()> {
+        let bar = Output::default().progress();
+        set_total(&bar, self.survey.estimated_keys());
+        while let Some(batch) = self.runtime.block_on(self.survey.next_batch())? {
+            for (key, bytes) in batch {
+                if let Err(reason) = sink(&key, 1, Some(bytes)) {
+                    bar.suspend(|| eprintln!("warning: left out a key, because {reason}"));
+                }
+                bar.inc(1);
+            }
+        }
+        Ok(())
+    }
+}
