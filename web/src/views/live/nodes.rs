@@ -1,0 +1,109 @@
+//! The table of live nodes, with the controls that add and remove them.
+
+use yew::prelude::*;
+
+use super::ClusterProps;
+use super::api::Error;
+use super::form::{Input, submit, use_task, value_of};
+use super::membership::{Confirm, Edit};
+use super::model::Node;
+use crate::ui::numbers::{bytes, count};
+use crate::ui::text::reason;
+use crate::ui::widgets::{Card, Table, Tone};
+
+type OnEdit = Callback<Result<Edit, Error>>;
+
+#[component]
+pub(super) fn Nodes(ClusterProps { api, cluster }: &ClusterProps) -> Html {
+    let task = use_task();
+    let on_edit = cluster.is_ringlab().then(|| {
+        let (api, task) = (api.clone(), task.clone());
+        Callback::from(move |edit: Result<Edit, Error>| {
+            let api = api.clone();
+            task.run(async { edit?.preview(api).await });
+        })
+    });
+    let confirmation = task.view(|(edit, preview)| {
+        let task = task.clone();
+        html! { <Confirm api={api.clone()} edit={edit.clone()} preview={preview.clone()} on_close={move |()| task.reset()} /> }
+    });
+    html! {
+        <Card title="Nodes">
+            <Table label="Live nodes">
+                <thead>
+                    <tr>
+                        <th>{ "Node" }</th>
+                        <th>{ "State" }</th>
+                        <th class="number">{ "Keys" }</th>
+                        <th class="number">{ "Size" }</th>
+                        if on_edit.is_some() {
+                            <th class="number">{ "Weight" }</th>
+                            <th>{ "Zone" }</th>
+                            <td />
+                        }
+                    </tr>
+                </thead>
+                <tbody>{ for cluster.nodes.iter().map(|node| row(node, on_edit.as_ref())) }</tbody>
+            </Table>
+            if let Some(on_edit) = on_edit.clone() {
+                <AddNode {on_edit} />
+            }
+            { confirmation }
+        </Card>
+    }
+}
+
+fn row(node: &Node, on_edit: Option<&OnEdit>) -> Html {
+    let tone = match node.state.as_str() {
+        "down" => Tone::Bad,
+        _ if node.problem.is_some() => Tone::Warn,
+        "live" | "primary" => Tone::Good,
+        _ => Tone::Neutral,
+    };
+    let removal = Edit::remove(node);
+    let on_remove = on_edit.map(|on_edit| on_edit.reform(move |_| Ok(removal.clone())));
+    html! {
+        <tr key={node.id}>
+            <th scope="row">{ &node.name }</th>
+            <td>
+                <span class={classes!("badge", tone.class())}>{ &node.state }</span>
+                if let Some(problem) = &node.problem {
+                    <p class="live-problem small">{ reason(problem) }</p>
+                }
+            </td>
+            <td class="number">{ count(node.keys) }</td>
+            <td class="number">{ bytes(node.bytes) }</td>
+            if let Some(onclick) = on_remove {
+                <td class="number">{ node.weight }</td>
+                <td>{ &node.zone }</td>
+                <td class="number">
+                    <button class="button small" aria-label={format!("Remove {}", node.name)} {onclick}>{ "Remove" }</button>
+                </td>
+            }
+        </tr>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct AddProps {
+    on_edit: OnEdit,
+}
+
+#[component]
+fn AddNode(props: &AddProps) -> Html {
+    let fields = [use_node_ref(), use_node_ref(), use_node_ref()];
+    let [name, weight, zone] = fields.clone();
+    let on_edit = props.on_edit.clone();
+    let onsubmit = submit(move || {
+        let [name, weight, zone] = fields.each_ref().map(value_of);
+        on_edit.emit(Edit::add(name.trim(), weight.trim(), zone.trim()));
+    });
+    html! {
+        <form class="live-fields" {onsubmit}>
+            <Input label="Name" placeholder="automatic" node={name} />
+            <Input label="Weight" placeholder="1" node={weight} />
+            <Input label="Zone" placeholder="none" node={zone} />
+            <button class="button">{ "Add node" }</button>
+        </form>
+    }
+}

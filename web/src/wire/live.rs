@@ -1,0 +1,21 @@
+//! Copies a live cluster into the simulation.
+
+use ringlab_sim::spec::ClusterSpec;
+use serde::{Deserialize, Serialize};
+
+use super::Channel;
+
+pub(crate) struct LiveChannel;
+
+impl Channel for LiveChannel {
+    const NAME: &str = "live";
+    type Request = Rehearsal;
+    type Reply = ();
+}
+
+/// A valid cluster, and its keys with their sizes.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Rehearsal {
+    pub spec: ClusterSpec,
+    pub keys: Vec<(Vec<u8>, u64)>,
+}

@@ -1,0 +1,32 @@
+//! Opens the copy of a live cluster.
+
+use std::rc::Rc;
+use std::sync::Arc;
+
+use ringlab::keyspace::KeyspaceBuilder;
+use ringlab_sim::lab::protocol::Link;
+use web_sys::File;
+
+use super::service::Service;
+use super::state::{Purpose, WorkerState};
+use crate::wire::live::{LiveChannel, Rehearsal};
+
+#[derive(Default)]
+pub(super) struct Rehearsals;
+
+impl Service for Rehearsals {
+    type Channel = LiveChannel;
+
+    fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, Rehearsal { spec, keys }: Rehearsal, _: Option<File>) {
+        let mut keyspace = KeyspaceBuilder::new(keys.len() as u64);
+        for (key, bytes) in keys {
+            // Valkey allows empty and huge keys, which a sample can do without.
+            keyspace.push(&key, 1, Some(bytes)).ok();
+        }
+        let (mut link, source) = (Link::fresh(spec.seed), spec.keys.clone());
+        link.spec = spec;
+        worker.cancel();
+        worker.install_keys(&Purpose::Open(Rc::new(link)), source, Arc::new(keyspace.finish()));
+        Self::reply(&());
+    }
+}
