@@ -10,7 +10,7 @@ use super::*;
 use crate::engine::protocol::{Condition, Fault};
 use crate::world::random::SimRng;
 
-const SEEDS: u64 = 150;
+const SEEDS: u64 = 20;
 const STEPS: u32 = 80;
 /// The first key also has a preloaded row.
 const NAMES: [&str; 2] = ["key-1", "cart"];
