@@ -1,17 +1,19 @@
-// Builds the package into dist/: cargo, wasm-bindgen and wasm-opt make four modules of one crate,
+// Builds the package into dist/: cargo, wasm-bindgen and wasm-opt make five modules of one crate,
 // esbuild makes an entry of each for every place where it may run.
 // Usage: node build.mjs [--scripts | --sizes]: the scripts alone around the wasm of the last build, or
 // the sizes of what is there. CARGO_TARGET_DIR is heeded.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 
 import { build } from 'esbuild';
+
+import { fingerprint } from './fingerprint.mjs';
 
 const here = dirname(fileURLToPath(import.meta.url));
 const root = resolve(here, '../../..');
@@ -40,7 +42,13 @@ const MODULES = [
     name: 'import', features: 'import', profile: 'small', exported: 'imports.mjs', types: 'import.d.ts',
     optimise: ['-Oz'],
   },
+  {
+    name: 'plan', features: 'plan', profile: 'small', exported: 'planning.mjs', types: 'plan.d.ts',
+    optimise: ['-Oz'],
+  },
 ];
+// Declarations that the modules' own import.
+const SHARED_TYPES = ['keyfile.d.ts', 'reports.d.ts'];
 
 // With the pinned wasm-bindgen before any other.
 const PATH = [join(root, 'target/tools/bin'), process.env.PATH].join(delimiter);
@@ -90,7 +98,7 @@ async function shrink({ name, optimise: levels }) {
   const apart = ['--one-caller-inline-max-function-size', '20', '--reorder-functions-by-name'];
   // Memory begins with the end of the stack: no address that is computed is below 1024.
   await optimise(silent, named, '--debuginfo', '--low-memory-unused', ...levels, ...apart);
-  await optimise(named, join(dist, `${name}.wasm`), '--strip-debug', '--strip-producers', '--strip-target-features');
+  await optimise(named, join(out, `${name}.wasm`), '--strip-debug', '--strip-producers', '--strip-target-features');
 }
 
 // Functions of Rust's own libraries that end in a panic, as they are called without their hashes.
@@ -167,12 +175,12 @@ async function entries(module) {
 
 // The same declarations for modules of both kinds.
 function declarations() {
-  for (const { types } of MODULES) {
+  for (const types of [...MODULES.map((module) => module.types), ...SHARED_TYPES]) {
     const text = readFileSync(join(here, 'src', types), 'utf8');
     writeFileSync(join(dist, types), text);
     writeFileSync(
       join(dist, types.replace('.d.ts', '.d.cts')),
-      text.replace(/'\.\/(index|placement)\.js'/g, "'./$1.cjs'"),
+      text.replace(/'\.\/(\w+)\.js'/g, "'./$1.cjs'"),
     );
   }
 }
@@ -186,19 +194,31 @@ export function sizes() {
     }));
 }
 
-export async function buildPackage({ scriptsOnly = false } = {}) {
-  if (!scriptsOnly) rmSync(dist, { recursive: true, force: true });
-  mkdirSync(dist, { recursive: true });
+// Compiles the modules, unless those of the last build have the same sources.
+async function compile() {
+  const [stamp, sources] = [join(made, 'fingerprint'), fingerprint(root)];
+  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === sources) return;
+  rmSync(stamp, { force: true });
+  await run('cargo', 'xtask', 'setup-wasm').catch((cause) => {
+    if (cause.code !== 'ENOENT') throw cause;
+    throw new Error('ringlab is compiled from Rust, but cargo is not on PATH: install Rust from rustup.rs');
+  });
   // One that fails does not leave the others running behind it.
-  const built = await Promise.allSettled(MODULES.map(async (module) => {
-    if (!scriptsOnly) {
-      await bindInTurn(module);
-      await shrink(module);
-    }
-    await entries(module);
-  }));
+  const built = await Promise.allSettled(MODULES.map((module) => bindInTurn(module).then(() => shrink(module))));
   const failed = built.find(({ status }) => status === 'rejected');
   if (failed) throw failed.reason;
+  writeFileSync(stamp, sources);
+}
+
+export async function buildPackage({ scriptsOnly = false } = {}) {
+  if (!scriptsOnly) await compile();
+  rmSync(dist, { recursive: true, force: true });
+  mkdirSync(dist, { recursive: true });
+  for (const module of MODULES) {
+    const file = `${module.name}.wasm`;
+    copyFileSync(join(made, module.name, file), join(dist, file));
+    await entries(module);
+  }
   declarations();
   for (const licence of ['LICENSE-MIT', 'LICENSE-APACHE']) {
     copyFileSync(join(root, licence), join(here, licence));

@@ -8,13 +8,14 @@ use std::time::Duration;
 
 use ringlab::ring::NodeId;
 use ringlab::store::model::pair::{Key, VALUE_BYTES_MAX};
+use ringlab::store::model::settings::TABLE;
 use ringlab::store::protocol::message;
 use ringlab::time::Instant;
-use ringlab_sim::engine::Engine;
 use ringlab_sim::engine::protocol::{
     self, Command, CommandError, Condition, Fault, NodeRow, Refusal, Request, Revisions, Subject,
     User,
 };
+use ringlab_sim::engine::{ClientId, Engine};
 use ringlab_sim::scenario::Scenario;
 use serde::Serialize;
 use wasm_bindgen::prelude::*;
@@ -30,6 +31,8 @@ use crate::keyspace::Keyspace;
 #[derive(Debug)]
 pub struct Cluster {
     engine: Engine,
+    /// The clients, by the number that JavaScript knows them by.
+    clients: Vec<ClientId>,
     /// Rejections of queued changes since the last snapshot.
     refusals: Vec<Refusal>,
 }
@@ -61,8 +64,15 @@ impl Cluster {
         let engine = Engine::new(spec, keys.keys.clone());
         Ok(Self {
             engine: engine.map_err(|reason| refused::to_error(&reason))?,
+            clients: vec![User::Ada.into(), User::Ben.into()],
             refusals: Vec::new(),
         })
+    }
+
+    /// Returns a number for the client with this name, for use in requests.
+    pub fn client(&mut self, name: &str) -> u32 {
+        self.clients.push(self.engine.client_named(name));
+        self.clients.len() as u32 - 1
     }
 
     /// Adds nodes in a single membership change.
@@ -202,7 +212,7 @@ impl Cluster {
     /// Fails if the key is invalid.
     pub fn context(&mut self, client: u32, key: &[u8]) -> Result<Vec<u8>, JsValue> {
         let key = Key::new(key).map_err(key_error)?;
-        let (client, cluster) = self.engine.client(user(client));
+        let (client, cluster) = self.engine.client_by_id(self.clients[client as usize]);
         Ok(client.context(&key, cluster))
     }
 
@@ -228,7 +238,7 @@ impl Cluster {
                 limit,
             }));
         }
-        let (client, cluster) = self.engine.client(user(client));
+        let (client, cluster) = self.engine.client_by_id(self.clients[client as usize]);
         let result = client.import_context(key, context, cluster);
         result.map_err(|cause| error("BAD_CONTEXT", &cause.to_string()))
     }
@@ -246,7 +256,10 @@ impl Cluster {
     ) -> Result<(), JsValue> {
         let options = message::Options::from_settings(&options::settings(&names, &values)?);
         let options = options.map_err(|error| refused::setting(&error))?;
-        self.engine.client(user(client)).0.set_options(options);
+        self.engine
+            .client_by_id(self.clients[client as usize])
+            .0
+            .set_options(options);
         Ok(())
     }
 
@@ -325,6 +338,13 @@ impl Cluster {
     }
 }
 
+/// Returns the names of the store's settings.
+#[must_use]
+#[wasm_bindgen(js_name = settingNames)]
+pub fn setting_names() -> Vec<String> {
+    TABLE.iter().map(|row| row.name.to_owned()).collect()
+}
+
 /// Runs a scenario script and reports the steps whose output differs from the expected text.
 ///
 /// # Errors
@@ -357,7 +377,8 @@ impl Cluster {
     }
 
     fn request(&mut self, client: u32, request: Request) -> Result<JsValue, JsValue> {
-        self.handle(Command::Request(user(client), request))?;
+        let submitted = self.engine.submit(self.clients[client as usize], request);
+        submitted.map_err(|reason| refused::to_error(&reason))?;
         self.engine.run_until_answered();
         match self.engine.trace() {
             Some(trace) => to_js(&snapshot::Request::new(trace, &self.engine)),
@@ -394,10 +415,6 @@ impl Cluster {
     fn ids(&self, names: &[String]) -> Result<Vec<NodeId>, JsValue> {
         names.iter().map(|name| self.id(name)).collect()
     }
-}
-
-const fn user(client: u32) -> User {
-    if client == 0 { User::Ada } else { User::Ben }
 }
 
 fn to_js(value: &impl Serialize) -> Result<JsValue, JsValue> {

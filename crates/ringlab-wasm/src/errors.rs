@@ -19,6 +19,17 @@ pub(crate) fn error(code: &str, message: &str) -> JsValue {
     error.into()
 }
 
+/// Creates the error for an invalid or missing option, whose name may be in snake case.
+#[cfg(any(feature = "keyfile", feature = "import"))]
+pub(crate) fn option_error(option: &str, message: &str) -> JsValue {
+    let mut words = option.split('_');
+    let mut name = words.next().unwrap_or_default().to_owned();
+    for (initial, rest) in words.filter_map(|word| word.split_at_checked(1)) {
+        name += &(initial.to_ascii_uppercase() + rest);
+    }
+    error("BAD_OPTION", &format!("option `{name}`: {message}"))
+}
+
 pub(crate) fn ring_error(cause: &RingError) -> JsValue {
     let code = match cause {
         RingError::NameEmpty

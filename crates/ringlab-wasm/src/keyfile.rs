@@ -1,53 +1,90 @@
-//! Bindings for reading key files: plain lines, CSV, TSV or JSON lines, optionally gzipped.
+//! Bindings for reading key files.
 
+use js_sys::{Array, Object};
 use ringlab_sim::dataset::keyfile;
+use ringlab_sim::dataset::loading;
+use ringlab_sim::dataset::reader::{ReadError, Report};
+use serde::Serialize;
 use wasm_bindgen::prelude::*;
 
 use crate::errors::error;
 use crate::keyspace::Keyspace;
+use crate::objects::{parse_options, to_js};
 
 /// A streaming parser for a key file.
 #[wasm_bindgen]
 pub struct KeyFile(keyfile::KeyFile);
 
+/// The parts of a [`Report`] that JavaScript gets as text.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Messages {
+    first_bad: Vec<BadRow>,
+    sentences: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct BadRow {
+    line: u64,
+    reason: String,
+}
+
 #[wasm_bindgen]
 impl KeyFile {
     /// Creates a parser.
-    #[must_use]
+    ///
+    /// # Errors
+    ///
+    /// Fails if an option is invalid.
     #[wasm_bindgen(constructor)]
-    #[expect(
-        clippy::new_without_default,
-        reason = "JavaScript cannot call `Default`"
-    )]
-    pub fn new() -> Self {
-        Self(keyfile::KeyFile::new("keys", None))
+    pub fn new(options: &Object) -> Result<Self, JsValue> {
+        Ok(Self(keyfile::KeyFile::with_options(
+            "keys",
+            None,
+            parse_options(options)?,
+        )))
     }
 
     /// Parses the next chunk of the file.
     ///
     /// # Errors
     ///
-    /// Fails like [`keyfile::KeyFile::push`].
+    /// Fails like [`keyfile::KeyFile::feed`].
     pub fn push(&mut self, bytes: &[u8]) -> Result<(), JsValue> {
-        self.0.push(bytes).map_err(|error| bad_file(&error))
+        self.0.feed(bytes).map_err(read_error)
     }
 
-    /// Ends the input and builds the keyspace.
+    /// Ends the input and returns `[keyspace, report]`.
     ///
     /// # Errors
     ///
-    /// Fails like [`keyfile::KeyFile::finish`].
-    pub fn finish(self) -> Result<Keyspace, JsValue> {
-        let loader = self.0.finish().map_err(|error| bad_file(&error))?;
-        let loaded = loader.finish();
-        Ok(Keyspace {
-            keys: loaded.keyspace,
-            rows: loaded.report.rows as f64,
-            bad_rows: loaded.report.bad_rows as f64,
-        })
+    /// Fails like [`keyfile::KeyFile::complete`].
+    pub fn finish(mut self) -> Result<Array, JsValue> {
+        let keys = self.0.complete().map_err(read_error)?.finish().keyspace;
+        let report = report_to_js(self.0.report())?;
+        Ok(Array::of2(&Keyspace { keys }.into(), &report))
     }
 }
 
-fn bad_file(cause: &ringlab_sim::dataset::loading::ImportError) -> JsValue {
+pub(crate) fn report_to_js(report: &Report) -> Result<JsValue, JsValue> {
+    let describe = |row: &loading::BadRow| BadRow {
+        line: row.line,
+        reason: row.reason.to_string(),
+    };
+    let messages = Messages {
+        first_bad: report.first_bad.iter().map(describe).collect(),
+        sentences: report.sentences(),
+    };
+    let mut report = report.clone();
+    // The structured reasons can hold limits that no JavaScript number represents.
+    report.first_bad.clear();
+    Ok(Object::assign(
+        &Object::from(to_js(&report)?),
+        &Object::from(to_js(&messages)?),
+    )
+    .into())
+}
+
+pub(crate) fn read_error(cause: ReadError) -> JsValue {
     error("BAD_FILE", &cause.to_string())
 }

@@ -20,9 +20,6 @@ use crate::ring::HashRing;
 #[derive(Clone, Debug)]
 pub struct Keyspace {
     pub(crate) keys: Arc<keyspace::Keyspace>,
-    /// The number of input rows, including duplicate and invalid ones.
-    pub(crate) rows: f64,
-    pub(crate) bad_rows: f64,
 }
 
 /// Builds a [`Keyspace`] from batches of keys.
@@ -68,23 +65,14 @@ impl Builder {
     /// Builds the keyspace.
     #[must_use]
     pub fn finish(self) -> Keyspace {
-        let rows = self.0.pushed() as f64;
         Keyspace {
             keys: Arc::new(self.0.finish()),
-            rows,
-            bad_rows: 0.0,
         }
     }
 }
 
 #[wasm_bindgen]
 impl Keyspace {
-    /// Returns `[input rows, invalid rows]`. Input rows include duplicate and invalid ones.
-    #[must_use]
-    pub fn rows(&self) -> Vec<f64> {
-        vec![self.rows, self.bad_rows]
-    }
-
     /// Returns the total load.
     #[must_use]
     pub fn total(&self) -> Vec<f64> {

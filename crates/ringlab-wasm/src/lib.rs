@@ -7,10 +7,12 @@
 pub mod scratch;
 mod packed;
 mod errors;
+#[cfg(any(feature = "keyfile", feature = "import"))]
+mod objects;
 pub mod ring;
 pub mod movement;
 pub mod keyspace;
-#[cfg(feature = "cluster")]
+#[cfg(feature = "keyfile")]
 pub mod keyfile;
 #[cfg(feature = "cluster")]
 pub mod cluster;
@@ -18,3 +20,5 @@ pub mod cluster;
 pub mod placement;
 #[cfg(feature = "import")]
 pub mod import;
+#[cfg(feature = "plan")]
+pub mod plan;

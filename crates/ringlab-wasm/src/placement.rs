@@ -1,8 +1,11 @@
 //! Bindings for placement algorithms. Nodes are indices, which the npm package maps to names.
 
 use std::fmt;
+use std::ops::{Deref, DerefMut};
 
-use ringlab::placement::{Algorithm, Placement as CorePlacement, PlacementError, WeightedNode};
+use ringlab::placement::{
+    Algorithm, Placement as CorePlacement, PlacementError, System, TableSize, WeightedNode,
+};
 use wasm_bindgen::prelude::*;
 
 use crate::errors::placement_error;
@@ -24,7 +27,36 @@ pub fn names() -> Vec<String> {
 #[derive(Clone)]
 pub struct Placement {
     pub(crate) algorithm: &'static str,
-    pub(crate) inner: Box<dyn CorePlacement>,
+    pub(crate) inner: Inner,
+}
+
+#[derive(Clone)]
+pub(crate) enum Inner {
+    Algorithm(Box<dyn CorePlacement>),
+    #[cfg(feature = "import")]
+    Imported(Box<ringlab::placement::Topology>),
+}
+
+impl Deref for Inner {
+    type Target = dyn CorePlacement;
+
+    fn deref(&self) -> &Self::Target {
+        match self {
+            Self::Algorithm(placement) => &**placement,
+            #[cfg(feature = "import")]
+            Self::Imported(topology) => &**topology,
+        }
+    }
+}
+
+impl DerefMut for Inner {
+    fn deref_mut(&mut self) -> &mut Self::Target {
+        match self {
+            Self::Algorithm(placement) => &mut **placement,
+            #[cfg(feature = "import")]
+            Self::Imported(topology) => &mut **topology,
+        }
+    }
 }
 
 impl fmt::Debug for Placement {
@@ -40,7 +72,8 @@ impl fmt::Debug for Placement {
 impl Placement {
     /// Creates a placement from parallel lists of names, weights and IDs, where ID 0 means unset.
     ///
-    /// `factor` is the load bound in thousandths of the mean, or 0 for the default.
+    /// `factor` is the load bound in thousandths of the mean, or 0 for the default. `size` is
+    /// Envoy's minimum ring size or table size.
     ///
     /// # Errors
     ///
@@ -52,6 +85,7 @@ impl Placement {
         weights: &[u32],
         ids: &[u32],
         factor: u32,
+        size: Option<u32>,
     ) -> Result<Self, JsValue> {
         let build = || {
             let mut algorithm: Algorithm = algorithm.parse()?;
@@ -65,10 +99,17 @@ impl Placement {
                     });
                 }
             }
+            if let (Algorithm::Compatible(system), Some(given)) = (&mut algorithm, size) {
+                match system {
+                    System::EnvoyRingHash { minimum } => *minimum = given,
+                    System::EnvoyMaglev { size } => *size = TableSize::new(given)?,
+                    _ => {}
+                }
+            }
             let columns = names.iter().zip(weights).zip(ids);
             let nodes = columns.map(|((name, &weight), &id)| node(name, weight, id));
             let inner = algorithm.place(nodes.collect::<Result<_, _>>()?)?;
-            Ok((algorithm.name(), inner))
+            Ok((algorithm.name(), Inner::Algorithm(inner)))
         };
         let (algorithm, inner) = build().map_err(|error| placement_error(&error))?;
         Ok(Self { algorithm, inner })

@@ -29,6 +29,10 @@ pub(crate) enum Task {
     Dist,
     /// Install the tools that the test steps need.
     Setup,
+    /// Install the tools that compile the npm package.
+    SetupWasm,
+    /// Build the npm package's tarball.
+    Pack,
 }
 
 /// Parses the command line, rejecting unknown tasks, steps and options.
@@ -61,6 +65,8 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Task, Failure> {
         }),
         "dist" => without_options(parser, Task::Dist),
         "setup" => without_options(parser, Task::Setup),
+        "setup-wasm" => without_options(parser, Task::SetupWasm),
+        "pack" => without_options(parser, Task::Pack),
         "test" => parse_test(parser, Vec::new()),
         other => parse_test(parser, vec![step(other)?]),
     }
@@ -94,7 +100,9 @@ Usage: cargo xtask TASK
   fuzz [TARGET...]        Fuzz the parsers; --minutes M sets the time per target
   semver [REVISION]       Check the public Rust API against the last release, or REVISION
   dist                    Build an archive in target/dist/ whose binary embeds the dashboard
+  pack                    Build the npm package's tarball in target/npm/; needs no browser
   setup                   Install the tools that the steps need
+  setup-wasm              Install only the wasm32 target and wasm-bindgen
 
 Steps:
 ",

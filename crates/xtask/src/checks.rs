@@ -311,8 +311,6 @@ fn e2e(checkout: &Checkout) -> Result<Tally, Failure> {
 }
 
 fn npm(checkout: &Checkout) -> Result<Tally, Failure> {
-    tools::wasm_target(checkout)?;
-    tools::wasm_bindgen(checkout)?;
     node::packages(checkout)?;
     node::consumers(checkout)?;
     let browser = browser::browser(checkout)?;

@@ -38,6 +38,10 @@ fn main() -> ExitCode {
         Ok(Task::Fuzz { rest }) => fuzz::run(&checkout, &rest),
         Ok(Task::Semver { rest }) => semver::run(&checkout, &rest).map(|()| true),
         Ok(Task::Dist) => dist::build(&checkout).map(|_| true),
+        Ok(Task::Pack) => node::pack(&checkout).map(|()| true),
+        Ok(Task::SetupWasm) => tools::wasm_target(&checkout)
+            .and_then(|()| tools::wasm_bindgen(&checkout))
+            .map(|()| true),
         Ok(Task::Setup) => checks::setup(&checkout).map(|()| true),
         Err(failure) => Err(failure),
     };

@@ -1,4 +1,4 @@
-//! Checks the Node version and installs npm dependencies from their lock files.
+//! Checks the Node version, installs npm dependencies from their lock files and packs the package.
 
 use std::fs;
 use std::process::Command;
@@ -28,7 +28,7 @@ pub(crate) fn node(checkout: &Checkout) -> Result<(), Failure> {
     }
 }
 
-/// Installs the root development dependencies: wasm-opt, Playwright, axe, ESLint and TypeScript.
+/// Installs the root development dependencies: wasm-opt, esbuild, Playwright and the linters.
 pub(crate) fn packages(checkout: &Checkout) -> Result<(), Failure> {
     install(checkout, ".", "npm's development packages", "10 seconds")
 }
@@ -37,6 +37,26 @@ pub(crate) fn packages(checkout: &Checkout) -> Result<(), Failure> {
 pub(crate) fn consumers(checkout: &Checkout) -> Result<(), Failure> {
     let description = "bundlers and runtimes that use the npm package (520 MB)";
     install(checkout, PACKAGE, description, "40 seconds")
+}
+
+/// Builds the package and prints the path of its tarball.
+pub(crate) fn pack(checkout: &Checkout) -> Result<(), Failure> {
+    packages(checkout)?;
+    println!("Building the npm package. The first build takes several minutes.");
+    process::run(checkout.command("node").arg(format!("{PACKAGE}/build.mjs")))?;
+    let folder = checkout.path("target/npm");
+    fs::create_dir_all(&folder).map_err(|error| Failure::File {
+        path: folder.clone(),
+        error,
+    })?;
+    process::run(
+        npm(checkout)
+            .current_dir(checkout.path(PACKAGE))
+            .args(["pack", "--loglevel=error", "--pack-destination"])
+            .arg(&folder),
+    )?;
+    println!("The tarball is in {}.", folder.display());
+    Ok(())
 }
 
 fn install(

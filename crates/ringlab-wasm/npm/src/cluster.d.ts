@@ -1,6 +1,7 @@
-import type { ByteStream, Bytes, Key, Keyspace, Load, NodeSpec } from './index.js';
+import type { Bytes, Key, Keyspace, Load, NodeSpec } from './index.js';
 
 export * from './index.js';
+export * from './keyfile.js';
 
 /** Settings of the store. Spans are milliseconds, or text such as `'3 h'`; sizes bytes, or `'16 MiB'`. */
 export interface Settings {
@@ -14,12 +15,12 @@ export interface Settings {
   hedgePercentile?: number;
   requestDeadline?: number | string;
   fallbackPatience?: number | string;
-  gossip?: 'off' | 'on';
+  gossip?: 'off' | 'on' | boolean;
   gossipInterval?: number | string;
   probeTimeout?: number | string;
   indirectProbes?: number;
   suspicionMultiplier?: number;
-  antiEntropy?: 'off' | 'on';
+  antiEntropy?: 'off' | 'on' | boolean;
   antiEntropyInterval?: number | string;
   bucketCount?: number;
   clockPairs?: number;
@@ -98,19 +99,16 @@ export type RequestOptions = Readonly<
 >;
 
 export interface WriteOptions extends RequestOptions {
-  /**
-   * Of an answer to any client of this cluster, since `setVirtualNodes` or an undo made it anew: the write
-   * replaces what that told, and nothing else.
-   */
+  /** The context of a read by any client of this cluster. The write replaces exactly what that read returned. */
   readonly context?: Uint8Array;
 }
 
 /**
  * An end user. Carries the contexts of what it has read to what it writes. Of one cluster all end users may
- * write 10,000 different keys; more throw `FULL`.
+ * write 500,000 different keys; more throw `FULL`.
  */
-export interface Client {
-  readonly name: 'ada' | 'ben';
+export interface Client<Name extends string = string> {
+  readonly name: Name;
   get(key: Key, options?: RequestOptions): Read;
   put(key: Key, value: string | Uint8Array, options?: WriteOptions): Written;
   delete(key: Key, options?: WriteOptions): Written;
@@ -147,7 +145,7 @@ export interface Snapshot {
   readonly nodes: ClusterNode[];
   /** Spans in milliseconds, sizes in bytes. */
   readonly settings: {
-    readonly [Name in keyof Settings]-?: number extends Settings[Name] ? number : Settings[Name];
+    readonly [Name in keyof Settings]-?: number extends Settings[Name] ? number : Exclude<Settings[Name], boolean>;
   };
   /** The last membership change. */
   readonly change:
@@ -186,22 +184,24 @@ export interface Snapshot {
 export class Cluster implements Disposable {
   constructor(options?: ClusterOptions);
 
-  client(name?: 'ada' | 'ben'): Client;
-  /** As the first client. */
+  /** Returns the client with this name, creating it on first use. */
+  client<Name extends string = 'ada'>(name?: Name): Client<Name>;
+  /** Uses the client `ada`. */
   get(key: Key, options?: RequestOptions): Read;
   put(key: Key, value: string | Uint8Array, options?: WriteOptions): Written;
   delete(key: Key, options?: WriteOptions): Written;
 
   /** Nodes join, or one; without a name and a zone they are given them. */
   add(...nodes: ReadonlyArray<NewNode | readonly NewNode[]>): this;
+  /** Does not wait for a crashed node, unless it holds the only copy of some data. */
   remove(...names: string[]): this;
-  /** Crashed nodes are given up for lost, and new ones take their parts. */
+  /** Crashed nodes are given up for lost, and new ones take their parts. Unblocks a change that waits for them. */
   replace(...names: string[]): this;
   reweight(name: string, weight: number): this;
   rezone(name: string, zone: string): this;
   /** Settings of the store, all at once, while it runs. */
   set(settings: Settings): this;
-  /** A new ring; not counted as a move. */
+  /** A new ring; not counted as a move. Data, contexts and faults are kept. */
   setVirtualNodes(count: number): this;
 
   pause(...names: string[]): this;
@@ -210,7 +210,7 @@ export class Cluster implements Disposable {
   partition(...names: string[]): this;
   crash(...names: string[]): this;
   restart(...names: string[]): this;
-  /** They crash, and their disks are emptied. */
+  /** They crash, and their disks are emptied. After a restart they refill themselves. */
   wipe(...names: string[]): this;
   heal(): this;
 
@@ -221,6 +221,7 @@ export class Cluster implements Disposable {
   /** Lets changes and requests under way come to their end. */
   settle(): this;
   readonly isSettled: boolean;
+  /** Reverts the last change or write. Other data and all faults stay as they are. */
   undo(): this;
   redo(): this;
   /** Simulated milliseconds. */
@@ -244,8 +245,3 @@ export class Cluster implements Disposable {
   free(): void;
   [Symbol.dispose](): void;
 }
-
-/** Reads a file of keys: plain lines, CSV, TSV or JSON lines; plain or gzip. */
-export function readKeyFile(
-  stream: ByteStream,
-): Promise<{ readonly keyspace: Keyspace; readonly rows: number; readonly badRows: number }>;

@@ -1,16 +1,16 @@
 // The whole simulated store: time, network and disks are simulated from a seed, so the same calls
 // give the same history everywhere.
 
-import { Cluster as RawCluster, KeyFile, NewNodes, playScenario } from '#wasm';
+import { Cluster as RawCluster, NewNodes, playScenario, settingNames } from '#wasm';
 
 import { RingError, attempt, named, whole, wrong } from './errors.mjs';
 import { Handle, RAW, rawOf } from './handle.mjs';
 import { ready } from './instance.mjs';
 import { bytesOf, isBytes } from './keys.mjs';
-import { Keyspace, chunksOf } from './keyspace.mjs';
+import { Keyspace } from './keyspace.mjs';
+import { checkFields, checkOptions, closest } from './options.mjs';
 import { checkVirtualNodes, specOf, text, weightText } from './ring.mjs';
 
-const CLIENTS = ['ada', 'ben'];
 const NODES = 8;
 const NODES_MAX = 1000;
 // The most that one call into the wasm takes.
@@ -18,11 +18,12 @@ const MICROSECONDS_MAX = 0xffff_ffff;
 
 export class Cluster extends Handle {
   static name = 'Cluster';
-  #clients;
+  #clients = new Map();
 
   constructor(options) {
     const { nodes = NODES, virtualNodes = 256, seed = 1, settings, keys } = named(options);
     ready();
+    checkOptions('Cluster', options, ['nodes', 'virtualNodes', 'seed', 'settings', 'keys'], asSetting);
     checkVirtualNodes(virtualNodes);
     whole(seed, 'BAD_OPTION', 'a whole number of 32 bits as a seed');
     const specs = nodesOf(nodes);
@@ -34,15 +35,14 @@ export class Cluster extends Handle {
     } finally {
       none?.free();
     }
-    this.#clients = CLIENTS.map((_, number) => new Client(this, number));
   }
 
   // A client carries the contexts of what it has read to what it writes: two that write without
   // having read each other's value leave siblings.
-  client(name = CLIENTS[0]) {
-    const number = CLIENTS.indexOf(name);
-    if (number < 0) throw wrong('BAD_OPTION', "a client named 'ada' or 'ben'", name);
-    return this.#clients[number];
+  client(name = 'ada') {
+    text(name, 'the name of a client', 'BAD_OPTION');
+    if (!this.#clients.has(name)) this.#clients.set(name, new Client(this, name));
+    return this.#clients.get(name);
   }
 
   get(key, options) {
@@ -194,15 +194,17 @@ export class Cluster extends Handle {
 // An end user of a cluster. Each call runs simulated time until its answer is there.
 class Client {
   #cluster;
+  #name;
   #number;
 
-  constructor(cluster, number) {
+  constructor(cluster, name) {
     this.#cluster = cluster;
-    this.#number = number;
+    this.#name = name;
+    this.#number = cluster[RAW].client(name);
   }
 
   get name() {
-    return CLIENTS[this.#number];
+    return this.#name;
   }
 
   get(key, settings) {
@@ -261,20 +263,10 @@ const MEANT = {
   },
 };
 
-// Reads a file of keys: plain lines, CSV, TSV or JSON lines; plain or gzip.
-export async function readKeyFile(stream) {
-  ready();
-  const file = new KeyFile();
-  let isOver = false;
-  try {
-    for await (const chunk of chunksOf(stream)) attempt(() => file.push(bytesOf(chunk)));
-    isOver = true;
-    const raw = attempt(() => file.finish());
-    const [rows, badRows] = raw.rows();
-    return { keyspace: new Keyspace(raw), rows, badRows };
-  } finally {
-    if (!isOver) file.free();
-  }
+// Where an option belongs if it is a setting of the store.
+function asSetting(name) {
+  const setting = closest(name, settingNames().map(camel));
+  return setting && `settings: { ${setting} }`;
 }
 
 function nodesOf(nodes) {
@@ -284,6 +276,7 @@ function nodesOf(nodes) {
 }
 
 function newNode(node) {
+  checkFields('a node', node, ['name', 'weight', 'zone']);
   const { name, weight = 1, zone } = typeof node === 'string' ? { name: node } : named(node, 'a node');
   return {
     name: name === undefined ? name : nodeName(name),

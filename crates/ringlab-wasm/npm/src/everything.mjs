@@ -1,4 +1,5 @@
 // What `ringlab/cluster` exports beside `init`.
 
 export * from './index.mjs';
-export { Cluster, readKeyFile } from './cluster.mjs';
+export { Cluster } from './cluster.mjs';
+export { readKeyFile } from './keyfile.mjs';

@@ -1,6 +1,10 @@
+import type { Key } from './index.js';
+import type { ParseOptions } from './plan.js';
 import { Placement as Algorithms } from './placement.js';
 
 export * from './placement.js';
+
+export type System = 'nginx' | 'haproxy' | 'twemproxy' | 'envoy' | 'redis' | 'valkey' | 'cassandra';
 
 /** Copies of a Cassandra keyspace: so many in all, or so many of each datacenter. */
 export type Copies = { readonly replicas: number } | { readonly [datacenter: string]: number };
@@ -8,16 +12,23 @@ export type Copies = { readonly replicas: number } | { readonly [datacenter: str
 /** All that a placement of `ringlab/placement` can, and made from the texts of systems that people run. */
 export class Placement extends Algorithms {
   /**
-   * The placement of a system with this configuration: an upstream of nginx, a backend of HAProxy or a
-   * pool of twemproxy. `pool` is its name, needed where the text has several. Throws `BAD_TOPOLOGY`,
-   * with the line and column. Keys are what the system hashes: for HAProxy's `balance uri` without `whole`,
-   * give the URI up to its first `?`.
+   * Parses a configuration file or a command's output, and detects the system. Throws `BAD_TOPOLOGY` with
+   * the line and column, or `BAD_OPTION` with the option that is needed.
    */
-  static fromText(system: 'nginx' | 'haproxy' | 'twemproxy', text: string, pool?: string): Placement;
-  /** A Redis Cluster by what `CLUSTER NODES` or `CLUSTER SHARDS` answers, however `redis-cli` prints it. */
-  static fromText(system: 'redis', text: string): Placement;
-  /** A Cassandra by what `nodetool ring` prints. */
-  static fromText(system: 'cassandra', text: string, copies: Copies): Placement;
-  /** A Cassandra keyspace by what `nodetool describering` prints, which lists the copies. */
-  static fromText(system: 'cassandra', text: string): Placement;
+  static parse(text: string | Uint8Array, options?: Omit<ParseOptions, 'algorithm' | 'virtualNodes'>): Placement;
+  /** Parses a proxy's configuration. `pool` names the upstream, backend, pool or cluster if there are several. */
+  static fromText(system: 'nginx' | 'haproxy' | 'twemproxy' | 'envoy', text: string | Uint8Array, pool?: string): Placement;
+  /** Parses `CLUSTER NODES`, `SHARDS` or `SLOTS`, `nodes.conf` or `redis-cli --cluster check`. */
+  static fromText(
+    system: 'redis' | 'valkey',
+    text: string | Uint8Array,
+    options?: Pick<ParseOptions, 'allowUnassignedSlots'>,
+  ): Placement;
+  /** Parses `nodetool ring`, which needs `copies`, or `nodetool describering`, which lists them. */
+  static fromText(system: 'cassandra', text: string | Uint8Array, copies?: Copies): Placement;
+
+  /** The node that owns a key's range. It differs from `primary` only in Cassandra with several datacenters. */
+  owner(key: Key): string | undefined;
+  /** Caveats about the imported configuration. */
+  readonly warnings: string[];
 }

@@ -2,13 +2,15 @@
 
 import { Placement as RawPlacement } from '#wasm';
 
-import { RingError, attempt, whole, wrong } from './errors.mjs';
+import { RingError, attempt, named, whole, wrong } from './errors.mjs';
+import { RAW } from './handle.mjs';
 import { ready } from './instance.mjs';
+import { bytesOf, isBytes } from './keys.mjs';
+import { checkOptions } from './options.mjs';
 import { Placement as Algorithms } from './placement.mjs';
 
 // Systems whose texts are read.
-const POOLS = ['nginx', 'haproxy', 'twemproxy'];
-const SYSTEMS = [...POOLS, 'redis', 'cassandra'];
+const SYSTEMS = ['nginx', 'haproxy', 'twemproxy', 'envoy', 'redis', 'valkey', 'cassandra'];
 
 export class Placement extends Algorithms {
   static name = 'Placement';
@@ -16,19 +18,40 @@ export class Placement extends Algorithms {
   // The placement that a system with this configuration has.
   static fromText(system, text, option) {
     if (!SYSTEMS.includes(system)) throw wrong('BAD_OPTION', `one of ${SYSTEMS.join(', ')}`, system);
-    if (typeof text !== 'string') throw wrong('BAD_TOPOLOGY', 'a text as a string', text);
-    ready();
-    if (system === 'redis') return new Placement(attempt(() => RawPlacement.ofRedis(text)));
-    if (system === 'cassandra') {
-      if (option === undefined) return new Placement(attempt(() => RawPlacement.ofCassandraRanges(text)));
-      const { datacenters, copies } = copiesOf(option);
-      return new Placement(attempt(() => RawPlacement.ofCassandra(text, datacenters, copies)));
-    }
-    if (option !== undefined && typeof option !== 'string') {
-      throw wrong('BAD_OPTION', 'the name of a pool as a string', option);
-    }
-    return new Placement(attempt(() => RawPlacement.ofPool(system, text, option)));
+    return Placement.parse(text, { system, ...optionsOf(system, option) });
   }
+
+  // The same, with the system detected.
+  static parse(text, options) {
+    if (typeof text !== 'string' && !isBytes(text)) throw wrong('BAD_TOPOLOGY', 'text or bytes', text);
+    const { system, pool, replicas, datacenters, allowUnassignedSlots } = named(options);
+    checkOptions('Placement.parse', options, ['system', 'pool', 'replicas', 'datacenters', 'allowUnassignedSlots']);
+    const given = { system, pool, replicas, datacenters: Object.entries(named(datacenters)), allowUnassignedSlots };
+    ready();
+    return new Placement(attempt(() => RawPlacement.parse(bytesOf(text), given)));
+  }
+
+  owner(key) {
+    return this[RAW].owner(bytesOf(key));
+  }
+
+  get warnings() {
+    return this[RAW].warnings();
+  }
+}
+
+// The last argument of `fromText` as options of `parse`.
+function optionsOf(system, option) {
+  if (option === undefined) return {};
+  if (system === 'redis' || system === 'valkey') return typeof option === 'object' ? redisOptions(option) : {};
+  if (system === 'cassandra') return copiesOf(option);
+  if (typeof option !== 'string') throw wrong('BAD_OPTION', 'the name of a pool as a string', option);
+  return { pool: option };
+}
+
+function redisOptions(options) {
+  checkOptions('Placement.fromText', options, ['allowUnassignedSlots']);
+  return { allowUnassignedSlots: options?.allowUnassignedSlots };
 }
 
 // `{ replicas: 3 }`, or how many each datacenter has.
@@ -37,7 +60,7 @@ function copiesOf(option) {
   if (typeof option !== 'object' || option === null) throw wrong('BAD_OPTION', wanted, option);
   const names = Object.keys(option);
   if (names.length === 0) throw new RingError('BAD_OPTION', `${wanted} is wanted; got {}`);
-  const copies = Uint32Array.from(names, (name) => whole(option[name], 'BAD_OPTION', wanted));
+  for (const name of names) whole(option[name], 'BAD_OPTION', wanted);
   const isSimple = names.length === 1 && names[0] === 'replicas';
-  return { datacenters: isSimple ? [] : names, copies };
+  return isSimple ? option : { datacenters: option };
 }

@@ -7,6 +7,7 @@ import { Handle, RAW, rawOf } from './handle.mjs';
 import { ready } from './instance.mjs';
 import { Packer, bytesOf, isBytes } from './keys.mjs';
 import { Movement } from './movement.mjs';
+import { checkFields } from './options.mjs';
 import { HashRing } from './ring.mjs';
 
 const NONE = new Float64Array(0);
@@ -170,6 +171,8 @@ class Batches {
   #take(row) {
     const isKey = typeof row === 'string' || isBytes(row);
     if (isKey && this.#requests.length === 0) return this.#pack(row);
+    // Only the first row of each batch is checked, since there may be millions.
+    if (this.#requests.length === 0) checkFields('a row of keys', row, ['key', 'requests', 'bytes']);
     this.#pushWithLoad(isKey ? { key: row } : row ?? {});
   }
 
@@ -223,22 +226,30 @@ async function* linesOf(stream) {
     try {
       return decoder.decode(chunk, options);
     } catch {
-      throw new RingError('BAD_KEY', 'the lines are not UTF-8: give bytes to `Keyspace.from`');
+      throw new RingError('BAD_KEY', 'the lines are not UTF-8: use `readKeyFile`, or give bytes to `Keyspace.from`');
     }
   };
   // A decoder leaves out the mark that some texts begin with.
   let [rest, begin] = ['', /^\ufeff/];
+  // A lone CR ends a line only if the text has no LF where its first line should end.
+  let lineEnd;
   for await (const chunk of chunksOf(stream)) {
     const text = typeof chunk === 'string' ? chunk.replace(begin, '') : decoded(chunk, { stream: true });
     begin = '';
-    const lines = (rest + text).split(/\r?\n/);
+    rest += text;
+    if (lineEnd === undefined) {
+      if (text.includes('\n') && rest.indexOf('\n') <= KEY_MAX + 1) lineEnd = /\r?\n/;
+      else if (rest.length > KEY_MAX + 1) lineEnd = /[\r\n]/;
+      else continue;
+    }
+    const lines = rest.split(lineEnd);
     rest = lines.pop();
     for (const line of lines) if (line !== '') yield line;
     // With the first half of its end.
     if (rest.length > KEY_MAX + 1) throw new RingError('BAD_KEY', `a line has more than ${KEY_MAX} characters`);
   }
   rest += decoded();
-  if (rest !== '') yield rest;
+  for (const line of rest.split(lineEnd ?? '\r')) if (line !== '') yield line;
 }
 
 // Not every browser iterates over a `ReadableStream` by itself.

@@ -47,6 +47,10 @@ export interface PlacedNode extends WeightedNode {
 export interface PlacementOptions {
   /** With `bounded-loads`: how much of the mean a node may have; above 1, 1.25 unless told. */
   readonly loadFactor?: number;
+  /** For `envoy-ring-hash` only: Envoy's `minimum_ring_size`. Defaults to 1,024. */
+  readonly minimumRingSize?: number;
+  /** For `envoy-maglev` only: Envoy's `table_size`, a prime. Defaults to 65,537. */
+  readonly tableSize?: number;
 }
 
 /**

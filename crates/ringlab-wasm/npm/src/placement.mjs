@@ -7,6 +7,7 @@ import { attempt, listed, named, whole, wrong } from './errors.mjs';
 import { Handle, RAW, alive } from './handle.mjs';
 import { ready } from './instance.mjs';
 import { bytesOf, findMany, put } from './keys.mjs';
+import { checkFields, checkOptions } from './options.mjs';
 
 export class Placement extends Handle {
   static name = 'Placement';
@@ -16,10 +17,14 @@ export class Placement extends Handle {
 
   // Instead of an algorithm there may be what the wasm has made already.
   constructor(algorithm, nodes = [], options) {
-    const { loadFactor } = named(options);
+    // The result of `toJSON` may be passed as the options.
+    const { algorithm: _algorithm, nodes: _nodes, ...given } = named(options);
+    checkOptions('Placement', given, ['loadFactor', 'minimumRingSize', 'tableSize']);
+    const { loadFactor, minimumRingSize, tableSize } = named(options);
+    const chosen = { loadFactor, minimumRingSize, tableSize };
     ready();
-    super(algorithm instanceof RawPlacement ? algorithm : placed(algorithm, nodes, loadFactor));
-    this.#options = loadFactor === undefined ? {} : { loadFactor };
+    super(algorithm instanceof RawPlacement ? algorithm : placed(algorithm, nodes, chosen));
+    this.#options = Object.fromEntries(Object.entries(chosen).filter(([, value]) => value !== undefined));
     this.#know();
   }
 
@@ -120,20 +125,23 @@ export class Placement extends Handle {
   }
 }
 
-function placed(algorithm, nodes, loadFactor) {
+function placed(algorithm, nodes, { loadFactor, minimumRingSize, tableSize }) {
   if (typeof algorithm !== 'string') {
     throw wrong('UNKNOWN_ALGORITHM', 'the name of an algorithm as a string', algorithm);
   }
   // In the wasm 0 is the usual one.
   const thousandths = loadFactor === undefined ? 0 : Math.round(loadFactor * 1000) || 1;
   const bound = whole(thousandths, 'BAD_OPTION', 'a number above 1 as a load factor');
+  const size = algorithm === 'envoy-ring-hash' ? minimumRingSize : tableSize;
+  if (size !== undefined && algorithm.startsWith('envoy')) whole(size, 'BAD_OPTION', 'a whole number as a size');
   const specs = Array.from(listed(nodes, 'BAD_ARGUMENT', 'a list of nodes'), specOf);
   const column = (name) => specs.map((spec) => spec[name]);
   const [weights, ids] = [Uint32Array.from(column('weight')), Uint32Array.from(column('id'))];
-  return attempt(() => new RawPlacement(algorithm, column('name'), weights, ids, bound));
+  return attempt(() => new RawPlacement(algorithm, column('name'), weights, ids, bound, size));
 }
 
 function specOf(node) {
+  checkFields('a node', node, ['name', 'weight', 'id']);
   const { name, weight = 1, id } = typeof node === 'string' ? { name: node } : node ?? {};
   return { name: nameOf(name), weight: weightOf(weight), id: idOf(id) };
 }

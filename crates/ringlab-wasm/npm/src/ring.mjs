@@ -8,8 +8,10 @@ import { Handle, RAW, alive, rawOf } from './handle.mjs';
 import { ready } from './instance.mjs';
 import { arePacked, findMany, left, put, token } from './keys.mjs';
 import { Movement, replication, shareOf } from './movement.mjs';
+import { checkFields, checkOptions } from './options.mjs';
 
 const RANGE_ROW = 3;
+const LIST_OPTIONS = ['spread'];
 
 export class HashRing extends Handle {
   static name = 'HashRing';
@@ -21,6 +23,7 @@ export class HashRing extends Handle {
 
   constructor(options) {
     const { nodes = [], virtualNodes = 160, cache = 0 } = named(options);
+    checkOptions('HashRing', options, ['nodes', 'virtualNodes', 'cache']);
     const specs = Array.from(listed(nodes, 'BAD_ARGUMENT', 'a list of nodes'), specOf);
     ready();
     checkVirtualNodes(virtualNodes);
@@ -78,6 +81,7 @@ export class HashRing extends Handle {
   // The `n` nodes that hold a key, its primary first.
   preferenceList(key, n, options) {
     const { zones } = replication(n, options === undefined ? options : named(options));
+    if (options !== undefined) checkOptions('preferenceList', options, LIST_OPTIONS);
     const raw = this[RAW];
     const length = put(key);
     const found = length < 0
@@ -177,6 +181,7 @@ export class HashRing extends Handle {
   movementTo(other, options) {
     const wanted = named(options);
     const { n = 1, dead = [] } = wanted;
+    checkOptions('movementTo', wanted, ['n', 'spread', 'dead']);
     const { zones } = replication(n, wanted);
     const names = listed(dead, 'BAD_ARGUMENT', 'a list of dead nodes');
     const dying = Uint32Array.from(names, (name) => this.#number(name));
@@ -272,6 +277,7 @@ class HotKeys {
 }
 
 export function specOf(node) {
+  checkFields('a node', node, ['name', 'weight', 'zone']);
   const { name, weight = 1, zone = '' } = typeof node === 'string' ? { name: node } : node ?? {};
   return {
     name: text(name, 'the name of a node'),

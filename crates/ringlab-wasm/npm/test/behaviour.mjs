@@ -425,7 +425,7 @@ function cluster({ Cluster, Keyspace }) {
     ['an unknown setting', () => cluster.set({ replicas: 3 }), 'BAD_SETTING'],
     ['a number as a value', () => cluster.put('k', 3), 'BAD_VALUE'],
     ['a number as a key', () => cluster.get(3), 'BAD_KEY'],
-    ['an unknown client', () => cluster.client('eve'), 'BAD_OPTION'],
+    ['a client name that is not text', () => cluster.client(7), 'BAD_OPTION'],
     ['replacing what runs', () => cluster.replace('node-1'), 'REFUSED'],
     ['all nodes removed', () => cluster.remove('node-1', 'node-2', 'node-3'), 'REFUSED'],
     ['no scenario', () => Cluster.play('nodes x'), 'BAD_SCENARIO'],

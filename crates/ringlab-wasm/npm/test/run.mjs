@@ -10,13 +10,16 @@ import { Miniflare } from 'miniflare';
 import { buildPackage, sizes } from '../build.mjs';
 import { behaviour } from './behaviour.mjs';
 import { told } from './browser.mjs';
+import { recovery, warnings } from './cluster.mjs';
 import { examples } from './examples.mjs';
+import { gitInstall } from './git.mjs';
 import { check, report } from './harness.mjs';
 import { placements } from './placements.mjs';
+import { planning } from './plan.mjs';
 import { home, node, packed, run, tool } from './workspace.mjs';
 
 if (!process.argv.includes('--built')) await buildPackage();
-const { tarball, install } = await packed();
+const { tarball, project, install } = await packed();
 const expected = JSON.parse(readFileSync(join(home, 'consumers/expected.json'), 'utf8'));
 const isExpected = (printed) => assert.deepEqual(JSON.parse(printed), expected);
 
@@ -27,13 +30,18 @@ check('publint finds nothing', async () => {
 });
 check('the types resolve everywhere', () => tool(
   home, '@arethetypeswrong/cli/dist/index.js', tarball,
-  '--exclude-entrypoints', 'ring.wasm', 'cluster.wasm', 'placement.wasm', 'import.wasm',
+  '--exclude-entrypoints', 'ring.wasm', 'cluster.wasm', 'placement.wasm', 'import.wasm', 'plan.wasm',
   '--profile', 'node16',
 ));
 
 const apart = await install('behaviour');
 behaviour(apart);
 placements(apart);
+recovery(apart);
+warnings(apart);
+planning(apart);
+
+gitInstall(project('git', 'consumers/node', 'consumers/typescript'), apart, isExpected);
 
 const plain = await install('node', 'consumers/node');
 check('Node, import', async () => isExpected(await node(plain, 'main.mjs')));

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 const started = promisify(execFile);
-const NPM = process.platform === 'win32' ? 'npm.cmd' : 'npm';
+export const NPM = process.platform === 'win32' ? 'npm.cmd' : 'npm';
 
 export const home = dirname(dirname(fileURLToPath(import.meta.url)));
 
@@ -35,16 +35,22 @@ export async function packed() {
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
   const [{ filename }] = JSON.parse(await run(home, NPM, 'pack', '--json', '--pack-destination', root));
   const tarball = join(root, filename);
+  // A project with these files of `consumers/` in it.
+  const project = (name, ...from) => {
+    const folder = join(root, name);
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }\n');
+    for (const source of from) cpSync(join(home, source), folder, { recursive: true });
+    cpSync(join(home, 'consumers/exercise.mjs'), join(folder, 'exercise.mjs'));
+    return folder;
+  };
   return {
     tarball,
-    // A folder with the package and these files of `consumers/` in it.
+    project,
+    // A project with the package installed.
     async install(name, ...from) {
-      const folder = join(root, name);
-      mkdirSync(folder, { recursive: true });
-      writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }\n');
+      const folder = project(name, ...from);
       await run(folder, NPM, 'install', '--offline', '--no-audit', '--no-fund', tarball);
-      for (const source of from) cpSync(join(home, source), folder, { recursive: true });
-      cpSync(join(home, 'consumers/exercise.mjs'), join(folder, 'exercise.mjs'));
       return folder;
     },
   };

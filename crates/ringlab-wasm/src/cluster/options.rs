@@ -136,7 +136,12 @@ pub(super) fn settings(
 ) -> Result<Vec<(Setting, u64)>, JsValue> {
     let value = |(name, value): (&String, &String)| {
         let setting = Setting::from_name(name)?;
-        Ok((setting, setting.parse(value)?))
+        let parsed = setting.parse(value).or_else(|error| match value.as_str() {
+            "true" => setting.parse("on").or(Err(error)),
+            "false" => setting.parse("off").or(Err(error)),
+            _ => Err(error),
+        });
+        Ok((setting, parsed?))
     };
     let values: Result<_, SettingError> = names.iter().zip(values).map(value).collect();
     values.map_err(|error| refused::setting(&error))

@@ -5,6 +5,7 @@ import * as everything from 'ringlab/cluster';
 import * as inline from 'ringlab/inline';
 import * as placement from 'ringlab/placement';
 import * as inlinePlacement from 'ringlab/placement/inline';
+import { Topology, plan } from 'ringlab/plan';
 
 import { exercise, place } from './exercise.mjs';
 
@@ -13,4 +14,6 @@ exercise(ringlab);
 place(placement);
 place(inlinePlacement);
 exercise(inline);
+const { moved } = await plan(new Topology({ nodes: ['a'] }), { file: ['k\n'] }, { add: 'b', remove: 'a' });
+if (moved.keys !== 1) throw new Error(`${moved.keys} keys moved`);
 console.log(JSON.stringify(exercise(everything)));

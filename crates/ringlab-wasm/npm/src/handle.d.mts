@@ -1,0 +1,7 @@
+export const RAW: unique symbol;
+export class Handle<Raw> {
+  constructor(raw: Raw);
+  [RAW]: Raw;
+  free(): void;
+}
+export function rawOf<Raw>(handle: unknown, kind: { prototype: Handle<Raw> }): Raw;

@@ -1,0 +1,54 @@
+import type { ByteStream, Keyspace } from './index.js';
+
+/** A file's bytes. A string could be mistaken for a path, so pass text as `[text]`. */
+export type FileContents = ByteStream | Uint8Array | Blob;
+
+export type KeyFileFormat =
+  | 'lines' | 'csv' | 'tsv' | 'semicolon-csv' | 'pipes' | 'spaces' | 'uniq' | 'table' | 'json' | 'json-lines'
+  | 'redis-cli' | 'access-log';
+
+/** Overrides what is otherwise detected. A column is a name or a number from 1; `'none'` leaves it out. */
+export interface KeyFileOptions {
+  readonly format?: KeyFileFormat;
+  /** A label such as `utf-16le` or `windows-1251`. */
+  readonly encoding?: string;
+  /** The number of lines before the header or the first row. */
+  readonly skipLines?: number;
+  /** Whether the first row names the columns. */
+  readonly header?: boolean;
+  readonly keyColumn?: string | number;
+  readonly requestsColumn?: string | number;
+  readonly bytesColumn?: string | number;
+  /** The decimal mark. When it is given, fractions are rounded instead of refused. */
+  readonly decimal?: '.' | ',';
+  /** Reads a row such as `Total` as a key. */
+  readonly keepTotals?: boolean;
+}
+
+/** How a key file was read. */
+export interface KeyFileReport {
+  readonly format: KeyFileFormat;
+  readonly encoding: string;
+  readonly gzip: boolean;
+  readonly headerLine: number | null;
+  /** Every column. An ignored one has no role. */
+  readonly columns: Array<{ readonly name: string; readonly role: 'key' | 'requests' | 'bytes' | null }>;
+  /** The first few rows, shortened. */
+  readonly preview: string[][];
+  /** All rows, including repeated and bad ones. */
+  readonly rows: number;
+  readonly badRows: number;
+  /** The first hundred bad rows. */
+  readonly firstBad: Array<{ readonly line: number; readonly reason: string }>;
+  /** Skipped titles and totals, and guesses to check. */
+  readonly notes: string[];
+  /** This report in words. */
+  readonly sentences: string[];
+}
+
+/** Reads a key file, plain or gzipped. Rejects with `BAD_FILE`, naming the option that settles any ambiguity. */
+export function readKeyFile(
+  file: FileContents,
+  options?: KeyFileOptions,
+): Promise<KeyFileReport & { readonly keyspace: Keyspace }>;
+export function readKeyFile(file: FileContents): Promise<KeyFileReport & { readonly keyspace: Keyspace }>;

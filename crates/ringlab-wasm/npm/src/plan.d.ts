@@ -1,0 +1,162 @@
+import type { System } from './import.js';
+import type { Bytes, Key, KeyRow, Keyspace, NodeSpec } from './index.js';
+import type { FileContents, KeyFileOptions } from './keyfile.js';
+import type { Algorithm } from './placement.js';
+import type { Balance, Comparison, Failures, Locations, Measure, Plan } from './reports.js';
+
+export * from './index.js';
+export * from './keyfile.js';
+export * from './reports.js';
+export type { Algorithm, System };
+
+export interface TopologyOptions {
+  readonly nodes: Iterable<string | NodeSpec>;
+  /** Defaults to `ring`, the placement of `HashRing`. */
+  readonly algorithm?: Algorithm;
+  /** The copies of each key. For `nodetool ring`, the factor of `SimpleStrategy`. */
+  readonly replicas?: number;
+  /** For `ring`: the points per unit of weight. Defaults to 160. */
+  readonly virtualNodes?: number;
+}
+
+export interface ParseOptions extends Omit<TopologyOptions, 'nodes'> {
+  /** Detected by default. `nodes` is a plain list of nodes. */
+  readonly system?: System | 'nodes';
+  /** The pool, upstream, backend or Envoy cluster, if there are several. */
+  readonly pool?: string;
+  /** The replication factors of Cassandra's `NetworkTopologyStrategy`. */
+  readonly datacenters?: Readonly<Record<string, number>>;
+  /** Accepts a Redis Cluster with missing slots, which usually mean that the text is truncated. */
+  readonly allowUnassignedSlots?: boolean;
+}
+
+export interface TopologyNode {
+  readonly name: string;
+  readonly address: string | null;
+  /** In the configuration's units. For Cassandra, the number of tokens. */
+  readonly weight: number;
+  readonly zone: string | null;
+  readonly datacenter: string | null;
+  readonly role: 'active' | 'backup' | 'replica';
+  readonly isDown: boolean;
+}
+
+/** A system's nodes and its way of placing keys on them. It never changes. */
+export class Topology implements Disposable {
+  constructor(options: TopologyOptions);
+  /** Parses a configuration file, a command's output or a list of nodes. Throws `BAD_TOPOLOGY` or `BAD_OPTION`. */
+  static parse(text: string | Uint8Array, options?: ParseOptions): Topology;
+
+  /** The system or algorithm, such as `twemproxy` or `ring`. */
+  readonly system: string;
+  /** The system with its placement settings. */
+  readonly description: string;
+  readonly pool: string | null;
+  /** The most copies of any key. */
+  readonly replicas: number;
+  readonly nodes: TopologyNode[];
+  readonly warnings: string[];
+
+  free(): void;
+  [Symbol.dispose](): void;
+}
+
+/** A node to add. It needs a name or an address. */
+export interface NewNode extends Partial<NodeSpec> {
+  readonly address?: string;
+  /** Its HAProxy server id. */
+  readonly id?: number;
+  /** The Redis master that it copies. */
+  readonly replicaOf?: string;
+  /** Its Cassandra datacenter. */
+  readonly datacenter?: string;
+  /** Its Cassandra tokens. */
+  readonly tokens?: ReadonlyArray<bigint | string>;
+}
+
+/** Edits that are made at once. Existing nodes go by name or address. */
+export interface Change {
+  /** A string is written as on the command line: `'192.0.2.9:6379 weight=2'`. */
+  readonly add?: string | NewNode | ReadonlyArray<string | NewNode>;
+  readonly remove?: string | readonly string[];
+  readonly reweight?: Readonly<Record<string, number>>;
+  /** Keeps a node's line but takes it out of service, like nginx's `down`. */
+  readonly disable?: string | readonly string[];
+  readonly enable?: string | readonly string[];
+  /** The topology to move to, instead of edits. */
+  readonly to?: Topology;
+}
+
+/** A key file that is streamed instead of loaded. */
+export interface KeyFile extends KeyFileOptions {
+  readonly file: FileContents;
+}
+
+/** A repeated key counts once, and its requests and bytes are summed. */
+export type Keys = KeyFile | Keyspace | Iterable<Key | KeyRow>;
+
+export interface InputOptions {
+  /** The size of a key for which the input gives none. */
+  readonly defaultBytes?: number;
+  /** The number of distinct keys whose repeats are recognized. Defaults to 12,000,000. */
+  readonly trackedKeys?: number;
+  /** Analyses that place each key many times sample larger inputs. Defaults to 1,000,000. */
+  readonly sampleKeys?: number;
+}
+
+export interface PlanOptions extends Change, InputOptions {
+  /** The load to report on, and to even out with Redis slots. Defaults to `keys`. */
+  readonly by?: Measure;
+  /** Bytes per second and node. Defaults to 100,000,000. */
+  readonly bandwidth?: number;
+  /** The number of hot keys to list. Defaults to 10. */
+  readonly hotKeys?: number;
+}
+
+export interface BalanceOptions extends InputOptions, Pick<PlanOptions, 'hotKeys'> {
+  /** Defaults to `requests`. */
+  readonly by?: Measure;
+  /** The share of keys that may move. Defaults to 0.1. */
+  readonly budget?: number;
+  /** Aims for loads in proportion to today's weights, instead of equal loads. */
+  readonly weightsAreCapacity?: boolean;
+}
+
+export interface FailureOptions extends InputOptions {
+  /** Both quorums default to a majority of the copies, or for Redis to 1. */
+  readonly readQuorum?: number;
+  readonly writeQuorum?: number;
+  /** The number of worst pairs to list. Defaults to 100. */
+  readonly pairs?: number;
+}
+
+export interface CompareOptions extends Change, InputOptions, Pick<PlanOptions, 'by'> {
+  /** Defaults to all general-purpose algorithms. */
+  readonly algorithms?: readonly Algorithm[];
+}
+
+export interface Proposal {
+  /** Returns the resulting topology, including any proposed weights and slot moves. */
+  apply(): Topology;
+}
+
+/** One copy to make. `keyBytes` is exact even if the key is not UTF-8. */
+export interface KeyMove {
+  readonly key: string;
+  readonly keyBytes: Bytes;
+  readonly from: string;
+  readonly to: string;
+}
+
+/** Finds the owners of keys. */
+export function locate(topology: Topology, keys: Key | Iterable<Key>): Locations;
+/** Counts what a change moves. Without a change, reports today's balance and hot keys. */
+export function plan(topology: Topology, keys: Keys, options?: PlanOptions): Promise<Plan & Proposal>;
+/** Proposes weights or slot moves that lower the busiest node's load. */
+export function balance(topology: Topology, keys: Keys, options?: BalanceOptions): Promise<Balance & Proposal>;
+/** Evaluates the outage of each node, pair and zone. */
+export function failures(topology: Topology, keys: Keys, options?: FailureOptions): Promise<Failures>;
+/** Makes the same change under each algorithm. Without a change, adds one node. */
+export function compare(topology: Topology, keys: Keys, options?: CompareOptions): Promise<Comparison>;
+/** Lists the exact keys to copy, once for each new owner. */
+export function keysToMove(before: Topology, after: Topology, keys: Keys): AsyncIterableIterator<KeyMove>;

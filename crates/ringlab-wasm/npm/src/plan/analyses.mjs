@@ -1,0 +1,86 @@
+// The planner's entry points.
+
+import { Job } from '#wasm';
+
+import { attempt, listed, named } from '../errors.mjs';
+import { rawOf } from '../handle.mjs';
+import { bytesOf, isBytes } from '../keys.mjs';
+import { checkOptions } from '../options.mjs';
+import { feed } from './feed.mjs';
+import { Report } from './report.mjs';
+import { CHANGE_OPTIONS, Topology, rawChange } from './topology.mjs';
+
+/** @import { Key } from '../index.js' */
+/** @import { Change, Keys } from '../plan.js' */
+/** @typedef {(topology: Topology, keys: Keys, options?: Change) => Promise<Report>} Analysis */
+
+const INPUT_OPTIONS = ['defaultBytes', 'trackedKeys', 'sampleKeys'];
+const OPTIONS = {
+  plan: [...CHANGE_OPTIONS, 'by', 'bandwidth', 'hotKeys', ...INPUT_OPTIONS],
+  balance: ['by', 'budget', 'weightsAreCapacity', 'hotKeys', ...INPUT_OPTIONS],
+  failures: ['readQuorum', 'writeQuorum', 'pairs', ...INPUT_OPTIONS],
+  compare: [...CHANGE_OPTIONS, 'by', 'algorithms', ...INPUT_OPTIONS],
+};
+
+/** @type {Analysis} */
+export const plan = (topology, keys, options) => analyze('plan', topology, keys, options);
+/** @type {Analysis} */
+export const balance = (topology, keys, options) => analyze('balance', topology, keys, options);
+/** @type {Analysis} */
+export const failures = (topology, keys, options) => analyze('failures', topology, keys, options);
+/** @type {Analysis} */
+export const compare = (topology, keys, options) => analyze('compare', topology, keys, options);
+
+/**
+ * @param {Topology} topology
+ * @param {Key | Iterable<Key>} keys
+ */
+export function locate(topology, keys) {
+  const list = typeof keys === 'string' || isBytes(keys) ? [keys] : listed(keys, 'BAD_KEY', 'a list of keys');
+  return new Report(rawOf(topology, Topology).locate(Array.from(list, bytesOf)));
+}
+
+/**
+ * @param {Topology} before
+ * @param {Topology} after
+ * @param {Keys} keys
+ */
+export async function* keysToMove(before, after, keys) {
+  /** @type {[Uint8Array, string, string][]} */
+  const moves = [];
+  const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
+  const drain = () => moves.splice(0).map(([keyBytes, from, to]) => ({ key: decoder.decode(keyBytes), keyBytes, from, to }));
+  const job = Job.migration(rawOf(before, Topology), rawOf(after, Topology), moves);
+  for await (const report of feed(job, keys)) {
+    yield* drain();
+    if (report?.badRows) globalThis.console.warn(`ringlab: keysToMove skipped bad rows. ${report.sentences.join(' ')}`);
+  }
+  attempt(() => job.finish());
+  yield* drain();
+}
+
+/**
+ * @param {keyof typeof OPTIONS} kind
+ * @param {Topology} topology
+ * @param {Keys} keys
+ * @param {Change} [options]
+ */
+async function analyze(kind, topology, keys, options) {
+  const given = { ...named(options) };
+  checkOptions(kind, given, OPTIONS[kind]);
+  const raw = rawOf(topology, Topology);
+  const job = attempt(() => Job.analysis(kind, raw, rawChange(raw, given), given));
+  let keyFile;
+  for await (const report of feed(job, keys)) keyFile = report;
+  const rendered = attempt(() => job.finish());
+  const report = new Report(rendered, keyFile);
+  const [{ slotMoves, weights }] = rendered;
+  if (slotMoves === undefined) return report;
+
+  const change = weights ? { reweight: Object.fromEntries(weights.map(({ name, after }) => [name, after])) } : given;
+  const apply = () => {
+    const before = rawOf(topology, Topology);
+    return new Topology(attempt(() => before.apply(rawChange(before, change), slotMoves)));
+  };
+  return Object.defineProperty(report, 'apply', { value: apply });
+}

@@ -1,0 +1,95 @@
+// Topologies, and the changes that the planner applies to them.
+
+import { Topology as RawTopology } from '#wasm';
+
+import { attempt, listed, named, wrong } from '../errors.mjs';
+import { Handle, rawOf } from '../handle.mjs';
+import { ready } from '../instance.mjs';
+import { bytesOf, isBytes } from '../keys.mjs';
+import { checkFields, checkOptions } from '../options.mjs';
+
+/** @import { Change, NewNode, ParseOptions, TopologyOptions } from '../plan.js' */
+
+export const CHANGE_OPTIONS = ['add', 'remove', 'reweight', 'disable', 'enable', 'to'];
+const LIST_OPTIONS = ['algorithm', 'replicas', 'virtualNodes'];
+const PARSE_OPTIONS = ['system', 'pool', 'datacenters', 'allowUnassignedSlots', ...LIST_OPTIONS];
+
+/** @extends {Handle<RawTopology>} */
+export class Topology extends Handle {
+  static name = 'Topology';
+
+  /** @param {TopologyOptions | RawTopology} options */
+  constructor(options) {
+    ready();
+    const raw = options instanceof RawTopology ? options : fromNodes(named(options));
+    super(raw);
+    Object.assign(this, raw.describe());
+  }
+
+  /**
+   * @param {string | Uint8Array} text
+   * @param {ParseOptions} [options]
+   */
+  static parse(text, options) {
+    ready();
+    if (typeof text !== 'string' && !isBytes(text)) throw wrong('BAD_TOPOLOGY', 'text or bytes', text);
+    const { datacenters, ...others } = named(options);
+    checkOptions('Topology.parse', options, PARSE_OPTIONS);
+    const factors = Object.entries(named(datacenters, 'an object of replication factors by datacenter'));
+    return new Topology(attempt(() => new RawTopology(bytesOf(text), { ...others, datacenters: factors })));
+  }
+}
+
+/**
+ * Converts a change for the one wasm call that consumes it.
+ * @param {RawTopology} topology
+ * @param {Change} change
+ */
+export function rawChange(topology, { add = [], remove = [], reweight, disable = [], enable = [], to }) {
+  const edits = {
+    add: [add].flat().map(nodeText),
+    remove: [remove].flat(),
+    reweight: Object.entries(named(reweight, 'an object of weights by node')),
+    disable: [disable].flat(),
+    enable: [enable].flat(),
+  };
+  if (to === undefined) return attempt(() => topology.edits(edits));
+  const edit = Object.entries(edits).find(([, list]) => list.length > 0);
+  if (edit) throw wrong('BAD_OPTION', 'no other change beside `to`', edit[0]);
+  return rawOf(to, Topology).asTarget();
+}
+
+/** @param {TopologyOptions} options */
+function fromNodes(options) {
+  checkOptions('Topology', options, ['nodes', ...LIST_OPTIONS]);
+  const { nodes, algorithm, replicas, virtualNodes } = options;
+  const list = Array.from(listed(nodes, 'BAD_ARGUMENT', 'a list of nodes'), (node) => {
+    checkFields('a node', node, ['name', 'weight', 'zone']);
+    const { name, weight = 1, zone } = typeof node === 'string' ? { name: node } : named(node, 'a node');
+    if (!Number.isFinite(weight)) throw wrong('BAD_WEIGHT', 'a number as a weight', weight);
+    return { name, weight, zone };
+  });
+  const text = bytesOf(JSON.stringify(list));
+  return attempt(() => new RawTopology(text, { system: 'nodes', algorithm, replicas, virtualNodes }));
+}
+
+/**
+ * Writes a node as on the command line, so that it gets its system's defaults.
+ * @param {string | NewNode} node
+ */
+function nodeText(node) {
+  if (typeof node === 'string') return node;
+  const { name, address, weight, zone, datacenter, id, replicaOf, tokens = [] } = named(node, 'a node');
+  checkOptions('a new node', node, ['name', 'address', 'weight', 'zone', 'datacenter', 'id', 'replicaOf', 'tokens']);
+  const rounded = tokens.find((token) => typeof token === 'number' && !Number.isSafeInteger(token));
+  if (rounded !== undefined) throw wrong('BAD_OPTION', 'a bigint or a string as a token', rounded);
+  const attributes = Object.entries({ name: address && name, weight, zone, datacenter, id, 'replica-of': replicaOf });
+  const words = [
+    address ?? name ?? '',
+    ...attributes.filter(([, value]) => value !== undefined).map((pair) => pair.join('=')),
+    ...tokens.map((token) => `token=${token}`),
+  ];
+  const split = words.find((word) => /[\s,]/.test(word));
+  if (split) throw wrong('BAD_NAME', 'a new node without spaces or commas', split);
+  return words.join(' ');
+}

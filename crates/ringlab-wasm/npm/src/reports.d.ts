@@ -1,0 +1,234 @@
+import type { Load } from './index.js';
+import type { KeyFileReport } from './keyfile.js';
+
+export type Measure = 'keys' | 'bytes' | 'requests';
+
+export interface RenderOptions {
+  /** The most rows of each table. Defaults to all. */
+  readonly maxRows?: number;
+}
+
+/** A result that renders itself. `JSON.stringify` gives its data. */
+export interface Report {
+  /** The system and its settings. */
+  readonly placement: string;
+  /** The names that `toCsv` accepts. */
+  readonly tables: string[];
+  toText(options?: RenderOptions): string;
+  toMarkdown(options?: RenderOptions): string;
+  /** Returns one table or all, safe to open in a spreadsheet. */
+  toCsv(table?: string): string;
+}
+
+export interface Analysis extends Report {
+  /** The answer in words. */
+  readonly summary: string;
+  readonly input: Input;
+  /** How the keys were read, if they came from a file. */
+  readonly keyFile?: KeyFileReport;
+  /** Assumptions and caveats. */
+  readonly notes: string[];
+}
+
+export interface Input {
+  /** The number of rows, including repeats. */
+  readonly rows: number;
+  /** The distinct keys, with their requests and bytes. */
+  readonly total: Load;
+  /** Rows counted as new keys unchecked, because `trackedKeys` was reached. */
+  readonly uncheckedRows: number;
+  /** The size of the sample, if some figures are estimated from one. */
+  readonly sampledKeys: number | null;
+}
+
+export interface HotKey {
+  /** The key, in printable form. */
+  readonly key: string;
+  /** The node that serves it today. */
+  readonly owner: string | null;
+  readonly load: Load;
+  /** If false, `load` is a lower bound: the key's first rows came before it stood out. */
+  readonly isExact: boolean;
+}
+
+export interface Locations extends Report {
+  /** The keys, in the order given. */
+  readonly keys: Location[];
+}
+
+export interface Location {
+  /** The key, in printable form. */
+  readonly key: string;
+  /** The node that serves it, then those with other copies. Empty if none does. */
+  readonly owners: string[];
+  /** Its slot in a Redis Cluster. */
+  readonly slot: number | null;
+}
+
+export interface Plan extends Analysis {
+  /** If false, the plan describes today's cluster. */
+  readonly hasChange: boolean;
+  /** The measure of the peaks, and the one that slot moves even out. */
+  readonly by: Measure;
+  /** The highest load of any node relative to its share by weight. */
+  readonly peakBefore: number;
+  /** The same after the change. */
+  readonly peakAfter: number;
+  /** The keys that get at least one new copy. */
+  readonly moved: Load;
+  /** All new copies. Its bytes are the cluster's extra disk space until old copies are deleted. */
+  readonly copied: Load;
+  /** The fewest copies that could give the same key counts: the sum of the nodes' net gains. */
+  readonly minimumCopies: number;
+  /** The share of all copies that a perfectly even placement would move. */
+  readonly idealShare: number;
+  /** Bytes per second and node. */
+  readonly bandwidth: number;
+  /** The time of the node that sends or receives most. `null` if the keys have no sizes. */
+  readonly seconds: number | null;
+  /** The most extra disk space on one node, if all copies are made before any is deleted. */
+  readonly peakExtraBytes: number | null;
+  /** The nodes, with new ones last. */
+  readonly nodes: NodeLoad[];
+  /** The transfers, largest first. */
+  readonly transfers: Transfer[];
+  /** The Redis slots to move. */
+  readonly slotMoves: SlotMove[];
+  readonly hotKeys: HotKey[];
+}
+
+export interface NodeLoad {
+  readonly name: string;
+  /** Its weight before the change, or 0 if it serves no keys. */
+  readonly weightBefore: number;
+  /** Its weight after the change. */
+  readonly weightAfter: number;
+  /** Its load before the change. */
+  readonly before: Load;
+  /** Its load after the change. */
+  readonly after: Load;
+  /** The copies that it sends. */
+  readonly sent: Load;
+  /** The copies that it receives. */
+  readonly received: Load;
+}
+
+export interface Transfer {
+  readonly from: string;
+  readonly to: string;
+  /** The keys that are copied. */
+  readonly load: Load;
+}
+
+export interface SlotMove {
+  readonly from: string;
+  readonly to: string;
+  /** The first and last slot of each range, in ascending order. */
+  readonly ranges: [number, number][];
+  /** The number of slots. */
+  readonly slots: number;
+  /** The keys in those slots. */
+  readonly load: Load;
+}
+
+export interface Balance extends Analysis {
+  /** The load that was balanced. */
+  readonly by: Measure;
+  /** The highest load of any node relative to its fair share. */
+  readonly peakBefore: number;
+  /** The same under the proposal. */
+  readonly peakAfter: number;
+  /** The share of keys that the proposal moves. */
+  readonly movedShare: number;
+  /** Whether a better balance was found that moves too many keys. */
+  readonly isLimitedByBudget: boolean;
+  /** A key whose load alone exceeds a node's fair share. */
+  readonly limitingKey: HotKey | null;
+  /** The weights to change. */
+  readonly weights: WeightChange[];
+  /** The Redis slots to move. */
+  readonly slotMoves: SlotMove[];
+  readonly nodes: NodeLoad[];
+  readonly hotKeys: HotKey[];
+}
+
+export interface WeightChange {
+  readonly name: string;
+  readonly before: number;
+  readonly after: number;
+}
+
+export interface Failures extends Analysis {
+  /** The most copies of any key. */
+  readonly copies: number;
+  /** The copies that a read needs. */
+  readonly readQuorum: number;
+  /** The copies that a write needs. */
+  readonly writeQuorum: number;
+  readonly nodes: Outage[];
+  readonly pairs: Outage[];
+  /** Every zone and datacenter. */
+  readonly zones: Outage[];
+  /** The number of pairs. */
+  readonly pairsEvaluated: number;
+  /** The number of pairs that leave some key without a quorum. */
+  readonly pairsWithLosses: number;
+}
+
+export interface Outage {
+  /** The zone, or the nodes' names. */
+  readonly name: string;
+  readonly nodes: string[];
+  /** The share of keys with too few copies for a read. */
+  readonly noReadQuorum: number;
+  /** The share of keys with too few copies for a write. */
+  readonly noWriteQuorum: number;
+  /** The share of keys with no copy left. */
+  readonly noCopy: number;
+  /** The keys that these nodes served and others take over. */
+  readonly inherited: Load;
+  /** The number of nodes that take over keys. */
+  readonly heirCount: number;
+  /** The ten that take over the most requests. */
+  readonly heirs: Heir[];
+}
+
+export interface Heir {
+  readonly name: string;
+  /** The keys that it takes over. */
+  readonly load: Load;
+}
+
+export interface Comparison extends Analysis {
+  /** The measure of the peaks. */
+  readonly by: Measure;
+  /** The share of keys that a perfectly even placement would move. */
+  readonly idealShare: number;
+  /** The topology's own placement, then each algorithm with its default settings. */
+  readonly contenders: Contender[];
+  /** The ring's peak load on today's nodes, by number of virtual nodes. */
+  readonly curve: CurvePoint[];
+}
+
+export interface Contender {
+  /** The algorithm or system. */
+  readonly name: string;
+  /** Whether this is the topology's own placement. */
+  readonly isCurrent: boolean;
+  /** The share of keys whose owner changes. */
+  readonly movedShare: number | null;
+  /** The highest load of any node relative to its share by weight. */
+  readonly peakBefore: number | null;
+  /** The same after the change. */
+  readonly peakAfter: number | null;
+  /** A caveat, or the reason that there are no figures. */
+  readonly note: string | null;
+}
+
+export interface CurvePoint {
+  /** Virtual nodes for a node of median weight. */
+  readonly virtualNodes: number;
+  readonly low: number;
+  readonly median: number;
+  readonly high: number;
+}

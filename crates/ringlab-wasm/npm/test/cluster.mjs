@@ -1,0 +1,102 @@
+// The simulated store under rebuilds and faults, and warnings about unknown options.
+
+import assert from 'node:assert/strict';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+
+import { check } from './harness.mjs';
+
+const nodeOf = (cluster, name) => cluster.snapshot().nodes.find((node) => node.name === name);
+
+export function recovery(folder) {
+  const { Cluster } = createRequire(join(folder, 'package.json'))('ringlab/cluster');
+  const filled = (keys) => {
+    const cluster = new Cluster({ nodes: 5, virtualNodes: 16 });
+    for (let key = 0; key < keys; key += 1) assert.equal(cluster.put(`key-${key}`, `${key}`).outcome, 'stored');
+    return cluster.advance(100);
+  };
+
+  check('siblings, deletes, contexts and crashes survive rebuilds', () => {
+    const cluster = filled(1);
+    const clients = ['carol', 'Zoë', '__proto__'].map((name) => cluster.client(name));
+    assert.equal(cluster.client('Zoë'), clients[1]);
+    for (const client of clients) client.get('cart');
+    for (const client of clients) client.put('cart', client.name);
+    cluster.delete('key-0');
+    const { context, texts } = cluster.get('cart');
+    assert.equal(texts.length, 3);
+    cluster.setVirtualNodes(32).add('new').settle().crash('node-2').undo().redo().undo();
+    assert.deepEqual([cluster.get('cart').texts, cluster.get('key-0').texts], [texts, []]);
+    assert.equal(nodeOf(cluster, 'node-2').condition, 'crashed');
+    cluster.heal().put('cart', 'first');
+    cluster.put('cart', 'second', { context });
+    assert.deepEqual(cluster.get('cart').texts.sort(), ['first', 'second']);
+  });
+  check('a cluster takes more than 10,000 keys', () => {
+    assert.deepEqual(filled(10_500).get('key-10499').texts, ['10499']);
+  });
+  check('on/off settings take booleans, and other settings do not', () => {
+    const cluster = new Cluster({ settings: { gossip: false } }).set({ antiEntropy: true });
+    const { gossip, antiEntropy } = cluster.snapshot().settings;
+    assert.deepEqual([gossip, antiEntropy], ['off', 'on']);
+    assert.throws(() => cluster.set({ readRepair: true }), { code: 'BAD_SETTING', message: /true/ });
+  });
+  check('a wiped node refills itself', () => {
+    const cluster = filled(50);
+    const { held } = nodeOf(cluster, 'node-2');
+    cluster.wipe('node-2').restart('node-2').settle();
+    assert.deepEqual(nodeOf(cluster, 'node-2').held, held);
+  });
+  for (const giveUp of ['remove', 'replace']) {
+    check(`${giveUp} unblocks a join that waits for a crashed node`, () => {
+      const cluster = filled(50).crash('node-2').add('new').advance(1000);
+      assert.deepEqual(cluster.snapshot().transfer.waitsFor, ['node-2']);
+      assert.ok(cluster[giveUp]('node-2').settle().isSettled);
+      assert.equal(nodeOf(cluster, 'new').state, 'live');
+      assert.equal(cluster.snapshot().nodes.reduce((sum, { held }) => sum + held.keys, 0), 150);
+    });
+  }
+}
+
+export function warningsOf(call) {
+  const [original, messages] = [console.warn, []];
+  console.warn = (message) => messages.push(message);
+  try {
+    call();
+  } finally {
+    console.warn = original;
+  }
+  return messages;
+}
+
+export function warnings(folder) {
+  const installed = createRequire(join(folder, 'package.json'));
+  const { Cluster, HashRing, Keyspace } = installed('ringlab/cluster');
+  const { Placement } = installed('ringlab/placement');
+  const ring = new HashRing({ nodes: ['a', 'b'] });
+  for (const [advice, call] of [
+    ['`virtualNodes`', () => new HashRing({ vnodes: 10 })],
+    ['nodes, virtualNodes, cache', () => new HashRing({ colour: 'red' })],
+    ['`weight`', () => new HashRing({ nodes: [{ name: 'a', wieght: 2 }] })],
+    ['`settings: { n }`', () => new Cluster({ n: 5 })],
+    ['`settings: { readRepair }`', () => new Cluster({ read_repair: 'blocking' })],
+    ['`zone`', () => new Cluster().add({ rack: 'r1' })],
+    ['`spread`', () => ring.preferenceList('k', 2, { zones: true })],
+    ['`n`', () => ring.movementTo(ring, { replicas: 2 })],
+    ['`requests`', () => Keyspace.from([{ key: 'k', hits: 2 }])],
+    ['`loadFactor`', () => new Placement('bounded-loads', ['a'], { factor: 2 })],
+  ]) {
+    check(`an unknown option warns once and names ${advice}`, () => {
+      assert.deepEqual(warningsOf(call).map((message) => message.includes(advice)), [true]);
+      assert.deepEqual(warningsOf(call), []);
+    });
+  }
+  check('saved options and a program\'s own node fields cause no warning', () => {
+    const saved = new Placement('bounded-loads', ['a'], { loadFactor: 2 }).toJSON();
+    assert.deepEqual(warningsOf(() => [
+      new HashRing(ring.toJSON()),
+      new HashRing({ nodes: [...ring.nodes, { name: 'c', port: 80 }] }),
+      new Placement(saved.algorithm, saved.nodes, saved),
+    ]), []);
+  });
+}

@@ -1,0 +1,128 @@
+// `ringlab/plan` and key files. Results are checked against key-by-key counts.
+
+import assert from 'node:assert/strict';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+
+import { check } from './harness.mjs';
+
+const NODES = ['amber', 'birch', 'cedar', 'dogwood'];
+const ROWS = Array.from({ length: 500 }, (_, index) => ({ key: `user:${index}`, requests: 1 + index, bytes: 100 }));
+const KEYS = ROWS.map(({ key }) => key);
+const CSV = `key,hits,size\n${ROWS.map((row) => Object.values(row).join()).join('\n')}\n`;
+const REDIS = `a1 192.0.2.1:6379@16379 master - 0 0 1 connected 0-8191
+b2 192.0.2.2:6379@16379 master - 0 0 2 connected 8192-16383
+`;
+const POOL = 'cache:\n  servers:\n    - 192.0.2.1:6379:1 cache-1\n    - 192.0.2.2:6379:1 cache-2\n';
+
+export function planning(folder) {
+  const installed = createRequire(join(folder, 'package.json'));
+  const entry = installed('ringlab/plan');
+  changes(entry);
+  analyses(entry);
+  keyFiles(entry);
+  badInput(entry);
+  check('an imported placement detects its system and encoding', () => {
+    const placement = installed('ringlab/import').Placement.parse(Buffer.from(`\ufeff${POOL}`, 'utf16le'));
+    const located = entry.locate(entry.Topology.parse(POOL), KEYS).keys;
+    assert.deepEqual(KEYS.map((key) => [placement.owner(key)]), located.map(({ owners }) => owners));
+  });
+  check('Envoy\'s sizes are options of a placement', () => {
+    const { Placement } = installed('ringlab/placement');
+    for (const [algorithm, option, usual] of [['envoy-ring-hash', 'minimumRingSize', 1024], ['envoy-maglev', 'tableSize', 65_537]]) {
+      const owners = (size) => new Placement(algorithm, NODES, { [option]: size }).primaryMany(KEYS);
+      assert.deepEqual(owners(usual), owners(undefined));
+      assert.notDeepEqual(owners(101), owners(usual));
+    }
+  });
+}
+
+function changes({ HashRing, Keyspace, Topology, keysToMove, locate, plan }) {
+  for (const [source, keys] of [['rows', ROWS], ['a keyspace', Keyspace.from(ROWS)], ['a file', { file: gzipSync(CSV) }]]) {
+    check(`plan and keysToMove agree with two rings, given ${source}`, async () => {
+      const before = new HashRing({ nodes: NODES });
+      const after = before.clone().add({ name: 'elm', weight: 2 }).remove('birch');
+      const moving = KEYS.filter((key) => before.primary(key) !== after.primary(key));
+      const topology = new Topology(before.toJSON());
+      const result = await plan(topology, keys, { add: { name: 'elm', weight: 2 }, remove: 'birch' });
+      assert.deepEqual([result.moved.keys, result.moved.bytes], [moving.length, 100 * moving.length]);
+      const listed = [];
+      for await (const { key, from, to } of keysToMove(topology, result.apply(), keys)) listed.push([key, from, to]);
+      assert.deepEqual(listed.sort(), moving.map((key) => [key, before.primary(key), after.primary(key)]).sort());
+    });
+  }
+  check('an edit and the edited file give the same plan', async () => {
+    const [before, to] = [POOL, `${POOL}    - 192.0.2.3:6379:2 cache-3\n`].map((text) => Topology.parse(text));
+    const edited = await plan(before, ROWS, { add: { name: 'cache-3', address: '192.0.2.3:6379', weight: 2 } });
+    assert.ok(edited.moved.keys > 0);
+    assert.deepEqual(edited.transfers, (await plan(before, ROWS, { to })).transfers);
+  });
+  check('a Redis plan proposes slots and applies them', async () => {
+    const result = await plan(Topology.parse(REDIS), ROWS, { add: '192.0.2.3:6379', by: 'requests' });
+    const moved = locate(result.apply(), KEYS).keys.filter(({ owners }) => owners[0] === '192.0.2.3:6379');
+    assert.deepEqual([result.slotMoves.length, result.moved.keys], [2, moved.length]);
+  });
+  check('a report renders as text, Markdown, CSV and JSON', async () => {
+    const result = await plan(Topology.parse(POOL), { file: [CSV, 'late,many,1\n'] }, { remove: 'cache-2' });
+    assert.match(result.toText(), /line 502/);
+    assert.match(result.toMarkdown({ maxRows: 1 }), /^#/);
+    assert.match(result.toCsv('transfers'), new RegExp(`^cache-2,cache-1,${result.moved.keys},`, 'm'));
+    assert.deepEqual(JSON.parse(JSON.stringify(result)), { ...result });
+    assert.throws(() => result.toCsv('moves'), { code: 'BAD_OPTION', message: /transfers/ });
+  });
+}
+
+function analyses({ Topology, balance, compare, failures, locate, plan }) {
+  check('balance predicts the loads under its weights', async () => {
+    const topology = new Topology({ nodes: [{ name: 'big', weight: 2 }, ...NODES] });
+    const result = await balance(topology, ROWS, { budget: 0.3 });
+    assert.ok(result.peakAfter < result.peakBefore);
+    const { nodes } = await plan(result.apply(), ROWS);
+    assert.deepEqual(nodes.map(({ before }) => before), result.nodes.map(({ after }) => after));
+  });
+  check('failures counts the keys that lose a quorum', async () => {
+    const topology = new Topology({ nodes: NODES, replicas: 3 });
+    const { pairs: [worst, ...others] } = await failures(topology, KEYS, { pairs: 2 });
+    const lost = locate(topology, KEYS).keys.filter(({ owners }) => worst.nodes.every((node) => owners.includes(node)));
+    assert.deepEqual([worst.noReadQuorum, others.length], [lost.length / KEYS.length, 1]);
+  });
+  check('compare agrees with a plan under the other algorithm', async () => {
+    const { contenders } = await compare(new Topology({ nodes: NODES }), KEYS, { add: 'elm', algorithms: ['modulo'] });
+    const { moved } = await plan(new Topology({ nodes: NODES, algorithm: 'modulo' }), KEYS, { add: 'elm' });
+    assert.equal(contenders.at(-1).movedShare, moved.keys / KEYS.length);
+  });
+}
+
+function keyFiles({ Keyspace, readKeyFile }) {
+  check('readKeyFile reports its guesses, and options override them', async () => {
+    const file = new Blob(['key,region,hits\na,eu,3\nb,eu,x\nc,us,4\n']);
+    const { format, columns, firstBad } = await readKeyFile(file);
+    assert.deepEqual([format, columns.map(({ role }) => role)], ['csv', ['key', null, 'requests']]);
+    assert.match(`${firstBad[0].line}: ${firstBad[0].reason}`, /^3: .*"x"/);
+    const { keyspace } = await readKeyFile(file, { keyColumn: 2, requestsColumn: 'none' });
+    assert.equal(keyspace.get('eu').requests, 2);
+  });
+  check('fromLines splits at CR only in a text without LF', async () => {
+    const many = Array.from({ length: 10_000 }, (_, index) => `user:${index}\r`);
+    for (const [chunks, size] of [[['a\rb\r', 'c'], 3], [many, 10_000], [['a\rb', '\r', '\nc\n'], 2]]) {
+      assert.equal((await Keyspace.fromLines(chunks)).size, size);
+    }
+  });
+}
+
+function badInput({ Topology, failures, plan, readKeyFile }) {
+  const topology = new Topology({ nodes: NODES });
+  for (const [what, call, code, message] of [
+    ['a path as keys', () => plan(topology, 'keys.csv'), 'BAD_KEY', /\{ file \}/],
+    ['a negative load', () => plan(topology, [{ key: 'k', bytes: -1 }]), 'BAD_LOAD', /-1/],
+    ['a mistyped option', () => plan(topology, KEYS, { bandwidth: 'fast' }), 'BAD_OPTION', /`bandwidth`/],
+    ['an impossible quorum', () => failures(topology, KEYS, { readQuorum: 2 }), 'BAD_OPTION', /`readQuorum`/],
+    ['edits beside a target', () => plan(topology, KEYS, { to: topology, add: 'elm' }), 'BAD_OPTION', /`to`/],
+    ['a name with a space', () => plan(topology, KEYS, { add: { name: 'elm 2' } }), 'BAD_NAME', /elm 2/],
+    ['a missing column', () => plan(topology, { file: [CSV], keyColumn: 'id' }), 'BAD_FILE', /keyColumn/],
+    ['an unknown format', () => readKeyFile([CSV], { format: 'xls' }), 'BAD_OPTION', /`format`.*csv/],
+  ]) {
+    check(`the planner refuses ${what}`, () => assert.rejects(call, { name: 'RingError', code, message }));
+  }
+}

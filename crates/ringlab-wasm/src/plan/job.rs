@@ -1,0 +1,184 @@
+//! Streams keys into an analysis or a migration.
+
+use std::sync::Arc;
+
+use js_sys::{Array, Object, Uint8Array};
+use ringlab::keyspace::{self, KeyError};
+use ringlab::plan::{self, Analysis, KeyMove, Migration, Report};
+use ringlab_sim::dataset::reader::Reader;
+use serde::Serialize;
+use wasm_bindgen::prelude::*;
+
+use super::{Change, Topology, plan_error};
+use crate::errors::{error, key_error};
+use crate::keyfile::{read_error, report_to_js};
+use crate::keyspace::Keyspace;
+use crate::objects::{parse_options, to_js};
+
+/// A consumer of keys, which come one by one, from a file or as a keyspace.
+#[wasm_bindgen]
+pub struct Job {
+    task: Box<dyn Task>,
+    reader: Reader,
+    keyspace: Option<Arc<keyspace::Keyspace>>,
+}
+
+trait Task {
+    fn push(&mut self, key: &[u8], requests: u64, bytes: Option<u64>) -> Result<(), KeyError>;
+
+    /// Consumes the keyspace, if there is one, and returns the result.
+    fn finish(
+        self: Box<Self>,
+        keyspace: Option<Arc<keyspace::Keyspace>>,
+    ) -> Result<JsValue, JsValue>;
+}
+
+/// A migration and the array that receives its moves.
+struct Moves(Migration, Array);
+
+#[wasm_bindgen]
+impl Job {
+    /// Starts `plan`, `balance`, `failures` or `compare`. It finishes with `[result, document]`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the change or an option does not suit the topology.
+    pub fn analysis(
+        kind: &str,
+        topology: &Topology,
+        change: Change,
+        options: &Object,
+    ) -> Result<Self, JsValue> {
+        let (topology, change, options) = (&topology.0, &change.0, &parse_options(options)?);
+        let job = match kind {
+            "plan" => plan::plan(topology, change, options).map(Self::new),
+            "balance" => plan::balance(topology, options).map(Self::new),
+            "failures" => plan::failures(topology, options).map(Self::new),
+            "compare" => plan::compare(topology, change, options).map(Self::new),
+            _ => return Err(error("BAD_OPTION", &format!("unknown analysis {kind:?}"))),
+        };
+        job.map_err(plan_error)
+    }
+
+    /// Starts appending `[key, source, target]` to `moves` for each copy that a change needs.
+    #[must_use]
+    pub fn migration(before: &Topology, after: &Topology, moves: Array) -> Self {
+        Self::new(Moves(Migration::new(&before.0, &after.0), moves))
+    }
+
+    /// Adds one row.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Analysis::push`].
+    pub fn push(&mut self, key: &[u8], requests: f64, bytes: Option<f64>) -> Result<(), JsValue> {
+        let bytes = bytes.map(|bytes| bytes as u64);
+        self.task
+            .push(key, requests as u64, bytes)
+            .map_err(key_error)
+    }
+
+    /// Takes the keys from a keyspace.
+    #[wasm_bindgen(js_name = useKeyspace)]
+    pub fn use_keyspace(&mut self, keyspace: &Keyspace) {
+        self.keyspace = Some(keyspace.keys.clone());
+    }
+
+    /// Starts a key file.
+    ///
+    /// # Errors
+    ///
+    /// Fails if an option is invalid.
+    #[wasm_bindgen(js_name = startFile)]
+    pub fn start_file(&mut self, options: &Object) -> Result<(), JsValue> {
+        self.reader = Reader::new(parse_options(options)?);
+        Ok(())
+    }
+
+    /// Reads the next chunk of the file.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Reader::push`].
+    pub fn read(&mut self, chunk: &[u8]) -> Result<(), JsValue> {
+        self.reader
+            .push(chunk, &mut |key, requests, bytes| {
+                self.task.push(key, requests, bytes)
+            })
+            .map_err(read_error)
+    }
+
+    /// Ends the file and reports how it was read.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Reader::finish`].
+    #[wasm_bindgen(js_name = endFile)]
+    pub fn end_file(&mut self) -> Result<JsValue, JsValue> {
+        self.reader
+            .finish(&mut |key, requests, bytes| self.task.push(key, requests, bytes))
+            .map_err(read_error)?;
+        report_to_js(self.reader.report())
+    }
+
+    /// Returns the result.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Analysis::finish`].
+    pub fn finish(self) -> Result<JsValue, JsValue> {
+        self.task.finish(self.keyspace)
+    }
+}
+
+impl Job {
+    fn new(task: impl Task + 'static) -> Self {
+        Self {
+            task: Box::new(task),
+            reader: Reader::new(Default::default()),
+            keyspace: None,
+        }
+    }
+}
+
+impl<R: Report + Serialize> Task for Analysis<R> {
+    fn push(&mut self, key: &[u8], requests: u64, bytes: Option<u64>) -> Result<(), KeyError> {
+        Analysis::push(self, key, requests, bytes)
+    }
+
+    fn finish(
+        self: Box<Self>,
+        keyspace: Option<Arc<keyspace::Keyspace>>,
+    ) -> Result<JsValue, JsValue> {
+        let analysis = match keyspace {
+            Some(keyspace) => self.with_keyspace(keyspace),
+            None => *self,
+        };
+        let result = analysis.finish().map_err(plan_error)?;
+        to_js(&(&result, result.document()))
+    }
+}
+
+impl Task for Moves {
+    fn push(&mut self, key: &[u8], _: u64, _: Option<u64>) -> Result<(), KeyError> {
+        for KeyMove { key, from, to, .. } in self.0.moves(key) {
+            self.1.push(&Array::of3(
+                &Uint8Array::from(key),
+                &from.into(),
+                &to.into(),
+            ));
+        }
+        Ok(())
+    }
+
+    fn finish(
+        mut self: Box<Self>,
+        keyspace: Option<Arc<keyspace::Keyspace>>,
+    ) -> Result<JsValue, JsValue> {
+        let keyspace = keyspace.unwrap_or_default();
+        for row in 0..keyspace.len() {
+            self.push(keyspace.key(row), 0, None).map_err(key_error)?;
+        }
+        Ok(JsValue::UNDEFINED)
+    }
+}
