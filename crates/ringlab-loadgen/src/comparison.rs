@@ -6,7 +6,7 @@ use crate::load::{self, Measurement, Workload};
 use crate::options::Options;
 use crate::protocol::Endpoint;
 use crate::report::{Goal, Report};
-use crate::servers;
+use crate::servers::{self, Persistence};
 
 pub(crate) async fn etcd(options: &Options, report: &mut Report) -> Result<()> {
     let directory = tempfile::tempdir_in(&options.directory)?;
@@ -43,7 +43,7 @@ pub(crate) async fn etcd(options: &Options, report: &mut Report) -> Result<()> {
 
 pub(crate) async fn valkey(options: &Options, report: &mut Report) -> Result<()> {
     let directory = tempfile::tempdir_in(&options.directory)?;
-    let valkey = servers::valkey(directory.path()).await?;
+    let valkey = servers::valkey(Persistence::EveryWrite, directory.path()).await?;
     let ringlab = servers::ringlab(&options.binary, 1, directory.path()).await?;
     let systems: [(_, &[_]); 2] = [
         ("ringlab (HTTP/1.1)", &[Endpoint::Ringlab(ringlab.address)]),

@@ -3,6 +3,8 @@
 
 mod options;
 mod comparison;
+mod processes;
+mod gateway;
 mod scale;
 mod load;
 mod protocol;
@@ -37,7 +39,7 @@ async fn main() -> Result<()> {
 
 async fn run(options: &Options, report: &mut Report) -> Result<()> {
     println!(
-        "{} connections, {}-byte keys, {}-byte values, fsync on, {} cores",
+        "{} connections, {}-byte keys, {}-byte values, fsync on unless stated, {} cores",
         load::CONNECTIONS,
         load::KEY_BYTES,
         load::VALUE_BYTES,
@@ -49,8 +51,18 @@ async fn run(options: &Options, report: &mut Report) -> Result<()> {
     if options.selects("valkey") {
         comparison::valkey(options, report).await?;
     }
+    if options.selects("processes") {
+        processes::against_etcd(options, report).await?;
+    }
+    if options.selects("failure") {
+        processes::with_a_dead_node(options, report).await?;
+    }
     if options.selects("scale") || options.selects("changes") {
         scale::run(options, report).await?;
+    }
+    // Last, so that a missing twemproxy does not cost the other sections.
+    if options.selects("gateway") {
+        gateway::run(options, report).await?;
     }
     Ok(())
 }

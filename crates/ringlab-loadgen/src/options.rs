@@ -12,6 +12,9 @@ Usage: cargo xtask bench server [SECTION...] [OPTIONS]
 Sections (default: all):
   etcd      Three nodes against three etcd members, at a tenth of --keys
   valkey    One node against Valkey with appendfsync always, at a tenth of --keys
+  gateway   The Valkey gateway against an empty handler, Valkey and twemproxy, at 1% of --keys
+  processes Three processes against three etcd members, at 1% of --keys
+  failure   Five processes before and after one is killed or frozen, at 1% of --keys
   scale     Throughput and memory at a tenth of --keys and at --keys
   changes   Latency and failures during a join, a leave and repairs, at --keys
 
@@ -19,14 +22,23 @@ Options:
   --keys COUNT    Size of the largest data set [default: 1000000]
   --seconds S     Length of one measurement [default: 2]
   --rounds COUNT  Measurements per throughput figure; the median is shown [default: 3]
-  --minutes M     Stop after this long and report what was measured [default: 6]
+  --minutes M     Stop after this long and report what was measured [default: 8]
   --binary FILE   The ringlab executable [default: a fresh release build]
   --dir DIR       Where data and server.json go; must be on a real disk [default: target/bench]
 
 etcd and valkey-server come from PATH, or else from conda-forge through micromamba.
+nutcracker (twemproxy) must be on PATH.
 ";
 
-const SECTIONS: [&str; 4] = ["etcd", "valkey", "scale", "changes"];
+const SECTIONS: [&str; 7] = [
+    "etcd",
+    "valkey",
+    "gateway",
+    "processes",
+    "failure",
+    "scale",
+    "changes",
+];
 
 pub(crate) struct Options {
     sections: Vec<String>,
@@ -46,7 +58,7 @@ impl Options {
             keys: 1_000_000,
             duration: Duration::from_secs(2),
             rounds: 3,
-            time_limit: Duration::from_mins(6),
+            time_limit: Duration::from_mins(8),
             binary: "target/release/ringlab".into(),
             directory: "target/bench".into(),
         };
@@ -73,6 +85,11 @@ impl Options {
         ensure!(options.keys >= 10, "--keys must be at least 10");
         ensure!(options.rounds > 0, "--rounds must be at least 1");
         Ok(Some(options))
+    }
+
+    /// Returns the size of the data set for sections that measure the network path.
+    pub(crate) fn few_keys(&self) -> u64 {
+        self.keys.div_ceil(100)
     }
 
     pub(crate) fn selects(&self, section: &str) -> bool {

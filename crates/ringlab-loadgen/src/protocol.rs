@@ -13,18 +13,24 @@ use tokio::net::TcpStream;
 #[derive(Clone, Copy)]
 pub(crate) enum Endpoint {
     Ringlab(SocketAddr),
+    /// An HTTP server that stores nothing.
+    Empty(SocketAddr),
     Etcd(SocketAddr),
     Valkey(SocketAddr),
 }
 
 impl Endpoint {
     pub(crate) async fn connect(self) -> Result<Connection> {
-        let (Self::Ringlab(address) | Self::Etcd(address) | Self::Valkey(address)) = self;
+        let (Self::Ringlab(address)
+        | Self::Empty(address)
+        | Self::Etcd(address)
+        | Self::Valkey(address)) = self;
         let stream = TcpStream::connect(address).await;
         let stream = stream.with_context(|| format!("cannot connect to {address}"))?;
         stream.set_nodelay(true)?;
         Ok(match self {
             Self::Ringlab(_) => Connection::Http(http::Client::new(stream)),
+            Self::Empty(_) => Connection::Empty(http::Client::new(stream)),
             Self::Etcd(_) => Connection::Grpc(grpc::Client::new(stream).await?),
             Self::Valkey(_) => Connection::Resp(resp::Client::new(stream)),
         })
@@ -33,6 +39,7 @@ impl Endpoint {
 
 pub(crate) enum Connection {
     Http(http::Client),
+    Empty(http::Client),
     Grpc(grpc::Client),
     Resp(resp::Client),
 }
@@ -40,7 +47,7 @@ pub(crate) enum Connection {
 impl Connection {
     pub(crate) async fn put(&mut self, key: &str, value: &[u8]) -> Result<()> {
         match self {
-            Self::Http(client) => client.put(key, value).await,
+            Self::Http(client) | Self::Empty(client) => client.put(key, value).await,
             Self::Grpc(client) => client.put(key, value).await,
             Self::Resp(client) => client.put(key, value).await,
         }
@@ -50,6 +57,7 @@ impl Connection {
     pub(crate) async fn verify(&mut self, key: &str, value: &[u8]) -> Result<()> {
         match self {
             Self::Http(client) => client.verify(key, value).await,
+            Self::Empty(client) => client.verify(key, &[]).await,
             Self::Grpc(client) => client.verify(key, value).await,
             Self::Resp(client) => client.verify(key, value).await,
         }

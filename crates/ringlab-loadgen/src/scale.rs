@@ -1,20 +1,17 @@
 //! Three nodes with a large data set: throughput, memory, and latency while data moves.
 
 use std::path::Path;
-use std::time::Duration;
 
 use anyhow::Result;
-use serde_json::Value;
 
 use crate::comparison;
 use crate::load::{self, Measurement, Workload};
 use crate::options::Options;
 use crate::protocol::{Endpoint, http};
 use crate::report::{Goal, Report};
-use crate::servers::{self, Server};
+use crate::servers::{self, Server, settle};
 
 const NODES: u32 = 3;
-const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 pub(crate) async fn run(options: &Options, report: &mut Report) -> Result<()> {
     let directory = tempfile::tempdir_in(&options.directory)?;
@@ -89,20 +86,6 @@ async fn mixed(
         activity,
     )
     .await
-}
-
-/// Waits until no change is in progress and every node is live. `--minutes` bounds the wait.
-async fn settle(server: &Server) -> Result<()> {
-    loop {
-        tokio::time::sleep(POLL_INTERVAL).await;
-        let status: Value = http::fetch(server.address, "GET", "/v1/admin/status", "")
-            .await?
-            .parse()?;
-        let mut nodes = status["nodes"].as_array().into_iter().flatten();
-        if status["change"].is_null() && nodes.all(|node| node["state"] == "live") {
-            return Ok(());
-        }
-    }
 }
 
 fn compare(name: &str, measurement: &Measurement, steady: &Measurement, report: &mut Report) {

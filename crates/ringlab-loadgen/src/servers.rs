@@ -7,12 +7,20 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
+use rustix::process::{Pid, Signal, kill_process};
+use serde_json::Value;
 use tokio::time::{sleep, timeout};
 
 use crate::protocol::{Endpoint, http};
 
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
+const SETTLE_INTERVAL: Duration = Duration::from_millis(200);
+
+pub(crate) enum Persistence {
+    Off,
+    EveryWrite,
+}
 
 pub(crate) struct Server {
     child: Child,
@@ -59,6 +67,10 @@ impl Server {
         Ok(())
     }
 
+    pub(crate) fn signal(&self, signal: Signal) -> Result<()> {
+        Ok(kill_process(Pid::from_child(&self.child), signal)?)
+    }
+
     /// Returns the peak resident memory since the process started, in MB. Requires Linux.
     pub(crate) fn peak_megabytes(&self) -> Option<f64> {
         let status = fs::read_to_string(format!("/proc/{}/status", self.child.id())).ok()?;
@@ -79,22 +91,94 @@ impl Drop for Server {
 
 /// Starts Ringlab with default settings and its data in `directory/ringlab`.
 pub(crate) async fn ringlab(binary: &Path, nodes: u32, directory: &Path) -> Result<Server> {
+    serve(
+        binary,
+        &["--data=ringlab".into(), format!("--nodes={nodes}")],
+        directory,
+    )
+    .await
+}
+
+/// Starts a cluster with one node per process, and returns them in the order of their ids.
+pub(crate) async fn ringlab_processes(
+    binary: &Path,
+    count: u32,
+    directory: &Path,
+) -> Result<Vec<Server>> {
+    let founder = free_addresses(1)?[0];
+    let mut nodes = Vec::new();
+    for id in 1..=count {
+        let role = if id == 1 { "peer-listen" } else { "join" };
+        let flags = [
+            format!("--data=ringlab-{id}"),
+            format!("--{role}={founder}"),
+        ];
+        nodes.push(serve(binary, &flags, directory).await?);
+        settle(&nodes[0]).await?;
+    }
+    Ok(nodes)
+}
+
+pub(crate) async fn gateway(binary: &Path, valkey: &Server, directory: &Path) -> Result<Server> {
+    serve(
+        binary,
+        &[format!("--backend=redis://{}", valkey.address)],
+        directory,
+    )
+    .await
+}
+
+async fn serve(binary: &Path, flags: &[String], directory: &Path) -> Result<Server> {
     let address = free_addresses(1)?[0];
-    let mut command = Command::new(binary);
+    let mut command = Command::new(binary.canonicalize().as_deref().unwrap_or(binary));
     command
-        .args(["serve", "--data"])
-        .arg(directory.join("ringlab"));
-    command.args([format!("--listen={address}"), format!("--nodes={nodes}")]);
+        .current_dir(directory)
+        .args(["serve", &format!("--listen={address}")])
+        .args(flags);
     let mut server = Server::spawn(&mut command, address, directory)?;
     server.ready(Endpoint::Ringlab).await?;
     Ok(server)
 }
 
-pub(crate) async fn valkey(directory: &Path) -> Result<Server> {
+/// Waits until no change is in progress and every node is live. `--minutes` bounds the wait.
+pub(crate) async fn settle(server: &Server) -> Result<()> {
+    loop {
+        sleep(SETTLE_INTERVAL).await;
+        let status: Value = http::fetch(server.address, "GET", "/v1/admin/status", "")
+            .await?
+            .parse()?;
+        let mut nodes = status["nodes"].as_array().into_iter().flatten();
+        if status["change"].is_null() && nodes.all(|node| node["state"] == "live") {
+            return Ok(());
+        }
+    }
+}
+
+pub(crate) async fn twemproxy(valkey: &Server, directory: &Path) -> Result<Server> {
+    let addresses = free_addresses(2)?;
+    let (address, statistics, backend) = (addresses[0], addresses[1].port(), valkey.address);
+    let config = directory.join("nutcracker.yml");
+    let pool = format!("pool:\n  listen: {address}\n  redis: true\n  servers:\n   - {backend}:1\n");
+    fs::write(&config, pool)?;
+    let mut command = Command::new("nutcracker");
+    command.arg("--conf-file").arg(config);
+    command.args([
+        "--stats-addr=127.0.0.1",
+        &format!("--stats-port={statistics}"),
+    ]);
+    let mut server = Server::spawn(&mut command, address, directory)
+        .context("install twemproxy (Debian: nutcracker, in /usr/sbin) and put it on PATH")?;
+    server.ready(Endpoint::Valkey).await?;
+    Ok(server)
+}
+
+pub(crate) async fn valkey(persistence: Persistence, directory: &Path) -> Result<Server> {
     let mut command = Command::new(find_or_install("valkey-server")?);
     let address = free_addresses(1)?[0];
     command.args(["--bind", "127.0.0.1", "--port", &address.port().to_string()]);
-    command.args(["--appendonly", "yes", "--appendfsync", "always"]);
+    if matches!(persistence, Persistence::EveryWrite) {
+        command.args(["--appendonly", "yes", "--appendfsync", "always"]);
+    }
     command.args(["--save", "", "--dir"]).arg(directory);
     let mut server = Server::spawn(&mut command, address, directory)?;
     server.ready(Endpoint::Valkey).await?;
