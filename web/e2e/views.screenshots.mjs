@@ -24,6 +24,10 @@ for (const nodes of [8, 48, 1_000]) {
     await capture(page, `cluster-${nodes}`);
     for (const view of ['Plan', 'Compare', 'Learn']) {
       await cluster.role('link', view).click();
+      if (view === 'Plan') {
+        await cluster.click('Remove node-3');
+        await cluster.click('Add node');
+      }
       await page.waitForTimeout(1_000);
       await expect(page.getByRole('button', { name: 'Cancel' })).toHaveCount(0, { timeout: 300_000 });
       await capture(page, `${view.toLowerCase()}-${nodes}`);

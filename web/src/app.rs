@@ -27,7 +27,7 @@ use crate::ui::state::{Action, Panel, ViewState};
 use crate::views::cluster::{ClusterView, FrameProps, PANEL_ID};
 use crate::views::compare::CompareView;
 use crate::views::learn::LearnView;
-use crate::views::plan::PlanView;
+use crate::views::plan::{PlanView, PlannerProvider};
 
 /// Starts the worker and renders the dashboard, or the reason that the worker stopped.
 #[component]
@@ -93,7 +93,7 @@ fn Dashboard(Props { engine, state }: &Props) -> Html {
             <ContextProvider<Dispatch> context={view.dispatcher()}>
                 <ContextProvider<CommandCount> context={state.sent}>
                     <ContextProvider<Rc<Shared>> context={shared(state, &view)}>
-                        <Page ..props />
+                        <PlannerProvider><Page ..props /></PlannerProvider>
                     </ContextProvider<Rc<Shared>>>
                 </ContextProvider<CommandCount>>
                 <Shortcuts is_open={view.shortcuts_open} letters_off={view.letters_off} />

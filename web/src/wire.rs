@@ -14,6 +14,8 @@ use serde::{Deserialize, Serialize};
 mod channel;
 pub(crate) mod learn;
 pub(crate) mod link;
+pub(crate) mod keys;
+pub(crate) mod plan;
 #[cfg(test)]
 mod tests;
 

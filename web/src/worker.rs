@@ -6,6 +6,7 @@ mod state;
 mod loading;
 mod learn;
 mod link;
+mod plan;
 mod scope;
 mod service;
 
@@ -29,14 +30,16 @@ pub fn start() {
     let worker = Rc::new(WorkerState::default());
     let services = Services::default()
         .with::<link::Links>()
-        .with::<learn::Lessons>();
+        .with::<learn::Lessons>()
+        .with::<loading::KeyFiles>()
+        .with::<plan::Planner>();
     let listener = EventListener::new(&scope::scope(), "message", move |event| {
         let Some(event) = event.dyn_ref::<MessageEvent>() else {
             return;
         };
         let data = event.data();
         if let Some(file) = data.dyn_ref::<File>() {
-            loading::load_file(&worker, file.clone());
+            loading::load_file(&worker, file.clone(), Default::default());
         } else if let Some(parts) = data.dyn_ref::<Array>()
             && let Some(bytes) = parts.get(0).dyn_ref::<Uint8Array>()
             && let Some(message) = decode(&bytes.to_vec())

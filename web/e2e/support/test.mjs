@@ -4,8 +4,6 @@ import { AxeBuilder } from '@axe-core/playwright';
 import { test as base, expect } from '@playwright/test';
 import { fileURLToPath } from 'node:url';
 
-import { Ringlab } from './ringlab.mjs';
-
 const SCREENSHOTS = fileURLToPath(new URL('../../../target/e2e/screenshots/', import.meta.url));
 
 export { expect };
@@ -23,10 +21,6 @@ export const test = base.extend({
     });
     await use(page);
     expect(errors, 'errors of the page').toEqual([]);
-  },
-
-  ringlab: async ({ page }, use) => {
-    await use(new Ringlab(page));
   },
 });
 

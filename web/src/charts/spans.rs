@@ -2,9 +2,10 @@
 
 use ringlab::ring::TokenRange;
 use ringlab::ring::hash::Token;
+use serde::{Deserialize, Serialize};
 
 /// A range that does not wrap, and its owner.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Span {
     /// The start, from 0 to 1.
     pub start: f64,

@@ -6,7 +6,7 @@ mod inputs;
 use yew::{AttrValue, Callback, Classes, Html, Properties, classes, component, html};
 
 pub use self::choice::{Segments, SegmentsProps, Tabs, TabsProps};
-pub use self::inputs::{Select, Slider, SliderProps};
+pub use self::inputs::{FileButton, FileButtonProps, Select, Slider, SliderProps};
 
 /// Whether something is good or bad news.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

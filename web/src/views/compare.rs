@@ -1,9 +1,88 @@
-//! The Compare view.
+//! The Compare view: the same keys and the same change under each algorithm.
 
-use yew::{Html, component, html};
+use ringlab::plan::{Comparison, Contender};
+use yew::prelude::*;
+
+use super::plan::answer::AnswerPanel;
+use super::plan::workbench;
+use crate::charts::{Axis, Bar, BarChart, Colour, LineChart, Series, Unit};
+use crate::wire::plan::Question;
 
 /// Renders the Compare view.
 #[component]
 pub fn CompareView() -> Html {
-    html! { <div class="view"><h2 class="headline">{ "Compare" }</h2></div> }
+    let purpose =
+        "The same keys and the same change under each one. With nothing staged, one node joins.";
+    workbench(
+        "compare",
+        "Compare algorithms",
+        purpose,
+        html! { <AnswerPanel question={Question::Comparison} /> },
+    )
+}
+
+pub(super) fn view(comparison: &Comparison) -> Html {
+    let bars = |value: fn(&Contender) -> Option<f64>, ideal: f64| -> Vec<Bar> {
+        let bars = comparison.contenders.iter().filter_map(|row| {
+            let colour = if row.is_current {
+                Colour::Accent
+            } else {
+                Colour::Muted
+            };
+            Some(Bar {
+                fair: Some(ideal),
+                ..Bar::new(row.label(), colour, value(row)?)
+            })
+        });
+        bars.collect()
+    };
+    html! {
+        <div class="plan-charts">
+            <BarChart title="Keys that change owner" bars={bars(|row| row.moved_share, comparison.ideal_share)}
+                unit={Unit::Percent} fair_label="Ideal" export=true />
+            <BarChart title={format!("Peak load afterwards, in {}", comparison.by)} bars={bars(|row| row.peak_after, 1.0)}
+                unit={Unit::Factor} export=true />
+            if !comparison.curve.is_empty() { <div class="wide">{ curve(comparison) }</div> }
+        </div>
+    }
+}
+
+fn curve(comparison: &Comparison) -> Html {
+    let points = comparison
+        .curve
+        .iter()
+        .map(|point| (f64::from(point.virtual_nodes), point));
+    let rings = Series {
+        band: points
+            .clone()
+            .map(|(x, point)| (x, point.low, point.high))
+            .collect(),
+        ..Series::new(
+            "Median ring; 90% fall in the band",
+            Colour::Accent,
+            points.clone().map(|(x, point)| (x, point.median)).collect(),
+        )
+    };
+    let today = comparison
+        .contenders
+        .first()
+        .and_then(|current| current.peak_before)
+        .map(|peak| Series {
+            dashed: true,
+            ..Series::new(
+                "Your placement today",
+                Colour::Warn,
+                points.map(|(x, _)| (x, peak)).collect(),
+            )
+        });
+    html! {
+        <LineChart
+            title="How many virtual nodes?"
+            series={std::iter::once(rings).chain(today).collect::<Vec<_>>()}
+            x={Axis::new("Virtual nodes per node", Unit::Count).log()}
+            y={Axis::new("Peak load", Unit::Factor).min(1.0)}
+            height={260.0}
+            export=true
+        />
+    }
 }

@@ -6,14 +6,16 @@ use std::rc::Rc;
 use js_sys::{Reflect, Uint8Array};
 use ringlab_sim::dataset::keyfile::KeyFile;
 use ringlab_sim::dataset::loading::{Loaded, Loader, Loading};
+use ringlab_sim::dataset::reader::{Options, ReadError};
 use ringlab_sim::engine::protocol::KeySource;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{File, ReadableStream, ReadableStreamDefaultReader, Response};
 
 use super::scope;
+use super::service::Service;
 use super::state::{Purpose, WorkerState};
-use crate::views::keys::text as keys_text;
+use crate::wire::keys::{KeysChannel, KeysRequest, Reading};
 use crate::wire::{FromWorker, LoadOutcome, LoadingState, SAMPLE_NAME};
 
 /// The length of a time slice, which bounds how long a poll waits.
@@ -29,6 +31,44 @@ enum LoadError {
     Failed(String),
 }
 
+impl From<ReadError> for LoadError {
+    fn from(error: ReadError) -> Self {
+        Self::Failed(match error {
+            ReadError::Option { option, message } => {
+                // The picker labels `keyColumn` as "Key column".
+                let words = option.chars().flat_map(|letter| {
+                    letter
+                        .is_uppercase()
+                        .then_some(' ')
+                        .into_iter()
+                        .chain(letter.to_lowercase())
+                });
+                format!(
+                    "{message}; set the {} option below",
+                    words.collect::<String>()
+                )
+            }
+            other => other.to_string(),
+        })
+    }
+}
+
+/// Lets the key picker see and correct how the latest file was read.
+#[derive(Default)]
+pub(super) struct KeyFiles;
+
+impl Service for KeyFiles {
+    type Channel = KeysChannel;
+
+    fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, request: KeysRequest, _: Option<File>) {
+        let (file, reading) = worker.last_file.borrow().clone().unzip();
+        match (request, file) {
+            (KeysRequest::Reread(options), Some(file)) => load_file(worker, file, options),
+            _ => Self::reply(&reading),
+        }
+    }
+}
+
 /// A load in progress.
 struct Task {
     worker: Rc<WorkerState>,
@@ -38,11 +78,21 @@ struct Task {
 }
 
 /// Starts loading the user's file.
-pub(super) fn load_file(worker: &Rc<WorkerState>, file: File) {
+pub(super) fn load_file(worker: &Rc<WorkerState>, file: File, options: Options) {
     let mut task = Task::new(worker, file.name());
     spawn_local(async move {
-        let loaded = task.read(&file.stream(), Some(file.size() as u64)).await;
         let label = task.label.clone();
+        let mut keys =
+            KeyFile::with_options(label.clone(), Some(file.size() as u64), options.clone());
+        let loaded = task.read(&file.stream(), &mut keys).await;
+        if task.worker.is_current(task.task_id) {
+            let reading = Reading {
+                label: label.clone(),
+                options,
+                report: keys.report().clone(),
+            };
+            task.worker.last_file.replace(Some((file, reading)));
+        }
         let source = |keys| KeySource::Own { label, keys };
         task.finish(loaded, &Purpose::Replace, source);
     });
@@ -55,6 +105,7 @@ pub(super) fn load_source(worker: &Rc<WorkerState>, source: KeySource, purpose: 
         KeySource::Generated(_) => String::new(),
         KeySource::Own { label, .. } => label.clone(),
     };
+    worker.last_file.take();
     let mut task = Task::new(worker, label);
     spawn_local(async move {
         let loaded = match &source {
@@ -64,7 +115,9 @@ pub(super) fn load_source(worker: &Rc<WorkerState>, source: KeySource, purpose: 
                 Err(error) => Err(LoadError::Failed(error.to_string())),
             },
             // Links do not contain the user's keys, so the dashboard requests the sample instead.
-            KeySource::Own { .. } => Err(LoadError::Failed(keys_text::OWN_MISSING.to_owned())),
+            KeySource::Own { .. } => Err(LoadError::Failed(
+                "links do not contain your keys, so load the file".to_owned(),
+            )),
         };
         task.finish(loaded, &purpose, |_| source);
     });
@@ -82,25 +135,25 @@ impl Task {
     }
 
     async fn fetch(&mut self) -> Result<Loaded, LoadError> {
-        let failed = |_| LoadError::Failed(keys_text::NOT_FETCHED.to_owned());
+        let failed = |_| LoadError::Failed("it could not be downloaded".to_owned());
         let response = JsFuture::from(scope::scope().fetch_with_str(SAMPLE_URL)).await;
         let response: Response = response.and_then(JsCast::dyn_into).map_err(failed)?;
         let body = response.body().filter(|_| response.ok());
         let body = body.ok_or(JsValue::NULL).map_err(failed)?;
-        self.read(&body, None).await
+        self.read(&body, &mut KeyFile::new(self.label.clone(), None))
+            .await
     }
 
     async fn read(
         &mut self,
         stream: &ReadableStream,
-        bytes: Option<u64>,
+        keys: &mut KeyFile,
     ) -> Result<Loaded, LoadError> {
-        let failed = |_| LoadError::Failed(keys_text::NOT_READ.to_owned());
+        let failed = |_| LoadError::Failed("the browser could not read it".to_owned());
         let reader: ReadableStreamDefaultReader = stream
             .get_reader()
             .dyn_into()
             .map_err(|_| failed(JsValue::NULL))?;
-        let mut keys = KeyFile::new(self.label.clone(), bytes);
         let read = async {
             loop {
                 let chunk = JsFuture::from(reader.read()).await.map_err(failed)?;
@@ -108,19 +161,15 @@ impl Task {
                 let Some(bytes) = value.dyn_ref::<Uint8Array>() else {
                     return Ok(());
                 };
-                let pushed = keys.push(&bytes.to_vec());
-                pushed.map_err(|error| LoadError::Failed(error.to_string()))?;
+                keys.feed(&bytes.to_vec())?;
                 self.checkpoint(keys.progress()).await?;
             }
         };
-        let read = read.await;
+        let read: Result<(), LoadError> = read.await;
         // Release the file. This fails only if the stream has already ended.
         drop(reader.cancel());
         read?;
-        let loader = keys
-            .finish()
-            .map_err(|error| LoadError::Failed(error.to_string()))?;
-        self.run(loader).await
+        self.run(keys.complete()?).await
     }
 
     async fn run(&mut self, mut loader: Loader) -> Result<Loaded, LoadError> {

@@ -13,6 +13,7 @@ use web_sys::File;
 use super::link::{self, MissingKeys};
 use super::service::Services;
 use super::{loading, scope};
+use crate::wire::keys::Reading;
 use crate::wire::{FromWorker, LoadOutcome, ToWorker};
 
 /// The wall-clock budget for answering a poll. A longer delay would be visible, so any remaining
@@ -27,6 +28,8 @@ pub(super) struct WorkerState {
     generation: Cell<u32>,
     missing: RefCell<Option<MissingKeys>>,
     loaded: RefCell<Option<(KeySource, Arc<Keyspace>)>>,
+    /// The user's latest key file, kept so that it can be read again with other options.
+    pub(super) last_file: RefCell<Option<(File, Reading)>>,
     // Incremented whenever a load starts or stops. A load whose id is older stops itself.
     task_id: Cell<u64>,
     is_loading: Cell<bool>,

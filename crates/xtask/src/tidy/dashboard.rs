@@ -7,10 +7,13 @@ use super::repository::Repository;
 /// Modules whose types cross the worker boundary.
 const SHARED: &[&str] = &[
     "ringlab::keyspace",
+    "ringlab::placement::import::IMPORT_BYTES_MAX",
+    "ringlab::plan",
     "ringlab::ring",
     "ringlab::store::model",
     "ringlab::time",
     "ringlab_sim::dataset::loading",
+    "ringlab_sim::dataset::reader",
     "ringlab_sim::engine::protocol",
     "ringlab_sim::lab::protocol",
     "ringlab_sim::spec",

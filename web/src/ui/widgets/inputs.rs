@@ -1,6 +1,6 @@
-//! A drop-down and a slider over fixed options.
+//! A drop-down and a slider over fixed options, and a file button.
 
-use web_sys::{HtmlInputElement, HtmlSelectElement};
+use web_sys::{File, HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
 
 use super::SegmentsProps;
@@ -76,6 +76,33 @@ pub fn Slider(props: &SliderProps) -> Html {
                 onchange={props.on_change.reform(move |event| stop(&event))}
             />
             <span class="slider-value" aria-hidden="true">{ text }</span>
+        </label>
+    }
+}
+
+/// Properties of [`FileButton`].
+#[derive(PartialEq, Properties)]
+pub struct FileButtonProps {
+    /// The button's text.
+    pub label: AttrValue,
+    /// Called with the chosen file.
+    pub on_file: Callback<File>,
+}
+
+/// Renders a button that opens the file dialog.
+#[component]
+pub fn FileButton(props: &FileButtonProps) -> Html {
+    let onchange = props.on_file.filter_reform(|event: Event| {
+        let input: HtmlInputElement = event.target_unchecked_into();
+        let file = input.files()?.get(0);
+        // Otherwise, choosing the same file again would fire no event.
+        input.set_value("");
+        file
+    });
+    html! {
+        <label class="button file">
+            { &props.label }
+            <input type="file" class="hidden" onchange={move |event| { onchange.emit(event); }} />
         </label>
     }
 }

@@ -4,9 +4,10 @@ use ringlab_sim::engine::protocol::{DatasetSpec, KeySource, Shape};
 use ringlab_sim::spec::{EXPONENT_MAX, KEYS_MAX};
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlSelectElement, SubmitEvent};
-use yew::{Callback, Event, Html, Properties, component, html, use_effect_with, use_state_eq};
+use yew::{
+    AttrValue, Callback, Event, Html, Properties, component, html, use_effect_with, use_state_eq,
+};
 
-use super::text;
 use crate::hooks::{InvalidFields, use_engine, use_invalid_fields};
 use crate::ui::field::Field;
 use crate::ui::numbers::parse_integer;
@@ -20,10 +21,10 @@ const DEFAULT_DATASET: DatasetSpec = DatasetSpec {
 const ZIPF: Shape = Shape::Zipf { exponent: 1_000 };
 const HOT_KEY: Shape = Shape::HotKey { percent: 20 };
 const SHAPES: [(&str, Shape); 4] = [
-    (text::ZIPF, ZIPF),
-    (text::UNIFORM, Shape::Uniform),
-    (text::SEQUENTIAL, Shape::Sequential),
-    (text::HOT_KEY, HOT_KEY),
+    ("Zipf", ZIPF),
+    ("Uniform", Shape::Uniform),
+    ("Sequential names", Shape::Sequential),
+    ("One hot key", HOT_KEY),
 ];
 
 const PARAMETER: &str = "generator-parameter";
@@ -31,15 +32,17 @@ const KEYS: &str = "generator-keys";
 const SEED: &str = "generator-seed";
 
 /// Properties of [`Generator`].
-#[derive(Clone, Copy, Debug, PartialEq, Properties)]
-pub struct Props {
+#[derive(Clone, Debug, PartialEq, Properties)]
+pub(super) struct Props {
+    /// The prefix of element ids.
+    pub id: AttrValue,
     /// The parameters of the loaded dataset, if it was generated.
     pub current: Option<DatasetSpec>,
 }
 
 /// Renders the distribution selector and its parameters.
 #[component]
-pub fn Generator(props: &Props) -> Html {
+pub(super) fn Generator(props: &Props) -> Html {
     let engine = use_engine();
     let dataset = use_state_eq(|| props.current.unwrap_or(DEFAULT_DATASET));
     let invalid_fields = use_invalid_fields();
@@ -82,34 +85,34 @@ pub fn Generator(props: &Props) -> Html {
     html! {
         <form class="generator form-line" {onsubmit}>
             <label class="field inline">
-                <span class="field-label">{ text::SHAPE }</span>
+                <span class="field-label">{ "Requests" }</span>
                 <select class="input" {onchange}>
                     for (name, shape) in SHAPES {
                         <option selected={std::mem::discriminant(&shape) == kind}>{ name }</option>
                     }
                 </select>
             </label>
-            { parameter(shape, &invalid_fields, &on_commit) }
+            { parameter(&props.id, shape, &invalid_fields, &on_commit) }
             <Field
-                id={KEYS}
+                id={format!("{}-{KEYS}", props.id)}
                 class="inline"
-                label={text::COUNT}
+                label="Keys"
                 value={keys.to_string()}
                 on_commit={on_commit(KEYS, with_keys)}
                 on_edit={clear_error(&invalid_fields, KEYS)}
                 is_number={true}
             />
             <Field
-                id={SEED}
+                id={format!("{}-{SEED}", props.id)}
                 class="inline short"
-                label={text::SEED}
+                label="Seed"
                 value={seed.to_string()}
                 on_commit={on_commit(SEED, with_seed)}
                 on_edit={clear_error(&invalid_fields, SEED)}
                 is_number={true}
             />
             <button class="button primary" type="submit" disabled={!invalid_fields.is_empty()}>
-                { text::GENERATE }
+                { "Generate" }
             </button>
         </form>
     }
@@ -124,23 +127,24 @@ fn clear_error(invalid_fields: &InvalidFields, field: &'static str) -> Callback<
 }
 
 fn parameter(
+    id: &str,
     shape: Shape,
     invalid_fields: &InvalidFields,
     on_commit: &impl Fn(&'static str, Parser) -> Callback<String, Result<(), String>>,
 ) -> Html {
     let (label, value, parse): (_, _, Parser) = match shape {
         Shape::Zipf { exponent } => (
-            text::EXPONENT,
+            "Exponent",
             (f64::from(exponent) / 1_000.0).to_string(),
             with_exponent,
         ),
-        Shape::HotKey { percent } => (text::HOT_PERCENT, percent.to_string(), with_percent),
+        Shape::HotKey { percent } => ("Percent", percent.to_string(), with_percent),
         Shape::Uniform | Shape::Sequential => return Html::default(),
     };
     html! {
         <Field
             key={label}
-            id={PARAMETER}
+            id={format!("{id}-{PARAMETER}")}
             class="inline short"
             {label}
             {value}
@@ -173,13 +177,11 @@ fn with_percent(dataset: DatasetSpec, input: &str) -> Result<DatasetSpec, String
 }
 
 fn with_exponent(dataset: DatasetSpec, input: &str) -> Result<DatasetSpec, String> {
-    let exponent: f64 = input
-        .parse()
-        .map_err(|_| text::NOT_AN_EXPONENT.to_owned())?;
+    let exponent: f64 = input.parse().unwrap_or(f64::NAN);
     // NaN casts to 0, which fails the range check.
     let exponent = (exponent * 1_000.0).round() as u32;
     if !(1..=EXPONENT_MAX).contains(&exponent) {
-        return Err(text::NOT_AN_EXPONENT.to_owned());
+        return Err("Enter a number from 0.001 to 3.".to_owned());
     }
     let shape = Shape::Zipf { exponent };
     Ok(DatasetSpec { shape, ..dataset })

@@ -1,0 +1,99 @@
+// Checks the results against recordings of the real systems, and against an independent ring.
+
+import { readFileSync } from 'node:fs';
+
+import { countKeys, equalNodes, place } from '../support/oracle.mjs';
+import { expect, file, test } from '../support/plan.mjs';
+
+const VECTORS = new URL('../../../crates/ringlab/vectors/systems/', import.meta.url);
+const vector = (name) => readFileSync(new URL(`${name}.txt`, VECTORS), 'utf8');
+
+/** Returns a recording's nodes, and the owner of each key. */
+function recording(name) {
+  const [head, copies, body] = vector(name).split(/^owners(.*)\n/m);
+  const nodes = [...head.matchAll(/^node (\S+) (\d+)/gm)].map(([, node, weight]) => ({ node, weight }));
+  const digits = [...body.replaceAll('\n', '')].filter((_, index) => index % (Number(copies) || 1) === 0);
+  return { nodes, owners: digits.map((digit) => nodes[parseInt(digit, 36)].node) };
+}
+
+const KEYS = vector('keys').trimEnd().split('\n');
+const lines = (nodes, line) => nodes.map(({ node, weight }) => `${line(node, weight)}\n`).join('');
+const nginx = (nodes) => `upstream a {\nhash $uri consistent;\n${lines(nodes, (n, w) => `server ${n} weight=${w};`)}}`;
+const haproxy = (nodes) =>
+  `backend a\n balance hdr(key)\n hash-type consistent\n${lines(nodes, (n, w) => ` server ${n} ${n} weight ${w}`)}`;
+const twemproxy = (nodes) => `a:\n hash: md5\n distribution: ketama\n servers:\n${lines(nodes, (n, w) => ` - ${n}:${w}`)}`;
+
+test('each node holds the keys that the real system gave it', async ({ plan }) => {
+  await plan.open();
+  await plan.use(file('keys.txt', vector('keys')));
+  for (const [name, config] of [
+    ['nginx-weighted', nginx],
+    ['haproxy-weighted', haproxy],
+    ['twemproxy-md5-weighted', twemproxy],
+    ['redis-uneven', () => vector('redis-uneven-nodes')],
+    ['cassandra-simple-weighted', () => vector('cassandra-simple-weighted-ring')],
+  ]) {
+    const { nodes, owners } = recording(name);
+    await plan.text.fill(config(nodes));
+    if (name.startsWith('cassandra')) {
+      await plan.choose('Keyspace strategy', 'Simple');
+      await plan.choose('Replicas in the cluster', '1');
+    }
+    await plan.answered();
+    for (const { node } of nodes) {
+      const keys = plan.table.getByRole('row').filter({ hasText: node }).getByRole('cell').nth(2);
+      await expect(keys, name).toHaveText(owners.filter((owner) => owner === node).length.toLocaleString('en'));
+    }
+  }
+});
+
+for (const [config, ...names] of [
+  [nginx, 'nginx-equal', 'nginx-removed'],
+  [haproxy, 'haproxy-equal', 'haproxy-renumbered'],
+]) {
+  test(`a removal lists the keys that real ${config.name} moved`, async ({ plan }) => {
+    const [before, after] = names.map(recording);
+    const placed = KEYS.map((key, index) => ({ key, from: before.owners[index], to: after.owners[index] }));
+    const moves = placed.filter(({ from, to }) => from !== to).map((move) => JSON.stringify(move));
+    await plan.open();
+    await plan.use(file('keys.txt', vector('keys')));
+    await plan.text.fill(config(before.nodes));
+    await plan.click(`Remove ${before.nodes.find(({ node }) => !after.owners.includes(node)).node}`);
+    await expect(plan.results).toContainText(`moves ${moves.length.toLocaleString('en')} of`);
+    const listed = await plan.download('Keys to migrate (JSON Lines)');
+    expect(listed.trimEnd().split('\n').sort()).toEqual(moves.sort());
+  });
+}
+
+test('the simulated cluster gets the plan, failures and comparison of an independent ring', async ({ plan }) => {
+  test.slow();
+  const after = place(equalNodes(9));
+  const count = (predicate) => Number(countKeys(after, predicate).replaceAll(',', ''));
+  await plan.open({ keys: 'sample' });
+  await plan.addNode();
+  await plan.enter('Bytes per key', '4,000');
+  await plan.enter('MB/s per node', '2');
+  const copies = count((replicas) => replicas.includes('node-9'));
+  expect(await plan.json()).toMatchObject({ copied: { keys: copies }, seconds: (copies * 4_000) / 2e6 });
+  await expect(plan.results).toContainText(/assuming 4.*kB a key/);
+
+  await plan.tab('Failure impact');
+  const [worst] = (await plan.json()).pairs;
+  expect(worst.noWriteQuorum).toBe(count((replicas) => worst.nodes.every((node) => replicas.includes(node))) / 50_000);
+
+  await plan.role('link', 'Compare').click();
+  await expect(plan.role('figure', 'How many virtual nodes?')).toBeVisible({ timeout: 90_000 });
+  const { contenders } = await plan.json();
+  expect(contenders[0].movedShare).toBe(count(([primary]) => primary === 'node-9') / 50_000);
+  expect(contenders.find(({ name }) => name === 'modulo').movedShare).toBeCloseTo(8 / 9, 1);
+});
+
+test('staging the suggested weights gives the promised loads', async ({ plan }) => {
+  await plan.open({ virtualNodes: 16 });
+  await plan.tab('Suggested weights');
+  const loads = ({ nodes }) => nodes.map((node) => node.after.keys);
+  const promised = await plan.json();
+  expect(promised.peakAfter).toBeLessThan(promised.peakBefore);
+  await plan.click('Stage these weights');
+  expect(loads(await plan.json())).toEqual(loads(promised));
+});

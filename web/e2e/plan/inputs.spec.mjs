@@ -1,0 +1,107 @@
+// Topologies, staged changes, exports and accessibility in Plan and Compare.
+
+import { expect, file, test } from '../support/plan.mjs';
+import { expectAccessible } from '../support/test.mjs';
+
+const NGINX = `upstream one { hash $uri consistent; server a:80; server b:80; }
+upstream two { hash $uri consistent; server c:80 weight=10; server d:80 weight=10; server e:80 weight=30; }`;
+
+test.beforeEach(({ plan }) => plan.open());
+
+test('every example is drawn, and takes two suggested nodes', async ({ plan }) => {
+  for (const example of ['nginx', 'HAProxy', 'Envoy', 'twemproxy', 'Redis Cluster', 'Cassandra', 'Node list']) {
+    await test.step(example, async () => {
+      await plan.choose('Example', example);
+      await plan.addNode();
+      await plan.addNode();
+      await plan.answered();
+      await expect(plan.field('Added node')).toHaveCount(2);
+      await expect(plan.results).toContainText(/moves [1-9]\d\d of 1,000 keys/);
+      await expect(plan.role('figure', 'Ownership after')).toBeVisible();
+    });
+  }
+});
+
+test('work survives mistakes, other views and a look at an example', async ({ plan }) => {
+  await plan.text.fill(NGINX);
+  await plan.addNode('z:80 weight=x');
+  await expect(plan.changes.getByRole('alert')).toContainText('"x"');
+  await plan.enter('Added node', 'z:80 weight=2');
+  const original = await plan.json();
+  await plan.text.fill(NGINX.slice(0, -1));
+  await expect(plan.topology.getByRole('alert')).toContainText(/line 2/i);
+  await expect(plan.results.locator('[inert]')).toContainText(original.summary);
+  await plan.text.fill(NGINX);
+  await plan.role('link', 'Compare').click();
+  await expect(plan.text).toHaveValue(NGINX);
+  await plan.choose('Example', 'Envoy');
+  await plan.role('link', 'Plan').click();
+  await plan.click('Restore my topology');
+  expect(await plan.json()).toEqual(original);
+});
+
+test('the nodes of a chosen pool can be simulated, and that can be undone', async ({ plan }) => {
+  await plan.drop(plan.text, NGINX);
+  await plan.choose('Pool', 'two');
+  await plan.answered();
+  await plan.click('Simulate these nodes');
+  await expect.poll(() => plan.column('Weight')).toEqual([1, 1, 3]);
+  expect(await plan.total('Keys')).toBe(1_000);
+  await plan.click('Undo');
+  await expect.poll(() => plan.total('Weight')).toBe(8);
+});
+
+test('a config file may be UTF-16 or long, but not oversized', async ({ plan }) => {
+  const open = (contents) => plan.topology.getByLabel('Open a config').setInputFiles(file('a.conf', contents));
+  await open(Buffer.from(`\ufeff${NGINX}`, 'utf16le'));
+  await expect(plan.text).toHaveValue(NGINX);
+  await open(Buffer.alloc(17 << 20, 'x'));
+  await expect(plan.topology).toContainText('at most 16 MiB');
+  await expect(plan.text).toHaveValue(NGINX);
+  await open('# comment\n'.repeat(30_000) + NGINX.replace('server a:80;', ''));
+  await expect(plan.topology).toContainText('1 node,');
+  await expect(plan.text).toHaveAttribute('placeholder', /30,002 lines/);
+});
+
+test('names stay text in the page and in exports', async ({ plan }) => {
+  await plan.use(file('keys.csv', 'key,requests\n=1+1,90\nplain,1\n'));
+  await plan.text.fill('["<b>old</b>"]');
+  await plan.addNode('@new');
+  await plan.click('Remove <b>old</b>');
+  expect(await plan.download('Keys to migrate (CSV)')).toContain("'=1+1,<b>old</b>,'@new");
+  expect(await plan.download('CSV')).toContain("<b>old</b>,'@new,2,");
+  expect(await plan.download('Report')).not.toContain('<b>');
+  expect(await plan.download(/SVG/, plan.role('figure', 'Transfers, in keys'))).toContain('&lt;b&gt;old');
+  await expect(plan.results.locator('b')).toHaveCount(0);
+});
+
+test('a long comparison can be cancelled and started again', async ({ plan }) => {
+  await plan.text.fill(JSON.stringify(Array.from({ length: 1_000 }, (_, index) => `node-${index}`)));
+  await plan.role('link', 'Compare').click();
+  await expect(plan.results.getByRole('progressbar')).toHaveAttribute('value');
+  await plan.click('Cancel');
+  await plan.click('Run again');
+  await plan.choose('Example', 'nginx');
+  expect((await plan.json()).placement).toContain('nginx');
+});
+
+for (const [width, colorScheme] of [
+  [1440, 'light'],
+  [390, 'dark'],
+]) {
+  test(`every result fits and passes axe at ${width} px, ${colorScheme}`, async ({ page, plan }) => {
+    test.slow();
+    await page.setViewportSize({ width, height: 900 });
+    await page.emulateMedia({ colorScheme });
+    await plan.use(file('keys.csv', 'key,hits,note\na,1,x\nb,9,y\nc,bad,z\n'));
+    await plan.addNode();
+    await plan.click('Remove node-2');
+    for (const name of ['Migration', 'Failure impact', 'Suggested weights', 'Compare']) {
+      await plan.role(name === 'Compare' ? 'link' : 'tab', name).click();
+      await plan.answered();
+      await page.evaluate(() => window.scrollTo(0, 0));
+      await expectAccessible(page);
+      expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(width);
+    }
+  });
+}

@@ -1,0 +1,196 @@
+//! The first rows of the user's file, with controls that correct the reader's guesses.
+
+use ringlab_sim::dataset::reader::{Options, Report, Role, Syntax};
+use yew::prelude::*;
+
+use super::Props;
+use crate::hooks::{use_channel, use_shared};
+use crate::ui::field::Field;
+use crate::ui::numbers::parse_integer;
+use crate::ui::widgets::{Select, Table};
+use crate::wire::LoadOutcome;
+use crate::wire::keys::{KeysChannel, KeysRequest, Reading};
+
+/// Picks out one of the options.
+type Slot<T> = fn(&mut Options) -> &mut T;
+
+#[component]
+pub(super) fn Preview(Props { id }: &Props) -> Html {
+    let (shared, reading) = (use_shared(), use_state_eq(|| None));
+    let setter = reading.setter();
+    let sender = use_channel::<KeysChannel>(move |reading| setter.set(reading));
+    use_effect_with((shared.load_count, sender.clone()), |(_, sender)| {
+        sender.send(&KeysRequest::Describe)
+    });
+    let Some(Reading {
+        label,
+        options,
+        report,
+    }) = &*reading
+    else {
+        return Html::default();
+    };
+    let form = Form {
+        options,
+        report,
+        reread: Callback::from(move |options| sender.send(&KeysRequest::Reread(options))),
+    };
+    let has_failed = matches!(shared.report.as_deref(), Some(LoadOutcome::Failed { .. }));
+    html! {
+        <div class="stack preview">
+            if !report.columns.is_empty() {
+                { first_rows(label, report) }
+                { form.column("Key column", Role::Key, |options| &mut options.key_column) }
+                { form.column("Requests column", Role::Requests, |options| &mut options.requests_column) }
+                { form.column("Bytes column", Role::Bytes, |options| &mut options.bytes_column) }
+            }
+            for note in &report.notes { <p class="muted small">{ note }</p> }
+            <details open={has_failed || *options != Options::default()}>
+                <summary>{ "Format options" }</summary>
+                { form.format(id) }
+            </details>
+        </div>
+    }
+}
+
+fn first_rows(label: &str, report: &Report) -> Html {
+    let class = |column: usize| {
+        report
+            .columns
+            .get(column)
+            .and_then(|column| column.role)
+            .map(|_| "used")
+    };
+    html! {
+        <Table label={format!("First rows of {label}")}>
+            <thead><tr>for (index, column) in report.columns.iter().enumerate() { <th class={class(index)}>{ &column.name }</th> }</tr></thead>
+            <tbody>
+                for row in &report.preview {
+                    <tr>for (index, cell) in row.iter().enumerate() { <td class={class(index)}>{ cell }</td> }</tr>
+                }
+            </tbody>
+        </Table>
+    }
+}
+
+/// Controls that each read the file again with one option changed.
+struct Form<'a> {
+    options: &'a Options,
+    report: &'a Report,
+    reread: Callback<Options>,
+}
+
+impl Form<'_> {
+    fn column(&self, label: &'static str, role: Role, slot: Slot<Option<String>>) -> Html {
+        let columns = &self.report.columns;
+        let found = columns
+            .iter()
+            .find(|column| column.role == Some(role))
+            .map_or("none", |column| &column.name);
+        let mut choices: Vec<_> = columns
+            .iter()
+            .zip(1..)
+            .map(|(column, number)| (format!("{number}"), column.name.as_str()))
+            .collect();
+        if role != Role::Key {
+            choices.push(("none".to_owned(), "None"));
+        }
+        self.detected(label, slot, Some(found), choices)
+    }
+
+    fn format(&self, id: &str) -> Html {
+        let (set_encoding, set_skip) = (
+            self.setter(|options| &mut options.encoding),
+            self.setter(|options| &mut options.skip_lines),
+        );
+        let given = |text: String| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
+        let on_encoding = Callback::from(move |text| {
+            set_encoding.emit(given(text));
+            Ok(())
+        });
+        let on_skip = Callback::from(move |text| {
+            set_skip.emit(
+                given(text)
+                    .map(|text| parse_integer(&text, 0, 1_000_000))
+                    .transpose()?,
+            );
+            Ok(())
+        });
+        let formats = Syntax::ALL.iter().map(|&syntax| (syntax, syntax.name()));
+        let header = if self.report.header_line.is_some() {
+            "yes"
+        } else {
+            "no"
+        };
+        html! {
+            <div class="stack">
+                { self.detected("Format", |options| &mut options.format, self.report.format.map(Syntax::name), formats) }
+                { self.detected("Header", |options| &mut options.header, Some(header), [(true, "Yes"), (false, "No")]) }
+                { self.detected("Decimal mark", |options| &mut options.decimal, None, [('.', "Point: 1,234.5"), (',', "Comma: 1.234,5")]) }
+                { self.select("Keep totals", |options| &mut options.keep_totals, [(false, "No"), (true, "Yes, as keys")]) }
+                <Field id={format!("{id}-encoding")} class="inline" label="Encoding" on_commit={on_encoding}
+                    value={self.options.encoding.as_ref().unwrap_or(&self.report.encoding).clone()} />
+                <Field id={format!("{id}-skip")} class="inline" label="Skip lines" is_number=true on_commit={on_skip}
+                    value={self.options.skip_lines.map(|lines| lines.to_string()).unwrap_or_default()} />
+            </div>
+        }
+    }
+
+    /// Renders an option whose first choice leaves it to the reader, which `found` something.
+    fn detected<'a, T: Clone + PartialEq + 'static>(
+        &self,
+        label: &'static str,
+        slot: Slot<Option<T>>,
+        found: Option<&str>,
+        choices: impl IntoIterator<Item = (T, &'a str)>,
+    ) -> Html {
+        let found = found.filter(|_| slot(&mut self.options.clone()).is_none());
+        let automatic = found.map_or_else(|| "Auto".to_owned(), |found| format!("Auto: {found}"));
+        let choices = choices.into_iter().map(|(value, name)| (Some(value), name));
+        self.select(
+            label,
+            slot,
+            std::iter::once((None, automatic.as_str())).chain(choices),
+        )
+    }
+
+    fn select<'a, T: Clone + PartialEq + 'static>(
+        &self,
+        label: &'static str,
+        slot: Slot<T>,
+        choices: impl IntoIterator<Item = (T, &'a str)>,
+    ) -> Html {
+        let (values, names): (Vec<T>, Vec<&str>) = choices.into_iter().unzip();
+        let chosen = slot(&mut self.options.clone()).clone();
+        let value = values
+            .iter()
+            .position(|value| *value == chosen)
+            .unwrap_or(0);
+        let options: Vec<_> = names
+            .into_iter()
+            .map(|name| AttrValue::from(name.to_owned()))
+            .enumerate()
+            .collect();
+        let on_change = self
+            .setter(slot)
+            .reform(move |index: usize| values[index].clone());
+        html! { <label class="option">{ label }<Select<usize> {label} {options} {value} {on_change} /></label> }
+    }
+
+    fn setter<T: 'static>(&self, slot: Slot<T>) -> Callback<T> {
+        let (options, format) = (self.options.clone(), self.options.format);
+        self.reread.reform(move |value| {
+            let mut options = options.clone();
+            *slot(&mut options) = value;
+            if options.format != format {
+                // Another format has other columns.
+                (
+                    options.key_column,
+                    options.requests_column,
+                    options.bytes_column,
+                ) = (None, None, None);
+            }
+            options
+        })
+    }
+}

@@ -1,0 +1,84 @@
+//! Says which keys are in use, and how the latest load went.
+
+use ringlab_sim::dataset::loading::{ImportReport, Stage};
+use ringlab_sim::engine::protocol::KeySource;
+use yew::prelude::*;
+
+use crate::engine::EngineHandle;
+use crate::hooks::Shared;
+use crate::ui::numbers::ratio;
+use crate::ui::text::plural;
+use crate::ui::widgets::{Notice, Progress, Tone};
+use crate::wire::{LoadOutcome, LoadingState};
+
+/// Describes the keys in use.
+pub(crate) fn current(shared: &Shared) -> String {
+    let (Some(spec), Some(keys)) = (&shared.spec, shared.key_count) else {
+        return String::new();
+    };
+    let source = match &spec.keys {
+        KeySource::Sample => "the sample of npm package names",
+        KeySource::Generated(_) => "the generator",
+        KeySource::Own { label, .. } => label,
+    };
+    format!("Using {} from {source}.", plural(keys, "key", "keys"))
+}
+
+pub(super) fn view(shared: &Shared, engine: &EngineHandle) -> Html {
+    let outcome = match (&shared.loading, shared.report.as_deref()) {
+        (Some(state), _) => progress(state, engine.clone()),
+        (_, Some(LoadOutcome::Loaded(report))) if is_in_use(report, shared) => rows(report),
+        (_, Some(LoadOutcome::Failed { label, reason })) => {
+            let label = if label.is_empty() {
+                "The key set"
+            } else {
+                label
+            };
+            html! { <Notice tone={Tone::Bad}>{ format!("{label} was not loaded: {reason}.") }</Notice> }
+        }
+        (_, Some(LoadOutcome::Cancelled)) => {
+            html! { <Notice>{ "Cancelled. The keys are unchanged." }</Notice> }
+        }
+        _ => Html::default(),
+    };
+    html! { <><p role="status">{ current(shared) }</p>{ outcome }</> }
+}
+
+/// Undo can bring back keys other than those loaded last.
+fn is_in_use(report: &ImportReport, shared: &Shared) -> bool {
+    let source = KeySource::Own {
+        label: report.label.clone(),
+        keys: report.total.keys,
+    };
+    shared.spec.as_ref().is_some_and(|spec| spec.keys == source)
+}
+
+fn progress(LoadingState { loading, .. }: &LoadingState, engine: EngineHandle) -> Html {
+    let label = match loading.stage {
+        Stage::Reading => "Reading",
+        Stage::Making => "Generating",
+        Stage::Sorting => "Sorting",
+    };
+    html! { <Progress {label} fraction={loading.total.map(|total| ratio(loading.done, total))} on_cancel={move |()| engine.cancel_loading()} /> }
+}
+
+fn rows(report: &ImportReport) -> Html {
+    let unlisted = report.bad_rows - report.first_bad.len() as u64;
+    html! {
+        <>
+            <p class="muted">
+                { format!("{}, {}.", plural(report.rows, "row", "rows"), plural(report.total.requests, "request", "requests")) }
+                if report.duplicates > 0 { { format!(" Merged {}.", plural(report.duplicates, "duplicate", "duplicates")) } }
+            </p>
+            if report.bad_rows > 0 {
+                <details class="bad-rows">
+                    <summary>{ format!("{} left out", plural(report.bad_rows, "bad row", "bad rows")) }</summary>
+                    <ol tabindex="0" aria-label="Bad rows">
+                        for row in &report.first_bad { <li>{ row.to_string() }</li> }
+                        if unlisted > 0 { <li>{ format!("and {}", plural(unlisted, "other", "others")) }</li> }
+                    </ol>
+                </details>
+            }
+        </>
+    }
+}

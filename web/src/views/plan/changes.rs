@@ -1,0 +1,189 @@
+//! The card where the user stages additions, removals and new weights.
+
+use std::rc::Rc;
+
+use yew::prelude::*;
+
+use super::IdProps;
+use super::draft::{DraftAction, DraftHandle, on, target, use_draft};
+use super::planner::{Status, use_planner};
+use crate::ui::field::{Field, event_value};
+use crate::ui::numbers::count;
+use crate::ui::text::reason;
+use crate::ui::widgets::{Card, Notice, Table, Tone};
+use crate::wire::plan::{NodeRow, Outline, Problem, Staged};
+
+/// The most nodes that are listed at once.
+const ROWS_MAX: usize = 50;
+/// The most nodes that need no search field.
+const UNFILTERED_MAX: usize = 12;
+
+#[component]
+pub(super) fn ChangesCard(IdProps { id }: &IdProps) -> Html {
+    let (draft, results, typed) = (
+        use_draft(),
+        use_planner().results,
+        use_state_eq(String::new),
+    );
+    let changes = &draft.inputs.changes;
+    let node = if typed.trim().is_empty() {
+        &results.outline.next_node
+    } else {
+        typed.trim()
+    }
+    .to_owned();
+    let setter = typed.setter();
+    let onsubmit = on(&draft, move |event: SubmitEvent| {
+        event.prevent_default();
+        setter.set(String::new());
+        DraftAction::Stage(vec![Staged::Add(node.clone())])
+    });
+    let clear = html! {
+        if !changes.is_empty() {
+            <button class="link" onclick={on(&draft, |_| DraftAction::ClearChanges)}>{ "Clear all" }</button>
+        }
+    };
+    html! {
+        <Card title="Changes" actions={clear}>
+            <form class="plan-add" {onsubmit}>
+                <input class="input" aria-label="Node to add" spellcheck="false" placeholder={results.outline.next_node.clone()}
+                    value={(*typed).clone()} oninput={store(&typed)} />
+                <button class="button primary">{ "Add node" }</button>
+            </form>
+            if !changes.is_empty() {
+                <ul class="plan-staged" aria-label="Staged changes">
+                    { for (0..changes.len()).map(|index| staged(id, &draft, index)) }
+                </ul>
+            }
+            if let Status::Failed(Problem::Change(message)) = &results.status {
+                <Notice tone={Tone::Bad}>{ reason(message) }</Notice>
+            }
+            <Nodes {id} outline={results.outline.clone()} />
+        </Card>
+    }
+}
+
+fn store(state: &UseStateHandle<String>) -> Callback<InputEvent> {
+    let state = state.setter();
+    Callback::from(move |event: InputEvent| state.set(event_value(&event).unwrap_or_default()))
+}
+
+fn staged(id: &str, draft: &DraftHandle, index: usize) -> Html {
+    let amend = on(draft, move |change| DraftAction::Amend(index, change));
+    let undo = amend.reform(|_| None);
+    let change = &draft.inputs.changes[index];
+    let (verb, tone, text) = match change {
+        Staged::Add(text) => ("Add", Tone::Good, text.clone()),
+        Staged::Remove(name) => ("Remove", Tone::Bad, name.clone()),
+        Staged::Reweight(name, weight) => ("Weight", Tone::Warn, format!("{name} to {weight}")),
+    };
+    let on_commit = Callback::from(move |text| {
+        amend.emit(Some(Staged::Add(text)));
+        Ok(())
+    });
+    html! {
+        <li>
+            <span class={classes!("badge", tone.class())}>{ verb }</span>
+            if let Staged::Add(_) = change {
+                <Field id={format!("{id}-added-{index}")} label="Added node" hide_label=true value={text.clone()} {on_commit} />
+            } else {
+                <span>{ &text }</span>
+            }
+            <button class="button quiet small" aria-label={format!("Undo: {verb} {text}")} onclick={undo}>{ "Undo" }</button>
+        </li>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct NodesProps {
+    id: AttrValue,
+    outline: Rc<Outline>,
+}
+
+#[component]
+fn Nodes(NodesProps { id, outline }: &NodesProps) -> Html {
+    let (draft, filter) = (use_draft(), use_state_eq(String::new));
+    let has_filter = outline.nodes.len() > UNFILTERED_MAX;
+    let wanted = filter.trim().to_lowercase();
+    let matches: Vec<_> = outline
+        .nodes
+        .iter()
+        .filter(|node| !has_filter || node.name.to_lowercase().contains(&wanted))
+        .collect();
+    let rows = matches
+        .iter()
+        .take(ROWS_MAX)
+        .enumerate()
+        .map(|(row, node)| {
+            node_row(
+                format!("{id}-weight-{row}"),
+                &draft,
+                node,
+                outline.has_weights,
+            )
+        });
+    html! {
+        <div class="stack plan-nodes">
+            if has_filter {
+                <input class="input" type="search" aria-label="Find a node" placeholder="Find a node" value={(*filter).clone()} oninput={store(&filter)} />
+            }
+            <Table label="Current nodes">
+                <thead>
+                    <tr>
+                        <th>{ "Node" }</th>
+                        if outline.has_weights { <th>{ "Weight" }</th> }
+                        <th><span class="hidden">{ "Action" }</span></th>
+                    </tr>
+                </thead>
+                <tbody>{ for rows }</tbody>
+            </Table>
+            if matches.len() > ROWS_MAX {
+                <p class="muted small">{ format!("The first {ROWS_MAX} of {}. Search for the others.", count(matches.len() as u64)) }</p>
+            }
+        </div>
+    }
+}
+
+fn node_row(id: String, draft: &DraftHandle, node: &NodeRow, has_weights: bool) -> Html {
+    let change = draft
+        .inputs
+        .changes
+        .iter()
+        .find(|change| target(change) == Some(&node.name));
+    let is_removed = matches!(change, Some(Staged::Remove(_)));
+    let weight = if let Some(Staged::Reweight(_, weight)) = change {
+        *weight
+    } else {
+        node.weight
+    };
+    let stage = on(draft, |change| DraftAction::Stage(vec![change]));
+    let (name, removal) = (node.name.clone(), Staged::Remove(node.name.clone()));
+    let onclick = stage.reform(move |_| removal.clone());
+    let on_commit = Callback::from(move |text: String| {
+        let weight = text
+            .trim()
+            .parse()
+            .ok()
+            .filter(|weight| (0.0..f64::INFINITY).contains(weight));
+        stage.emit(Staged::Reweight(
+            name.clone(),
+            weight.ok_or("Enter a number such as 2.")?,
+        ));
+        Ok(())
+    });
+    html! {
+        <tr key={node.name.clone()} class={is_removed.then_some("removed")}>
+            <th scope="row">{ &node.name }{ " " }<span class="muted small">{ &node.remark }</span></th>
+            if has_weights {
+                <td>
+                    <Field {id} label={format!("Weight of {}", node.name)} hide_label=true is_disabled={is_removed} value={weight.to_string()} {on_commit} />
+                </td>
+            }
+            <td class="number">
+                <button class="button quiet small" aria-label={format!("Remove {}", node.name)} aria-disabled={is_removed.to_string()} {onclick}>
+                    { "Remove" }
+                </button>
+            </td>
+        </tr>
+    }
+}

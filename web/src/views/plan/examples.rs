@@ -1,0 +1,20 @@
+//! A small made-up topology for each system.
+
+/// Each example's label and text.
+pub(super) const EXAMPLES: [(&str, &str); 8] = [
+    ("Simulated cluster", ""),
+    ("nginx", include_str!("examples/nginx.conf")),
+    ("HAProxy", include_str!("examples/haproxy.cfg")),
+    ("Envoy", include_str!("examples/envoy.yaml")),
+    ("twemproxy", include_str!("examples/twemproxy.yml")),
+    ("Redis Cluster", include_str!("examples/redis.txt")),
+    ("Cassandra", include_str!("examples/cassandra.txt")),
+    ("Node list", include_str!("examples/nodes.csv")),
+];
+
+/// Returns the index of the example with this text.
+pub(super) fn find(text: &str) -> Option<usize> {
+    EXAMPLES
+        .iter()
+        .position(|(_, example)| example.trim() == text.trim())
+}

@@ -1,0 +1,172 @@
+//! The figures and charts of a migration plan.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use ringlab::plan::format::{bytes, count, duration, factor, percent, plural};
+use ringlab::plan::{Measure, NodeLoad, Plan};
+use yew::prelude::*;
+
+use crate::charts::{
+    Bar, BarChart, Colour, Owner, RingChart, Shape, Span, Transfer, TransferMatrix, Unit,
+    changed_spans,
+};
+use crate::ui::widgets::{Notice, Stat, Tone};
+use crate::wire::plan::Layouts;
+
+pub(super) fn view(plan: &Plan, layouts: Option<&Layouts>, assumed_bytes: Option<u64>) -> Html {
+    html! {
+        <>
+            if plan.has_change {
+                { costs(plan, assumed_bytes) }
+            } else {
+                <Notice>{ "This is the cluster today. Add or remove a node, or change a weight, to get a migration plan." }</Notice>
+            }
+            <div class="plan-charts">
+                { layouts.map(|layouts| hash_space(plan, layouts)) }
+                { loads(&plan.nodes, plan.by, plan.has_change, |node| node.weight_after) }
+                if !plan.transfers.is_empty() { { transfers(plan) } }
+            </div>
+        </>
+    }
+}
+
+fn costs(plan: &Plan, assumed_bytes: Option<u64>) -> Html {
+    let size = assumed_bytes.map_or_else(
+        || "from your sizes".to_owned(),
+        |size| format!("assuming {} a key", bytes(size)),
+    );
+    let tone = if plan.copied.keys * 10 > plan.minimum_copies * 15 {
+        Tone::Warn
+    } else {
+        Tone::Neutral
+    };
+    html! {
+        <dl class="stats">
+            <Stat label="Copies to make" value={count(plan.copied.keys)} note={format!("minimum {}", count(plan.minimum_copies))} {tone} />
+            <Stat label="Data to copy" value={bytes(plan.copied.bytes)} note={size} />
+            if let (Some(seconds), Some(extra)) = (plan.seconds, plan.peak_extra_bytes) {
+                <Stat label="Duration" value={duration(seconds)} note={format!("at {}/s per node", bytes(plan.bandwidth as u64))} />
+                <Stat label="Extra disk" value={bytes(extra)} note="most on one node" />
+            }
+            { peak(plan.peak_before, plan.peak_after, plan.by) }
+        </dl>
+    }
+}
+
+pub(super) fn peak(before: f64, after: f64, by: Measure) -> Html {
+    html! { <Stat label="Peak load" value={format!("{} → {}", factor(before), factor(after))} note={format!("a fair share of the {by}")} /> }
+}
+
+fn hash_space(plan: &Plan, layouts: &Layouts) -> Html {
+    let owners: Vec<_> = plan
+        .nodes
+        .iter()
+        .enumerate()
+        .map(|(index, node)| Owner {
+            name: node.name.clone(),
+            colour: Colour::Series(index),
+        })
+        .collect();
+    let chart = |title: &'static str, ranges: &[Span], changed: Vec<Span>, centre: [String; 2]| {
+        html! {
+            <div class={layouts.ends.is_some().then_some("wide")}>
+                <RingChart
+                    {title}
+                    owners={owners.clone()}
+                    ranges={Rc::new(ranges.to_vec())}
+                    changed={Rc::new(changed)}
+                    shape={if layouts.ends.is_some() { Shape::Strip } else { Shape::Ring }}
+                    ends={layouts.ends.clone().unwrap_or_default()}
+                    centre={centre.to_vec()}
+                    height={320.0}
+                    export=true
+                />
+            </div>
+        }
+    };
+    let size = |weight: fn(&NodeLoad) -> f64| {
+        plural(
+            plan.nodes.iter().filter(|node| weight(node) > 0.0).count() as u64,
+            "node",
+        )
+    };
+    let today = [
+        size(|node| node.weight_before),
+        plural(layouts.before.len() as u64, "range"),
+    ];
+    if !plan.has_change {
+        return chart("Ownership", &layouts.before, Vec::new(), today);
+    }
+    let (mut changed, mut centre) = (Vec::new(), [size(|node| node.weight_after), String::new()]);
+    if layouts.is_comparable {
+        changed = changed_spans(&layouts.before, &layouts.after);
+        centre[1] = format!(
+            "{} changes owner",
+            percent(changed.iter().fold(0.0, |sum, span| sum + span.width()))
+        );
+    }
+    html! {
+        <>
+            { chart("Ownership before", &layouts.before, Vec::new(), today) }
+            { chart("Ownership after", &layouts.after, changed, centre) }
+        </>
+    }
+}
+
+fn unit(by: Measure) -> Unit {
+    if by == Measure::Bytes {
+        Unit::Bytes
+    } else {
+        Unit::Count
+    }
+}
+
+/// Draws each node's load. Its fair share is in proportion to `capacity`, unless all are 0.
+pub(super) fn loads(
+    nodes: &[NodeLoad],
+    by: Measure,
+    has_change: bool,
+    capacity: fn(&NodeLoad) -> f64,
+) -> Html {
+    let total: f64 = nodes.iter().map(|node| by.of(node.after) as f64).sum();
+    let capacities: f64 = nodes.iter().map(capacity).sum();
+    let used = nodes
+        .iter()
+        .enumerate()
+        .filter(|(_, node)| node.weight_before + node.weight_after > 0.0);
+    let bars = used.map(|(index, node)| Bar {
+        before: has_change.then_some(by.of(node.before) as f64),
+        fair: (capacity(node) > 0.0).then(|| total * capacity(node) / capacities),
+        ..Bar::new(
+            node.name.clone(),
+            Colour::Series(index),
+            by.of(node.after) as f64,
+        )
+    });
+    html! { <BarChart title={format!("Load per node, in {by}")} bars={bars.collect::<Vec<_>>()} unit={unit(by)} export=true /> }
+}
+
+fn transfers(plan: &Plan) -> Html {
+    let names: Vec<_> = plan.nodes.iter().map(|node| node.name.clone()).collect();
+    let indices: BTreeMap<_, _> = names.iter().zip(0..).collect();
+    let transfers: Vec<_> = plan
+        .transfers
+        .iter()
+        .map(|transfer| Transfer {
+            from: indices[&transfer.from],
+            to: indices[&transfer.to],
+            value: plan.by.of(transfer.load) as f64,
+        })
+        .collect();
+    let targets = plan
+        .nodes
+        .iter()
+        .filter(|node| node.received.keys > 0)
+        .count();
+    html! {
+        <div class={(targets > 8).then_some("wide")}>
+            <TransferMatrix title={format!("Transfers, in {}", plan.by)} {names} {transfers} unit={unit(plan.by)} export=true />
+        </div>
+    }
+}

@@ -1,0 +1,30 @@
+//! The key picker's messages about the user's latest file.
+
+use ringlab_sim::dataset::reader::{Options, Report};
+use serde::{Deserialize, Serialize};
+
+use super::Channel;
+
+pub(crate) struct KeysChannel;
+
+impl Channel for KeysChannel {
+    const NAME: &str = "keys";
+    type Request = KeysRequest;
+    type Reply = Option<Reading>;
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) enum KeysRequest {
+    /// Asks how the file was read.
+    Describe,
+    /// Loads the file again.
+    Reread(Options),
+}
+
+/// How a file was read, whether or not it loaded.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Reading {
+    pub label: String,
+    pub options: Options,
+    pub report: Report,
+}

@@ -1,0 +1,197 @@
+//! The messages of the Plan and Compare views. Every request is complete in itself.
+
+use std::collections::BTreeMap;
+
+use ringlab::plan::{Balance, Comparison, Failures, Measure, Plan};
+use ringlab_sim::engine::protocol::ClusterSpec;
+use serde::{Deserialize, Serialize};
+
+use super::Channel;
+use crate::charts::Span;
+
+pub(crate) struct PlanChannel;
+
+impl Channel for PlanChannel {
+    const NAME: &str = "plan";
+    type Request = Request;
+    /// The id of the request, and news of it.
+    type Reply = (u32, Reply);
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Request {
+    /// Starts a task, and cancels the previous one.
+    Run {
+        id: u32,
+        inputs: Box<Inputs>,
+        task: Task,
+    },
+    Cancel,
+}
+
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub(crate) enum Task {
+    Answer(Question),
+    /// Lists the keys to migrate.
+    ListMoves(ListFormat),
+    /// Converts the topology's nodes to a cluster to simulate.
+    Simulate,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Question {
+    #[default]
+    Migration,
+    Failures,
+    Balance,
+    Comparison,
+}
+
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub(crate) enum ListFormat {
+    Csv,
+    JsonLines,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Inputs {
+    pub config: Config,
+    pub changes: Vec<Staged>,
+    pub assumptions: Assumptions,
+}
+
+/// A topology's text, and what the text may leave open.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Config {
+    pub text: String,
+    pub system: Option<String>,
+    pub pool: Option<String>,
+    /// Cassandra's replication factor by datacenter.
+    pub factors: BTreeMap<String, usize>,
+    /// Whether Cassandra uses SimpleStrategy, whose one factor is under [`WHOLE_CLUSTER`].
+    pub is_simple: bool,
+}
+
+pub(crate) const WHOLE_CLUSTER: &str = "the cluster";
+
+impl Config {
+    pub(crate) fn is_simulated(&self) -> bool {
+        self.text.trim().is_empty()
+    }
+
+    pub(crate) fn factor(&self, datacenter: &str) -> usize {
+        self.factors.get(datacenter).copied().unwrap_or(3)
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) enum Staged {
+    /// A node in the system's own syntax.
+    Add(String),
+    Remove(String),
+    Reweight(String, f64),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Assumptions {
+    pub by: Measure,
+    pub megabytes_per_second: u64,
+    /// The size of every key, if the key set has no sizes.
+    pub key_bytes: u64,
+    pub budget_percent: u64,
+    pub weights_are_capacity: bool,
+}
+
+impl Default for Assumptions {
+    fn default() -> Self {
+        Self {
+            by: Measure::Keys,
+            megabytes_per_second: 100,
+            key_bytes: 1_000,
+            budget_percent: 10,
+            weights_are_capacity: true,
+        }
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Reply {
+    Choices(Choices),
+    Outline(Outline),
+    Progress(f64),
+    Answer(Question, Box<Answer>),
+    Moves(ListFormat, Vec<u8>),
+    Cluster(ClusterSpec),
+    Failed(Problem),
+}
+
+/// What the user can choose from, even if the text does not parse.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Choices {
+    /// Empty if the system was detected.
+    pub systems: Vec<String>,
+    pub pools: Vec<String>,
+    pub pool: Option<String>,
+    /// The datacenters, if the system needs replication factors.
+    pub datacenters: Option<Vec<String>>,
+}
+
+/// A topology before the change.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Outline {
+    pub description: String,
+    pub nodes: Vec<NodeRow>,
+    pub has_weights: bool,
+    /// A plausible node to add.
+    pub next_node: String,
+}
+
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct NodeRow {
+    pub name: String,
+    pub weight: f64,
+    /// Its role, state and zone.
+    pub remark: String,
+}
+
+/// An error message, by the input that caused it.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) enum Problem {
+    Topology(String),
+    Change(String),
+    Other(String),
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Answer {
+    pub finding: Finding,
+    /// The size given to every key, if the key set has none.
+    pub assumed_bytes: Option<u64>,
+}
+
+/// Answers are large and immutable, so they compare by identity.
+impl PartialEq for Answer {
+    fn eq(&self, other: &Self) -> bool {
+        std::ptr::eq(self, other)
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Finding {
+    Migration(Plan, Option<Layouts>),
+    Failures(Failures),
+    Balance(Balance),
+    Comparison(Comparison),
+}
+
+/// The system's own hash space. Owners are indices into the plan's nodes.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Layouts {
+    /// The labels at the ends of a table of slots or buckets. `None` for a ring.
+    pub ends: Option<(String, String)>,
+    pub before: Vec<Span>,
+    /// Empty if nothing is staged.
+    pub after: Vec<Span>,
+    /// Whether a key has the same position in both.
+    pub is_comparable: bool,
+}

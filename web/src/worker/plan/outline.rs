@@ -1,0 +1,165 @@
+//! Describes a topology for the page: its nodes, its hash space and a node to add.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use ringlab::placement::topology::{Layout, LayoutKind, Node, Role, Topology};
+use ringlab::plan::NodeLoad;
+use ringlab::ring::hash::Token;
+
+use super::topology::median_weight;
+use crate::charts::{Span, position};
+use crate::wire::plan::{Layouts, NodeRow, Outline, Staged};
+
+pub(super) fn describe(topology: &Topology, changes: &[Staged]) -> Outline {
+    let added = changes.iter().filter_map(|change| match change {
+        Staged::Add(text) => topology.new_node(text).ok(),
+        _ => None,
+    });
+    let all: Vec<_> = topology.nodes().iter().cloned().chain(added).collect();
+    Outline {
+        description: topology.description(),
+        nodes: topology.nodes().iter().map(row).collect(),
+        has_weights: topology.weights().is_some(),
+        next_node: next_node(topology, &all).unwrap_or_default(),
+    }
+}
+
+fn row(node: &Node) -> NodeRow {
+    let role = match node.role {
+        Role::Backup => Some("backup"),
+        Role::Replica { .. } => Some("replica"),
+        _ => None,
+    };
+    let remarks = [
+        role,
+        node.is_down.then_some("down"),
+        node.datacenter.as_deref(),
+        node.zone.as_deref(),
+    ];
+    NodeRow {
+        name: node.name.clone(),
+        weight: node.weight,
+        remark: remarks.into_iter().flatten().collect::<Vec<_>>().join(", "),
+    }
+}
+
+/// Continues the numbering of `nodes` with a node of typical weight, in the smallest zone.
+fn next_node(topology: &Topology, nodes: &[Node]) -> Option<String> {
+    let last = nodes.iter().rfind(|node| node.is_serving())?;
+    let unused = |start: &str| {
+        let is_free = |name: &String| {
+            nodes
+                .iter()
+                .all(|node| node.name != *name && node.address.as_ref() != Some(name))
+        };
+        std::iter::successors(Some(increment(start)), |name| Some(increment(name))).find(is_free)
+    };
+    let mut words = vec![unused(&last.name)?];
+    words.extend(
+        last.address
+            .as_deref()
+            .filter(|address| *address != last.name)
+            .and_then(unused),
+    );
+    let weight = median_weight(topology);
+    if topology.weights().is_some() && weight != 1.0 {
+        words.push(format!("weight={weight}"));
+    }
+    let mut sizes = BTreeMap::<_, usize>::new();
+    for node in nodes {
+        *sizes.entry((&node.datacenter, &node.zone)).or_default() += 1;
+    }
+    let ((datacenter, zone), _) = sizes.into_iter().min_by_key(|&(_, size)| size)?;
+    words.extend(datacenter.iter().map(|name| format!("dc={name}")));
+    words.extend(zone.iter().map(|name| format!("zone={name}")));
+    if !last.tokens.is_empty() {
+        words.push(format!(
+            "tokens={}",
+            split_widest(nodes, last.tokens.len()).join(",")
+        ));
+    }
+    Some(words.join(" "))
+}
+
+/// Returns the midpoints of the `count` widest token ranges.
+fn split_widest(nodes: &[Node], count: usize) -> Vec<String> {
+    let mut tokens: Vec<i128> = nodes
+        .iter()
+        .flat_map(|node| &node.tokens)
+        .copied()
+        .collect();
+    tokens.sort_unstable();
+    let mut ranges: Vec<_> = tokens.windows(2).collect();
+    ranges.sort_by_key(|range| Reverse(range[0].abs_diff(range[1])));
+    ranges
+        .iter()
+        .take(count)
+        .map(|range| range[0].midpoint(range[1]).to_string())
+        .collect()
+}
+
+/// Adds one to the last number before the port, or appends a number.
+fn increment(name: &str) -> String {
+    let (host, port) = name.split_at(name.rfind(':').unwrap_or(name.len()));
+    let numbered = host.trim_end_matches(|character: char| !character.is_ascii_digit());
+    let stem = numbered.trim_end_matches(|character: char| character.is_ascii_digit());
+    let (digits, rest) = (&numbered[stem.len()..], &name[numbered.len()..]);
+    match digits.parse::<u32>() {
+        Ok(number) => format!("{stem}{:01$}{rest}", u64::from(number) + 1, digits.len()),
+        Err(_) => format!("{host}-2{port}"),
+    }
+}
+
+/// Returns `None` if the algorithm has no hash space to draw.
+pub(super) fn layouts(
+    before: &Topology,
+    after: Option<&Topology>,
+    nodes: &[NodeLoad],
+) -> Option<Layouts> {
+    let indices: BTreeMap<_, _> = nodes.iter().map(|node| &node.name).zip(0..).collect();
+    let spans = |topology: &Topology, layout: &Layout| -> Vec<Span> {
+        let owners: Vec<_> = topology
+            .nodes()
+            .iter()
+            .map(|node| indices.get(&node.name))
+            .collect();
+        let spans = layout.ranges.iter().filter_map(|range| {
+            Some(Span {
+                start: position(Token(range.first)),
+                end: position(Token(range.last.saturating_add(1))),
+                owner: *owners[range.owner?]?,
+            })
+        });
+        spans.filter(|span| span.start < span.end).collect()
+    };
+    let layout = before.layout()?;
+    Some(Layouts {
+        ends: match layout.kind {
+            LayoutKind::Ring => None,
+            LayoutKind::Slots => Some(("Slot 0".into(), "16,383".into())),
+            _ => Some(("First bucket".into(), "Last".into())),
+        },
+        before: spans(before, &layout),
+        after: after
+            .and_then(|after| Some(spans(after, &after.layout()?)))
+            .unwrap_or_default(),
+        // A table that changes size gives every key a new position.
+        is_comparable: layout.kind != LayoutKind::Buckets,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::increment;
+
+    #[test]
+    fn next_name_keeps_padding_domain_and_port() {
+        assert_eq!(increment("10.0.0.9:11211"), "10.0.0.10:11211");
+        assert_eq!(increment("cache007.example:80"), "cache008.example:80");
+        assert_eq!(increment("café:80"), "café-2:80");
+    }
+}

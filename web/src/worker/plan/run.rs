@@ -1,0 +1,210 @@
+//! One task of the planner, in time slices.
+
+use std::sync::Arc;
+
+use ringlab::keyspace::Keyspace;
+use ringlab::placement::Topology;
+use ringlab::plan::{
+    self, Analysis, Change, Migration, MoveFormat, Options, PlanError, Step, format,
+};
+use ringlab_sim::engine::protocol::ClusterSpec;
+
+use super::{Planner, Stop, outline, topology};
+use crate::wire::plan::{Answer, Finding, Inputs, ListFormat, Problem, Question, Reply, Task};
+use crate::worker::job::{Cancelled, Job};
+use crate::worker::service::Service;
+
+/// The number of keys between looks at the clock.
+const BATCH: u32 = 1_024;
+
+pub(super) struct Run {
+    id: u32,
+    job: Job,
+    inputs: Inputs,
+    spec: Arc<ClusterSpec>,
+    keys: Arc<Keyspace>,
+    options: Options,
+}
+
+impl Run {
+    pub(super) fn new(
+        id: u32,
+        job: Job,
+        inputs: Inputs,
+        spec: Arc<ClusterSpec>,
+        keys: Arc<Keyspace>,
+    ) -> Self {
+        let (assumed, mut options) = (inputs.assumptions, Options::default());
+        options.by = Some(assumed.by);
+        options.bandwidth = assumed.megabytes_per_second as f64 * 1e6;
+        options.default_bytes = (!has_sizes(&keys)).then_some(assumed.key_bytes);
+        options.budget = assumed.budget_percent as f64 / 100.0;
+        options.weights_are_capacity = assumed.weights_are_capacity;
+        Self {
+            id,
+            job,
+            inputs,
+            spec,
+            keys,
+            options,
+        }
+    }
+
+    pub(super) async fn perform(mut self, task: Task) -> Result<Reply, Stop> {
+        let Inputs {
+            config, changes, ..
+        } = &self.inputs;
+        let choices = topology::choices(config);
+        let before = topology::open(config, &choices, &self.spec);
+        Planner::reply(&(self.id, Reply::Choices(choices)));
+        let before = before.map_err(|error| Problem::Topology(error.to_string()))?;
+        Planner::reply(&(self.id, Reply::Outline(outline::describe(&before, changes))));
+        let change = topology::change(&before, changes)?;
+        Ok(match task {
+            Task::Answer(question) => {
+                let finding = self.answer(question, &before, &change).await?;
+                Reply::Answer(
+                    question,
+                    Box::new(Answer {
+                        finding,
+                        assumed_bytes: self.options.default_bytes,
+                    }),
+                )
+            }
+            Task::ListMoves(format) => {
+                let after = self.after(&before, &change).await?;
+                Reply::Moves(
+                    format,
+                    self.list(Migration::new(&before, &after), format).await?,
+                )
+            }
+            Task::Simulate => {
+                let spec = topology::to_spec(&before, &self.spec);
+                Reply::Cluster(spec.map_err(|error| {
+                    Problem::Other(format!("these nodes cannot be simulated: {error}"))
+                })?)
+            }
+        })
+    }
+
+    async fn answer(
+        &mut self,
+        question: Question,
+        before: &Topology,
+        change: &Change,
+    ) -> Result<Finding, Stop> {
+        let size_note = self.options.default_bytes.map(|size| {
+            format!(
+                "The keys have no sizes, so each counts as {}.",
+                format::bytes(size)
+            )
+        });
+        let staged_note = (!change.is_empty())
+            .then(|| "This is the cluster after the staged changes.".to_owned());
+        Ok(match question {
+            Question::Migration => {
+                let mut plan = self
+                    .analyze(plan::plan(before, change, &self.options)?)
+                    .await?;
+                plan.notes.extend(size_note);
+                let after = plan
+                    .has_change
+                    .then(|| change.apply(before, &plan.slot_moves))
+                    .transpose()?;
+                let layouts = outline::layouts(before, after.as_ref(), &plan.nodes);
+                Finding::Migration(plan, layouts)
+            }
+            Question::Failures => {
+                let after = self.after(before, change).await?;
+                if self.inputs.config.is_simulated() {
+                    [self.options.read_quorum, self.options.write_quorum] =
+                        topology::quorums(&self.spec)
+                            .map(|quorum| Some(quorum.min(after.replicas())));
+                }
+                let mut failures = self.analyze(plan::failures(&after, &self.options)?).await?;
+                failures.notes.extend(staged_note);
+                Finding::Failures(failures)
+            }
+            Question::Balance => {
+                let after = self.after(before, change).await?;
+                let analysis = plan::balance(&after, &self.options)
+                    .map_err(|error| Problem::Other(error.to_string()))?;
+                let mut balance = self.analyze(analysis).await?;
+                balance
+                    .notes
+                    .extend(staged_note.into_iter().chain(size_note));
+                Finding::Balance(balance)
+            }
+            Question::Comparison => Finding::Comparison(
+                self.analyze(plan::compare(before, change, &self.options)?)
+                    .await?,
+            ),
+        })
+    }
+
+    /// Returns the changed topology. For Redis, that depends on the keys.
+    async fn after(&mut self, before: &Topology, change: &Change) -> Result<Topology, Stop> {
+        let mut slot_moves = Vec::new();
+        if change.needs_slot_moves(before) {
+            slot_moves = self
+                .analyze(plan::plan(before, change, &self.options)?)
+                .await?
+                .slot_moves;
+        }
+        Ok(change.apply(before, &slot_moves)?)
+    }
+
+    async fn analyze<R>(&mut self, mut analysis: Analysis<R>) -> Result<R, Stop> {
+        for row in 0..self.keys.len() {
+            let load = self.keys.load_of(row);
+            let bytes = self.options.default_bytes.is_none().then_some(load.bytes);
+            analysis
+                .push(self.keys.key(row), load.requests, bytes)
+                .map_err(PlanError::from)?;
+            if row % BATCH == 0 {
+                self.checkpoint(f64::from(row) / f64::from(self.keys.len()) / 2.0)
+                    .await?;
+            }
+        }
+        loop {
+            match analysis.step()? {
+                Step::Working(done) => self.checkpoint(done.midpoint(1.0)).await?,
+                Step::Done(result) => return Ok(result),
+            }
+        }
+    }
+
+    async fn list(
+        &mut self,
+        mut migration: Migration,
+        format: ListFormat,
+    ) -> Result<Vec<u8>, Cancelled> {
+        let format = match format {
+            ListFormat::Csv => MoveFormat::Csv,
+            ListFormat::JsonLines => MoveFormat::JsonLines,
+        };
+        let mut file = Vec::from(format.header());
+        for row in 0..self.keys.len() {
+            migration.write(self.keys.key(row), format, &mut file);
+            if row % BATCH == 0 {
+                self.checkpoint(f64::from(row) / f64::from(self.keys.len()))
+                    .await?;
+            }
+        }
+        Ok(file)
+    }
+
+    async fn checkpoint(&mut self, done: f64) -> Result<(), Cancelled> {
+        self.job
+            .checkpoint(|| Planner::reply(&(self.id, Reply::Progress(done))))
+            .await
+    }
+}
+
+/// A keyspace gives a key with no size that of its name and its request count in digits.
+fn has_sizes(keys: &Keyspace) -> bool {
+    (0..keys.len()).any(|row| {
+        let load = keys.load_of(row);
+        load.bytes != keys.key(row).len() as u64 + u64::from(load.requests.max(1).ilog10()) + 1
+    })
+}

@@ -1,0 +1,134 @@
+//! Converts between the user's inputs, topologies and simulated clusters.
+
+use std::error::Error;
+
+use ringlab::placement::topology::{Edit, Node, ParseOptions, Source, Topology};
+use ringlab::plan::{Change, PlanError};
+use ringlab::ring::{NodeId, NodeSpec, Ring, RingError, Weight};
+use ringlab::store::model::settings::Setting;
+use ringlab_sim::engine::protocol::ClusterSpec;
+
+use crate::wire::plan::{Choices, Config, Staged, WHOLE_CLUSTER};
+
+fn system(config: &Config) -> Option<Source> {
+    config.system.as_ref()?.parse().ok()
+}
+
+pub(super) fn choices(config: &Config) -> Choices {
+    let mut choices = Choices::default();
+    if config.is_simulated() {
+        return choices;
+    }
+    let contents = Topology::inspect(config.text.as_bytes(), system(config));
+    if contents.is_err() || config.system.is_some() {
+        choices.systems = Source::ALL
+            .iter()
+            .map(|system| system.name().to_owned())
+            .collect();
+    }
+    let Ok(contents) = contents else {
+        return choices;
+    };
+    if contents.pools.len() > 1 {
+        // The chosen pool may have been edited away. The first usable one is next best.
+        let best = contents
+            .pools
+            .iter()
+            .min_by_key(|(name, error)| (config.pool.as_ref() != Some(name), error.is_some()));
+        choices.pool = best.map(|(name, _)| name.clone());
+        choices.pools = contents.pools.into_iter().map(|(name, _)| name).collect();
+    }
+    choices.datacenters = contents.needs_replicas.then_some(contents.datacenters);
+    choices
+}
+
+pub(super) fn open(
+    config: &Config,
+    choices: &Choices,
+    spec: &ClusterSpec,
+) -> Result<Topology, Box<dyn Error>> {
+    if config.is_simulated() {
+        let ring = Ring::with_nodes(spec.settings.virtual_nodes, spec.nodes.iter().cloned())?;
+        return Ok(Topology::from_ring(ring, spec.settings.replication()));
+    }
+    let mut options = ParseOptions::default();
+    options.system = system(config);
+    options.pool.clone_from(&choices.pool);
+    match &choices.datacenters {
+        Some(names) if config.is_simple || names.is_empty() => {
+            options.replicas = Some(config.factor(WHOLE_CLUSTER))
+        }
+        Some(names) => {
+            options.datacenters = names
+                .iter()
+                .map(|name| (name.clone(), config.factor(name)))
+                .collect()
+        }
+        None => {}
+    }
+    Ok(Topology::parse(config.text.as_bytes(), &options)?)
+}
+
+pub(super) fn change(topology: &Topology, changes: &[Staged]) -> Result<Change, PlanError> {
+    let edits = changes.iter().cloned().map(|change| match change {
+        Staged::Add(text) => topology.new_node(&text).map(Edit::Add),
+        Staged::Remove(name) => Ok(Edit::Remove(name)),
+        Staged::Reweight(name, weight) => Ok(Edit::Reweight(name, weight)),
+    });
+    Ok(Change::Edits(edits.collect::<Result<_, _>>()?))
+}
+
+/// Returns R and W.
+pub(super) fn quorums(spec: &ClusterSpec) -> [usize; 2] {
+    [Setting::R, Setting::W].map(|setting| spec.settings.get(setting) as usize)
+}
+
+/// Gives `current` the serving nodes of `topology`. Other systems' weights have their own units, so
+/// they are scaled to a median of 1.
+pub(super) fn to_spec(
+    topology: &Topology,
+    current: &ClusterSpec,
+) -> Result<ClusterSpec, Box<dyn Error>> {
+    let serving: Vec<_> = topology
+        .nodes()
+        .iter()
+        .filter(|node| node.is_serving())
+        .collect();
+    let unit = if topology.ring().is_some() {
+        1.0
+    } else {
+        median_weight(topology)
+    };
+    let convert = |(id, node): (u32, &&Node)| -> Result<NodeSpec, RingError> {
+        Ok(NodeSpec {
+            id: NodeId(id),
+            name: node.name.parse()?,
+            weight: Weight::from_thousandths(
+                (node.weight / unit * 1_000.0).round().max(1.0) as u32
+            )?,
+            zone: node
+                .zone
+                .as_deref()
+                .map(str::parse)
+                .transpose()?
+                .unwrap_or_default(),
+        })
+    };
+    let spec = ClusterSpec {
+        nodes: (1..).zip(&serving).map(convert).collect::<Result<_, _>>()?,
+        next_id: serving.len() as u32 + 1,
+        ..current.clone()
+    };
+    spec.check()?;
+    Ok(spec)
+}
+
+pub(super) fn median_weight(topology: &Topology) -> f64 {
+    let serving = topology.nodes().iter().filter(|node| node.is_serving());
+    let mut weights: Vec<_> = serving.map(|node| node.weight).collect();
+    weights.sort_by(f64::total_cmp);
+    weights
+        .get(weights.len().saturating_sub(1) / 2)
+        .copied()
+        .unwrap_or(1.0)
+}
