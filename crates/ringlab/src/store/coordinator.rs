@@ -53,8 +53,11 @@ use self::in_flight::{InFlight, Request};
 use self::latencies::Latencies;
 use self::put::{DotIssuer, Put};
 
-/// Maximum number of in-flight requests per coordinator. Further requests are rejected.
+/// Maximum number of in-flight requests per coordinator. A further request displaces one that has
+/// been answered, or else is rejected.
 pub const REQUESTS_IN_FLIGHT_MAX: usize = 16_384;
+/// Maximum number of requests examined to find one to displace, which keeps rejections cheap.
+const DISPLACEMENT_SCAN_MAX: usize = 1_024;
 /// Maximum number of peers in each of the generation cache and the unresponsive set. Evicted
 /// entries are rediscovered on demand.
 pub const TRACKED_PEERS_MAX: usize = 4_096;
@@ -113,6 +116,9 @@ impl Coordinator {
             kind: command.kind(),
             token: command.key().token(),
         });
+        if self.in_flight.len() >= REQUESTS_IN_FLIGHT_MAX && !self.in_flight.contains_key(&id) {
+            self.displace_answered(out);
+        }
         let refusal = self.refusal(id, &command, view);
         let config = refusal.map_or_else(|| RequestConfig::resolve(options, view), Err);
         let (config, quorum) = match config.and_then(|config| with_quorum(config, &command, view)) {
@@ -135,6 +141,15 @@ impl Coordinator {
         *self.stages.entry(stage).or_default() += 1;
         out.set_timer(TimerId::Request(id), out.now + config.deadline);
         self.progress(id, out);
+    }
+
+    /// Ends an answered request as if its deadline had passed. A dead replica keeps every request
+    /// in flight for that long, which would otherwise cap the request rate.
+    fn displace_answered(&mut self, out: &mut Outbox<'_>) {
+        let mut oldest = self.in_flight.iter().take(DISPLACEMENT_SCAN_MAX);
+        if let Some((&id, _)) = oldest.find(|(_, in_flight)| in_flight.answered) {
+            self.finish(id, out);
+        }
     }
 
     /// Sends the first messages of a request and returns its state.

@@ -305,6 +305,31 @@ fn rejects_requests_when_overloaded() {
 }
 
 #[test]
+fn requests_that_only_wait_for_a_dead_replica_do_not_cause_overload() {
+    let ring = Arc::new(Ring::with_nodes(4, (0..3).map(spec)).unwrap());
+    let layout = Layout::settled(1, ring, SETTINGS.quorum_config());
+    let key = Key::new(b"key").unwrap();
+    let mut coordinator = Coordinator::default();
+    for number in 0..REQUESTS_IN_FLIGHT_MAX as u64 + 100 {
+        let (id, get) = (
+            RequestId { number, leg: 0 },
+            Command::Get { key: key.clone() },
+        );
+        let effects = run(&mut coordinator, |coordinator, out| {
+            coordinator.begin(id, get, Options::default(), view(&layout), out);
+            for live in [NodeId(0), NodeId(1)] {
+                coordinator.handle_reply(live, id, Reply::Record(record()), out);
+            }
+        });
+        assert!(
+            matches!(answer(&effects), Some(Outcome::Values(_))),
+            "request {number}"
+        );
+    }
+    assert_eq!(coordinator.len(), REQUESTS_IN_FLIGHT_MAX);
+}
+
+#[test]
 fn empty_ring_fails_immediately() {
     let layout = Layout::settled(1, Arc::new(Ring::new(4).unwrap()), SETTINGS.quorum_config());
     let mut coordinator = Coordinator::default();
