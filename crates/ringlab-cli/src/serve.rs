@@ -1,13 +1,13 @@
 //! `ringlab serve`: options, logging and signals.
 
 use std::io::{self, Write};
-use std::net::{SocketAddr, ToSocketAddrs};
+use std::net::{Ipv4Addr, SocketAddr, ToSocketAddrs};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::{Context, Result, anyhow, bail};
-use clap::{Args, value_parser};
-use ringlab_server::{Config, Server, Tls};
+use anyhow::{Context, Result, anyhow, bail, ensure};
+use clap::{ArgGroup, Args, value_parser};
+use ringlab_server::{Config, Peering, Server, Tls};
 use rustix::process::Signal;
 use tokio::signal::unix::{SignalKind, signal};
 use tracing_subscriber::filter::LevelFilter;
@@ -34,11 +34,38 @@ pub(crate) struct Serve {
     #[arg(default_value = "info")]
     log: LevelFilter,
     #[command(flatten)]
+    peers: Peers,
+    #[command(flatten)]
     access: Access,
     #[command(flatten)]
     limits: Limits,
     #[command(flatten)]
     gateway: crate::valkey::Gateway,
+}
+
+#[derive(Args)]
+#[command(next_help_heading = "One node per process")]
+#[command(group = ArgGroup::new("peering").args(["peer_listen", "join"]).multiple(true))]
+struct Peers {
+    /// Run one node, and accept the others here; founds a cluster unless --join is given
+    #[arg(long, env = "RINGLAB_PEER_LISTEN", value_name = "HOST:PORT")]
+    #[arg(value_parser = resolve)]
+    peer_listen: Option<SocketAddr>,
+    /// Join the cluster that has a member at one of these peer addresses
+    #[arg(long, env = "RINGLAB_JOIN", value_name = "HOST:PORT")]
+    #[arg(value_delimiter = ',')]
+    join: Vec<String>,
+    /// Address that peers dial, if it is not the one listened on
+    #[arg(long, env = "RINGLAB_ADVERTISE", value_name = "HOST:PORT")]
+    #[arg(requires = "peer_listen")]
+    advertise: Option<String>,
+    /// File that authenticates peers; the founder creates it, and the others need a copy
+    #[arg(long, env = "RINGLAB_CLUSTER_SECRET", value_name = "FILE")]
+    #[arg(default_value = Peering::DEFAULT_SECRET, requires = "peering")]
+    cluster_secret: PathBuf,
+    /// Join only when `ringlab node add` or `ringlab node replace` asks for a node
+    #[arg(long, env = "RINGLAB_STANDBY", requires = "join")]
+    standby: bool,
 }
 
 #[derive(Args)]
@@ -97,12 +124,12 @@ impl Serve {
             .log_internal_errors(false)
             .init();
         let runtime = tokio::runtime::Runtime::new().context("cannot start the async runtime")?;
-        let result = runtime.block_on(serve(self.into_config()));
+        let result = runtime.block_on(serve(self.into_config()?));
         runtime.shutdown_background();
         result
     }
 
-    fn into_config(self) -> Config {
+    fn into_config(self) -> Result<Config> {
         let (access, limits) = (self.access, self.limits);
         let tls = access.tls_cert.zip(access.tls_key);
         let mut config = Config::default();
@@ -111,6 +138,7 @@ impl Serve {
         config.listen = self.listen;
         config.nodes = self.nodes;
         config.settings = self.set;
+        config.peering = self.peers.into_config()?;
         config.token = access.token;
         config.admin_token = access.admin_token;
         config.tls = tls.map(|(cert, key)| Tls::new(cert, key));
@@ -121,7 +149,29 @@ impl Serve {
         config.buffer_bytes_max = limits.max_buffer_bytes;
         config.client_timeout = Duration::from_secs(limits.client_timeout);
         config.shutdown_timeout = Duration::from_secs(limits.shutdown_timeout);
-        config
+        Ok(config)
+    }
+}
+
+impl Peers {
+    fn into_config(self) -> Result<Option<Peering>> {
+        let is_remote = |seed: &String| resolve(seed).is_ok_and(|seed| !seed.ip().is_loopback());
+        let mut peering = Peering::new(match self.peer_listen {
+            Some(address) => address,
+            None if self.join.is_empty() => return Ok(None),
+            None => {
+                ensure!(
+                    !self.join.iter().any(is_remote),
+                    "other machines must be able to reach this node; add --peer-listen HOST:PORT"
+                );
+                (Ipv4Addr::LOCALHOST, 0).into()
+            }
+        });
+        peering.join = self.join;
+        peering.advertise = self.advertise;
+        peering.secret = self.cluster_secret;
+        peering.standby = self.standby;
+        Ok(Some(peering))
     }
 }
 

@@ -45,6 +45,8 @@ pub(crate) struct Status {
     w: u32,
     nodes: Vec<Node>,
     change: Option<Change>,
+    #[serde(default)]
+    standby: Vec<String>,
 }
 
 #[derive(Deserialize)]
@@ -58,6 +60,7 @@ struct Node {
     keys: u64,
     bytes: u64,
     hints: u64,
+    address: Option<String>,
     problem: Option<String>,
 }
 
@@ -92,10 +95,17 @@ impl Status {
         let mut lines = vec![format!(
             "cluster {cluster}: {ready}, layout {layout}, N={n} R={r} W={w}"
         )];
+        let has_addresses = self.nodes.iter().any(|node| node.address.is_some());
+        let address = if has_addresses { "ADDRESS" } else { "" };
         let header = [
-            "ID", "NAME", "STATE", "WEIGHT", "ZONE", "SHARE", "KEYS", "HINTS", "SIZE",
+            "ID", "NAME", "STATE", "WEIGHT", "ZONE", "SHARE", "KEYS", "HINTS", "SIZE", address,
         ];
         lines.extend(table(header, self.nodes.iter().map(Node::row)));
+        lines.extend(
+            self.standby
+                .iter()
+                .map(|address| format!("standby: {address}")),
+        );
         for node in &self.nodes {
             lines.extend(
                 node.problem
@@ -118,7 +128,7 @@ impl Status {
 }
 
 impl Node {
-    fn row(&self) -> [String; 9] {
+    fn row(&self) -> [String; 10] {
         let zone = if self.zone.is_empty() {
             "-"
         } else {
@@ -134,6 +144,7 @@ impl Node {
             self.keys.to_string(),
             self.hints.to_string(),
             HumanBytes(self.bytes).to_string(),
+            self.address.clone().unwrap_or_default(),
         ]
     }
 }

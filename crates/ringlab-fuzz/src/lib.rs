@@ -8,17 +8,19 @@ mod key_file;
 mod link;
 mod text;
 mod scenario;
+mod wire;
 
 pub use import::{cassandra, haproxy, nginx, redis, twemproxy};
 pub use key_file::key_file;
 pub use link::fragment;
 pub use scenario::scenario;
+pub use wire::wire;
 
 /// A function that checks invariants on arbitrary input.
 pub type Target = fn(&[u8]);
 
 /// All targets, each with the name of its binary and corpus directory.
-pub const TARGETS: [(&str, Target); 8] = [
+pub const TARGETS: [(&str, Target); 9] = [
     ("cassandra", cassandra),
     ("fragment", fragment),
     ("haproxy", haproxy),
@@ -27,6 +29,7 @@ pub const TARGETS: [(&str, Target); 8] = [
     ("redis", redis),
     ("scenario", scenario),
     ("twemproxy", twemproxy),
+    ("wire", wire),
 ];
 
 /// Maximum input size. Longer inputs are skipped, as they cost time without finding new bugs.

@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 /// Maximum length of a message, which may quote the client's input.
@@ -18,7 +18,7 @@ pub(crate) struct ErrorBody {
 }
 
 /// The reason that a request failed.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub(crate) struct ApiError {
     pub(crate) code: Code,
     /// An explanation for people. Its wording may change.
@@ -28,7 +28,7 @@ pub(crate) struct ApiError {
 }
 
 /// The kind of an error. More kinds may be added.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Code {
     BadRequest,

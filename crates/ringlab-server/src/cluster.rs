@@ -1,8 +1,10 @@
-//! The embedded cluster: all nodes in this process, under one data directory.
+//! A cluster of Ringlab nodes. An *embedded* one has all its nodes in this process, under one data
+//! directory. Otherwise this process runs one node, and has `Peers`.
 //!
 //! The nodes run the core's protocols among themselves. This module does the work of a client and
 //! an operator: it picks coordinators, starts and retires nodes, and submits changes.
 
+mod startup;
 mod data_dir;
 mod node_dir;
 mod supervisor;
@@ -15,13 +17,16 @@ mod membership;
 mod plan;
 mod settings;
 mod status;
+mod peers;
+mod calls;
+mod joining;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
-use ringlab::ring::NodeId;
+use ringlab::ring::{NodeId, Ring};
 use ringlab::store::model::version::ClusterId;
 use ringlab::store::protocol::layout::Layout;
 use tokio::sync::{Mutex, Semaphore};
@@ -29,6 +34,7 @@ use tokio::sync::{Mutex, Semaphore};
 use self::data_dir::DataDir;
 pub(crate) use self::membership::ChangeOptions;
 pub(crate) use self::overview::RingOverview;
+use self::peers::Peers;
 pub(crate) use self::plan::{Edit, NewNode, NodeUpdate, Plan, Progress};
 pub(crate) use self::settings::{SettingList, explain_setting, parse_setting};
 pub(crate) use self::status::{NodeCondition, NodeStatus, Status};
@@ -45,55 +51,56 @@ pub(crate) struct Cluster {
     /// Held while nodes are started or retired, and while an operator's request is submitted.
     data_dir: Arc<Mutex<DataDir>>,
     transport: Arc<dyn Transport>,
+    peers: Option<Peers>,
     request_slots: Semaphore,
     scan_slots: Semaphore,
     is_stopping: AtomicBool,
 }
 
 struct State {
+    /// The nodes of this process.
     nodes: BTreeMap<NodeId, NodeHandle>,
     /// The latest layout that any node had reported at the last call to [`Cluster::view`].
     layout: Layout,
 }
 
 impl Cluster {
-    /// Opens or creates the data directory and starts its nodes. Blocks.
-    pub(crate) fn open(config: &Config) -> Result<Self, Error> {
-        let transport: Arc<dyn Transport> = Arc::new(InProcess::default());
-        let mut data_dir = DataDir::open(config)?;
-        let nodes = supervisor::start_all(&mut data_dir, &transport)?;
-        let Some(layout) = nodes.values().find_map(|node| node.report().layout.clone()) else {
-            let failure = nodes
-                .values()
-                .find_map(|node| node.report().failure.clone());
-            let cause = failure.as_deref().unwrap_or("their directories are empty");
-            let problem = format!(
-                "no node can start ({cause}); restore them, or import a backup into a new directory"
-            );
-            return Err(Error::data(&config.data, problem));
+    /// Starts the nodes of the data directory. Blocks.
+    fn open(config: &Config, mut data_dir: DataDir, peers: Option<Peers>) -> Result<Self, Error> {
+        let transport: Arc<dyn Transport> = match &peers {
+            Some(peers) => peers.network.clone(),
+            None => Arc::new(InProcess::default()),
         };
-        let cluster = Self {
+        let nodes = supervisor::start_all(&mut data_dir, &transport)?;
+        let failure = nodes
+            .values()
+            .find_map(|node| node.report().failure.clone());
+        let has_peers = data_dir.contacts().len() > 1;
+        let layout = match nodes.values().find_map(|node| node.report().layout.clone()) {
+            Some(layout) => layout,
+            None if has_peers && failure.is_none() => unknown_layout(),
+            None => {
+                let cause = failure.as_deref().unwrap_or("their directories are empty");
+                let remedy = if has_peers {
+                    "move the node's directory away, and it refills from its peers"
+                } else {
+                    "restore them, or import a backup into a new directory"
+                };
+                let problem = format!("no node can start ({cause}); {remedy}");
+                return Err(Error::data(&config.data, problem));
+            }
+        };
+        Ok(Self {
             id: data_dir.cluster(),
             path: config.data.clone(),
             state: RwLock::new(State { nodes, layout }),
             data_dir: Arc::new(Mutex::new(data_dir)),
             transport,
+            peers,
             request_slots: Semaphore::new(keys::REQUESTS_MAX),
             scan_slots: Semaphore::new(scan::SCANS_MAX),
             is_stopping: AtomicBool::new(false),
-        };
-        let view = cluster.view();
-        let nodes = view.layout.reads().len();
-        if config.nodes.is_some_and(|wanted| wanted as usize != nodes) {
-            tracing::warn!(
-                "the cluster keeps its {nodes} nodes; use `ringlab node` to change them"
-            );
-        }
-        if settings::apply(view.settings(), &config.settings).ok() != Some(view.settings()) {
-            tracing::warn!("the cluster keeps its settings; use `ringlab settings` to change them");
-        }
-        tracing::info!(data = ?config.data, nodes, "opened the cluster");
-        Ok(cluster)
+        })
     }
 
     /// Collects the nodes' latest reports.
@@ -103,7 +110,8 @@ impl Cluster {
             .nodes
             .iter()
             .map(|(&id, node)| (id, node.report().clone()));
-        let view = View::new(&state.layout, reports.collect());
+        let remote = self.peers.iter().flat_map(Peers::reports);
+        let view = View::new(&state.layout, reports.chain(remote).collect());
         state.layout = view.layout.clone();
         view
     }
@@ -122,4 +130,10 @@ impl Cluster {
     fn state_mut(&self) -> RwLockWriteGuard<'_, State> {
         self.state.write().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Returns a layout without members, which any peer's layout supersedes.
+fn unknown_layout() -> Layout {
+    let ring = Ring::new(1).expect("one virtual node is within the limits");
+    Layout::settled(0, ring.into(), settings::DEFAULT.quorum_config())
 }

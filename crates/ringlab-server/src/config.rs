@@ -1,14 +1,17 @@
 //! The server's options.
 
+mod peering;
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
+pub use self::peering::Peering;
 use crate::{Error, valkey};
 
-/// Maximum number of nodes in one process.
+/// Maximum number of nodes in a cluster.
 pub(crate) const NODES_MAX: u32 = 64;
 const BUFFER_BYTES_MIN: usize = 1 << 20;
 const TIMEOUT_MAX: Duration = Duration::from_secs(24 * 60 * 60);
@@ -28,6 +31,8 @@ pub struct Config {
     pub nodes: Option<u32>,
     /// The names and values of settings for a new cluster. An existing cluster keeps its own.
     pub settings: Vec<(String, String)>,
+    /// Runs one node of a cluster of processes, instead of all nodes of an embedded cluster.
+    pub peering: Option<Peering>,
     /// The bearer token that every route but the health checks requires.
     pub token: Option<String>,
     /// The bearer token for administration, also valid on all other routes. Defaults to `token`.
@@ -77,6 +82,7 @@ impl Default for Config {
             listen: (Ipv4Addr::LOCALHOST, 3000).into(),
             nodes: None,
             settings: Vec::new(),
+            peering: None,
             token: None,
             admin_token: None,
             tls: None,
@@ -110,6 +116,12 @@ impl Config {
             format!("the number of nodes must be from 1 to {NODES_MAX}")
         } else if self.backend.as_ref().is_some_and(|backend| backend.w == 0) {
             "the backend's w counts the primary, so it must be at least 1".to_owned()
+        } else if self.peering.is_some() && self.backend.is_some() {
+            "a gateway has no peers; use either --backend, or --peer-listen and --join".to_owned()
+        } else if self.peering.is_some() && self.nodes.is_some_and(|nodes| nodes != 1) {
+            "a process with peers runs one node; omit --nodes, and join more processes".to_owned()
+        } else if let Some(problem) = self.peering.as_ref().and_then(Peering::problem) {
+            problem
         } else if self.connections_max == 0 {
             "the connection limit must be at least 1".to_owned()
         } else if self.buffer_bytes_max < BUFFER_BYTES_MIN {
@@ -134,6 +146,7 @@ impl fmt::Debug for Config {
             .field("data", &self.data)
             .field("listen", &self.listen)
             .field("nodes", &self.nodes)
+            .field("peering", &self.peering)
             .field("tls", &self.tls)
             .finish_non_exhaustive()
     }

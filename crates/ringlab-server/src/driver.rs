@@ -16,15 +16,16 @@ use std::time::{Duration, Instant};
 use rand_chacha::ChaCha8Rng;
 use rand_core::{RngCore, SeedableRng};
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::{Effect, Input, Message, TimerId};
+use ringlab::store::model::settings::Strictness;
+use ringlab::store::protocol::message::{Effect, Input, Message, RequestId, TimerId};
 use ringlab::time;
 use ringlab_disk::directory::Directory;
 
 pub(crate) use self::handle::{AttachedNode, NodeHandle};
 use self::mailbox::Inbox;
 pub(crate) use self::mailbox::{Job, Mailbox};
+pub(crate) use self::report::Report;
 use self::report::Reporter;
-pub(crate) use self::report::{Counters, Report};
 use self::requests::Requests;
 pub(crate) use self::requests::{Completion, Operation};
 use self::timers::Timers;
@@ -195,9 +196,30 @@ impl Driver {
     }
 
     fn flush(&mut self) {
+        let strictness = self.node.settings().strictness;
         while let Some((to, messages)) = self.outgoing.pop_first() {
-            self.transport.send(self.node.id(), to, messages);
+            let awaited = messages
+                .iter()
+                .filter_map(|message| awaited_request(message, strictness));
+            let requests: Vec<_> = awaited.collect();
+            if !self.transport.send(self.node.id(), to, messages) {
+                // These certainly did not arrive, so the coordinator need not wait for its deadline.
+                for request in requests {
+                    let message = Message::Declined { request };
+                    self.handle(Input::Message { from: to, message });
+                }
+            }
         }
         self.requests.send_replies();
+    }
+}
+
+/// Returns the request that would wait in vain if `message` were lost. A sloppy write does not: it
+/// leaves a hint when its fallback timeout fires.
+fn awaited_request(message: &Message, strictness: Strictness) -> Option<RequestId> {
+    match message {
+        Message::Read { request, .. } | Message::Write { request, .. } => Some(*request),
+        Message::Replicate { request, .. } if strictness == Strictness::Strict => Some(*request),
+        _ => None,
     }
 }

@@ -23,6 +23,9 @@ pub enum Error {
         /// The cause.
         source: io::Error,
     },
+    /// The process cannot join a cluster.
+    #[error("cannot join the cluster: {0}")]
+    Join(String),
     /// The certificate or private key is unusable.
     #[error("cannot use {path} for TLS: {source}; supply a PEM certificate and its key")]
     Tls {

@@ -25,6 +25,7 @@
 //! | `cluster` | Ringlab's store: the data directory, its nodes and their administration |
 //! | `driver` | one node's thread, timers and group commit |
 //! | `transport` | messages between nodes |
+//! | `peer` | the network between processes, if each runs one node (see [`Peering`]) |
 
 mod config;
 mod error;
@@ -38,7 +39,8 @@ pub mod valkey;
 mod cluster;
 mod driver;
 mod transport;
+mod peer;
 
-pub use config::{Config, Tls};
+pub use config::{Config, Peering, Tls};
 pub use error::Error;
 pub use server::Server;

@@ -18,6 +18,8 @@ impl Server {
     /// Binds the address and opens or creates the cluster. Connections queue until
     /// [`run`](Self::run) is called. Also raises the process's soft limit on open files.
     ///
+    /// A process that joins a cluster waits here, without a deadline, until it is added.
+    ///
     /// # Errors
     ///
     /// Fails if an option is invalid, the address is unavailable or no node can start. Also fails

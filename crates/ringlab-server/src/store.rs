@@ -29,10 +29,7 @@ impl Store {
         if let Some(options) = &config.backend {
             return Ok(Self::Valkey(Arc::new(Gateway::connect(options).await?)));
         }
-        let options = config.clone();
-        let opened = tokio::task::spawn_blocking(move || Cluster::open(&options)).await;
-        let cluster = opened.map_err(|error| Error::data(&config.data, error))??;
-        Ok(Self::Ringlab(Arc::new(cluster)))
+        Cluster::start(config).await.map(Self::Ringlab)
     }
 
     pub(crate) fn backend(&self) -> Arc<dyn Backend> {

@@ -12,5 +12,6 @@ mod docs;
 mod planning;
 mod directories;
 mod crash;
+mod peers;
 #[cfg(target_os = "linux")]
 mod exhaustion;

@@ -28,7 +28,7 @@ pub(crate) fn binary() -> PathBuf {
 /// A server process in a temporary working directory, which outlives restarts.
 pub(crate) struct Server {
     directory: TempDir,
-    args: Vec<String>,
+    pub(crate) args: Vec<String>,
     child: Option<Child>,
     pub(crate) url: String,
 }

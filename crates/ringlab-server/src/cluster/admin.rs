@@ -1,7 +1,7 @@
 //! Gives an operator's requests answers and deadlines.
 //!
 //! The core does not reply to them. So they are submitted one at a time, and the nodes' reports are
-//! watched for the effect or a refusal.
+//! watched for the effect or a refusal. Separate processes forward them to the lowest running member.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use ringlab::ring::{NodeId, RingError};
 use ringlab::store::protocol::layout::ChangeError;
 use ringlab::store::protocol::message::Input;
+use ringlab_wire::{AdminRequest, Request, Response};
 
 use super::{Cluster, DataDir, Progress, View};
 use crate::Error;
@@ -20,8 +21,51 @@ use crate::driver::Job;
 /// The deadline of each step. It outlasts the poll that a restarted claimant runs first.
 const STEP_TIME_MAX: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// Each poll of other processes is a call to all of them.
+const REMOTE_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 impl Cluster {
+    /// Carries out an operator's request in the process that is responsible for it.
+    pub(super) async fn administer(self: &Arc<Self>, request: AdminRequest) -> ApiResult<Response> {
+        self.refresh().await;
+        let responsible = match request {
+            AdminRequest::AcceptLoss(id) => Some(id),
+            _ => self.view().serving().next().map(|(id, _)| id),
+        };
+        let Some(link) = responsible.and_then(|id| self.link(id)) else {
+            return self.administer_here(request).await;
+        };
+        let response = link.call(Request::Admin(request)).await?;
+        // The operator's next request to this process must see the effect.
+        link.poll().await;
+        Ok(response)
+    }
+
+    pub(super) async fn administer_here(
+        self: &Arc<Self>,
+        request: AdminRequest,
+    ) -> ApiResult<Response> {
+        self.exclusively(|cluster, data_dir| {
+            cluster.refresh_blocking();
+            match request {
+                AdminRequest::Change(request) => {
+                    let (plan, target) = cluster.begin(&request, data_dir)?;
+                    Ok(Response::Planned(
+                        serde_json::json!(plan).to_string(),
+                        target,
+                    ))
+                }
+                AdminRequest::Cancel => cluster.withdraw().map(Response::Cancelling),
+                AdminRequest::Settings(values) => Ok(match cluster.submit_settings(values)? {
+                    Some((version, target)) => Response::Moving(version, target),
+                    None => Response::Done,
+                }),
+                AdminRequest::AcceptLoss(id) => cluster.submit_loss(id).map(|()| Response::Done),
+            }
+        })
+        .await
+    }
+
     /// Runs a blocking `action` while no other runs. It finishes even if the client disconnects.
     pub(super) async fn exclusively<T: Send + 'static>(
         self: &Arc<Self>,
@@ -48,11 +92,14 @@ impl Cluster {
         input: &Input,
         has_effect: impl Fn(&View) -> bool,
     ) -> ApiResult<()> {
+        // The local node passes the input on if another decides, and hears of a refusal.
+        let node = self.local_node().unwrap_or(node);
         let started = Instant::now();
         let mut sent = started;
         self.send(node, Job::Admin(input.clone()))?;
         while started.elapsed() < STEP_TIME_MAX {
-            thread::sleep(POLL_INTERVAL);
+            thread::sleep(self.poll_interval());
+            self.refresh_blocking();
             let view = self.view();
             if has_effect(&view) {
                 return Ok(());
@@ -88,9 +135,17 @@ impl Cluster {
             if started.elapsed() >= wait || self.is_stopping.load(Ordering::Relaxed) {
                 return Progress::Running;
             }
-            tokio::time::sleep(POLL_INTERVAL).await;
+            tokio::time::sleep(self.poll_interval()).await;
+            self.refresh().await;
         }
         Progress::Done
+    }
+
+    fn poll_interval(&self) -> Duration {
+        match self.peers {
+            Some(_) => REMOTE_POLL_INTERVAL,
+            None => POLL_INTERVAL,
+        }
     }
 
     /// Answers the requests that are waiting for a change, so that they do not delay a shutdown.
@@ -100,23 +155,18 @@ impl Cluster {
 
     /// Makes a node serve the damaged ranges that it cannot restore.
     pub(crate) async fn accept_loss(self: &Arc<Self>, id: NodeId) -> ApiResult<()> {
-        self.exclusively(move |cluster, _| {
-            let has_loss = || {
-                cluster
-                    .view()
-                    .reports
-                    .get(&id)
-                    .map(|report| !report.unrecoverable.is_empty())
-            };
-            if !has_loss().ok_or(RingError::UnknownNode(id))? {
-                return Err(
-                    Code::Conflict.error(format!("node {} has no unrecoverable data", id.0))
-                );
-            }
-            cluster.send(id, Job::AcceptLoss)?;
-            wait_until(&format!("node {}", id.0), || has_loss() != Some(true))
-        })
-        .await
+        self.administer(AdminRequest::AcceptLoss(id))
+            .await
+            .map(drop)
+    }
+
+    fn submit_loss(&self, id: NodeId) -> ApiResult<()> {
+        let has_loss = || Some(!self.view().reports.get(&id)?.unrecoverable.is_empty());
+        if !has_loss().ok_or(RingError::UnknownNode(id))? {
+            return Err(Code::Conflict.error(format!("node {} has no unrecoverable data", id.0)));
+        }
+        self.send(id, Job::AcceptLoss)?;
+        wait_until(&format!("node {}", id.0), || has_loss() != Some(true))
     }
 }
 
@@ -156,9 +206,9 @@ pub(super) fn check_settled(view: &View) -> ApiResult<()> {
 
 pub(super) fn blocked_by(NodeId(id): NodeId) -> ApiError {
     Code::ChangeBlocked.error(format!(
-        "waiting for node {id}, which is down; repair its directory, move that away so that the \
-         node refills itself, or remove the node (DELETE /v1/admin/nodes/{id}, with force if \
-         several are down)"
+        "waiting for node {id}, which is down; start it, repair its directory, move that away so \
+         that the node refills itself, or remove the node (DELETE /v1/admin/nodes/{id}, with \
+         force if several are down)"
     ))
 }
 

@@ -13,13 +13,15 @@ mod manifest;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
+use std::time::UNIX_EPOCH;
 
 use ringlab::ring::NodeId;
 use ringlab::store::model::version::ClusterId;
 use ringlab_disk::directory::Directory;
+use ringlab_wire::Contact;
 
 use self::manifest::Manifest;
-use super::node_dir::NodeDir;
+use super::node_dir::{NodeDir, random};
 use crate::{Config, Error};
 
 const REMOVED: &str = "removed";
@@ -31,8 +33,8 @@ pub(super) struct DataDir {
 }
 
 impl DataDir {
-    /// Locks the directory, and founds a cluster if it is empty.
-    pub(super) fn open(config: &Config) -> Result<Self, Error> {
+    /// Locks the directory, and founds a cluster if it is empty and there is none `to_join`.
+    pub(super) fn open(config: &Config, to_join: Option<ClusterId>) -> Result<Self, Error> {
         let path = &config.data;
         let settings = super::settings::apply(super::settings::DEFAULT, &config.settings)
             .map_err(|error| Error::Config(super::explain_setting(&error)))?;
@@ -41,10 +43,17 @@ impl DataDir {
             founding::existing_nodes(path)?;
         }
         let lock = Directory::open(path).map_err(|error| Error::directory(path, error))?;
-        let manifest = match Manifest::read(path)? {
-            Some(manifest) => manifest,
-            None => founding::begin(path, config.nodes, settings)?,
+        let manifest = match (Manifest::read(path)?, to_join) {
+            (Some(manifest), _) => manifest,
+            (None, _) if config.peering.is_none() => founding::begin(path, config.nodes, settings)?,
+            (None, _) if !founding::existing_nodes(path)?.is_empty() => {
+                let problem = "cluster.json is missing; restore it, or replace this node";
+                return Err(Error::data(path, problem));
+            }
+            (None, Some(cluster)) => Manifest::new(cluster),
+            (None, None) => founding::begin(path, Some(1), settings)?,
         };
+        check_mode(config, &manifest).map_err(|problem| Error::data(path, problem))?;
         founding::finish(path).map_err(|error| Error::data(path, error))?;
         Ok(Self {
             path: path.clone(),
@@ -59,6 +68,46 @@ impl DataDir {
 
     pub(super) fn nodes(&self) -> Vec<NodeId> {
         self.manifest.stamps.keys().copied().map(NodeId).collect()
+    }
+
+    /// Returns the nodes of this and other processes.
+    pub(super) fn known_nodes(&self) -> Vec<NodeId> {
+        match &self.manifest.peers[..] {
+            [] => self.nodes(),
+            peers => peers.iter().map(|peer| peer.id).collect(),
+        }
+    }
+
+    pub(super) fn contacts(&self) -> Vec<Contact> {
+        self.manifest.peers.clone()
+    }
+
+    pub(super) fn record_contacts(&mut self, contacts: Vec<Contact>) -> Result<(), Error> {
+        self.update(|manifest| manifest.set_peers(contacts))
+    }
+
+    /// Records that node `id` now runs here at `address`, among `contacts`. Returns its own contact.
+    pub(super) fn begin_run(
+        &mut self,
+        id: NodeId,
+        address: &str,
+        mut contacts: Vec<Contact>,
+    ) -> Result<Contact, Error> {
+        let last = contacts.extract_if(.., |contact| contact.id == id).next();
+        // The clock covers a restored manifest, and the counter a clock that was set back.
+        let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64;
+        let local = Contact {
+            id,
+            instance: last.as_ref().map_or_else(random, |last| last.instance),
+            generation: last.map_or(now, |last| now.max(last.generation.saturating_add(1))),
+            address: address.to_owned(),
+        };
+        contacts.insert(0, local.clone());
+        self.update(|manifest| {
+            manifest.register(id);
+            manifest.set_peers(contacts);
+        })?;
+        Ok(local)
     }
 
     pub(super) fn node(&self, id: NodeId) -> NodeDir {
@@ -146,6 +195,19 @@ impl DataDir {
             self.manifest = manifest;
         }
         Ok(())
+    }
+}
+
+fn check_mode(config: &Config, manifest: &Manifest) -> Result<(), &'static str> {
+    match config.peering {
+        None if !manifest.peers.is_empty() => {
+            Err("it holds one node of a cluster of processes; add --peer-listen")
+        }
+        Some(_) if manifest.stamps.len() > 1 => Err(
+            "it holds several nodes, but a process with peers runs one; use an empty directory, \
+             or start without --peer-listen and remove the other nodes first",
+        ),
+        _ => Ok(()),
     }
 }
 

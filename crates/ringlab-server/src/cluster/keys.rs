@@ -90,6 +90,9 @@ impl Backend for Cluster {
     }
 
     fn check_ready(&self) -> ApiResult<()> {
+        if self.peers.is_some() && self.pick_coordinator(Token::default(), &[]).is_none() {
+            return Err(self.no_coordinator());
+        }
         if self.view().is_ready() {
             return Ok(());
         }
@@ -106,7 +109,7 @@ impl Cluster {
         loop {
             let (coordinator, deadline) = self
                 .pick_coordinator(token, &departed)
-                .ok_or_else(no_node)?;
+                .ok_or_else(|| self.no_coordinator())?;
             let (reply, completion) = oneshot::channel();
             self.send(coordinator, Job::Request(operation.clone(), reply))?;
             // The coordinator enforces the deadline of each leg, unless its disk hangs.
@@ -133,8 +136,8 @@ impl Cluster {
         }
     }
 
-    /// Picks the key's first healthy replica, which saves a hop, or else any member. Returns it
-    /// with its request deadline.
+    /// Picks the key's first healthy replica, which saves a hop, or else any member, among the
+    /// nodes of this process. Returns it with its request deadline.
     fn pick_coordinator(&self, token: Token, excluded: &[NodeId]) -> Option<(NodeId, Duration)> {
         let state = self.state();
         let replicas = state.layout.placement().replicas(token);
@@ -154,6 +157,15 @@ impl Cluster {
                 && !report.is_disk_full
         })
         .or_else(|| first(|_| true))
+    }
+
+    fn no_coordinator(&self) -> ApiError {
+        match self.local_node() {
+            Some(id) if self.view().layout.reads().node(id).is_none() => Code::Unavailable.error(
+                format!("node {} has left the cluster; use another node", id.0),
+            ),
+            _ => no_node(),
+        }
     }
 
     /// Adds what is known to be wrong with the replicas of `token`.

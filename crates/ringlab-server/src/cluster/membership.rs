@@ -6,13 +6,15 @@ use std::time::Duration;
 use ringlab::ring::NodeId;
 use ringlab::store::protocol::layout::{Change, ChangeError, MembershipChange, Placement, Step};
 use ringlab::store::protocol::message::Input;
+use ringlab_wire::{AdminRequest, ChangeRequest, Response};
 use utoipa::IntoParams;
 
 use super::admin::{check_settled, check_unblocked};
 use super::plan::unused_id;
 use super::{Cluster, DataDir, Edit, Plan, Progress, View};
-use crate::api_error::{ApiResult, Code};
+use crate::api_error::{ApiError, ApiResult, Code};
 use crate::config::NODES_MAX;
+use crate::peer::unexpected_response;
 
 #[derive(Clone, Copy, IntoParams)]
 #[into_params(parameter_in = Query)]
@@ -38,15 +40,28 @@ impl Default for ChangeOptions {
     }
 }
 
+impl ChangeOptions {
+    pub(super) fn request(self, edit: &Edit) -> ChangeRequest {
+        ChangeRequest {
+            edit: serde_json::json!(edit).to_string(),
+            dry_run: self.dry_run,
+            force: self.force,
+            process: None,
+        }
+    }
+}
+
 impl Cluster {
     pub(crate) async fn change(
         self: &Arc<Self>,
         edit: Edit,
         options: ChangeOptions,
     ) -> ApiResult<Plan> {
-        let (mut plan, target) = self
-            .exclusively(move |cluster, data_dir| cluster.begin(&edit, options, data_dir))
-            .await?;
+        let request = AdminRequest::Change(options.request(&edit));
+        let Response::Planned(plan, target) = self.administer(request).await? else {
+            return Err(unexpected_response());
+        };
+        let mut plan: Plan = serde_json::from_str(&plan).map_err(|_| unexpected_response())?;
         if !options.dry_run {
             plan.state = self
                 .await_placement(plan.layout, &target, options.wait)
@@ -72,7 +87,9 @@ impl Cluster {
     }
 
     pub(crate) async fn cancel(self: &Arc<Self>, wait: Duration) -> ApiResult<Progress> {
-        let change = self.exclusively(|cluster, _| cluster.withdraw()).await?;
+        let Response::Cancelling(change) = self.administer(AdminRequest::Cancel).await? else {
+            return Err(unexpected_response());
+        };
         let version = change.version;
         let progress = self.await_change(version, wait).await;
         if *self.view().layout.placement() == change.after {
@@ -83,24 +100,28 @@ impl Cluster {
 
     /// Returns whether `id` was once issued, and its node has left or is leaving.
     pub(crate) async fn has_departed(self: &Arc<Self>, id: NodeId) -> ApiResult<bool> {
+        self.refresh().await;
         self.exclusively(move |cluster, data_dir| {
             let layout = cluster.view().layout;
             let change = layout
                 .change()
                 .filter(|_| layout.stage().step != Step::Withdrawn);
             let ring = change.map_or(layout.reads(), |change| &change.after.ring);
-            Ok((NodeId(1)..data_dir.next_id()).contains(&id) && ring.node(id).is_none())
+            Ok(
+                (NodeId(1)..unused_id(ring, data_dir.next_id())).contains(&id)
+                    && ring.node(id).is_none(),
+            )
         })
         .await
     }
 
     /// Plans an edit and, unless it is a dry run, blocks until the change is announced.
-    fn begin(
+    pub(super) fn begin(
         &self,
-        edit: &Edit,
-        options: ChangeOptions,
+        options: &ChangeRequest,
         data_dir: &mut DataDir,
     ) -> ApiResult<(Plan, Placement)> {
+        let edit: Edit = serde_json::from_str(&options.edit).map_err(ApiError::bad_request)?;
         let mut view = self.view();
         let mut lost = view.down();
         lost.retain(|&id| options.force || edit.departing() == Some(id));
@@ -122,7 +143,9 @@ impl Cluster {
         check_settled(&view)?;
 
         let (current, before) = view.layout.last_settled();
-        let new_id = unused_id(&before.ring, data_dir.next_id());
+        // Another process may have been given an id that never reached the ring.
+        let taken = view.reports.keys().map(|id| NodeId(id.0.saturating_add(1)));
+        let new_id = unused_id(&before.ring, taken.fold(data_dir.next_id(), NodeId::max));
         let request = edit.to_request(&before.ring, new_id, &lost)?;
         let leader = view.decider(&lost)?;
         let change = match Change::plan(current + 1, leader, before.clone(), &request) {
@@ -130,7 +153,7 @@ impl Cluster {
             planned => planned?,
         };
         if change.after.ring.len() > NODES_MAX as usize {
-            return Err(Code::Conflict.error(format!("a process runs at most {NODES_MAX} nodes")));
+            return Err(Code::Conflict.error(format!("a cluster has at most {NODES_MAX} nodes")));
         }
         let plan = Plan::new(&change, view.estimated_keys());
         if options.dry_run {
@@ -141,14 +164,9 @@ impl Cluster {
             check_redundant(before, &lost)?;
         }
         for node in &request.add {
-            self.start_node(node.id, data_dir)?;
-            if let Some(failure) = self
-                .view()
-                .reports
-                .remove(&node.id)
-                .and_then(|report| report.failure)
-            {
-                return Err(Code::Internal.error(failure));
+            match &self.peers {
+                Some(peers) => self.recruit(peers, node.id, options.process.as_deref())?,
+                None => self.start_new_node(node.id, data_dir)?,
             }
         }
         let is_announced = |view: &View| view.layout.stage().version > current;
@@ -156,8 +174,14 @@ impl Cluster {
         Ok((plan, change.after))
     }
 
+    fn start_new_node(&self, id: NodeId, data_dir: &mut DataDir) -> ApiResult<()> {
+        self.start_node(id, data_dir)?;
+        let failure = self.current_report(id).and_then(|report| report.failure);
+        failure.map_or(Ok(()), |failure| Err(Code::Internal.error(failure)))
+    }
+
     /// Asks for the current change to be rolled back, and blocks until its fate is decided.
-    fn withdraw(&self) -> ApiResult<Arc<Change>> {
+    pub(super) fn withdraw(&self) -> ApiResult<Arc<Change>> {
         let view = self.view();
         let change = view.change().ok_or(ChangeError::NothingUnderWay)?;
         let (stage, version) = (view.layout.stage(), change.version);

@@ -7,6 +7,7 @@ use utoipa::ToSchema;
 
 use super::view::share;
 
+#[derive(Serialize, Deserialize)]
 pub(crate) enum Edit {
     Add(NewNode),
     Update(NodeId, NodeUpdate),
@@ -14,7 +15,7 @@ pub(crate) enum Edit {
     Replace(NodeId),
 }
 
-#[derive(Default, Deserialize, ToSchema)]
+#[derive(Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct NewNode {
     /// Determines the node's positions on the ring. Defaults to `node-` and the id.
@@ -24,14 +25,14 @@ pub(crate) struct NewNode {
     zone: Option<String>,
 }
 
-#[derive(Deserialize, ToSchema)]
+#[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct NodeUpdate {
     weight: Option<f64>,
     zone: Option<String>,
 }
 
-#[derive(Clone, Copy, Default, PartialEq, Serialize, ToSchema)]
+#[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Progress {
     #[default]
@@ -41,7 +42,7 @@ pub(crate) enum Progress {
 }
 
 /// A membership change and the data that it moves.
-#[derive(Default, Serialize, ToSchema)]
+#[derive(Default, Serialize, Deserialize, ToSchema)]
 pub(crate) struct Plan {
     pub(crate) state: Progress,
     /// The layout version that the change produces.
@@ -57,7 +58,7 @@ pub(crate) struct Plan {
     pub(super) share_at_risk: f64,
 }
 
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize, Deserialize, ToSchema)]
 pub(super) struct Transfer {
     from: u32,
     to: u32,

@@ -9,8 +9,8 @@ use ringlab::ring::{NodeId, TokenRange};
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::Merge;
 use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::layout::Layout;
 use ringlab::store::storage::RangeSet;
+use ringlab_wire::{Request, Response, Slice, SliceRequest};
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
@@ -27,14 +27,6 @@ pub(super) const SCANS_MAX: usize = 4;
 const SLICE_BYTES: u64 = 256 << 10;
 /// How often a page is read if ranges keep changing owners under it.
 const ATTEMPTS_MAX: u32 = 3;
-
-struct Slice {
-    records: Vec<(Key, Siblings)>,
-    /// The tokens for which `records` is all that the node should have.
-    complete: RangeSet,
-    /// The first token that the node did not get to.
-    next: Option<Token>,
-}
 
 impl Cluster {
     pub(super) async fn scan_page(&self, scan: &Scan) -> ApiResult<Page> {
@@ -62,7 +54,9 @@ impl Cluster {
             if tokens.difference(&covered(complete, needed)).is_empty() {
                 return merge(slices, next, scan.limit, view.settings().merge);
             }
-            if self.view().layout.stage() == view.layout.stage() {
+            self.refresh().await;
+            let latest = self.view();
+            if latest.layout.stage() == view.layout.stage() && latest.down() == view.down() {
                 break;
             }
         }
@@ -78,27 +72,49 @@ impl Cluster {
         scan: &Scan,
     ) -> Option<Slice> {
         view.reports.get(&id).filter(|report| report.is_serving())?;
-        let (reply, slice) = oneshot::channel();
-        let (layout, prefix) = (view.layout.clone(), scan.prefix.clone());
-        let read = move |node: &Node| {
-            // The client may have gone.
-            let _ = reply.send(read_slice(node, &layout, &tokens, &prefix));
+        let request = SliceRequest {
+            version: view.layout.stage().version,
+            placement: view.layout.placement().clone(),
+            tokens,
+            prefix: scan.prefix.clone(),
         };
-        self.send(id, Job::Inspect(Box::new(read))).ok()?;
+        let slice = async {
+            let Some(link) = self.link(id) else {
+                return self.local_slice(id, request).await;
+            };
+            match link.call(Request::Slice(request)).await {
+                Ok(Response::Slice(slice)) => slice,
+                _ => None,
+            }
+        };
         timeout(view.settings().request_deadline + QUEUE_TIME_MAX, slice)
             .await
             .ok()?
-            .ok()?
+    }
+
+    pub(super) async fn local_slice(&self, id: NodeId, request: SliceRequest) -> Option<Slice> {
+        let (reply, slice) = oneshot::channel();
+        let read = move |node: &Node| {
+            // The client may have gone.
+            let _ = reply.send(read_slice(node, &request));
+        };
+        self.send(id, Job::Inspect(Box::new(read))).ok()?;
+        slice.await.ok()?
     }
 }
 
-/// Reads from `tokens`, which the node owns in `expected`. Returns `None` if it cannot, or if its
-/// own layout means that it may not have them.
-fn read_slice(node: &Node, expected: &Layout, tokens: &RangeSet, prefix: &[u8]) -> Option<Slice> {
+/// Returns `None` if the node cannot read the tokens, or if its own layout means that it may not
+/// have them.
+fn read_slice(node: &Node, request: &SliceRequest) -> Option<Slice> {
+    let SliceRequest {
+        version,
+        placement,
+        tokens,
+        prefix,
+    } = request;
     let layout = node.layout()?;
-    let is_same_change =
-        layout.change().is_some() && layout.stage().version == expected.stage().version;
-    if !is_same_change && layout.last_settled().1 != expected.placement() {
+    let is_same_change = layout.change().is_some() && layout.stage().version == *version;
+    if !is_same_change && layout.last_settled().1 != placement {
         return None;
     }
     let intact = tokens.difference(node.corrupt_ranges());

@@ -8,12 +8,14 @@ use ringlab::store::model::settings::{
 };
 use ringlab::store::protocol::layout::Placement;
 use ringlab::store::protocol::message::Input;
+use ringlab_wire::{AdminRequest, Response};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::admin::{blocked_by, check_settled, check_unblocked};
 use super::{Cluster, Progress};
 use crate::api_error::{ApiError, ApiResult};
+use crate::peer::unexpected_response;
 
 /// The core's defaults, with gossip and anti-entropy on.
 pub(super) const DEFAULT: Settings = Settings {
@@ -74,18 +76,19 @@ impl Cluster {
         values: SettingsChange,
         wait: Duration,
     ) -> ApiResult<Progress> {
-        match self
-            .exclusively(|cluster, _| cluster.submit_settings(values))
-            .await?
-        {
-            Some((version, target)) => self.await_placement(version, &target, wait).await,
-            None => Ok(Progress::Done),
+        match self.administer(AdminRequest::Settings(values)).await? {
+            Response::Moving(version, target) => self.await_placement(version, &target, wait).await,
+            Response::Done => Ok(Progress::Done),
+            _ => Err(unexpected_response()),
         }
     }
 
     /// Blocks until the running nodes have stored the settings. Returns the next layout's version
     /// and placement if they start a membership change.
-    fn submit_settings(&self, values: SettingsChange) -> ApiResult<Option<(u64, Placement)>> {
+    pub(super) fn submit_settings(
+        &self,
+        values: SettingsChange,
+    ) -> ApiResult<Option<(u64, Placement)>> {
         let view = self.view();
         let current = view.settings();
         let wanted = current.with(&values).map_err(ApiError::bad_request)?;

@@ -5,14 +5,15 @@ use std::collections::BTreeMap;
 use ringlab::ring::{NodeId, NodeSpec};
 use ringlab::store::protocol::layout::{Change, Layout, Step};
 use ringlab::store::protocol::message::NodeState;
+use ringlab_wire::Counters;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::admin::check_unblocked;
 use super::node_dir::NodeDir;
 use super::view::{owners, share};
-use super::{Cluster, Plan, View};
-use crate::driver::{Counters, Report};
+use super::{Cluster, Peers, Plan, View};
+use crate::driver::Report;
 
 #[derive(Serialize, ToSchema)]
 pub(crate) struct Status {
@@ -32,6 +33,10 @@ pub(crate) struct Status {
     pub(crate) change: Option<ChangeStatus>,
     /// The layout version of the latest change that was cancelled since the server started.
     last_cancelled: Option<u64>,
+    /// The node of the process that answered, or null if it runs all nodes.
+    local_node: Option<u32>,
+    /// The addresses of the processes that wait to be added.
+    standby: Vec<String>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -48,7 +53,10 @@ pub(crate) struct NodeStatus {
     pub(crate) bytes: u64,
     /// Writes held for other nodes.
     pub(crate) hints: u64,
+    /// The path on the node's machine, or empty if that has not been reached.
     directory: String,
+    /// The address that peers dial, or null if one process runs all nodes.
+    address: Option<String>,
     pub(crate) problem: Option<String>,
     #[serde(skip)]
     pub(crate) counters: Counters,
@@ -104,8 +112,21 @@ impl Cluster {
                 .values()
                 .filter_map(|report| report.last_cancelled)
                 .max(),
+            local_node: self.local_node().map(|id| id.0),
+            standby: self.peers.iter().flat_map(Peers::standby).collect(),
             change: view.change().map(|change| change_status(&view, change)),
         }
+    }
+
+    pub(super) fn directory(&self, id: NodeId) -> String {
+        if self.local_node().is_none_or(|local| local == id) {
+            return NodeDir::new(&self.path, self.id, id)
+                .path()
+                .display()
+                .to_string();
+        }
+        let report = self.link(id).and_then(|link| link.report());
+        report.map_or_else(String::new, |report| report.directory.clone())
     }
 
     fn node_status(&self, spec: &NodeSpec, report: Option<&Report>, share: f64) -> NodeStatus {
@@ -119,10 +140,8 @@ impl Cluster {
             keys: report.map_or(0, |report| report.load.keys),
             bytes: report.map_or(0, |report| report.load.bytes),
             hints: report.map_or(0, |report| report.hints as u64),
-            directory: NodeDir::new(&self.path, self.id, spec.id)
-                .path()
-                .display()
-                .to_string(),
+            directory: self.directory(spec.id),
+            address: self.peers.as_ref().and_then(|peers| peers.address(spec.id)),
             problem: report.and_then(|report| problem(spec.id, report)),
             counters: report.map(|report| report.counters).unwrap_or_default(),
         }
@@ -140,10 +159,8 @@ fn condition(report: &Report) -> NodeCondition {
 }
 
 pub(super) fn problem(NodeId(id): NodeId, report: &Report) -> Option<String> {
-    let problem = if let Some(failure) = &report.failure {
-        failure
-    } else if !report.is_running() {
-        "not responding; check its disk"
+    let problem = if let Some(outage) = report.outage() {
+        outage
     } else if report.is_disk_full {
         "out of disk space or file descriptors; writes resume once some are free"
     } else if !report.unrecoverable.is_empty() {

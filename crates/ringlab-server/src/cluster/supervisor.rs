@@ -11,9 +11,9 @@ use ringlab::store::protocol::message::Input;
 
 use super::admin::wait_until;
 use super::node_dir::random;
-use super::{Cluster, DataDir, View};
+use super::{Cluster, DataDir, Peers, View};
 use crate::Error;
-use crate::driver::{AttachedNode, Job, NodeHandle};
+use crate::driver::{AttachedNode, Job, NodeHandle, Report};
 use crate::transport::Transport;
 
 const INTERVAL: Duration = Duration::from_millis(250);
@@ -27,9 +27,10 @@ pub(super) fn start_all(
 ) -> Result<BTreeMap<NodeId, NodeHandle>, Error> {
     let ids = data_dir.nodes();
     ids.iter().try_for_each(|&id| data_dir.node(id).check())?;
-    if ids
-        .iter()
-        .all(|&id| data_dir.is_stale(id) && data_dir.node(id).stamp() != Some(0))
+    if data_dir.known_nodes() == ids
+        && ids
+            .iter()
+            .all(|&id| data_dir.is_stale(id) && data_dir.node(id).stamp() != Some(0))
     {
         tracing::warn!("every node was restored from an older copy; continuing from there");
         data_dir.accept_rollback()?;
@@ -51,7 +52,7 @@ fn start(
 ) -> BTreeMap<NodeId, NodeHandle> {
     let recovered: Vec<_> = thread::scope(|scope| {
         let spawn = |&id| {
-            let (directory, peers) = (data_dir.node(id), data_dir.nodes());
+            let (directory, peers) = (data_dir.node(id), data_dir.known_nodes());
             let is_stale = data_dir.is_stale(id);
             scope.spawn(move || {
                 let node = directory.recover(peers, is_stale);
@@ -105,7 +106,7 @@ impl Cluster {
     pub(crate) async fn stop(self: &Arc<Self>) {
         let stopped = self.exclusively(|cluster, data_dir| {
             let mut running: Vec<_> = cluster.view().serving().map(|(id, _)| id).collect();
-            running.retain(|&id| !data_dir.is_stale(id));
+            running.retain(|&id| data_dir.nodes().contains(&id) && !data_dir.is_stale(id));
             cluster.state().nodes.values().for_each(NodeHandle::stop);
             wait_until("the nodes to stop", || {
                 cluster.state().nodes.values().all(NodeHandle::has_exited)
@@ -131,7 +132,7 @@ impl Cluster {
         // If only stale nodes are running, their layout says nothing about the others.
         let is_current = version >= data_dir.layout_version();
         let mut wanted = data_dir.nodes();
-        if is_current {
+        if is_current && self.peers.is_none() {
             wanted = members
                 .keys()
                 .copied()
@@ -147,7 +148,10 @@ impl Cluster {
         }
         self.rescue_change(&view);
         data_dir.record_layout_version(version)?;
-        if is_current && view.is_settled() {
+        if let Some(Peers { network, .. }) = &self.peers {
+            network.forget_unless(|id| !is_current || members.contains_key(&id));
+            data_dir.record_contacts(network.contacts())?;
+        } else if is_current && view.is_settled() {
             for (&id, report) in &view.reports {
                 let is_delivering = report.is_running() && report.hints > 0;
                 if !members.contains_key(&id) && !is_delivering {
@@ -176,16 +180,17 @@ impl Cluster {
         let Some(lead) = view.layout.lead() else {
             return;
         };
-        // The view may hold a report from just before the leader announced the change.
-        let is_forgotten = self.state().nodes.get(&lead.leader).is_some_and(|leader| {
-            let report = leader.report();
+        // The view may hold reports from just before the leader announced the change.
+        let is_still = |id, test: &dyn Fn(&Report) -> bool| {
+            view.reports.get(&id).is_some_and(test)
+                && self.current_report(id).as_ref().is_some_and(test)
+        };
+        let is_forgotten = is_still(lead.leader, &|report| {
             report.is_serving() && report.unsynced_version < view.layout.stage().version
         });
-        let wiped = view
-            .reports
-            .iter()
-            .filter(|(id, report)| report.is_wiped() && view.layout.has(**id));
-        let wiped: Arc<[NodeId]> = wiped.map(|(&id, _)| id).collect();
+        let is_wiped = |&id: &NodeId| view.layout.has(id) && is_still(id, &Report::is_wiped);
+        let wiped: Arc<[NodeId]> = view.reports.keys().copied().filter(is_wiped).collect();
+        // If the successor runs in another process, this fails here and succeeds there.
         if (is_forgotten || !wiped.is_empty())
             && let Err(error) = view
                 .successor()

@@ -3,10 +3,13 @@
 use std::time::{Duration, Instant};
 
 use ringlab::keyspace::Load;
+use ringlab::ring::NodeId;
+use ringlab::store::model::health::Health;
 use ringlab::store::model::settings::VersionedSettings;
 use ringlab::store::protocol::layout::{ChangeError, Layout, Step};
 use ringlab::store::protocol::message::{Event, NodeState};
 use ringlab::store::storage::RangeSet;
+use ringlab_wire::{Counters, NodeReport};
 use tokio::sync::watch;
 
 use super::Node;
@@ -35,6 +38,8 @@ pub(crate) struct Report {
     pub(crate) is_disk_full: bool,
     /// Why the node is not running.
     pub(crate) failure: Option<String>,
+    /// The peers that its failure detector does not count as up.
+    pub(crate) suspects: Vec<NodeId>,
     /// The latest refusal of an operator's input.
     pub(crate) refusal: Option<(Instant, ChangeError)>,
     /// Keys sent to new owners in the change to `unsynced_version`.
@@ -45,15 +50,6 @@ pub(crate) struct Report {
     published: Instant,
 }
 
-/// Totals since the node started.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Counters {
-    pub(crate) syncs: u64,
-    pub(crate) writes: u64,
-    pub(crate) read_repairs: u64,
-    pub(crate) anti_entropy_records: u64,
-}
-
 /// Builds a node's report, and logs its notable events.
 pub(super) struct Reporter {
     draft: Report,
@@ -61,7 +57,7 @@ pub(super) struct Reporter {
 }
 
 impl Report {
-    pub(super) fn new(failure: Option<String>) -> Self {
+    pub(crate) fn new(failure: Option<String>) -> Self {
         Self {
             state: NodeState::Joining,
             layout: None,
@@ -75,6 +71,7 @@ impl Report {
             unrecoverable: RangeSet::default(),
             is_disk_full: false,
             failure,
+            suspects: Vec::new(),
             refusal: None,
             keys_copied: 0,
             last_cancelled: None,
@@ -87,6 +84,12 @@ impl Report {
         self.failure.is_none() && self.published.elapsed() < STALL_MAX
     }
 
+    /// Returns why the node is not running.
+    pub(crate) fn outage(&self) -> Option<&str> {
+        let stall = (!self.is_running()).then_some("not responding; check its disk");
+        self.failure.as_deref().or(stall)
+    }
+
     /// Returns whether the node runs and considers itself a member.
     pub(crate) fn is_serving(&self) -> bool {
         self.is_running() && self.layout.is_some() && self.state != NodeState::Removed
@@ -95,6 +98,52 @@ impl Report {
     /// Returns whether the node lost its directory and has yet to learn the layout.
     pub(crate) fn is_wiped(&self) -> bool {
         self.layout.is_none() && !self.incomplete.is_empty()
+    }
+}
+
+impl From<Report> for NodeReport {
+    fn from(report: Report) -> Self {
+        Self {
+            failure: report.outage().map(str::to_owned),
+            state: report.state,
+            layout: report.layout,
+            settings: report.settings,
+            has_deferred_change: report.has_deferred_change,
+            unsynced_version: report.unsynced_version,
+            load: report.load,
+            settled_keys: report.settled_keys,
+            hints: report.hints,
+            incomplete: report.incomplete,
+            unrecoverable: report.unrecoverable,
+            is_disk_full: report.is_disk_full,
+            suspects: report.suspects,
+            keys_copied: report.keys_copied,
+            last_cancelled: report.last_cancelled,
+            counters: report.counters,
+        }
+    }
+}
+
+impl From<NodeReport> for Report {
+    fn from(report: NodeReport) -> Self {
+        Self {
+            state: report.state,
+            layout: report.layout,
+            settings: report.settings,
+            has_deferred_change: report.has_deferred_change,
+            unsynced_version: report.unsynced_version,
+            load: report.load,
+            settled_keys: report.settled_keys,
+            hints: report.hints,
+            incomplete: report.incomplete,
+            unrecoverable: report.unrecoverable,
+            is_disk_full: report.is_disk_full,
+            suspects: report.suspects,
+            keys_copied: report.keys_copied,
+            last_cancelled: report.last_cancelled,
+            counters: report.counters,
+            ..Self::new(report.failure)
+        }
     }
 }
 
@@ -137,6 +186,14 @@ impl Reporter {
         draft.hints = node.hints();
         draft.incomplete.clone_from(node.corrupt_ranges());
         draft.unrecoverable.clone_from(node.unrecoverable_ranges());
+        let members = node
+            .layout()
+            .into_iter()
+            .flat_map(|layout| layout.reads().nodes());
+        draft.suspects = members
+            .map(|member| member.id)
+            .filter(|&id| node.health(id) != Health::Up)
+            .collect();
         draft.published = Instant::now();
         self.sender.send_replace(draft.clone());
     }

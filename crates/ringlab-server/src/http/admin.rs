@@ -45,10 +45,15 @@ pub(super) fn routes() -> Routes {
     responses((status = 200, description = "The status", body = StoreStatus)),
 )]
 async fn status(State(app): AppState) -> Json<StoreStatus> {
+    if let Ok(cluster) = app.store.cluster() {
+        cluster.refresh().await;
+    }
     Json(app.store.status())
 }
 
 /// Add a node
+///
+/// If each node is a process, this takes one that was started with `--standby`.
 #[utoipa::path(
     post, path = "/v1/admin/nodes", tag = "admin",
     params(ChangeOptions), request_body = Option<NewNode>,

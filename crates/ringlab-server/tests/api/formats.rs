@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use ringlab_server::Peering;
+
 use crate::harness::{TestServer, read_files, replace_files};
 
 fn assert_has_fixture_keys(server: &TestServer) {
@@ -20,6 +22,20 @@ fn opens_a_version_1_data_directory() {
         &server.config.data,
         &read_files(Path::new("tests/fixtures/v1/data")),
     );
+    server.start();
+    assert_has_fixture_keys(&server);
+}
+
+#[test]
+fn opens_a_version_2_manifest_with_its_cluster_secret() {
+    let mut server = TestServer::stopped(1);
+    let mut files = read_files(Path::new("tests/fixtures/v1/data"));
+    files.extend(read_files(Path::new("tests/fixtures/v2")));
+    replace_files(&server.config.data, &files);
+    let mut peering = Peering::new(server.config.listen);
+    peering.secret = server.config.data.join("test.secret");
+    assert!(peering.secret.exists());
+    server.config.peering = Some(peering);
     server.start();
     assert_has_fixture_keys(&server);
 }

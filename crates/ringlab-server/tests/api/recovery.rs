@@ -119,7 +119,7 @@ fn refuses_the_wrong_directory_and_leaves_it_untouched() {
     assert_refused("belongs to node 1");
     replace_files(&server.node(2), &read_files(&other.node(2)));
     assert_refused("belongs to cluster");
-    fs::write(data.join("cluster.json"), r#"{"format":2}"#).unwrap();
+    fs::write(data.join("cluster.json"), r#"{"format":3}"#).unwrap();
     assert_refused("upgrade");
     fs::write(data.join("cluster.json"), "{").unwrap();
     assert_refused("corrupt");

@@ -5,3 +5,5 @@ pub mod layout;
 pub mod merkle;
 pub mod message;
 pub(crate) mod outbox;
+#[cfg(feature = "wire")]
+mod wire;

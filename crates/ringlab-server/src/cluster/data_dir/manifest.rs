@@ -7,13 +7,16 @@ use std::path::Path;
 
 use ringlab::ring::NodeId;
 use ringlab::store::model::version::ClusterId;
+use ringlab_wire::Contact;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use super::replace_file;
 use crate::Error;
 
 const FILE: &str = "cluster.json";
-const FORMAT: u32 = 1;
+const EMBEDDED_FORMAT: u32 = 1;
+/// Adds `peers`. A release that ignored them would start every member in its own process.
+const FORMAT: u32 = 2;
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub(super) struct Manifest {
@@ -25,6 +28,9 @@ pub(super) struct Manifest {
     pub(super) layout: u64,
     /// Each node's id, with the stamp last written to its directory.
     pub(super) stamps: BTreeMap<u32, u64>,
+    /// Where each node last ran, including the local one. Empty for an embedded cluster.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) peers: Vec<Contact>,
 }
 
 /// The part of the manifest that every format has.
@@ -36,17 +42,22 @@ struct Version {
 impl Manifest {
     pub(super) fn new(cluster: ClusterId) -> Self {
         Self {
-            format: FORMAT,
+            format: EMBEDDED_FORMAT,
             cluster,
             next_id: 1,
             layout: 0,
             stamps: BTreeMap::new(),
+            peers: Vec::new(),
         }
     }
 
     pub(super) fn register(&mut self, id: NodeId) {
         self.stamps.entry(id.0).or_default();
         self.next_id = self.next_id.max(id.0.saturating_add(1));
+    }
+
+    pub(super) fn set_peers(&mut self, peers: Vec<Contact>) {
+        (self.format, self.peers) = (FORMAT, peers);
     }
 
     pub(super) fn read(directory: &Path) -> Result<Option<Self>, Error> {

@@ -29,6 +29,7 @@ pub enum Health {
 /// assert_eq!(suspect.join(suspect.refuted()).health, Health::Up);
 /// ```
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
 pub struct Status {
     /// Counter that the node increments to refute a suspicion.
     pub incarnation: u64,
@@ -38,6 +39,7 @@ pub struct Status {
 
 /// A gossiped status of one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
 pub struct GossipUpdate {
     /// The node that the update describes.
     pub node: NodeId,

@@ -130,6 +130,7 @@ pub enum ReadRepair {
 
 /// How concurrent versions of a key are resolved.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
 pub enum Merge {
     /// Keep all versions until a client that has read them overwrites them (Dynamo, section 4.4).
     #[default]

@@ -30,6 +30,7 @@ const FAN_OUT_EXPONENT: u8 = 5;
 
 /// The data that a tree covers. Only trees with equal scopes can be compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
 pub struct Scope {
     /// The layout version that determines range ownership.
     pub version: u64,

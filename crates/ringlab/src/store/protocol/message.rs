@@ -3,8 +3,8 @@
 //! A driver passes one [`Input`] at a time to [`Node::handle`](crate::store::node::Node::handle),
 //! then executes every [`Effect`] in order.
 //!
-//! Messages are in-process values with no wire format. A transfer batch shares preloaded rows by
-//! reference, so a browser holds five million keys once instead of once per replica.
+//! A transfer batch shares preloaded rows by reference, so a browser holds five million keys once
+//! instead of once per replica. The `wire` feature makes messages serializable, without those rows.
 //!
 //! [`Input`]: crate::store::protocol::message::Input
 //! [`Effect`]: crate::store::protocol::message::Effect
@@ -200,6 +200,7 @@ pub enum Record {
 
 /// A message between nodes.
 #[derive(Clone, Debug)]
+#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
 pub enum Message {
     /// A coordinator's request for a key's versions.
     Read {
@@ -335,6 +336,7 @@ pub enum Message {
 
 /// A SWIM failure-detection message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
 pub enum Probe {
     /// A ping.
     Ask {
@@ -363,6 +365,7 @@ pub enum Probe {
 
 /// A write that has not been assigned a dot yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
 pub struct NewVersion {
     /// The writer's causal context.
     pub context: VersionVector,
@@ -378,6 +381,7 @@ pub struct NewVersion {
 
 /// Identifies one revision of a hint on its holder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
 pub struct HintId(pub u64);
 
 impl Message {

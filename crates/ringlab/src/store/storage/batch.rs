@@ -12,6 +12,7 @@ use super::{RangeSet, Storage, StorageEngine};
 
 /// All of a replica's data in a set of token ranges.
 #[derive(Clone, Debug)]
+#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
 pub struct Batch {
     /// The layout version in which the receiver owns the ranges.
     pub version: u64,
@@ -20,6 +21,7 @@ pub struct Batch {
     /// The ranges covered. Small ranges are grouped into one batch.
     pub ranges: RangeSet,
     /// A reference to the preloaded dataset, and the part of `ranges` whose rows the sender holds.
+    #[cfg_attr(feature = "wire", serde(skip))]
     pub loaded: Option<(Arc<Keyspace>, RangeSet)>,
     /// Copies of the written records, including tombstones.
     pub cells: Vec<(Key, Siblings)>,

@@ -12,6 +12,7 @@ pub type SettingsChange = Arc<[(Setting, u64)]>;
 
 /// The version of a cluster's settings. Every node keeps the settings with the highest epoch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
 pub struct Epoch {
     /// The number of the change, counting from 1. The initial settings have 0.
     pub number: u64,

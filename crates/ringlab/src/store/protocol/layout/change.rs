@@ -13,6 +13,7 @@ use super::Placement;
 
 /// An operator's request to change the cluster, applied atomically as one new layout version.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
 pub struct MembershipChange {
     /// Nodes to add. Their ids must be higher than any id used before.
     pub add: Vec<NodeSpec>,

@@ -12,6 +12,7 @@ use crate::store::storage::RangeSet;
 /// An anti-entropy message. The initiator sends one request at a time, and the responder keeps no
 /// exchange state between them.
 #[derive(Clone, Debug)]
+#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
 pub enum AntiEntropyMessage {
     /// Asks the responder to compare Merkle digests at one level of the tree.
     Digests {
@@ -85,6 +86,7 @@ pub enum AntiEntropyMessage {
 
 /// The header of each request in an exchange.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
 pub struct ExchangeHeader {
     /// The request's sequence number, unique per initiator.
     pub number: u64,
@@ -94,6 +96,7 @@ pub struct ExchangeHeader {
 
 /// The result of comparing the responder's records with the initiator's key digests.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
 pub struct Difference {
     /// The last token compared, or `None` if all requested ranges were compared.
     pub until: Option<Token>,

@@ -10,6 +10,7 @@ use crate::store::storage::Batch;
 
 /// A message of the membership protocol.
 #[derive(Clone, Debug)]
+#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
 pub enum MembershipMessage {
     /// Forwards an operator's change request to the claimant.
     Wanted(Arc<MembershipChange>),

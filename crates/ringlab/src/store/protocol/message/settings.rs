@@ -4,6 +4,7 @@ use crate::store::model::settings::{Epoch, SettingsChange, VersionedSettings};
 
 /// A message of the settings broadcast.
 #[derive(Clone, Debug)]
+#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
 pub enum SettingsMessage {
     /// Forwards an operator's request to the node that decides on settings.
     Wanted(SettingsChange),

@@ -1,0 +1,229 @@
+//! Five processes under concurrent clients and faults, judged by the simulator's history checker.
+//!
+//! One round applies each fault once. `RINGLAB_CHAOS_SECONDS` adds rounds, with longer faults, until
+//! that time is up. `RINGLAB_CHAOS_SEED` chooses their order and victims.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+use std::{env, fs, thread};
+
+use fastrand::Rng;
+use ringlab_sim::campaign::history_checker::check_history;
+use ringlab_sim::campaign::operation_history::OperationHistory;
+use ringlab_sim::campaign::workload::{OperationData, OperationRecord, OperationStatus};
+use rustix::process::{Signal, kill_process};
+
+use super::client::Client;
+use super::processes::Processes;
+use crate::support::wait_until;
+
+const CLIENTS: usize = 8;
+const CLIENT_PAUSE: Duration = Duration::from_millis(200);
+/// Writes that must be acknowledged while a fault lasts.
+const WRITES_PER_FAULT: u64 = 5;
+/// Long enough for connections to time out and for gossip to declare a node down.
+const LONG_FAULT_MS: u64 = 12_000;
+
+type Fault = fn(&mut Chaos, u32, u32);
+
+const FAULTS: [(&str, Fault); 9] = [
+    ("kill", |chaos, a, _| chaos.kill(&[a])),
+    ("kill two", |chaos, a, b| chaos.kill(&[a, b])),
+    ("pause", |chaos, a, _| chaos.pause(a)),
+    ("partition", |chaos, a, b| {
+        chaos.cut(|from, to| [a, b].contains(&from) != [a, b].contains(&to))
+    }),
+    ("one-way partition", |chaos, a, _| {
+        chaos.cut(|_, to| to == a)
+    }),
+    ("join and leave", Chaos::join_and_leave),
+    ("lose the lowest id", |chaos, _, _| chaos.lose_lowest()),
+    ("rolling restart", |chaos, a, _| chaos.roll(a)),
+    ("kill all", |chaos, _, _| chaos.kill_all()),
+];
+
+struct Chaos {
+    cluster: Processes,
+    /// The clients stop when this is dropped.
+    acknowledged: Arc<AtomicU64>,
+    fault_time: Duration,
+}
+
+#[test]
+fn five_processes_lose_no_acknowledged_write() {
+    let number = |name| env::var(name).map_or(0, |text| text.parse::<u64>().expect(name));
+    let (seconds, seed) = (
+        number("RINGLAB_CHAOS_SECONDS"),
+        number("RINGLAB_CHAOS_SEED"),
+    );
+    println!("seed {seed}");
+    let cluster = Processes::start(5);
+    cluster[1].ok(&["settings", "request-deadline=1s"]);
+    if seconds == 0 {
+        // Each restart waits for gossip.
+        cluster[1].ok(&["settings", "gossip-interval=200ms", "probe-timeout=100ms"]);
+    }
+    let (mut rng, epoch, urls) = (Rng::with_seed(seed), Instant::now(), cluster.urls.clone());
+    let mut chaos = Chaos {
+        cluster,
+        acknowledged: Arc::default(),
+        fault_time: Duration::ZERO,
+    };
+    let mut client = |user| Client::new(user, urls.clone(), rng.fork(), epoch);
+    let mut reader = client(CLIENTS);
+    let clients: Vec<_> = (0..CLIENTS).map(|user| chaos.spawn(client(user))).collect();
+
+    chaos.round(&mut rng, 0);
+    while epoch.elapsed().as_secs() < seconds {
+        chaos.round(&mut rng, LONG_FAULT_MS);
+        println!(
+            "{:.0?}: {:?} writes acknowledged",
+            epoch.elapsed(),
+            chaos.acknowledged
+        );
+    }
+    drop(chaos.acknowledged);
+    let histories = clients
+        .into_iter()
+        .flat_map(|client| client.join().unwrap());
+    let operations: Vec<_> = histories.collect();
+    for key in BTreeSet::from_iter(operations.iter().map(|operation| &operation.key)) {
+        wait_until("the final read succeeds", || reader.read(key).is_some());
+    }
+    check(operations, reader.history);
+}
+
+fn check(operations: Vec<OperationRecord>, final_reads: Vec<OperationRecord>) {
+    let writes = |end| {
+        operations
+            .iter()
+            .filter(|write| write.writes > 0 && write.end == end)
+            .count()
+    };
+    let ends = [
+        OperationStatus::Done,
+        OperationStatus::Refused,
+        OperationStatus::Unknown,
+    ];
+    let (count, keys) = (operations.len(), final_reads.len());
+    println!(
+        "{count} operations on {keys} keys; writes: {:?}",
+        ends.map(|end| (end, writes(end)))
+    );
+
+    let mut history = OperationHistory {
+        deeds: [operations, final_reads].concat(),
+        ..OperationHistory::default()
+    };
+    (history.promises.regular, history.promises.exact) = (true, true);
+    let violations = check_history(&history);
+    if !violations.is_empty() {
+        let path = tempfile::tempdir().unwrap().keep().join("history.jsonl");
+        fs::write(&path, history.write().unwrap()).unwrap();
+        panic!("{}: {violations:#?}", path.display());
+    }
+    for read in &mut history.deeds[count..] {
+        read.what = OperationData::Read(Vec::new());
+    }
+    assert_ne!(
+        check_history(&history),
+        [],
+        "the checker would notice a loss"
+    );
+}
+
+impl Chaos {
+    fn spawn(&self, mut client: Client) -> thread::JoinHandle<Vec<OperationRecord>> {
+        let acknowledged = Arc::downgrade(&self.acknowledged);
+        thread::spawn(move || {
+            loop {
+                let is_acknowledged = client.update();
+                match acknowledged.upgrade() {
+                    Some(count) => count.fetch_add(is_acknowledged.into(), Ordering::Relaxed),
+                    None => return client.history,
+                };
+                thread::sleep(CLIENT_PAUSE);
+            }
+        })
+    }
+
+    fn round(&mut self, rng: &mut Rng, fault_ms_max: u64) {
+        let mut faults = FAULTS;
+        rng.shuffle(&mut faults);
+        for (name, fault) in faults {
+            let mut ids = self.cluster.ids();
+            rng.shuffle(&mut ids);
+            self.fault_time = Duration::from_millis(rng.u64(..=fault_ms_max));
+            println!("{name}: nodes {ids:?}, {:?}", self.fault_time);
+            fault(self, ids[0], ids[1]);
+            self.cluster.settle();
+            self.await_writes();
+        }
+    }
+
+    fn await_writes(&self) {
+        let count = || self.acknowledged.load(Ordering::Relaxed);
+        let target = count() + WRITES_PER_FAULT;
+        wait_until("writes are acknowledged", || count() >= target);
+    }
+
+    fn endure(&self) {
+        thread::sleep(self.fault_time);
+        self.await_writes();
+    }
+
+    fn kill(&mut self, ids: &[u32]) {
+        ids.iter().for_each(|&id| self.cluster.take_down(id).kill());
+        self.endure();
+        ids.iter().for_each(|&id| self.cluster.restart(id, &[]));
+    }
+
+    fn kill_all(&mut self) {
+        let ids = self.cluster.ids();
+        ids.iter().for_each(|&id| self.cluster.take_down(id).kill());
+        ids.iter().for_each(|&id| self.cluster.restart(id, &[]));
+    }
+
+    fn pause(&self, id: u32) {
+        kill_process(self.cluster[id].pid(), Signal::STOP).unwrap();
+        self.endure();
+        kill_process(self.cluster[id].pid(), Signal::CONT).unwrap();
+    }
+
+    fn cut(&self, is_cut: impl Fn(u32, u32) -> bool) {
+        self.cluster.cut(is_cut);
+        self.endure();
+        self.cluster.cut(|_, _| false);
+    }
+
+    /// Also kills a bystander just after the leave has begun.
+    fn join_and_leave(&mut self, leaver: u32, other: u32) {
+        self.cluster.join();
+        self.await_writes();
+        self.cluster[other].ok(&["node", "remove", &leaver.to_string(), "--no-wait"]);
+        self.kill(&[other]);
+        self.cluster[other].settle();
+        self.cluster.destroy(leaver);
+    }
+
+    fn lose_lowest(&mut self) {
+        let ids = self.cluster.ids();
+        self.cluster.destroy(ids[0]);
+        self.endure();
+        self.cluster[ids[3]].ok(&["node", "remove", &ids[0].to_string()]);
+        self.cluster.join();
+    }
+
+    fn roll(&mut self, moved: u32) {
+        for id in self.cluster.ids() {
+            self.cluster.take_down(id).stop();
+            if id == moved {
+                self.cluster.change_address(id);
+            }
+            self.cluster.restart(id, &[]);
+            self.await_writes();
+        }
+    }
+}

@@ -1,0 +1,80 @@
+//! Answers the requests of other processes.
+
+use std::sync::{Arc, Weak};
+
+use ringlab::store::protocol::layout::{Lead, Stage};
+use ringlab_wire::{AdminRequest, Contact, NodeReport, PeerReport, Request, Response};
+
+use super::view::no_node;
+use super::{ChangeOptions, Cluster, Edit, NewNode, Peers, View};
+use crate::api_error::{ApiResult, Code};
+use crate::peer::Calls;
+
+pub(super) async fn serve(cluster: Weak<Cluster>, mut calls: Calls) {
+    while let Some((request, mut reply)) = calls.recv().await
+        && let Some(cluster) = cluster.upgrade()
+    {
+        tokio::spawn(async move {
+            tokio::select! {
+                biased;
+                () = reply.closed() => {}
+                response = cluster.answer(request) => drop(reply.send(response)),
+            }
+        });
+    }
+}
+
+impl Cluster {
+    async fn answer(self: &Arc<Self>, request: Request) -> ApiResult<Response> {
+        let peers = self.peers.as_ref().ok_or_else(no_node)?;
+        match request {
+            Request::Report(known) => Ok(Response::Report(self.peer_report(peers, known)?.into())),
+            Request::Slice(slice) => Ok(Response::Slice(
+                self.local_slice(peers.local.id, slice).await,
+            )),
+            Request::Standby(address) => {
+                peers.record_offer(address);
+                Ok(Response::Members(member_contacts(peers, &self.view())))
+            }
+            Request::Join(address) => {
+                let mut change = ChangeOptions::default().request(&Edit::Add(NewNode::default()));
+                change.process = Some(address);
+                self.administer(AdminRequest::Change(change)).await
+            }
+            Request::Assign(..) => {
+                let Contact { id, address, .. } = &peers.local;
+                Err(Code::Conflict.error(format!("{address} is already node {}", id.0)))
+            }
+            Request::Admin(request) => self.administer_here(request).await,
+        }
+    }
+
+    fn peer_report(
+        &self,
+        peers: &Peers,
+        known: Option<(Stage, Option<Lead>)>,
+    ) -> ApiResult<PeerReport> {
+        let mut view = self.view();
+        let mut node = NodeReport::from(view.reports.remove(&peers.local.id).ok_or_else(no_node)?);
+        // Decoding a layout means building its rings, which is too slow to do at every poll.
+        let omitted = node
+            .layout
+            .take_if(|layout| known == Some((layout.stage(), layout.lead().cloned())));
+        let mut links = peers.network.links();
+        links.retain(|link| link.is_connected());
+        Ok(PeerReport {
+            node,
+            is_layout_unchanged: omitted.is_some(),
+            directory: self.directory(peers.local.id),
+            contacts: member_contacts(peers, &view),
+            reaches: links.iter().map(|link| link.contact.id).collect(),
+            standby: peers.offers(),
+        })
+    }
+}
+
+pub(super) fn member_contacts(peers: &Peers, view: &View) -> Vec<Contact> {
+    let mut contacts = peers.network.contacts();
+    contacts.retain(|contact| view.layout.has(contact.id));
+    contacts
+}

@@ -1,0 +1,179 @@
+//! The network between the processes of a cluster, each of which runs one node.
+//!
+//! A process dials every other, and sends its node's messages and its own requests over those
+//! connections. Addresses spread through handshakes and reports.
+//!
+//! | Module | Job |
+//! |---|---|
+//! | `secret` | the cluster secret, and the TLS identities derived from it |
+//! | `connection` | frames over TLS, heartbeats and the bounded send queue |
+//! | `outbound` | dialling, and matching responses to requests |
+//! | `inbound` | accepting, and passing on what arrives |
+//! | `link` | staying connected to one peer, and polling its report |
+
+mod secret;
+mod connection;
+mod outbound;
+mod inbound;
+mod link;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+
+use ringlab::ring::NodeId;
+use ringlab::store::model::version::ClusterId;
+use ringlab::store::protocol::message::Message;
+use ringlab_wire::{Contact, Request, Response};
+use tokio::net::TcpListener;
+use tokio::runtime::Handle;
+use tokio::sync::{mpsc, oneshot, watch};
+
+pub(crate) use self::link::Link;
+pub(crate) use self::outbound::unexpected_response;
+use self::secret::Credentials;
+pub(crate) use self::secret::Secret;
+use crate::api_error::ApiResult;
+use crate::driver::Mailbox;
+use crate::transport::Transport;
+
+/// Maximum number of requests that wait to be taken, and that one connection has in progress.
+const CALLS_MAX: usize = 64;
+
+/// The requests of other processes, each with the channel for its response.
+pub(crate) type Calls = mpsc::Receiver<Call>;
+type Call = (Request, oneshot::Sender<ApiResult<Response>>);
+
+pub(crate) struct Network {
+    cluster: ClusterId,
+    credentials: Credentials,
+    /// Unset until this process runs a node.
+    local: OnceLock<Contact>,
+    mailbox: Mutex<Option<Mailbox>>,
+    links: Mutex<BTreeMap<NodeId, (Arc<Link>, Tasks)>>,
+    calls: mpsc::Sender<Call>,
+    runtime: Handle,
+    stopping: watch::Receiver<()>,
+}
+
+/// Stops background tasks when it is dropped.
+pub(crate) struct Tasks(watch::Sender<()>);
+
+impl Network {
+    /// Starts accepting connections, until the returned `Tasks` is dropped.
+    pub(crate) fn start(socket: TcpListener, secret: &Secret) -> (Arc<Self>, Calls, Tasks) {
+        let (calls, receiver) = mpsc::channel(CALLS_MAX);
+        let (stop, stopping) = watch::channel(());
+        let network = Arc::new(Self {
+            cluster: secret.cluster,
+            credentials: secret.credentials(),
+            local: OnceLock::new(),
+            mailbox: Mutex::default(),
+            links: Mutex::default(),
+            calls,
+            runtime: Handle::current(),
+            stopping,
+        });
+        network.spawn(network.clone().accept(socket));
+        (network, receiver, Tasks(stop))
+    }
+
+    /// Takes on a node's identity, and connects to its peers.
+    pub(crate) fn connect(self: &Arc<Self>, local: Contact, peers: &[Contact]) {
+        self.local.get_or_init(|| local);
+        self.learn_all(peers);
+    }
+
+    /// Runs `task` until the network stops.
+    pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+        self.runtime.spawn(until(self.stopping.clone(), task));
+    }
+
+    pub(crate) fn block_on<T>(&self, future: impl Future<Output = T>) -> T {
+        self.runtime.block_on(future)
+    }
+
+    /// Connects to a node that is new or has restarted. Fails if another process has its id.
+    pub(crate) fn learn(self: &Arc<Self>, contact: &Contact) -> Result<(), String> {
+        let Some(local) = self.local.get() else {
+            return Ok(());
+        };
+        let mut links = lock(&self.links);
+        let known = match links.get(&contact.id) {
+            _ if contact.id == local.id => Some(local),
+            link => link.map(|(link, _)| &link.contact),
+        };
+        if let Some(known) = known {
+            if known == contact {
+                return Ok(());
+            }
+            let is_restart =
+                known.instance == contact.instance && known.generation < contact.generation;
+            if !is_restart || known == local {
+                return Err(format!(
+                    "node {} is the process at {}; never run a copy of a data directory",
+                    known.id.0, known.address
+                ));
+            }
+        }
+        let link = Arc::new(Link::new(contact.clone()));
+        let tasks = Tasks(watch::Sender::new(()));
+        self.spawn(until(tasks.0.subscribe(), link.clone().run(self.clone())));
+        links.insert(contact.id, (link, tasks));
+        Ok(())
+    }
+
+    fn learn_all(self: &Arc<Self>, contacts: &[Contact]) {
+        for contact in contacts {
+            // Second-hand addresses are often out of date.
+            let _ = self.learn(contact);
+        }
+    }
+
+    /// Stops dialling former members that are gone. One that still runs may have hints to deliver.
+    pub(crate) fn forget_unless(&self, is_member: impl Fn(NodeId) -> bool) {
+        lock(&self.links).retain(|&id, (link, _)| is_member(id) || !link.is_gone());
+    }
+
+    pub(crate) fn link(&self, id: NodeId) -> Option<Arc<Link>> {
+        lock(&self.links).get(&id).map(|(link, _)| link.clone())
+    }
+
+    pub(crate) fn links(&self) -> Vec<Arc<Link>> {
+        let links = lock(&self.links);
+        links.values().map(|(link, _)| link.clone()).collect()
+    }
+
+    /// Returns the contacts of all known nodes, including the local one.
+    pub(crate) fn contacts(&self) -> Vec<Contact> {
+        let peers = self.links().into_iter().map(|link| link.contact.clone());
+        self.local.get().cloned().into_iter().chain(peers).collect()
+    }
+}
+
+impl Transport for Network {
+    fn send(&self, _from: NodeId, to: NodeId, messages: Vec<Message>) -> bool {
+        self.link(to).is_some_and(|link| link.send(messages))
+    }
+
+    fn attach(&self, _node: NodeId, mailbox: Mailbox) {
+        *lock(&self.mailbox) = Some(mailbox);
+    }
+
+    fn detach(&self, _node: NodeId) {
+        *lock(&self.mailbox) = None;
+    }
+}
+
+async fn until(mut stopping: watch::Receiver<()>, task: impl Future<Output = ()>) {
+    tokio::select! {
+        _ = stopping.changed() => {}
+        () = task => {}
+    }
+}
+
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests;

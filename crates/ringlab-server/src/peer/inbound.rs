@@ -1,0 +1,164 @@
+//! The accepting side of a connection.
+
+use std::collections::VecDeque;
+use std::convert::Infallible;
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use ringlab::store::protocol::message::Message;
+use ringlab_wire::{Contact, Frame, Hello, Request, Response};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::oneshot;
+use tokio::task::{AbortHandle, JoinSet};
+
+use super::connection::{Connection, Reader, SendQueue, invalid, promptly, unexpected_frame};
+use super::{CALLS_MAX, Network, lock};
+use crate::api_error::{ApiResult, Code};
+use crate::driver::Job;
+
+/// Maximum number of unauthenticated connections. A further one displaces the oldest, so that idle
+/// connections cannot keep peers out.
+const HANDSHAKES_MAX: usize = 128;
+/// Maximum number of authenticated connections.
+const CONNECTIONS_MAX: usize = 512;
+const ACCEPT_RETRY: Duration = Duration::from_millis(100);
+
+impl Network {
+    pub(super) async fn accept(self: Arc<Self>, socket: TcpListener) {
+        let (mut handshakes, mut connections) = (JoinSet::new(), JoinSet::new());
+        let mut by_age = VecDeque::<AbortHandle>::new();
+        loop {
+            tokio::select! {
+                accepted = socket.accept() => {
+                    let Ok((stream, _)) = accepted else {
+                        tokio::time::sleep(ACCEPT_RETRY).await;
+                        continue;
+                    };
+                    by_age.retain(|handshake| !handshake.is_finished());
+                    if by_age.len() >= HANDSHAKES_MAX && let Some(oldest) = by_age.pop_front() {
+                        oldest.abort();
+                    }
+                    by_age.push_back(handshakes.spawn(promptly(self.clone().handshake(stream))));
+                }
+                Some(finished) = handshakes.join_next() => match finished {
+                    Ok(Ok((connection, from))) if connections.len() < CONNECTIONS_MAX => {
+                        connections.spawn(self.clone().serve(connection, from));
+                    }
+                    // The dialling side reports this, and strangers must not fill the log.
+                    Ok(Err(error)) => tracing::debug!(%error, "refused a peer connection"),
+                    _ => {}
+                },
+                Some(_) = connections.join_next() => {}
+            }
+        }
+    }
+
+    async fn handshake(
+        self: Arc<Self>,
+        socket: TcpStream,
+    ) -> io::Result<(Connection, Option<Contact>)> {
+        let stream = self.credentials.acceptor.accept(socket).await?;
+        let mut connection = Connection::open(stream.into()).await?;
+        let Frame::Hello(hello) = connection.reader.next().await? else {
+            return Err(unexpected_frame());
+        };
+        if let Err(reason) = self.check(&hello) {
+            connection
+                .writer
+                .send(&Frame::Refused(reason.clone()))
+                .await?;
+            return Err(invalid(reason));
+        }
+        let welcome = Frame::Welcome(self.local.get().cloned());
+        connection.writer.send(&welcome).await?;
+        Ok((connection, hello.from))
+    }
+
+    /// Words a refusal for the log of the side that dialled.
+    fn check(self: &Arc<Self>, hello: &Hello) -> Result<(), String> {
+        if hello.cluster != self.cluster.0 {
+            return Err(format!("it belongs to cluster {:016x}", self.cluster.0));
+        }
+        match (hello.to, self.local.get()) {
+            (Some(_), None) => Err("it is starting, or waiting to join".to_owned()),
+            (Some(to), Some(local)) if to != local.id => {
+                Err(format!("it is node {}, not node {}", local.id.0, to.0))
+            }
+            _ => hello.from.iter().try_for_each(|from| self.learn(from)),
+        }
+    }
+
+    async fn serve(
+        self: Arc<Self>,
+        Connection { reader, writer }: Connection,
+        from: Option<Contact>,
+    ) {
+        let queue = Arc::default();
+        let Err(error) = tokio::try_join!(writer.drain(&queue), self.receive(reader, from, &queue));
+        tracing::debug!(%error, "a peer disconnected");
+    }
+
+    async fn receive(
+        self: &Arc<Self>,
+        mut reader: Reader,
+        from: Option<Contact>,
+        queue: &Arc<SendQueue>,
+    ) -> io::Result<Infallible> {
+        let mut calls = JoinSet::new();
+        loop {
+            while calls.try_join_next().is_some() {}
+            let mut messages = Vec::new();
+            while let Some(frame) = reader.next_buffered()? {
+                match frame {
+                    Frame::Heartbeat => {}
+                    Frame::Message(message) => messages.push(message),
+                    Frame::Request(number, _) if calls.len() >= CALLS_MAX => {
+                        respond(queue, number, None);
+                    }
+                    Frame::Request(number, request) => {
+                        let (network, queue) = (self.clone(), queue.clone());
+                        calls.spawn(async move {
+                            respond(&queue, number, network.dispatch(*request).await);
+                        });
+                    }
+                    _ => return Err(unexpected_frame()),
+                }
+            }
+            if let Some(from) = &from {
+                self.deliver(from, messages)?;
+            }
+            reader.fill().await?;
+        }
+    }
+
+    /// Fails once a later run of the sender has connected.
+    fn deliver(self: &Arc<Self>, from: &Contact, messages: Vec<Message>) -> io::Result<()> {
+        self.learn(from).map_err(invalid)?;
+        if !messages.is_empty()
+            && let Some(mailbox) = &*lock(&self.mailbox)
+        {
+            // The protocols tolerate the loss if the node is overloaded or has stopped.
+            let _ = mailbox.send(Job::Messages {
+                from: from.id,
+                messages,
+            });
+        }
+        Ok(())
+    }
+
+    /// Returns `None` if too many requests are waiting.
+    async fn dispatch(&self, request: Request) -> Option<ApiResult<Response>> {
+        let (reply, response) = oneshot::channel();
+        self.calls.try_send((request, reply)).ok()?;
+        let stopped = |_| Err(Code::Unavailable.error("a peer stopped").uncertain_if(true));
+        Some(response.await.unwrap_or_else(stopped))
+    }
+}
+
+fn respond(queue: &SendQueue, number: u64, result: Option<ApiResult<Response>>) {
+    let response = result
+        .unwrap_or_else(|| Err(Code::Overloaded.error("a peer is busy; try again later")))
+        .unwrap_or_else(|error| Response::Failed(serde_json::json!(error).to_string()));
+    queue.push([Frame::Response(number, response.into())]);
+}

@@ -1,0 +1,174 @@
+//! The dialling side of a connection.
+
+use std::collections::HashMap;
+use std::convert::Infallible;
+use std::io;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use ringlab::ring::NodeId;
+use ringlab_wire::{Frame, Hello, Request, Response};
+use tokio::net::TcpStream;
+use tokio::sync::oneshot;
+use tokio::time::timeout;
+use tokio_rustls::rustls;
+
+use super::connection::{Connection, Reader, SendQueue, invalid, promptly, unexpected_frame};
+use super::secret::DOMAIN;
+use super::{Network, lock};
+use crate::api_error::{ApiError, ApiResult, Code};
+
+/// Outlasts the deadlines that the receiver applies to an operator's request.
+const CALL_TIME_MAX: Duration = Duration::from_secs(50);
+
+/// What senders share with the task that runs a connection.
+pub(super) struct Session {
+    pub(super) queue: SendQueue,
+    address: String,
+    next_call: AtomicU64,
+    /// `None` once the connection has ended.
+    pending: Mutex<Option<HashMap<u64, oneshot::Sender<Response>>>>,
+}
+
+/// Fails a session's calls when it is dropped.
+struct Closer<'a>(&'a Session);
+
+impl Network {
+    /// Connects to `address`, which must be node `to` if that is given.
+    pub(super) async fn dial(
+        self: &Arc<Self>,
+        address: &str,
+        to: Option<NodeId>,
+    ) -> io::Result<Connection> {
+        let from = self.local.get().cloned();
+        // The name is unencrypted, so proxies and packet captures can tell who is dialling.
+        let name = format!(
+            "from-{}.{DOMAIN}",
+            from.as_ref().map_or(0, |from| from.id.0)
+        );
+        let name = name.try_into().map_err(invalid)?;
+        let hello = Frame::Hello(Hello {
+            cluster: self.cluster.0,
+            from,
+            to,
+        });
+        promptly(async {
+            let socket = TcpStream::connect(address).await?;
+            let stream = self.credentials.connector.connect(name, socket).await;
+            let mut connection = Connection::open(stream.map_err(explain_tls)?.into()).await?;
+            connection.writer.send(&hello).await?;
+            match connection.reader.next().await? {
+                Frame::Welcome(Some(peer)) => self.learn(&peer).map_err(invalid)?,
+                Frame::Welcome(None) => {}
+                Frame::Refused(reason) => return Err(invalid(reason)),
+                _ => return Err(unexpected_frame()),
+            }
+            Ok(connection)
+        })
+        .await
+    }
+
+    /// Exchanges addresses with whichever node is at `address`.
+    pub(crate) async fn greet(self: &Arc<Self>, address: &str) -> io::Result<()> {
+        self.dial(address, None).await.map(drop)
+    }
+
+    /// Sends one request on a connection of its own. The outer error is that of the connection.
+    pub(crate) async fn call_once(
+        self: &Arc<Self>,
+        address: &str,
+        request: Request,
+    ) -> io::Result<ApiResult<Response>> {
+        let (connection, session) = (self.dial(address, None).await?, Session::new(address));
+        tokio::select! {
+            response = session.call(request) => Ok(response),
+            error = session.run(connection) => Err(error),
+        }
+    }
+}
+
+impl Session {
+    pub(super) fn new(address: &str) -> Self {
+        Self {
+            queue: SendQueue::default(),
+            address: address.to_owned(),
+            next_call: AtomicU64::default(),
+            pending: Mutex::new(Some(HashMap::new())),
+        }
+    }
+
+    /// Runs the connection until it fails.
+    pub(super) async fn run(&self, Connection { reader, writer }: Connection) -> io::Error {
+        let _closer = Closer(self);
+        let Err(error) = tokio::try_join!(writer.drain(&self.queue), self.receive(reader));
+        error
+    }
+
+    pub(super) async fn call(&self, request: Request) -> ApiResult<Response> {
+        let number = self.next_call.fetch_add(1, Ordering::Relaxed);
+        let (reply, response) = oneshot::channel();
+        let is_queued = lock(&self.pending).as_mut().is_some_and(|pending| {
+            pending.retain(|_, caller| !caller.is_closed());
+            pending.insert(number, reply);
+            self.queue.push([Frame::Request(number, request.into())])
+        });
+        if !is_queued {
+            return Err(unreachable_peer(&self.address));
+        }
+        match timeout(CALL_TIME_MAX, response).await {
+            Ok(Ok(Response::Failed(error))) => {
+                Err(serde_json::from_str(&error).unwrap_or_else(|_| unexpected_response()))
+            }
+            Ok(Ok(response)) => Ok(response),
+            _ => {
+                let message = format!("{} did not answer; see /v1/admin/status", self.address);
+                Err(Code::Timeout.error(message).uncertain_if(true))
+            }
+        }
+    }
+
+    async fn receive(&self, mut reader: Reader) -> io::Result<Infallible> {
+        loop {
+            match reader.next().await? {
+                Frame::Heartbeat => {}
+                Frame::Response(number, response) => {
+                    if let Some(pending) = &mut *lock(&self.pending)
+                        && let Some(caller) = pending.remove(&number)
+                    {
+                        // The caller may have given up.
+                        let _ = caller.send(*response);
+                    }
+                }
+                _ => return Err(unexpected_frame()),
+            }
+        }
+    }
+}
+
+impl Drop for Closer<'_> {
+    fn drop(&mut self) {
+        *lock(&self.0.pending) = None;
+    }
+}
+
+pub(super) fn unreachable_peer(address: &str) -> ApiError {
+    Code::Unavailable.error(format!("cannot reach {address}; see /v1/admin/status"))
+}
+
+pub(crate) fn unexpected_response() -> ApiError {
+    let message = "a peer sent an unexpected response; run the same release on every node";
+    Code::Internal.error(message).uncertain_if(true)
+}
+
+fn explain_tls(error: io::Error) -> io::Error {
+    match error.get_ref().and_then(|cause| cause.downcast_ref()) {
+        Some(rustls::Error::InvalidCertificate(_)) => invalid(
+            "it does not have this cluster's secret; check the address and --cluster-secret",
+        ),
+        Some(rustls::Error::InvalidMessage(_)) => {
+            invalid("it is not a peer port; use the address from --peer-listen, not --listen")
+        }
+        _ => error,
+    }
+}

@@ -1,0 +1,150 @@
+use std::net::Ipv4Addr;
+
+use ringlab_wire::{FRAME_BYTES_MAX, Frame};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
+use tokio_rustls::rustls::pki_types::ServerName;
+
+use super::connection::{QUEUE_BYTES_MAX, SendQueue};
+use super::*;
+
+struct Process {
+    network: Arc<Network>,
+    contact: Contact,
+    _tasks: Tasks,
+}
+
+impl Process {
+    fn start(secret: &Secret, id: u32, instance: u64, generation: u64) -> Self {
+        let socket = crate::listener::listen((Ipv4Addr::LOCALHOST, 0).into()).unwrap();
+        let address = socket.local_addr().unwrap().to_string();
+        let contact = Contact {
+            id: NodeId(id),
+            instance,
+            generation,
+            address,
+        };
+        let (network, _, tasks) = Network::start(socket, secret);
+        network.connect(contact.clone(), &[]);
+        Self {
+            network,
+            contact,
+            _tasks: tasks,
+        }
+    }
+
+    async fn dial(&self, other: &Self, id: u32) -> Result<(), String> {
+        let dialled = self
+            .network
+            .dial(&other.contact.address, Some(NodeId(id)))
+            .await;
+        dialled.map(drop).map_err(|error| error.to_string())
+    }
+
+    /// Sends `bytes` over TLS, and returns all that arrives until the connection is closed.
+    async fn exchange(&self, connector: &tokio_rustls::TlsConnector, bytes: &[u8]) -> Vec<u8> {
+        let socket = TcpStream::connect(&self.contact.address).await.unwrap();
+        let name = ServerName::try_from("from-0.ringlab.invalid").unwrap();
+        let (mut stream, mut reply) = (connector.connect(name, socket).await.unwrap(), Vec::new());
+        stream.write_all(bytes).await.ok();
+        stream.read_to_end(&mut reply).await.ok();
+        reply
+    }
+}
+
+#[tokio::test]
+async fn the_handshake_checks_the_cluster_and_both_node_ids() {
+    let mut secret = Secret::generate(ClusterId(7));
+    let (one, two) = (
+        Process::start(&secret, 1, 10, 1),
+        Process::start(&secret, 2, 20, 1),
+    );
+    assert_eq!(two.dial(&one, 1).await, Ok(()));
+    assert_eq!(
+        two.dial(&one, 3).await.unwrap_err(),
+        "it is node 1, not node 3"
+    );
+
+    let namesake = Process::start(&secret, 2, 21, 9);
+    assert!(
+        namesake
+            .dial(&one, 1)
+            .await
+            .unwrap_err()
+            .contains(&two.contact.address)
+    );
+    let restarted = Process::start(&secret, 2, 20, 2);
+    assert_eq!(restarted.dial(&one, 1).await, Ok(()));
+    assert!(
+        two.dial(&one, 1)
+            .await
+            .unwrap_err()
+            .contains(&restarted.contact.address)
+    );
+
+    secret.cluster = ClusterId(8);
+    let foreign = Process::start(&secret, 3, 30, 1);
+    assert!(
+        foreign
+            .dial(&one, 1)
+            .await
+            .unwrap_err()
+            .contains("belongs to cluster")
+    );
+}
+
+#[tokio::test]
+async fn a_client_with_a_certificate_from_another_secret_receives_nothing() {
+    let node = Process::start(&Secret::generate(ClusterId(7)), 1, 10, 1);
+    let other = Secret::generate(ClusterId(7)).credentials().connector;
+    let mut config = (**node.network.credentials.connector.config()).clone();
+    config.client_auth_cert_resolver = other.config().client_auth_cert_resolver.clone();
+    assert_eq!(
+        node.exchange(&Arc::new(config).into(), b"\x01\0\0\0").await,
+        b""
+    );
+}
+
+#[tokio::test]
+async fn another_version_is_told_ours_and_disconnected() {
+    let node = Process::start(&Secret::generate(ClusterId(7)), 1, 10, 1);
+    let mut bytes = 2_u32.to_le_bytes().to_vec();
+    let hello = ringlab_wire::Hello {
+        cluster: 7,
+        from: None,
+        to: None,
+    };
+    Frame::Hello(hello).encode(&mut bytes).unwrap();
+    let reply = node
+        .exchange(&node.network.credentials.connector, &bytes)
+        .await;
+    assert_eq!(reply, 1_u32.to_le_bytes());
+}
+
+#[test]
+fn the_send_queue_refuses_oversized_frames_and_a_backlog() {
+    let queue = SendQueue::default();
+    let push = |bytes| queue.push([Frame::Refused("x".repeat(bytes))]);
+    assert!(!push(FRAME_BYTES_MAX));
+    assert!(push(QUEUE_BYTES_MAX / 2) && push(QUEUE_BYTES_MAX / 2));
+    assert!(!push(1));
+}
+
+#[cfg(unix)]
+#[test]
+fn the_secret_is_private_never_overwritten_and_survives_an_editor() {
+    use std::os::unix::fs::MetadataExt;
+
+    let directory = tempfile::tempdir().unwrap();
+    let (path, secret) = (
+        directory.path().join("secret"),
+        Secret::generate(ClusterId(7)),
+    );
+    secret.create(&path).unwrap();
+    assert_eq!(path.metadata().unwrap().mode() & 0o777, 0o600);
+    assert!(secret.create(&path).is_err());
+    let text = std::fs::read_to_string(&path).unwrap();
+    let edited = format!("\u{feff}{} \r\n\r\n", text.trim());
+    assert_eq!(Secret::parse(&edited).unwrap().cluster, ClusterId(7));
+    assert!(Secret::parse(&text[..text.len() - 5]).is_none());
+}

@@ -1,0 +1,163 @@
+//! Calls between processes: status, listing, joining and administration.
+//!
+//! Edits, plans and errors travel as JSON, whose fields are those of the HTTP API.
+
+use std::sync::Arc;
+
+use ringlab::keyspace::Load;
+use ringlab::ring::NodeId;
+use ringlab::ring::hash::Token;
+use ringlab::store::model::pair::Key;
+use ringlab::store::model::settings::{SettingsChange, VersionedSettings};
+use ringlab::store::model::version::Siblings;
+use ringlab::store::protocol::layout::{Change, Layout, Lead, Placement, Stage};
+use ringlab::store::protocol::message::NodeState;
+use ringlab::store::storage::RangeSet;
+use serde::{Deserialize, Serialize};
+
+use crate::Contact;
+
+/// A request to another process.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub enum Request {
+    /// Asks for a report, and identifies the layout in the previous one.
+    Report(Option<(Stage, Option<Lead>)>),
+    /// Asks for part of a listing.
+    Slice(SliceRequest),
+    /// Offers the process at this address as a future node.
+    Standby(String),
+    /// Asks for the process at this address to be added now.
+    Join(String),
+    /// Gives a waiting process its node id and its peers.
+    Assign(NodeId, Vec<Contact>),
+    /// An operator's request, which the receiver carries out itself.
+    Admin(AdminRequest),
+}
+
+/// An operator's request.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub enum AdminRequest {
+    /// Starts a membership change.
+    Change(ChangeRequest),
+    /// Cancels the change in progress.
+    Cancel,
+    /// Changes settings.
+    Settings(SettingsChange),
+    /// Gives up a node's unrecoverable data.
+    AcceptLoss(NodeId),
+}
+
+/// A request for a membership change.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct ChangeRequest {
+    /// The edit, as JSON.
+    pub edit: String,
+    /// Whether only to plan it.
+    pub dry_run: bool,
+    /// Whether to give up on every node that is down.
+    pub force: bool,
+    /// The address of the process for a new node, or `None` for any standby.
+    pub process: Option<String>,
+}
+
+/// The response to a [`Request`].
+#[derive(Debug, Serialize, Deserialize)]
+pub enum Response {
+    /// The request succeeded, and there is nothing to wait for.
+    Done,
+    /// The error, as JSON.
+    Failed(String),
+    /// The state of the process.
+    Report(Box<PeerReport>),
+    /// Part of a listing, or `None` if the node cannot supply it.
+    Slice(Option<Slice>),
+    /// The members, for a standby to turn to if this one fails.
+    Members(Vec<Contact>),
+    /// The new node.
+    Assigned(Contact),
+    /// A change's plan as JSON, and the placement that it leads to.
+    Planned(String, Placement),
+    /// The layout version and placement that new settings lead to.
+    Moving(u64, Placement),
+    /// The change that was asked to roll back.
+    Cancelling(Arc<Change>),
+}
+
+/// A request for a node's first records in some ranges.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct SliceRequest {
+    /// The caller's layout version.
+    pub version: u64,
+    /// The placement in which the node owns `tokens`.
+    pub placement: Placement,
+    /// The ranges to read.
+    pub tokens: RangeSet,
+    /// What the keys must start with.
+    pub prefix: Vec<u8>,
+}
+
+/// A bounded part of a node's records.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Slice {
+    /// The records, in token order.
+    pub records: Vec<(Key, Siblings)>,
+    /// The tokens for which `records` is all that the node should have.
+    pub complete: RangeSet,
+    /// The first token that the node did not get to.
+    pub next: Option<Token>,
+}
+
+/// The state of a process.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct PeerReport {
+    /// The state of its node.
+    pub node: NodeReport,
+    /// Whether the node's layout is omitted because the caller has it.
+    pub is_layout_unchanged: bool,
+    /// The node's directory.
+    pub directory: String,
+    /// The members' addresses.
+    pub contacts: Vec<Contact>,
+    /// The nodes that it is connected to.
+    pub reaches: Vec<NodeId>,
+    /// The addresses of the standby processes that have contacted it.
+    pub standby: Vec<String>,
+}
+
+/// The state of a node.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[allow(
+    missing_docs,
+    reason = "the server's `Report` documents the same fields"
+)]
+pub struct NodeReport {
+    pub state: NodeState,
+    pub layout: Option<Layout>,
+    pub settings: VersionedSettings,
+    pub has_deferred_change: bool,
+    pub unsynced_version: u64,
+    pub load: Load,
+    pub settled_keys: u64,
+    pub hints: usize,
+    pub incomplete: RangeSet,
+    pub unrecoverable: RangeSet,
+    pub is_disk_full: bool,
+    pub failure: Option<String>,
+    pub suspects: Vec<NodeId>,
+    pub keys_copied: u64,
+    pub last_cancelled: Option<u64>,
+    pub counters: Counters,
+}
+
+/// Totals since a node started.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct Counters {
+    /// Group commits.
+    pub syncs: u64,
+    /// Writes committed as a replica.
+    pub writes: u64,
+    /// Reads that found a stale replica.
+    pub read_repairs: u64,
+    /// Records exchanged by anti-entropy.
+    pub anti_entropy_records: u64,
+}

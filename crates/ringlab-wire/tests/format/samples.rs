@@ -1,0 +1,306 @@
+//! One frame of every kind.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use ringlab::HashRing;
+use ringlab::keyspace::Load;
+use ringlab::ring::hash::Token;
+use ringlab::ring::{NodeId, TokenRange};
+use ringlab::store::model::health::{GossipUpdate, Health, Status};
+use ringlab::store::model::pair::{Key, Value};
+use ringlab::store::model::settings::{BucketCount, Epoch, Merge, Setting, Settings};
+use ringlab::store::model::version::{Actor, Dot, Siblings, VersionVector};
+use ringlab::store::protocol::layout::{
+    Change, ChangeError, Layout, Lead, MembershipChange, Placement, Stage, Step,
+};
+use ringlab::store::protocol::merkle::Scope;
+use ringlab::store::protocol::message::*;
+use ringlab::store::storage::{Batch, RangeSet};
+use ringlab_wire::*;
+
+const NODE: NodeId = NodeId(1);
+const STAGE: Stage = Stage {
+    version: 5,
+    step: Step::Committed,
+};
+const EPOCH: Epoch = Epoch {
+    number: 6,
+    by: NODE,
+    life: 7,
+};
+const LOAD: Load = Load {
+    keys: 8,
+    requests: 9,
+    bytes: 10,
+};
+
+pub(crate) fn frames() -> Vec<Frame> {
+    let mut frames = vec![
+        Frame::Hello(Hello {
+            cluster: u64::MAX,
+            from: Some(contact()),
+            to: Some(NodeId(2)),
+        }),
+        Frame::Welcome(Some(contact())),
+        Frame::Refused("reason".into()),
+        Frame::Heartbeat,
+    ];
+    let mut messages = [replication(), background()].concat();
+    messages.extend(membership().into_iter().map(Message::Membership));
+    messages.extend(anti_entropy().into_iter().map(Message::AntiEntropy));
+    frames.extend(messages.into_iter().map(Frame::Message));
+    frames.extend(
+        requests()
+            .into_iter()
+            .map(|body| Frame::Request(3, body.into())),
+    );
+    frames.extend(
+        responses()
+            .into_iter()
+            .map(|body| Frame::Response(3, body.into())),
+    );
+    frames
+}
+
+#[rustfmt::skip]
+fn replication() -> Vec<Message> {
+    use Message::*;
+    let request = RequestId { number: 300, leg: 1 };
+    let (stage, place, hint, age) = (STAGE, Some(NODE), HintId(4), Duration::from_millis(1500));
+    let (context, value, merge) = (record().context(), Value::new(b"jam").ok(), Merge::Siblings);
+    let write = NewVersion { context, value, merge, clock_pairs: 50, siblings_max: 100 }.into();
+    vec![
+        Read { request, stage, key: key(), place },
+        ReadReply { request, siblings: record() },
+        Write { request, stage, key: key(), write, place, life: 7 },
+        OtherLife { request, life: 7 },
+        Written { request, siblings: record() },
+        Replicate { request, stage, key: key(), siblings: record(), place },
+        Replicated { request },
+        Declined { request },
+        TooManySiblings { request, siblings: 101, limit: 100 },
+        Repair { stage, key: key(), siblings: record() },
+        HandOver { hint, stage, key: key(), siblings: record(), place, age },
+        HandedOver { hint },
+    ]
+}
+
+#[rustfmt::skip]
+fn background() -> Vec<Message> {
+    use Message::{Collection, Gossip, Settings};
+    let (node, asker, number) = (NODE, NodeId(2), 3);
+    let rumour = GossipUpdate { node, status: Status { incarnation: 4, health: Health::Down } };
+    let gossip =
+        |probe| Gossip { probe, version: 5, waits: true, epoch: EPOCH, rumours: vec![rumour] };
+    vec![
+        gossip(Probe::Ask { asker, number }),
+        gossip(Probe::AskFor { node, number }),
+        gossip(Probe::Answer { node, asker, number }),
+        Settings(SettingsMessage::Wanted([(Setting::W, 3)].into())),
+        Settings(SettingsMessage::Adopt(Box::default())),
+        Settings(SettingsMessage::Taken(EPOCH)),
+        Collection(TombstoneGcMessage::Ask { number, stage: STAGE, cells: records().into() }),
+        Collection(TombstoneGcMessage::NothingElse { number, places: vec![0, 2] }),
+        Collection(TombstoneGcMessage::Forget { stage: STAGE, cells: records().into() }),
+    ]
+}
+
+#[rustfmt::skip]
+fn membership() -> Vec<MembershipMessage> {
+    use MembershipMessage as M;
+    let (version, number, ranges, cells) = (5, 3, tokens(), records());
+    vec![
+        M::Wanted(change().wanted.clone().into()),
+        M::Refused(ChangeError::Unheard(NODE)),
+        M::WithdrawWanted([NODE].into()),
+        M::Withdraw(change(), lead()),
+        M::Lead(change(), lead()),
+        M::Follows { change: change(), term: 2, step: Some(Step::Retired) },
+        M::InForce { version, placement: placement(2), led_by: Some(NODE) },
+        M::Announce(change()),
+        M::TakenUp(change()),
+        M::Take(STAGE),
+        M::Taken(STAGE),
+        M::Stream { version },
+        M::Streaming { version },
+        M::Streamed { version },
+        M::Batch(Batch { version, number, ranges, loaded: None, cells, load: LOAD }.into()),
+        M::BatchStored { version, number },
+        M::Inquire { life: 7, stage: STAGE },
+        M::Known { life: 7, stage: Some(STAGE) },
+    ]
+}
+
+#[rustfmt::skip]
+fn anti_entropy() -> Vec<AntiEntropyMessage> {
+    use AntiEntropyMessage::*;
+    let (number, until, buckets) = (3, Some(Token(99)), BucketCount::new(1024).unwrap());
+    let question = ExchangeHeader { number, scope: Scope { version: 5, ranges: 6, buckets } };
+    vec![
+        Digests { question, height: 1, digests: vec![(2, u64::MAX)] },
+        Differing { number, nodes: vec![2] },
+        Keys { question, tokens: tokens(), keys: vec![(key(), 4)] },
+        Cells { number, difference: Difference { until, cells: records(), lacking: vec![key()] } },
+        Push { question, cells: records().into() },
+        Pushed { number },
+        Fetch { number, tokens: RangeSet::default().complement() },
+        Fetched { number, cells: records().into(), until },
+        Refused { number, reason: ExchangeRefusal::Unreadable },
+    ]
+}
+
+fn requests() -> Vec<Request> {
+    let change = ChangeRequest {
+        edit: r#"{"Remove":1}"#.into(),
+        dry_run: false,
+        force: true,
+        process: Some("b:1".into()),
+    };
+    vec![
+        Request::Report(Some((STAGE, Some(lead())))),
+        Request::Slice(SliceRequest {
+            version: 5,
+            placement: placement(2),
+            tokens: tokens(),
+            prefix: b"c".into(),
+        }),
+        Request::Standby("b:1".into()),
+        Request::Join("b:1".into()),
+        Request::Assign(NodeId(2), vec![contact()]),
+        Request::Admin(AdminRequest::Change(change)),
+        Request::Admin(AdminRequest::Cancel),
+        Request::Admin(AdminRequest::Settings([(Setting::R, 1)].into())),
+        Request::Admin(AdminRequest::AcceptLoss(NODE)),
+    ]
+}
+
+fn responses() -> Vec<Response> {
+    let report = PeerReport {
+        node: node_report(),
+        is_layout_unchanged: false,
+        directory: "node-1".into(),
+        contacts: vec![contact()],
+        reaches: vec![NodeId(2)],
+        standby: vec!["b:1".into()],
+    };
+    vec![
+        Response::Done,
+        Response::Failed("{}".into()),
+        Response::Report(report.into()),
+        Response::Slice(Some(Slice {
+            records: records(),
+            complete: tokens(),
+            next: Some(Token(99)),
+        })),
+        Response::Members(vec![contact()]),
+        Response::Assigned(contact()),
+        Response::Planned("{}".into(), placement(2)),
+        Response::Moving(5, placement(2)),
+        Response::Cancelling(change()),
+    ]
+}
+
+fn node_report() -> NodeReport {
+    let mut layout = Layout::announced(change());
+    layout.follow(&lead());
+    layout.take(Step::Committed);
+    NodeReport {
+        state: NodeState::Live,
+        layout: Some(layout),
+        settings: Settings::DEFAULT.into(),
+        has_deferred_change: true,
+        unsynced_version: 5,
+        load: LOAD,
+        settled_keys: 11,
+        hints: 12,
+        incomplete: tokens(),
+        unrecoverable: RangeSet::default(),
+        is_disk_full: false,
+        failure: Some("reason".into()),
+        suspects: vec![NodeId(2)],
+        keys_copied: 13,
+        last_cancelled: Some(4),
+        counters: Counters {
+            syncs: 14,
+            writes: 15,
+            read_repairs: 16,
+            anti_entropy_records: 17,
+        },
+    }
+}
+
+fn contact() -> Contact {
+    Contact {
+        id: NODE,
+        instance: 2,
+        generation: 3,
+        address: "a:1".into(),
+    }
+}
+
+fn key() -> Key {
+    Key::new(b"cart").unwrap()
+}
+
+/// Returns a value and a concurrent tombstone.
+fn record() -> Siblings {
+    let (mut record, actor) = (
+        Siblings::default(),
+        Actor {
+            node: NODE,
+            since: 2,
+        },
+    );
+    for (counter, value) in [(3, Value::new(b"tea").ok()), (4, None)] {
+        record.write(Dot { actor, counter }, VersionVector::default(), value);
+    }
+    record
+}
+
+fn records() -> Vec<(Key, Siblings)> {
+    vec![(key(), record())]
+}
+
+fn tokens() -> RangeSet {
+    TokenRange {
+        after: Token(90),
+        to: Token(20),
+    }
+    .into()
+}
+
+pub(crate) fn placement(virtual_nodes: u32) -> Placement {
+    let ring = HashRing::builder()
+        .virtual_nodes(virtual_nodes)
+        .nodes(["a", "b", "c", "d"])
+        .build()
+        .unwrap();
+    Placement {
+        ring: ring.ring().clone().into(),
+        sizes: Settings::DEFAULT.quorum_config(),
+    }
+}
+
+fn change() -> Arc<Change> {
+    let before = placement(2);
+    let mut replacement = before.ring.node(NodeId(3)).unwrap().clone();
+    replacement.id = NodeId(4);
+    let request = MembershipChange {
+        add: vec![replacement],
+        remove: vec![NodeId(2)],
+        lost: vec![NodeId(3)],
+        reweight: vec![(NODE, 2.0.try_into().unwrap())],
+        rezone: vec![(NODE, "east".parse().unwrap())],
+        sizes: None,
+    };
+    Change::plan(5, NodeId(0), before, &request).unwrap().into()
+}
+
+fn lead() -> Lead {
+    Lead {
+        term: 2,
+        leader: NODE,
+        lost: [NodeId(0)].into_iter().collect(),
+    }
+}
