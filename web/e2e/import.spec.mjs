@@ -75,7 +75,7 @@ test('an unreadable file is refused, and the keys stay', async ({ plan }, info) 
     [file('empty', ''), 'no rows'],
     [file('binary', [0x89, 0x50, 0x4e, 0x47, 0, 0, 1, 2, 3]), 'not text'],
     [file('cut', gzipSync(rows(2_000, (index) => `key-${index}`)).subarray(0, -12)), 'cut off'],
-    [file('long', Buffer.alloc(500_000, 'x')), 'longer than'],
+    [file('long', Buffer.alloc(500_000, 'x')), 'the limit is 65536'],
     [file('bad', 'key,requests\na,x\nb,y\n'), 'line 2'],
     [huge, 'larger than'],
   ]) {

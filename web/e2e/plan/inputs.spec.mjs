@@ -45,10 +45,11 @@ test('the nodes of a chosen pool can be simulated, and that can be undone', asyn
   await plan.choose('Pool', 'two');
   await plan.answered();
   await plan.click('Simulate these nodes');
-  await expect.poll(() => plan.column('Weight')).toEqual([1, 1, 3]);
+  await expect.poll(() => plan.column('Keys')).toHaveLength(3);
+  expect(Math.max(...(await plan.column('Keys'))), 'the heavy node').toBeGreaterThan(500);
   expect(await plan.total('Keys')).toBe(1_000);
   await plan.click('Undo');
-  await expect.poll(() => plan.total('Weight')).toBe(8);
+  await expect.poll(() => plan.column('Keys')).toHaveLength(8);
 });
 
 test('a config file may be UTF-16 or long, but not oversized', async ({ plan }) => {
