@@ -1,7 +1,7 @@
 //! Chooses the Redis slots to move, so that the masters' loads follow their weights.
 //!
-//! Heavy slots are placed first, largest first. The rest follow in slot order and fill one master
-//! at a time, which keeps the ranges contiguous.
+//! Heavy slots are placed first, largest first. Light slots follow in slot order and fill one master
+//! at a time, and empty slots go with their neighbours, which keeps the ranges contiguous.
 
 use std::collections::BTreeMap;
 
@@ -14,8 +14,6 @@ use crate::placement::topology::{Edit, Topology};
 const SLOTS: usize = 16_384;
 /// A slot is heavy above this share of an average master's load.
 const HEAVY_SHARE: f64 = 0.02;
-/// The cost of an empty slot relative to an average one, which spreads empty slots too.
-const EMPTY_COST: f64 = 0.001;
 
 /// The slots that one master hands to another.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -74,12 +72,17 @@ impl SlotLoads {
             proposal.consider(slot, proposal.neediest(), tolerance);
         }
         let mut receiver = proposal.neediest();
+        // A master that overshoots its share by a light slot is not worth a second transfer.
+        let mut has_received = vec![false; cluster.nodes().len()];
         for slot in light {
             if proposal.surplus(receiver) > -proposal.costs[slot] / 2.0 {
                 receiver = proposal.neediest();
             }
-            proposal.consider(slot, receiver, tolerance);
+            if proposal.owners[slot].is_some_and(|owner| !has_received[owner]) {
+                has_received[receiver] |= proposal.consider(slot, receiver, tolerance);
+            }
         }
+        proposal.place_empty_slots(cluster.slots().unwrap_or_default());
         let name = |slot: usize| Some(cluster.nodes()[proposal.owners[slot]?].name.as_str());
         self.moves(cluster, name)
     }
@@ -113,12 +116,12 @@ impl SlotLoads {
         moves.into_values().collect()
     }
 
+    /// Returns each slot's load. Without any load, all slots count the same.
     fn costs(&self, by: Measure) -> Vec<f64> {
-        let mean = by.of(self.0.iter().copied().sum()).max(1) as f64 / SLOTS as f64;
-        self.0
-            .iter()
-            .map(|&load| by.of(load) as f64 + EMPTY_COST * mean)
-            .collect()
+        if self.0.iter().all(|&load| by.of(load) == 0) {
+            return vec![1.0; SLOTS];
+        }
+        self.0.iter().map(|&load| by.of(load) as f64).collect()
     }
 }
 
@@ -162,12 +165,13 @@ impl Proposal {
         (0..self.weights.len()).filter(|&node| self.weights[node] > 0.0)
     }
 
-    /// Returns the heavy slots, largest first, and the others, those that must move first.
+    /// Returns the heavy slots, largest first, and the light ones, those that must move first.
     fn partition(&self) -> (Vec<usize>, Vec<usize>) {
         let threshold =
             HEAVY_SHARE * self.loads.iter().sum::<f64>() / self.masters().count() as f64;
-        let (mut heavy, mut light): (Vec<_>, Vec<_>) =
-            (0..SLOTS).partition(|&slot| self.costs[slot] > threshold);
+        let (mut heavy, mut light): (Vec<_>, Vec<_>) = (0..SLOTS)
+            .filter(|&slot| self.costs[slot] > 0.0)
+            .partition(|&slot| self.costs[slot] > threshold);
         heavy.sort_by(|&a, &b| self.costs[b].total_cmp(&self.costs[a]));
         light.sort_by_key(|&slot| self.owners[slot].is_some_and(|owner| self.weights[owner] > 0.0));
         (heavy, light)
@@ -201,17 +205,55 @@ impl Proposal {
     }
 
     /// Moves `slot` if its master is leaving, or if that brings both nodes nearer their shares.
-    fn consider(&mut self, slot: usize, to: usize, tolerance: f64) {
+    /// Returns whether it moved.
+    fn consider(&mut self, slot: usize, to: usize, tolerance: f64) -> bool {
         let Some(from) = self.owners[slot] else {
-            return;
+            return false;
         };
         let cost = self.costs[slot];
         let excess = self.loads[from] - tolerance * self.weights[from] * self.unit_load;
         let helps = excess > cost / 2.0 && self.surplus(from) - self.surplus(to) > cost;
-        if helps || self.weights[from] == 0.0 {
+        let moves = helps || self.weights[from] == 0.0;
+        if moves {
             self.owners[slot] = Some(to);
             self.loads[from] -= cost;
             self.loads[to] += cost;
+        }
+        moves
+    }
+
+    /// Assigns each run of empty slots according to the slots on either side of it.
+    ///
+    /// The keys may be a sample, so an empty slot is not free to move. A run moves only if its
+    /// master is leaving, if it joins two slots with the same target, or to give a new master its
+    /// share of the slots.
+    fn place_empty_slots(&mut self, before: &[Option<u16>]) {
+        let is_new: Vec<_> = (0..self.weights.len())
+            .map(|node| !before.contains(&Some(node as u16)))
+            .collect();
+        let slots: Vec<_> = (0..SLOTS).collect();
+        let kind = |slot: usize| (before[slot], self.costs[slot] == 0.0);
+        for run in slots.chunk_by(|&a, &b| kind(a) == kind(b)) {
+            let (first, last) = (run[0], run[run.len() - 1]);
+            let (Some(master), true) = kind(first) else {
+                continue;
+            };
+            // The new master of each adjacent slot that had the same master as the run.
+            let neighbours: Vec<usize> = [first.wrapping_sub(1), last + 1]
+                .into_iter()
+                .filter(|&slot| before.get(slot) == Some(&Some(master)))
+                .filter_map(|slot| self.owners[slot])
+                .collect();
+            let target = match *neighbours.as_slice() {
+                [previous, next] if previous == next => Some(next),
+                [previous, ..] if is_new[previous] => Some(previous),
+                _ if self.weights[usize::from(master)] > 0.0 => None,
+                [previous, ..] => Some(previous),
+                [] => Some(self.neediest()),
+            };
+            if target.is_some() {
+                self.owners[first..=last].fill(target);
+            }
         }
     }
 }

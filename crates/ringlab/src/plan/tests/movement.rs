@@ -101,6 +101,26 @@ fn redis_slots_even_out_the_chosen_measure() {
 }
 
 #[test]
+fn a_new_redis_master_gets_its_share_of_sparse_slots_in_few_ranges() {
+    let options = Options {
+        by: Some(Measure::Keys),
+        ..Options::default()
+    };
+    for count in [300, 2_999, 20_000] {
+        let change = Change::Edits(vec![add()]);
+        let plan = run(plan(&redis(), &change, &options), &keys(count));
+        let moves = || plan.slot_moves.iter();
+        let received: u32 = moves()
+            .filter(|slots| slots.to == "192.0.2.9:80")
+            .map(|slots| slots.slots)
+            .sum();
+        let ranges: usize = moves().map(|slots| slots.ranges.len()).sum();
+        assert!((3_400..4_800).contains(&received), "{count}: {received}");
+        assert!(ranges <= 12, "{count}: {ranges}");
+    }
+}
+
+#[test]
 fn redis_without_keys_evens_out_slot_counts() {
     let plan = run(
         plan(&redis(), &Change::Edits(vec![add()]), &Options::default()),
