@@ -176,7 +176,7 @@ impl<'a> Columns<'a> {
                 Some(choice) => self.find(role, choice)?,
                 None if role == Role::Key => Some(self.guess_key()?),
                 None if self.is_named => self.by_name(role)?,
-                None => self.by_position(role)?,
+                None => self.by_position(role, options)?,
             };
             self.taken.extend(columns[role as usize]);
         }
@@ -246,8 +246,12 @@ impl<'a> Columns<'a> {
     }
 
     /// Without a header, the two columns besides the key are the requests and the bytes.
-    fn by_position(&self, role: Role) -> Result<Option<usize>, ReadError> {
-        let column = (0..Role::ALL.len()).find(|column| !self.taken.contains(column));
+    fn by_position(&self, role: Role, options: &Options) -> Result<Option<usize>, ReadError> {
+        // Leaving out the requests does not make their column the bytes.
+        let skips_requests = options.column(Role::Requests) == Some("none");
+        let column = (0..Role::ALL.len())
+            .filter(|column| !self.taken.contains(column))
+            .nth(skips_requests.into());
         let Some(column) = column
             .filter(|&column| self.names.len() <= Role::ALL.len() && self.could_count(column))
         else {

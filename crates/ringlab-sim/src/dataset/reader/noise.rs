@@ -18,7 +18,10 @@ pub(super) fn is_preamble(line: &str) -> bool {
         .match_indices(' ')
         .take(3)
         .any(|(end, _)| is_prompt(&line[..end]));
-    is_command || matches!(line, "#" | "//") || STARTS.iter().any(|start| line.starts_with(start))
+    is_command
+        || is_fence(line)
+        || matches!(line, "#" | "//")
+        || STARTS.iter().any(|start| line.starts_with(start))
 }
 
 /// Returns whether `text` is the prompt of a shell or a database client.
@@ -52,4 +55,11 @@ pub(super) fn is_footer(line: &str) -> bool {
         || line.starts_with("Time: ")
         || matches!(line, "$" | "---MORE---")
         || is_prompt(line)
+        || is_fence(line)
+}
+
+/// Returns whether a line opens or closes a Markdown code block.
+pub(super) fn is_fence(line: &str) -> bool {
+    line.strip_prefix("```")
+        .is_some_and(|language| language.chars().all(char::is_alphanumeric))
 }

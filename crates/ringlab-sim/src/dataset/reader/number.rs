@@ -78,7 +78,8 @@ fn normalize(text: &str, mark: char) -> Option<String> {
         let is_regular = first.len() <= 3
             && last.len() == 3
             && middle.iter().all(|group| sizes.contains(&group.len()));
-        if !is_regular || first.starts_with('0') {
+        // The point in 9.000E+03 is never a thousands separator.
+        if !is_regular || first.starts_with('0') || rest.contains(['e', 'E']) {
             return None;
         }
     }

@@ -116,8 +116,11 @@ impl Rows {
             fields.ends.len() == 1 && str::from_utf8(fields.bytes.trim_ascii()).is_ok_and(test)
         };
         if *syntax == Syntax::Lines {
-            let may_be_prompt = matches!(fields.bytes.last(), Some(b' ' | b'>' | b'$' | b'#'));
-            return may_be_prompt && self.options.format.is_none() && is_alone(noise::is_prompt);
+            let may_be_noise =
+                matches!(fields.bytes.last(), Some(b' ' | b'>' | b'$' | b'#' | b'`'));
+            return may_be_noise
+                && self.options.format.is_none()
+                && (is_alone(noise::is_prompt) || is_alone(noise::is_fence));
         }
         let may_repeat = header.len() > 1 || *syntax == Syntax::Table;
         let names = fields

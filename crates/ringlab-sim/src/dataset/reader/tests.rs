@@ -157,6 +157,10 @@ fn reads_counts_in_other_shapes() {
             "Count Name\n----- ----\n 1200 a:1\n   35 b:2\n",
             "$ sort log | uniq -c\n   1200 a:1\n     35 b:2\nme@host:~$ \n",
             "1200 a:1\n35 b:2\n",
+            "key,hits\na:1,1.200E+03\nb:2,3.500E+01\n",
+            "key;hits\na:1;1,200E+03\nb:2;3,500e1\n",
+            "```csv\nkey,hits\na:1,1200\nb:2,35\n```\n",
+            "```json\n{\"key\":\"a:1\",\"n\":1200}\n{\"key\":\"b:2\",\"n\":35}\n```\n",
             "db=# select k, count(*)\ndb-# from t;\n k | count\n---+---\n a:1 | 1200\n b:2 | 35\n(2 rows)\n\nTime: 1 ms\ndb=# ",
             "mysql> q;\n+---+---+\n| id | n |\n+---+---+\n| a:1 | 1200 |\n| b:2 | 35 |\n| NULL | 1235 |\n+---+---+\n3 rows in set (0.00 sec)\n",
             "| key | hits |\n|---|--:|\n| a:1 | 1,200 |\n| b:2 | 35 |\n",
@@ -186,6 +190,7 @@ fn reads_keys_that_contain_delimiters() {
         "12345678901234567890123=1 7=1",
         &[
             "[12345678901234567890123,7]",
+            "```\n12345678901234567890123\n7\n```",
             "user_id\n12345678901234567890123\n7",
         ],
     );

@@ -8,6 +8,7 @@ use crate::placement::Algorithm;
 use crate::placement::topology::Node;
 
 const NAME_COLUMNS: [&str; 5] = ["name", "node", "host", "server", "address"];
+const TOTALS: [&str; 4] = ["total", "totals", "grand total", "sum"];
 
 /// The nodes, and the settings that a JSON or YAML list may carry.
 #[derive(Default)]
@@ -126,9 +127,19 @@ impl NodeList {
                 Some(columns) => row(columns, line.text),
                 None => Node::parse(&cells(line.text).join(" "), 1.0),
             };
-            self.push(node.map_err(|message| line.error(message))?, line)?;
+            let node = node.map_err(|message| line.error(message))?;
+            if columns.is_none() || !self.is_total(&node) {
+                self.push(node, line)?;
+            }
         }
         Ok(())
+    }
+
+    /// Recognizes a spreadsheet's total row by its label and its sum.
+    fn is_total(&self, row: &Node) -> bool {
+        let label = row.name.trim_end_matches(':').to_lowercase();
+        let sum: f64 = self.nodes.iter().map(|node| node.weight).sum();
+        TOTALS.contains(&label.as_str()) && (row.weight - sum).abs() < 0.001
     }
 
     fn read_document(&mut self, root: &Yaml) -> Result<(), ImportError> {

@@ -52,6 +52,7 @@ fn node_list_formats_are_equivalent() {
     for text in [
         "# cache\na 2.5 x\n\nb # new\n",
         "a zone=x weight=2.5\nb",
+        "name,weight,zone\na,2.5,x\nb,1,\nTotal,3.5,\n",
         "sep=;\nZone;Name;Weight\nx;\"a\";2.5\n;b;\n;;\n",
         r#"[{"name":"a","weight":2.5,"zone":"x"},"b"]"#,
         "replicas: 2\nnodes:\n- { name: a, weight: 2.5, zone: x }\n- b\n",
