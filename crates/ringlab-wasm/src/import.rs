@@ -20,6 +20,7 @@ struct Options {
     datacenters: Vec<(String, usize)>,
     algorithm: Option<String>,
     virtual_nodes: Option<u32>,
+    allow_unassigned_slots: Option<bool>,
 }
 
 #[wasm_bindgen]
@@ -69,6 +70,7 @@ pub(crate) fn parse_topology(text: &[u8], options: &Object) -> Result<Topology, 
     options.replicas = given.replicas;
     options.datacenters = given.datacenters;
     options.virtual_nodes = given.virtual_nodes;
+    options.allow_unassigned_slots = given.allow_unassigned_slots.unwrap_or_default();
     Topology::parse(text, &options).map_err(|cause| match cause {
         TopologyError::Text(cause) => import_error(&cause),
         TopologyError::Placement(cause) => placement_error(&cause),

@@ -18,7 +18,10 @@ export class Placement extends Algorithms {
   static parse(text: string | Uint8Array, options?: Omit<ParseOptions, 'algorithm' | 'virtualNodes'>): Placement;
   /** Parses a proxy's configuration. `pool` names the upstream, backend, pool or cluster if there are several. */
   static fromText(system: 'nginx' | 'haproxy' | 'twemproxy' | 'envoy', text: string | Uint8Array, pool?: string): Placement;
-  /** Parses `CLUSTER NODES`, `SHARDS` or `SLOTS`, `nodes.conf` or `redis-cli --cluster check`. */
+  /**
+   * Parses `CLUSTER NODES`, `SHARDS` or `SLOTS`, `nodes.conf` or `redis-cli --cluster check`. Slots without a
+   * master cause a warning, unless `allowUnassignedSlots` accepts or refuses them.
+   */
   static fromText(
     system: 'redis' | 'valkey',
     text: string | Uint8Array,

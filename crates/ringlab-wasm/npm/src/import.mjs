@@ -18,7 +18,21 @@ export class Placement extends Algorithms {
   // The placement that a system with this configuration has.
   static fromText(system, text, option) {
     if (!SYSTEMS.includes(system)) throw wrong('BAD_OPTION', `one of ${SYSTEMS.join(', ')}`, system);
-    return Placement.parse(text, { system, ...optionsOf(system, option) });
+    const options = { system, ...optionsOf(system, option) };
+    const isRedis = system === 'redis' || system === 'valkey';
+    try {
+      return Placement.parse(text, options);
+    } catch (error) {
+      // This method reports copies that do not fit the text as a fault of the text.
+      if (system === 'cassandra' && option && error.code === 'BAD_OPTION') {
+        throw new RingError('BAD_TOPOLOGY', error.message);
+      }
+      if (!isRedis || options.allowUnassignedSlots !== undefined) throw error;
+      // Programs rely on it to accept a cluster with unassigned slots, so that only warns.
+      const placement = Placement.parse(text, { ...options, allowUnassignedSlots: true });
+      globalThis.console.warn(`ringlab: ${error.message}. Set \`allowUnassignedSlots\` if this is intended.`);
+      return placement;
+    }
   }
 
   // The same, with the system detected.

@@ -91,6 +91,15 @@ export function warnings(folder) {
       assert.deepEqual(warningsOf(call), []);
     });
   }
+  check('`fromText` warns of unassigned slots, and `parse` refuses them', () => {
+    const { Placement: Imported } = installed('ringlab/import');
+    const half = '07c3 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 0-8191\n';
+    const locate = (options) => () => assert.equal(Imported.fromText('redis', half, options).primary('bar'), '127.0.0.1:7001');
+    assert.match(warningsOf(locate()).join(), /only 8192 of 16384 slots/);
+    assert.deepEqual(warningsOf(locate({ allowUnassignedSlots: true })), []);
+    assert.throws(locate({ allowUnassignedSlots: false }), { code: 'BAD_TOPOLOGY' });
+    assert.throws(() => Imported.parse(half, { system: 'redis' }), { code: 'BAD_TOPOLOGY' });
+  });
   check('saved options and a program\'s own node fields cause no warning', () => {
     const saved = new Placement('bounded-loads', ['a'], { loadFactor: 2 }).toJSON();
     assert.deepEqual(warningsOf(() => [

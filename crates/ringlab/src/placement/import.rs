@@ -37,8 +37,11 @@ pub use self::source::Source;
 pub(crate) use self::text::decode;
 pub use self::twemproxy::twemproxy_pools;
 
+use std::collections::BTreeMap;
+
 use super::error::PlacementError;
 use super::nodes::WeightedNode;
+use super::system::ketama::DEFAULT_PORT;
 use super::system::{Compatible, System};
 
 /// Maximum input size in bytes.
@@ -58,13 +61,23 @@ pub struct Pool {
 }
 
 impl Pool {
-    /// Builds the pool's placement with [`Compatible::with_settings`].
+    /// Builds the pool's placement. A twemproxy pool's names are hashed as they are, because the
+    /// importer has already removed the default port from those that are addresses.
     ///
     /// # Errors
     ///
     /// See [`Placement::add`](super::Placement::add).
     pub fn place(self) -> Result<Compatible, PlacementError> {
-        Compatible::with_settings(self.system, self.nodes)
+        let mut aliases = BTreeMap::new();
+        if matches!(self.system, System::Twemproxy | System::TwemproxyMd5) {
+            for WeightedNode { name, .. } in &self.nodes {
+                // The table strips the default port once, so a second one protects the first.
+                if name.as_str().ends_with(DEFAULT_PORT) {
+                    aliases.insert(name.clone(), format!("{name}{DEFAULT_PORT}").parse()?);
+                }
+            }
+        }
+        Compatible::with_aliases(self.system, self.nodes, aliases)
     }
 }
 

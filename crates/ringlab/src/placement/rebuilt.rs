@@ -1,9 +1,12 @@
 //! An adapter that turns an immutable [`Table`] into a [`Placement`] by rebuilding it on every
 //! change.
 
+use std::collections::BTreeMap;
+
 use super::Placement;
 use super::error::PlacementError;
 use super::nodes::{Nodes, WeightedNode};
+use crate::ring::NodeName;
 
 /// An immutable lookup structure built from a list of nodes. To add a custom placement, implement
 /// this trait and wrap the type in [`Rebuilt`].
@@ -73,6 +76,8 @@ pub trait Table: Clone + Send + Sync + 'static {
 pub struct Rebuilt<T: Table> {
     settings: T::Settings,
     nodes: Nodes,
+    /// The names under which the table sees some of the nodes.
+    aliases: BTreeMap<NodeName, NodeName>,
     table: T,
 }
 
@@ -86,13 +91,39 @@ impl<T: Table> Rebuilt<T> {
         settings: T::Settings,
         nodes: impl IntoIterator<Item = WeightedNode>,
     ) -> Result<Self, PlacementError> {
+        Self::with_aliases(settings, nodes, BTreeMap::new())
+    }
+
+    pub(super) fn with_aliases(
+        settings: T::Settings,
+        nodes: impl IntoIterator<Item = WeightedNode>,
+        aliases: BTreeMap<NodeName, NodeName>,
+    ) -> Result<Self, PlacementError> {
         let nodes = Nodes::new(nodes)?;
-        let table = T::build(&settings, nodes.as_slice())?;
+        let table = Self::build(&settings, &nodes, &aliases)?;
         Ok(Self {
             settings,
             nodes,
+            aliases,
             table,
         })
+    }
+
+    fn build(
+        settings: &T::Settings,
+        nodes: &Nodes,
+        aliases: &BTreeMap<NodeName, NodeName>,
+    ) -> Result<T, PlacementError> {
+        if aliases.is_empty() {
+            return T::build(settings, nodes.as_slice());
+        }
+        let mut nodes = nodes.as_slice().to_vec();
+        for node in &mut nodes {
+            if let Some(alias) = aliases.get(&node.name) {
+                node.name = alias.clone();
+            }
+        }
+        T::build(settings, &nodes)
     }
 
     pub(super) const fn table(&self) -> &T {
@@ -101,7 +132,7 @@ impl<T: Table> Rebuilt<T> {
 
     /// Replaces the nodes and the table. Changes nothing on error.
     fn rebuild(&mut self, nodes: Nodes) -> Result<(), PlacementError> {
-        self.table = T::build(&self.settings, nodes.as_slice())?;
+        self.table = Self::build(&self.settings, &nodes, &self.aliases)?;
         self.nodes = nodes;
         Ok(())
     }

@@ -16,7 +16,7 @@ import { Cluster as InlineCluster } from 'ringlab/cluster/inline';
 import { Placement, type Copies, type PlacedNode, type WeightedNode } from 'ringlab/import';
 import { Placement as InlinePlacement } from 'ringlab/import/inline';
 import { Placement as Algorithms } from 'ringlab/placement';
-import { Topology, keysToMove, plan } from 'ringlab/plan';
+import { Topology, keysToMove, plan as planChange } from 'ringlab/plan';
 
 export async function plan(file: ReadableStream<Uint8Array>): Promise<Load> {
   await init(new URL('https://example.org/ring.wasm'));
@@ -84,10 +84,10 @@ export const wrong = (ring: HashRing, cluster: InlineCluster, inline: Inline): v
 
 export async function planned(text: string, file: Blob): Promise<string> {
   const topology = Topology.parse(text, { pool: 'cache' });
-  const result = await plan(topology, { file, keyColumn: 2 }, { add: ['a:1', { name: 'b', weight: 2 }], by: 'bytes' });
+  const result = await planChange(topology, { file, keyColumn: 2 }, { add: ['a:1', { name: 'b', weight: 2 }], by: 'bytes' });
   for await (const { keyBytes } of keysToMove(topology, result.apply(), ['k'])) keyBytes.at(0);
   // @ts-expect-error: `budget` is an option of `balance`.
-  await plan(topology, [], { budget: 0.1 });
+  await planChange(topology, [], { budget: 0.1 });
   const gossip: 'on' | 'off' | undefined = new Cluster({ settings: { gossip: true } }).snapshot().settings.gossip;
   return `${result.transfers[0]?.load.bytes} ${result.toMarkdown()} ${new Cluster().client('carol').name} ${gossip}`;
 }

@@ -3,7 +3,6 @@
 use super::words::Word;
 use super::{ImportError, Pool, Pools, Position};
 use crate::placement::WeightedNode;
-use crate::placement::system::ketama::without_default_port;
 use crate::placement::topology::Node;
 use crate::placement::topology::router::Proxy;
 
@@ -67,12 +66,9 @@ impl NamedConfig {
 impl Config {
     /// Returns the equivalent pool, in which servers that are out of service have weight 0.
     fn pool(&self) -> Option<Pool> {
-        let is_twemproxy = matches!(self.proxy, Proxy::Twemproxy(_));
         let needs_backups = !self.nodes.iter().any(Node::is_serving);
         let convert = |node: &Node| {
-            // twemproxy hashes an explicit name whole, but `System` would drop its default port.
-            let is_renamed = is_twemproxy && without_default_port(&node.name) != node.name;
-            if is_renamed || needs_backups && node.is_standing_by() {
+            if needs_backups && node.is_standing_by() {
                 return None;
             }
             let weight = if node.is_serving() {

@@ -6,7 +6,7 @@ mod shards;
 mod slots;
 mod values;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 pub use self::nodes::redis_nodes;
@@ -28,6 +28,8 @@ pub(crate) struct Shard {
 pub(crate) struct SlotMap {
     pub(crate) shards: Vec<Shard>,
     pub(crate) warnings: Vec<String>,
+    /// The error to report if every slot must have a master, and some have none.
+    pub(crate) unassigned: Option<ImportError>,
 }
 
 /// A node as the text lists it.
@@ -66,7 +68,7 @@ pub(super) fn is_other_form(text: &str) -> bool {
     check::matches(text) || slots::matches(text)
 }
 
-/// Parses any of the forms. Every slot must have a master.
+/// Parses any of the forms.
 pub(super) fn read(text: &str) -> Result<SlotMap, ImportError> {
     whole_lines(text).try_for_each(check_not_elided)?;
     // `--csv` and `--json` print `CLUSTER NODES` as one string.
@@ -89,7 +91,17 @@ pub(super) fn read(text: &str) -> Result<SlotMap, ImportError> {
         .sum();
     let mut map = assemble(&entries)?;
     if let Some(last) = entries.last().filter(|_| covered < REDIS_SLOTS.into()) {
-        return Err(last.source.error(format!("only {covered} of {REDIS_SLOTS} slots have a master: the text is truncated, or the cluster needs `redis-cli --cluster fix`")));
+        let error = last.source.error(format!(
+            "only {covered} of {REDIS_SLOTS} slots have a master: the text is truncated, or the \
+             cluster needs `redis-cli --cluster fix`"
+        ));
+        // A replica whose master is missing shows that lines were lost.
+        let ids: BTreeSet<_> = entries.iter().map(|entry| entry.id).collect();
+        let mut masters = entries.iter().filter_map(|entry| entry.master);
+        if masters.any(|id| is_node_id(id) && !ids.contains(id)) {
+            return Err(error);
+        }
+        map.unassigned = Some(error);
     }
     if ["->-", "-<-", "slots are open"]
         .iter()
@@ -151,7 +163,11 @@ fn assemble(entries: &[Entry<'_>]) -> Result<SlotMap, ImportError> {
     let orphans = by_master.values().flatten();
     warnings
         .extend(orphans.map(|entry| entry.source.warning("ignored a replica that has no master")));
-    Ok(SlotMap { shards, warnings })
+    Ok(SlotMap {
+        shards,
+        warnings,
+        unassigned: None,
+    })
 }
 
 /// Returns the shards that own slots.

@@ -386,3 +386,44 @@ fn nginx_uses_last_balancing_method() {
         );
     }
 }
+
+#[test]
+fn explicit_twemproxy_names_keep_the_default_port() {
+    use crate::placement::topology::{ParseOptions, Topology};
+    use crate::placement::{Compatible, Placement};
+
+    let text = "pool:\n  servers:\n   - 10.0.0.1:1:1 a:11211\n   - 10.0.0.2:1:1 b:11211\n";
+    let pool = twemproxy_pools(text).unwrap().remove(0).1.unwrap();
+    let stripped = Compatible::with_settings(pool.system, pool.nodes.clone()).unwrap();
+    let mut imported = pool.place().unwrap();
+    imported.reweight("a:11211", 1).unwrap();
+    let topology = Topology::parse(text.as_bytes(), &ParseOptions::default()).unwrap();
+    let owners = |placement: &dyn Placement| -> Vec<_> {
+        let owner = |n: u32| placement.primary(format!("{n}:key").as_bytes());
+        (0..500).map(owner).collect()
+    };
+    assert_eq!(imported.nodes()[0].name.as_str(), "a:11211");
+    assert_eq!(owners(&imported), owners(&topology));
+    assert_ne!(owners(&imported), owners(&stripped));
+}
+
+#[test]
+fn unassigned_redis_slots_need_an_option() {
+    use crate::placement::topology::{ParseOptions, Topology};
+
+    let [a, b, c] = ["a", "b", "c"].map(|digit| digit.repeat(40));
+    let half = format!("{a} 10.0.0.1:1@2 myself,master - 0 0 1 connected 0-8191\n");
+    let truncated = format!("{half}{b} 10.0.0.2:1@2 slave {c} 0 0 2 connected\n");
+    let lenient = ParseOptions {
+        allow_unassigned_slots: true,
+        ..ParseOptions::default()
+    };
+    assert!(Topology::parse(half.as_bytes(), &ParseOptions::default()).is_err());
+    assert!(Topology::parse(truncated.as_bytes(), &lenient).is_err());
+    let cluster = Topology::parse(half.as_bytes(), &lenient).unwrap();
+    assert_eq!(
+        (cluster.owner(b"bar"), cluster.owner(b"foo")),
+        (Some(0), None)
+    );
+    assert!(cluster.warnings()[0].contains("only 8192 of 16384 slots"));
+}

@@ -9,10 +9,12 @@ use super::{Continuum, Rule, check_point_limit, numbered, total_weight, widen};
 const POINTS: f32 = 160.0;
 /// Points per node in the unweighted variant.
 const PLAIN_POINTS: u32 = 100;
+/// The suffix of an address with memcached's default port.
+pub(crate) const DEFAULT_PORT: &str = ":11211";
 
 /// Strips memcached's default port, which libmemcached and twemproxy do not hash.
 pub(crate) fn without_default_port(address: &str) -> &str {
-    let host = address.strip_suffix(":11211");
+    let host = address.strip_suffix(DEFAULT_PORT);
     host.filter(|host| !host.is_empty()).unwrap_or(address)
 }
 

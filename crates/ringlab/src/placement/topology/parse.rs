@@ -27,6 +27,9 @@ pub struct ParseOptions {
     pub algorithm: Option<Algorithm>,
     /// The points per unit of weight, for a node list on Ringlab's ring.
     pub virtual_nodes: Option<u32>,
+    /// Accepts, with a warning, a Redis Cluster in which some slots have no master. That is
+    /// otherwise an error, because truncated output looks the same.
+    pub allow_unassigned_slots: bool,
 }
 
 /// The choices that a file leaves open. See [`Topology::inspect`].
@@ -85,7 +88,7 @@ impl Topology {
             Imported::Pools(pools) => {
                 Self::from_pools(pools, options.pool.as_deref())?.replicated(options.replicas)
             }
-            Imported::Redis(map) => Self::from_slots(map)?.replicated(options.replicas),
+            Imported::Redis(map) => Self::from_slots(map, options)?.replicated(options.replicas),
             Imported::Cassandra(ring) => {
                 let strategy = options.strategy(&ring.nodes, ring.listed)?;
                 Ok(Self {
@@ -146,7 +149,17 @@ impl Topology {
         })
     }
 
-    fn from_slots(SlotMap { shards, warnings }: SlotMap) -> Result<Self, PlacementError> {
+    fn from_slots(map: SlotMap, options: &ParseOptions) -> Result<Self, TopologyError> {
+        let SlotMap {
+            shards,
+            mut warnings,
+            unassigned,
+        } = map;
+        match unassigned {
+            Some(error) if options.allow_unassigned_slots => warnings.push(error.to_string()),
+            Some(error) => return Err(error.into()),
+            None => {}
+        }
         let mut owners = vec![None; REDIS_SLOTS.into()];
         for shard in &shards {
             for slot in shard.slots.iter().cloned().flatten() {
