@@ -18,7 +18,7 @@ function recording(name) {
 
 const KEYS = vector('keys').trimEnd().split('\n');
 const lines = (nodes, line) => nodes.map(({ node, weight }) => `${line(node, weight)}\n`).join('');
-const nginx = (nodes) => `upstream a {\nhash $uri consistent;\n${lines(nodes, (n, w) => `server ${n} weight=${w};`)}}`;
+const nginx = (nodes) => `upstream a {\nhash $http_x_key consistent;\n${lines(nodes, (n, w) => `server ${n} weight=${w};`)}}`;
 const haproxy = (nodes) =>
   `backend a\n balance hdr(key)\n hash-type consistent\n${lines(nodes, (n, w) => ` server ${n} ${n} weight ${w}`)}`;
 const twemproxy = (nodes) => `a:\n hash: md5\n distribution: ketama\n servers:\n${lines(nodes, (n, w) => ` - ${n}:${w}`)}`;

@@ -151,7 +151,7 @@ fn rows(props: &Props, width: f64) -> Drawing {
             .floor()
     });
     let values: Vec<_> = bars.iter().map(|bar| bar.value_text(props.unit)).collect();
-    let name_room = widest(bars.iter().map(|bar| &bar.name)).min(width * 0.36);
+    let name_room = widest(bars.iter().map(|bar| &bar.name)).min(width * 0.55);
     let left = name_room + 12.0;
     let x = scale(
         props,

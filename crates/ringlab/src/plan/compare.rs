@@ -32,7 +32,10 @@ pub fn compare(
             .map_err(|error| invalid("algorithms", error.to_string()))
     };
     let algorithms = match options.algorithms.as_slice() {
-        [] => Algorithm::OWN.to_vec(),
+        [] => Algorithm::OWN
+            .into_iter()
+            .filter(|algorithm| algorithm.name() != topology.name())
+            .collect(),
         names => names.iter().map(parse).collect::<Result<_, _>>()?,
     };
     let is_example = change.is_empty();

@@ -100,7 +100,7 @@ pub fn percent(share: f64) -> String {
 /// Formats a ratio.
 #[must_use]
 pub fn factor(ratio: f64) -> String {
-    format!("{ratio:.2}x")
+    format!("{ratio:.2}×")
 }
 
 /// Formats a number of seconds.

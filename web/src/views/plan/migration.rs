@@ -91,9 +91,12 @@ fn hash_space(plan: &Plan, layouts: &Layouts) -> Html {
             "node",
         )
     };
+    // On a ring, the range that crosses zero is drawn as two spans.
+    let wraps = matches!(&layouts.before[..], [first, .., last] if first.owner == last.owner);
+    let ranges = layouts.before.len() - usize::from(wraps && layouts.ends.is_none());
     let today = [
         size(|node| node.weight_before),
-        plural(layouts.before.len() as u64, "range"),
+        plural(ranges as u64, "range"),
     ];
     if !plan.has_change {
         return chart("Ownership", &layouts.before, Vec::new(), today);

@@ -64,6 +64,9 @@ pub struct CurvePoint {
     pub high: f64,
 }
 
+/// The summary recommends only algorithms that move at most this multiple of the current one's keys.
+const SIMILAR_MOVEMENT: f64 = 1.25;
+
 impl Contender {
     /// Returns the name, marked if this is the topology's own placement.
     #[must_use]
@@ -90,10 +93,11 @@ impl Comparison {
         let peaks = self
             .contenders
             .iter()
-            .filter_map(|row| Some((row.peak_after?, row.moved_share?, row)));
+            .filter_map(|row| Some((row.peak_after?, row.moved_share?, row)))
+            .filter(|&(_, share, _)| share <= SIMILAR_MOVEMENT * moved.unwrap_or(1.0));
         if let Some((peak, moved, row)) = peaks.min_by(|a, b| a.0.total_cmp(&b.0)) {
             summary += &format!(
-                " The most even is {}, which peaks at {} a fair share and moves {}.",
+                " The most even without much more movement is {}, which peaks at {} a fair share and moves {}.",
                 row.label(),
                 factor(peak),
                 percent(moved)

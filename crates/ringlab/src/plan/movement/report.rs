@@ -66,11 +66,24 @@ impl Plan {
                 slots => format!("The change moves {}.", plural(slots, "slot")),
             };
         }
+        if self
+            .nodes
+            .iter()
+            .all(|node| node.before.keys + node.after.keys == 0)
+        {
+            return "None of these keys has an owner; check that they are what this placement hashes.".to_owned();
+        }
+        let copies: u64 = self.nodes.iter().map(|node| node.before.keys).sum();
+        let caveat = if copies > total.keys {
+            " Replicas are included."
+        } else {
+            ""
+        };
         let busiest = self.nodes.iter().max_by_key(|node| by.of(node.before));
         if let Some(node) = busiest.filter(|_| !self.has_change) {
             let nodes = plural(self.nodes.len() as u64, "node");
             return format!(
-                "The busiest of {nodes} is {}, with {} of the {by}.",
+                "The busiest of {nodes} is {}, with {} of the {by}.{caveat}",
                 node.name,
                 percent(by.share(node.before, total))
             );
@@ -85,7 +98,7 @@ impl Plan {
         if total.requests != total.keys {
             summary += &format!(", which get {} of the requests", share(Measure::Requests));
         }
-        summary + "."
+        summary + "." + caveat
     }
 
     fn details(&self) -> Vec<String> {

@@ -61,3 +61,27 @@ fn says_when_an_algorithm_cannot_make_the_change() {
             .starts_with("rebuilt")
     );
 }
+
+#[test]
+fn lists_the_current_algorithm_once_and_does_not_recommend_modulo() {
+    let compared = |options| {
+        run(
+            compare(&cluster("ring"), &Change::default(), &options),
+            &keys(2_000),
+        )
+    };
+    assert_eq!(
+        compared(Options::default()).contenders.len(),
+        Algorithm::OWN.len()
+    );
+    let report = compared(Options {
+        algorithms: vec!["modulo".into()],
+        ..Options::default()
+    });
+    assert!(report.contenders[1].peak_after < report.contenders[0].peak_after);
+    assert!(
+        report.summary.contains("is ring (current)"),
+        "{}",
+        report.summary
+    );
+}

@@ -55,3 +55,13 @@ fn a_key_list_says_when_it_is_not_exact() {
         assert_eq!(String::from_utf8(out).unwrap(), format!("{line}\n"));
     }
 }
+
+#[test]
+fn the_summary_says_when_no_key_has_an_owner() {
+    let by_address = parse("backend b\n balance source\n server a 192.0.2.1:80\n");
+    let plan = run(
+        plan(&by_address, &Change::default(), &Options::default()),
+        &keys(9),
+    );
+    assert!(plan.summary.starts_with("None of these keys"), "{plan:?}");
+}
