@@ -16,6 +16,7 @@
 pub mod diagram;
 
 mod parse;
+mod refusals;
 mod runner;
 
 use std::time::Duration;

@@ -219,22 +219,12 @@ fn timed_out(what: &str) -> ApiError {
 
 impl From<ChangeError> for ApiError {
     fn from(error: ChangeError) -> Self {
-        let conflict = match error {
-            ChangeError::Ring(error) => return error.into(),
-            ChangeError::Sizes(_) | ChangeError::Setting(_) => return Self::bad_request(error),
-            ChangeError::Unheard(id) => return blocked_by(id),
-            ChangeError::LastStorageNode(name) => {
-                format!("{name} is the last node that stores data; add another first")
-            }
-            ChangeError::UnderWay { version } => {
-                format!("the change to layout {version} is in progress; wait for it or cancel it")
-            }
-            ChangeError::Committed { version } => {
-                format!("the change to layout {version} is committed and cannot be cancelled")
-            }
-            other => other.to_string(),
-        };
-        Code::Conflict.error(conflict)
+        match error {
+            ChangeError::Ring(error) => error.into(),
+            ChangeError::Sizes(_) | ChangeError::Setting(_) => Self::bad_request(error),
+            ChangeError::Unheard(id) => blocked_by(id),
+            _ => Code::Conflict.error(error),
+        }
     }
 }
 

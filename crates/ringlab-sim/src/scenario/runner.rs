@@ -361,7 +361,9 @@ fn log_event(observation: &Observation, lines: &mut Vec<String>) {
         Event::TookOver { version, .. } => {
             format!("node {node} leads the change to {version} on")
         }
-        Event::ChangeRefused { reason } => format!("refused: {reason}"),
+        Event::ChangeRefused { reason } => {
+            format!("refused: {}", super::refusals::describe(reason))
+        }
         // Most exchanges find no differences and are not logged.
         Event::ExchangeEnded { with, tally, .. } if tally.differing > 0 => format!(
             "node {node} compares with {}: differing buckets {}, cells received {}, sent {}",

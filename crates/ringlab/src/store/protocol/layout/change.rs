@@ -31,7 +31,6 @@ pub struct MembershipChange {
 }
 
 /// The reason that a request to start, abort or take over a change was refused.
-// Scenario output includes these messages verbatim, so their wording must not change.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum ChangeError {
@@ -45,38 +44,38 @@ pub enum ChangeError {
     #[error("{0}")]
     Setting(#[source] SettingError),
     /// The change would leave no storage node, so the named node must stay.
-    #[error("{0} holds all data: the last storage node stays")]
+    #[error("{0} is the last node that stores data; add another first")]
     LastStorageNode(NodeName),
     /// Another change is in progress.
-    #[error("the change to layout {version} is under way; one at a time")]
+    #[error("the change to layout {version} is in progress; wait for it or cancel it")]
     UnderWay {
         /// The target version of that change.
         version: u64,
     },
     /// The request would have no effect.
-    #[error("the change changes nothing")]
+    #[error("the change would have no effect")]
     Nothing,
     /// The contacted node or the deciding node is not a member.
-    #[error("the node that was asked, or the one that decides, is not in the cluster")]
+    #[error("the contacted node or the leader is not a cluster member")]
     NotInCluster,
     /// The change cannot be aborted, because reads may already use the new owners.
-    #[error("the change to layout {version} is committed: reads may go by it, so it goes on")]
+    #[error("the change to layout {version} is committed and cannot be cancelled")]
     Committed {
         /// The target version of the change.
         version: u64,
     },
     /// There is no change to abort or take over.
-    #[error("no change is under way")]
+    #[error("no change is in progress")]
     NothingUnderWay,
     /// The node was removed or its join was aborted. It can rejoin only with a new id.
-    #[error("node {id} was removed: it comes back under another id", id = .0.0)]
+    #[error("node {id} was removed; it can rejoin only with a new id", id = .0.0)]
     WasRemoved(NodeId),
     /// The request was forwarded between nodes with different layouts, and should be retried.
-    #[error("the node that was asked knows of another layout than who should decide: ask again")]
+    #[error("the contacted node and the leader have different layouts; try again")]
     DecidedElsewhere,
     /// The claimant has restarted and has no record of a change in progress on a peer. That peer
     /// can take the change over.
-    #[error("node {id} is in a change to layout {version} that the node that decides does not know: let it lead on", id = .known_by.0)]
+    #[error("node {id} is in a change to layout {version} that the leader has no record of; let it take over", id = .known_by.0)]
     Behind {
         /// The target version of that change.
         version: u64,
@@ -84,13 +83,13 @@ pub enum ChangeError {
         known_by: NodeId,
     },
     /// The claimant has restarted, and this peer did not reply to its poll for missed changes.
-    #[error("node {id} has not told what it knows: ask again when it runs, or name it lost if it is gone for good", id = .0.0)]
+    #[error("node {id} has not answered the restarted leader; try again when it is up, or declare it lost", id = .0.0)]
     Unheard(NodeId),
     /// Another request is already waiting for the restarted claimant to poll its peers.
-    #[error("another wish waits until all nodes have told what they know: ask again")]
+    #[error("another request is waiting for the leader to poll its peers; try again")]
     AnotherWaits,
     /// The request was cancelled or superseded while it waited for the poll.
-    #[error("the wish was taken back, or another one goes first")]
+    #[error("the request was cancelled or superseded")]
     TakenBack,
 }
 

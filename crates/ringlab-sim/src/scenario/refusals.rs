@@ -1,0 +1,49 @@
+//! The text that a scenario prints for a refused membership change.
+//!
+//! Users' scenario files hold this text as expected output, so it keeps its released wording while
+//! the errors' own messages may change.
+
+use ringlab::store::protocol::layout::ChangeError;
+
+pub(super) fn describe(error: &ChangeError) -> String {
+    match error {
+        ChangeError::Ring(_) | ChangeError::Sizes(_) | ChangeError::Setting(_) => error.to_string(),
+        ChangeError::LastStorageNode(name) => {
+            format!("{name} holds all data: the last storage node stays")
+        }
+        ChangeError::UnderWay { version } => {
+            format!("the change to layout {version} is under way; one at a time")
+        }
+        ChangeError::Nothing => "the change changes nothing".into(),
+        ChangeError::NotInCluster => {
+            "the node that was asked, or the one that decides, is not in the cluster".into()
+        }
+        ChangeError::Committed { version } => {
+            format!(
+                "the change to layout {version} is committed: reads may go by it, so it goes on"
+            )
+        }
+        ChangeError::NothingUnderWay => "no change is under way".into(),
+        ChangeError::WasRemoved(id) => {
+            format!("node {} was removed: it comes back under another id", id.0)
+        }
+        ChangeError::DecidedElsewhere => {
+            "the node that was asked knows of another layout than who should decide: ask again"
+                .into()
+        }
+        ChangeError::Behind { version, known_by } => format!(
+            "node {} is in a change to layout {version} that the node that decides does not know: \
+             let it lead on",
+            known_by.0
+        ),
+        ChangeError::Unheard(id) => format!(
+            "node {} has not told what it knows: ask again when it runs, or name it lost if it is \
+             gone for good",
+            id.0
+        ),
+        ChangeError::AnotherWaits => {
+            "another wish waits until all nodes have told what they know: ask again".into()
+        }
+        ChangeError::TakenBack => "the wish was taken back, or another one goes first".into(),
+    }
+}
