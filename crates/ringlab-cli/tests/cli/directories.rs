@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use rustix::process::{Signal, kill_process};
+
 use crate::support::{Server, files, wait_until};
 
 type Snapshot = BTreeMap<PathBuf, Vec<u8>>;
@@ -80,6 +82,34 @@ fn an_older_copy_loses_no_later_write() {
         server.ok(&["node", "replace", "2"]);
         assert_eq!(server.contents(), expected);
     }
+}
+
+#[test]
+fn a_copy_of_a_running_node_is_refilled_before_it_serves() {
+    let mut server = Server::start(&[]);
+    // Without repair, only a resync can bring the forgotten writes back.
+    server.ok(&["settings", "anti-entropy=off"]);
+    server.fill(0..10, "first");
+    let stamp = server.node_directory(1).join("stamp");
+    kill_process(server.pid(), Signal::STOP).unwrap();
+    let copy = snapshot(&server.node_directory(1));
+    kill_process(server.pid(), Signal::CONT).unwrap();
+    let expected = server.fill(0..90, "second");
+    // The manifest is written after the stamps, so only a second renewal proves it up to date.
+    let read = || {
+        fs::read_to_string(&stamp)
+            .unwrap()
+            .trim()
+            .parse::<u64>()
+            .unwrap()
+    };
+    let before = read();
+    wait_until("the stamp is renewed", || read() >= before + 2);
+    server.kill();
+    restore(&server.node_directory(1), &copy);
+    server.restart();
+    wait_until("node 1 has every key", || server.settle()[0]["keys"] == 90);
+    assert_eq!(server.contents(), expected);
 }
 
 #[test]

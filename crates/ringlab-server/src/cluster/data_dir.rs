@@ -13,7 +13,7 @@ mod manifest;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
-use std::time::UNIX_EPOCH;
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use ringlab::ring::NodeId;
 use ringlab::store::model::version::ClusterId;
@@ -29,6 +29,7 @@ const REMOVED: &str = "removed";
 pub(super) struct DataDir {
     path: PathBuf,
     manifest: Manifest,
+    stamped: Instant,
     _lock: Directory,
 }
 
@@ -58,6 +59,7 @@ impl DataDir {
         Ok(Self {
             path: path.clone(),
             manifest,
+            stamped: Instant::now(),
             _lock: lock,
         })
     }
@@ -131,18 +133,24 @@ impl DataDir {
         self.update(|manifest| manifest.register(id))
     }
 
-    /// Returns whether a node's directory was wiped, or replaced by a copy from before its last
-    /// start or clean stop.
+    /// Returns whether a node's directory was wiped, or replaced by a copy from before its stamp was
+    /// last renewed.
     pub(super) fn is_stale(&self, id: NodeId) -> bool {
         self.node(id)
             .stamp()
             .is_some_and(|found| found < self.stamp(id))
     }
 
+    /// Returns the time since stamps were last renewed.
+    pub(super) fn stamp_age(&self) -> Duration {
+        self.stamped.elapsed()
+    }
+
     /// Makes all existing copies of these nodes' directories stale. The manifest is written last,
     /// so a failure only leaves those copies undetected.
     pub(super) fn renew_stamps(&mut self, nodes: &[NodeId]) {
         let warn = |error| tracing::warn!(%error, "cannot mark a node's directory as current");
+        self.stamped = Instant::now();
         let mut stamps = Vec::new();
         for &id in nodes {
             let stamp = self.stamp(id).saturating_add(1);

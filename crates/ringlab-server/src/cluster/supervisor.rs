@@ -19,6 +19,8 @@ use crate::transport::Transport;
 const INTERVAL: Duration = Duration::from_millis(250);
 /// The minimum time between two starts of a node.
 const RESTART_PAUSE: Duration = Duration::from_secs(3);
+/// How old a copy of a running node's directory can be without being recognized as one.
+const STAMP_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Starts the nodes in the manifest, after checking all their directories.
 pub(super) fn start_all(
@@ -105,8 +107,7 @@ impl Cluster {
     /// Stops all nodes and waits for them to close their directories.
     pub(crate) async fn stop(self: &Arc<Self>) {
         let stopped = self.exclusively(|cluster, data_dir| {
-            let mut running: Vec<_> = cluster.view().serving().map(|(id, _)| id).collect();
-            running.retain(|&id| data_dir.nodes().contains(&id) && !data_dir.is_stale(id));
+            let running = cluster.current_nodes(data_dir);
             cluster.state().nodes.values().for_each(NodeHandle::stop);
             wait_until("the nodes to stop", || {
                 cluster.state().nodes.values().all(NodeHandle::has_exited)
@@ -117,6 +118,13 @@ impl Cluster {
         if let Err(error) = stopped.await {
             tracing::warn!(error.message, "the shutdown is incomplete");
         }
+    }
+
+    /// Returns the local nodes that are serving from an up-to-date directory.
+    fn current_nodes(&self, data_dir: &DataDir) -> Vec<NodeId> {
+        let mut nodes: Vec<_> = self.view().serving().map(|(id, _)| id).collect();
+        nodes.retain(|&id| data_dir.nodes().contains(&id) && !data_dir.is_stale(id));
+        nodes
     }
 
     pub(super) fn start_node(&self, id: NodeId, data_dir: &mut DataDir) -> Result<(), Error> {
@@ -145,6 +153,9 @@ impl Cluster {
             if self.state().nodes.get(&id).is_none_or(is_due) {
                 self.start_node(id, data_dir)?;
             }
+        }
+        if data_dir.stamp_age() >= STAMP_INTERVAL {
+            data_dir.renew_stamps(&self.current_nodes(data_dir));
         }
         self.rescue_change(&view);
         data_dir.record_layout_version(version)?;
