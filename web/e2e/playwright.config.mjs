@@ -62,6 +62,7 @@ export default defineConfig({
   },
   projects: [
     { name: 'page', testMatch: '**/*.spec.mjs', fullyParallel: true },
+    { name: 'live', testMatch: '*.live.mjs', fullyParallel: true },
     { name: 'screenshots', testMatch: '*.screenshots.mjs', timeout: 900_000, workers: 1 },
     { name: 'bench', testMatch: 'bench/*.bench.mjs', timeout: 900_000, workers: 1 },
   ],

@@ -27,6 +27,7 @@ use crate::ui::state::{Action, Panel, ViewState};
 use crate::views::cluster::{ClusterView, FrameProps, PANEL_ID};
 use crate::views::compare::CompareView;
 use crate::views::learn::LearnView;
+use crate::views::live::LiveView;
 use crate::views::plan::{PlanView, PlannerProvider};
 
 /// Starts the worker and renders the dashboard, or the reason that the worker stopped.
@@ -64,7 +65,7 @@ impl PartialEq for Props {
 #[component]
 fn Dashboard(Props { engine, state }: &Props) -> Html {
     let view = use_reducer(|| ViewState {
-        route: Route::parse(&link::fragment()).unwrap_or_default(),
+        route: initial_route(),
         ..ViewState::default()
     });
     use_preferences(&view);
@@ -125,8 +126,17 @@ fn Page(props: &FrameProps) -> Html {
                 <ViewSlot view={View::Plan}><PlanView /></ViewSlot>
                 <ViewSlot view={View::Compare}><CompareView /></ViewSlot>
                 <ViewSlot view={View::Learn}><LearnView /></ViewSlot>
+                <ViewSlot view={View::Live}><LiveView /></ViewSlot>
             </main>
         </>
+    }
+}
+
+/// Returns the view that the address names. A link to a run sets its view once it is decoded.
+fn initial_route() -> Route {
+    match link::fragment().as_str() {
+        "" => Route::new(View::available()[0], ""),
+        fragment => Route::parse(fragment).unwrap_or_default(),
     }
 }
 

@@ -8,4 +8,5 @@ pub mod cluster;
 pub mod compare;
 pub mod keys;
 pub mod learn;
+pub mod live;
 pub mod plan;

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 mod channel;
 pub(crate) mod learn;
 pub(crate) mod link;
+pub(crate) mod live;
 pub(crate) mod keys;
 pub(crate) mod plan;
 #[cfg(test)]

@@ -6,6 +6,7 @@ mod state;
 mod loading;
 mod learn;
 mod link;
+mod live;
 mod plan;
 mod scope;
 mod service;
@@ -31,6 +32,7 @@ pub fn start() {
     let services = Services::default()
         .with::<link::Links>()
         .with::<learn::Lessons>()
+        .with::<live::Rehearsals>()
         .with::<loading::KeyFiles>()
         .with::<plan::Planner>();
     let listener = EventListener::new(&scope::scope(), "message", move |event| {

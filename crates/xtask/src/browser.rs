@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use crate::apt;
 use crate::checkout::Checkout;
-use crate::process::{self, Failure};
+use crate::process::Failure;
 
 /// Paths to the browser, its driver and the WebDriver settings for wasm-bindgen's test runner.
 pub(crate) struct Browser {

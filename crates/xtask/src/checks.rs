@@ -8,7 +8,7 @@ use crate::browser::{self, Browser};
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::tally::Tally;
-use crate::{node, services, tidy, tools};
+use crate::{dist, node, services, tidy, tools};
 
 /// A test step. Steps are independent, so each can run alone.
 #[derive(Debug)]
@@ -99,6 +99,12 @@ pub(crate) const STEPS: &[Step] = &[
         about: "the release build in headless Chromium",
         quick: false,
         run: e2e,
+    },
+    Step {
+        name: "live",
+        about: "the release archive, unpacked, and its Live view in Chromium",
+        quick: false,
+        run: live,
     },
     Step {
         name: "npm",
@@ -308,6 +314,13 @@ fn e2e(checkout: &Checkout) -> Result<Tally, Failure> {
     let browser = browser::browser(checkout)?;
     release_build(checkout)?;
     process::count(&mut playwright(checkout, &browser, "page"))
+}
+
+fn live(checkout: &Checkout) -> Result<Tally, Failure> {
+    services::install(checkout)?;
+    let browser = browser::browser(checkout)?;
+    let archive = dist::build(checkout)?;
+    process::count(playwright(checkout, &browser, "live").env("RINGLAB_ARCHIVE", archive))
 }
 
 fn npm(checkout: &Checkout) -> Result<Tally, Failure> {

@@ -10,7 +10,7 @@ use crate::ui::state::Action;
 pub(super) fn Navigation() -> Html {
     html! {
         <nav class="navigation" aria-label="Views">
-            for &view in View::ALL {
+            for &view in View::available() {
                 <ViewLink {view} />
             }
         </nav>

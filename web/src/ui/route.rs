@@ -19,11 +19,27 @@ pub enum View {
     Compare,
     /// Guided lessons.
     Learn,
+    /// The real cluster behind the server that serves the page.
+    Live,
 }
 
 impl View {
-    /// Every view, in navigation order.
-    pub const ALL: &[Self] = &[Self::Cluster, Self::Plan, Self::Compare, Self::Learn];
+    /// Returns the views that this page offers, in navigation order. The first one opens first.
+    #[must_use]
+    pub fn available() -> &'static [Self] {
+        let all = &[
+            Self::Live,
+            Self::Cluster,
+            Self::Plan,
+            Self::Compare,
+            Self::Learn,
+        ];
+        if server_url().is_some() {
+            all
+        } else {
+            &all[1..]
+        }
+    }
 
     /// Returns the view's name in the navigation bar.
     #[must_use]
@@ -33,6 +49,7 @@ impl View {
             Self::Plan => "Plan",
             Self::Compare => "Compare",
             Self::Learn => "Learn",
+            Self::Live => "Live",
         }
     }
 
@@ -41,6 +58,16 @@ impl View {
     pub fn slug(self) -> String {
         self.title().to_ascii_lowercase()
     }
+}
+
+/// Returns the relative URL of the Ringlab server that serves this page, if one does.
+pub(crate) fn server_url() -> Option<String> {
+    // Native tests have no document.
+    if !cfg!(target_arch = "wasm32") {
+        return None;
+    }
+    let meta = gloo::utils::document().query_selector("meta[name=ringlab-live]");
+    meta.ok()??.get_attribute("content")
 }
 
 /// A view and a place within it, written as `plan` or `learn/quorums`.
@@ -74,7 +101,7 @@ impl Route {
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let (slug, detail) = text.split_once('/').unwrap_or((text, ""));
-        let view = *View::ALL.iter().find(|view| view.slug() == slug)?;
+        let view = *View::available().iter().find(|view| view.slug() == slug)?;
         let is_allowed = |byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-');
         (detail.len() <= DETAIL_MAX && detail.bytes().all(is_allowed))
             .then(|| Self::new(view, detail.to_owned()))

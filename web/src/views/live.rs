@@ -53,7 +53,7 @@ pub fn LiveView() -> Html {
                     <Notice tone={Tone::Bad}>{ reason(error) }{ " The figures here are out of date." }</Notice>
                 }
                 if let Some(cluster) = cluster.clone() {
-                    { overview(ClusterProps { api, cluster }, html! { <Traffic samples={live.traffic.clone()} /> }) }
+                    { overview(ClusterProps { api, cluster }, error.is_some(), html! { <Traffic samples={live.traffic.clone()} /> }) }
                 }
             </>
         },
@@ -68,11 +68,11 @@ pub fn LiveView() -> Html {
     }
 }
 
-fn overview(props: ClusterProps, traffic: Html) -> Html {
+fn overview(props: ClusterProps, is_stale: bool, traffic: Html) -> Html {
     html! {
         <>
             <div class="row">
-                { headline(&props.cluster) }
+                { headline(&props.cluster, is_stale) }
                 <Simulate ..props.clone() />
             </div>
             <div class="live-columns">
@@ -90,12 +90,20 @@ fn overview(props: ClusterProps, traffic: Html) -> Html {
     }
 }
 
-fn headline(cluster: &Cluster) -> Html {
+fn headline(cluster: &Cluster, is_stale: bool) -> Html {
     let nodes = plural(cluster.nodes.len() as u64, "node", "nodes");
-    let troubled = cluster.nodes.iter().filter(|node| node.problem.is_some()).count() as u64;
+    let troubled = cluster
+        .nodes
+        .iter()
+        .filter(|node| node.problem.is_some())
+        .count() as u64;
     let health = match (cluster.ready, troubled) {
+        _ if is_stale => "The cluster's health is unknown.".to_owned(),
         (true, 0) => format!("Healthy: {nodes} up."),
-        (true, _) => format!("Every key is available, with problems on {} of {nodes}.", count(troubled)),
+        (true, _) => format!(
+            "Every key is available, with problems on {} of {nodes}.",
+            count(troubled)
+        ),
         (false, _) => "Some keys are unavailable.".to_owned(),
     };
     html! {

@@ -17,7 +17,12 @@ pub(super) struct Rehearsals;
 impl Service for Rehearsals {
     type Channel = LiveChannel;
 
-    fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, Rehearsal { spec, keys }: Rehearsal, _: Option<File>) {
+    fn handle(
+        self: Rc<Self>,
+        worker: &Rc<WorkerState>,
+        Rehearsal { spec, keys }: Rehearsal,
+        _: Option<File>,
+    ) {
         let mut keyspace = KeyspaceBuilder::new(keys.len() as u64);
         for (key, bytes) in keys {
             // Valkey allows empty and huge keys, which a sample can do without.
@@ -26,7 +31,11 @@ impl Service for Rehearsals {
         let (mut link, source) = (Link::fresh(spec.seed), spec.keys.clone());
         link.spec = spec;
         worker.cancel();
-        worker.install_keys(&Purpose::Open(Rc::new(link)), source, Arc::new(keyspace.finish()));
+        worker.install_keys(
+            &Purpose::Open(Rc::new(link)),
+            source,
+            Arc::new(keyspace.finish()),
+        );
         Self::reply(&());
     }
 }

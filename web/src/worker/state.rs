@@ -192,7 +192,7 @@ impl WorkerState {
     }
 
     /// Cancels the running load. If it has already ended, its outcome was reported then.
-    fn cancel(&self) {
+    pub(super) fn cancel(&self) {
         if self.stop_loading() {
             scope::post(&FromWorker::Loaded(LoadOutcome::Cancelled));
         }

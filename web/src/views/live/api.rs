@@ -36,11 +36,17 @@ impl Api {
     pub(super) fn with_token(token: &str) -> Self {
         // A header cannot hold other characters, and no valid token has them.
         let token = token.replace(|char: char| !char.is_ascii_graphic(), "?");
-        Self { token: token.into(), timeout_ms: None }
+        Self {
+            token: token.into(),
+            timeout_ms: None,
+        }
     }
 
     pub(super) fn with_timeout(&self, millis: u32) -> Self {
-        Self { timeout_ms: Some(millis), ..self.clone() }
+        Self {
+            timeout_ms: Some(millis),
+            ..self.clone()
+        }
     }
 
     pub(super) fn has_token(&self) -> bool {
@@ -52,20 +58,31 @@ impl Api {
     }
 
     /// Sends a request for `path`, which is relative to `/v1/`.
-    pub(super) async fn send(&self, method: Method, path: &str, body: Option<&str>) -> Result<Response, Error> {
+    pub(super) async fn send(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<&str>,
+    ) -> Result<Response, Error> {
         let may_be_stored = method != Method::GET;
         let timeout = AbortSignal::timeout_with_u32(self.timeout_ms.unwrap_or(TIMEOUT_MS));
-        let mut request = RequestBuilder::new(&format!("{}v1/{path}", server_url().unwrap_or_default()))
-            .method(method)
-            .abort_signal(Some(&timeout));
+        let mut request =
+            RequestBuilder::new(&format!("{}v1/{path}", server_url().unwrap_or_default()))
+                .method(method)
+                .abort_signal(Some(&timeout));
         if self.has_token() {
             request = request.header("Authorization", &format!("Bearer {}", self.token));
         }
         let request = match body {
-            Some(body) => request.header("Content-Type", "text/plain; charset=utf-8").body(body),
+            Some(body) => request
+                .header("Content-Type", "text/plain; charset=utf-8")
+                .body(body),
             None => request.build(),
         };
-        let uncertain = |error| Error { may_be_stored, ..Error::from(error) };
+        let uncertain = |error| Error {
+            may_be_stored,
+            ..Error::from(error)
+        };
         let response = request?.send().await.map_err(uncertain)?;
         if response.status() >= 400 {
             return Err(response.json::<ErrorBody>().await.map_err(uncertain)?.error);
@@ -76,7 +93,10 @@ impl Api {
 
 impl Error {
     pub(super) fn new(message: impl ToString) -> Self {
-        Self { message: message.to_string(), ..Self::default() }
+        Self {
+            message: message.to_string(),
+            ..Self::default()
+        }
     }
 
     pub(super) fn needs_token(&self) -> bool {
@@ -86,7 +106,9 @@ impl Error {
 
 impl From<gloo::net::Error> for Error {
     fn from(error: gloo::net::Error) -> Self {
-        Self::new(format!("no usable answer from the server ({error}); check that it is running"))
+        Self::new(format!(
+            "no usable answer from the server ({error}); check that it is running"
+        ))
     }
 }
 

@@ -7,7 +7,10 @@ use yew::prelude::*;
 
 use super::ClusterProps;
 use super::model::{Cluster, Counters, Node, Placement, SLOTS};
-use crate::charts::{Axis, Bar, BarChart, Colour, LineChart, Owner, RingChart, Series, Span, TransferMatrix, Unit, position, spans_from_points};
+use crate::charts::{
+    Axis, Bar, BarChart, Colour, LineChart, Owner, RingChart, Series, Span, TransferMatrix, Unit,
+    position, spans_from_points,
+};
 use crate::ui::numbers::count;
 use crate::ui::text::{plural, reason};
 use crate::ui::widgets::{Card, Notice, Tone};
@@ -22,20 +25,40 @@ pub(super) fn Ownership(ClusterProps { cluster, .. }: &ClusterProps) -> Html {
         Placement::Ring { virtual_nodes, .. } => Some(virtual_nodes),
         Placement::Slots { .. } => None,
     };
-    let ring = use_memo((virtual_nodes, cluster.node_specs().ok()), |(virtual_nodes, nodes)| {
-        ring_spans((*virtual_nodes)?, nodes.as_ref()?).map(Rc::new)
-    });
-    let owners: Vec<_> = cluster.owners().map(|node| Owner { name: node.name.clone(), colour: colour(node) }).collect();
+    let ring = use_memo(
+        (virtual_nodes, cluster.node_specs().ok()),
+        |(virtual_nodes, nodes)| ring_spans((*virtual_nodes)?, nodes.as_ref()?).map(Rc::new),
+    );
+    let owners: Vec<_> = cluster
+        .owners()
+        .map(|node| Owner {
+            name: node.name.clone(),
+            colour: colour(node),
+        })
+        .collect();
     let (title, ranges, centre) = match &*ring {
-        Some(ranges) => ("The ring", ranges.clone(), plural(owners.len() as u64, "node", "nodes")),
-        None => ("Hash slots", Rc::new(slot_spans(cluster)), plural(owners.len() as u64, "primary", "primaries")),
+        Some(ranges) => (
+            "The ring",
+            ranges.clone(),
+            plural(owners.len() as u64, "node", "nodes"),
+        ),
+        None => (
+            "Hash slots",
+            Rc::new(slot_spans(cluster)),
+            plural(owners.len() as u64, "primary", "primaries"),
+        ),
     };
     html! { <div class="card"><RingChart {title} {owners} {ranges} centre={vec![centre]} /></div> }
 }
 
 fn ring_spans(virtual_nodes: u32, nodes: &[NodeSpec]) -> Option<Vec<Span>> {
     let ring = Ring::with_nodes(virtual_nodes, nodes.iter().cloned()).ok()?;
-    let point = |(token, id)| Some((position(token), nodes.iter().position(|node| node.id == id)?));
+    let point = |(token, id)| {
+        Some((
+            position(token),
+            nodes.iter().position(|node| node.id == id)?,
+        ))
+    };
     Some(spans_from_points(ring.points().filter_map(point)))
 }
 
@@ -69,7 +92,10 @@ pub(super) fn Traffic(TrafficProps { samples }: &TrafficProps) -> Html {
     let rate = |name: &str, colour, total: fn(&Counters) -> u64| {
         let points = samples.array_windows().map(|[before, after]| {
             let requests = total(after).saturating_sub(total(before));
-            (after.seconds - samples[0].seconds, requests as f64 / (after.seconds - before.seconds))
+            (
+                after.seconds - samples[0].seconds,
+                requests as f64 / (after.seconds - before.seconds),
+            )
         });
         Series::new(name, colour, points.collect())
     };
@@ -78,7 +104,10 @@ pub(super) fn Traffic(TrafficProps { samples }: &TrafficProps) -> Html {
         rate("Writes", Colour::Good, |sample| sample.writes),
         rate("Reads", Colour::Accent, |sample| sample.reads),
     ];
-    let (x, y) = (Axis::new("Time", Unit::Seconds), Axis::new("Requests a second", Unit::Count));
+    let (x, y) = (
+        Axis::new("Time", Unit::Seconds),
+        Axis::new("Requests a second", Unit::Count),
+    );
     html! { <div class="card"><LineChart title="Traffic through this server" {series} {x} {y} /></div> }
 }
 

@@ -39,7 +39,9 @@ pub(super) fn Input(props: &InputProps) -> Html {
 }
 
 pub(super) fn value_of(node: &NodeRef) -> String {
-    node.cast().map(|input: HtmlInputElement| input.value()).unwrap_or_default()
+    node.cast()
+        .map(|input: HtmlInputElement| input.value())
+        .unwrap_or_default()
 }
 
 pub(super) fn submit(action: impl Fn() + 'static) -> Callback<SubmitEvent> {
@@ -87,7 +89,9 @@ impl<T: 'static> Task<T> {
             State::Idle => Html::default(),
             State::Running => html! { <p class="muted">{ "Waiting for the server…" }</p> },
             State::Done(Ok(result)) => success(result),
-            State::Done(Err(error)) => html! { <Notice tone={Tone::Bad}>{ reason(error) }</Notice> },
+            State::Done(Err(error)) => {
+                html! { <Notice tone={Tone::Bad}>{ reason(error) }</Notice> }
+            }
         }
     }
 }

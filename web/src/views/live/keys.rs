@@ -63,8 +63,13 @@ fn path(key: &str) -> Result<String, Error> {
     match key {
         "" => Err(Error::new("enter a key")),
         // Browsers resolve these as path segments, however they are encoded.
-        "." | ".." => Err(Error::new("a browser cannot send this key; use the ringlab command")),
-        _ => Ok(format!("keys/{}", utf8_percent_encode(key, NON_ALPHANUMERIC))),
+        "." | ".." => Err(Error::new(
+            "a browser cannot send this key; use the ringlab command",
+        )),
+        _ => Ok(format!(
+            "keys/{}",
+            utf8_percent_encode(key, NON_ALPHANUMERIC)
+        )),
     }
 }
 
@@ -75,7 +80,9 @@ async fn get(api: Api, key: String) -> Result<Outcome, Error> {
         Ok(response) if response.ok() => vec![response.binary().await?],
         Ok(response) => {
             let Conflict { siblings } = response.json().await?;
-            let values = siblings.iter().map(|sibling| BASE64_STANDARD.decode(&sibling.value));
+            let values = siblings
+                .iter()
+                .map(|sibling| BASE64_STANDARD.decode(&sibling.value));
             values.collect::<Result<_, _>>().map_err(Error::new)?
         }
     };
@@ -94,7 +101,10 @@ fn show(outcome: &Outcome) -> Html {
     let summary = match values.as_slice() {
         [] => "This key has no value.".to_owned(),
         [value] => format!("One value of {}:", bytes(value.len() as u64)),
-        _ => format!("{} concurrent values. A put replaces them all.", values.len()),
+        _ => format!(
+            "{} concurrent values. A put replaces them all.",
+            values.len()
+        ),
     };
     html! {
         <>
@@ -107,7 +117,8 @@ fn show(outcome: &Outcome) -> Html {
 }
 
 fn preview(value: &[u8]) -> String {
-    let text = str::from_utf8(value).map_or_else(|_| value.escape_ascii().to_string(), str::to_owned);
+    let text =
+        str::from_utf8(value).map_or_else(|_| value.escape_ascii().to_string(), str::to_owned);
     match text.char_indices().nth(PREVIEW_CHARS) {
         Some((end, _)) => format!("{}…", &text[..end]),
         None => text,

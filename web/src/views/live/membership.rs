@@ -35,7 +35,10 @@ pub(super) struct Preview {
 impl Edit {
     pub(super) fn add(name: &str, weight: &str, zone: &str) -> Result<Self, Error> {
         let weight = if weight.is_empty() { "1" } else { weight };
-        let weight = weight.parse::<f64>().ok().filter(|weight| weight.is_finite());
+        let weight = weight
+            .parse::<f64>()
+            .ok()
+            .filter(|weight| weight.is_finite());
         let node = NewNode {
             name: (!name.is_empty()).then_some(name),
             weight: weight.ok_or_else(|| Error::new("the weight must be a number, such as 1.5"))?,
@@ -50,7 +53,12 @@ impl Edit {
     }
 
     pub(super) fn remove(node: &Node) -> Self {
-        Self { title: format!("Remove {}", node.name), method: Method::DELETE, path: format!("admin/nodes/{}", node.id), body: None }
+        Self {
+            title: format!("Remove {}", node.name),
+            method: Method::DELETE,
+            path: format!("admin/nodes/{}", node.id),
+            body: None,
+        }
     }
 
     pub(super) async fn preview(self, api: Api) -> Result<(Self, Preview), Error> {
@@ -78,16 +86,28 @@ pub(super) fn Confirm(props: &Props) -> Html {
     let (dialog, task) = (use_node_ref(), use_task());
     use_effect_with(dialog.clone(), |dialog| {
         // This fails only if the dialog is already open.
-        dialog.cast::<HtmlDialogElement>().map(|dialog| dialog.show_modal());
+        dialog
+            .cast::<HtmlDialogElement>()
+            .map(|dialog| dialog.show_modal());
     });
     let confirm = {
         let (props, task) = (props.clone(), task.clone());
         move |_| {
-            let Props { api, edit, on_close, .. } = props.clone();
+            let Props {
+                api,
+                edit,
+                on_close,
+                ..
+            } = props.clone();
             task.run(async move { edit.send(&api, "wait=0").await.map(|_| on_close.emit(())) });
         }
     };
-    let Props { edit, preview, on_close, .. } = props;
+    let Props {
+        edit,
+        preview,
+        on_close,
+        ..
+    } = props;
     html! {
         <dialog ref={dialog} class="card live-dialog" aria-label={edit.title.clone()} onclose={on_close.reform(drop)}>
             <h3>{ format!("{}?", edit.title) }</h3>

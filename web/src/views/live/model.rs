@@ -35,15 +35,29 @@ pub(super) struct Node {
 #[derive(PartialEq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Placement {
-    Ring { members: Vec<u32>, virtual_nodes: u32, transfers: Vec<RangeTransfer> },
-    Slots { cluster_nodes: String, migrations: Vec<SlotMigration> },
+    Ring {
+        members: Vec<u32>,
+        virtual_nodes: u32,
+        transfers: Vec<RangeTransfer>,
+    },
+    Slots {
+        cluster_nodes: String,
+        migrations: Vec<SlotMigration>,
+    },
 }
 
 #[derive(PartialEq, Deserialize)]
-pub(super) struct RangeTransfer { from: u32, to: u32, share: f64 }
+pub(super) struct RangeTransfer {
+    from: u32,
+    to: u32,
+    share: f64,
+}
 
 #[derive(PartialEq, Deserialize)]
-pub(super) struct SlotMigration { from: String, to: String }
+pub(super) struct SlotMigration {
+    from: String,
+    to: String,
+}
 
 #[derive(PartialEq, Deserialize)]
 pub(super) struct Change {
@@ -72,8 +86,19 @@ pub(super) struct Overview {
 #[derive(Deserialize)]
 #[serde(tag = "backend", rename_all = "snake_case")]
 enum Status {
-    Ringlab { ready: bool, n: u32, r: u32, w: u32, nodes: Vec<Node>, change: Option<Change> },
-    Valkey { ready: bool, clustered: bool, nodes: Vec<ValkeyNode> },
+    Ringlab {
+        ready: bool,
+        n: u32,
+        r: u32,
+        w: u32,
+        nodes: Vec<Node>,
+        change: Option<Change>,
+    },
+    Valkey {
+        ready: bool,
+        clustered: bool,
+        nodes: Vec<ValkeyNode>,
+    },
 }
 
 #[derive(Deserialize)]
@@ -88,32 +113,74 @@ struct ValkeyNode {
 }
 
 impl From<Overview> for Cluster {
-    fn from(Overview { status, placement, .. }: Overview) -> Self {
+    fn from(
+        Overview {
+            status, placement, ..
+        }: Overview,
+    ) -> Self {
         let transfers = transfers(&status, &placement);
         let (description, ready, nodes, change) = match status {
-            Status::Ringlab { ready, n, r, w, nodes, change } => {
-                (format!("Ringlab's own nodes, with N={n}, R={r} and W={w}."), ready, nodes, change)
-            }
-            Status::Valkey { ready, clustered, nodes } => {
+            Status::Ringlab {
+                ready,
+                n,
+                r,
+                w,
+                nodes,
+                change,
+            } => (
+                format!("Ringlab's own nodes, with N={n}, R={r} and W={w}."),
+                ready,
+                nodes,
+                change,
+            ),
+            Status::Valkey {
+                ready,
+                clustered,
+                nodes,
+            } => {
                 let kind = if clustered { "cluster" } else { "server" };
                 let rows = (1..).zip(&nodes).map(|(id, node)| node.to_row(id, &nodes));
-                (format!("A gateway to a Valkey or Redis {kind}."), ready, rows.collect(), None)
+                (
+                    format!("A gateway to a Valkey or Redis {kind}."),
+                    ready,
+                    rows.collect(),
+                    None,
+                )
             }
         };
-        Self { description, ready, nodes, placement, change, transfers }
+        Self {
+            description,
+            ready,
+            nodes,
+            placement,
+            change,
+            transfers,
+        }
     }
 }
 
 fn transfers(status: &Status, placement: &Placement) -> Vec<Transfer> {
-    let transfer = |from: Option<usize>, to: Option<usize>, value| Some(Transfer { from: from?, to: to?, value });
+    let transfer = |from: Option<usize>, to: Option<usize>, value| {
+        Some(Transfer {
+            from: from?,
+            to: to?,
+            value,
+        })
+    };
     match (status, placement) {
         (Status::Ringlab { nodes, .. }, Placement::Ring { transfers, .. }) => {
             let index = |id| nodes.iter().position(|node| node.id == id);
-            transfers.iter().filter_map(|range| transfer(index(range.from), index(range.to), range.share)).collect()
+            transfers
+                .iter()
+                .filter_map(|range| transfer(index(range.from), index(range.to), range.share))
+                .collect()
         }
         (Status::Valkey { nodes, .. }, Placement::Slots { migrations, .. }) => {
             let index = |id: &str| nodes.iter().position(|node| node.id == id);
-            migrations.iter().filter_map(|slot| transfer(index(&slot.from), index(&slot.to), 1.0 / SLOTS)).collect()
+            migrations
+                .iter()
+                .filter_map(|slot| transfer(index(&slot.from), index(&slot.to), 1.0 / SLOTS))
+                .collect()
         }
         _ => Vec::new(),
     }
@@ -134,7 +201,12 @@ impl Cluster {
 
     pub(super) fn node_specs(&self) -> Result<Vec<NodeSpec>, RingError> {
         let spec = |node: &Node| {
-            Ok(NodeSpec { id: NodeId(node.id), name: node.name.parse()?, weight: node.weight.try_into()?, zone: node.zone.parse()? })
+            Ok(NodeSpec {
+                id: NodeId(node.id),
+                name: node.name.parse()?,
+                weight: node.weight.try_into()?,
+                zone: node.zone.parse()?,
+            })
         };
         self.owners().map(spec).collect()
     }
@@ -142,8 +214,14 @@ impl Cluster {
 
 impl ValkeyNode {
     fn to_row(&self, id: u32, all: &[Self]) -> Node {
-        let primary = all.iter().find(|node| self.replica_of.as_ref() == Some(&node.id));
-        let slots: usize = self.slots.iter().map(|&[first, last]| (first..=last).len()).sum();
+        let primary = all
+            .iter()
+            .find(|node| self.replica_of.as_ref() == Some(&node.id));
+        let slots: usize = self
+            .slots
+            .iter()
+            .map(|&[first, last]| (first..=last).len())
+            .sum();
         let primaries = all.iter().filter(|node| !node.slots.is_empty()).count();
         Node {
             id,

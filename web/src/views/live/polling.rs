@@ -46,7 +46,11 @@ impl Reducible for Live {
 impl Live {
     fn record(&mut self, counters: Counters) {
         // The counters start over when the server does.
-        if self.traffic.last().is_some_and(|last| last.seconds >= counters.seconds) {
+        if self
+            .traffic
+            .last()
+            .is_some_and(|last| last.seconds >= counters.seconds)
+        {
             self.traffic.clear();
         } else if self.traffic.len() == SAMPLES_MAX {
             self.traffic.remove(0);
@@ -60,11 +64,14 @@ pub(super) fn use_cluster(api: &Api) -> UseReducerHandle<Live> {
     let live = use_reducer(Live::default);
     let answers = live.dispatcher();
     let is_visible = use_shared().route.view == View::Live;
-    use_effect_with((api.with_timeout(TIMEOUT_MS), is_visible), move |(api, _)| {
-        let is_active = Rc::new(Cell::new(is_visible));
-        spawn_local(poll(api.clone(), answers, is_active.clone()));
-        move || is_active.set(false)
-    });
+    use_effect_with(
+        (api.with_timeout(TIMEOUT_MS), is_visible),
+        move |(api, _)| {
+            let is_active = Rc::new(Cell::new(is_visible));
+            spawn_local(poll(api.clone(), answers, is_active.clone()));
+            move || is_active.set(false)
+        },
+    );
     live
 }
 

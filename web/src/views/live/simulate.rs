@@ -20,16 +20,27 @@ use crate::views::plan::{DraftAction, use_draft};
 use crate::wire::live::{LiveChannel, Rehearsal};
 
 #[derive(Deserialize)]
-struct Sample { estimated_keys: u64, keys: Vec<SampledKey> }
+struct Sample {
+    estimated_keys: u64,
+    keys: Vec<SampledKey>,
+}
 
 #[derive(Deserialize)]
-struct SampledKey { key: String, bytes: u64 }
+struct SampledKey {
+    key: String,
+    bytes: u64,
+}
 
 #[derive(Deserialize)]
-struct SettingList { settings: Vec<SettingEntry> }
+struct SettingList {
+    settings: Vec<SettingEntry>,
+}
 
 #[derive(Deserialize)]
-struct SettingEntry { name: String, value: String }
+struct SettingEntry {
+    name: String,
+    value: String,
+}
 
 #[component]
 pub(super) fn Simulate(props: &ClusterProps) -> Html {
@@ -38,10 +49,15 @@ pub(super) fn Simulate(props: &ClusterProps) -> Html {
     let onclick = {
         let (props, task) = (props.clone(), task.clone());
         move |_| {
-            let (ClusterProps { api, cluster }, worker, draft) = (props.clone(), worker.clone(), draft.clone());
+            let (ClusterProps { api, cluster }, worker, draft) =
+                (props.clone(), worker.clone(), draft.clone());
             task.run(async move {
                 let sample: Sample = api.get("admin/sample").await?;
-                worker.send(&rehearsal(&cluster, settings(&api, &cluster).await?, &sample)?);
+                worker.send(&rehearsal(
+                    &cluster,
+                    settings(&api, &cluster).await?,
+                    &sample,
+                )?);
                 draft.dispatch(DraftAction::Open(match &cluster.placement {
                     Placement::Slots { cluster_nodes, .. } => cluster_nodes.clone(),
                     Placement::Ring { .. } => String::new(),
@@ -53,9 +69,11 @@ pub(super) fn Simulate(props: &ClusterProps) -> Html {
     let open = |view| action(&dispatch, Action::Navigate(Route::new(view, "")));
     let outcome = task.view(|message| html! {
         <Notice tone={Tone::Good}>
-            <span>{ message }</span>
-            <button class="button small" onclick={open(View::Plan)}>{ "Plan a change" }</button>
-            <button class="button small" onclick={open(View::Cluster)}>{ "Open the simulation" }</button>
+            <div class="row">
+                <span>{ message }</span>
+                <button class="button small" onclick={open(View::Plan)}>{ "Plan a change" }</button>
+                <button class="button small" onclick={open(View::Cluster)}>{ "Open the simulation" }</button>
+            </div>
         </Notice>
     });
     html! {
@@ -70,7 +88,11 @@ async fn settings(api: &Api, cluster: &Cluster) -> Result<Settings, Error> {
     let Placement::Ring { virtual_nodes, .. } = cluster.placement else {
         // As many copies as a shard has nodes, of which one must answer.
         let copies = (cluster.nodes.len() / cluster.owners().count().max(1)) as u64;
-        let values = [(Setting::N, copies.min(Setting::N.row().most)), (Setting::R, 1), (Setting::W, 1)];
+        let values = [
+            (Setting::N, copies.min(Setting::N.row().most)),
+            (Setting::R, 1),
+            (Setting::W, 1),
+        ];
         return Settings::default().with(&values).map_err(Error::new);
     };
     let SettingList { settings } = api.get("admin/settings").await?;
@@ -79,34 +101,61 @@ async fn settings(api: &Api, cluster: &Cluster) -> Result<Settings, Error> {
         Ok((setting, setting.parse(&entry.value)?))
     };
     let values: Result<Vec<_>, SettingError> = settings.iter().map(parse).collect();
-    let defaults = Settings { virtual_nodes, ..Settings::default() };
-    values.and_then(|values| defaults.with(&values)).map_err(Error::new)
+    let defaults = Settings {
+        virtual_nodes,
+        ..Settings::default()
+    };
+    values
+        .and_then(|values| defaults.with(&values))
+        .map_err(Error::new)
 }
 
 fn rehearsal(cluster: &Cluster, settings: Settings, sample: &Sample) -> Result<Rehearsal, Error> {
     if sample.keys.is_empty() {
-        return Err(Error::new("the cluster has no keys to copy; put some first"));
+        return Err(Error::new(
+            "the cluster has no keys to copy; put some first",
+        ));
     }
     let spec = ClusterSpec {
         settings,
-        keys: KeySource::Own { label: "the live cluster".into(), keys: sample.keys.len() as u64 },
+        keys: KeySource::Own {
+            label: "the live cluster".into(),
+            keys: sample.keys.len() as u64,
+        },
         nodes: cluster.node_specs().map_err(Error::new)?,
-        next_id: cluster.nodes.iter().map(|node| node.id + 1).fold(1, u32::max),
+        next_id: cluster
+            .nodes
+            .iter()
+            .map(|node| node.id + 1)
+            .fold(1, u32::max),
         ..ClusterSpec::fresh(1)
     };
     spec.check().map_err(Error::new)?;
-    let keys = sample.keys.iter().map(|row| (percent_decode_str(&row.key).collect(), row.bytes));
-    Ok(Rehearsal { spec, keys: keys.collect() })
+    let keys = sample
+        .keys
+        .iter()
+        .map(|row| (percent_decode_str(&row.key).collect(), row.bytes));
+    Ok(Rehearsal {
+        spec,
+        keys: keys.collect(),
+    })
 }
 
 fn describe(cluster: &Cluster, sample: &Sample) -> String {
     let copied = sample.keys.len() as u64;
-    let mut message = format!("Copied the cluster and {}, without their values.", plural(copied, "key", "keys"));
+    let mut message = format!(
+        "Copied the cluster and {}, without their values.",
+        plural(copied, "key", "keys")
+    );
     if sample.estimated_keys > copied {
-        message += &format!(" That is a sample of about {}, so scale counts, sizes and durations up.", count(sample.estimated_keys));
+        message += &format!(
+            " That is a sample of about {}, so scale counts, sizes and durations up.",
+            count(sample.estimated_keys)
+        );
     }
     if !cluster.is_ringlab() {
-        message += " Plan uses Valkey's own slots; the simulation runs Ringlab's store on its primaries.";
+        message +=
+            " Plan uses Valkey's own slots; the simulation runs Ringlab's store on its primaries.";
     }
     message
 }
