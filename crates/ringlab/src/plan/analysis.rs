@@ -1,5 +1,6 @@
 //! Feeds keys to an analysis, then runs it in steps.
 
+mod batch;
 mod distinct;
 mod heavy;
 mod sample;
@@ -8,6 +9,7 @@ mod table;
 use std::fmt;
 use std::sync::Arc;
 
+use self::batch::Batch;
 pub(super) use self::distinct::{Distinct, Seen};
 use self::heavy::HeavyKeys;
 use self::sample::Sampler;
@@ -96,6 +98,7 @@ pub(super) struct Context {
 }
 
 struct Collectors {
+    batch: Batch,
     distinct: Distinct,
     heavy: HeavyKeys,
     sampler: Option<Sampler>,
@@ -111,6 +114,7 @@ impl<R> Analysis<R> {
         check_serving(topology)?;
         Ok(Self {
             collectors: Some(Collectors {
+                batch: Batch::default(),
                 distinct: Distinct::new(options.tracked_keys),
                 heavy: HeavyKeys::new(heat(options.measure())),
                 sampler: task
@@ -149,49 +153,30 @@ impl<R> Analysis<R> {
     ///
     /// Panics if called after [`step`](Self::step).
     pub fn push(&mut self, key: &[u8], requests: u64, bytes: Option<u64>) -> Result<(), KeyError> {
-        let Context {
-            topology,
-            options,
-            input,
-            ..
-        } = &mut self.context;
-        let collectors = self
+        let Collectors { batch, .. } = self
             .collectors
             .as_mut()
             .expect("keys come before the first step");
-        let size = bytes.or(options.default_bytes).unwrap_or(0);
+        let size = bytes.or(self.context.options.default_bytes).unwrap_or(0);
+        let total = self.context.input.total + batch.load;
         if key.is_empty() {
             return Err(KeyError::Empty);
         } else if key.len() > KEY_BYTES_MAX {
             return Err(KeyError::TooLong {
                 bytes: key.len() as u64,
             });
-        } else if requests > LOAD_MAX - input.total.requests || size > LOAD_MAX - input.total.bytes
-        {
+        } else if requests > LOAD_MAX - total.requests || size > LOAD_MAX - total.bytes {
             return Err(KeyError::TooMuchLoad { limit: LOAD_MAX });
         }
-        let hash = token(key).0;
-        let seen = collectors.distinct.insert(hash);
-        let load = match seen {
-            Seen::Before => Load {
-                keys: 0,
-                requests,
-                bytes: bytes.unwrap_or(0),
-            },
-            Seen::Never | Seen::Unknown => Load {
-                keys: 1,
-                requests,
-                bytes: size,
-            },
+        let load = Load {
+            keys: 1,
+            requests,
+            bytes: size,
         };
-        input.rows += 1;
-        input.unchecked_rows += u64::from(seen == Seen::Unknown);
-        input.total += load;
-        collectors.heavy.add(key, hash, load, seen);
-        if let Some(sampler) = &mut collectors.sampler {
-            sampler.add(key, hash, load);
+        batch.push(key, load, bytes.is_some());
+        if batch.is_full() {
+            self.count_batch();
         }
-        self.task.count(topology, key, load);
         Ok(())
     }
 
@@ -204,6 +189,7 @@ impl<R> Analysis<R> {
         if let Some(done) = self.read_source()? {
             return Ok(Step::Working(done / 2.0));
         }
+        self.count_batch();
         if let Some(collectors) = self.collectors.take() {
             self.context.complete(collectors);
         }
@@ -231,6 +217,42 @@ impl<R> Analysis<R> {
                 return Ok(result);
             }
         }
+    }
+
+    fn count_batch(&mut self) {
+        let Some(Collectors {
+            batch,
+            distinct,
+            heavy,
+            sampler,
+        }) = &mut self.collectors
+        else {
+            return;
+        };
+        let Context {
+            topology, input, ..
+        } = &mut self.context;
+        let hashes: Vec<_> = batch.rows().map(|(key, _)| token(key).0).collect();
+        let seen: Vec<_> = hashes.iter().map(|&hash| distinct.insert(hash)).collect();
+        for (((key, row), hash), seen) in batch.rows().zip(hashes).zip(seen) {
+            let load = match seen {
+                Seen::Before => Load {
+                    keys: 0,
+                    requests: row.load.requests,
+                    bytes: if row.has_size { row.load.bytes } else { 0 },
+                },
+                Seen::Never | Seen::Unknown => row.load,
+            };
+            input.rows += 1;
+            input.unchecked_rows += u64::from(seen == Seen::Unknown);
+            input.total += load;
+            heavy.add(key, hash, load, seen);
+            if let Some(sampler) = sampler {
+                sampler.add(key, hash, load);
+            }
+            self.task.count(topology, key, load);
+        }
+        batch.clear();
     }
 
     /// Pushes some rows of the keyspace, if any are left, and returns the share read so far.

@@ -9,6 +9,13 @@ const SEPARATORS: [char; 7] = [' ', '\'', '’', '\u{a0}', '\u{2009}', '\u{202f}
 ///
 /// With no `decimal` mark given, a point or comma separates thousands wherever it can.
 pub(super) fn parse(field: &[u8], decimal: Option<char>, unit: u64) -> Option<u64> {
+    // Nearly all fields are plain digits, too few to overflow.
+    if (1..=18).contains(&field.len()) && field.iter().all(u8::is_ascii_digit) {
+        let whole = field
+            .iter()
+            .fold(0, |sum, digit| 10 * sum + u64::from(digit - b'0'));
+        return whole.checked_mul(unit).filter(|&number| number <= LOAD_MAX);
+    }
     let text = String::from_utf8_lossy(field.trim_ascii());
     if !text.starts_with(|char: char| char.is_ascii_digit()) {
         return None;
