@@ -132,7 +132,8 @@ fn Page(props: &FrameProps) -> Html {
     }
 }
 
-/// Returns the view that the address names. A link to a run sets its view once it is decoded.
+/// Returns the route in the URL fragment. If the fragment is a saved simulation instead, its route
+/// is applied later, once the worker has decoded it.
 fn initial_route() -> Route {
     match link::fragment().as_str() {
         "" => Route::new(View::available()[0], ""),

@@ -24,7 +24,7 @@ pub enum View {
 }
 
 impl View {
-    /// Returns the views that this page offers, in navigation order. The first one opens first.
+    /// Returns the views that this page offers, in navigation order. The first is the default.
     #[must_use]
     pub fn available() -> &'static [Self] {
         let all = &[

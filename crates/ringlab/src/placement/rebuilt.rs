@@ -76,7 +76,7 @@ pub trait Table: Clone + Send + Sync + 'static {
 pub struct Rebuilt<T: Table> {
     settings: T::Settings,
     nodes: Nodes,
-    /// The names under which the table sees some of the nodes.
+    /// Maps a node's name to the name passed to [`Table::build`], where the two differ.
     aliases: BTreeMap<NodeName, NodeName>,
     table: T,
 }

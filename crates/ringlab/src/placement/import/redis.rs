@@ -68,7 +68,7 @@ pub(super) fn is_other_form(text: &str) -> bool {
     check::matches(text) || slots::matches(text)
 }
 
-/// Parses any of the forms.
+/// Parses `CLUSTER NODES`, `SHARDS` or `SLOTS`, `nodes.conf`, or the output of `--cluster check`.
 pub(super) fn read(text: &str) -> Result<SlotMap, ImportError> {
     whole_lines(text).try_for_each(check_not_elided)?;
     // `--csv` and `--json` print `CLUSTER NODES` as one string.

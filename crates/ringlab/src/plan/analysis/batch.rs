@@ -1,4 +1,4 @@
-//! Rows that wait to be counted together.
+//! A buffer of input rows, which the analysis counts in batches.
 //!
 //! Checking a key for a repeat usually misses the cache. Checking many in a row lets the processor
 //! overlap those misses.
@@ -17,9 +17,9 @@ pub(super) struct Batch {
 
 pub(super) struct Row {
     key_end: usize,
-    /// The row's load if its key is new.
+    /// The load that this row adds if its key has not been seen before.
     pub(super) load: Load,
-    /// Whether the size is the row's own. A default size counts only once for a key.
+    /// Whether the input gave a size. If not, the default size is counted once per key.
     pub(super) has_size: bool,
 }
 

@@ -64,7 +64,8 @@ pub struct CurvePoint {
     pub high: f64,
 }
 
-/// The summary recommends only algorithms that move at most this multiple of the current one's keys.
+/// The summary does not recommend an algorithm that moves more than this many times as many keys
+/// as the current placement.
 const SIMILAR_MOVEMENT: f64 = 1.25;
 
 impl Contender {
