@@ -6,6 +6,8 @@
 //!
 //! These all build on [`model`] (keys, versions and settings), [`storage`] (the LSM tree) and
 //! [`protocol`] (inputs, effects and messages).
+//!
+//! To run a node, start at [`Node::step`].
 
 pub mod client;
 pub mod coordinator;
@@ -18,3 +20,11 @@ pub mod tombstone_gc;
 pub mod model;
 pub mod storage;
 pub mod protocol;
+
+pub use self::model::config::{Config, ConfigChange, ConfigError, Parameter};
+pub use self::model::level::Level;
+pub use self::node::Node;
+pub use self::protocol::{
+    AdminCommand, AdminError, Effect, Event, Input, Outcome, PeerMessage, Refusal, Request,
+    RequestId, Timer,
+};

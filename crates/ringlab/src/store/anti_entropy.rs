@@ -27,10 +27,10 @@ use crate::store::model::settings::AntiEntropy;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::Layout;
 use crate::store::protocol::merkle::{Scope, TREES_MAX, Tree};
-use crate::store::protocol::message::{
+use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{
     AntiEntropyMessage, Difference, Event, ExchangeEnd, ExchangeRefusal, Message, TimerId,
 };
-use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::Replica;
 use crate::store::storage::disk::Disk;
 use crate::store::storage::{RangeSet, Storage, StorageEngine};
@@ -175,7 +175,12 @@ impl AntiEntropyState {
             (Ok(()), Some(request)) => {
                 responder::respond(peer, request, self.settings, context, out)
             }
-            (Err(reason), Some(AntiEntropyMessage::Digests { question, .. })) => {
+            (
+                Err(reason),
+                Some(AntiEntropyMessage::Digests {
+                    header: question, ..
+                }),
+            ) => {
                 let number = question.number;
                 let refused = AntiEntropyMessage::Refused { number, reason };
                 out.send(peer, Message::AntiEntropy(refused));
@@ -214,7 +219,7 @@ impl AntiEntropyState {
     ) {
         let (number, response) = match message {
             AntiEntropyMessage::Differing { number, nodes } => (number, Response::Differing(nodes)),
-            AntiEntropyMessage::Cells { number, difference } => {
+            AntiEntropyMessage::Records { number, difference } => {
                 (number, Response::Cells(difference))
             }
             AntiEntropyMessage::Pushed { number } => (number, Response::Pushed),

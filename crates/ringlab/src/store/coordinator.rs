@@ -14,6 +14,9 @@
 //! 4. The request stays in flight until all replicas have replied or its deadline passes. A read
 //!    then repairs the stale replicas it found.
 //!
+//! A [replacing](crate::store::Request::replacing) write goes through these steps twice: first as a
+//! read, then as a write with the context that the read found.
+//!
 //! Two timers deal with slow replicas. A hedged read starts with the R fastest replicas and
 //! contacts the rest after a delay (`latencies.rs`). With a sloppy quorum, the fallback timeout
 //! brings in the next nodes on the ring (`candidates.rs`), which store writes as
@@ -38,10 +41,10 @@ use crate::store::model::quorum::Quorum;
 use crate::store::model::settings::Settings;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Stage};
-use crate::store::protocol::message::{
-    Command, Event, NewVersion, Options, Outcome, OutcomeSummary, Refusal, RequestId, TimerId,
-};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{
+    Command, Event, NewVersion, Outcome, OutcomeSummary, Refusal, Request, RequestId, TimerId,
+};
 
 pub use self::candidates::FALLBACKS_MAX;
 pub(crate) use self::candidates::fallbacks;
@@ -49,7 +52,7 @@ pub(crate) use self::candidates::fallbacks;
 use self::candidates::{dot_issuers, is_quorum_impossible};
 use self::config::RequestConfig;
 use self::get::Get;
-use self::in_flight::{InFlight, Request};
+use self::in_flight::{InFlight, Operation};
 use self::latencies::Latencies;
 use self::put::{DotIssuer, Put};
 
@@ -102,15 +105,24 @@ pub(crate) enum Reply {
 }
 
 impl Coordinator {
-    /// Starts a client request, or rejects it immediately.
+    /// Starts a client request, or rejects it immediately. The reply carries `reply_to`, which
+    /// differs from `id` for the write of a replacing request.
     pub(crate) fn begin(
         &mut self,
         id: RequestId,
-        command: Command,
-        options: Options,
+        reply_to: RequestId,
+        request: Request,
         view: ClusterView<'_>,
         out: &mut Outbox<'_>,
     ) {
+        let refusal = too_large(&request.command, view.settings);
+        let options = request.options;
+        let (command, next_write) = if request.is_replacing {
+            let key = request.command.key().clone();
+            (Command::Get { key }, Some(Box::new(request)))
+        } else {
+            (request.command, None)
+        };
         out.observe(Event::RequestBegan {
             request: id,
             kind: command.kind(),
@@ -119,22 +131,24 @@ impl Coordinator {
         if self.in_flight.len() >= REQUESTS_IN_FLIGHT_MAX && !self.in_flight.contains_key(&id) {
             self.displace_answered(out);
         }
-        let refusal = self.refusal(id, &command, view);
+        let refusal = self.admission_refusal(id).or(refusal);
         let config = refusal.map_or_else(|| RequestConfig::resolve(options, view), Err);
         let (config, quorum) = match config.and_then(|config| with_quorum(config, &command, view)) {
             Ok(resolved) => resolved,
-            Err(refusal) => return refuse(id, refusal, out),
+            Err(refusal) => return refuse(id, reply_to, refusal, out),
         };
         let stage = view.layout.stage();
         let is_sloppy = config.is_sloppy();
-        let request = self.dispatch(id, command, config, quorum, view, out);
+        let operation = self.dispatch(id, command, config, quorum, view, out);
         let in_flight = InFlight {
             stage,
             config,
             started_at: out.now,
             answered: false,
             is_sloppy,
-            request,
+            operation,
+            reply_to,
+            next_write,
         };
         in_flight.set_fallback_timer(id, out);
         self.in_flight.insert(id, Box::new(in_flight));
@@ -161,13 +175,13 @@ impl Coordinator {
         quorum: Quorum,
         view: ClusterView<'_>,
         out: &mut Outbox<'_>,
-    ) -> Request {
+    ) -> Operation {
         let stage = view.layout.stage();
         let (key, context, value) = match command {
             Command::Get { key } => {
                 let held_back = self.held_back(id, config, &quorum, out);
                 let get = Get::begin(id, stage, key, quorum, config.read_repair, held_back, out);
-                return Request::Get(get);
+                return Operation::Get(get);
             }
             Command::Put {
                 key,
@@ -197,7 +211,7 @@ impl Coordinator {
             clock_pairs,
             siblings_max: view.settings.siblings_max,
         };
-        Request::Put(Put::begin(id, stage, key, write, quorum, issuers, out))
+        Operation::Put(Put::begin(id, stage, key, write, quorum, issuers, out))
     }
 
     /// Sets the hedge timer and returns the slower replicas to hold back until it fires. Returns
@@ -247,23 +261,25 @@ impl Coordinator {
         };
         let accepted = !matches!(reply, Reply::Declined);
         let is_read = matches!(
-            (&reply, &in_flight.request),
-            (Reply::Record(_), Request::Get(_))
+            (&reply, &in_flight.operation),
+            (Reply::Record(_), Operation::Get(_))
         );
         if is_read && in_flight.config.hedge_percentile > 0 {
             self.latencies
                 .add(from, out.now.since(in_flight.started_at));
         }
         let stage = in_flight.stage;
-        let held_back = in_flight.request.has_uncontacted_replicas();
-        let is_counted = in_flight.request.handle_reply(id, stage, from, reply, out);
-        if held_back && !in_flight.request.has_uncontacted_replicas() {
+        let held_back = in_flight.operation.has_uncontacted_replicas();
+        let is_counted = in_flight
+            .operation
+            .handle_reply(id, stage, from, reply, out);
+        if held_back && !in_flight.operation.has_uncontacted_replicas() {
             in_flight.set_fallback_timer(id, out);
         }
         if is_counted && in_flight.answered {
             out.observe(Event::RepliedLate { request: id, from });
         } else if is_counted && accepted {
-            let quorum = in_flight.request.quorum();
+            let quorum = in_flight.operation.quorum();
             out.observe(Event::Replied {
                 request: id,
                 from,
@@ -288,7 +304,7 @@ impl Coordinator {
             return;
         };
         // An acknowledged write still needs all N copies, but an answered read is done.
-        if in_flight.answered && matches!(in_flight.request, Request::Get(_)) {
+        if in_flight.answered && matches!(in_flight.operation, Operation::Get(_)) {
             return;
         }
         if in_flight.ask_held_back(id, out) || in_flight.ask_fallbacks(id, view, out) {
@@ -312,7 +328,7 @@ impl Coordinator {
     /// another issuer, because it could end up with two dots.
     fn mark_issuer_unresponsive(&mut self, id: RequestId) {
         let in_flight = self.in_flight.get(&id);
-        let Some(issuer) = in_flight.and_then(|in_flight| in_flight.request.pending_issuer())
+        let Some(issuer) = in_flight.and_then(|in_flight| in_flight.operation.pending_issuer())
         else {
             return;
         };
@@ -347,7 +363,9 @@ impl Coordinator {
     /// Returns the sorted keys of all in-flight requests. O(n log n) for n requests.
     pub(crate) fn keys(&self) -> Vec<Key> {
         let requests = self.in_flight.values();
-        let mut keys: Vec<Key> = requests.map(|entry| entry.request.key().clone()).collect();
+        let mut keys: Vec<Key> = requests
+            .map(|entry| entry.operation.key().clone())
+            .collect();
         keys.sort_unstable();
         keys
     }
@@ -378,7 +396,7 @@ impl Coordinator {
         }
         self.generations.insert(node, generation);
         if let Some(in_flight) = self.in_flight.get_mut(&id)
-            && let Request::Put(put) = &mut in_flight.request
+            && let Operation::Put(put) = &mut in_flight.operation
         {
             put.resend_to_generation(id, in_flight.stage, node, generation, out);
         }
@@ -394,7 +412,7 @@ impl Coordinator {
     ) {
         let in_flight = self.in_flight.get_mut(&id);
         let from_issuer =
-            |in_flight: &&mut Box<InFlight>| in_flight.request.pending_issuer() == Some(from);
+            |in_flight: &&mut Box<InFlight>| in_flight.operation.pending_issuer() == Some(from);
         let Some(in_flight) = in_flight.filter(from_issuer) else {
             return;
         };
@@ -402,13 +420,13 @@ impl Coordinator {
         self.finish(id, out);
     }
 
-    fn refusal(&self, id: RequestId, command: &Command, view: ClusterView<'_>) -> Option<Refusal> {
+    fn admission_refusal(&self, id: RequestId) -> Option<Refusal> {
         if self.in_flight.contains_key(&id) {
             Some(Refusal::RepeatedId)
         } else if self.in_flight.len() >= REQUESTS_IN_FLIGHT_MAX {
             Some(Refusal::Overloaded)
         } else {
-            too_large(command, view.settings)
+            None
         }
     }
 
@@ -433,17 +451,17 @@ impl Coordinator {
         }
         out.cancel_timer(TimerId::Request(id));
         if in_flight.config.is_sloppy() {
-            out.cancel_timer(TimerId::Patience(id));
+            out.cancel_timer(TimerId::Fallback(id));
         }
         if in_flight.config.hedge_percentile > 0 {
             out.cancel_timer(TimerId::Hedge(id));
         }
-        let stale = in_flight.request.stale_replicas();
+        let stale = in_flight.operation.stale_replicas();
         out.observe(Event::Finished {
             request: id,
             behind: stale.clone(),
         });
-        if let Request::Get(get) = &in_flight.request {
+        if let Operation::Get(get) = &in_flight.operation {
             get.repair(id, in_flight.stage, stale, out);
         }
     }
@@ -474,13 +492,13 @@ fn too_large(command: &Command, settings: &Settings) -> Option<Refusal> {
 }
 
 /// Rejects a request without contacting any replica.
-pub(crate) fn refuse(id: RequestId, refusal: Refusal, out: &mut Outbox<'_>) {
-    let answer = OutcomeSummary::Refused(refusal);
+pub(crate) fn refuse(id: RequestId, reply_to: RequestId, refusal: Refusal, out: &mut Outbox<'_>) {
+    let outcome = OutcomeSummary::Refused(refusal);
     out.observe(Event::Answered {
         request: id,
-        answer,
+        outcome,
     });
-    out.reply(id, Outcome::Refused(refusal));
+    out.reply(reply_to, Outcome::Refused(refusal));
 }
 
 #[cfg(test)]

@@ -28,8 +28,8 @@ use std::time::Duration;
 use crate::ring::NodeId;
 use crate::store::model::health::{GossipUpdate, Health};
 use crate::store::model::settings::{Epoch, GossipSettings};
-use crate::store::protocol::message::{Event, Message, Probe, TimerId};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Event, Message, Probe, TimerId};
 use crate::time::Instant;
 
 use self::broadcasts::BroadcastQueue;
@@ -160,7 +160,7 @@ impl Gossip {
         let helpers = others.filter(|&other| other != node && self.is_up(other));
         let helpers: Vec<_> = helpers.take(settings.indirect_probes as usize).collect();
         for helper in helpers {
-            self.send_probe(helper, Probe::AskFor { node, number }, &[], out);
+            self.send_probe(helper, Probe::PingRequest { node, number }, &[], out);
         }
     }
 
@@ -185,33 +185,22 @@ impl Gossip {
         }
         let node = out.id;
         match probe {
-            Probe::Ask {
-                asker: origin,
-                number,
-            } => {
-                let answer = Probe::Answer {
+            Probe::Ping { origin, number } => {
+                let answer = Probe::Ack {
                     node,
-                    asker: origin,
+                    origin,
                     number,
                 };
                 self.send_probe(from, answer, &outdated, out);
             }
-            Probe::AskFor { node, number } => {
+            Probe::PingRequest { node, number } => {
                 let origin = from;
-                self.send_probe(
-                    node,
-                    Probe::Ask {
-                        asker: origin,
-                        number,
-                    },
-                    &outdated,
-                    out,
-                );
+                self.send_probe(node, Probe::Ping { origin, number }, &outdated, out);
             }
-            Probe::Answer { asker: origin, .. } if origin != out.id => {
+            Probe::Ack { origin, .. } if origin != out.id => {
                 self.send_probe(origin, probe, &[], out)
             }
-            Probe::Answer { number, .. } => self.handle_ack(number, out),
+            Probe::Ack { number, .. } => self.handle_ack(number, out),
         }
     }
 
@@ -271,15 +260,7 @@ impl Gossip {
         let due = out.now + settings.probe_timeout;
         self.pending_probe = Some(PendingProbe { node, number, due });
         out.set_timer(TimerId::Probe, due);
-        self.send_probe(
-            node,
-            Probe::Ask {
-                asker: origin,
-                number,
-            },
-            &[],
-            out,
-        );
+        self.send_probe(node, Probe::Ping { origin, number }, &[], out);
     }
 
     fn handle_ack(&mut self, number: u64, out: &mut Outbox<'_>) {
@@ -360,9 +341,9 @@ impl Gossip {
         let message = Message::Gossip {
             probe,
             version: self.version,
-            waits: self.awaiting_change,
+            is_waiting: self.awaiting_change,
             epoch: self.epoch,
-            rumours: updates,
+            updates,
         };
         out.send(to, message);
     }

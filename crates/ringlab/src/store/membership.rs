@@ -26,10 +26,11 @@ use std::sync::Arc;
 use crate::ring::NodeId;
 use crate::store::coordinator::Coordinator;
 use crate::store::gossip::Gossip;
-use crate::store::model::settings::{Epoch, Settings, VersionedSettings};
+use crate::store::model::config::{Config, VersionedConfig};
+use crate::store::model::settings::Epoch;
 use crate::store::protocol::layout::{Layout, Stage};
-use crate::store::protocol::message::{AppendId, Event, MembershipMessage, NodeState};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{AppendId, Event, MembershipMessage, NodeState};
 use crate::store::replica::Replica;
 use crate::store::storage::RangeSet;
 use crate::store::storage::disk::Disk;
@@ -84,10 +85,10 @@ pub(crate) struct Context<'a, D> {
     pub(crate) coordinator: &'a mut Coordinator,
     /// Monitors the current members.
     pub(crate) gossip: &'a mut Gossip,
-    /// Sends `settings` to members that may have missed them.
+    /// Sends `config` to members that may have missed it.
     pub(crate) settings_broadcast: &'a mut SettingsBroadcast,
-    pub(crate) settings: &'a Settings,
-    /// The version of `settings`.
+    pub(crate) config: &'a Config,
+    /// The version of `config`.
     pub(crate) epoch: Epoch,
 }
 
@@ -134,31 +135,39 @@ impl MembershipState {
         out: &mut Outbox<'_>,
     ) -> Option<SettingsRequest> {
         match self.hold_until_swept(from, message, cx.replica, out)? {
-            MembershipMessage::Wanted(request) => self.request_change(from, request, cx, out),
+            MembershipMessage::ChangeRequest(request) => {
+                self.request_change(from, request, cx, out)
+            }
             MembershipMessage::Refused(reason) => self.handle_refusal(from, reason, out),
-            MembershipMessage::WithdrawWanted(lost) => self.request_abort(from, lost, out),
-            MembershipMessage::Withdraw(change, lead) => {
+            MembershipMessage::AbortRequest(lost) => self.request_abort(from, lost, out),
+            MembershipMessage::Abort(change, lead) => {
                 self.handle_abort(from, change, &lead, cx, out);
             }
-            MembershipMessage::Lead(change, lead) => {
+            MembershipMessage::Takeover(change, lead) => {
                 self.handle_leader_claim(from, change, &lead, cx, out)
             }
-            MembershipMessage::Follows { change, term, step } => {
+            MembershipMessage::TakeoverAck { change, term, step } => {
                 self.with_leader(out, |leader, out| {
                     leader.handle_follower(from, &change, term, step, out);
                 })
             }
-            MembershipMessage::InForce {
+            MembershipMessage::Layout {
                 version,
                 placement,
                 led_by,
             } => self.handle_layout(from, version, placement, led_by, cx, out),
-            MembershipMessage::Inquire { life, stage } => self.handle_poll(from, life, stage, out),
-            MembershipMessage::Known { life, stage } => {
+            MembershipMessage::Poll {
+                generation: life,
+                stage,
+            } => self.handle_poll(from, life, stage, out),
+            MembershipMessage::PollReply {
+                generation: life,
+                stage,
+            } => {
                 return self.handle_poll_reply(from, life, stage, cx, out);
             }
             MembershipMessage::Announce(change) => self.handle_announce(from, change, cx, out),
-            MembershipMessage::Take(stage) => self.take_step(from, stage, cx, out),
+            MembershipMessage::Advance(stage) => self.take_step(from, stage, cx, out),
             MembershipMessage::Stream { version } => {
                 self.handle_stream_request(from, version, cx.replica, out)
             }
@@ -166,8 +175,8 @@ impl MembershipState {
             MembershipMessage::BatchStored { version, number } => {
                 self.handle_batch_ack(from, version, number, cx.replica, out);
             }
-            MembershipMessage::TakenUp(change) => self.handle_announce_ack(from, &change, out),
-            MembershipMessage::Taken(stage) => self.handle_step_ack(from, stage, out),
+            MembershipMessage::AnnounceAck(change) => self.handle_announce_ack(from, &change, out),
+            MembershipMessage::AdvanceAck(stage) => self.handle_step_ack(from, stage, out),
             MembershipMessage::Streaming { version } => self.with_leader(out, |leader, out| {
                 leader.handle_stream_started(from, version, out);
             }),
@@ -215,19 +224,23 @@ impl MembershipState {
         cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) {
-        let Some(layout) = self.layout.as_ref().filter(|_| cx.settings.gossips) else {
+        let Some(layout) = self
+            .layout
+            .as_ref()
+            .filter(|_| cx.config.settings().gossips)
+        else {
             return;
         };
-        let settings = &cx.settings.gossip;
+        let settings = &cx.config.settings().gossip;
         let nodes = self.members();
         let version = layout.stage().version;
         cx.gossip.set_members(version, nodes, settings, out);
     }
 
-    /// Returns `settings` with N, R, W and the spread taken from the layout.
-    pub(crate) fn effective_settings(&self, settings: &Settings) -> Settings {
+    /// Returns `config` with N, R, W and the spread taken from the layout.
+    pub(crate) fn effective_config(&self, config: &Config) -> Config {
         let quorum = self.layout().map(|layout| layout.placement().sizes);
-        settings.with_quorum_config(quorum.unwrap_or(settings.quorum_config()))
+        config.with_quorum_config(quorum.unwrap_or(config.settings().quorum_config()))
     }
 
     /// Sends the settings to every member, unless they have never been changed.
@@ -242,9 +255,9 @@ impl MembershipState {
         out: &mut Outbox<'_>,
     ) {
         if cx.epoch > Epoch::default() {
-            let settings = VersionedSettings {
+            let settings = VersionedConfig {
                 epoch: cx.epoch,
-                settings: self.effective_settings(cx.settings),
+                config: self.effective_config(cx.config),
             };
             cx.settings_broadcast.start(&settings, nodes, out);
         }

@@ -1,6 +1,8 @@
 //! The data model: keys, values, versions, quorums, settings and node health.
 
+pub mod config;
 pub mod health;
+pub mod level;
 pub mod pair;
 pub mod quorum;
 pub mod settings;

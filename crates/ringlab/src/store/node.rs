@@ -1,7 +1,8 @@
 //! A cluster node: owns the store's components and routes each input to the right one.
 //!
-//! Start with [`Node::handle`], which describes how a driver runs a node.
+//! Start with [`Node::step`], which describes how a driver runs a node.
 
+mod admin;
 mod anti_entropy;
 mod downtime;
 mod fork;
@@ -11,32 +12,36 @@ mod identity;
 mod options;
 mod rejoin;
 mod replication;
+mod requests;
 mod resync;
 mod settings;
 mod startup;
 mod status;
 mod tombstone_gc;
+mod v1;
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::ring::NodeId;
 use crate::store::anti_entropy::AntiEntropyState;
-use crate::store::coordinator::{ClusterView, Coordinator, Reply, refuse};
+use crate::store::coordinator::{ClusterView, Coordinator, Reply};
 use crate::store::gossip::Gossip;
 use crate::store::membership::settings_broadcast::SettingsBroadcast;
 use crate::store::membership::{Context, MembershipState};
+use crate::store::model::config::{Config, VersionedConfig};
 use crate::store::model::health::Health;
-use crate::store::model::settings::{Epoch, Settings, VersionedSettings};
-use crate::store::protocol::layout::{Layout, Step};
-use crate::store::protocol::message::{
-    Command, Effect, Input, Message, NodeState, Options, Random, Refusal, RequestId, TimerId,
-};
+use crate::store::model::level::Level;
+use crate::store::model::settings::Epoch;
+use crate::store::protocol::layout::Layout;
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Effect, Input, Message, Random, Refusal, TimerId};
 use crate::store::replica::Replica;
 use crate::store::storage::disk::{Disk, MemoryDisk};
 use crate::store::tombstone_gc::Collector;
 use crate::time::Instant;
 
+use self::admin::PendingCommand;
 use self::downtime::Downtime;
 pub use self::identity::Identity;
 pub use self::options::{StartError, StartOptions};
@@ -47,32 +52,29 @@ pub use crate::store::membership::ownership::held_ranges;
 /// One node of a cluster, as a deterministic state machine.
 ///
 /// A node stores the keys it owns, coordinates client requests and takes part in membership
-/// changes. It has no clock, threads or sockets: a driver passes inputs to [`Node::handle`] and
+/// changes. It has no clock, threads or sockets: a driver passes inputs to [`Node::step`] and
 /// carries out the resulting effects.
 ///
 /// ```
-/// use std::sync::Arc;
+/// use std::time::Duration;
+/// use ringlab::store::model::{pair::Key, settings::Settings, version::ClusterId};
+/// use ringlab::store::node::{NodeResources, StartOptions};
 /// use ringlab::store::protocol::layout::Layout;
-/// use ringlab::store::protocol::message::{Command, Effect, Input, Options, Outcome, RequestId};
-/// use ringlab::store::node::Node;
-/// use ringlab::store::model::pair::Key;
-/// use ringlab::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
-/// use ringlab::store::model::settings::Settings;
-/// use ringlab::store::storage::Storage;
-/// use ringlab::time::Instant;
+/// use ringlab::store::storage::disk::MemoryDisk;
+/// use ringlab::store::{Effect, Input, Node, Outcome, Request, RequestId};
+/// use ringlab::{HashRing, ring::NodeId, time::Instant};
 ///
-/// let id = NodeId(0);
-/// let amber = NodeSpec { id, name: "amber".parse()?, weight: Weight::ONE, zone: Zone::default() };
-/// let ring = Arc::new(Ring::with_nodes(8, [amber])?);
-/// let settings = Settings::default();
-/// let mut node = Node::restored(id, settings, Layout::settled(1, ring, settings.quorum_config()), Storage::default());
+/// let ring = HashRing::builder().nodes(["amber"]).build()?.ring().clone();
+/// let layout = Layout::settled(1, ring.into(), Settings::DEFAULT.quorum_config());
+/// let options = StartOptions::new(NodeId(0), ClusterId(7), Duration::ZERO, 0);
+/// let resources = NodeResources::new(MemoryDisk::default());
+/// let mut node = Node::create(&options, Settings::DEFAULT, layout, resources)?;
 ///
-/// let command = Command::Get { key: Key::new(b"left-pad")? };
+/// let (id, request) = (RequestId::default(), Request::get(Key::new(b"left-pad")?));
 /// let mut effects = Vec::new();
-/// node.handle(Instant::ZERO, &mut || 0, Input::Start, &mut effects);
-/// let (id, options) = (RequestId::default(), Options::default());
-/// let request = Input::Request { id, command, options };
-/// node.handle(Instant::ZERO, &mut || 0, request, &mut effects);
+/// for input in [Input::Start, Input::Request { id, request }] {
+///     node.step(Instant::ZERO, &mut || 0, input, &mut effects);
+/// }
 /// let answered = |effect: &Effect| matches!(effect, Effect::Reply { outcome: Outcome::Values(_), .. });
 /// assert!(effects.iter().any(answered), "a single node forms its own quorum");
 /// # Ok::<(), Box<dyn std::error::Error>>(())
@@ -81,9 +83,15 @@ pub use crate::store::membership::ownership::held_ranges;
 pub struct Node<D = MemoryDisk> {
     id: NodeId,
     /// The cluster settings. The layout overrides their N, R and W.
-    settings: Settings,
-    /// The version of `settings`.
+    config: Config,
+    /// The version of `config`.
     epoch: Epoch,
+    /// The highest protocol level that this node uses.
+    level: Level,
+    /// The levels that the driver has agreed with peers.
+    peer_levels: BTreeMap<NodeId, Level>,
+    /// The operator's command that awaits its reply.
+    pending_command: Option<PendingCommand>,
     membership: MembershipState,
     replica: Replica<D>,
     coordinator: Coordinator,
@@ -103,18 +111,21 @@ pub struct Node<D = MemoryDisk> {
 impl<D: Disk> Node<D> {
     fn new(
         id: NodeId,
-        adopted: VersionedSettings,
+        adopted: VersionedConfig,
         membership: MembershipState,
         mut replica: Replica<D>,
     ) -> Self {
-        let VersionedSettings { epoch, settings } = adopted;
-        replica.configure(&settings);
+        let VersionedConfig { epoch, config } = adopted;
+        replica.configure(config.settings());
         let mut gossip = Gossip::default();
         gossip.set_epoch(epoch);
         Self {
             id,
-            settings,
+            config,
             epoch,
+            level: Level::V1,
+            peer_levels: BTreeMap::new(),
+            pending_command: None,
             membership,
             replica,
             coordinator: Coordinator::default(),
@@ -140,7 +151,11 @@ impl<D: Disk> Node<D> {
     ///   lost, delayed, reordered or duplicated, but their contents and sender are trusted. Never
     ///   resend one after reconnecting: a write that arrives both before and after its recipient
     ///   restarts can be stored twice, and so outlive its deletion.
-    /// - Return each [`Effect::Reply`] to the client that made the request.
+    /// - If a peer may run an older release, agree on a [`Level`] for each connection. Report it as
+    ///   [`Input::PeerLevel`], and pass what you send through
+    ///   [`PeerMessage::for_level`](crate::store::PeerMessage::for_level).
+    /// - Return each [`Effect::Reply`] to the client that made the request, and each
+    ///   [`Effect::AdminReply`] to the operator.
     /// - Pass [`Input::Timer`] when a timer from [`Effect::SetTimer`] expires. Setting the same
     ///   timer again replaces its deadline, and [`Effect::CancelTimer`] removes it.
     /// - Answer each [`Effect::Sync`] with [`Input::Sync`]. Writes are not acknowledged until then.
@@ -151,12 +166,12 @@ impl<D: Disk> Node<D> {
     /// # Blocking
     ///
     /// This method calls the [`Disk`] synchronously. Any input may read or write files,
-    /// [`Input::Sync`] waits for them to become durable, and [`TimerId::Disk`] runs one slice of
-    /// background work, such as compaction or building a Merkle tree. With a real disk, run the node
-    /// on a dedicated thread, not on an async executor.
+    /// [`Input::Sync`] waits for them to become durable, and a timer may run one slice of
+    /// [background work](crate::store::Timer::is_background_work), such as compaction. With a real
+    /// disk, run the node on a dedicated thread, not on an async executor.
     ///
     /// Storage errors are reported as events and through [`Node::is_storage_healthy`].
-    pub fn handle(
+    pub fn step(
         &mut self,
         now: Instant,
         rng: &mut dyn Random,
@@ -174,12 +189,24 @@ impl<D: Disk> Node<D> {
             while let Some(message) = out.next_loopback() {
                 self.receive(self.id, message, out);
             }
+            if let Some(write) = out.next_write() {
+                self.start_write(write, out);
+                continue;
+            }
             // If this node is the leader, its own acknowledgement may start the next step.
             if !self.with_membership(|membership, cx| membership.acknowledge_step(cx, out)) {
                 break;
             }
         }
         self.replica.handle_storage_errors(out);
+        self.advance_command(out);
+    }
+
+    /// Returns the highest level that both this node and `peer` use.
+    fn peer_level(&self, peer: NodeId) -> Level {
+        self.peer_levels
+            .get(&peer)
+            .map_or(self.level, |&level| level.min(self.level))
     }
 
     /// Converts `now` to the time since the Unix epoch, if the driver supplied that at startup.
@@ -198,7 +225,7 @@ impl<D: Disk> Node<D> {
             coordinator: &mut self.coordinator,
             gossip: &mut self.gossip,
             settings_broadcast: &mut self.settings_broadcast,
-            settings: &self.settings,
+            config: &self.config,
             epoch: self.epoch,
         };
         call(&mut self.membership, &mut cx)
@@ -206,21 +233,15 @@ impl<D: Disk> Node<D> {
 
     fn dispatch(&mut self, input: Input, out: &mut Outbox<'_>) {
         match input {
-            Input::Message { from, message } => self.receive(from, message, out),
-            Input::Request {
-                id,
-                command,
-                options,
-            } => self.coordinate(id, command, options, out),
+            Input::Message { from, message } => self.receive(from, message.0, out),
+            Input::Request { id, request } => self.coordinate(id, id, request, out),
             Input::Sync => self.sync(out),
-            Input::Timer(timer) => self.handle_timeout(timer, out),
+            Input::Timer(timer) => self.handle_timeout(timer.0, out),
             Input::Start => self.start(out),
-            Input::Settings(change) => self.request_settings(self.id, change, out),
-            Input::Admin(change) => self.with_membership(|membership, cx| {
-                membership.request_change(out.id, change, cx, out)
-            }),
-            Input::Withdraw(lost) => self.membership.request_abort(self.id, lost, out),
-            Input::TakeOver(lost) => self.membership.take_over(&lost, out),
+            Input::Admin { id, command } => self.administer(id, command, out),
+            Input::PeerLevel { peer, level } => {
+                self.peer_levels.insert(peer, level);
+            }
         }
     }
 
@@ -231,11 +252,11 @@ impl<D: Disk> Node<D> {
         match timer {
             TimerId::Hedge(id) => self.coordinator.handle_hedge_timeout(id, out),
             TimerId::Request(id) => self.coordinator.handle_deadline(id, out),
-            TimerId::Patience(id) => {
+            TimerId::Fallback(id) => {
                 if let Some(layout) = self.membership.layout() {
                     let view = ClusterView {
                         layout,
-                        settings: &self.settings,
+                        settings: self.config.settings(),
                         health: &|node| health(&self.gossip, layout, self.id, node),
                     };
                     self.coordinator.handle_fallback_timeout(id, view, out);
@@ -250,14 +271,15 @@ impl<D: Disk> Node<D> {
             TimerId::Gossip | TimerId::Probe => self.handle_gossip_timeout(timer, out),
             TimerId::AntiEntropy => self.start_exchange(out),
             TimerId::Exchange => self.anti_entropy.handle_timeout(out),
-            TimerId::Collection => self.run_tombstone_gc(out),
+            TimerId::TombstoneGc => self.run_tombstone_gc(out),
             TimerId::Settings => self.handle_broadcast_timeout(out),
-            TimerId::Inquiry => {
+            TimerId::Poll => {
                 let ready = self.with_membership(|membership, cx| membership.poll_peers(cx, out));
                 self.resume_settings_request(ready, out);
             }
+            TimerId::Admin => self.handle_command_timeout(out),
             TimerId::Disk => self.run_background_work(out),
-            TimerId::Refetch => self.handle_resync_timeout(out),
+            TimerId::Resync => self.handle_resync_timeout(out),
         }
     }
 
@@ -289,11 +311,23 @@ impl<D: Disk> Node<D> {
                 let reply = Reply::Refused(refusal);
                 self.coordinator.handle_reply(from, request, reply, out);
             }
+            Message::SiblingsTooLarge {
+                request,
+                bytes,
+                limit,
+                ..
+            } => {
+                let reply = Reply::Refused(Refusal::SiblingsTooLarge { bytes, limit });
+                self.coordinator.handle_reply(from, request, reply, out);
+            }
             Message::Declined { request } => {
                 self.coordinator
                     .handle_reply(from, request, Reply::Declined, out);
             }
-            Message::OtherLife { request, life } => {
+            Message::WrongGeneration {
+                request,
+                generation: life,
+            } => {
                 self.coordinator
                     .handle_generation_mismatch(from, request, life, out);
             }
@@ -301,13 +335,13 @@ impl<D: Disk> Node<D> {
             | Message::Write { .. }
             | Message::Replicate { .. }
             | Message::Repair { .. }
-            | Message::HandOver { .. }
-            | Message::HandedOver { .. } => self.receive_as_replica(from, message, out),
+            | Message::Hint { .. }
+            | Message::HintStored { .. } => self.receive_as_replica(from, message, out),
             Message::Membership(_)
             | Message::Gossip { .. }
             | Message::Settings(_)
             | Message::AntiEntropy(_)
-            | Message::Collection(_) => self.receive_background(from, message, out),
+            | Message::TombstoneGc(_) => self.receive_background(from, message, out),
         }
     }
 
@@ -326,51 +360,18 @@ impl<D: Disk> Node<D> {
             Message::Gossip {
                 probe,
                 version,
-                waits,
+                is_waiting: waits,
                 epoch,
-                rumours,
+                updates: rumours,
             } => {
                 self.send_newer_settings(from, epoch, out);
                 self.receive_gossip(from, probe, version, waits, rumours, out);
             }
             Message::Settings(message) => self.receive_settings(from, message, out),
             Message::AntiEntropy(message) => self.receive_anti_entropy(from, message, out),
-            Message::Collection(message) => self.receive_tombstone_gc(from, message, out),
+            Message::TombstoneGc(message) => self.receive_tombstone_gc(from, message, out),
             // `receive` handles the request messages.
             _ => {}
-        }
-    }
-
-    /// Starts coordinating a client request, or refuses it if this node is not a member.
-    fn coordinate(
-        &mut self,
-        id: RequestId,
-        command: Command,
-        options: Options,
-        out: &mut Outbox<'_>,
-    ) {
-        let is_draining = |layout: &Layout| {
-            // A departing node must drain its requests before it can leave. At `Released` its peers
-            // already reject it, although it is not `Removed` until that step is synced.
-            let is_ending = matches!(
-                layout.stage().step,
-                Step::Retired | Step::Withdrawn | Step::Released
-            );
-            is_ending && layout.reads().node(self.id).is_none()
-        };
-        match self.membership.layout() {
-            Some(layout)
-                if self.membership.state() != NodeState::Removed && !is_draining(layout) =>
-            {
-                let durable = self.membership.durable_layout(layout, &self.replica);
-                let view = ClusterView {
-                    layout: durable.as_ref().unwrap_or(layout),
-                    settings: &self.settings,
-                    health: &|node| health(&self.gossip, layout, self.id, node),
-                };
-                self.coordinator.begin(id, command, options, view, out);
-            }
-            _ => refuse(id, Refusal::NotInCluster, out),
         }
     }
 }

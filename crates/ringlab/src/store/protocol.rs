@@ -1,9 +1,35 @@
 //! Types that a node exchanges with its peers and with its driver.
+//!
+//! The driver's types are exported from [`store`](crate::store). [`message`] and [`event`] hold
+//! their frozen predecessors.
 
-pub mod event;
+mod admin;
+mod effect;
+mod events;
+mod input;
 pub mod layout;
 pub mod merkle;
-pub mod message;
+mod messages;
 pub(crate) mod outbox;
+mod outcome;
+mod request;
+mod timer;
+mod v1;
 #[cfg(feature = "wire")]
 mod wire;
+
+pub use self::admin::{AdminCommand, AdminError};
+pub use self::effect::{AppendId, Effect, Record};
+pub use self::events::{
+    Event, ExchangeEnd, ExchangeRefusal, ExchangeStats, LOST_RANGES_REPORTED_MAX, NodeState, Phase,
+};
+pub use self::input::{Input, Random};
+pub(crate) use self::messages::{
+    AntiEntropyMessage, MembershipMessage, Message, Probe, SettingsMessage, TombstoneGcMessage,
+};
+pub use self::messages::{Difference, ExchangeHeader, HintId, NewVersion, PeerMessage};
+pub use self::outcome::{Answer, Outcome, OutcomeSummary, Refusal};
+pub use self::request::{Command, Options, Request, RequestId, RequestKind};
+pub use self::timer::Timer;
+pub(crate) use self::timer::TimerId;
+pub use self::v1::{event, message};

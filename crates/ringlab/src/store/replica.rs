@@ -24,10 +24,10 @@ use crate::store::model::settings::{BucketCount, Merge};
 use crate::store::model::version::{Actor, Dot, Siblings};
 use crate::store::protocol::layout::Step;
 use crate::store::protocol::merkle::{self, Tree, TreeCache};
-use crate::store::protocol::message::{
-    Event, MembershipMessage, Message, NewVersion, Record, RequestId,
-};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{
+    AppendId, Event, MembershipMessage, Message, NewVersion, Record, RequestId,
+};
 use crate::store::replica::handoff::Hints;
 use crate::store::replica::journal::{Entry, Journal};
 use crate::store::storage::disk::Disk;
@@ -68,6 +68,7 @@ pub(crate) struct Replica<D> {
     /// The last dot counter assigned. It is shared by all actors and never reset, because hints
     /// keep their actors when the node's own actor changes.
     counter: u64,
+    sibling_bytes_max: u64,
     dedup: WriteDedup,
     /// Messages to send after the next successful sync.
     pending_replies: VecDeque<(NodeId, Message)>,
@@ -115,6 +116,7 @@ impl<D: Disk> Replica<D> {
             actor,
             actor_salt: 0,
             counter: 0,
+            sibling_bytes_max: u64::MAX,
             dedup: WriteDedup::default(),
             pending_replies: VecDeque::new(),
             unsynced: BTreeSet::new(),
@@ -258,6 +260,14 @@ impl<D: Disk> Replica<D> {
                 limit,
             };
             return out.send(from, refused);
+        } else if let Some(bytes) = self.oversized_siblings(&siblings, &unread, write) {
+            let refused = Message::SiblingsTooLarge {
+                request,
+                siblings: versions,
+                bytes,
+                limit: self.sibling_bytes_max,
+            };
+            return out.send(from, refused);
         }
         // A forged context, or one from before a wipe, can contain counters that were never
         // assigned. Skip past them so that the new dot does not appear to be superseded.
@@ -274,7 +284,7 @@ impl<D: Disk> Replica<D> {
             write.value.clone(),
             write.clock_pairs as usize,
         );
-        out.observe(Event::Named { request, dot });
+        out.observe(Event::DotAssigned { request, dot });
         let Some(record) = self.store(key, intended, &siblings, out) else {
             return out.send(from, Message::Declined { request });
         };
@@ -284,6 +294,37 @@ impl<D: Disk> Replica<D> {
         }
         let written = Message::Written { request, siblings };
         self.append(record, Some((from, written)), out);
+    }
+
+    /// Returns the total size of the values that `write` would leave, if it exceeds the limit. A
+    /// write that adds no value, or leaves only its own, is always accepted.
+    fn oversized_siblings(
+        &self,
+        existing: &Siblings,
+        unread: &[Dot],
+        write: &NewVersion,
+    ) -> Option<u64> {
+        let kept = existing
+            .versions()
+            .iter()
+            .filter(|version| unread.contains(&version.dot));
+        let kept: usize = kept
+            .filter_map(|version| version.value.as_ref())
+            .map(|value| value.bytes().len())
+            .sum();
+        let bytes = (kept + write.value.as_ref()?.bytes().len()) as u64;
+        (kept > 0 && bytes > self.sibling_bytes_max).then_some(bytes)
+    }
+
+    /// Limits the total size of a key's siblings. There is no limit until this is called.
+    pub(crate) const fn limit_sibling_bytes(&mut self, limit: u64) {
+        self.sibling_bytes_max = limit;
+    }
+
+    /// Requests a sync, and returns an ID that is durable once all earlier writes are.
+    pub(crate) fn barrier(&mut self, out: &mut Outbox<'_>) -> AppendId {
+        self.append(Record::Cells([].into()), None, out);
+        AppendId(self.appends - 1)
     }
 
     /// Stores versions whose dots another node assigned, and acknowledges after the next sync.
@@ -425,7 +466,7 @@ impl<D: Disk> Replica<D> {
             }
         }
         if keys > 0 {
-            out.observe(Event::TombstonesForgotten { keys });
+            out.observe(Event::TombstonesPurged { keys });
             self.append(Record::Forgotten(records.clone()), None, out);
         }
     }

@@ -28,8 +28,8 @@ use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Stage};
 use crate::store::protocol::merkle;
-use crate::store::protocol::message::{Event, Message, TimerId, TombstoneGcMessage};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Event, Message, TimerId, TombstoneGcMessage};
 use crate::store::storage::Tombstones;
 use crate::time::Instant;
 
@@ -113,7 +113,7 @@ impl Collector {
     /// Schedules the next round.
     pub(crate) fn set_timer(grace: Duration, out: &mut Outbox<'_>) {
         let interval = (grace / ROUNDS_PER_GRACE).clamp(INTERVAL_MIN, GC_INTERVAL);
-        out.set_timer_with_jitter(TimerId::Collection, interval);
+        out.set_timer_with_jitter(TimerId::TombstoneGc, interval);
     }
 
     /// Scans the next slice of storage with `scan` and starts a check for the tombstones that are
@@ -185,7 +185,7 @@ impl Collector {
         if pending.has_more && !confirmed.is_empty() {
             // All nodes have replied and there is a backlog, so start the next round early.
             pending.has_more = false;
-            out.set_timer(TimerId::Collection, out.now + INTERVAL_MIN);
+            out.set_timer(TimerId::TombstoneGc, out.now + INTERVAL_MIN);
         }
         let mut to_purge = SortedMap::<NodeId, Vec<_>>::new();
         for tombstone in confirmed {
@@ -207,7 +207,10 @@ impl Collector {
             let cells = cells.into();
             out.send(
                 node,
-                Message::Collection(TombstoneGcMessage::Forget { stage, cells }),
+                Message::TombstoneGc(TombstoneGcMessage::Purge {
+                    stage,
+                    tombstones: cells,
+                }),
             );
         }
     }
@@ -244,14 +247,14 @@ impl Collector {
         let (number, stage) = (self.checks, layout.stage());
         let nodes: SortedSet<NodeId> = layout.reads().nodes().map(|node| node.id).collect();
         for &node in &nodes {
-            let check = TombstoneGcMessage::Ask {
+            let check = TombstoneGcMessage::Check {
                 number,
                 stage,
-                cells: cells.clone(),
+                tombstones: cells.clone(),
             };
-            out.send(node, Message::Collection(check));
+            out.send(node, Message::TombstoneGc(check));
         }
-        out.observe(Event::CollectionBegan {
+        out.observe(Event::TombstoneCheckBegan {
             keys: cells.len() as u64,
         });
         self.pending = Some(PendingCheck {

@@ -7,11 +7,11 @@ use crate::ring::NodeId;
 use crate::store::model::pair::Key;
 use crate::store::model::settings::AntiEntropy;
 use crate::store::protocol::merkle::{Scope, Tree, record_digest};
-use crate::store::protocol::message::{
+use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{
     AntiEntropyMessage, Difference, Event, ExchangeEnd, ExchangeHeader, ExchangeRefusal,
     ExchangeStats,
 };
-use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::Replica;
 use crate::store::storage::RangeSet;
 use crate::store::storage::disk::Disk;
@@ -84,7 +84,7 @@ impl Exchange {
             number: self.exchange,
             with: self.peer,
             end,
-            tally: self.stats,
+            stats: self.stats,
         }
     }
 
@@ -151,7 +151,7 @@ impl Exchange {
                 self.stats.digests += digests.len() as u64;
                 self.stats.compared += u64::from(height == 0) * digests.len() as u64;
                 return Some(AntiEntropyMessage::Digests {
-                    question: header,
+                    header,
                     height,
                     digests,
                 });
@@ -196,8 +196,8 @@ impl Exchange {
                 .ok_or(ExchangeRefusal::Unreadable)?;
             self.stats.sent += cells.len() as u64;
             return Ok(Some(AntiEntropyMessage::Push {
-                question: header,
-                cells,
+                header,
+                records: cells,
             }));
         }
         if remaining.is_empty() {
@@ -210,7 +210,7 @@ impl Exchange {
         *after_page = remaining.difference(&tokens);
         self.stats.keys += keys.len() as u64;
         Ok(Some(AntiEntropyMessage::Keys {
-            question: header,
+            header,
             tokens,
             keys,
         }))

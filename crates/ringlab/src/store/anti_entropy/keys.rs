@@ -9,8 +9,8 @@ use crate::ring::hash::Token;
 use crate::sorted::SortedMap;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
+use crate::store::protocol::Difference;
 use crate::store::protocol::merkle::record_digest;
-use crate::store::protocol::message::Difference;
 use crate::store::storage::{PAGE_BYTES, RangeSet, Storage, StorageEngine};
 
 use super::{BYTES_MAX, KEYS_MAX, RANGES_MAX};

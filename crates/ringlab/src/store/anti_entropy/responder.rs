@@ -7,10 +7,8 @@ use crate::store::model::pair::Key;
 use crate::store::model::settings::AntiEntropy;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::merkle::Tree;
-use crate::store::protocol::message::{
-    AntiEntropyMessage, ExchangeHeader, ExchangeRefusal, Message,
-};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{AntiEntropyMessage, ExchangeHeader, ExchangeRefusal, Message};
 use crate::store::storage::disk::Disk;
 
 use super::{RepairContext, keys};
@@ -27,7 +25,7 @@ pub(super) fn respond<D: Disk>(
     let local = out.id;
     let (number, response) = match request {
         AntiEntropyMessage::Digests {
-            question: ExchangeHeader { number, scope },
+            header: ExchangeHeader { number, scope },
             height,
             digests,
         } => {
@@ -37,7 +35,7 @@ pub(super) fn respond<D: Disk>(
             (number, response)
         }
         AntiEntropyMessage::Keys {
-            question: ExchangeHeader { number, scope },
+            header: ExchangeHeader { number, scope },
             tokens,
             keys,
         } => {
@@ -49,13 +47,13 @@ pub(super) fn respond<D: Disk>(
                     .replica
                     .ok_or_queue_error(compared)
                     .ok_or(ExchangeRefusal::Unreadable)?;
-                Ok(Some(AntiEntropyMessage::Cells { number, difference }))
+                Ok(Some(AntiEntropyMessage::Records { number, difference }))
             });
             (number, response)
         }
         AntiEntropyMessage::Push {
-            question: header,
-            cells,
+            header,
+            records: cells,
         } => {
             let stored = store(from, header, cells, settings, context, out);
             (header.number, stored.map(|()| None))

@@ -19,7 +19,8 @@ use crate::store::node::{Node, held_ranges};
 use crate::store::protocol::layout::Placement;
 use crate::store::protocol::merkle::FAN_OUT;
 use crate::store::protocol::message::{
-    Effect, ExchangeStats, Input, NewVersion, RequestId, SettingsMessage,
+    AntiEntropyMessage, Effect, Event, ExchangeStats, Input, Message, NewVersion, RequestId,
+    SettingsMessage, TimerId,
 };
 use crate::store::storage::disk::MemoryDisk;
 use crate::store::storage::{Lsm, RangeSet, Storage};

@@ -9,7 +9,7 @@ use crate::store::model::pair::Key;
 use crate::store::model::quorum::Quorum;
 use crate::store::model::settings::{Merge, ReadRepair, Strictness};
 use crate::store::protocol::layout::Placement;
-use crate::store::protocol::message::{Options, Refusal};
+use crate::store::protocol::{Options, Refusal};
 
 use super::ClusterView;
 
@@ -32,7 +32,7 @@ impl RequestConfig {
         } = view;
         options
             .quorum_config(layout.placement().sizes)
-            .map_err(Refusal::Sizes)?;
+            .map_err(Refusal::Quorum)?;
         Ok(Self {
             options,
             strictness: options.strictness.unwrap_or(settings.strictness),

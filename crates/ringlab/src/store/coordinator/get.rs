@@ -10,8 +10,8 @@ use crate::store::model::quorum::{Fallback, Quorum, State};
 use crate::store::model::settings::ReadRepair;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::Stage;
-use crate::store::protocol::message::{Answer, Event, Message, RequestId};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Answer, Event, Message, RequestId};
 
 use super::Reply;
 
@@ -251,7 +251,7 @@ impl Get {
             stage,
             key: self.key.clone(),
             siblings: answer.siblings.clone(),
-            place: stand_in.map(|fallback| fallback.place),
+            intended: stand_in.map(|fallback| fallback.place),
         };
         out.send(node, replicate);
         true
@@ -283,7 +283,7 @@ impl Get {
             request,
             stage,
             key: self.key.clone(),
-            place: intended,
+            intended,
         }
     }
 

@@ -6,8 +6,8 @@ use crate::store::model::quorum::{Fallback, Quorum, State};
 use crate::store::model::settings::Merge;
 use crate::store::model::version::Dot;
 use crate::store::protocol::layout::Stage;
-use crate::store::protocol::message::{Answer, Event, Outcome, RequestId, TimerId};
-use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::outbox::{Outbox, ReadyWrite};
+use crate::store::protocol::{Answer, Event, Outcome, Request, RequestId, TimerId};
 use crate::time::Instant;
 
 use super::candidates::fallbacks_up;
@@ -24,11 +24,15 @@ pub(super) struct InFlight {
     pub(super) answered: bool,
     /// Whether fallbacks may still be contacted.
     pub(super) is_sloppy: bool,
-    pub(super) request: Request,
+    pub(super) operation: Operation,
+    /// The ID under which the client expects its reply.
+    pub(super) reply_to: RequestId,
+    /// The write to start if this read succeeds, in place of a reply.
+    pub(super) next_write: Option<Box<Request>>,
 }
 
 #[derive(Clone, Debug)]
-pub(super) enum Request {
+pub(super) enum Operation {
     Get(Get),
     /// A delete is a put of a tombstone.
     Put(Put),
@@ -37,14 +41,14 @@ pub(super) enum Request {
 impl InFlight {
     /// Responds to the client if the quorum is decided. Returns whether the request is finished.
     pub(super) fn progress(&mut self, id: RequestId, out: &mut Outbox<'_>) -> bool {
-        match self.request.state() {
+        match self.operation.state() {
             State::Pending => {}
             State::Reached => self.answer_reached(id, out),
             // Fallbacks may still complete the quorum.
             State::Impossible if self.is_sloppy => {}
             State::Impossible => self.answer_unreachable(id, out),
         }
-        self.answered && self.request.is_complete()
+        self.answered && self.operation.is_complete()
     }
 
     pub(super) fn answer_reached(&mut self, id: RequestId, out: &mut Outbox<'_>) {
@@ -52,9 +56,9 @@ impl InFlight {
             return;
         }
         out.observe(Event::QuorumReached { request: id });
-        let outcome = match &self.request {
-            Request::Get(get) => Outcome::Values(self.apply_merge_policy(id, get.answer(), out)),
-            Request::Put(put) => Outcome::Stored(put.answer()),
+        let outcome = match &self.operation {
+            Operation::Get(get) => Outcome::Values(self.apply_merge_policy(id, get.answer(), out)),
+            Operation::Put(put) => Outcome::Stored(put.answer()),
         };
         self.answer(id, outcome, out);
     }
@@ -87,7 +91,7 @@ impl InFlight {
     pub(super) fn set_fallback_timer(&self, id: RequestId, out: &mut Outbox<'_>) {
         if self.is_sloppy {
             out.set_timer(
-                TimerId::Patience(id),
+                TimerId::Fallback(id),
                 out.now + self.config.fallback_timeout,
             );
         }
@@ -96,19 +100,20 @@ impl InFlight {
     /// Sends a hedged read to its remaining replicas. Returns whether there were any.
     pub(super) fn ask_held_back(&mut self, id: RequestId, out: &mut Outbox<'_>) -> bool {
         let stage = self.stage;
-        match &mut self.request {
-            Request::Get(get) if !self.answered => get.ask_held_back(id, stage, out),
+        match &mut self.operation {
+            Operation::Get(get) if !self.answered => get.ask_held_back(id, stage, out),
             _ => false,
         }
     }
 
     pub(super) fn answer_unreachable(&mut self, id: RequestId, out: &mut Outbox<'_>) {
-        let quorum = self.request.deciding_quorum();
+        let quorum = self.operation.deciding_quorum();
         let outcome = Outcome::QuorumUnreachable {
             needed: quorum.needed(),
             answered: quorum.counted(),
             replicas: quorum.acked_replicas().collect(),
             fallbacks: quorum.acked_fallbacks().collect(),
+            may_be_stored: matches!(self.operation, Operation::Put(_)),
         };
         self.answer(id, outcome, out);
     }
@@ -120,9 +125,16 @@ impl InFlight {
         self.answered = true;
         out.observe(Event::Answered {
             request: id,
-            answer: outcome.summary(),
+            outcome: outcome.summary(),
         });
-        out.reply(id, outcome);
+        match (self.next_write.take(), outcome) {
+            (Some(request), Outcome::Values(answer)) => out.queue_write(ReadyWrite {
+                id,
+                request: *request,
+                found: answer.siblings,
+            }),
+            (_, outcome) => out.reply(self.reply_to, outcome),
+        }
     }
 
     /// Contacts one more fallback for each replica that has not replied. Returns whether it is
@@ -134,19 +146,19 @@ impl InFlight {
         out: &mut Outbox<'_>,
     ) -> bool {
         let stage = self.stage;
-        let mut missing: Vec<NodeId> = self.request.quorum().unacked_replicas().collect();
-        if matches!(&self.request, Request::Put(put) if !put.has_dot()) {
+        let mut missing: Vec<NodeId> = self.operation.quorum().unacked_replicas().collect();
+        if matches!(&self.operation, Operation::Put(put) if !put.has_dot()) {
             // There is nothing to replicate until the dot is assigned.
-            return self.request.state() == State::Pending;
+            return self.operation.state() == State::Pending;
         }
         if self.answered {
             // Once the client has its response, one fallback per replica is enough.
-            missing.retain(|&intended| !self.request.quorum().has_fallback(intended));
+            missing.retain(|&intended| !self.operation.quorum().has_fallback(intended));
         }
-        let mut candidates = fallbacks_up(view, self.request.key());
+        let mut candidates = fallbacks_up(view, self.operation.key());
         let mut contacted = Vec::new();
         for intended in missing {
-            let quorum = self.request.quorum();
+            let quorum = self.operation.quorum();
             let Some(node) = candidates.find(|&node| !quorum.has_voter(node)) else {
                 break;
             };
@@ -154,9 +166,9 @@ impl InFlight {
                 node,
                 place: intended,
             };
-            match &mut self.request {
-                Request::Get(get) => get.ask_fallback(id, stage, fallback, out),
-                Request::Put(put) => put.ask_fallback(id, stage, fallback, out),
+            match &mut self.operation {
+                Operation::Get(get) => get.ask_fallback(id, stage, fallback, out),
+                Operation::Put(put) => put.ask_fallback(id, stage, fallback, out),
             }
             contacted.push(fallback);
         }
@@ -167,11 +179,11 @@ impl InFlight {
                 fallbacks: contacted,
             });
         }
-        contacted_any || self.request.state() == State::Pending
+        contacted_any || self.operation.state() == State::Pending
     }
 }
 
-impl Request {
+impl Operation {
     /// Handles a reply and returns whether it counted as a vote.
     pub(super) fn handle_reply(
         &mut self,

@@ -16,8 +16,8 @@ use crate::store::model::pair::Key;
 use crate::store::model::quorum::{Fallback, Quorum};
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::Stage;
-use crate::store::protocol::message::{Answer, Event, Message, NewVersion, RequestId};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Answer, Event, Message, NewVersion, RequestId};
 
 use super::Reply;
 
@@ -227,8 +227,8 @@ impl Put {
             stage,
             key: self.key.clone(),
             write: self.write.clone(),
-            place: intended,
-            life: generation,
+            intended,
+            generation,
         };
         out.send(node, write);
     }
@@ -269,7 +269,7 @@ impl Put {
             stage,
             key: self.key.clone(),
             siblings: siblings.clone(),
-            place: intended,
+            intended,
         }
     }
 }

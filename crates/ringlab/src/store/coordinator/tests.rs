@@ -13,7 +13,8 @@ use crate::store::model::health::Health;
 use crate::store::model::pair::Value;
 use crate::store::model::version::{Dot, VersionVector};
 use crate::store::protocol::layout::{Change, MembershipChange};
-use crate::store::protocol::message::{Effect, Message};
+use crate::store::protocol::{Effect, Message};
+use crate::store::protocol::{Options, PeerMessage, Timer};
 use crate::time::Instant;
 
 const SETTINGS: Settings = Settings::DEFAULT;
@@ -74,7 +75,7 @@ fn put() -> Command {
 
 fn begin(coordinator: &mut Coordinator, layout: &Layout) -> Vec<(NodeId, Message)> {
     sends(run(coordinator, |coordinator, out| {
-        coordinator.begin(ID, put(), Options::default(), view(layout), out);
+        coordinator.begin(ID, ID, put().into(), view(layout), out);
     }))
 }
 
@@ -86,7 +87,10 @@ fn reply(coordinator: &mut Coordinator, from: NodeId, reply: Reply) -> Vec<Effec
 
 fn sends(effects: Vec<Effect>) -> Vec<(NodeId, Message)> {
     let sends = effects.into_iter().filter_map(|effect| match effect {
-        Effect::Send { to, message } => Some((to, message)),
+        Effect::Send {
+            to,
+            message: PeerMessage(message),
+        } => Some((to, message)),
         _ => None,
     });
     sends.collect()
@@ -178,6 +182,7 @@ fn no_replies(needed: u32) -> Outcome {
         answered: 0,
         replicas: Vec::new(),
         fallbacks: Vec::new(),
+        may_be_stored: true,
     }
 }
 
@@ -238,14 +243,7 @@ fn resends_write_once_per_new_generation() {
     let layout = disjoint_change();
     let mut coordinator = Coordinator::default();
     let write_target = |sent: &[(NodeId, Message)]| match sent {
-        [
-            (
-                issuer,
-                Message::Write {
-                    life: generation, ..
-                },
-            ),
-        ] => (*issuer, *generation),
+        [(issuer, Message::Write { generation, .. })] => (*issuer, *generation),
         _ => panic!("{sent:?}"),
     };
     let (issuer, generation) = write_target(&begin(&mut coordinator, &layout));
@@ -269,7 +267,7 @@ fn resends_write_once_per_new_generation() {
     reply(&mut coordinator, issuer, Reply::Declined);
     let next = RequestId { number: 7, leg: 0 };
     let sent = run(&mut coordinator, |coordinator, out| {
-        coordinator.begin(next, put(), Options::default(), view(&layout), out);
+        coordinator.begin(next, next, put().into(), view(&layout), out);
     });
     assert_eq!(write_target(&sends(sent)), (issuer, 3));
 }
@@ -294,7 +292,7 @@ fn rejects_requests_when_overloaded() {
     let mut ask = |number| {
         let id = RequestId { number, leg: 0 };
         run(&mut coordinator, |coordinator, out| {
-            coordinator.begin(id, put(), Options::default(), view(&layout), out);
+            coordinator.begin(id, id, put().into(), view(&layout), out);
         })
     };
     for number in 0..REQUESTS_IN_FLIGHT_MAX as u64 {
@@ -316,7 +314,7 @@ fn requests_that_only_wait_for_a_dead_replica_do_not_cause_overload() {
             Command::Get { key: key.clone() },
         );
         let effects = run(&mut coordinator, |coordinator, out| {
-            coordinator.begin(id, get, Options::default(), view(&layout), out);
+            coordinator.begin(id, id, get.into(), view(&layout), out);
             for live in [NodeId(0), NodeId(1)] {
                 coordinator.handle_reply(live, id, Reply::Record(record()), out);
             }
@@ -334,7 +332,7 @@ fn empty_ring_fails_immediately() {
     let layout = Layout::settled(1, Arc::new(Ring::new(4).unwrap()), SETTINGS.quorum_config());
     let mut coordinator = Coordinator::default();
     let effects = run(&mut coordinator, |coordinator, out| {
-        coordinator.begin(ID, put(), Options::default(), view(&layout), out);
+        coordinator.begin(ID, ID, put().into(), view(&layout), out);
     });
     assert_eq!(answer(&effects), Some(&no_replies(1)));
 }
@@ -353,7 +351,7 @@ fn skips_down_issuers_and_rejects_impossible_quorum() {
                 health,
                 ..view(&layout)
             };
-            coordinator.begin(ID, put(), Options::default(), view, out);
+            coordinator.begin(ID, ID, put().into(), view, out);
         })
     };
     let issuer = |effects| sends(effects)[0].0;
@@ -415,14 +413,20 @@ fn fallback_timeout_restarts_on_replication() {
     };
     let mut coordinator = Coordinator::default();
     let sent = sends(run(&mut coordinator, |coordinator, out| {
-        coordinator.begin(ID, put(), options, view(&layout), out);
+        coordinator.begin(
+            ID,
+            ID,
+            Request::from(put()).with_options(options),
+            view(&layout),
+            out,
+        );
     }));
     let effects = reply(&mut coordinator, sent[0].0, Reply::Record(record()));
     let waits = |effect: &Effect| {
         matches!(
             effect,
             Effect::SetTimer {
-                id: TimerId::Patience(ID),
+                id: Timer(TimerId::Fallback(ID)),
                 ..
             }
         )

@@ -9,7 +9,8 @@ use std::sync::Arc;
 use self::cluster::HashRng;
 use super::*;
 use crate::store::model::health::Status;
-use crate::store::protocol::message::Effect;
+use crate::store::protocol::Effect;
+use crate::store::protocol::PeerMessage;
 
 mod convergence;
 mod cluster;
@@ -106,10 +107,10 @@ fn indirect_prober(target: NodeId) -> impl Fn(&Effect) -> NodeId {
         Effect::Send {
             to,
             message:
-                Message::Gossip {
-                    probe: Probe::AskFor { node, .. },
+                PeerMessage(Message::Gossip {
+                    probe: Probe::PingRequest { node, .. },
                     ..
-                },
+                }),
         } => {
             assert_eq!(*node, target);
             *to
@@ -123,9 +124,9 @@ fn ignores_ack_for_older_probe() {
     let mut gossip = with_pending_probe();
     let number = gossip.pending_probe.unwrap().number;
     for (answered, still_pending) in [(number - 1, true), (number, false)] {
-        let probe = Probe::Answer {
+        let probe = Probe::Ack {
             node: NodeId(1),
-            asker: NodeId(0),
+            origin: NodeId(0),
             number: answered,
         };
         run_at(Instant::ZERO, &mut gossip, |gossip, out| {
@@ -155,7 +156,7 @@ fn stops_when_alone_or_removed() {
 #[test]
 fn reports_newer_layout_once() {
     let mut gossip = with_pending_probe();
-    let probe = Probe::AskFor {
+    let probe = Probe::PingRequest {
         node: NodeId(2),
         number: 1,
     };
@@ -201,14 +202,19 @@ fn suspect_receives_its_own_status_first() {
     for to in [1, 20, 39].map(NodeId) {
         let (asker, number) = (NodeId(0), 1);
         let effects = run_at(Instant::ZERO, &mut gossip, |gossip, out| {
-            gossip.send_probe(to, Probe::Ask { asker, number }, &[], out);
+            gossip.send_probe(
+                to,
+                Probe::Ping {
+                    origin: asker,
+                    number,
+                },
+                &[],
+                out,
+            );
         });
         let [
             Effect::Send {
-                message:
-                    Message::Gossip {
-                        rumours: updates, ..
-                    },
+                message: PeerMessage(Message::Gossip { updates, .. }),
                 ..
             },
         ] = &effects[..]

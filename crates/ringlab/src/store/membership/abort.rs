@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use crate::ring::NodeId;
 use crate::store::protocol::layout::{Change, ChangeError, Layout, Lead, Stage, Step};
-use crate::store::protocol::message::{MembershipMessage, Message, NodeState};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{MembershipMessage, Message, NodeState};
 use crate::store::storage::disk::Disk;
 
 use super::claimant::refuse;
@@ -27,7 +27,7 @@ impl MembershipState {
         let lead = self.layout.as_ref().and_then(Layout::lead);
         let leader = lead.map(|lead| lead.leader);
         if let Some(leader) = leader.filter(|&leader| leader != self.id) {
-            let message = Message::Membership(MembershipMessage::WithdrawWanted(lost));
+            let message = Message::Membership(MembershipMessage::AbortRequest(lost));
             return self.forward(from, leader, message, out);
         }
         let mut result = Err(ChangeError::NothingUnderWay);

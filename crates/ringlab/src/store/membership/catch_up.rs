@@ -6,8 +6,8 @@
 use crate::ring::NodeId;
 use crate::store::model::pair::Key;
 use crate::store::protocol::layout::{Layout, Placement, Stage, Step};
-use crate::store::protocol::message::{MembershipMessage, Message, NodeState};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{MembershipMessage, Message, NodeState};
 use crate::store::replica::Replica;
 use crate::store::replica::journal::Entry;
 use crate::store::storage::RangeSet;
@@ -37,8 +37,8 @@ impl MembershipState {
             version: 0,
             step: Step::Announced,
         };
-        let inquire = MembershipMessage::Inquire {
-            life: replica.generation(),
+        let inquire = MembershipMessage::Poll {
+            generation: replica.generation(),
             stage: self.layout.as_ref().map_or(earliest, Layout::stage),
         };
         out.send(peer, Message::Membership(inquire));
@@ -48,7 +48,7 @@ impl MembershipState {
     pub(crate) fn send_layout(&self, node: NodeId, out: &mut Outbox<'_>) {
         let settled = |layout: &&Layout| layout.change().is_none();
         if let Some(layout) = self.layout.as_ref().filter(settled) {
-            let message = MembershipMessage::InForce {
+            let message = MembershipMessage::Layout {
                 version: layout.stage().version,
                 placement: layout.placement().clone(),
                 led_by: layout.ended_by(),

@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use crate::ring::NodeId;
 use crate::store::model::quorum::QuorumConfig;
-use crate::store::protocol::event::LOST_RANGES_REPORTED_MAX;
+use crate::store::protocol::LOST_RANGES_REPORTED_MAX;
 use crate::store::protocol::layout::{
     Change, ChangeError, Layout, MembershipChange, PossibleDataLoss, Stage, Step,
 };
-use crate::store::protocol::message::{Event, MembershipMessage, Message};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Event, MembershipMessage, Message};
 use crate::store::replica::millionths;
 use crate::store::storage::RangeSet;
 use crate::store::storage::disk::Disk;
@@ -37,7 +37,7 @@ impl MembershipState {
             Err(reason) => return refuse(from, reason, out),
         };
         if claimant != self.id {
-            let message = Message::Membership(MembershipMessage::Wanted(request));
+            let message = Message::Membership(MembershipMessage::ChangeRequest(request));
             return self.forward(from, claimant, message, out);
         }
         if let Err(reason) = self.start_or_defer(from, request, cx, out) {

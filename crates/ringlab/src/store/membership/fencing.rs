@@ -6,8 +6,8 @@
 
 use crate::ring::NodeId;
 use crate::store::protocol::layout::{Layout, Stage, Step};
-use crate::store::protocol::message::{Event, Message};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Event, Message};
 use crate::store::replica::Replica;
 use crate::store::storage::disk::Disk;
 
@@ -45,7 +45,7 @@ impl MembershipState {
         }
         self.send_layout(from, out);
         match *message {
-            Message::HandOver { .. } => return true,
+            Message::Hint { .. } => return true,
             // A duplicate write: the reply to the first copy stands.
             Message::Write { request, .. } if !replica.register_write(from, request) => {}
             Message::Read { request, .. }

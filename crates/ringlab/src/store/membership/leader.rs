@@ -16,8 +16,8 @@ use std::time::Duration;
 use crate::ring::{NodeId, NodeSpec};
 use crate::sorted::SortedSet;
 use crate::store::protocol::layout::{Change, ChangeError, Lead, Placement, Stage, Step};
-use crate::store::protocol::message::{Event, MembershipMessage, Message, Phase, TimerId};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Event, MembershipMessage, Message, Phase, TimerId};
 use crate::time::doubled;
 
 /// How long the leader waits for acknowledgements before retrying. Nodes drain their older requests
@@ -173,7 +173,7 @@ impl Leader {
         let version = self.change.version;
         self.is_aborted = true;
         self.state = State::Abort;
-        out.observe(Event::ChangeWithdrawn { version });
+        out.observe(Event::ChangeAborted { version });
         self.start_round(out);
     }
 
@@ -293,7 +293,7 @@ impl Leader {
             let message = match stage.step.next() {
                 _ if self.is_aborted && stage.step != Step::Withdrawn => self.abort_message(out.id),
                 Some(step) if stage.version == version => {
-                    MembershipMessage::Take(Stage { version, step })
+                    MembershipMessage::Advance(Stage { version, step })
                 }
                 _ => MembershipMessage::Announce(self.change.clone()),
             };
@@ -393,7 +393,7 @@ impl Leader {
             _ => {
                 self.is_aborted = true;
                 let version = self.change.version;
-                out.observe(Event::ChangeWithdrawn { version });
+                out.observe(Event::ChangeAborted { version });
                 State::Abort
             }
         }
@@ -440,7 +440,7 @@ impl Leader {
     }
 
     fn abort_message(&self, leader: NodeId) -> MembershipMessage {
-        MembershipMessage::Withdraw(self.change.clone(), self.lead(leader))
+        MembershipMessage::Abort(self.change.clone(), self.lead(leader))
     }
 
     fn send(&self, out: &mut Outbox<'_>) {
@@ -457,11 +457,11 @@ impl Leader {
         for node in nodes {
             let message = match (self.state, self.state.step()) {
                 (State::Gather, _) => {
-                    MembershipMessage::Lead(self.change.clone(), self.lead(out.id))
+                    MembershipMessage::Takeover(self.change.clone(), self.lead(out.id))
                 }
                 (State::Announce, _) => MembershipMessage::Announce(self.change.clone()),
                 (State::Abort, _) => self.abort_message(out.id),
-                (_, Some(step)) => MembershipMessage::Take(Stage { version, step }),
+                (_, Some(step)) => MembershipMessage::Advance(Stage { version, step }),
                 (_, None) => MembershipMessage::Stream { version },
             };
             out.send(node, Message::Membership(message));

@@ -3,8 +3,8 @@
 use crate::ring::{NodeId, Replication, Ring, TokenRange};
 use crate::sorted::SortedMap;
 use crate::store::model::pair::Key;
+use crate::store::protocol::NodeState;
 use crate::store::protocol::layout::{Layout, Placement, Stage, Step};
-use crate::store::protocol::message::NodeState;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::Replica;
 use crate::store::replica::handoff::HintKey;

@@ -10,10 +10,10 @@ use std::sync::Arc;
 
 use crate::ring::NodeId;
 use crate::sorted::SortedSet;
-use crate::store::model::settings::SettingsChange;
+use crate::store::model::config::ConfigChange;
 use crate::store::protocol::layout::{ChangeError, Layout, MembershipChange, Stage, Step};
-use crate::store::protocol::message::{MembershipMessage, Message, TimerId};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{MembershipMessage, Message, TimerId};
 use crate::store::storage::disk::Disk;
 
 use super::claimant::refuse;
@@ -39,7 +39,7 @@ pub(super) enum StagePoll {
 pub(crate) enum AdminRequest {
     Membership(Arc<MembershipChange>),
     /// A change of N, R, W or the spread, possibly along with other settings.
-    Settings(SettingsChange),
+    Settings(ConfigChange),
 }
 
 /// A settings request whose poll has ended. The node must handle it again before anything else.
@@ -47,7 +47,7 @@ pub(crate) enum AdminRequest {
 pub(crate) struct SettingsRequest {
     /// The node that the operator contacted.
     pub(crate) origin: NodeId,
-    pub(crate) change: SettingsChange,
+    pub(crate) change: ConfigChange,
 }
 
 /// A running poll and the request that waits for it.
@@ -145,7 +145,7 @@ impl MembershipState {
     fn stop_poll(&mut self, out: &mut Outbox<'_>) -> Option<Pending> {
         match std::mem::replace(&mut self.poll, StagePoll::Due) {
             StagePoll::InProgress(pending) => {
-                out.cancel_timer(TimerId::Inquiry);
+                out.cancel_timer(TimerId::Poll);
                 Some(pending)
             }
             other => {
@@ -175,13 +175,10 @@ impl MembershipState {
         pending.attempts += 1;
         let (generation, stage) = (pending.generation, layout.stage());
         for &node in &pending.waiting {
-            let inquire = MembershipMessage::Inquire {
-                life: generation,
-                stage,
-            };
+            let inquire = MembershipMessage::Poll { generation, stage };
             out.send(node, Message::Membership(inquire));
         }
-        out.set_timer_with_jitter(TimerId::Inquiry, STEP_TIMEOUT);
+        out.set_timer_with_jitter(TimerId::Poll, STEP_TIMEOUT);
         None
     }
 
@@ -199,10 +196,7 @@ impl MembershipState {
         }
         out.send(
             from,
-            Message::Membership(MembershipMessage::Known {
-                life: generation,
-                stage,
-            }),
+            Message::Membership(MembershipMessage::PollReply { generation, stage }),
         );
     }
 

@@ -2,8 +2,8 @@
 
 use crate::ring::NodeId;
 use crate::store::protocol::layout::{Layout, Placement, Step};
-use crate::store::protocol::message::{Event, NodeState, TimerId};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Event, NodeState, TimerId};
 use crate::store::replica::journal::{Entry, RecoveredState};
 use crate::store::replica::{RESYNC_RETRY_INTERVAL, Replica};
 use crate::store::storage::RangeSet;
@@ -169,5 +169,5 @@ pub(super) fn resync_copies(
 
 /// Sets the timer that starts or retries a resync.
 pub(crate) fn schedule_resync(out: &mut Outbox<'_>) {
-    out.set_timer_with_jitter(TimerId::Refetch, RESYNC_RETRY_INTERVAL);
+    out.set_timer_with_jitter(TimerId::Resync, RESYNC_RETRY_INTERVAL);
 }

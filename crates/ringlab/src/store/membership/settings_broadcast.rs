@@ -7,9 +7,10 @@ use std::time::Duration;
 
 use crate::ring::NodeId;
 use crate::sorted::SortedSet;
-use crate::store::model::settings::{Epoch, VersionedSettings};
-use crate::store::protocol::message::{Message, SettingsMessage, TimerId};
+use crate::store::model::config::VersionedConfig;
+use crate::store::model::settings::Epoch;
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Message, SettingsMessage, TimerId};
 use crate::time::doubled;
 
 /// The initial acknowledgement timeout. It doubles on each retry.
@@ -28,7 +29,7 @@ impl SettingsBroadcast {
     /// Starts a broadcast to `nodes`, replacing any earlier one.
     pub(crate) fn start(
         &mut self,
-        settings: &VersionedSettings,
+        settings: &VersionedConfig,
         nodes: &[NodeId],
         out: &mut Outbox<'_>,
     ) {
@@ -57,17 +58,17 @@ impl SettingsBroadcast {
     }
 
     /// Resends the settings to the nodes that have not acknowledged them.
-    pub(crate) fn handle_timeout(&mut self, settings: &VersionedSettings, out: &mut Outbox<'_>) {
+    pub(crate) fn handle_timeout(&mut self, settings: &VersionedConfig, out: &mut Outbox<'_>) {
         self.retries += 1;
         self.send(settings, out);
     }
 
-    fn send(&self, settings: &VersionedSettings, out: &mut Outbox<'_>) {
+    fn send(&self, settings: &VersionedConfig, out: &mut Outbox<'_>) {
         if self.waiting.is_empty() {
             return out.cancel_timer(TimerId::Settings);
         }
         for &node in &self.waiting {
-            let message = SettingsMessage::Adopt(Box::new(*settings));
+            let message = SettingsMessage::Update(Box::new(*settings));
             out.send(node, Message::Settings(message));
         }
         let timeout = doubled(ACK_TIMEOUT, self.retries.min(ACK_DOUBLINGS_MAX));

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use crate::ring::NodeId;
 use crate::store::model::pair::Key;
 use crate::store::protocol::layout::{Change, ChangeError, Layout, Lead, Stage, Step};
-use crate::store::protocol::message::{Event, MembershipMessage, Message, NodeState};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Event, MembershipMessage, Message, NodeState};
 use crate::store::replica::Replica;
 use crate::store::replica::journal::{Announced, Entry};
 use crate::store::storage::RangeSet;
@@ -63,8 +63,8 @@ impl MembershipState {
             stage == Stage { version, step }
         });
         let ack = match announced {
-            Some(change) => MembershipMessage::TakenUp(change.clone()),
-            None => MembershipMessage::Taken(stage),
+            Some(change) => MembershipMessage::AnnounceAck(change.clone()),
+            None => MembershipMessage::AdvanceAck(stage),
         };
         out.send(to, Message::Membership(ack));
     }
@@ -310,7 +310,10 @@ impl MembershipState {
     ) {
         if self.state == NodeState::Removed {
             // A removed node has nothing to do, and must not hold up the change.
-            return out.send(from, Message::Membership(MembershipMessage::Taken(stage)));
+            return out.send(
+                from,
+                Message::Membership(MembershipMessage::AdvanceAck(stage)),
+            );
         }
         let Some(current) = self.layout.as_ref().map(Layout::stage) else {
             return;
@@ -439,7 +442,7 @@ impl MembershipState {
             &change.drops
         };
         let dropped = dropped.get(&self.id).unwrap_or(&empty);
-        let ack = Message::Membership(MembershipMessage::Taken(Stage { version, step }));
+        let ack = Message::Membership(MembershipMessage::AdvanceAck(Stage { version, step }));
         let reply = Some((leader, ack));
         if !cx.replica.release(dropped, version, reply, out) {
             return;

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use crate::ring::NodeId;
 use crate::store::protocol::layout::{Change, Layout, Stage, Step};
-use crate::store::protocol::message::{MembershipMessage, Message};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{MembershipMessage, Message};
 use crate::store::replica::Replica;
 use crate::store::storage::Batch;
 use crate::store::storage::disk::Disk;

@@ -8,8 +8,8 @@
 use std::mem::discriminant;
 
 use crate::ring::NodeId;
+use crate::store::protocol::MembershipMessage;
 use crate::store::protocol::layout::{Stage, Step};
-use crate::store::protocol::message::MembershipMessage;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::replica::Replica;
 use crate::store::storage::disk::Disk;
@@ -65,8 +65,8 @@ impl MembershipState {
             step: Step::Released,
         };
         let ends_change = match message {
-            MembershipMessage::Take(stage) => *stage == released && self.is_led_by(from),
-            MembershipMessage::InForce {
+            MembershipMessage::Advance(stage) => *stage == released && self.is_led_by(from),
+            MembershipMessage::Layout {
                 version, placement, ..
             } => *version >= change.version && placement == outcome,
             MembershipMessage::Announce(next) => {

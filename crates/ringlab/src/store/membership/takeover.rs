@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use crate::ring::NodeId;
 use crate::store::protocol::layout::{Change, ChangeError, Layout, Lead, Stage, Step};
-use crate::store::protocol::message::{Event, MembershipMessage, Message, NodeState, TimerId};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Event, MembershipMessage, Message, NodeState, TimerId};
 use crate::store::replica::Replica;
 use crate::store::replica::journal::Entry;
 use crate::store::storage::disk::Disk;
@@ -77,7 +77,7 @@ impl MembershipState {
             return self.send_newer_leader(from, change, lead, cx.replica, out);
         };
         let term = lead.term;
-        let follows = MembershipMessage::Follows { change, term, step };
+        let follows = MembershipMessage::TakeoverAck { change, term, step };
         cx.replica
             .send_after_sync(lead.leader, Message::Membership(follows), out);
     }
@@ -118,7 +118,7 @@ impl MembershipState {
     ) {
         let current = self.layout.as_ref().and_then(Layout::lead);
         if let Some(current) = current.filter(|current| current.rank() > lead.rank()) {
-            let message = Message::Membership(MembershipMessage::Lead(change, current.clone()));
+            let message = Message::Membership(MembershipMessage::Takeover(change, current.clone()));
             replica.send_after_sync(node, message, out);
         }
     }
@@ -135,7 +135,7 @@ impl MembershipState {
         let current = layout.and_then(|layout| Some((layout.change()?, layout.lead()?)));
         if let Some((change, lead)) = current.filter(|(_, lead)| lead.leader != requester) {
             let message =
-                Message::Membership(MembershipMessage::Lead(change.clone(), lead.clone()));
+                Message::Membership(MembershipMessage::Takeover(change.clone(), lead.clone()));
             replica.send_after_sync(lead.leader, message, out);
         }
     }

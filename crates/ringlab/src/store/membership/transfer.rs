@@ -13,8 +13,8 @@ use crate::ring::hash::Token;
 use crate::ring::{NodeId, TokenRange};
 use crate::sorted::SortedMap;
 use crate::store::protocol::layout::Change;
-use crate::store::protocol::message::{Event, MembershipMessage, Message, TimerId};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Event, MembershipMessage, Message, TimerId};
 use crate::store::storage::{Batch, PAGE_BYTES, RangeSet, Storage, StorageEngine};
 use crate::time::doubled;
 

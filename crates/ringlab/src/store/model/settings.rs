@@ -1,12 +1,12 @@
-//! Cluster settings, which an operator can change at run time.
+//! Cluster settings as typed fields.
 //!
-//! [`TABLE`] lists each setting's name, unit, bounds and default, and drives parsing, error
-//! messages and the dashboard. [`Settings`] holds the values as typed fields.
+//! Settings are declared in [`config`](super::config). [`Settings`], [`Setting`] and [`TABLE`] are
+//! frozen views of the first 30.
 //!
+//! [`Setting`]: crate::store::model::settings::Setting
 //! [`TABLE`]: crate::store::model::settings::TABLE
 //! [`Settings`]: crate::store::model::settings::Settings
 
-mod about;
 mod anti_entropy;
 mod bytes;
 mod change;
@@ -20,6 +20,7 @@ mod unit;
 use std::time::Duration;
 
 use crate::ring::{Replication, Spread};
+use crate::store::model::config::{Config, Parameter};
 use crate::store::model::quorum::QuorumConfig;
 
 pub use anti_entropy::{
@@ -32,6 +33,7 @@ pub use error::SettingError;
 pub use gossip::GossipSettings;
 pub use hints::HintSettings;
 pub use setting::Setting;
+pub(super) use table::millis;
 pub use table::{Row, TABLE};
 pub use unit::Unit;
 
@@ -144,29 +146,29 @@ impl Settings {
     /// The defaults. N = 3 and R = W = 2 is the common configuration in Dynamo, section 6.
     pub const DEFAULT: Self = Self {
         replication: Replication {
-            n: 3,
+            n: Parameter::N.default() as u32,
             spread: Spread::Any,
         },
-        r: 2,
-        w: 2,
+        r: Parameter::R.default() as u32,
+        w: Parameter::W.default() as u32,
         strictness: Strictness::Strict,
         read_repair: ReadRepair::Background,
         merge: Merge::Siblings,
-        hedge_percentile: 0,
+        hedge_percentile: Parameter::HEDGE_PERCENTILE.default() as u32,
         request_deadline: REQUEST_DEADLINE,
         fallback_patience: FALLBACK_TIMEOUT,
-        gossips: false,
+        gossips: Parameter::GOSSIP.default() == 1,
         gossip: GossipSettings::DEFAULT,
-        compares: false,
+        compares: Parameter::ANTI_ENTROPY.default() == 1,
         anti_entropy: AntiEntropy::DEFAULT,
-        clock_pairs: 50,
-        siblings_max: 100,
-        value_bytes_max: 1 << 20,
+        clock_pairs: Parameter::CLOCK_PAIRS.default() as u32,
+        siblings_max: Parameter::SIBLINGS_MAX.default() as u32,
+        value_bytes_max: Parameter::VALUE_BYTES_MAX.default(),
         hints: HintSettings::DEFAULT,
         tombstone_grace: TOMBSTONE_GRACE,
-        filter_one_in: 100,
-        memtable_bytes: 16 << 20,
-        log_segment_bytes: 16 << 20,
+        filter_one_in: Parameter::FILTER_ONE_IN.default() as u32,
+        memtable_bytes: Parameter::MEMTABLE_BYTES.default(),
+        log_segment_bytes: Parameter::LOG_SEGMENT_BYTES.default(),
     };
 
     /// Settings for running a thousand nodes in one process: 256 KiB memtables and log segments.
@@ -204,14 +206,9 @@ impl Settings {
     /// # Errors
     ///
     /// Returns a [`SettingError`] if a value is out of range or two settings conflict.
-    pub fn with(mut self, values: &[(Setting, u64)]) -> Result<Self, SettingError> {
-        for &(setting, value) in values {
-            let row = setting.row();
-            row.check(value)?;
-            (row.set)(&mut self, value);
-        }
-        self.check()?;
-        Ok(self)
+    pub fn with(self, values: &[(Setting, u64)]) -> Result<Self, SettingError> {
+        let changed = Config::from(self).with(&Parameter::from_settings(values));
+        Ok(*changed.map_err(SettingError::from_config)?.settings())
     }
 
     /// Checks that all settings are in range and consistent with each other.
@@ -221,34 +218,9 @@ impl Settings {
     /// Returns the first error from [`Row::check`], or [`SettingError::AboveAnother`] if a setting
     /// exceeds a limit imposed by another.
     pub fn check(&self) -> Result<(), SettingError> {
-        for row in &TABLE {
-            row.check((row.get)(self))?;
-        }
-        for (setting, most, by) in [
-            (Setting::R, self.get(Setting::N), Setting::N),
-            (Setting::W, self.get(Setting::N), Setting::N),
-            (
-                Setting::ProbeTimeout,
-                self.get(Setting::GossipInterval) / 2,
-                Setting::GossipInterval,
-            ),
-            (
-                Setting::HintLifetime,
-                self.get(Setting::TombstoneGrace).saturating_sub(1),
-                Setting::TombstoneGrace,
-            ),
-        ] {
-            let value = self.get(setting);
-            if value > most {
-                return Err(SettingError::AboveAnother {
-                    setting,
-                    asked: value,
-                    most,
-                    by,
-                });
-            }
-        }
-        Ok(())
+        Config::from(*self)
+            .check()
+            .map_err(SettingError::from_config)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::ring::NodeId;
 use crate::store::anti_entropy::{AntiEntropyState, RepairContext};
-use crate::store::protocol::message::AntiEntropyMessage;
+use crate::store::protocol::AntiEntropyMessage;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::disk::Disk;
 

@@ -10,8 +10,8 @@ use std::time::Duration;
 use crate::ring::NodeId;
 use crate::sorted::SortedSet;
 use crate::store::protocol::layout::Layout;
-use crate::store::protocol::message::{MembershipMessage, NodeState};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{MembershipMessage, NodeState};
 use crate::store::replica::journal::Entry;
 use crate::store::storage::disk::Disk;
 use crate::time::Instant;
@@ -65,7 +65,10 @@ impl<D: Disk> Node<D> {
     /// Records a poll reply which shows that `from` knows no later layout.
     pub(super) fn record_confirmation(&mut self, from: NodeId, message: &MembershipMessage) {
         if let Some(downtime) = &mut self.downtime
-            && let MembershipMessage::Known { life, stage } = *message
+            && let MembershipMessage::PollReply {
+                generation: life,
+                stage,
+            } = *message
             && life == self.replica.generation()
             && stage.is_some()
             && stage <= self.membership.layout().map(Layout::stage)

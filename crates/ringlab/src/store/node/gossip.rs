@@ -2,8 +2,8 @@
 
 use crate::ring::NodeId;
 use crate::store::model::health::{GossipUpdate, Health};
-use crate::store::protocol::message::{NodeState, Probe, TimerId};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{NodeState, Probe, TimerId};
 use crate::store::storage::disk::Disk;
 
 use super::Node;
@@ -36,9 +36,9 @@ impl<D: Disk> Node<D> {
 
     pub(super) fn handle_gossip_timeout(&mut self, timer: TimerId, out: &mut Outbox<'_>) {
         self.update_waiting_flag();
-        let settings = &self.settings.gossip;
+        let settings = &self.config.settings().gossip;
         match timer {
-            _ if !self.settings.gossips => self.gossip.stop(out),
+            _ if !self.config.settings().gossips => self.gossip.stop(out),
             TimerId::Probe => self.gossip.handle_probe_timeout(settings, out),
             _ => self.gossip.start_period(settings, out),
         }

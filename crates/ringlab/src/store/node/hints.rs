@@ -8,8 +8,8 @@ use crate::store::membership::ownership::is_second_copy;
 use crate::store::model::health::Health;
 use crate::store::model::pair::Key;
 use crate::store::protocol::layout::{Change, Layout};
-use crate::store::protocol::message::{HintId, NodeState};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{HintId, NodeState};
 use crate::store::replica::handoff::{HintKey, is_orphan};
 use crate::store::storage::disk::Disk;
 

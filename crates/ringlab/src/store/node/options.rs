@@ -3,6 +3,9 @@
 use std::time::Duration;
 
 use crate::ring::NodeId;
+use crate::store::model::config::{ConfigError, Parameter, VersionedConfig};
+use crate::store::model::level::Level;
+use crate::store::model::settings::VersionedSettings;
 use crate::store::model::version::ClusterId;
 use crate::store::storage::disk::{Disk, DiskError};
 
@@ -29,6 +32,11 @@ pub struct StartOptions {
     /// Whether the disk is known to be an older copy. The node then resyncs its ranges from the
     /// other replicas before it serves them. Defaults to `false`.
     pub stale: bool,
+    /// The highest protocol level that the node uses. Defaults to [`Level::LATEST`].
+    pub level: Level,
+    /// Values to apply on top of the settings that the node is started with, including those that
+    /// `Settings` lacks. Defaults to none.
+    pub settings: Vec<(Parameter, u64)>,
 }
 
 /// An error from starting a node. Except after [`Self::Open`], the disk is unchanged.
@@ -75,6 +83,9 @@ pub enum StartError {
     /// The settings are invalid, or the disk failed or is corrupt.
     #[error(transparent)]
     Open(#[from] OpenError),
+    /// A value in [`StartOptions::settings`] is invalid.
+    #[error(transparent)]
+    Config(#[from] ConfigError),
 }
 
 impl StartOptions {
@@ -88,6 +99,8 @@ impl StartOptions {
             entropy,
             peers: Vec::new(),
             stale: false,
+            level: Level::LATEST,
+            settings: Vec::new(),
         }
     }
 
@@ -99,6 +112,14 @@ impl StartOptions {
     /// [`Identity::read`].
     pub fn check(&self, disk: &impl Disk) -> Result<(), StartError> {
         Identity::read(disk)?.map_or(Ok(()), |found| self.identity().check(found))
+    }
+
+    /// Applies `self.settings` to `base`.
+    pub(super) fn configure(&self, base: VersionedSettings) -> Result<VersionedConfig, StartError> {
+        base.settings.check().map_err(OpenError::from)?;
+        let mut versioned = VersionedConfig::from(base);
+        versioned.config = versioned.config.with(&self.settings)?;
+        Ok(versioned)
     }
 
     pub(super) const fn identity(&self) -> Identity {

@@ -7,8 +7,8 @@
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::store::protocol::message::{MembershipMessage, Message, SettingsMessage, TimerId};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{MembershipMessage, Message, SettingsMessage, TimerId};
 use crate::store::storage::disk::Disk;
 
 use super::Node;
@@ -21,18 +21,18 @@ impl<D: Disk> Node<D> {
         let peers = self.rejoin_peers();
         for &peer in peers.iter().filter(|&&peer| peer != self.id) {
             // A peer answers outdated settings with its own.
-            let settings = SettingsMessage::Adopt(Box::new(self.versioned_settings()));
+            let settings = SettingsMessage::Update(Box::new(self.versioned_config()));
             out.send(peer, Message::Settings(settings));
             self.membership.inquire(peer, &self.replica, out);
         }
         if !peers.is_empty() {
-            out.set_timer_with_jitter(TimerId::Refetch, POLL_INTERVAL);
+            out.set_timer_with_jitter(TimerId::Resync, POLL_INTERVAL);
         }
     }
 
     /// Rejoins the cluster if `message` is the layout that this node is polling for.
     pub(super) fn rejoin_if_listed(&mut self, message: &MembershipMessage, out: &mut Outbox<'_>) {
-        if let MembershipMessage::InForce {
+        if let MembershipMessage::Layout {
             version,
             placement,
             led_by,

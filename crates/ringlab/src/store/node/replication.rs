@@ -9,8 +9,8 @@ use crate::store::model::pair::Key;
 use crate::store::model::settings::{Epoch, Merge};
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Stage, Step};
-use crate::store::protocol::message::{Event, MembershipMessage, Message, NodeState};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Event, MembershipMessage, Message, NodeState};
 use crate::store::replica::handoff::HintKey;
 use crate::store::replica::hint_storage::HintDelivery;
 use crate::store::replica::journal::Entry;
@@ -43,12 +43,12 @@ impl<D: Disk> Node<D> {
                     .track_unowned(&key, None, stage, &mut self.replica, out);
                 self.replica.repair([(key, siblings)].into(), None, out);
             }
-            Message::HandOver {
+            Message::Hint {
                 hint,
                 stage,
                 key,
                 siblings,
-                place: intended,
+                intended,
                 age,
             } if match intended {
                 // Ignore the hint limits, or a node holding hints for a dead peer could never
@@ -72,9 +72,9 @@ impl<D: Disk> Node<D> {
                 };
                 self.replica.receive_hint(from, delivery, out);
             }
-            Message::HandedOver { hint } => self.handle_hint_ack(from, hint, out),
+            Message::HintStored { hint } => self.handle_hint_ack(from, hint, out),
             // A rejected repair is dropped, and a rejected hint stays with its sender.
-            Message::Repair { .. } | Message::HandOver { .. } => {}
+            Message::Repair { .. } | Message::Hint { .. } => {}
             request => self.serve_request(from, request, out),
         }
     }
@@ -86,7 +86,7 @@ impl<D: Disk> Node<D> {
                 request,
                 stage,
                 key,
-                place: intended,
+                intended,
             } => {
                 if self.is_responsible(&key, intended, stage)
                     && self.has_complete_data(&key, intended)
@@ -101,16 +101,16 @@ impl<D: Disk> Node<D> {
                 stage,
                 key,
                 write,
-                place: intended,
-                life: generation,
+                intended,
+                generation,
             } => {
                 let local = self.replica.generation();
                 if generation != local {
                     out.send(
                         from,
-                        Message::OtherLife {
+                        Message::WrongGeneration {
                             request,
-                            life: local,
+                            generation: local,
                         },
                     );
                 } else if !self.replica.register_write(from, request) {
@@ -132,7 +132,7 @@ impl<D: Disk> Node<D> {
                 stage,
                 key,
                 siblings,
-                place: intended,
+                intended,
             } => {
                 if self.accepts_write(&key, intended, stage) {
                     self.membership
@@ -230,7 +230,7 @@ impl<D: Disk> Node<D> {
                 Message::Written { request, .. } | Message::Replicated { request } => {
                     out.observe(Event::Stored { request: *request });
                 }
-                Message::Membership(MembershipMessage::Taken(stage)) => {
+                Message::Membership(MembershipMessage::AdvanceAck(stage)) => {
                     self.membership.handle_release_synced(*stage, out)
                 }
                 _ => {}
@@ -239,7 +239,7 @@ impl<D: Disk> Node<D> {
         }
         if self.replica.journal_needs_compaction(out.now) {
             let is_versioned = self.epoch > Epoch::default();
-            let settings = is_versioned.then(|| Entry::Settings(self.versioned_settings()));
+            let settings = is_versioned.then(|| Entry::Settings(self.versioned_config()));
             let mut entries = self.replica.journal_entries(out.now);
             entries.extend(self.membership.journal_entries(settings));
             entries.extend(self.heartbeat(out.now));

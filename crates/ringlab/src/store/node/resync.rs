@@ -13,14 +13,11 @@ use crate::store::anti_entropy;
 use crate::store::membership::ownership::{held_ranges, hold_preloaded, owned_ranges};
 use crate::store::membership::recovery::schedule_resync;
 use crate::store::protocol::layout::{Layout, Placement, Stage, Step};
-use crate::store::protocol::message::{
-    AntiEntropyMessage, Effect, Message, NodeState, Random, TimerId,
-};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{AntiEntropyMessage, Message, NodeState, TimerId};
 use crate::store::replica::SLICE_INTERVAL;
 use crate::store::storage::disk::{Disk, DiskError};
 use crate::store::storage::{RangeSet, Work};
-use crate::time::Instant;
 
 use super::Node;
 
@@ -64,7 +61,8 @@ impl<D: Disk> Node<D> {
     }
 
     /// Returns the corrupt ranges of which no other replica had an intact copy. They stay
-    /// unavailable, and block membership changes, until [`Node::accept_data_loss`] is called.
+    /// unavailable, and block membership changes, until an operator
+    /// [accepts the loss](crate::store::AdminCommand::AcceptDataLoss).
     #[must_use]
     pub const fn unrecoverable_ranges(&self) -> &RangeSet {
         &self.resync.unrecoverable
@@ -79,24 +77,14 @@ impl<D: Disk> Node<D> {
         self.storage().engine().quarantined_files()
     }
 
-    /// Serves the [unrecoverable ranges](Node::unrecoverable_ranges) again, although keys in them may
-    /// be missing or outdated. Returns `false` if there are none.
-    ///
-    /// The driver must carry out the effects, as for [`Node::handle`].
-    pub fn accept_data_loss(
-        &mut self,
-        now: Instant,
-        rng: &mut dyn Random,
-        out: &mut Vec<Effect>,
-    ) -> bool {
+    /// Serves the unrecoverable ranges again. Returns `false` if there are none.
+    pub(super) fn accept_loss(&mut self, out: &mut Outbox<'_>) -> bool {
         let lost = std::mem::take(&mut self.resync.unrecoverable);
         if lost.is_empty() {
             return false;
         }
         self.resync.accepted = self.resync.accepted.union(&lost);
-        let out = &mut Outbox::new(self.id, now, rng, out);
         self.fetch_next(out);
-        self.finish_input(out);
         true
     }
 
@@ -158,7 +146,7 @@ impl<D: Disk> Node<D> {
             let lost = page_tokens(tokens, until).intersection(self.replica.corrupt_ranges());
             let fetched = AntiEntropyMessage::Fetched {
                 number: number | if lost.is_empty() { 0 } else { INCOMPLETE },
-                cells,
+                records: cells,
                 until,
             };
             out.send(from, Message::AntiEntropy(fetched));
@@ -174,7 +162,7 @@ impl<D: Disk> Node<D> {
     ) {
         let AntiEntropyMessage::Fetched {
             number,
-            cells,
+            records: cells,
             until,
         } = reply
         else {
@@ -221,7 +209,7 @@ impl<D: Disk> Node<D> {
                 return schedule_resync(out);
             }
             if self.membership.sweep_unowned(&mut self.replica, out) == Some(Work::More) {
-                return out.set_timer(TimerId::Refetch, out.now + SLICE_INTERVAL);
+                return out.set_timer(TimerId::Resync, out.now + SLICE_INTERVAL);
             }
             let owned = owned_ranges(self.id, layout.last_settled().1);
             if !hold_preloaded(&mut self.replica, &owned) {

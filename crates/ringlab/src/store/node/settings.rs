@@ -10,12 +10,14 @@ use std::sync::Arc;
 use crate::ring::NodeId;
 use crate::store::membership::claimant::refuse;
 use crate::store::membership::poll::{AdminRequest, SettingsRequest};
+use crate::store::model::config::{ConfigChange, Parameter, VersionedConfig};
+use crate::store::model::level::Level;
 use crate::store::model::settings::{
-    AntiEntropy, Epoch, Settings, SettingsChange, VersionedSettings,
+    AntiEntropy, Epoch, SettingError, Settings, VersionedSettings,
 };
 use crate::store::protocol::layout::ChangeError;
-use crate::store::protocol::message::{Event, Message, NodeState, SettingsMessage};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Event, Message, NodeState, SettingsMessage};
 use crate::store::replica::journal::Entry;
 use crate::store::storage::disk::Disk;
 use crate::store::tombstone_gc::Collector;
@@ -26,7 +28,7 @@ impl<D: Disk> Node<D> {
     /// Returns the current settings, with N, R and W taken from the layout.
     #[must_use]
     pub fn settings(&self) -> Settings {
-        self.membership.effective_settings(&self.settings)
+        *self.versioned_config().config.settings()
     }
 
     /// Returns the epoch of the current settings.
@@ -39,7 +41,7 @@ impl<D: Disk> Node<D> {
     pub(super) fn request_settings(
         &mut self,
         from: NodeId,
-        change: SettingsChange,
+        change: ConfigChange,
         out: &mut Outbox<'_>,
     ) {
         let decider = match self.membership.decider() {
@@ -47,7 +49,7 @@ impl<D: Disk> Node<D> {
             Err(reason) => return refuse(from, reason, out),
         };
         if decider != self.id {
-            let message = Message::Settings(SettingsMessage::Wanted(change));
+            let message = Message::Settings(SettingsMessage::ChangeRequest(change));
             return self.membership.forward(from, decider, message, out);
         }
         if let Err(reason) = self.decide(from, change, out) {
@@ -76,18 +78,18 @@ impl<D: Disk> Node<D> {
             return self.membership.send_layout(from, out);
         }
         match message {
-            SettingsMessage::Wanted(change) => self.request_settings(from, change, out),
-            SettingsMessage::Adopt(adopted) => {
+            SettingsMessage::ChangeRequest(change) => self.request_settings(from, change, out),
+            SettingsMessage::Update(adopted) => {
                 // The decider also rebroadcasts settings that a previous decider chose.
                 let is_new = self.adopt(&adopted, out) && from != self.id;
                 if is_new && self.membership.decider() == Ok(self.id) {
                     self.with_membership(|membership, cx| membership.broadcast_settings(cx, out));
                 }
                 self.send_newer_settings(from, adopted.epoch, out);
-                let ack = Message::Settings(SettingsMessage::Taken(self.epoch));
+                let ack = Message::Settings(SettingsMessage::Ack(self.epoch));
                 self.replica.send_after_sync(from, ack, out);
             }
-            SettingsMessage::Taken(epoch) => self
+            SettingsMessage::Ack(epoch) => self
                 .settings_broadcast
                 .handle_ack(from, epoch, self.epoch, out),
         }
@@ -96,22 +98,37 @@ impl<D: Disk> Node<D> {
     /// Sends the current settings to `node` if its `epoch` is older.
     pub(super) fn send_newer_settings(&self, node: NodeId, epoch: Epoch, out: &mut Outbox<'_>) {
         if epoch < self.epoch {
-            let adopt = SettingsMessage::Adopt(Box::new(self.versioned_settings()));
+            let adopt = SettingsMessage::Update(Box::new(self.versioned_config()));
             out.send(node, Message::Settings(adopt));
         }
     }
 
-    /// Returns the current settings together with their epoch.
+    /// Returns the settings of level 1 together with their epoch.
     #[must_use]
     pub fn versioned_settings(&self) -> VersionedSettings {
-        VersionedSettings {
+        self.versioned_config().settings()
+    }
+
+    /// Returns every setting, with N, R and W taken from the layout, together with their epoch.
+    #[must_use]
+    pub fn versioned_config(&self) -> VersionedConfig {
+        VersionedConfig {
             epoch: self.epoch,
-            settings: self.settings(),
+            config: self.membership.effective_config(&self.config),
+        }
+    }
+
+    /// Passes the settings that it needs to the replica.
+    pub(super) fn configure_replica(&mut self) {
+        self.replica.configure(self.config.settings());
+        if self.level >= Level::V2 {
+            self.replica
+                .limit_sibling_bytes(self.config.get(Parameter::SIBLING_BYTES_MAX));
         }
     }
 
     pub(super) fn handle_broadcast_timeout(&mut self, out: &mut Outbox<'_>) {
-        let (adopted, mut nodes) = (self.versioned_settings(), self.membership.members());
+        let (adopted, mut nodes) = (self.versioned_config(), self.membership.members());
         if self.membership.state() == NodeState::Removed {
             // Peers ignore a removed node.
             nodes = Arc::default();
@@ -123,7 +140,8 @@ impl<D: Disk> Node<D> {
     /// Applies the settings at startup. The decider also repeats its broadcast, which a restart may
     /// have interrupted.
     pub(super) fn apply_initial_settings(&mut self, out: &mut Outbox<'_>) {
-        if let Some(settings) = anti_entropy_settings(&self.settings) {
+        self.configure_replica();
+        if let Some(settings) = anti_entropy_settings(self.config.settings()) {
             self.anti_entropy
                 .configure(Some(settings), &mut self.replica, out);
         }
@@ -133,34 +151,35 @@ impl<D: Disk> Node<D> {
     }
 
     /// Adopts the given settings if they are newer and valid. Returns whether they were adopted.
-    fn adopt(&mut self, adopted: &VersionedSettings, out: &mut Outbox<'_>) -> bool {
+    fn adopt(&mut self, adopted: &VersionedConfig, out: &mut Outbox<'_>) -> bool {
         if adopted.epoch <= self.epoch {
             return false;
         }
-        if let Err(error) = adopted.settings.check() {
-            let reason = ChangeError::Setting(error);
+        if let Err(error) = adopted.config.check() {
+            let reason = ChangeError::Setting(SettingError::from_config(error));
             out.observe(Event::ChangeRefused { reason });
             return false;
         }
-        let before = std::mem::replace(&mut self.settings, adopted.settings);
+        let before = *self.config.settings();
+        self.config = adopted.config;
         self.epoch = adopted.epoch;
         self.replica
-            .write_journal(&Entry::Settings(self.versioned_settings()), out);
+            .write_journal(&Entry::Settings(self.versioned_config()), out);
         out.observe(Event::SettingsAdopted {
             epoch: adopted.epoch.number,
         });
-        self.replica.configure(&self.settings);
+        self.configure_replica();
         self.replica.set_work_timer(out);
         self.gossip.set_epoch(self.epoch);
-        match (before.gossips, self.settings.gossips) {
+        match (before.gossips, self.config.settings().gossips) {
             (false, true) => {
                 self.with_membership(|membership, cx| membership.update_gossip_peers(cx, out))
             }
             (true, false) => self.gossip.stop(out),
             _ => {}
         }
-        if anti_entropy_settings(&before) != anti_entropy_settings(&self.settings) {
-            let settings = anti_entropy_settings(&self.settings);
+        if anti_entropy_settings(&before) != anti_entropy_settings(self.config.settings()) {
+            let settings = anti_entropy_settings(self.config.settings());
             self.anti_entropy
                 .configure(settings, &mut self.replica, out);
         }
@@ -170,7 +189,7 @@ impl<D: Disk> Node<D> {
 
     /// Reschedules periodic work whose interval changed, since the old interval may be days long.
     fn reschedule_timers(&mut self, before: &Settings, out: &mut Outbox<'_>) {
-        let current = &self.settings;
+        let current = self.config.settings();
         if before.hints.interval != current.hints.interval {
             self.replica.hints_mut().reset_timer(out);
         }
@@ -183,17 +202,22 @@ impl<D: Disk> Node<D> {
     fn decide(
         &mut self,
         origin: NodeId,
-        change: SettingsChange,
+        change: ConfigChange,
         out: &mut Outbox<'_>,
     ) -> Result<(), ChangeError> {
-        let current = self.versioned_settings();
-        let next = current
-            .next((self.id, self.replica.generation()), &change)
-            .map_err(ChangeError::Setting)?;
-        let (quorum, before) = (
-            next.settings.quorum_config(),
-            current.settings.quorum_config(),
-        );
+        let current = self.versioned_config();
+        let config = current.config.with(&change);
+        let next = VersionedConfig {
+            epoch: Epoch {
+                number: current.epoch.number + 1,
+                by: self.id,
+                life: self.replica.generation(),
+            },
+            config: config
+                .map_err(|error| ChangeError::Setting(SettingError::from_config(error)))?,
+        };
+        let [quorum, before] =
+            [next, current].map(|version| version.config.settings().quorum_config());
         if quorum != before {
             if self.membership.needs_poll() {
                 let request = AdminRequest::Settings(change);
@@ -205,7 +229,7 @@ impl<D: Disk> Node<D> {
             }
             self.with_membership(|membership, cx| membership.change_quorum(quorum, cx, out))?;
         }
-        if next.settings.with_quorum_config(before) != current.settings {
+        if next.config.with_quorum_config(before) != current.config {
             self.adopt(&next, out);
             self.with_membership(|membership, cx| membership.broadcast_settings(cx, out));
         } else if quorum == before {

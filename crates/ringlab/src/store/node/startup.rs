@@ -7,12 +7,13 @@ use crate::ring::NodeId;
 use crate::store::membership::MembershipState;
 use crate::store::membership::ownership::{allowed_ranges, owned_ranges};
 use crate::store::membership::recovery::schedule_resync;
+use crate::store::model::config::VersionedConfig;
 use crate::store::model::pair::Key;
 use crate::store::model::settings::{Epoch, SettingError, VersionedSettings};
 use crate::store::model::version::{Actor, Siblings};
 use crate::store::protocol::layout::{ChangeError, Layout};
-use crate::store::protocol::message::{Event, TimerId};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Event, TimerId};
 use crate::store::replica::journal::{Entry, Journal, JournalError, RecoveredState};
 use crate::store::replica::{Replica, actor_epoch, lsm_settings, millionths, single_token};
 use crate::store::storage::disk::{Disk, DiskError, MemoryDisk};
@@ -83,7 +84,7 @@ pub fn format(disk: &mut impl Disk, layout: &Layout) -> Result<(), OpenError> {
 fn format_with(
     disk: &mut impl Disk,
     layout: &Layout,
-    settings: Option<VersionedSettings>,
+    settings: Option<VersionedConfig>,
 ) -> Result<(), StartError> {
     check_unused(disk)?;
     if let Some(name) = Journal::overwritten_by_format(disk) {
@@ -148,13 +149,12 @@ impl<D: Disk> Node<D> {
         layout: Layout,
         mut resources: NodeResources<D>,
     ) -> Result<Self, StartError> {
-        let mut settings = settings.into();
-        settings.settings.check().map_err(OpenError::from)?;
+        let mut settings = options.configure(settings.into())?;
         settings.epoch = settings.epoch.max(FOUNDING_EPOCH);
         format_with(&mut resources.disk, &layout, Some(settings))?;
         let mut node = Self::found(options.identity(), settings, layout, resources)?;
         node.replica.randomize_actors(options.entropy);
-        node.options = Some(options.clone());
+        node.set_options(options);
         Ok(node)
     }
 
@@ -177,10 +177,11 @@ impl<D: Disk> Node<D> {
         settings: impl Into<VersionedSettings>,
         mut resources: NodeResources<D>,
     ) -> Result<Self, StartError> {
+        let settings = options.configure(settings.into())?;
         resources.disk = options.identity().claim(resources.disk)?;
         Ok(Self::replay(
             options.node,
-            settings.into(),
+            settings,
             resources,
             Some(options),
         )?)
@@ -204,20 +205,25 @@ impl<D: Disk> Node<D> {
         let settings = settings.into();
         settings.settings.check()?;
         check_unused(&resources.disk).map_err(to_open_error)?;
-        Self::found(Identity::without_cluster(id), settings, layout, resources)
+        Self::found(
+            Identity::without_cluster(id),
+            settings.into(),
+            layout,
+            resources,
+        )
     }
 
     /// Creates a founding member on a freshly formatted disk.
     fn found(
         identity: Identity,
-        settings: VersionedSettings,
+        settings: VersionedConfig,
         layout: Layout,
         resources: NodeResources<D>,
     ) -> Result<Self, OpenError> {
         let (id, mut disk) = (identity.node, resources.disk);
         identity.write(&mut disk).map_err(JournalError::from)?;
         let journal = Journal::create(&mut disk)?;
-        let store = lsm_settings(resources.store, &settings.settings);
+        let store = lsm_settings(resources.store, settings.config.settings());
         let engine = Lsm::open(disk, store)?;
         let version = layout.stage().version;
         let storage = Storage::new(engine)?;
@@ -293,13 +299,13 @@ impl<D: Disk> Node<D> {
     ) -> Result<Self, OpenError> {
         let claimed = Identity::without_cluster(id).claim(resources.disk);
         resources.disk = claimed.map_err(to_open_error)?;
-        Self::replay(id, settings.into(), resources, None)
+        Self::replay(id, settings.into().into(), resources, None)
     }
 
     /// Recovers a node from a disk that is known to belong to it.
     fn replay(
         id: NodeId,
-        settings: VersionedSettings,
+        settings: VersionedConfig,
         resources: NodeResources<D>,
         options: Option<&StartOptions>,
     ) -> Result<Self, OpenError> {
@@ -312,8 +318,8 @@ impl<D: Disk> Node<D> {
             }
         };
         let settings = latest_settings(settings, recovered.settings.take());
-        settings.settings.check()?;
-        let store = lsm_settings(resources.store, &settings.settings);
+        settings.config.settings().check()?;
+        let store = lsm_settings(resources.store, settings.config.settings());
         // Unreadable ranges are journaled so that they are resynced from other replicas.
         let mut record_corruption = |corrupt: RangeSet, disk: &mut D| {
             recovered.corrupt_ranges = recovered.corrupt_ranges.union(&corrupt);
@@ -359,9 +365,14 @@ impl<D: Disk> Node<D> {
         let mut node = Self::new(id, settings, membership, replica);
         if let Some(options) = options {
             node.measure_downtime(recovered.heartbeat, options.unix_time);
-            node.options = Some(options.clone());
+            node.set_options(options);
         }
         Ok(node)
+    }
+
+    fn set_options(&mut self, options: &StartOptions) {
+        self.level = options.level;
+        self.options = Some(options.clone());
     }
 
     /// Starts the background protocols and resumes work that a restart interrupted.
@@ -370,7 +381,7 @@ impl<D: Disk> Node<D> {
         out.observe(Event::State(self.membership.state()));
         self.with_membership(|membership, cx| membership.update_gossip_peers(cx, out));
         self.apply_initial_settings(out);
-        Collector::set_timer(self.settings.tombstone_grace, out);
+        Collector::set_timer(self.config.settings().tombstone_grace, out);
         self.replica.hints_mut().start(out);
         // Every open flushes the log to a new table, so a compaction may be due.
         self.replica.schedule_work(out);
@@ -394,8 +405,11 @@ impl<D: Disk> Node<D> {
             None => "some ranges are corrupt or incomplete".into(),
         };
         let millionths = millionths(self.corrupt_ranges());
-        out.observe(Event::Damaged { what, millionths });
-        out.set_timer(TimerId::Refetch, out.now);
+        out.observe(Event::DataLost {
+            cause: what,
+            millionths,
+        });
+        out.set_timer(TimerId::Resync, out.now);
     }
 }
 
@@ -431,10 +445,7 @@ fn count_records<D: Disk>(
 }
 
 /// Returns the settings with the later epoch, preferring `given` on a tie.
-fn latest_settings(
-    given: VersionedSettings,
-    journaled: Option<VersionedSettings>,
-) -> VersionedSettings {
+fn latest_settings(given: VersionedConfig, journaled: Option<VersionedConfig>) -> VersionedConfig {
     match journaled {
         Some(journaled) if journaled.epoch > given.epoch => journaled,
         _ => given,

@@ -3,11 +3,12 @@
 use crate::keyspace::Load;
 use crate::ring::NodeId;
 use crate::store::anti_entropy::shared_ranges;
+use crate::store::model::level::Level;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
+use crate::store::protocol::NodeState;
 use crate::store::protocol::layout::{Layout, MembershipChange};
 use crate::store::protocol::merkle::Tree;
-use crate::store::protocol::message::NodeState;
 use crate::store::storage::disk::Disk;
 use crate::store::storage::{Lsm, Storage};
 
@@ -18,6 +19,13 @@ impl<D: Disk> Node<D> {
     #[must_use]
     pub const fn id(&self) -> NodeId {
         self.id
+    }
+
+    /// Returns the highest protocol level that this node uses. That is level 1 unless it was started
+    /// by [`Node::create`] or [`Node::recover`].
+    #[must_use]
+    pub const fn level(&self) -> Level {
+        self.level
     }
 
     /// Returns this node's lifecycle state.
@@ -76,7 +84,7 @@ impl<D: Disk> Node<D> {
             self.storage(),
             version,
             ranges,
-            self.settings.anti_entropy.buckets(),
+            self.config.settings().anti_entropy.buckets(),
         )
         .ok()
     }

@@ -1,4 +1,5 @@
-//! Tests that drive a single node: durability, request admission, timeouts and retries.
+//! Tests that drive a single node: durability, request admission, timeouts and retries. They use
+//! `Node::handle`, so they also test the conversions of the released types.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -17,11 +18,12 @@ use super::*;
 use crate::ring::{NodeSpec, Ring, TokenRange, Weight};
 use crate::store::membership::leader::STEP_RETRIES_MAX;
 use crate::store::model::pair::{Key, Value};
-use crate::store::model::settings::{Merge, REQUEST_DEADLINE};
+use crate::store::model::settings::{Merge, REQUEST_DEADLINE, Settings};
 use crate::store::model::version::{Siblings, VersionVector};
-use crate::store::protocol::layout::{Change, MembershipChange, Stage};
+use crate::store::protocol::layout::{Change, MembershipChange, Stage, Step};
 use crate::store::protocol::message::{
-    Event, MembershipMessage, NewVersion, Outcome, OutcomeSummary,
+    Command, Effect, Event, Input, MembershipMessage, Message, NewVersion, NodeState, Options,
+    Outcome, OutcomeSummary, Refusal, RequestId, TimerId,
 };
 use crate::store::storage::{RangeSet, Storage};
 

@@ -6,8 +6,8 @@ use crate::ring::NodeId;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Stage};
-use crate::store::protocol::message::{Message, TimerId, TombstoneGcMessage};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Message, TimerId, TombstoneGcMessage};
 use crate::store::replica::{Replica, SLICE_INTERVAL};
 use crate::store::storage::disk::Disk;
 use crate::store::tombstone_gc::{Collector, GcContext, RECORDS_PER_ROUND};
@@ -20,7 +20,7 @@ impl<D: Disk> Node<D> {
         let scan = |from| replica.tombstones(from, RECORDS_PER_ROUND);
         collector.round(&context, scan, out);
         if context.layout.is_some() && replica.is_scanning_tombstones() {
-            out.set_timer(TimerId::Collection, out.now + SLICE_INTERVAL);
+            out.set_timer(TimerId::TombstoneGc, out.now + SLICE_INTERVAL);
         }
     }
 
@@ -31,35 +31,29 @@ impl<D: Disk> Node<D> {
         out: &mut Outbox<'_>,
     ) {
         match message {
-            TombstoneGcMessage::Ask {
+            TombstoneGcMessage::Check {
                 number,
                 stage,
-                cells: tombstones,
+                tombstones,
             } if self.is_settled_at(stage) => {
                 self.confirm_tombstones(from, number, &tombstones, out)
             }
-            TombstoneGcMessage::NothingElse {
-                number,
-                places: indices,
-            } => {
+            TombstoneGcMessage::Confirm { number, indices } => {
                 let (collector, context, _) = self.gc_context();
                 collector.handle_confirmation(from, number, indices, &context, out);
             }
-            TombstoneGcMessage::Forget {
-                stage,
-                cells: tombstones,
-            } if self.is_settled_at(stage) => {
+            TombstoneGcMessage::Purge { stage, tombstones } if self.is_settled_at(stage) => {
                 self.replica.purge_tombstones(&tombstones, out);
             }
             // A node at a different stage may disagree with the sender about who owns the keys.
-            TombstoneGcMessage::Ask { .. } | TombstoneGcMessage::Forget { .. } => {}
+            TombstoneGcMessage::Check { .. } | TombstoneGcMessage::Purge { .. } => {}
         }
     }
 
     fn gc_context(&mut self) -> (&mut Collector, GcContext<'_>, &mut Replica<D>) {
         let context = GcContext {
             layout: self.membership.stable_layout(),
-            grace: self.settings.tombstone_grace,
+            grace: self.config.settings().tombstone_grace,
         };
         (&mut self.tombstone_gc, context, &mut self.replica)
     }
@@ -85,11 +79,8 @@ impl<D: Disk> Node<D> {
             }
         }
         if !indices.is_empty() {
-            let reply = TombstoneGcMessage::NothingElse {
-                number,
-                places: indices,
-            };
-            let reply = Message::Collection(reply);
+            let reply = TombstoneGcMessage::Confirm { number, indices };
+            let reply = Message::TombstoneGc(reply);
             self.replica.send_after_sync(from, reply, out);
         }
     }

@@ -4,8 +4,11 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::store::protocol::message::{
-    AppendId, Effect, Event, Message, Outcome, Random, Record, RequestId, TimerId,
+use crate::store::model::version::Siblings;
+use crate::store::protocol::layout::ChangeError;
+use crate::store::protocol::{
+    AdminError, AppendId, Effect, Event, Message, Outcome, PeerMessage, Random, Record, Request,
+    RequestId, Timer, TimerId,
 };
 use crate::time::Instant;
 
@@ -20,6 +23,18 @@ pub(crate) struct Outbox<'a> {
     /// Messages from the node to itself, handled before the effects are returned. A request queues
     /// a few at most, and a membership step queues one.
     loopback: VecDeque<Message>,
+    /// Writes whose reads have finished, started before the effects are returned.
+    ready_writes: VecDeque<ReadyWrite>,
+    /// The position in `effects` of this input's first effect.
+    start: usize,
+}
+
+/// A [replacing](Request::replacing) write, with the result of its read.
+pub(crate) struct ReadyWrite {
+    /// The ID of the read, and of the reply to the client.
+    pub(crate) id: RequestId,
+    pub(crate) request: Request,
+    pub(crate) found: Siblings,
 }
 
 impl<'a> Outbox<'a> {
@@ -33,7 +48,9 @@ impl<'a> Outbox<'a> {
             id,
             now,
             rng,
+            start: effects.len(),
             effects,
+            ready_writes: VecDeque::new(),
             loopback: VecDeque::new(),
         }
     }
@@ -42,7 +59,10 @@ impl<'a> Outbox<'a> {
         if to == self.id {
             self.loopback.push_back(message);
         } else {
-            self.effects.push(Effect::Send { to, message });
+            self.effects.push(Effect::Send {
+                to,
+                message: PeerMessage(message),
+            });
         }
     }
 
@@ -51,12 +71,35 @@ impl<'a> Outbox<'a> {
         self.loopback.pop_front()
     }
 
+    pub(crate) fn queue_write(&mut self, write: ReadyWrite) {
+        self.ready_writes.push_back(write);
+    }
+
+    pub(crate) fn next_write(&mut self) -> Option<ReadyWrite> {
+        self.ready_writes.pop_front()
+    }
+
+    /// Returns the last refusal of an operator's command that this input has caused.
+    pub(crate) fn change_refusal(&self) -> Option<&ChangeError> {
+        self.effects[self.start..]
+            .iter()
+            .rev()
+            .find_map(|effect| match effect {
+                Effect::Observe(Event::ChangeRefused { reason }) => Some(reason),
+                _ => None,
+            })
+    }
+
+    pub(crate) fn reply_to_operator(&mut self, id: u64, result: Result<(), AdminError>) {
+        self.effects.push(Effect::AdminReply { id, result });
+    }
+
     pub(crate) fn reply(&mut self, id: RequestId, outcome: Outcome) {
         self.effects.push(Effect::Reply { id, outcome });
     }
 
     pub(crate) fn set_timer(&mut self, id: TimerId, at: Instant) {
-        self.effects.push(Effect::SetTimer { id, at });
+        self.effects.push(Effect::SetTimer { id: Timer(id), at });
     }
 
     /// Sets a timer for `delay` plus up to 25% jitter, so that nodes do not retry in lockstep.
@@ -67,7 +110,7 @@ impl<'a> Outbox<'a> {
     }
 
     pub(crate) fn cancel_timer(&mut self, id: TimerId) {
-        self.effects.push(Effect::CancelTimer(id));
+        self.effects.push(Effect::CancelTimer(Timer(id)));
     }
 
     /// Returns a random number in `0..limit`. `limit` must not be zero.

@@ -6,7 +6,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use crate::ring::NodeId;
 use crate::sorted::SortedMap;
-use crate::store::protocol::message::RequestId;
+use crate::store::protocol::RequestId;
 
 /// Number of recent writes remembered per coordinator. It equals the coordinator's limit on
 /// in-flight requests.

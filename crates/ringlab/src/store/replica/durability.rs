@@ -17,8 +17,8 @@ use crate::ring::{NodeId, TokenRange};
 use crate::sorted::SortedSet;
 use crate::store::model::settings::Settings;
 use crate::store::protocol::layout::Stage;
-use crate::store::protocol::message::{AppendId, Event, Message, Record, TimerId};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{AppendId, Event, Message, Record, TimerId};
 use crate::store::replica::journal::{Entry, JournalError};
 use crate::store::storage::disk::{Disk, DiskError};
 use crate::store::storage::{
@@ -230,11 +230,11 @@ impl<D: Disk> Replica<D> {
         self.corrupt_ranges = owned.clone();
         self.journal.write(&Entry::Generation(self.generation));
         self.journal.write(&Entry::Corrupt(owned.clone()));
-        out.observe(Event::Damaged {
-            what: reason.into(),
+        out.observe(Event::DataLost {
+            cause: reason.into(),
             millionths: millionths(owned),
         });
-        out.set_timer(TimerId::Refetch, out.now + WORK_INTERVAL);
+        out.set_timer(TimerId::Resync, out.now + WORK_INTERVAL);
     }
 
     /// Serves all ranges again except `remaining`. This is not journaled, so a restart may resync
@@ -248,7 +248,7 @@ impl<D: Disk> Replica<D> {
         self.corrupt_ranges = RangeSet::default();
         self.journal.write(&Entry::Resynced);
         self.append(Record::Cells([].into()), None, out);
-        out.observe(Event::Whole);
+        out.observe(Event::Resynced);
     }
 
     /// Converts `result` to an `Option`, queueing any error to be handled after the current input.
@@ -388,8 +388,8 @@ impl<D: Disk> Replica<D> {
         self.journal.write(&Entry::Generation(self.generation));
         self.journal.write(&Entry::Corrupt(lost.clone()));
         self.append(Record::Cells([].into()), None, out);
-        out.observe(Event::Damaged {
-            what: reason,
+        out.observe(Event::DataLost {
+            cause: reason,
             millionths: millionths(lost),
         });
     }
@@ -399,7 +399,7 @@ impl<D: Disk> Replica<D> {
         // History digests hash this text, so its wording is frozen.
         let reason = "the disk has forgotten what was copied to it";
         self.mark_corrupt(received, reason.to_owned(), out);
-        out.set_timer(TimerId::Refetch, out.now + WORK_INTERVAL);
+        out.set_timer(TimerId::Resync, out.now + WORK_INTERVAL);
     }
 
     /// Rewrites corrupt files without their unreadable parts and erases malformed records.
@@ -436,7 +436,7 @@ impl<D: Disk> Replica<D> {
             if matches!(salvaged, Err(LsmError::Disk(DiskError::Full))) {
                 self.files_to_salvage.insert(file);
                 (self.salvage_failures, self.salvage_retry_at) = (self.salvage_failures + 1, None);
-                out.set_timer(TimerId::Refetch, out.now + RESYNC_RETRY_INTERVAL);
+                out.set_timer(TimerId::Resync, out.now + RESYNC_RETRY_INTERVAL);
                 continue;
             }
             is_changed = true;
@@ -455,7 +455,7 @@ impl<D: Disk> Replica<D> {
             self.trees.clear();
             self.storage.start_recount();
             self.continue_recount(out);
-            out.set_timer(TimerId::Refetch, out.now + WORK_INTERVAL);
+            out.set_timer(TimerId::Resync, out.now + WORK_INTERVAL);
         }
     }
 

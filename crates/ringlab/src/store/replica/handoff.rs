@@ -17,8 +17,8 @@ use crate::store::model::pair::Key;
 use crate::store::model::settings::{HintSettings, TOMBSTONE_GRACE};
 use crate::store::model::version::{Actor, HINT_SINCE_MIN, Siblings};
 use crate::store::protocol::layout::{Stage, Step};
-use crate::store::protocol::message::{Event, HintId, Message, TimerId};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Event, HintId, Message, TimerId};
 use crate::store::replica::journal::StoredHint;
 use crate::time::Instant;
 
@@ -320,8 +320,8 @@ impl Hints {
         self.bytes += hint.siblings.bytes();
         self.ids.insert(hint.id, hint_key.clone());
         self.hints.insert(hint_key.clone(), hint);
-        out.observe(Event::HintKept {
-            place: hint_key.1,
+        out.observe(Event::HintStored {
+            intended: hint_key.1,
             hints: self.hints.len() as u64,
         });
         self.set_timer(out);
@@ -361,12 +361,12 @@ impl Hints {
                 *hints += 1;
                 *bytes += hint.siblings.bytes();
                 last_sent = Some(hint_key.clone());
-                let message = Message::HandOver {
+                let message = Message::Hint {
                     hint: hint.id,
                     stage,
                     key: hint_key.0.clone(),
                     siblings: hint.siblings.clone(),
-                    place: intended,
+                    intended,
                     age: hint.age(out.now),
                 };
                 out.send(to, message);
@@ -444,8 +444,8 @@ impl Hints {
 
     fn remove_delivered(&mut self, hint_key: HintKey, out: &mut Outbox<'_>) -> HintKey {
         self.remove(&hint_key);
-        out.observe(Event::HintGone {
-            place: hint_key.1,
+        out.observe(Event::HintRemoved {
+            intended: hint_key.1,
             hints: self.hints.len() as u64,
         });
         hint_key

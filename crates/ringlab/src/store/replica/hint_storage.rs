@@ -6,8 +6,8 @@ use crate::ring::NodeId;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::Stage;
-use crate::store::protocol::message::{HintId, Message, Record};
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{HintId, Message, Record};
 use crate::store::replica::handoff::HintKey;
 use crate::store::replica::journal::Entry;
 use crate::store::storage::disk::Disk;
@@ -44,7 +44,7 @@ impl<D: Disk> Replica<D> {
         if self.hints.admit(siblings, out.now)
             && let Some(record) = self.store_with_age(key, intended, siblings, age, out)
         {
-            self.append(record, Some((from, Message::HandedOver { hint })), out);
+            self.append(record, Some((from, Message::HintStored { hint })), out);
         }
     }
 

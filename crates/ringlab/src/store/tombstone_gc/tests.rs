@@ -7,7 +7,8 @@ use super::*;
 use crate::ring::{NodeSpec, Replication, Ring, Spread, Weight, Zone};
 use crate::store::model::quorum::QuorumConfig;
 use crate::store::model::version::{Actor, Dot, VersionVector};
-use crate::store::protocol::message::Effect;
+use crate::store::protocol::Effect;
+use crate::store::protocol::{PeerMessage, Timer};
 
 const GRACE: Duration = Duration::from_secs(100);
 const NODES: u32 = 3;
@@ -50,7 +51,7 @@ impl Fixture {
             collector.round(&context, |_| Some(found), out)
         });
         let checks = sent.into_iter().filter_map(|(to, message)| match message {
-            TombstoneGcMessage::Ask { number, .. } => Some((to, number)),
+            TombstoneGcMessage::Check { number, .. } => Some((to, number)),
             _ => None,
         });
         checks.collect()
@@ -103,11 +104,14 @@ fn sent_by(
         own.push((node, message));
     }
     let sent = effects.into_iter().filter_map(|effect| match effect {
-        Effect::Send { to, message } => Some((to, message)),
+        Effect::Send {
+            to,
+            message: PeerMessage(message),
+        } => Some((to, message)),
         _ => None,
     });
     let messages = sent.chain(own).filter_map(|(to, message)| match message {
-        Message::Collection(message) => Some((to, message)),
+        Message::TombstoneGc(message) => Some((to, message)),
         _ => None,
     });
     messages.collect()
@@ -244,7 +248,7 @@ fn backlog_triggers_early_round() {
         collector.handle_confirmation(node, number, indices, &context, &mut out);
     }
     let is_soon = |effect: &&Effect| {
-        matches!(effect, Effect::SetTimer { id: TimerId::Collection, at }
+        matches!(effect, Effect::SetTimer { id: Timer(TimerId::TombstoneGc), at }
             if *at <= now + INTERVAL_MIN)
     };
     assert_eq!(effects.iter().filter(is_soon).count(), 1);

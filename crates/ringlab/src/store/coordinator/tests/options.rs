@@ -56,7 +56,15 @@ impl Fixture {
 
     fn begin(&mut self, number: u64, command: Command, options: Options) -> Vec<Effect> {
         let id = RequestId { number, leg: 0 };
-        self.run(|coordinator, view, out| coordinator.begin(id, command, options, view, out))
+        self.run(|coordinator, view, out| {
+            coordinator.begin(
+                id,
+                id,
+                Request::from(command).with_options(options),
+                view,
+                out,
+            )
+        })
     }
 
     fn reply(&mut self, number: u64, from: NodeId, reply: Reply) -> Vec<Effect> {
@@ -136,7 +144,7 @@ fn rejects_out_of_range_quorum_overrides() {
     for (options, error) in rows {
         for command in [get(), put()] {
             let effects = Fixture::new(SETTINGS).begin(1, command, options);
-            let refused = Outcome::Refused(Refusal::Sizes(error));
+            let refused = Outcome::Refused(Refusal::Quorum(error));
             assert_eq!(answer(&effects), Some(&refused), "{options:?}");
             assert_eq!(recipients(&effects), []);
         }
@@ -178,7 +186,7 @@ fn settings_change_does_not_affect_in_flight_request() {
         fixture.run(|coordinator, view, out| coordinator.handle_fallback_timeout(id, view, out));
     let next_timeout = effects.iter().find_map(|effect| match effect {
         Effect::SetTimer {
-            id: TimerId::Patience(_),
+            id: Timer(TimerId::Fallback(_)),
             at,
         } => Some(*at),
         _ => None,
@@ -247,7 +255,7 @@ fn hedged_read_contacts_fastest_replicas_first() {
     );
     let timer = effects.iter().find_map(|effect| match effect {
         Effect::SetTimer {
-            id: TimerId::Hedge(_),
+            id: Timer(TimerId::Hedge(_)),
             at,
         } => Some(*at),
         _ => None,

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use super::*;
 use crate::ring::hash::token;
 use crate::store::model::health::Status;
-use crate::store::protocol::message::{Effect, Random};
+use crate::store::protocol::{Effect, Random};
+use crate::store::protocol::{PeerMessage, Timer};
 
 /// An RNG that hashes a counter.
 pub(super) struct HashRng(pub(super) u64);
@@ -163,7 +164,7 @@ impl GossipCluster {
         let Message::Gossip {
             probe,
             version,
-            rumours: updates,
+            updates,
             ..
         } = message
         else {
@@ -204,7 +205,10 @@ impl GossipCluster {
 
     fn execute(&mut self, id: NodeId, effect: Effect) {
         match effect {
-            Effect::Send { to, message } => {
+            Effect::Send {
+                to,
+                message: PeerMessage(message),
+            } => {
                 self.messages += 1;
                 if !(self.should_drop)(&mut self.random, id, to) {
                     let latency = Duration::from_micros(250 + self.random.next_u64() % 5_000);
@@ -214,11 +218,14 @@ impl GossipCluster {
                     );
                 }
             }
-            Effect::SetTimer { id: timer, at } => {
+            Effect::SetTimer {
+                id: Timer(timer),
+                at,
+            } => {
                 self.timers.insert((id, timer), at);
                 self.push(at, ScheduledEvent::Timer(id, timer));
             }
-            Effect::CancelTimer(timer) => {
+            Effect::CancelTimer(Timer(timer)) => {
                 self.timers.remove(&(id, timer));
             }
             Effect::Observe(event) => self.events.push((id, event)),

@@ -10,8 +10,9 @@ use crate::ring::{NodeSpec, Ring};
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::settings::Settings;
 use crate::store::model::version::{Dot, Siblings, VersionVector};
+use crate::store::protocol::Effect;
+use crate::store::protocol::PeerMessage;
 use crate::store::protocol::layout::{MembershipChange, Placement};
-use crate::store::protocol::message::Effect;
 use crate::time::Instant;
 
 const SOURCE: NodeId = NodeId(1);
@@ -110,7 +111,7 @@ impl Run {
         let sent = self.effects.drain(..).filter_map(|effect| match effect {
             Effect::Send {
                 to,
-                message: Message::Membership(MembershipMessage::Batch(batch)),
+                message: PeerMessage(Message::Membership(MembershipMessage::Batch(batch))),
             } => Some((to, batch)),
             _ => None,
         });
@@ -231,7 +232,11 @@ fn empty_transfer_finishes_immediately() {
     change.copies.clear();
     let run = Run::start(Storage::default(), &change);
     let streamed = |effect: &Effect| {
-        let Effect::Send { to, message } = effect else {
+        let Effect::Send {
+            to,
+            message: PeerMessage(message),
+        } = effect
+        else {
             return false;
         };
         let version = 2;

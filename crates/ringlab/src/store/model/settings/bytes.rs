@@ -1,10 +1,9 @@
-//! The journal encoding of settings: the epoch, the number of values, then each value in table
-//! order.
+//! Encodes the settings of level 1, in the format of [`VersionedConfig`].
 
-use crate::codec::{Malformed, Reader, write_varint};
-use crate::ring::NodeId;
+use crate::codec::Malformed;
+use crate::store::model::config::VersionedConfig;
 
-use super::{Epoch, SettingError, Settings, TABLE, VersionedSettings};
+use super::{SettingError, VersionedSettings};
 
 /// An error from decoding settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,13 +17,7 @@ pub enum DecodeError {
 impl VersionedSettings {
     /// Appends the epoch and every setting to `out`. O(settings).
     pub fn encode(&self, out: &mut Vec<u8>) {
-        write_varint(out, self.epoch.number);
-        write_varint(out, self.epoch.by.0.into());
-        write_varint(out, self.epoch.life);
-        write_varint(out, TABLE.len() as u64);
-        for row in &TABLE {
-            write_varint(out, (row.get)(&self.settings));
-        }
+        VersionedConfig::from(*self).encode(out);
     }
 
     /// Decodes settings written by [`encode`](Self::encode).
@@ -34,26 +27,12 @@ impl VersionedSettings {
     /// Returns a [`DecodeError`] if the input is malformed, has trailing bytes or contains invalid
     /// settings.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
-        let reader = &mut Reader::new(bytes);
-        let number = reader.varint()?;
-        let by = NodeId(u32::try_from(reader.varint()?).map_err(|_| Malformed)?);
-        let generation = reader.varint()?;
-        if reader.length()? != TABLE.len() {
+        let decoded = VersionedConfig::decode(bytes)?;
+        let released = decoded.settings();
+        if decoded != released.into() {
             return Err(DecodeError::Malformed);
         }
-        let mut values = Vec::with_capacity(TABLE.len());
-        for row in &TABLE {
-            values.push((row.setting, reader.varint()?));
-        }
-        reader.end()?;
-        let validated = Settings::DEFAULT.with(&values);
-        let settings = validated.map_err(DecodeError::Setting)?;
-        let epoch = Epoch {
-            number,
-            by,
-            life: generation,
-        };
-        Ok(Self { epoch, settings })
+        Ok(released)
     }
 }
 

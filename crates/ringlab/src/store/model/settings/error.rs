@@ -1,5 +1,7 @@
 //! Errors from parsing and validating settings.
 
+use crate::store::model::config::{ConfigError, Parameter};
+
 use super::Setting;
 
 /// The reason that a setting was rejected.
@@ -7,13 +9,13 @@ use super::Setting;
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum SettingError {
     /// No setting has this name.
-    #[error("unknown setting {name:?}")]
+    #[error("{}", ConfigError::unknown(name))]
     Unknown {
         /// The requested name.
         name: String,
     },
     /// The text cannot be parsed in the setting's unit.
-    #[error("{}: cannot parse {text:?}; {}", .setting.row().name, format_bounds(*.setting))]
+    #[error("{}", ConfigError::Malformed { parameter: Parameter::of(*.setting), text: text.clone() })]
     Spelling {
         /// The rejected setting.
         setting: Setting,
@@ -21,7 +23,7 @@ pub enum SettingError {
         text: String,
     },
     /// The value is outside the setting's range.
-    #[error("{}; {}", format_value(*.setting, *.asked), format_bounds(*.setting))]
+    #[error("{}", ConfigError::OutOfRange { parameter: Parameter::of(*.setting), value: *.asked })]
     OutOfBounds {
         /// The rejected setting.
         setting: Setting,
@@ -29,7 +31,7 @@ pub enum SettingError {
         asked: u64,
     },
     /// The value is not a power of two.
-    #[error("{} is {asked}; it must be a power of two", .setting.row().name)]
+    #[error("{}", ConfigError::NotPowerOfTwo { parameter: Parameter::of(*.setting), value: *.asked })]
     PowerOfTwo {
         /// The rejected setting.
         setting: Setting,
@@ -37,7 +39,9 @@ pub enum SettingError {
         asked: u64,
     },
     /// The value exceeds a limit imposed by another setting.
-    #[error("{}; {}", format_value(*.setting, *.asked), format_limit(*.setting, *.most, *.by))]
+    #[error("{}", ConfigError::Conflict {
+        parameter: Parameter::of(*.setting), value: *.asked, max: *.most, limited_by: Parameter::of(*.by),
+    })]
     AboveAnother {
         /// The rejected setting.
         setting: Setting,
@@ -56,24 +60,41 @@ pub enum SettingError {
     },
 }
 
-fn format_value(setting: Setting, value: u64) -> String {
-    let row = setting.row();
-    format!("{} is {}", row.name, row.text(value))
-}
-
-fn format_bounds(setting: Setting) -> String {
-    let row = setting.row();
-    let (min, max) = (row.text(row.least), row.text(row.most));
-    format!("it must be from {min} to {max}")
-}
-
-/// Describes a limit imposed by another setting. Scenario output depends on this exact wording.
-fn format_limit(setting: Setting, max: u64, limited_by: Setting) -> String {
-    let relation = match setting {
-        Setting::ProbeTimeout => "half of ",
-        Setting::HintLifetime => "just below ",
-        _ => "",
-    };
-    let (max, other) = (setting.row().text(max), limited_by.row().name);
-    format!("it is at most {max}, which is {relation}{other}")
+impl SettingError {
+    /// Converts an error. A setting that level 1 lacks is reported as unknown.
+    pub(crate) fn from_config(error: ConfigError) -> Self {
+        let released = |parameter: Parameter| {
+            let name = parameter.name().to_owned();
+            parameter.setting().ok_or(Self::Unknown { name })
+        };
+        let convert = || {
+            Ok(match error {
+                ConfigError::Unknown { name } => Self::Unknown { name },
+                ConfigError::Malformed { parameter, text } => Self::Spelling {
+                    setting: released(parameter)?,
+                    text,
+                },
+                ConfigError::OutOfRange { parameter, value } => Self::OutOfBounds {
+                    setting: released(parameter)?,
+                    asked: value,
+                },
+                ConfigError::NotPowerOfTwo { parameter, value } => Self::PowerOfTwo {
+                    setting: released(parameter)?,
+                    asked: value,
+                },
+                ConfigError::Conflict {
+                    parameter,
+                    value,
+                    max,
+                    limited_by,
+                } => Self::AboveAnother {
+                    setting: released(parameter)?,
+                    asked: value,
+                    most: max,
+                    by: released(limited_by)?,
+                },
+            })
+        };
+        convert().unwrap_or_else(|unknown| unknown)
+    }
 }

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use crate::store::model::config::Parameter;
+
 /// Parameters of the SWIM failure detector.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GossipSettings {
@@ -21,10 +23,10 @@ pub struct GossipSettings {
 impl GossipSettings {
     /// The defaults, which match memberlist's LAN configuration.
     pub const DEFAULT: Self = Self {
-        interval: Duration::from_secs(1),
-        probe_timeout: Duration::from_millis(500),
-        indirect_probes: 3,
-        suspicion_multiplier: 4,
+        interval: Duration::from_millis(Parameter::GOSSIP_INTERVAL.default()),
+        probe_timeout: Duration::from_millis(Parameter::PROBE_TIMEOUT.default()),
+        indirect_probes: Parameter::INDIRECT_PROBES.default() as u32,
+        suspicion_multiplier: Parameter::SUSPICION_MULTIPLIER.default() as u32,
     };
 }
 

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use crate::store::model::config::Parameter;
+
 /// Limits on the hints that a node stores and the rate at which it delivers them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HintSettings {
@@ -23,11 +25,11 @@ pub struct HintSettings {
 impl HintSettings {
     /// The defaults. The three-hour lifetime matches Cassandra's `max_hint_window`.
     pub const DEFAULT: Self = Self {
-        count_max: 65_536,
-        bytes_max: 256 << 20,
-        per_round: 1_024,
-        interval: Duration::from_secs(1),
-        lifetime: Duration::from_secs(3 * 60 * 60),
+        count_max: Parameter::HINTS_MAX.default(),
+        bytes_max: Parameter::HINT_BYTES_MAX.default(),
+        per_round: Parameter::HINTS_PER_ROUND.default(),
+        interval: Duration::from_millis(Parameter::HINT_INTERVAL.default()),
+        lifetime: Duration::from_millis(Parameter::HINT_LIFETIME.default()),
     };
 
     /// Caps the lifetime at half the tombstone grace period, with a minimum of one millisecond.

@@ -1,5 +1,7 @@
 //! Identifiers of the settings, with lookup by name and value parsing.
 
+use crate::store::model::config::{ConfigError, Parameter};
+
 use super::{Row, SettingError, TABLE};
 
 /// Identifies a setting. The discriminant is the setting's index in [`TABLE`].
@@ -84,11 +86,8 @@ impl Setting {
     ///
     /// Returns [`SettingError::Unknown`] if there is no such setting.
     pub fn from_name(name: &str) -> Result<Self, SettingError> {
-        let row = TABLE.iter().find(|row| row.name == name);
-        row.map(|row| row.setting)
-            .ok_or_else(|| SettingError::Unknown {
-                name: name.chars().take(ERROR_INPUT_CHARS_MAX).collect(),
-            })
+        let setting = Parameter::from_name(name).ok().and_then(Parameter::setting);
+        setting.ok_or_else(|| SettingError::from_config(ConfigError::unknown(name)))
     }
 
     /// Parses and validates a value. See [`Unit::parse`](super::Unit::parse) for the syntax.
@@ -104,13 +103,21 @@ impl Setting {
     /// Returns [`SettingError::Spelling`] if `text` cannot be parsed, or any error from
     /// [`Row::check`].
     pub fn parse(self, text: &str) -> Result<u64, SettingError> {
-        let row = self.row();
-        let value = row.unit.parse(text).ok_or_else(|| SettingError::Spelling {
-            setting: self,
-            text: text.chars().take(ERROR_INPUT_CHARS_MAX).collect(),
-        })?;
-        row.check(value)?;
-        Ok(value)
+        Parameter::of(self)
+            .parse(text)
+            .map_err(SettingError::from_config)
+    }
+
+    /// Returns the source of the default value: a paper, another system or a short rationale.
+    #[must_use]
+    pub const fn source(self) -> &'static str {
+        Parameter::of(self).source()
+    }
+
+    /// Returns a one-line description of the setting.
+    #[must_use]
+    pub const fn description(self) -> &'static str {
+        Parameter::of(self).description()
     }
 
     /// Returns whether the setting is part of the layout, and so changes in stages as membership
@@ -120,6 +127,3 @@ impl Setting {
         matches!(self, Self::N | Self::R | Self::W | Self::Spread)
     }
 }
-
-/// Maximum number of characters of invalid input to include in an error.
-const ERROR_INPUT_CHARS_MAX: usize = 64;

@@ -13,7 +13,8 @@ use crate::store::model::version::{Siblings, VersionVector};
 use crate::store::node::{NodeResources, OpenError};
 use crate::store::protocol::layout::{ChangeError, Layout, MembershipChange, Stage, Step};
 use crate::store::protocol::message::{
-    Effect, HintId, Input, MembershipMessage, NewVersion, RequestId, TimerId,
+    Effect, Event, HintId, Input, MembershipMessage, Message, NewVersion, RequestId,
+    SettingsMessage, TimerId,
 };
 use crate::store::storage::Storage;
 use crate::store::storage::disk::MemoryDisk;

@@ -146,6 +146,14 @@ pub struct PossibleDataLoss {
 }
 
 impl Change {
+    /// Returns whether `request` leads to this change.
+    pub(crate) fn is_planned_from(&self, request: &MembershipChange) -> bool {
+        request.sizes.unwrap_or(self.before.sizes) == self.after.sizes
+            && request
+                .applied_to(&self.before.ring)
+                .is_ok_and(|ring| ring == *self.after.ring)
+    }
+
     /// Plans the change that applies `request` to `before` and produces `version`. O(virtual
     /// nodes).
     ///

@@ -6,8 +6,9 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 use crate::store::model::pair::Value;
 use crate::store::model::version::{Dot, VersionVector};
+use crate::store::protocol::Effect;
+use crate::store::protocol::PeerMessage;
 use crate::store::protocol::layout::Step;
-use crate::store::protocol::message::Effect;
 
 const STAGE: Stage = Stage {
     version: 1,
@@ -59,7 +60,7 @@ fn round(
     let sent = effects.into_iter().filter_map(|effect| match effect {
         Effect::Send {
             to,
-            message: Message::HandOver { hint, key, .. },
+            message: PeerMessage(Message::Hint { hint, key, .. }),
         } => Some((hint, (key, to))),
         _ => None,
     });
@@ -343,7 +344,7 @@ fn age_survives_restart_and_handoff() {
     });
     let handoff = effects.into_iter().find_map(|effect| match effect {
         Effect::Send {
-            message: Message::HandOver { siblings, age, .. },
+            message: PeerMessage(Message::Hint { siblings, age, .. }),
             ..
         } => Some((siblings, age)),
         _ => None,

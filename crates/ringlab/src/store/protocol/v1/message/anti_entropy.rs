@@ -5,8 +5,7 @@ use std::sync::Arc;
 use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
-use crate::store::protocol::event::ExchangeRefusal;
-use crate::store::protocol::merkle::Scope;
+use crate::store::protocol::{Difference, ExchangeHeader, ExchangeRefusal};
 use crate::store::storage::RangeSet;
 
 /// An anti-entropy message. The initiator sends one request at a time, and the responder keeps no
@@ -82,55 +81,4 @@ pub enum AntiEntropyMessage {
         /// The reason for the rejection.
         reason: ExchangeRefusal,
     },
-}
-
-/// The header of each request in an exchange.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
-pub struct ExchangeHeader {
-    /// The request's sequence number, unique per initiator.
-    pub number: u64,
-    /// The scope of the initiator's Merkle tree.
-    pub scope: Scope,
-}
-
-/// The result of comparing the responder's records with the initiator's key digests.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
-pub struct Difference {
-    /// The last token compared, or `None` if all requested ranges were compared.
-    pub until: Option<Token>,
-    /// Records that are missing or different on the initiator.
-    pub cells: Vec<(Key, Siblings)>,
-    /// Keys that only the initiator has.
-    pub lacking: Vec<Key>,
-}
-
-impl AntiEntropyMessage {
-    /// Estimates the payload size in bytes.
-    pub(super) fn bytes(&self) -> u64 {
-        match self {
-            Self::Digests { digests, .. } => 12 * digests.len() as u64,
-            Self::Differing { nodes, .. } => 4 * nodes.len() as u64,
-            Self::Keys { tokens, keys, .. } => {
-                let keys = keys.iter().map(|(key, _)| key.bytes().len() as u64 + 8);
-                16 * tokens.ranges().count() as u64 + keys.sum::<u64>()
-            }
-            Self::Cells { difference, .. } => {
-                let lacking = difference
-                    .lacking
-                    .iter()
-                    .map(|key| key.bytes().len() as u64);
-                records_size(&difference.cells) + lacking.sum::<u64>()
-            }
-            Self::Push { cells, .. } | Self::Fetched { cells, .. } => records_size(cells),
-            Self::Fetch { tokens, .. } => 16 * tokens.ranges().count() as u64,
-            Self::Pushed { .. } | Self::Refused { .. } => 0,
-        }
-    }
-}
-
-fn records_size(cells: &[(Key, Siblings)]) -> u64 {
-    let bytes = |(key, cell): &(Key, Siblings)| key.bytes().len() as u64 + cell.bytes();
-    cells.iter().map(bytes).sum()
 }

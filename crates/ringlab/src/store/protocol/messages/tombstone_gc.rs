@@ -9,31 +9,31 @@ use crate::store::protocol::layout::Stage;
 /// A message of the [tombstone GC](crate::store::tombstone_gc) protocol.
 #[derive(Clone, Debug)]
 #[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
-pub enum TombstoneGcMessage {
+pub(crate) enum TombstoneGcMessage {
     /// The primary's request that every node confirm it holds no other version of these keys.
-    Ask {
+    Check {
         /// The primary's sequence number for this check.
         number: u64,
         /// The sender's membership stage.
         stage: Stage,
         /// Keys with their tombstones: at most
         /// [`TOMBSTONES_PER_CHECK_MAX`](crate::store::tombstone_gc::TOMBSTONES_PER_CHECK_MAX).
-        cells: Arc<[(Key, Siblings)]>,
+        tombstones: Arc<[(Key, Siblings)]>,
     },
-    /// The response to `Ask`, listing the keys for which the sender has no other version in memory
+    /// The response to `Check`, listing the keys for which the sender has no other version in memory
     /// or on disk.
-    NothingElse {
+    Confirm {
         /// The sequence number of the check.
         number: u64,
-        /// Indices into the request's `cells`.
-        places: Vec<u32>,
+        /// Indices into the request's `tombstones`.
+        indices: Vec<u32>,
     },
     /// The primary's instruction to the replicas to purge confirmed tombstones.
-    Forget {
+    Purge {
         /// The sender's membership stage.
         stage: Stage,
         /// Keys with their tombstones.
-        cells: Arc<[(Key, Siblings)]>,
+        tombstones: Arc<[(Key, Siblings)]>,
     },
 }
 
@@ -41,11 +41,11 @@ impl TombstoneGcMessage {
     /// Estimates the payload size in bytes from keys and indices. Tombstones have no values.
     pub(super) fn bytes(&self) -> u64 {
         match self {
-            Self::Ask { cells, .. } | Self::Forget { cells, .. } => {
-                let keys = cells.iter().map(|(key, _)| key.bytes().len() as u64);
+            Self::Check { tombstones, .. } | Self::Purge { tombstones, .. } => {
+                let keys = tombstones.iter().map(|(key, _)| key.bytes().len() as u64);
                 keys.sum()
             }
-            Self::NothingElse { places, .. } => 4 * places.len() as u64,
+            Self::Confirm { indices, .. } => 4 * indices.len() as u64,
         }
     }
 }

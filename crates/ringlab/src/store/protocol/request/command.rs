@@ -2,7 +2,7 @@
 
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::version::VersionVector;
-use crate::store::protocol::event::RequestKind;
+use crate::store::protocol::RequestKind;
 
 /// An operation on one key.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,7 +4,7 @@ use std::fmt;
 
 use crate::ring::NodeId;
 use crate::store::model::quorum::Fallback;
-use crate::store::model::version::Siblings;
+use crate::store::protocol::Answer;
 use crate::store::protocol::event::{OutcomeSummary, Refusal, RequestKind};
 
 /// The result of a request.
@@ -43,18 +43,6 @@ pub enum Certainty {
     /// The write may have been stored, or may be stored later. A retry would be a distinct write,
     /// so read the key first.
     Unknown,
-}
-
-/// The record returned by a successful request, and the nodes that formed its quorum.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Answer {
-    /// The key's versions.
-    pub siblings: Siblings,
-    /// Replicas of the key whose replies were counted.
-    pub replicas: Vec<NodeId>,
-    /// Fallbacks whose replies were counted. If there are any, the quorum was sloppy and R + W > N
-    /// does not guarantee that reads overlap writes.
-    pub fallbacks: Vec<Fallback>,
 }
 
 impl Outcome {

@@ -1,33 +1,24 @@
 //! Events emitted by a node.
 //!
 //! The dashboard, the invariant checkers and request traces are built from these events. History
-//! digests hash them, so the order of variants and fields must not change.
+//! digests hash them, so new variants go at the end.
 
 use crate::keyspace::Load;
 use crate::ring::hash::Token;
 use crate::ring::{NodeId, TokenRange};
-use crate::store::model::quorum::{Fallback, QuorumConfigError};
+use crate::store::model::quorum::Fallback;
 use crate::store::model::version::Dot;
 use crate::store::protocol::layout::{ChangeError, Step};
 use crate::store::protocol::merkle::ScopeMismatch;
+use crate::store::protocol::{OutcomeSummary, RequestId, RequestKind};
 
 /// Maximum number of ranges listed in [`Event::RangesLost`]. Its totals always cover all ranges.
 pub const LOST_RANGES_REPORTED_MAX: usize = 256;
 
-/// Identifies a request. The client assigns it and must never reuse it on a coordinator.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub struct RequestId {
-    /// The number of the client request.
-    pub number: u64,
-    /// The round trip within the request. A put without a causal context first reads (leg 0), then
-    /// writes (leg 1).
-    pub leg: u8,
-}
-
 /// An observable step taken by a node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[non_exhaustive]
 pub enum Event {
     /// The coordinator received a client request.
     RequestBegan {
@@ -89,7 +80,7 @@ pub enum Event {
         /// The request ID.
         request: RequestId,
         /// A summary of the response.
-        answer: OutcomeSummary,
+        outcome: OutcomeSummary,
     },
     /// The coordinator finished a request because every replica replied or the deadline passed.
     Finished {
@@ -106,16 +97,16 @@ pub enum Event {
         replicas: Vec<NodeId>,
     },
     /// A fallback stored a hint.
-    HintKept {
+    HintStored {
         /// The replica that the hint is intended for.
-        place: NodeId,
+        intended: NodeId,
         /// The total number of hints on this node.
         hints: u64,
     },
     /// A fallback deleted a hint after delivering it or handing it to a successor.
-    HintGone {
+    HintRemoved {
         /// The replica that the hint was intended for.
-        place: NodeId,
+        intended: NodeId,
         /// The total number of hints left on this node.
         hints: u64,
     },
@@ -125,17 +116,17 @@ pub enum Event {
         expired: u64,
     },
     /// A primary asked all nodes to confirm that old tombstones are safe to purge.
-    CollectionBegan {
+    TombstoneCheckBegan {
         /// The number of tombstones being checked.
         keys: u64,
     },
     /// A replica purged tombstones.
-    TombstonesForgotten {
+    TombstonesPurged {
         /// The number of tombstones purged.
         keys: u64,
     },
     /// A replica assigned a dot to a write.
-    Named {
+    DotAssigned {
         /// The request ID.
         request: RequestId,
         /// The assigned dot.
@@ -168,14 +159,14 @@ pub enum Event {
     },
     /// The node detected corrupt or missing data. It does not serve the affected keys until it has
     /// resynced them from other replicas.
-    Damaged {
+    DataLost {
         /// The cause and location.
-        what: String,
+        cause: String,
         /// The affected share of the ring, in parts per million.
         millionths: u64,
     },
     /// The node finished resyncing all corrupt or missing data.
-    Whole,
+    Resynced,
     /// The node's membership state changed.
     State(NodeState),
     /// The node completed a step of a membership change.
@@ -212,7 +203,7 @@ pub enum Event {
         in_doubt: u64,
     },
     /// The leader aborted a membership change, restoring the previous placement.
-    ChangeWithdrawn {
+    ChangeAborted {
         /// The target layout version, which no later change reuses.
         version: u64,
     },
@@ -320,7 +311,15 @@ pub enum Event {
         /// The result of the exchange.
         end: ExchangeEnd,
         /// Counters for the work done.
-        tally: ExchangeStats,
+        stats: ExchangeStats,
+    },
+    /// The coordinator finished the read of a [replacing](super::Request::replacing) write, and is
+    /// about to write.
+    Replacing {
+        /// The request ID of the read.
+        request: RequestId,
+        /// The dots of the versions that the write supersedes.
+        versions: Vec<Dot>,
     },
 }
 
@@ -370,70 +369,6 @@ pub struct ExchangeStats {
     pub received: u64,
     /// Records sent.
     pub sent: u64,
-}
-
-/// The operation that a client requests.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub enum RequestKind {
-    /// Read a key.
-    Get,
-    /// Store a value.
-    Put,
-    /// Store a tombstone.
-    Delete,
-}
-
-/// The outcome of a request, without its values.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub enum OutcomeSummary {
-    /// Stored by W replicas.
-    Stored,
-    /// The number of values read, zero if the key is absent.
-    Values(u32),
-    /// Too few replicas replied.
-    QuorumUnreachable {
-        /// The quorum size.
-        needed: u32,
-        /// The number of replies counted.
-        answered: u32,
-    },
-    /// The request was rejected.
-    Refused(Refusal),
-    /// The client timed out.
-    NoAnswer,
-}
-
-/// The reason a request was rejected.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub enum Refusal {
-    /// The node has not joined the cluster or has left it. Try another coordinator.
-    NotInCluster,
-    /// The limit on in-flight requests was reached.
-    Overloaded,
-    /// Too few of the key's replicas appear to be up for a strict quorum.
-    TooFewReplicasUp,
-    /// A request with the same ID is already in flight.
-    RepeatedId,
-    /// The requested N, R or W is out of range.
-    Sizes(QuorumConfigError),
-    /// The value exceeds the cluster's size limit.
-    ValueTooLarge {
-        /// The size of the value in bytes.
-        bytes: u64,
-        /// The maximum size in bytes.
-        limit: u64,
-    },
-    /// The key has reached the sibling limit. Read it, then write a value that supersedes the
-    /// siblings.
-    TooManySiblings {
-        /// The number of siblings that the write would produce.
-        siblings: u32,
-        /// The maximum number of siblings.
-        limit: u32,
-    },
 }
 
 /// A node's membership state.

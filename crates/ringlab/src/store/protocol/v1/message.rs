@@ -1,19 +1,9 @@
-//! A node's inputs and effects, and the messages between nodes.
-//!
-//! A driver passes one [`Input`] at a time to [`Node::handle`](crate::store::node::Node::handle),
-//! then executes every [`Effect`] in order.
-//!
-//! A transfer batch shares preloaded rows by reference, so a browser holds five million keys once
-//! instead of once per replica. The `wire` feature makes messages serializable, without those rows.
-//!
-//! [`Input`]: crate::store::protocol::message::Input
-//! [`Effect`]: crate::store::protocol::message::Effect
+//! The inputs, effects and messages of [`Node::handle`](crate::store::node::Node::handle). New code
+//! should use [`Node::step`](crate::store::Node::step) and the types in [`store`](crate::store).
 
 mod anti_entropy;
 mod tombstone_gc;
-mod command;
 mod membership;
-mod options;
 mod outcome;
 mod settings;
 
@@ -22,45 +12,25 @@ use std::time::Duration;
 
 use crate::ring::NodeId;
 use crate::store::model::health::GossipUpdate;
-use crate::store::model::pair::{Key, Value};
-use crate::store::model::settings::{Epoch, Merge, SettingsChange};
-use crate::store::model::version::{Siblings, VersionVector};
+use crate::store::model::pair::Key;
+use crate::store::model::settings::{Epoch, SettingsChange};
+use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{MembershipChange, Stage};
-use crate::store::storage::Batch;
 use crate::time::Instant;
 
-pub use self::anti_entropy::{AntiEntropyMessage, Difference, ExchangeHeader};
-pub use self::command::Command;
+pub use self::anti_entropy::AntiEntropyMessage;
 pub use self::membership::MembershipMessage;
-pub use self::options::Options;
-pub use self::outcome::{Answer, Certainty, Outcome};
+pub use self::outcome::{Certainty, Outcome};
 pub use self::settings::SettingsMessage;
 pub use self::tombstone_gc::TombstoneGcMessage;
 pub use crate::store::protocol::event::{
     Event, ExchangeEnd, ExchangeRefusal, ExchangeStats, NodeState, OutcomeSummary, Phase, Refusal,
     RequestId, RequestKind,
 };
-
-/// Estimated size of a message excluding keys and values, in bytes.
-const ENVELOPE_BYTES: u64 = 64;
-/// Estimated size of one gossip update, in bytes.
-const GOSSIP_UPDATE_BYTES: u64 = 16;
-
-/// A random number source, seeded by the driver. Implemented for every `FnMut() -> u64`.
-pub trait Random {
-    /// Returns a uniformly distributed `u64`.
-    fn next_u64(&mut self) -> u64;
-}
-
-impl<F: FnMut() -> u64> Random for F {
-    fn next_u64(&mut self) -> u64 {
-        self()
-    }
-}
-
-/// Identifies a log append. [`Effect::Stored`] reports when it is durable.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct AppendId(pub u64);
+pub use crate::store::protocol::{
+    Answer, AppendId, Command, Difference, ExchangeHeader, HintId, NewVersion, Options, Random,
+    Record,
+};
 
 /// Identifies one of a node's timers. Setting a pending timer reschedules it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -175,27 +145,6 @@ pub enum Effect {
     Stored(AppendId),
     /// Reports an event for dashboards, checkers and traces. Requires no action.
     Observe(Event),
-}
-
-/// The contents of a log append.
-#[derive(Clone, Debug)]
-pub enum Record {
-    /// A key with all its siblings.
-    Cell(Key, Siblings),
-    /// A hint for an unreachable replica.
-    Hint((Key, NodeId), Siblings),
-    /// The removal of a delivered or expired hint.
-    HintGone((Key, NodeId)),
-    /// Tombstones to purge, each only if it is unchanged.
-    Forgotten(Arc<[(Key, Siblings)]>),
-    /// Records from another replica, to be merged with the local ones.
-    Cells(Arc<[(Key, Siblings)]>),
-    /// Preloaded rows and records transferred from an old owner.
-    Batch(Arc<Batch>),
-    /// The node took a step of a membership change.
-    Step(Stage),
-    /// The deletion of all ranges that the node does not own in this layout version.
-    Released(u64),
 }
 
 /// A message between nodes.
@@ -363,64 +312,10 @@ pub enum Probe {
     },
 }
 
-/// A write that has not been assigned a dot yet.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
-pub struct NewVersion {
-    /// The writer's causal context.
-    pub context: VersionVector,
-    /// The value, or `None` for a tombstone.
-    pub value: Option<Value>,
-    /// How to treat versions that the writer has not read.
-    pub merge: Merge,
-    /// Maximum number of (actor, counter) pairs kept in the version's context.
-    pub clock_pairs: u32,
-    /// Maximum number of siblings, including this version.
-    pub siblings_max: u32,
-}
-
-/// Identifies one revision of a hint on its holder.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
-pub struct HintId(pub u64);
-
 impl Message {
-    /// Returns the sender's membership stage if this is a request to a replica.
-    pub(crate) const fn stage(&self) -> Option<Stage> {
-        match self {
-            Self::Read { stage, .. }
-            | Self::Write { stage, .. }
-            | Self::Replicate { stage, .. }
-            | Self::Repair { stage, .. }
-            | Self::HandOver { stage, .. } => Some(*stage),
-            _ => None,
-        }
-    }
-
-    /// Estimates the size on the wire in bytes, for the simulator's network model.
+    /// Estimates the size on the wire in bytes.
     #[must_use]
     pub fn bytes(&self) -> u64 {
-        let body = match self {
-            Self::Read { key, .. } => key.bytes().len() as u64,
-            Self::ReadReply { siblings, .. } | Self::Written { siblings, .. } => siblings.bytes(),
-            Self::Write { key, write, .. } => {
-                let value = write.value.as_ref().map_or(0, |value| value.bytes().len());
-                (key.bytes().len() + value) as u64
-            }
-            Self::Replicate { key, siblings, .. }
-            | Self::Repair { key, siblings, .. }
-            | Self::HandOver { key, siblings, .. } => key.bytes().len() as u64 + siblings.bytes(),
-            Self::Replicated { .. }
-            | Self::Declined { .. }
-            | Self::OtherLife { .. }
-            | Self::TooManySiblings { .. }
-            | Self::HandedOver { .. } => 0,
-            Self::Membership(MembershipMessage::Batch(batch)) => batch.load.bytes,
-            Self::Membership(_) | Self::Settings(_) => 0,
-            Self::Gossip { rumours, .. } => rumours.len() as u64 * GOSSIP_UPDATE_BYTES,
-            Self::AntiEntropy(message) => message.bytes(),
-            Self::Collection(message) => message.bytes(),
-        };
-        ENVELOPE_BYTES + body
+        crate::store::protocol::PeerMessage::from(self.clone()).bytes()
     }
 }

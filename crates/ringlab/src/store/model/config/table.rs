@@ -1,0 +1,251 @@
+//! The declaration of every cluster-wide setting.
+//!
+//! Validation, the journal, the broadcast, the server's API and `docs/settings.md` all derive from
+//! this table. To add a setting, append an entry with the next id and the level of the release that
+//! introduces it, and read it with [`Config::get`](super::Config::get).
+
+use crate::ring::REPLICAS_MAX;
+use crate::store::model::level::Level;
+use crate::store::model::pair::VALUE_BYTES_MAX;
+use crate::store::model::settings::{
+    BUCKETS, BUCKETS_MAX, EXCHANGE_INTERVAL, EXCHANGE_INTERVAL_MAX, EXCHANGE_INTERVAL_MIN,
+    FALLBACK_TIMEOUT, REQUEST_DEADLINE, TOMBSTONE_GRACE, Unit, millis,
+};
+
+use super::Parameter;
+
+pub(super) struct Definition {
+    pub(super) name: &'static str,
+    pub(super) level: Level,
+    pub(super) unit: Unit,
+    pub(super) min: u64,
+    pub(super) max: u64,
+    pub(super) default: u64,
+    pub(super) description: &'static str,
+    /// Where the default comes from.
+    pub(super) source: &'static str,
+}
+
+/// Defines a [`Parameter`] constant and a [`Definition`] for each entry.
+macro_rules! settings {
+    ($($id:literal $constant:ident {
+        name: $name:literal, level: $level:ident, unit: $unit:expr,
+        min: $min:expr, max: $max:expr, default: $default:expr,
+        description: $description:literal,
+        source: $source:literal,
+    })*) => {
+        impl Parameter {$(
+            #[doc = concat!("`", $name, "`: ", $description, ".")]
+            pub const $constant: Self = Self($id);
+        )*}
+
+        /// The number of settings. Ids are stored and sent, and must equal the entry's position.
+        pub(super) const COUNT: usize = {
+            let mut count = 0;
+            $(assert!($id == count, "ids must be consecutive"); count += 1;)*
+            count
+        };
+
+        pub(super) static DEFINITIONS: [Definition; COUNT] = [$(Definition {
+            name: $name,
+            level: Level::$level,
+            unit: $unit,
+            min: $min,
+            max: $max,
+            default: $default,
+            description: $description,
+            source: $source,
+        }),*];
+    };
+}
+
+const ON_OR_OFF: Unit = Unit::Choice(&["off", "on"]);
+
+settings! {
+    0 N {
+        name: "n", level: V1, unit: Unit::Count,
+        min: 1, max: REPLICAS_MAX as u64, default: 3,
+        description: "number of replicas of each key",
+        source: "Dynamo, section 6: (N, R, W) = (3, 2, 2)",
+    }
+    1 R {
+        name: "r", level: V1, unit: Unit::Count,
+        min: 1, max: REPLICAS_MAX as u64, default: 2,
+        description: "replies required for a read",
+        source: "Dynamo, section 6",
+    }
+    2 W {
+        name: "w", level: V1, unit: Unit::Count,
+        min: 1, max: REPLICAS_MAX as u64, default: 2,
+        description: "acknowledgements required for a write",
+        source: "Dynamo, section 6",
+    }
+    3 SPREAD {
+        name: "spread", level: V1, unit: Unit::Choice(&["any", "zones"]),
+        min: 0, max: 1, default: 0,
+        description: "replica selection: the next nodes on the ring, or distinct zones first",
+        source: "Dynamo, section 4.3",
+    }
+    4 STRICTNESS {
+        name: "strictness", level: V1, unit: Unit::Choice(&["strict", "sloppy"]),
+        min: 0, max: 1, default: 0,
+        description: "whether fallbacks count towards a quorum",
+        source: "strict by default; Dynamo, section 4.6, is sloppy",
+    }
+    5 READ_REPAIR {
+        name: "read-repair", level: V1, unit: Unit::Choice(&["background", "blocking"]),
+        min: 0, max: 1, default: 0,
+        description: "whether a read repairs stale replicas after or before replying",
+        source: "Dynamo, section 5; Cassandra blocks",
+    }
+    6 MERGE {
+        name: "merge", level: V1, unit: Unit::Choice(&["siblings", "last-writer-wins"]),
+        min: 0, max: 1, default: 0,
+        description: "how concurrent versions are resolved",
+        source: "Dynamo, section 4.4",
+    }
+    7 HEDGE_PERCENTILE {
+        name: "hedge-percentile", level: V1, unit: Unit::Percent,
+        min: 0, max: 99, default: 0,
+        description: "latency percentile after which a read asks more than R replicas; 0 asks all at once",
+        source: "Dynamo asks all N, section 5; Cassandra's speculative_retry is 99",
+    }
+    8 REQUEST_DEADLINE {
+        name: "request-deadline", level: V1, unit: Unit::Milliseconds,
+        min: 10, max: 3_600_000, default: millis(REQUEST_DEADLINE),
+        description: "how long a request waits for replies",
+        source: "many round trips; Cassandra waits 2 to 5 s, Riak 60 s",
+    }
+    9 FALLBACK_PATIENCE {
+        name: "fallback-patience", level: V1, unit: Unit::Milliseconds,
+        min: 1, max: 3_600_000, default: millis(FALLBACK_TIMEOUT),
+        description: "how long to wait for a replica before trying a fallback",
+        source: "several round trips",
+    }
+    10 GOSSIP {
+        name: "gossip", level: V1, unit: ON_OR_OFF,
+        min: 0, max: 1, default: 0,
+        description: "whether failure detection is enabled",
+        source: "off until the application enables it",
+    }
+    11 GOSSIP_INTERVAL {
+        name: "gossip-interval", level: V1, unit: Unit::Milliseconds,
+        min: 100, max: 60_000, default: 1_000,
+        description: "time between a node's probes",
+        source: "memberlist, Dynamo section 4.8.1, Cassandra: 1 s",
+    }
+    12 PROBE_TIMEOUT {
+        name: "probe-timeout", level: V1, unit: Unit::Milliseconds,
+        min: 10, max: 30_000, default: 500,
+        description: "how long to wait for a probe reply; at most half of gossip-interval",
+        source: "memberlist",
+    }
+    13 INDIRECT_PROBES {
+        name: "indirect-probes", level: V1, unit: Unit::Count,
+        min: 0, max: 8, default: 3,
+        description: "number of peers asked to probe an unresponsive node",
+        source: "memberlist",
+    }
+    14 SUSPICION_MULTIPLIER {
+        name: "suspicion-multiplier", level: V1, unit: Unit::Count,
+        min: 2, max: 32, default: 4,
+        description: "a suspect is marked down after this times log4(nodes) gossip intervals",
+        source: "memberlist",
+    }
+    15 ANTI_ENTROPY {
+        name: "anti-entropy", level: V1, unit: ON_OR_OFF,
+        min: 0, max: 1, default: 0,
+        description: "whether replicas synchronize in the background",
+        source: "off until the application enables it",
+    }
+    16 ANTI_ENTROPY_INTERVAL {
+        name: "anti-entropy-interval", level: V1, unit: Unit::Milliseconds,
+        min: millis(EXCHANGE_INTERVAL_MIN), max: millis(EXCHANGE_INTERVAL_MAX), default: millis(EXCHANGE_INTERVAL),
+        description: "time between the exchanges that a node starts",
+        source: "Garage: 10 min; Riak: 8 min",
+    }
+    17 BUCKET_COUNT {
+        name: "bucket-count", level: V1, unit: Unit::Count,
+        min: 1, max: BUCKETS_MAX as u64, default: BUCKETS as u64,
+        description: "number of Merkle tree leaves; a power of two",
+        source: "the width of a level of Riak's hashtree",
+    }
+    18 CLOCK_PAIRS {
+        name: "clock-pairs", level: V1, unit: Unit::Count,
+        min: 2, max: 65_536, default: 50,
+        description: "maximum number of entries in a new version's context",
+        source: "Riak's small_vclock: 50; Dynamo, section 4.4: say 10",
+    }
+    19 SIBLINGS_MAX {
+        name: "siblings-max", level: V1, unit: Unit::Count,
+        min: 1, max: 65_536, default: 100,
+        description: "number of siblings at which a key accepts no more",
+        source: "Riak's max_siblings",
+    }
+    20 VALUE_BYTES_MAX {
+        name: "value-bytes-max", level: V1, unit: Unit::Bytes,
+        min: 1, max: VALUE_BYTES_MAX as u64, default: 1 << 20,
+        description: "maximum size of a value",
+        source: "the largest supported value; Riak's object limit is 50 MB",
+    }
+    21 HINTS_MAX {
+        name: "hints-max", level: V1, unit: Unit::Count,
+        min: 0, max: 16_777_216, default: 65_536,
+        description: "maximum number of hints on a node",
+        source: "limited by node memory",
+    }
+    22 HINT_BYTES_MAX {
+        name: "hint-bytes-max", level: V1, unit: Unit::Bytes,
+        min: 0, max: 1 << 40, default: 256 << 20,
+        description: "maximum total size of hinted values on a node",
+        source: "limited by node memory",
+    }
+    23 HINTS_PER_ROUND {
+        name: "hints-per-round", level: V1, unit: Unit::Count,
+        min: 1, max: 65_536, default: 1_024,
+        description: "maximum hints delivered to a replica per round, per sender and in total",
+        source: "sized to deliver an hour's backlog in about an hour",
+    }
+    24 HINT_INTERVAL {
+        name: "hint-interval", level: V1, unit: Unit::Milliseconds,
+        min: 10, max: 3_600_000, default: 1_000,
+        description: "time between hint delivery rounds",
+        source: "same as the gossip interval",
+    }
+    25 HINT_LIFETIME {
+        name: "hint-lifetime", level: V1, unit: Unit::Milliseconds,
+        min: 1, max: 31_536_000_000, default: 10_800_000,
+        description: "how long a hint is kept; less than tombstone-grace",
+        source: "Cassandra's max_hint_window",
+    }
+    26 TOMBSTONE_GRACE {
+        name: "tombstone-grace", level: V1, unit: Unit::Milliseconds,
+        min: 2, max: 31_536_000_000, default: millis(TOMBSTONE_GRACE),
+        description: "minimum age of a tombstone before it is purged; must exceed any message delay",
+        source: "Garage: 24 h; Cassandra, without replica confirmation: 10 days",
+    }
+    27 FILTER_ONE_IN {
+        name: "filter-one-in", level: V1, unit: Unit::OneIn,
+        min: 2, max: 1_000_000, default: 100,
+        description: "false positive rate of the Bloom filters",
+        source: "Cassandra's bloom_filter_fp_chance: 0.01",
+    }
+    28 MEMTABLE_BYTES {
+        name: "memtable-bytes", level: V1, unit: Unit::Bytes,
+        min: 1 << 10, max: 1 << 30, default: 16 << 20,
+        description: "approximate size at which a memtable is flushed",
+        source: "limited by node memory",
+    }
+    29 LOG_SEGMENT_BYTES {
+        name: "log-segment-bytes", level: V1, unit: Unit::Bytes,
+        min: 1 << 10, max: 1 << 30, default: 16 << 20,
+        description: "size of a write-ahead log segment",
+        source: "same as the memtable; Cassandra uses 32 MiB",
+    }
+    30 SIBLING_BYTES_MAX {
+        name: "sibling-bytes-max", level: V2, unit: Unit::Bytes,
+        min: 1, max: 1 << 30, default: 8 << 20,
+        description: "total size of values at which a key accepts no more siblings",
+        source: "eight of the largest values",
+    }
+}

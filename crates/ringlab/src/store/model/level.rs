@@ -1,0 +1,33 @@
+//! Protocol levels, which let nodes of different releases work together.
+
+use std::fmt;
+
+/// The set of messages and settings that a node understands. Each level includes the lower ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Level(u8);
+
+impl Level {
+    /// The protocol of [`Node::handle`](crate::store::Node::handle) and of the first server.
+    pub const V1: Self = Self(1);
+    /// Adds the limit on the size of siblings.
+    pub const V2: Self = Self(2);
+    /// The highest level of this release.
+    pub const LATEST: Self = Self::V2;
+
+    /// Iterates over the levels of this release, highest first.
+    pub fn supported() -> impl Iterator<Item = Self> {
+        (Self::V1.0..=Self::LATEST.0).rev().map(Self)
+    }
+
+    /// Returns the level's number.
+    #[must_use]
+    pub const fn get(self) -> u8 {
+        self.0
+    }
+}
+
+impl fmt::Display for Level {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}

@@ -1,0 +1,203 @@
+//! Carries out an operator's commands, and replies to them.
+//!
+//! The deciding node sends refusals, but no confirmation. So a node tracks one command at a time,
+//! and replies once its own state shows the effect and is on disk.
+
+use std::time::Duration;
+
+use crate::store::model::config::Parameter;
+use crate::store::model::quorum::QuorumConfig;
+use crate::store::protocol::layout::{ChangeError, Layout, Step};
+use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{AdminCommand, AdminError, AppendId, TimerId};
+use crate::store::storage::disk::Disk;
+use crate::time::Instant;
+
+use super::Node;
+
+/// The time allowed for a command. It outlasts the poll that a restarted claimant runs first.
+const COMMAND_TIME_MAX: Duration = Duration::from_secs(15);
+/// The pause before a command is repeated after a transient refusal.
+const RETRY_INTERVAL: Duration = Duration::from_millis(50);
+
+#[derive(Clone, Debug)]
+pub(super) struct PendingCommand {
+    id: u64,
+    command: AdminCommand,
+    deadline: Instant,
+    /// The layout version when the command was last submitted.
+    version: u64,
+    phase: Phase,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Phase {
+    Submitted,
+    /// Refused for a transient reason, and waiting for the retry.
+    Backoff,
+    /// In effect, and waiting for this append to become durable.
+    Syncing(AppendId),
+}
+
+impl<D: Disk> Node<D> {
+    pub(super) fn administer(
+        &mut self,
+        id: Option<u64>,
+        command: AdminCommand,
+        out: &mut Outbox<'_>,
+    ) {
+        let checked = self.check_command(&command);
+        let Some(id) = id else {
+            if !matches!(checked, Err(AdminError::Unsupported { .. })) {
+                self.submit(command, out);
+            }
+            return;
+        };
+        if self.pending_command.is_some() {
+            return out.reply_to_operator(id, Err(AdminError::Busy));
+        }
+        if checked.is_err() {
+            return out.reply_to_operator(id, checked);
+        }
+        let deadline = out.now + COMMAND_TIME_MAX;
+        self.submit_tracked(id, command, deadline, out);
+    }
+
+    /// Repeats the pending command, or fails it at its deadline.
+    pub(super) fn handle_command_timeout(&mut self, out: &mut Outbox<'_>) {
+        let Some(pending) = self.pending_command.take() else {
+            return;
+        };
+        match pending.phase {
+            Phase::Backoff => {
+                self.submit_tracked(pending.id, pending.command, pending.deadline, out)
+            }
+            Phase::Submitted | Phase::Syncing(_) => {
+                out.reply_to_operator(pending.id, Err(AdminError::Timeout))
+            }
+        }
+    }
+
+    /// Replies to the pending command if the last input has decided it.
+    pub(super) fn advance_command(&mut self, out: &mut Outbox<'_>) {
+        let Some(mut pending) = self.pending_command.take() else {
+            return;
+        };
+        let result = match (pending.phase, out.change_refusal().cloned()) {
+            (Phase::Syncing(append), _) => self.replica.is_durable(append).then_some(Ok(())),
+            _ if self.has_effect(&pending) => {
+                pending.phase = Phase::Syncing(self.replica.barrier(out));
+                out.set_timer(TimerId::Admin, pending.deadline);
+                None
+            }
+            (_, None) => None,
+            (_, Some(reason)) if is_transient(&reason) && out.now < pending.deadline => {
+                pending.phase = Phase::Backoff;
+                out.set_timer(TimerId::Admin, out.now + RETRY_INTERVAL);
+                None
+            }
+            (_, Some(reason)) => Some(Err(reason.into())),
+        };
+        match result {
+            Some(result) => {
+                out.cancel_timer(TimerId::Admin);
+                out.reply_to_operator(pending.id, result);
+            }
+            None => self.pending_command = Some(pending),
+        }
+    }
+
+    fn check_command(&self, command: &AdminCommand) -> Result<(), AdminError> {
+        match command {
+            AdminCommand::Configure(values) => {
+                values
+                    .iter()
+                    .try_for_each(|&(parameter, _)| self.check_supported(parameter))?;
+                self.versioned_config().config.with(values)?;
+            }
+            AdminCommand::AcceptDataLoss if self.unrecoverable_ranges().is_empty() => {
+                return Err(AdminError::NoDataLoss);
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn check_supported(&self, parameter: Parameter) -> Result<(), AdminError> {
+        let members = self.membership.members();
+        let is_older = |node: &&_| self.peer_level(**node) < parameter.level();
+        match [self.id].iter().chain(&*members).find(is_older) {
+            Some(&node) => Err(AdminError::Unsupported { parameter, node }),
+            None => Ok(()),
+        }
+    }
+
+    fn submit_tracked(
+        &mut self,
+        id: u64,
+        command: AdminCommand,
+        deadline: Instant,
+        out: &mut Outbox<'_>,
+    ) {
+        out.set_timer(TimerId::Admin, deadline.max(out.now + RETRY_INTERVAL));
+        self.pending_command = Some(PendingCommand {
+            id,
+            command: command.clone(),
+            deadline,
+            version: self.layout().map_or(0, |layout| layout.stage().version),
+            phase: Phase::Submitted,
+        });
+        self.submit(command, out);
+    }
+
+    fn submit(&mut self, command: AdminCommand, out: &mut Outbox<'_>) {
+        match command {
+            AdminCommand::Change(change) => self.with_membership(|membership, cx| {
+                membership.request_change(out.id, change, cx, out)
+            }),
+            AdminCommand::Abort(lost) => self.membership.request_abort(self.id, lost, out),
+            AdminCommand::TakeOver(lost) => self.membership.take_over(&lost, out),
+            AdminCommand::Configure(change) => self.request_settings(self.id, change, out),
+            AdminCommand::AcceptDataLoss => {
+                self.accept_loss(out);
+            }
+        }
+    }
+
+    fn has_effect(&self, pending: &PendingCommand) -> bool {
+        let Some(layout) = self.layout() else {
+            return false;
+        };
+        let stage = layout.stage();
+        match &pending.command {
+            AdminCommand::Change(request) => layout.change().is_some_and(|change| {
+                change.version > pending.version && change.is_planned_from(request)
+            }),
+            AdminCommand::Abort(_) => stage.step == Step::Withdrawn,
+            AdminCommand::TakeOver(_) => stage.step != Step::Announced,
+            AdminCommand::Configure(values) => {
+                let config = self.config.with_quorum_config(next_quorum(layout));
+                config.with(values) == Ok(config)
+            }
+            AdminCommand::AcceptDataLoss => self.unrecoverable_ranges().is_empty(),
+        }
+    }
+}
+
+/// Returns the N, R and W that apply once the change in progress has ended.
+fn next_quorum(layout: &Layout) -> QuorumConfig {
+    let change = layout
+        .change()
+        .filter(|_| layout.stage().step != Step::Withdrawn);
+    change
+        .map_or(layout.placement(), |change| &change.after)
+        .sizes
+}
+
+/// Returns whether the refusal may only mean that a node has yet to hear that the last change ended.
+const fn is_transient(reason: &ChangeError) -> bool {
+    matches!(
+        reason,
+        ChangeError::UnderWay { .. } | ChangeError::DecidedElsewhere | ChangeError::NotInCluster
+    )
+}

@@ -1,0 +1,92 @@
+//! Admits client requests, and passes them to the coordinator.
+
+use crate::store::coordinator::{ClusterView, refuse};
+use crate::store::model::settings::Strictness;
+use crate::store::protocol::layout::{Layout, Step};
+use crate::store::protocol::outbox::{Outbox, ReadyWrite};
+use crate::store::protocol::{Event, Message, NodeState, PeerMessage, Refusal, Request, RequestId};
+use crate::store::storage::disk::Disk;
+
+use super::{Node, health};
+
+impl<D: Disk> Node<D> {
+    /// Returns the reply to deliver in the recipient's name if `message` certainly cannot reach it.
+    /// That is optional, and lets a request fail or move on without waiting for a timeout.
+    #[must_use]
+    pub fn rejection_of(&self, message: &PeerMessage) -> Option<PeerMessage> {
+        let request = match message.0 {
+            Message::Read { request, .. } | Message::Write { request, .. } => request,
+            // A sloppy write leaves a hint when its fallback timeout fires.
+            Message::Replicate { request, .. }
+                if self.config.settings().strictness == Strictness::Strict =>
+            {
+                request
+            }
+            _ => return None,
+        };
+        Some(PeerMessage(Message::Declined { request }))
+    }
+
+    /// Starts the write of a replacing request.
+    ///
+    /// It also supersedes what arrived here during the read. If a key's writes share a coordinator,
+    /// racing writers therefore overwrite each other instead of piling up siblings.
+    pub(super) fn start_write(&mut self, ready: ReadyWrite, out: &mut Outbox<'_>) {
+        let ReadyWrite {
+            id,
+            mut request,
+            mut found,
+        } = ready;
+        let mut context = found.context();
+        if let Some(local) = self.replica.get(request.command.key()) {
+            context.join(&local.context());
+            found.join(&local);
+        }
+        let versions = found.versions().iter().map(|version| version.dot).collect();
+        out.observe(Event::Replacing {
+            request: id,
+            versions,
+        });
+        request.is_replacing = false;
+        let leg = id.leg.wrapping_add(1);
+        self.coordinate(
+            RequestId { leg, ..id },
+            id,
+            request.with_context(&context),
+            out,
+        );
+    }
+
+    /// Starts coordinating a client request, or refuses it if this node is not a member.
+    pub(super) fn coordinate(
+        &mut self,
+        id: RequestId,
+        reply_to: RequestId,
+        request: Request,
+        out: &mut Outbox<'_>,
+    ) {
+        let is_draining = |layout: &Layout| {
+            // A departing node must drain its requests before it can leave. At `Released` its peers
+            // already reject it, although it is not `Removed` until that step is synced.
+            let is_ending = matches!(
+                layout.stage().step,
+                Step::Retired | Step::Withdrawn | Step::Released
+            );
+            is_ending && layout.reads().node(self.id).is_none()
+        };
+        match self.membership.layout() {
+            Some(layout)
+                if self.membership.state() != NodeState::Removed && !is_draining(layout) =>
+            {
+                let durable = self.membership.durable_layout(layout, &self.replica);
+                let view = ClusterView {
+                    layout: durable.as_ref().unwrap_or(layout),
+                    settings: self.config.settings(),
+                    health: &|node| health(&self.gossip, layout, self.id, node),
+                };
+                self.coordinator.begin(id, reply_to, request, view, out);
+            }
+            _ => refuse(id, reply_to, Refusal::NotInCluster, out),
+        }
+    }
+}

@@ -1,0 +1,62 @@
+//! An operator's commands, and why they fail.
+
+use std::sync::Arc;
+
+use crate::ring::NodeId;
+use crate::store::model::config::{ConfigChange, ConfigError, Parameter};
+
+use super::layout::{ChangeError, MembershipChange};
+
+/// An operator's command. Any member accepts it, and forwards it if another node decides.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum AdminCommand {
+    /// Starts a membership change. Succeeds once the change is announced.
+    Change(Arc<MembershipChange>),
+    /// Aborts the change in progress, without waiting for the listed nodes, which are declared
+    /// lost. Succeeds once the rollback has begun.
+    Abort(Arc<[NodeId]>),
+    /// Declares nodes lost during a change, possibly including its leader. This node takes over,
+    /// completing the change if it was committed and aborting it otherwise. Succeeds once that is
+    /// decided.
+    TakeOver(Arc<[NodeId]>),
+    /// Changes settings. N, R, W and the spread go through a membership change, and the others are
+    /// broadcast. Succeeds once this node has stored the values or the announcement.
+    Configure(ConfigChange),
+    /// Serves this node's [unrecoverable ranges](crate::store::Node::unrecoverable_ranges) again,
+    /// although keys in them may be missing or outdated.
+    AcceptDataLoss,
+}
+
+/// The reason that an [`AdminCommand`] failed.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum AdminError {
+    /// The deciding node refused the command.
+    #[error(transparent)]
+    Refused(#[from] ChangeError),
+    /// The settings are invalid.
+    #[error(transparent)]
+    Config(#[from] ConfigError),
+    /// A setting needs a higher protocol level than a member is known to have.
+    #[error(
+        "{parameter} needs protocol level {}, but node {} is older or has not connected; start or \
+         upgrade it, then try again",
+        .parameter.level(), .node.0
+    )]
+    Unsupported {
+        /// The setting.
+        parameter: Parameter,
+        /// The member.
+        node: NodeId,
+    },
+    /// The node has no unrecoverable ranges.
+    #[error("the node has no unrecoverable data")]
+    NoDataLoss,
+    /// The node has yet to reply to an earlier command.
+    #[error("another command is in progress; try again")]
+    Busy,
+    /// The command had no visible effect in time. It may still take effect.
+    #[error("the command timed out, and may still take effect")]
+    Timeout,
+}

@@ -1,0 +1,59 @@
+//! What a driver passes to a node.
+
+use crate::ring::NodeId;
+use crate::store::model::level::Level;
+
+use super::{AdminCommand, PeerMessage, Request, RequestId, Timer};
+
+/// An input to [`Node::step`](crate::store::Node::step).
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum Input {
+    /// Starts the node. Must be delivered exactly once, before any other input.
+    Start,
+    /// A message arrived.
+    Message {
+        /// The sender.
+        from: NodeId,
+        /// The message.
+        message: PeerMessage,
+    },
+    /// A client asks this node to coordinate a request.
+    Request {
+        /// The ID that the reply will carry.
+        id: RequestId,
+        /// The request.
+        request: Request,
+    },
+    /// A timer expired.
+    Timer(Timer),
+    /// Makes the node sync its logs, in response to [`Effect::Sync`](super::Effect::Sync).
+    Sync,
+    /// An operator's command.
+    Admin {
+        /// The ID that the [reply](super::Effect::AdminReply) will carry. With `None`, the command is
+        /// tried once and only events show its result.
+        id: Option<u64>,
+        /// The command.
+        command: AdminCommand,
+    },
+    /// Reports the level agreed with a peer. Until then, it is assumed to equal this node's.
+    PeerLevel {
+        /// The peer.
+        peer: NodeId,
+        /// The highest level that both sides support.
+        level: Level,
+    },
+}
+
+/// A random number source, seeded by the driver. Implemented for every `FnMut() -> u64`.
+pub trait Random {
+    /// Returns a uniformly distributed `u64`.
+    fn next_u64(&mut self) -> u64;
+}
+
+impl<F: FnMut() -> u64> Random for F {
+    fn next_u64(&mut self) -> u64 {
+        self()
+    }
+}

@@ -1,0 +1,55 @@
+//! The timers of a node.
+
+use crate::ring::NodeId;
+
+use super::RequestId;
+
+/// One of a node's timers. Drivers use it as a key without looking inside.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Timer(pub(crate) TimerId);
+
+impl Timer {
+    /// Returns whether the timer runs a slice of storage work, which a driver may postpone in favour
+    /// of requests.
+    #[must_use]
+    pub const fn is_background_work(self) -> bool {
+        matches!(self.0, TimerId::Disk)
+    }
+}
+
+/// Identifies one of a node's timers. Setting a pending timer reschedules it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) enum TimerId {
+    /// A request's deadline.
+    Request(RequestId),
+    /// Retransmission of the leader's messages for the current membership step.
+    Step,
+    /// Retransmission of the transfer batch in flight to the given node.
+    Batch(NodeId),
+    /// A request's fallback timeout, after which fallbacks stand in for unresponsive replicas.
+    Fallback(RequestId),
+    /// A read's hedge delay, after which the remaining replicas are contacted.
+    Hedge(RequestId),
+    /// The next round of hint delivery.
+    Hints,
+    /// The next gossip period.
+    Gossip,
+    /// The timeout of a direct probe, which triggers indirect probes.
+    Probe,
+    /// The next anti-entropy exchange.
+    AntiEntropy,
+    /// The response timeout of the current anti-entropy exchange.
+    Exchange,
+    /// The next round of tombstone GC.
+    TombstoneGc,
+    /// Retransmission of unacknowledged settings.
+    Settings,
+    /// Background storage work, or a retry after the disk was full.
+    Disk,
+    /// The next attempt to resync lost data from other replicas.
+    Resync,
+    /// Retransmission of an unanswered stage poll.
+    Poll,
+    /// The retry or the deadline of an operator's command.
+    Admin,
+}

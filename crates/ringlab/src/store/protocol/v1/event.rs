@@ -1,0 +1,365 @@
+//! The events of [`Node::handle`](crate::store::node::Node::handle). New code should use
+//! [`store::Event`](crate::store::Event).
+
+use crate::keyspace::Load;
+use crate::ring::hash::Token;
+use crate::ring::{NodeId, TokenRange};
+use crate::store::model::quorum::{Fallback, QuorumConfigError};
+use crate::store::model::version::Dot;
+use crate::store::protocol::layout::{ChangeError, Step};
+
+pub use crate::store::protocol::{
+    ExchangeEnd, ExchangeRefusal, ExchangeStats, LOST_RANGES_REPORTED_MAX, NodeState, Phase,
+    RequestId, RequestKind,
+};
+
+/// An observable step taken by a node.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub enum Event {
+    /// The coordinator received a client request.
+    RequestBegan {
+        /// The request ID.
+        request: RequestId,
+        /// The requested operation.
+        kind: RequestKind,
+        /// The token of the key.
+        token: Token,
+    },
+    /// The coordinator contacted replicas. A write emits this first for the replica that assigns
+    /// the dot, then for the others.
+    Asked {
+        /// The request ID.
+        request: RequestId,
+        /// The replicas, primary first. Includes old and new owners during a membership change.
+        replicas: Vec<NodeId>,
+        /// The quorum size, R or W.
+        needed: u32,
+    },
+    /// The coordinator contacted fallbacks for replicas that did not reply in time.
+    FallbacksAsked {
+        /// The request ID.
+        request: RequestId,
+        /// Each fallback and the replica it stands in for.
+        fallbacks: Vec<Fallback>,
+    },
+    /// The coordinator extended a slow read to the remaining replicas.
+    Hedged {
+        /// The request ID.
+        request: RequestId,
+    },
+    /// The coordinator counted a reply towards the quorum.
+    Replied {
+        /// The request ID.
+        request: RequestId,
+        /// The node that replied.
+        from: NodeId,
+        /// Replies counted so far. During a membership change, this refers to the preference list
+        /// that is furthest from its quorum.
+        counted: u32,
+        /// The quorum size.
+        needed: u32,
+    },
+    /// The coordinator received enough replies.
+    QuorumReached {
+        /// The request ID.
+        request: RequestId,
+    },
+    /// The coordinator received a reply after it had responded to the client.
+    RepliedLate {
+        /// The request ID.
+        request: RequestId,
+        /// The node that replied.
+        from: NodeId,
+    },
+    /// The coordinator responded to the client.
+    Answered {
+        /// The request ID.
+        request: RequestId,
+        /// A summary of the response.
+        answer: OutcomeSummary,
+    },
+    /// The coordinator finished a request because every replica replied or the deadline passed.
+    Finished {
+        /// The request ID.
+        request: RequestId,
+        /// Replicas that did not reply or returned stale data.
+        behind: Vec<NodeId>,
+    },
+    /// The coordinator sent read repairs.
+    Repaired {
+        /// The request ID.
+        request: RequestId,
+        /// The stale replicas.
+        replicas: Vec<NodeId>,
+    },
+    /// A fallback stored a hint.
+    HintKept {
+        /// The replica that the hint is intended for.
+        place: NodeId,
+        /// The total number of hints on this node.
+        hints: u64,
+    },
+    /// A fallback deleted a hint after delivering it or handing it to a successor.
+    HintGone {
+        /// The replica that the hint was intended for.
+        place: NodeId,
+        /// The total number of hints left on this node.
+        hints: u64,
+    },
+    /// A fallback dropped expired hints. Anti-entropy must now deliver their writes.
+    HintsExpired {
+        /// The number of hints dropped.
+        expired: u64,
+    },
+    /// A primary asked all nodes to confirm that old tombstones are safe to purge.
+    CollectionBegan {
+        /// The number of tombstones being checked.
+        keys: u64,
+    },
+    /// A replica purged tombstones.
+    TombstonesForgotten {
+        /// The number of tombstones purged.
+        keys: u64,
+    },
+    /// A replica assigned a dot to a write.
+    Named {
+        /// The request ID.
+        request: RequestId,
+        /// The assigned dot.
+        dot: Dot,
+    },
+    /// Last-writer-wins discarded concurrent versions, which may include acknowledged writes.
+    ///
+    /// A replica emits this when a write replaces versions that the writer had not read. A
+    /// coordinator emits it when a read hides versions that the reader's next write will replace.
+    Dropped {
+        /// The request ID.
+        request: RequestId,
+        /// The dots of the discarded versions.
+        versions: Vec<Dot>,
+    },
+    /// A replica synced a write and can now acknowledge it.
+    Stored {
+        /// The request ID.
+        request: RequestId,
+    },
+    /// The disk is full. The node declines writes until space is available.
+    DiskFull,
+    /// The disk has free space again.
+    DiskHasRoom,
+    /// A disk error left the stored state uncertain. The node stops serving as a replica until it
+    /// restarts.
+    DiskFailed {
+        /// A description of the error.
+        reason: String,
+    },
+    /// The node detected corrupt or missing data. It does not serve the affected keys until it has
+    /// resynced them from other replicas.
+    Damaged {
+        /// The cause and location.
+        what: String,
+        /// The affected share of the ring, in parts per million.
+        millionths: u64,
+    },
+    /// The node finished resyncing all corrupt or missing data.
+    Whole,
+    /// The node's membership state changed.
+    State(NodeState),
+    /// The node completed a step of a membership change.
+    StepTaken {
+        /// The target layout version.
+        version: u64,
+        /// The completed step.
+        step: Step,
+    },
+    /// The leader planned and started a membership change.
+    ChangeBegan {
+        /// The target layout version.
+        version: u64,
+        /// The preloaded rows to transfer, counted once per copy.
+        planned: Load,
+    },
+    /// The leader started the next phase of a membership change.
+    PhaseBegan {
+        /// The target layout version.
+        version: u64,
+        /// The new phase.
+        phase: Phase,
+    },
+    /// The leader found that data may be gone because its owners were declared lost.
+    RangesLost {
+        /// The layout version that reassigns the ranges.
+        version: u64,
+        /// The first [`LOST_RANGES_REPORTED_MAX`] ranges that lost every owner.
+        ranges: Vec<TokenRange>,
+        /// The share of the ring that lost every owner, in parts per million.
+        millionths: u64,
+        /// The share of the ring, in parts per million, that still has an owner but lost enough of
+        /// them that an acknowledged write may be gone.
+        in_doubt: u64,
+    },
+    /// The leader aborted a membership change, restoring the previous placement.
+    ChangeWithdrawn {
+        /// The target layout version, which no later change reuses.
+        version: u64,
+    },
+    /// The node took over a change after its leader or other participants were declared lost.
+    TookOver {
+        /// The target layout version.
+        version: u64,
+        /// The leadership term. Every takeover increments it, even one by the same leader.
+        term: u64,
+    },
+    /// The leader finished a change. Every node uses the new placement (the old one after an abort)
+    /// and has deleted the data it no longer owns.
+    ChangeEnded {
+        /// The layout version.
+        version: u64,
+    },
+    /// The node applied new settings.
+    SettingsAdopted {
+        /// The epoch number of the settings.
+        epoch: u64,
+    },
+    /// A request to start or abort a membership change was rejected.
+    ChangeRefused {
+        /// The reason for the rejection.
+        reason: ChangeError,
+    },
+    /// The leader or a transfer source exhausted its retries. The change stays in progress and all
+    /// keys remain available.
+    ChangeStuck {
+        /// The target layout version.
+        version: u64,
+        /// The nodes that have not responded.
+        waiting: Vec<NodeId>,
+    },
+    /// A transfer source sent a batch.
+    BatchSent {
+        /// The new owner.
+        to: NodeId,
+        /// The size of the batch.
+        load: Load,
+        /// A token within the batch.
+        at: Token,
+    },
+    /// The new owner acknowledged a batch.
+    BatchConfirmed {
+        /// The new owner.
+        to: NodeId,
+        /// The size of the batch.
+        load: Load,
+        /// A token within the batch.
+        at: Token,
+    },
+    /// The node deleted data that it no longer owns.
+    Released {
+        /// The layout version that moved the data away.
+        version: u64,
+        /// The amount of data deleted.
+        load: Load,
+    },
+    /// The node marked a peer as suspect.
+    Suspected {
+        /// The peer.
+        node: NodeId,
+        /// The source of the report: this node or the sender of the gossip.
+        by: NodeId,
+    },
+    /// The node marked a suspect or down peer as up.
+    Cleared {
+        /// The peer.
+        node: NodeId,
+        /// The source of the report.
+        by: NodeId,
+    },
+    /// The node marked a peer as down. Ownership does not change.
+    Down {
+        /// The peer.
+        node: NodeId,
+        /// The source of the report.
+        by: NodeId,
+    },
+    /// The node rejected a message from a non-member.
+    Fenced {
+        /// The sender.
+        node: NodeId,
+    },
+    /// The node learned that a newer layout exists. This happens briefly during most changes;
+    /// otherwise the node has missed a step.
+    Behind {
+        /// The newer layout version.
+        version: u64,
+    },
+    /// The node started an anti-entropy exchange.
+    ExchangeBegan {
+        /// The exchange number, unique per initiator.
+        number: u64,
+        /// The peer.
+        with: NodeId,
+    },
+    /// An anti-entropy exchange started by this node ended.
+    ExchangeEnded {
+        /// The exchange number.
+        number: u64,
+        /// The peer.
+        with: NodeId,
+        /// The result of the exchange.
+        end: ExchangeEnd,
+        /// Counters for the work done.
+        tally: ExchangeStats,
+    },
+}
+
+/// The outcome of a request, without its values.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub enum OutcomeSummary {
+    /// Stored by W replicas.
+    Stored,
+    /// The number of values read, zero if the key is absent.
+    Values(u32),
+    /// Too few replicas replied.
+    QuorumUnreachable {
+        /// The quorum size.
+        needed: u32,
+        /// The number of replies counted.
+        answered: u32,
+    },
+    /// The request was rejected.
+    Refused(Refusal),
+    /// The client timed out.
+    NoAnswer,
+}
+
+/// The reason a request was rejected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub enum Refusal {
+    /// The node has not joined the cluster or has left it. Try another coordinator.
+    NotInCluster,
+    /// The limit on in-flight requests was reached.
+    Overloaded,
+    /// Too few of the key's replicas appear to be up for a strict quorum.
+    TooFewReplicasUp,
+    /// A request with the same ID is already in flight.
+    RepeatedId,
+    /// The requested N, R or W is out of range.
+    Sizes(QuorumConfigError),
+    /// The value exceeds the cluster's size limit.
+    ValueTooLarge {
+        /// The size of the value in bytes.
+        bytes: u64,
+        /// The maximum size in bytes.
+        limit: u64,
+    },
+    /// The key has reached the sibling limit. Read it, then write a value that supersedes the
+    /// siblings.
+    TooManySiblings {
+        /// The number of siblings that the write would produce.
+        siblings: u32,
+        /// The maximum number of siblings.
+        limit: u32,
+    },
+}

@@ -1,0 +1,5 @@
+//! Tests of the store through `Node::step`, on a small cluster with an instant network.
+
+mod admin;
+mod cluster;
+mod requests;

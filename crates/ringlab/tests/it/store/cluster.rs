@@ -1,0 +1,240 @@
+//! A minimal driver.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use ringlab::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
+use ringlab::store::model::pair::{Key, Value};
+use ringlab::store::model::settings::Settings;
+use ringlab::store::model::version::ClusterId;
+use ringlab::store::node::{NodeResources, StartOptions};
+use ringlab::store::protocol::layout::Layout;
+use ringlab::store::storage::disk::MemoryDisk;
+use ringlab::store::{
+    AdminCommand, AdminError, Effect, Input, Level, Node, Outcome, Request, RequestId, Timer,
+};
+use ringlab::time::Instant;
+
+type SharedDisk = Rc<RefCell<MemoryDisk>>;
+
+const SETTINGS: Settings = Settings {
+    gossips: true,
+    compares: true,
+    ..Settings::SMALL
+};
+
+pub(super) struct Cluster {
+    nodes: Vec<Node<SharedDisk>>,
+    disks: Vec<SharedDisk>,
+    /// Nodes whose messages are dropped, in both directions.
+    pub(super) isolated: BTreeSet<u32>,
+    now: Instant,
+    random: u64,
+    inputs: VecDeque<(u32, Input)>,
+    timers: BTreeMap<(u32, Timer), Instant>,
+    outcomes: BTreeMap<RequestId, Outcome>,
+    results: BTreeMap<u64, Result<(), AdminError>>,
+    last_id: u64,
+}
+
+pub(super) fn spec(id: u32) -> NodeSpec {
+    NodeSpec {
+        id: NodeId(id),
+        name: format!("node-{id}").parse().unwrap(),
+        weight: Weight::ONE,
+        zone: Zone::default(),
+    }
+}
+
+pub(super) fn key(text: &str) -> Key {
+    Key::new(text.as_bytes()).unwrap()
+}
+
+pub(super) fn put(name: &str, value: &str) -> Request {
+    Request::put(key(name), Value::new(value.as_bytes()).unwrap())
+}
+
+impl Cluster {
+    pub(super) fn new(size: usize) -> Self {
+        Self::with_levels(&vec![Level::LATEST; size])
+    }
+
+    pub(super) fn with_levels(levels: &[Level]) -> Self {
+        let ids = 0..levels.len() as u32;
+        let ring = Arc::new(Ring::with_nodes(8, ids.clone().map(spec)).unwrap());
+        let mut cluster = Self {
+            nodes: Vec::new(),
+            disks: ids.clone().map(|_| SharedDisk::default()).collect(),
+            isolated: BTreeSet::new(),
+            now: Instant::ZERO,
+            random: 0,
+            inputs: VecDeque::new(),
+            timers: BTreeMap::new(),
+            outcomes: BTreeMap::new(),
+            results: BTreeMap::new(),
+            last_id: 0,
+        };
+        for (id, &level) in ids.clone().zip(levels) {
+            let layout = Layout::settled(1, ring.clone(), SETTINGS.quorum_config());
+            let (options, resources) = cluster.startup(id, level);
+            cluster
+                .nodes
+                .push(Node::create(&options, SETTINGS, layout, resources).unwrap());
+        }
+        ids.for_each(|id| cluster.start(id));
+        cluster.run_for(Duration::from_millis(100));
+        cluster
+    }
+
+    pub(super) fn node(&self, id: u32) -> &Node<SharedDisk> {
+        &self.nodes[id as usize]
+    }
+
+    /// Restarts a node from its disk, at `level`.
+    pub(super) fn restart(&mut self, id: u32, level: Level) {
+        let (options, resources) = self.startup(id, level);
+        self.nodes[id as usize] = Node::recover(&options, SETTINGS, resources).unwrap();
+        self.timers.retain(|&(node, _), _| node != id);
+        self.inputs.retain(|&(node, _)| node != id);
+        self.start(id);
+    }
+
+    pub(super) fn request(&mut self, coordinator: u32, request: Request) -> Outcome {
+        self.last_id += 1;
+        let id = RequestId {
+            number: self.last_id,
+            leg: 0,
+        };
+        self.inputs
+            .push_back((coordinator, Input::Request { id, request }));
+        self.run_until(|cluster| cluster.outcomes.remove(&id))
+    }
+
+    /// Reads a key's values through a quorum, in sorted order.
+    pub(super) fn values(&mut self, coordinator: u32, name: &str) -> Vec<String> {
+        let outcome = self.request(coordinator, Request::get(key(name)));
+        let Outcome::Values(answer) = outcome else {
+            panic!("{outcome:?}");
+        };
+        let text = |value: &Value| String::from_utf8(value.bytes().to_vec()).unwrap();
+        let mut values: Vec<_> = answer.siblings.values().map(text).collect();
+        values.sort();
+        values
+    }
+
+    /// Submits a command, and returns at the moment of its reply.
+    pub(super) fn admin(&mut self, node: u32, command: AdminCommand) -> Result<(), AdminError> {
+        self.last_id += 1;
+        let id = self.last_id;
+        self.inputs.push_back((
+            node,
+            Input::Admin {
+                id: Some(id),
+                command,
+            },
+        ));
+        self.run_until(|cluster| cluster.results.remove(&id))
+    }
+
+    pub(super) fn run_for(&mut self, duration: Duration) {
+        let end = self.now + duration;
+        while self.advance(end) {}
+        self.now = end;
+    }
+
+    fn run_until<T>(&mut self, mut result: impl FnMut(&mut Self) -> Option<T>) -> T {
+        let end = self.now + Duration::from_secs(60);
+        loop {
+            if let Some(result) = result(self) {
+                return result;
+            }
+            assert!(self.advance(end), "no reply within a minute");
+        }
+    }
+
+    fn startup(&mut self, id: u32, level: Level) -> (StartOptions, NodeResources<SharedDisk>) {
+        let unix_time = self.now.since(Instant::ZERO);
+        let mut options =
+            StartOptions::new(NodeId(id), ClusterId(1), unix_time, next(&mut self.random));
+        options.level = level;
+        options.peers = (0..self.disks.len() as u32).map(NodeId).collect();
+        (options, NodeResources::new(self.disks[id as usize].clone()))
+    }
+
+    fn start(&mut self, id: u32) {
+        self.step(id, Input::Start);
+        for other in (0..self.nodes.len() as u32).filter(|&other| other != id) {
+            for (node, peer) in [(id, other), (other, id)] {
+                let (level, peer) = (self.node(peer).level(), NodeId(peer));
+                self.inputs
+                    .push_back((node, Input::PeerLevel { peer, level }));
+            }
+        }
+    }
+
+    /// Handles one input, unless there is none before `end`.
+    fn advance(&mut self, end: Instant) -> bool {
+        if let Some((id, input)) = self.inputs.pop_front() {
+            self.step(id, input);
+            return true;
+        }
+        let first = self.timers.iter().min_by_key(|&(_, at)| at);
+        let Some((&(id, timer), &at)) = first.filter(|&(_, &at)| at <= end) else {
+            return false;
+        };
+        self.timers.remove(&(id, timer));
+        self.now = self.now.max(at);
+        self.step(id, Input::Timer(timer));
+        true
+    }
+
+    fn step(&mut self, id: u32, input: Input) {
+        let mut effects = Vec::new();
+        self.nodes[id as usize].step(
+            self.now,
+            &mut || next(&mut self.random),
+            input,
+            &mut effects,
+        );
+        for effect in effects {
+            match effect {
+                Effect::Send {
+                    to: NodeId(to),
+                    message,
+                } => {
+                    if let Some(peer) = self.nodes.get(to as usize)
+                        && !self.isolated.contains(&id)
+                        && !self.isolated.contains(&to)
+                        && let Some(message) = message.for_level(peer.level())
+                    {
+                        self.inputs.push_back((
+                            to,
+                            Input::Message {
+                                from: NodeId(id),
+                                message,
+                            },
+                        ));
+                    }
+                }
+                Effect::Reply { id, outcome } => {
+                    assert!(self.outcomes.insert(id, outcome).is_none())
+                }
+                Effect::AdminReply { id, result } => {
+                    assert!(self.results.insert(id, result).is_none())
+                }
+                Effect::SetTimer { id: timer, at } => drop(self.timers.insert((id, timer), at)),
+                Effect::CancelTimer(timer) => drop(self.timers.remove(&(id, timer))),
+                Effect::Sync => self.inputs.push_back((id, Input::Sync)),
+                _ => {}
+            }
+        }
+    }
+}
+
+fn next(state: &mut u64) -> u64 {
+    *state += 1;
+    ringlab::ring::hash::token(&state.to_le_bytes()).0
+}
