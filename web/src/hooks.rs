@@ -16,7 +16,7 @@ use crate::ui::state::{Action, ViewState};
 
 pub use channel::{Sender, use_channel};
 pub use file_drop::{first_file, has_files, use_dropped_file};
-pub use focus::use_focus_recovery;
+pub use focus::{NODE_TABLE_ID, use_focus_recovery};
 pub use preferences::use_preferences;
 pub use shared::{Shared, use_shared};
 pub use size::use_size;

@@ -19,7 +19,7 @@ test('keys, copies and moves match an independent count', async ({ cluster }) =>
   await cluster.open({ keys: 'sample' });
   const before = await expectCounts(cluster, equalNodes(8));
   const excess = (Math.max(...(await cluster.column('Keys'))) / 6_250 - 1) * 100;
-  await expect(cluster.summary).toContainText(`${excess.toFixed(1)} % over its fair share`);
+  await expect(cluster.summary).toContainText(`${excess.toFixed(1)}% over its fair share`);
 
   await cluster.add({ name: 'big', weight: '2.5' });
   await expect(cluster.row('big')).toContainText('joining');

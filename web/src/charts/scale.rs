@@ -40,7 +40,7 @@ impl Unit {
             Self::Count => numbers::count(value.round() as u64),
             Self::Bytes => numbers::bytes(value.round() as u64),
             Self::Percent => numbers::percent(value),
-            Self::Factor => format!("{}×", numbers::factor(value)),
+            Self::Factor => numbers::factor(value),
             Self::Seconds => numbers::duration(Duration::from_micros((value * 1e6).round() as u64)),
         }
     }

@@ -13,7 +13,8 @@ use web_sys::{
 };
 use yew::{hook, use_effect_with};
 
-use crate::views::cluster::nodes::TABLE_ID;
+/// The element id of the node table's scroll container.
+pub const NODE_TABLE_ID: &str = "node-table";
 
 /// Selects the containers that can take over the focus from a removed descendant.
 const CONTAINERS: &str = "section, header, main";
@@ -109,7 +110,10 @@ fn has_focus() -> bool {
 /// Focuses the innermost container that is still in the document. Does nothing for the node table,
 /// whose rows are also removed by scrolling: the next Tab continues from there.
 fn restore(ancestors: &[HtmlElement]) {
-    if ancestors.iter().any(|element| element.id() == TABLE_ID) {
+    if ancestors
+        .iter()
+        .any(|element| element.id() == NODE_TABLE_ID)
+    {
         return;
     }
     let is_container = |element: &&HtmlElement| matches!(element.matches(CONTAINERS), Ok(true));

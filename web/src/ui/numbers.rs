@@ -1,9 +1,11 @@
-//! Formats numbers, durations and tokens for display, and parses them from user input.
+//! Formats numbers, durations and tokens for display, and parses them from user input. Counts,
+//! sizes, shares and factors come from the core, so that they match the planner's sentences.
 
 use std::num::ParseIntError;
 use std::str::FromStr;
 use std::time::Duration;
 
+pub use ringlab::plan::format::{bytes, count, factor, percent};
 use ringlab::ring::hash::Token;
 
 use super::text::integer_expected;
@@ -14,59 +16,20 @@ mod tests;
 /// The narrow no-break space between a number and its unit.
 const THIN_SPACE: char = '\u{202f}';
 
-/// Formats a count with thousands separators: `1,234,567`.
-#[must_use]
-pub fn count(number: u64) -> String {
-    let digits = number.to_string();
-    let mut grouped = String::with_capacity(digits.len() + digits.len() / 3);
-    for (index, digit) in digits.chars().enumerate() {
-        if index > 0 && (digits.len() - index).is_multiple_of(3) {
-            grouped.push(',');
-        }
-        grouped.push(digit);
-    }
-    grouped
-}
-
 /// Formats a count with at most four digits and an SI prefix: `940`, `12.3k`, `4.56M`, `1.2G`.
 #[must_use]
 pub fn short_count(number: u64) -> String {
-    scaled(
-        number,
-        1_000,
-        10_000,
-        &["", "k", "M", "G", "T", "P", "E"],
-        "",
-    )
-}
-
-/// Formats a size in decimal units: `940 B`, `12.3 kB`, `4.56 MB`.
-#[must_use]
-pub fn bytes(number: u64) -> String {
-    let space = THIN_SPACE.to_string();
-    scaled(
-        number,
-        1_000,
-        1_000,
-        &["B", "kB", "MB", "GB", "TB", "PB", "EB"],
-        &space,
-    )
-}
-
-/// Formats a fraction as a percentage, with two decimals below 1% and one otherwise. A positive
-/// value is never shown as zero.
-#[must_use]
-pub fn percent(part: f64) -> String {
-    let percent = part * 100.0;
-    if percent > 0.0 && percent < 0.005 {
-        return format!("<0.01{THIN_SPACE}%");
+    if number < 10_000 {
+        return count(number);
     }
-    let decimals = if percent != 0.0 && percent.abs() < 0.995 {
-        2
-    } else {
-        1
-    };
-    format!("{percent:.decimals$}{THIN_SPACE}%")
+    let (mut scale, mut prefix) = (number as f64, "");
+    for next in ["k", "M", "G", "T", "P", "E"] {
+        // 999.5 would round to four digits.
+        if scale >= 999.5 {
+            (scale, prefix) = (scale / 1e3, next);
+        }
+    }
+    format!("{}{prefix}", three_digits(scale))
 }
 
 /// Formats `part / whole` as a percentage, which is zero if `whole` is zero.
@@ -93,12 +56,6 @@ pub fn signed(before: u64, after: u64) -> String {
         std::cmp::Ordering::Less => format!("\u{2212}{}", count(before - after)),
         std::cmp::Ordering::Equal => "0".to_owned(),
     }
-}
-
-/// Formats a factor with two decimals: `1.08`.
-#[must_use]
-pub fn factor(number: f64) -> String {
-    format!("{number:.2}")
 }
 
 /// Formats a duration: `412 µs`, `3.2 ms`, `1.24 s`, `2 min 3 s`.
@@ -142,20 +99,6 @@ pub fn parse_token(input: &str) -> Option<Result<Token, ParseIntError>> {
     // Reject the leading plus sign that `from_str_radix` would accept.
     let digits = if digits.starts_with('+') { "" } else { digits };
     Some(u64::from_str_radix(digits, 16).map(Token))
-}
-
-fn scaled(number: u64, step: u64, exact_below: u64, units: &[&str], space: &str) -> String {
-    if number < exact_below {
-        return format!("{}{space}{}", count(number), units[0]);
-    }
-    let mut scale = number as f64;
-    let mut unit = 0;
-    // Switch units at 999.5, which would round to four digits.
-    while scale >= step as f64 - 0.5 && unit + 1 < units.len() {
-        scale /= step as f64;
-        unit += 1;
-    }
-    format!("{}{space}{}", three_digits(scale), units[unit])
 }
 
 /// Formats `number` with three significant digits, dropping trailing decimal zeros.

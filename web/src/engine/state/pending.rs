@@ -6,7 +6,7 @@ use std::rc::Rc;
 use ringlab_sim::engine::protocol::{ClusterSpec, Command, Snapshot, Subject};
 use yew::AttrValue;
 
-use crate::views::cluster::settings::model::value_text;
+use crate::ui::settings::value_text;
 
 /// The pending edits, at most one per subject. Cheap to clone.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -36,28 +36,9 @@ fn abbreviates_large_counts() {
 }
 
 #[test]
-fn formats_bytes_with_unit() {
-    for (number, text) in [
-        (0, "0\u{202f}B"),
-        (999, "999\u{202f}B"),
-        (128_400, "128\u{202f}kB"),
-    ] {
-        assert_eq!(bytes(number), text);
-    }
-}
-
-#[test]
-fn small_percentages_stay_nonzero() {
-    for (part, text) in [
-        (0.0, "0.0\u{202f}%"),
-        (0.000_001, "<0.01\u{202f}%"),
-        (0.00123, "0.12\u{202f}%"),
-        (0.108_22, "10.8\u{202f}%"),
-        (1.0, "100.0\u{202f}%"),
-    ] {
-        assert_eq!(percent(part), text);
-    }
-    assert_eq!(percent_of(1, 0), "0.0\u{202f}%");
+fn share_of_nothing_is_zero() {
+    assert_eq!(percent_of(1, 0), "0.0%");
+    assert_eq!(percent_of(1, 8), "12.5%");
 }
 
 #[test]

@@ -20,9 +20,6 @@ use crate::ui::dom::{focus, has_focus_within};
 use crate::ui::state::{Action, Focus, Panel};
 use crate::ui::widgets::Segments;
 
-/// The element id of the table's scroll container.
-pub const TABLE_ID: &str = "node-table";
-
 #[component]
 pub(super) fn Nodes(props: &PanelProps) -> Html {
     let PanelProps { state, view } = props;

@@ -119,7 +119,7 @@ fn skew_controls(skew: Skew, on_change: &Callback<Skew>) -> Html {
 }
 
 fn percentage(value: u32) -> String {
-    format!("{value}\u{202f}%")
+    format!("{value}%")
 }
 
 pub(super) fn milliseconds(value: u32) -> String {

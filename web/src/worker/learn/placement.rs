@@ -188,7 +188,7 @@ fn busiest(counts: &Counts, unit: &str) -> String {
     let (total, most) = (values.clone().sum(), values.max().unwrap_or(0));
     let excess = factor(ratio(most * counts.len() as u64, total));
     format!(
-        "the busiest node gets {} of {} {unit}, {excess}× its fair share",
+        "the busiest node gets {} of {} {unit}, {excess} its fair share",
         count(most),
         count(total)
     )

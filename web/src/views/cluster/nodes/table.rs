@@ -5,11 +5,10 @@ use ringlab_sim::lab::protocol::Impairments;
 use web_sys::Element;
 use yew::prelude::*;
 
-use super::TABLE_ID;
 use super::model::{Column, HEAD_HEIGHT, Order, ROW_HEIGHT, Scale, Window};
 use super::row::Row;
 use crate::engine::state::Section;
-use crate::hooks::use_size;
+use crate::hooks::{NODE_TABLE_ID, use_size};
 use crate::ui::palette::ColourScheme;
 use crate::views::cluster::faults::delay_of;
 
@@ -72,7 +71,7 @@ pub(super) fn NodeList(props: &Props) -> Html {
         html! { <Row key={row.id.0} row={row.clone()} {position} {columns} {scale} {is_slow} scheme={props.scheme} /> }
     });
     html! {
-        <div class="node-list" id={TABLE_ID} ref={viewport} {onscroll}>
+        <div class="node-list" id={NODE_TABLE_ID} ref={viewport} {onscroll}>
             <table class="table" aria-label="Nodes" aria-rowcount={(rows.len() + 1).to_string()}>
                 <thead>
                     <tr aria-rowindex="1">

@@ -3,8 +3,8 @@
 use ringlab_sim::engine::protocol::{ChangeReport, UndoAction};
 
 use crate::ui::numbers::{bytes, count, percent, percent_of, ratio};
+use crate::ui::settings::value_text;
 use crate::ui::text::{key, plural};
-use crate::views::cluster::settings::model::value_text;
 
 /// Describes an action as the subject of a sentence.
 pub(crate) fn describe(action: &UndoAction) -> String {

@@ -64,7 +64,7 @@ fn impairment(table: &NodeTable, impairments: &Impairments) -> Option<String> {
             (0, 0, [(node, _)]) => format!("{} is slow", name_of(table, *node)),
             (0, 0, slow) => format!("{} are slow", slow.len()),
             (0, delay, _) => format!("messages take {delay}\u{202f}ms longer"),
-            (loss, _, _) => format!("{loss}\u{202f}% of messages are lost"),
+            (loss, _, _) => format!("{loss}% of messages are lost"),
         },
     )
 }

@@ -105,7 +105,7 @@ fn busiest_node_is_attributed_to_the_largest_cause() {
     // An equal share is 25,000 keys and 500 requests. `semver` has 21 requests.
     for (fair, keys, requests, cause) in [
         (0.71, 35_000, 730, "its weight is 2.5."),
-        (0.5, 30_000, 620, "its ranges hold 60.0 % of the keys."),
+        (0.5, 30_000, 620, "its ranges hold 60.0% of the keys."),
         (0.5, 25_000, 530, "it owns the hot key semver."),
         (0.55, 27_000, 900, "it owns popular keys."),
     ] {
@@ -126,7 +126,7 @@ fn fullest_node_is_relative_to_weight() {
     (table.rows[0].fair, table.rows[1].fair) = (0.75, 0.25);
     assert_eq!(
         plain(&balance::fullest(&table)),
-        "The fullest, node-9, is 60.0 % over its fair share."
+        "The fullest, node-9, is 60.0% over its fair share."
     );
     table.total = Load::default();
     assert_eq!(balance::fullest(&table), "No keys are loaded.");
@@ -155,7 +155,7 @@ fn impact_names_the_quorum_that_is_lost() {
     (cluster.keys, cluster.below_write_quorum) = (10, 1);
     assert_eq!(
         plain(&health::impact(&cluster)),
-        "1 key (10.0 %) has too few replicas for a write quorum."
+        "1 key (10.0%) has too few replicas for a write quorum."
     );
 }
 
@@ -164,7 +164,7 @@ fn cost_distinguishes_moves_from_copies() {
     let mut report = report();
     assert_eq!(
         plain(&change::cost(&report)),
-        "Adding node-9 moved 5,411 keys (10.8 %)."
+        "Adding node-9 moved 5,411 keys (10.8%)."
     );
     (report.deed, report.moved, report.ended) =
         (UndoAction::Set(Setting::N, 4), Load::default(), None);
@@ -206,11 +206,11 @@ fn replacement_distinguishes_certain_from_possible_loss() {
     assert_eq!(describe(0.0, 0.0), "No data was lost.");
     assert_eq!(
         describe(0.012, 0.0),
-        "The data in 1.2 % of the ring is lost."
+        "The data in 1.2% of the ring is lost."
     );
     assert_eq!(
         describe(0.0, 0.083),
-        "Recent writes may be lost in 8.3 % of the ring."
+        "Recent writes may be lost in 8.3% of the ring."
     );
 }
 
