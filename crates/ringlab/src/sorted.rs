@@ -5,7 +5,7 @@
 //! appear in the public API; new code should prefer the standard collections.
 
 mod entry;
-mod long;
+
 mod set;
 mod sort;
 #[cfg(feature = "serde")]
@@ -19,7 +19,7 @@ use std::ops::{Bound, Index, RangeBounds};
 use std::{slice, vec};
 
 pub use self::entry::Entry;
-pub use self::long::{LongMap, LongSet};
+
 pub use self::set::SortedSet;
 pub use self::sort::{sort, sort_by, sort_by_key};
 
@@ -309,3 +309,7 @@ impl<K, V> DoubleEndedIterator for Iter<'_, K, V> {
 }
 
 impl<K, V> ExactSizeIterator for Iter<'_, K, V> {}
+
+// Released names, kept for compatibility.
+#[cfg_attr(not(semver_checks), doc(hidden))]
+pub use crate::compat::long::{LongMap, LongSet};

@@ -13,6 +13,8 @@ const CRATES: &[(&str, &[&str])] = &[
         &[
             "time",
             "codec",
+            // Released as part of `sorted`, which re-exports it.
+            "compat::long",
             "sorted",
             "property",
             "ring",
