@@ -16,8 +16,8 @@ const INTRODUCTION: &str = "\
 This page applies the seven metrics of Coluzzi, Brocco and Leidi (\"Consistently Faster: A Survey and Fair
 Comparison of Consistent Hashing Algorithms\", SEBD 2023, CEUR 3478, paper 3), as defined by their tool,
 [java-consistent-hashing-algorithms](https://github.com/SUPSI-DTI-ISIN/java-consistent-hashing-algorithms).
-It covers all of that tool's algorithms and every Ringlab placement except Redis Cluster and Cassandra, which
-need an explicit topology. For recommendations and a comparison with Rust crates, see [choosing.md](choosing.md).
+It covers all of that tool's algorithms and every placement that `ringlab::placement::Algorithm` names. For
+recommendations, see [choosing.md](choosing.md).
 
 `cargo xtask bench comparison` generates this page and its plots in under five minutes on one core. To change
 the text, edit `crates/ringlab-bench/src/comparison/page.rs`.
