@@ -1,5 +1,6 @@
 //! The planning commands. They read files, call [`ringlab::plan`] and print its reports.
 
+mod algorithms;
 mod cluster;
 mod change;
 mod keys;
@@ -22,6 +23,7 @@ use self::change::ChangeArgs;
 use self::cluster::{Cluster, ClusterArgs};
 use self::keys::KeyArgs;
 use self::present::{Presentation, name_flag};
+use crate::output::Output;
 
 /// `locate` holds its whole table in memory.
 const LOCATE_KEYS_MAX: u64 = 1_000_000;
@@ -46,6 +48,8 @@ pub(crate) enum Command {
     /// Compare placement algorithms and virtual-node counts on the same keys
     #[command(after_help = "Example: seq 100000 | ringlab compare --nodes 8 --keys -")]
     Compare(Box<Invocation<Compare>>),
+    /// List the placements that --algorithm and --algorithms accept
+    Algorithms(Output),
 }
 
 impl Command {
@@ -56,6 +60,7 @@ impl Command {
             Self::Balance(command) => command.run(),
             Self::Failures(command) => command.run(),
             Self::Compare(command) => command.run(),
+            Self::Algorithms(output) => output.finish(algorithms::print(output)),
         }
     }
 }

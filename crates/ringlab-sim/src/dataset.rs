@@ -3,4 +3,11 @@
 pub mod keyfile;
 pub mod loading;
 pub mod population;
-pub mod reader;
+
+/// The key file reader, which lives in [`ringlab_keyfile`].
+pub mod reader {
+    pub use ringlab_keyfile::{
+        Column, GZIP_SLICE_BYTES, HEAD_BYTES, Options, ReadError, Reader, Report, Role, Sink,
+        Syntax,
+    };
+}

@@ -65,7 +65,7 @@ pub(crate) fn parse_topology(text: &[u8], options: &Object) -> Result<Topology, 
     let system = given.system.map(|name| name.parse::<Source>()).transpose();
     options.system = system.map_err(|cause| option_error("system", &cause.to_string()))?;
     let algorithm = given.algorithm.map(|name| name.parse()).transpose();
-    options.algorithm = algorithm.map_err(|cause| placement_error(&cause))?;
+    options.placement = algorithm.map_err(|cause| placement_error(&cause))?;
     options.pool = given.pool;
     options.replicas = given.replicas;
     options.datacenters = given.datacenters;

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::ops::{Deref, DerefMut};
 
+use ringlab::placement::registry::{self, Descriptor};
 use ringlab::placement::{
     Algorithm, Placement as CorePlacement, PlacementError, System, TableSize, WeightedNode,
 };
@@ -18,7 +19,7 @@ const NO_NODE: i32 = -1;
 #[must_use]
 #[wasm_bindgen(js_name = placementNames)]
 pub fn names() -> Vec<String> {
-    let names = Algorithm::all().map(|algorithm| algorithm.name().to_owned());
+    let names = registry::all().map(|algorithm| algorithm.name().to_owned());
     names.collect()
 }
 
@@ -77,7 +78,7 @@ impl Placement {
     ///
     /// # Errors
     ///
-    /// Fails if the algorithm is unknown, a name is invalid, or [`Algorithm::place`] fails.
+    /// Fails if the algorithm is unknown, a name is invalid, or [`Descriptor::place`] fails.
     #[wasm_bindgen(constructor)]
     pub fn new(
         algorithm: &str,
@@ -88,24 +89,7 @@ impl Placement {
         size: Option<u32>,
     ) -> Result<Self, JsValue> {
         let build = || {
-            let mut algorithm: Algorithm = algorithm.parse()?;
-            match &mut algorithm {
-                _ if factor == 0 => {}
-                Algorithm::BoundedLoads { factor: bound } => *bound = factor,
-                _ => {
-                    return Err(PlacementError::Unable {
-                        algorithm: algorithm.name(),
-                        what: "bound loads",
-                    });
-                }
-            }
-            if let (Algorithm::Compatible(system), Some(given)) = (&mut algorithm, size) {
-                match system {
-                    System::EnvoyRingHash { minimum } => *minimum = given,
-                    System::EnvoyMaglev { size } => *size = TableSize::new(given)?,
-                    _ => {}
-                }
-            }
+            let algorithm = configured(algorithm.parse()?, factor, size)?;
             let columns = names.iter().zip(weights).zip(ids);
             let nodes = columns.map(|((name, &weight), &id)| node(name, weight, id));
             let inner = algorithm.place(nodes.collect::<Result<_, _>>()?)?;
@@ -227,6 +211,35 @@ impl Placement {
         let nodes = self.inner.nodes().iter();
         nodes.map(|node| node.id.unwrap_or_default()).collect()
     }
+}
+
+/// Applies the parameters that some algorithms have.
+fn configured(
+    placement: Descriptor,
+    factor: u32,
+    size: Option<u32>,
+) -> Result<Descriptor, PlacementError> {
+    let system = match (placement.algorithm(), factor, size) {
+        (Some(Algorithm::BoundedLoads { .. }), 1.., _) => {
+            return Ok(Algorithm::BoundedLoads { factor }.into());
+        }
+        (_, 1.., _) => {
+            return Err(PlacementError::Unable {
+                algorithm: placement.name(),
+                what: "bound loads",
+            });
+        }
+        (Some(Algorithm::Compatible(System::EnvoyRingHash { .. })), _, Some(minimum)) => {
+            System::EnvoyRingHash { minimum }
+        }
+        (Some(Algorithm::Compatible(System::EnvoyMaglev { .. })), _, Some(size)) => {
+            System::EnvoyMaglev {
+                size: TableSize::new(size)?,
+            }
+        }
+        _ => return Ok(placement),
+    };
+    Ok(Algorithm::Compatible(system).into())
 }
 
 fn node(name: &str, weight: u32, id: u32) -> Result<WeightedNode, PlacementError> {

@@ -2,7 +2,8 @@
 //! reimplementations of the placements in production systems. All implement [`Placement`].
 //!
 //! Lookups identify a node by its index in [`Placement::nodes`], so they neither allocate nor clone
-//! a name. See `docs/choosing.md` for help choosing an algorithm.
+//! a name. [`registry`] lists the placements that can be chosen by name. See
+//! `docs/choosing.md` for help choosing an algorithm.
 
 mod algorithm;
 mod anchor;
@@ -21,6 +22,7 @@ mod nodes;
 mod partitions;
 mod rebuilt;
 mod redis;
+pub mod registry;
 mod rendezvous;
 mod system;
 pub mod topology;

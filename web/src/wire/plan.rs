@@ -65,6 +65,8 @@ pub(crate) struct Inputs {
 pub(crate) struct Config {
     pub text: String,
     pub system: Option<String>,
+    /// The placement for a list of nodes, if the user chose one.
+    pub algorithm: Option<String>,
     pub pool: Option<String>,
     /// Cassandra's replication factor by datacenter.
     pub factors: BTreeMap<String, usize>,
@@ -130,6 +132,8 @@ pub(crate) enum Reply {
 pub(crate) struct Choices {
     /// Empty if the system was detected.
     pub systems: Vec<String>,
+    /// The placements that the text can be used with. Empty if it defines its own.
+    pub algorithms: Vec<String>,
     pub pools: Vec<String>,
     pub pool: Option<String>,
     /// The datacenters, if the system needs replication factors.

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
-use ringlab::placement::Algorithm;
 use ringlab::placement::import::IMPORT_BYTES_MAX;
+use ringlab::placement::registry::Descriptor;
 use ringlab::placement::topology::{ParseOptions, Source, Topology};
 
 use super::keys::{KeyArgs, Keys, Live, open};
@@ -38,9 +38,9 @@ pub(super) struct ClusterArgs {
     /// Copies of each key: 3, or east=3,west=2 for Cassandra datacenters
     #[arg(long, value_name = "COUNT", value_delimiter = ',')]
     replicas: Vec<String>,
-    /// Algorithm for a node list [default: ring]
+    /// Algorithm for a node list; `ringlab algorithms` lists them [default: ring]
     #[arg(long, value_name = "NAME")]
-    algorithm: Option<Algorithm>,
+    algorithm: Option<Descriptor>,
     /// Virtual nodes per unit of weight, for a node list on the ring [default: 160]
     #[arg(long, value_name = "COUNT")]
     virtual_nodes: Option<u32>,
@@ -91,7 +91,7 @@ impl ClusterArgs {
     fn parse(&self, bytes: &[u8]) -> Result<Topology> {
         let mut options = ParseOptions::default();
         (options.system, options.pool) = (self.system, self.pool.clone());
-        (options.algorithm, options.virtual_nodes) = (self.algorithm, self.virtual_nodes);
+        (options.placement, options.virtual_nodes) = (self.algorithm, self.virtual_nodes);
         for factor in &self.replicas {
             let count = |text: &str| {
                 text.parse().with_context(|| {

@@ -9,8 +9,8 @@ use anyhow::{Context, Result, anyhow};
 use clap::Args;
 use indicatif::ProgressBar;
 use ringlab::plan::{Analysis, Step};
+use ringlab_keyfile::{Options, Reader, Report, Sink, Syntax};
 use ringlab_server::valkey::{self, Survey};
-use ringlab_sim::dataset::reader::{Options, Reader, Report, Sink, Syntax};
 use tokio::runtime::Runtime;
 
 use super::artifacts::Spool;

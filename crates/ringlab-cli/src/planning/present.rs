@@ -6,8 +6,7 @@ use anyhow::{Error, Result, anyhow, ensure};
 use clap::Args;
 use ringlab::placement::topology::TopologyError;
 use ringlab::plan::{PlanError, Report, Table};
-use ringlab_sim::dataset::loading::ImportError;
-use ringlab_sim::dataset::reader::{self, ReadError};
+use ringlab_keyfile::{self as keyfile, ImportError, ReadError};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -57,7 +56,7 @@ impl Presentation {
         let mut document = result.document();
         document.notes.splice(
             ..0,
-            key_file.into_iter().flat_map(reader::Report::sentences),
+            key_file.into_iter().flat_map(keyfile::Report::sentences),
         );
         if let Some(name) = &self.table {
             let names: Vec<_> = document
@@ -91,7 +90,7 @@ impl Presentation {
     }
 }
 
-fn to_json(report: &reader::Report) -> Value {
+fn to_json(report: &keyfile::Report) -> Value {
     let mut document = json!(report);
     let bad_rows = report
         .first_bad

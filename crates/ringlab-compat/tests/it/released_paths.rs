@@ -309,6 +309,16 @@ mod ringlab_sim_workload {
     };
 }
 
+/// These paths of b63fe00 lead to another crate, where `cargo xtask semver` cannot follow them.
+mod ringlab_sim_dataset {
+    use ringlab_sim::dataset::keyfile::{GZIP_SLICE_BYTES, HEAD_BYTES};
+    use ringlab_sim::dataset::loading::{BAD_ROWS_KEPT_MAX, BadRow, BadRowReason, ImportError};
+    use ringlab_sim::dataset::reader::{
+        Column, GZIP_SLICE_BYTES as _, HEAD_BYTES as _, Options, ReadError, Reader, Report, Role,
+        Sink, Syntax,
+    };
+}
+
 mod ringlab_disk_directory {
     use ringlab_disk::directory::Directory;
 }

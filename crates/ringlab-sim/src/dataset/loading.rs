@@ -10,9 +10,9 @@ use std::sync::Arc;
 use ringlab::keyspace::{Keyspace, KeyspaceBuilder, Sorting};
 use serde::{Deserialize, Serialize};
 
-pub use self::report::{
-    BAD_ROWS_KEPT_MAX, BadRow, BadRowReason, Format, ImportError, ImportReport,
-};
+pub use ringlab_keyfile::{BAD_ROWS_KEPT_MAX, BadRow, BadRowReason, ImportError};
+
+pub use self::report::{Format, ImportReport};
 
 use crate::dataset::population::Generator;
 use crate::spec::{DatasetSpec, KEYS_MAX, SpecError};

@@ -27,7 +27,18 @@ export type Algorithm =
   | 'uhashring'
   | 'uhashring-ketama'
   | 'groupcache'
-  | 'stathat';
+  | 'stathat'
+  | 'libmemcached-modulo'
+  | 'pymemcache'
+  | 'dalli'
+  | 'kafka-java'
+  | 'kafka-librdkafka'
+  | 'kafka-sarama'
+  | 'kafka-kafkajs-legacy'
+  | 'carbon_ch'
+  | 'fnv1a_ch'
+  | 'c-relay-carbon_ch'
+  | 'c-relay-fnv1a_ch';
 
 /** A node as a placement is told of it. */
 export interface WeightedNode {

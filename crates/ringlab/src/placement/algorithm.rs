@@ -1,9 +1,10 @@
-//! Selection of an algorithm by name, with default settings. Redis Cluster and Cassandra are not
-//! listed because they need an explicit topology.
+//! The algorithms that an enum can name. It is exhaustive, so newer placements are only in the
+//! [registry](super::registry).
 
 use std::fmt;
 use std::str::FromStr;
 
+use super::registry::Descriptor;
 use super::{
     Anchor, BoundedLoads, Compatible, Jump, Maglev, Modulo, MultiProbe, Partitions, Placement,
     PlacementError, Rendezvous, System, VirtualNodes, WeightedNode,
@@ -135,6 +136,12 @@ impl FromStr for Algorithm {
 
     fn from_str(name: &str) -> Result<Self, PlacementError> {
         let found = Self::all().find(|algorithm| algorithm.name() == name);
-        found.ok_or_else(|| PlacementError::UnknownAlgorithm(name.to_owned()))
+        found.ok_or_else(|| match name.parse::<Descriptor>() {
+            Ok(placement) => PlacementError::Unable {
+                algorithm: placement.name(),
+                what: "be an `Algorithm`: parse it as a `registry::Descriptor`",
+            },
+            Err(error) => error,
+        })
     }
 }

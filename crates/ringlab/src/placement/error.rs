@@ -1,6 +1,6 @@
 //! The error type for building and changing placements.
 
-use super::algorithm::Algorithm;
+use super::registry::{self, Descriptor};
 use crate::ring::{NodeName, RingError};
 
 /// An error from building or changing a placement. A failed change leaves the placement unmodified.
@@ -51,7 +51,7 @@ pub enum PlacementError {
 }
 
 fn algorithm_names() -> String {
-    let names: Vec<_> = Algorithm::all().map(Algorithm::name).collect();
+    let names: Vec<_> = registry::all().map(Descriptor::name).collect();
     names.join(", ")
 }
 

@@ -4,20 +4,26 @@
 
 mod continuum;
 pub(super) mod envoy;
+pub(super) mod graphite;
 pub(super) mod hashes;
 pub(super) mod hashkit;
+pub(super) mod kafka;
 pub(super) mod ketama;
 mod libraries;
+pub(super) mod memcached;
 pub(super) mod proxies;
+mod remainder;
 
 use super::error::PlacementError;
 use super::maglev::TableSize;
 use super::nodes::WeightedNode;
 use super::rebuilt::{Rebuilt, Table};
+use super::topology::router::{Envoy, EnvoyPolicy, Haproxy, HaproxyHash, Nginx, Proxy, Twemproxy};
 
 pub use self::continuum::Continuum;
 use self::continuum::Rule;
 use self::envoy::EnvoyMaglevTable;
+use self::hashkit::KeyHash;
 pub(super) use self::proxies::HAPROXY_WEIGHT_MAX;
 
 /// A placement that gives the same results as another [`System`].
@@ -90,6 +96,16 @@ pub enum SystemTable {
     Table(EnvoyMaglevTable),
 }
 
+/// How a [`System`] is built.
+pub(super) enum Recipe {
+    /// A client library's ring.
+    Ring(BuildRing),
+    /// A proxy with these settings.
+    Proxy(Proxy),
+}
+
+pub(super) type BuildRing = fn(&[WeightedNode]) -> Result<Continuum, PlacementError>;
+
 impl System {
     /// All systems, with default settings.
     pub const ALL: [Self; 15] = [
@@ -142,6 +158,33 @@ impl System {
             Self::LibmemcachedKetama | Self::Groupcache | Self::Stathat
         )
     }
+
+    /// Returns how to build the system, for [`Compatible`] and for a topology alike.
+    pub(super) fn recipe(self) -> Recipe {
+        let twemproxy = |hash| Recipe::Proxy(Proxy::Twemproxy(Twemproxy::new(hash)));
+        let haproxy =
+            |hash, avalanche| Recipe::Proxy(Proxy::Haproxy(Haproxy::consistent(hash, avalanche)));
+        let envoy = |policy| Recipe::Proxy(Proxy::Envoy(Envoy::new(policy)));
+        match self {
+            Self::LibmemcachedKetama => {
+                Recipe::Ring(|nodes| ketama::plain(&ketama::hashed_names(nodes)?))
+            }
+            Self::LibmemcachedWeighted => Recipe::Ring(ketama::libmemcached),
+            Self::Twemproxy => twemproxy(KeyHash::DEFAULT),
+            Self::TwemproxyMd5 => twemproxy(KeyHash::MD5),
+            Self::Nginx => Recipe::Proxy(Proxy::Nginx(Nginx::default())),
+            Self::Haproxy => haproxy(HaproxyHash::Sdbm, true),
+            Self::HaproxyDjb2 => haproxy(HaproxyHash::Djb2, false),
+            Self::HaproxyDjb2Avalanche => haproxy(HaproxyHash::Djb2, true),
+            Self::EnvoyRingHash { minimum } => envoy(EnvoyPolicy::ring(minimum)),
+            Self::EnvoyMaglev { size } => envoy(EnvoyPolicy::Maglev(size)),
+            Self::Hashring => Recipe::Ring(libraries::hashring),
+            Self::Uhashring => Recipe::Ring(libraries::uhashring),
+            Self::UhashringKetama => Recipe::Ring(libraries::uhashring_ketama),
+            Self::Groupcache => Recipe::Ring(libraries::groupcache),
+            Self::Stathat => Recipe::Ring(libraries::stathat),
+        }
+    }
 }
 
 impl Table for SystemTable {
@@ -152,37 +195,10 @@ impl Table for SystemTable {
         if !system.is_weighted() {
             super::nodes::require_unit_weights(system.name(), nodes)?;
         }
-        let continuum = match system {
-            System::LibmemcachedKetama => ketama::plain(&ketama::hashed_names(nodes)?)?,
-            System::LibmemcachedWeighted => {
-                let weighted = |node: &WeightedNode| WeightedNode {
-                    weight: node.weight.max(1),
-                    ..node.clone()
-                };
-                let nodes: Vec<_> = nodes.iter().map(weighted).collect();
-                ketama::weighted(&ketama::hashed_names(&nodes)?, hashes::md5_low)?
-            }
-            System::Twemproxy => {
-                ketama::weighted(&ketama::hashed_names(nodes)?, hashes::fnv1a_64_low)?
-            }
-            System::TwemproxyMd5 => {
-                ketama::weighted(&ketama::hashed_names(nodes)?, hashes::md5_low)?
-            }
-            System::Nginx => proxies::nginx(nodes)?,
-            System::Haproxy => proxies::haproxy(nodes, hashes::sdbm_avalanche)?,
-            System::HaproxyDjb2 => proxies::haproxy(nodes, hashes::djb2)?,
-            System::HaproxyDjb2Avalanche => proxies::haproxy(nodes, hashes::djb2_avalanche)?,
-            System::EnvoyRingHash { minimum } => envoy::ring_hash(minimum, envoy::RING_MAX, nodes)?,
-            System::EnvoyMaglev { size } => {
-                return Ok(Self::Table(EnvoyMaglevTable::build(size, nodes)?));
-            }
-            System::Hashring => libraries::hashring(nodes)?,
-            System::Uhashring => libraries::uhashring(nodes)?,
-            System::UhashringKetama => libraries::uhashring_ketama(nodes)?,
-            System::Groupcache => libraries::groupcache(nodes)?,
-            System::Stathat => libraries::stathat(nodes)?,
-        };
-        Ok(Self::Points(continuum))
+        match system.recipe() {
+            Recipe::Ring(build) => build(nodes).map(Self::Points),
+            Recipe::Proxy(proxy) => proxy.table(nodes),
+        }
     }
 
     /// O(key length).

@@ -79,7 +79,7 @@ fn moved_between_others(before: &[String], after: &[String], changed: &str) -> u
 
 #[test]
 fn owners_are_distinct_and_start_with_primary() {
-    for algorithm in Algorithm::all() {
+    for algorithm in registry::all() {
         for count in [1, 2, 3, 17] {
             let placement = algorithm.place(nodes(&vec![1; count])).unwrap();
             for number in 0..100 {
@@ -106,7 +106,7 @@ fn owners_are_distinct_and_start_with_primary() {
 
 #[test]
 fn empty_placement_has_no_owners() {
-    for algorithm in Algorithm::all() {
+    for algorithm in registry::all() {
         let placement = algorithm.place(Vec::new()).unwrap();
         assert_eq!(placement.primary(b"key"), None, "{algorithm}");
         assert_eq!(placement.first(b"key", &mut [0; 3]), 0, "{algorithm}");
@@ -374,6 +374,46 @@ fn algorithm_names_round_trip() {
         assert_eq!(algorithm.name().parse(), Ok(algorithm));
     }
     assert!("maglef".parse::<Algorithm>().is_err());
+}
+
+#[test]
+fn registry_names_are_unique_and_include_every_algorithm() {
+    for entry in registry::all() {
+        let namesakes = registry::all().filter(|other| other.name() == entry.name());
+        assert_eq!(namesakes.count(), 1, "{entry}");
+        assert_eq!(entry.name().parse(), Ok(entry));
+    }
+    assert!(
+        registry::all()
+            .filter_map(|entry| entry.algorithm())
+            .eq(Algorithm::all())
+    );
+}
+
+#[test]
+fn registered_limits_are_true() {
+    for entry in registry::all() {
+        assert_eq!(
+            entry.place(nodes(&[1, 2])).is_ok(),
+            entry.weights().is_some(),
+            "{entry}"
+        );
+    }
+}
+
+#[test]
+fn topology_agrees_with_bare_placement() {
+    for entry in registry::all() {
+        let list = nodes(&[1; 5]);
+        let mut topology =
+            Topology::with_placement(entry, list.iter().map(Into::into).collect()).unwrap();
+        let mut placement = entry.place(list).unwrap();
+        assert_eq!(topology.descriptor(), Some(entry));
+        for changed in [&mut topology as &mut dyn Placement, &mut *placement] {
+            changed.add(WeightedNode::named("node-5").unwrap()).unwrap();
+        }
+        assert_eq!(owners(&topology), owners(&*placement), "{entry}");
+    }
 }
 
 #[test]

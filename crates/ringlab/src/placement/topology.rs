@@ -20,6 +20,7 @@ pub use super::import::Source;
 
 use self::router::{RingRouter, Router};
 use super::nodes::Nodes;
+use super::registry::Descriptor;
 use super::{Algorithm, Placement, PlacementError, WeightedNode};
 use crate::ring::{REPLICAS_MAX, Replication, Ring};
 
@@ -73,7 +74,16 @@ impl Topology {
     ///
     /// See [`Placement::add`].
     pub fn new(algorithm: Algorithm, nodes: Vec<Node>) -> Result<Self, PlacementError> {
-        Self::build(nodes, |nodes| router::for_algorithm(algorithm, nodes))
+        Self::with_placement(algorithm.into(), nodes)
+    }
+
+    /// Like [`Self::new`], for any placement in the [registry](super::registry).
+    ///
+    /// # Errors
+    ///
+    /// See [`Placement::add`].
+    pub fn with_placement(placement: Descriptor, nodes: Vec<Node>) -> Result<Self, PlacementError> {
+        Self::build(nodes, |nodes| router::for_descriptor(placement, nodes))
     }
 
     /// Creates Ringlab's ring with `virtual_nodes` points per unit of weight.
@@ -164,6 +174,12 @@ impl Topology {
     #[must_use]
     pub fn algorithm(&self) -> Option<Algorithm> {
         self.router.algorithm()
+    }
+
+    /// Returns the registry's entry for the placement, unless its settings go beyond one.
+    #[must_use]
+    pub fn descriptor(&self) -> Option<Descriptor> {
+        self.router.descriptor()
     }
 
     /// Returns the nodes in index order. Removing a node shifts all later indices down.

@@ -13,7 +13,7 @@ use super::options::invalid;
 use super::slots::SlotLoads;
 use super::{Analysis, Change, Options, PlanError, Step, diff};
 use crate::keyspace::Load;
-use crate::placement::Algorithm;
+use crate::placement::registry::{self, Descriptor, Family};
 use crate::placement::topology::{Edit, Node, Topology};
 
 /// Compares the topology's own placement with other algorithms on the same nodes. With no edits,
@@ -28,12 +28,12 @@ pub fn compare(
     options: &Options,
 ) -> Result<Analysis<Comparison>, PlanError> {
     let parse = |name: &String| {
-        name.parse::<Algorithm>()
+        name.parse::<Descriptor>()
             .map_err(|error| invalid("algorithms", error.to_string()))
     };
     let algorithms = match options.algorithms.as_slice() {
-        [] => Algorithm::OWN
-            .into_iter()
+        [] => registry::all()
+            .filter(|algorithm| algorithm.family() == Family::General)
             .filter(|algorithm| algorithm.name() != topology.name())
             .collect(),
         names => names.iter().map(parse).collect::<Result<_, _>>()?,
@@ -99,7 +99,7 @@ struct Comparing {
     after: Topology,
     /// Present until the slot moves of a Redis Cluster have been chosen.
     slots: Option<SlotLoads>,
-    algorithms: Vec<Algorithm>,
+    algorithms: Vec<Descriptor>,
     trial: Option<Trial>,
     /// The topology's own placement, then one for each algorithm.
     contenders: Vec<Contender>,

@@ -7,7 +7,7 @@ from make import keys
 
 SYSTEMS = [
     "libmemcached", "hashring", "uhashring", "nginx", "haproxy", "twemproxy", "redis_cluster",
-    "cassandra", "groupcache", "envoy",
+    "cassandra", "groupcache", "envoy", "kafka", "memcached_clients", "graphite",
 ]
 
 

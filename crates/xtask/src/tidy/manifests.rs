@@ -6,14 +6,18 @@ use super::repository::{File, Repository};
 /// Each workspace crate, with the workspace crates it may depend on.
 const INTERNAL: &[(&str, &[&str])] = &[
     ("ringlab", &[]),
-    ("ringlab-sim", &["ringlab"]),
+    ("ringlab-keyfile", &["ringlab"]),
+    ("ringlab-sim", &["ringlab", "ringlab-keyfile"]),
     ("ringlab-disk", &["ringlab"]),
     ("ringlab-wire", &["ringlab"]),
     (
         "ringlab-server",
         &["ringlab", "ringlab-disk", "ringlab-wire"],
     ),
-    ("ringlab-cli", &["ringlab", "ringlab-server", "ringlab-sim"]),
+    (
+        "ringlab-cli",
+        &["ringlab", "ringlab-keyfile", "ringlab-server"],
+    ),
     ("ringlab-loadgen", &[]),
     ("ringlab-wasm", &["ringlab", "ringlab-sim"]),
     ("ringlab-web", &["ringlab", "ringlab-sim"]),

@@ -143,6 +143,16 @@ fn choices(draft: &DraftHandle, choices: &Choices) -> Html {
     let on_system = configure(draft, move |config, index: usize| {
         config.system = systems.get(index).cloned()
     });
+    let algorithms = choices.algorithms.clone();
+    let algorithm = algorithms
+        .iter()
+        .position(|name| config.algorithm.as_ref() == Some(name))
+        .map_or(0, |index| index + 1);
+    let on_algorithm = configure(draft, move |config, index: usize| {
+        config.algorithm = index
+            .checked_sub(1)
+            .and_then(|index| algorithms.get(index).cloned())
+    });
     let on_pool = configure(draft, move |config, index: usize| {
         config.pool = pools.get(index).cloned()
     });
@@ -150,6 +160,9 @@ fn choices(draft: &DraftHandle, choices: &Choices) -> Html {
         <>
             if !choices.systems.is_empty() {
                 { choice("Read as", choices.systems.iter().map(String::as_str).chain(["Detect"]), system, on_system) }
+            }
+            if !choices.algorithms.is_empty() {
+                { choice("Hashing", ["Default"].into_iter().chain(choices.algorithms.iter().map(String::as_str)), algorithm, on_algorithm) }
             }
             if !choices.pools.is_empty() { { choice("Pool", &choices.pools, pool, on_pool) } }
             if let Some(datacenters) = &choices.datacenters { { replication(draft, datacenters) } }

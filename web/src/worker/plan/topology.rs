@@ -29,6 +29,11 @@ pub(super) fn choices(config: &Config) -> Choices {
     let Ok(contents) = contents else {
         return choices;
     };
+    choices.algorithms = contents
+        .placements
+        .iter()
+        .map(ToString::to_string)
+        .collect();
     if contents.pools.len() > 1 {
         // The chosen pool may have been edited away. The first usable one is next best.
         let best = contents
@@ -53,6 +58,12 @@ pub(super) fn open(
     }
     let mut options = ParseOptions::default();
     options.system = system(config);
+    // The choice may be left over from another text.
+    let algorithm = config
+        .algorithm
+        .as_ref()
+        .filter(|name| choices.algorithms.contains(name));
+    options.placement = algorithm.map(|name| name.parse()).transpose()?;
     options.pool.clone_from(&choices.pool);
     match &choices.datacenters {
         Some(names) if config.is_simple || names.is_empty() => {

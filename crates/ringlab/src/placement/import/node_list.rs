@@ -4,7 +4,7 @@ use super::text::check_not_elided;
 use super::words::{Names, Word, whole_lines};
 use super::yaml::Yaml;
 use super::{ImportError, Position};
-use crate::placement::Algorithm;
+use crate::placement::registry::Descriptor;
 use crate::placement::topology::Node;
 
 const NAME_COLUMNS: [&str; 5] = ["name", "node", "host", "server", "address"];
@@ -14,7 +14,7 @@ const TOTALS: [&str; 4] = ["total", "totals", "grand total", "sum"];
 #[derive(Default)]
 pub(crate) struct NodeList {
     pub(crate) nodes: Vec<Node>,
-    pub(crate) algorithm: Option<Algorithm>,
+    pub(crate) placement: Option<Descriptor>,
     pub(crate) replicas: Option<usize>,
     pub(crate) virtual_nodes: Option<u32>,
     names: Names,
@@ -151,9 +151,9 @@ impl NodeList {
             match key.text() {
                 "nodes" => self.read_nodes(value)?,
                 "algorithm" => {
-                    self.algorithm = Some(
+                    self.placement = Some(
                         word.text
-                            .parse::<Algorithm>()
+                            .parse::<Descriptor>()
                             .map_err(|error| word.error(error.to_string()))?,
                     )
                 }

@@ -1,13 +1,21 @@
 //! A ring of points and the rules by which systems search it.
 
 use super::super::circle::Circle;
+use super::widen;
 
 /// A ring of points with a system's key hash and search rule.
 #[derive(Clone, Debug)]
 pub struct Continuum {
     circle: Circle,
-    hash: fn(&[u8]) -> u64,
+    hash: KeyHash,
     rule: Rule,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum KeyHash {
+    Wide(fn(&[u8]) -> u64),
+    /// Its results are mapped onto the ring by [`widen`].
+    Narrow(fn(&[u8]) -> u32),
 }
 
 /// How a key's hash selects a point. Distances are measured clockwise.
@@ -25,12 +33,29 @@ impl Continuum {
     /// Creates a continuum. If points collide, the first in `points` wins.
     pub(super) fn new(points: Vec<(u64, u16)>, hash: fn(&[u8]) -> u64, rule: Rule) -> Self {
         let circle = Circle::new(points);
-        Self { circle, hash, rule }
+        Self {
+            circle,
+            hash: KeyHash::Wide(hash),
+            rule,
+        }
+    }
+
+    /// Like [`Self::new`], for a 32-bit key hash.
+    pub(super) fn narrow(points: Vec<(u64, u16)>, hash: fn(&[u8]) -> u32, rule: Rule) -> Self {
+        let circle = Circle::new(points);
+        Self {
+            circle,
+            hash: KeyHash::Narrow(hash),
+            rule,
+        }
     }
 
     #[inline]
     pub(crate) fn hash(&self, key: &[u8]) -> u64 {
-        (self.hash)(key)
+        match self.hash {
+            KeyHash::Wide(hash) => hash(key),
+            KeyHash::Narrow(hash) => widen(hash(key)),
+        }
     }
 
     #[inline]
@@ -44,6 +69,11 @@ impl Continuum {
             Rule::Nearer => self.circle.nearest(hash, owners),
             Rule::AtOrAfter | Rule::After => self.circle.first_from(self.locate(hash), owners),
         }
+    }
+
+    /// Yields the owner of every point.
+    pub(super) fn owners(&self) -> impl Iterator<Item = usize> {
+        self.circle.clockwise(0)
     }
 
     /// Yields the last hash of each point's range, in no particular order.

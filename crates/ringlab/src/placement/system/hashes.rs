@@ -59,17 +59,21 @@ pub(crate) fn one_at_a_time(data: &[u8]) -> u64 {
     widen(hash.wrapping_add(hash << 15))
 }
 
+pub(super) const FNV_BASIS: u32 = 0x811c_9dc5;
+pub(super) const FNV_PRIME: u32 = 0x0100_0193;
+
+/// Computes the 32-bit FNV-1a.
+pub(super) fn fnv1a(data: &[u8]) -> u32 {
+    let step = |hash: u32, &byte: &u8| (hash ^ u32::from(byte)).wrapping_mul(FNV_PRIME);
+    data.iter().fold(FNV_BASIS, step)
+}
+
 /// Computes twemproxy's `fnv1a_64`, which truncates the 64-bit offset basis and prime to 32 bits.
-pub(crate) fn fnv1a_64_low(data: &[u8]) -> u64 {
+pub(crate) fn fnv1a_64_low(data: &[u8]) -> u32 {
     const OFFSET_BASIS: u32 = 0xcbf2_9ce4_8422_2325_u64 as u32;
     const PRIME: u32 = 0x0000_0100_0000_01b3_u64 as u32;
     let step = |hash: u32, &byte: &u8| (hash ^ sign_extend(byte)).wrapping_mul(PRIME);
-    widen(data.iter().fold(OFFSET_BASIS, step))
-}
-
-/// Computes HAProxy's default key hash: sdbm followed by [`avalanche`].
-pub(crate) fn sdbm_avalanche(data: &[u8]) -> u64 {
-    widen(avalanche(sdbm(data)))
+    data.iter().fold(OFFSET_BASIS, step)
 }
 
 pub(crate) fn sdbm(data: &[u8]) -> u32 {
@@ -78,16 +82,6 @@ pub(crate) fn sdbm(data: &[u8]) -> u32 {
         shifted.wrapping_add(byte.into()).wrapping_sub(hash)
     };
     data.iter().fold(0, step)
-}
-
-/// Computes Bernstein's djb2 hash.
-pub(crate) fn djb2(data: &[u8]) -> u64 {
-    widen(djb2_32(data))
-}
-
-/// Computes djb2 followed by [`avalanche`].
-pub(crate) fn djb2_avalanche(data: &[u8]) -> u64 {
-    widen(avalanche(djb2_32(data)))
 }
 
 /// Applies HAProxy's integer mixer: Jenkins' 32-bit hash multiplied by a prime.
@@ -101,7 +95,8 @@ pub(crate) const fn avalanche(number: u32) -> u32 {
     mixed.wrapping_mul(3_221_225_473)
 }
 
-pub(crate) fn djb2_32(data: &[u8]) -> u32 {
+/// Computes Bernstein's djb2 hash.
+pub(crate) fn djb2(data: &[u8]) -> u32 {
     let step = |hash: u32, &byte: &u8| (hash << 5).wrapping_add(hash).wrapping_add(byte.into());
     data.iter().fold(5_381, step)
 }

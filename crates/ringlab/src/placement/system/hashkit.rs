@@ -3,7 +3,9 @@
 
 use std::num::Wrapping;
 
-use super::hashes::{CRC32, fnv1a_64_low, md5_points, one_at_a_time, sign_extend};
+use super::hashes::{
+    CRC32, FNV_BASIS, FNV_PRIME, fnv1a_64_low, md5_points, one_at_a_time, sign_extend,
+};
 
 /// A value of twemproxy's `hash` setting.
 #[derive(Clone, Copy, Debug)]
@@ -13,7 +15,7 @@ pub(crate) struct KeyHash {
 }
 
 impl KeyHash {
-    pub(crate) const DEFAULT: Self = Self::new("fnv1a_64", |key| (fnv1a_64_low(key) >> 32) as u32);
+    pub(crate) const DEFAULT: Self = Self::new("fnv1a_64", fnv1a_64_low);
     pub(crate) const MD5: Self = Self::new("md5", |key| md5_points(key)[0]);
     pub(crate) const ALL: [Self; 12] = [
         Self::DEFAULT,
@@ -27,7 +29,9 @@ impl KeyHash {
         Self::new("fnv1_32", |key| fnv1(key, FNV_BASIS, FNV_PRIME)),
         Self::new("fnv1a_32", fnv1a_32),
         Self::new("hsieh", hsieh),
-        Self::new("murmur", murmur2),
+        Self::new("murmur", |key| {
+            murmur2(key, 0xdead_beef_u32.wrapping_mul(key.len() as u32))
+        }),
         Self::new("jenkins", lookup3),
     ];
 
@@ -35,9 +39,6 @@ impl KeyHash {
         Self { name, function }
     }
 }
-
-const FNV_BASIS: u32 = 0x811c_9dc5;
-const FNV_PRIME: u32 = 0x0100_0193;
 
 fn fnv1(key: &[u8], basis: u32, prime: u32) -> u32 {
     let step = |hash: u32, &byte: &u8| hash.wrapping_mul(prime) ^ sign_extend(byte);
@@ -58,7 +59,7 @@ fn crc16(key: &[u8]) -> u32 {
 }
 
 /// Reads up to four bytes as a little-endian word.
-fn word(bytes: &[u8]) -> Wrapping<u32> {
+pub(super) fn word(bytes: &[u8]) -> Wrapping<u32> {
     let push = |word: u32, &byte: &u8| word << 8 | u32::from(byte);
     Wrapping(bytes.iter().rev().fold(0, push))
 }
@@ -88,11 +89,10 @@ fn hsieh(key: &[u8]) -> u32 {
     finish.fold(hash, |hash, shifts| stir(hash, shifts, zero)).0
 }
 
-/// Computes MurmurHash2 with a seed derived from the length.
-fn murmur2(key: &[u8]) -> u32 {
+/// Computes the 32-bit MurmurHash2.
+pub(super) fn murmur2(key: &[u8], seed: u32) -> u32 {
     const MULTIPLIER: Wrapping<u32> = Wrapping(0x5bd1_e995);
-    let length = Wrapping(key.len() as u32);
-    let mut hash = (Wrapping(0xdead_beef) * length) ^ length;
+    let mut hash = Wrapping(seed ^ key.len() as u32);
     let (blocks, tail) = key.as_chunks::<4>();
     for block in blocks {
         let mixed = word(block) * MULTIPLIER;

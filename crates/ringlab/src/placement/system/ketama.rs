@@ -19,11 +19,20 @@ pub(crate) fn without_default_port(address: &str) -> &str {
 }
 
 /// Renames the nodes with [`without_default_port`].
-pub(super) fn hashed_names(nodes: &[WeightedNode]) -> Result<Vec<WeightedNode>, PlacementError> {
+pub(crate) fn hashed_names(nodes: &[WeightedNode]) -> Result<Vec<WeightedNode>, PlacementError> {
     let renamed = |node: &WeightedNode| {
         WeightedNode::with_weight(without_default_port(node.name.as_str()), node.weight)
     };
     nodes.iter().map(renamed).collect()
+}
+
+/// Builds libmemcached's weighted ring, in which a weight of 0 counts as 1.
+pub(super) fn libmemcached(nodes: &[WeightedNode]) -> Result<Continuum, PlacementError> {
+    let mut nodes = hashed_names(nodes)?;
+    for node in &mut nodes {
+        node.weight = node.weight.max(1);
+    }
+    weighted(&nodes, |key| md5_points(key)[0])
 }
 
 /// Builds libmemcached's unweighted ring, which uses one hash for both points and keys.
@@ -40,7 +49,7 @@ pub(crate) fn plain(nodes: &[WeightedNode]) -> Result<Continuum, PlacementError>
 /// Builds a ketama ring with points proportional to each node's share of the weight.
 pub(crate) fn weighted(
     nodes: &[WeightedNode],
-    hash: fn(&[u8]) -> u64,
+    hash: fn(&[u8]) -> u32,
 ) -> Result<Continuum, PlacementError> {
     let total = total_weight(nodes) as f32;
     let digests = |node: &WeightedNode| {
@@ -50,7 +59,7 @@ pub(crate) fn weighted(
         let count = share * POINTS / 4.0 * nodes.len() as f32;
         ((f64::from(count) + 0.000_000_000_1) as f32).floor() as u64
     };
-    digest_points(nodes, digests).map(|points| Continuum::new(points, hash, Rule::AtOrAfter))
+    digest_points(nodes, digests).map(|points| Continuum::narrow(points, hash, Rule::AtOrAfter))
 }
 
 /// Generates four points from the MD5 of each of `name-0`, `name-1`, and so on. `digests` gives the

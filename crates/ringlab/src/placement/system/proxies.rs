@@ -51,7 +51,7 @@ fn host_and_port(name: &str) -> (&str, &str) {
 /// Builds HAProxy's ring, whose points derive from server ids instead of names.
 pub(crate) fn haproxy(
     nodes: &[WeightedNode],
-    hash: fn(&[u8]) -> u64,
+    hash: fn(&[u8]) -> u32,
 ) -> Result<Continuum, PlacementError> {
     check_haproxy_weights(nodes)?;
     check_point_limit(u64::from(HAPROXY_POINTS) * total_weight(nodes))?;
@@ -68,7 +68,7 @@ pub(crate) fn haproxy(
         let point = |index| widen(avalanche(first.wrapping_add(index)));
         points.extend((0..HAPROXY_POINTS * node.weight).map(|index| (point(index), owner)));
     }
-    Ok(Continuum::new(points, hash, Rule::Nearer))
+    Ok(Continuum::narrow(points, hash, Rule::Nearer))
 }
 
 pub(crate) fn check_haproxy_weights(nodes: &[WeightedNode]) -> Result<(), PlacementError> {

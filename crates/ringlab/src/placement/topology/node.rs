@@ -61,9 +61,9 @@ pub struct WeightRange {
 
 impl WeightRange {
     /// For systems that have no practical limit of their own.
-    pub(super) const WHOLE: Self = Self::whole_up_to(i32::MAX as u32);
+    pub(crate) const WHOLE: Self = Self::whole_up_to(i32::MAX as u32);
 
-    pub(super) const fn whole_up_to(max: u32) -> Self {
+    pub(crate) const fn whole_up_to(max: u32) -> Self {
         Self {
             min: 1.0,
             max: max as f64,

@@ -8,6 +8,7 @@ use super::{Node, Source, Topology};
 use crate::placement::import::{
     self, Balancing, ImportError, Imported, NamedConfig, NodeList, SlotMap,
 };
+use crate::placement::registry::{self, Descriptor};
 use crate::placement::{Algorithm, CassandraStrategy, PlacementError, REDIS_SLOTS};
 
 /// What a file does not say, or what overrides it.
@@ -25,6 +26,8 @@ pub struct ParseOptions {
     pub datacenters: Vec<(String, usize)>,
     /// The algorithm for a node list. Defaults to Ringlab's ring.
     pub algorithm: Option<Algorithm>,
+    /// Like `algorithm`, for any placement in the registry. It wins if both are set.
+    pub placement: Option<Descriptor>,
     /// The points per unit of weight, for a node list on Ringlab's ring.
     pub virtual_nodes: Option<u32>,
     /// Accepts, with a warning, a Redis Cluster in which some slots have no master. That is
@@ -44,6 +47,8 @@ pub struct Contents {
     pub datacenters: Vec<String>,
     /// Whether parsing requires a replication factor.
     pub needs_replicas: bool,
+    /// The values that [`ParseOptions::placement`] can take. Empty if the file defines its own.
+    pub placements: Vec<&'static str>,
 }
 
 /// Why a file does not yield a topology.
@@ -111,6 +116,7 @@ impl Topology {
             pools: Vec::new(),
             datacenters: Vec::new(),
             needs_replicas: false,
+            placements: Vec::new(),
         };
         match imported {
             Imported::Pools(pools) => {
@@ -123,7 +129,10 @@ impl Topology {
                 contents.datacenters = datacenters(&ring.nodes).into_iter().cloned().collect();
                 contents.needs_replicas = ring.listed.is_none();
             }
-            Imported::Redis(_) | Imported::Nodes(_) => {}
+            Imported::Nodes(_) => {
+                contents.placements = registry::all().map(Descriptor::name).collect()
+            }
+            Imported::Redis(_) => {}
         }
         Ok(contents)
     }
@@ -177,19 +186,22 @@ impl Topology {
     }
 
     fn from_list(list: NodeList, options: &ParseOptions) -> Result<Self, TopologyError> {
-        let algorithm = options
-            .algorithm
-            .or(list.algorithm)
-            .unwrap_or(Algorithm::Ring);
-        let topology = match (algorithm, options.virtual_nodes.or(list.virtual_nodes)) {
-            (Algorithm::Ring, Some(count)) => Self::with_virtual_nodes(count, list.nodes)?,
+        let placement = options
+            .chosen()
+            .or(list.placement)
+            .unwrap_or(Algorithm::Ring.into());
+        let topology = match (
+            placement.algorithm(),
+            options.virtual_nodes.or(list.virtual_nodes),
+        ) {
+            (Some(Algorithm::Ring), Some(count)) => Self::with_virtual_nodes(count, list.nodes)?,
             _ if options.virtual_nodes.is_some() => {
                 return Err(bad_option(
                     "algorithm",
                     "only the ring algorithm has virtual nodes",
                 ));
             }
-            _ => Self::new(algorithm, list.nodes)?,
+            _ => Self::with_placement(placement, list.nodes)?,
         };
         topology.replicated(options.replicas.or(list.replicas))
     }
@@ -204,6 +216,10 @@ impl Topology {
 }
 
 impl ParseOptions {
+    fn chosen(&self) -> Option<Descriptor> {
+        self.placement.or(self.algorithm.map(Descriptor::from))
+    }
+
     /// Rejects options that would have no effect.
     fn check(&self, system: Source) -> Result<(), TopologyError> {
         let (option, problem) = match system {
@@ -211,7 +227,7 @@ impl ParseOptions {
                 ("pool", "has no pools")
             }
             _ if system != Source::Nodes
-                && (self.algorithm.is_some() || self.virtual_nodes.is_some()) =>
+                && (self.chosen().is_some() || self.virtual_nodes.is_some()) =>
             {
                 ("algorithm", "defines its own algorithm")
             }

@@ -25,8 +25,9 @@ pub(crate) use self::twemproxy::Twemproxy;
 
 use super::{Edit, Failover, Layout, Node, WeightRange, invalid};
 use crate::placement::algorithm::VIRTUAL_NODES;
-use crate::placement::system::hashkit::KeyHash;
-use crate::placement::{Algorithm, PlacementError, System};
+use crate::placement::registry::Descriptor;
+use crate::placement::system::{Recipe, ketama, proxies};
+use crate::placement::{Algorithm, PlacementError, System, SystemTable, WeightedNode};
 use crate::ring::Ring;
 
 pub(crate) type Built = Result<Arc<dyn Router>, PlacementError>;
@@ -46,8 +47,13 @@ pub(crate) trait Router: Send + Sync {
         None
     }
 
+    /// Returns the registry's entry for this placement, if it has one.
+    fn descriptor(&self) -> Option<Descriptor> {
+        self.algorithm().map(Descriptor::from)
+    }
+
     fn weights(&self) -> Option<WeightRange> {
-        None
+        self.descriptor()?.weights()
     }
 
     fn failover(&self) -> Failover;
@@ -128,6 +134,17 @@ impl Proxy {
         }
     }
 
+    /// Builds only the hash table, for a proxy that hashes consistently and has every node in service.
+    pub(crate) fn table(&self, nodes: &[WeightedNode]) -> Result<SystemTable, PlacementError> {
+        let ring = match self {
+            Self::Twemproxy(settings) => settings.ring(&ketama::hashed_names(nodes)?),
+            Self::Nginx(_) => proxies::nginx(nodes),
+            Self::Haproxy(settings) => settings.ring(nodes),
+            Self::Envoy(settings) => return settings.policy.table(nodes),
+        };
+        ring.map(SystemTable::Points)
+    }
+
     /// Returns the system that places keys in the same way, if there is one.
     pub(crate) fn system(&self) -> Option<System> {
         match self {
@@ -139,28 +156,15 @@ impl Proxy {
     }
 }
 
-pub(super) fn for_algorithm(algorithm: Algorithm, nodes: &[Node]) -> Built {
-    let system = match algorithm {
-        Algorithm::Ring => return RingRouter::build(VIRTUAL_NODES, nodes),
-        Algorithm::Compatible(system) => system,
-        _ => return general::build(algorithm, nodes),
-    };
-    let haproxy = |hash, avalanche| Haproxy {
-        hash,
-        avalanche,
-        is_consistent: true,
-        ..Haproxy::default()
-    };
-    match system {
-        System::Twemproxy => Twemproxy::new(KeyHash::DEFAULT).build(nodes),
-        System::TwemproxyMd5 => Twemproxy::new(KeyHash::MD5).build(nodes),
-        System::Nginx => Nginx::default().build(nodes),
-        System::Haproxy => haproxy(HaproxyHash::Sdbm, true).build(nodes),
-        System::HaproxyDjb2 => haproxy(HaproxyHash::Djb2, false).build(nodes),
-        System::HaproxyDjb2Avalanche => haproxy(HaproxyHash::Djb2, true).build(nodes),
-        System::EnvoyRingHash { minimum } => Envoy::new(EnvoyPolicy::ring(minimum)).build(nodes),
-        System::EnvoyMaglev { size } => Envoy::new(EnvoyPolicy::Maglev(size)).build(nodes),
-        _ => client::build(system, nodes),
+/// Builds the router of a registered placement.
+pub(super) fn for_descriptor(descriptor: Descriptor, nodes: &[Node]) -> Built {
+    match descriptor.algorithm() {
+        Some(Algorithm::Ring) => RingRouter::build(VIRTUAL_NODES, nodes),
+        Some(Algorithm::Compatible(system)) => match system.recipe() {
+            Recipe::Ring(_) => client::build(system, nodes),
+            Recipe::Proxy(proxy) => proxy.build(nodes),
+        },
+        _ => general::build(descriptor, nodes),
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::Contender;
 use crate::keyspace::Load;
+use crate::placement::registry::Descriptor;
 use crate::placement::topology::{Node, Topology};
 use crate::placement::{Algorithm, Placement, PlacementError, WeightedNode};
 use crate::plan::Measure;
@@ -40,7 +41,7 @@ impl Trial {
     }
 
     pub(super) fn of(
-        algorithm: Algorithm,
+        algorithm: Descriptor,
         before: &Topology,
         after: &Topology,
     ) -> Result<Self, PlacementError> {
@@ -49,11 +50,11 @@ impl Trial {
             ..Contender::default()
         };
         let (old, new) = (members(before, before), members(after, before));
-        if algorithm == Algorithm::Ring {
+        if algorithm.algorithm() == Some(Algorithm::Ring) {
             return Ok(Self::new(
                 contender,
-                Topology::new(algorithm, old)?.into(),
-                Topology::new(algorithm, new)?.into(),
+                Topology::with_placement(algorithm, old)?.into(),
+                Topology::with_placement(algorithm, new)?.into(),
             ));
         }
         let is_whole = |scale: &u32| {

@@ -21,3 +21,5 @@ def make():
         owners = asker.ask([binary, "ketama"], nodes)
         what = f"libmemcached {version}: DISTRIBUTION_CONSISTENT_KETAMA, hash left at its default"
         vector.write("libmemcached-ketama", topology, what, nodes, owners)
+        owners = asker.ask([binary, "default"], nodes)
+        vector.write("libmemcached-modulo", topology, f"libmemcached {version}: defaults", nodes, owners)

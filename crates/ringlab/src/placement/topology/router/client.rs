@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::super::{Edit, Failover, Layout, Node, WeightRange};
+use super::super::{Edit, Failover, Layout, Node};
 use super::{Built, Router, require_active};
 use crate::placement::{Algorithm, Continuum, System, SystemTable, Table};
 
@@ -27,10 +27,6 @@ impl Router for Client {
 
     fn algorithm(&self) -> Option<Algorithm> {
         Some(Algorithm::Compatible(self.system))
-    }
-
-    fn weights(&self) -> Option<WeightRange> {
-        self.system.is_weighted().then_some(WeightRange::WHOLE)
     }
 
     fn failover(&self) -> Failover {

@@ -7,7 +7,7 @@ use super::table::{Shape, Table};
 use super::{Built, Router, select};
 use crate::placement::system::envoy::{EnvoyMaglevTable, RING_MAX, ring_hash};
 use crate::placement::system::hashes::xxh64;
-use crate::placement::{Algorithm, System, TableSize};
+use crate::placement::{Algorithm, PlacementError, System, SystemTable, TableSize, WeightedNode};
 
 /// Envoy's default overprovisioning factor: it sees no shortage while 1 in 1.4 hosts is healthy.
 const OVERPROVISIONING: f64 = 1.4;
@@ -26,10 +26,19 @@ pub(crate) enum EnvoyPolicy {
 }
 
 impl EnvoyPolicy {
-    pub(super) const fn ring(minimum: u32) -> Self {
+    pub(crate) const fn ring(minimum: u32) -> Self {
         Self::Ring {
             minimum,
             maximum: RING_MAX,
+        }
+    }
+
+    pub(super) fn table(self, hosts: &[WeightedNode]) -> Result<SystemTable, PlacementError> {
+        match self {
+            Self::Ring { minimum, maximum } => {
+                ring_hash(minimum, maximum, hosts).map(SystemTable::Points)
+            }
+            Self::Maglev(size) => EnvoyMaglevTable::build(size, hosts).map(SystemTable::Table),
         }
     }
 }
@@ -58,13 +67,9 @@ impl Envoy {
         let panics = percent < self.panic_threshold.min(100.0 / OVERPROVISIONING)
             && !nodes.iter().any(Node::is_standing_by);
         let table = Table::new(nodes, if panics { all } else { healthy }, |hosts| {
-            Ok(match self.policy {
-                EnvoyPolicy::Ring { minimum, maximum } => {
-                    Shape::Ring(ring_hash(minimum, maximum, &hosts)?)
-                }
-                EnvoyPolicy::Maglev(size) => {
-                    Shape::Buckets(EnvoyMaglevTable::build(size, &hosts)?.into_owners())
-                }
+            Ok(match self.policy.table(&hosts)? {
+                SystemTable::Points(ring) => Shape::Ring(ring),
+                SystemTable::Table(table) => Shape::Buckets(table.into_owners()),
             })
         })?;
         Ok(Arc::new(Cluster {

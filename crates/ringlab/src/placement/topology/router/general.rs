@@ -1,19 +1,19 @@
-//! The general-purpose algorithms other than the ring. Some depend on the order of past changes,
-//! so edits are replayed on a copy instead of building afresh.
+//! The router for any registered placement that has none of its own. Some depend on the order of
+//! past changes, so edits are replayed on a copy instead of building afresh.
 
 use std::sync::Arc;
 
 use super::super::layout::entry_position;
-use super::super::{Edit, Failover, Layout, LayoutKind, Node, WeightRange};
+use super::super::{Edit, Failover, Layout, LayoutKind, Node};
 use super::{Built, Router, require_active};
 use crate::placement::algorithm::PARTITIONS;
+use crate::placement::registry::Descriptor;
 use crate::placement::{Algorithm, Maglev, Partitions, Placement};
-use crate::ring::WEIGHT_MAX;
 use crate::ring::hash::token;
 
 #[derive(Clone)]
 struct General {
-    algorithm: Algorithm,
+    descriptor: Descriptor,
     state: State,
 }
 
@@ -25,18 +25,18 @@ enum State {
     Other(Box<dyn Placement>),
 }
 
-pub(super) fn build(algorithm: Algorithm, nodes: &[Node]) -> Built {
-    require_active(algorithm.name(), nodes)?;
+pub(super) fn build(descriptor: Descriptor, nodes: &[Node]) -> Built {
+    require_active(descriptor.name(), nodes)?;
     let nodes = nodes
         .iter()
         .map(Node::weighted)
         .collect::<Result<Vec<_>, _>>()?;
-    let state = match algorithm {
-        Algorithm::Partitions => State::Partitions(Partitions::new(PARTITIONS, nodes)?),
-        Algorithm::Maglev => State::Maglev(Maglev::new(nodes)?),
-        _ => State::Other(algorithm.place(nodes)?),
+    let state = match descriptor.algorithm() {
+        Some(Algorithm::Partitions) => State::Partitions(Partitions::new(PARTITIONS, nodes)?),
+        Some(Algorithm::Maglev) => State::Maglev(Maglev::new(nodes)?),
+        _ => State::Other(descriptor.place(nodes)?),
     };
-    Ok(Arc::new(General { algorithm, state }))
+    Ok(Arc::new(General { descriptor, state }))
 }
 
 impl General {
@@ -67,26 +67,19 @@ impl General {
 
 impl Router for General {
     fn name(&self) -> &'static str {
-        self.algorithm.name()
+        self.descriptor.name()
     }
 
     fn algorithm(&self) -> Option<Algorithm> {
-        Some(self.algorithm)
+        self.descriptor.algorithm()
     }
 
-    fn weights(&self) -> Option<WeightRange> {
-        match self.algorithm {
-            Algorithm::BoundedLoads { .. } => Some(WeightRange::whole_up_to(WEIGHT_MAX)),
-            Algorithm::Partitions
-            | Algorithm::Rendezvous
-            | Algorithm::Maglev
-            | Algorithm::MultiProbe => Some(WeightRange::WHOLE),
-            _ => None,
-        }
+    fn descriptor(&self) -> Option<Descriptor> {
+        Some(self.descriptor)
     }
 
     fn failover(&self) -> Failover {
-        Failover::NextNode
+        self.descriptor.failover()
     }
 
     fn owner(&self, key: &[u8]) -> Option<usize> {
@@ -99,7 +92,7 @@ impl Router for General {
 
     fn layout(&self) -> Option<Layout> {
         let kind = LayoutKind::Buckets;
-        if self.algorithm == Algorithm::Modulo {
+        if self.algorithm() == Some(Algorithm::Modulo) {
             return Some(Layout::table(kind, self.placement().nodes().len(), Some));
         }
         let owners = self.table()?;
@@ -109,7 +102,7 @@ impl Router for General {
     }
 
     fn position(&self, key: &[u8]) -> Option<u64> {
-        if self.algorithm == Algorithm::Modulo {
+        if self.algorithm() == Some(Algorithm::Modulo) {
             return Some(entry_position(
                 self.owner(key)?,
                 self.placement().nodes().len(),

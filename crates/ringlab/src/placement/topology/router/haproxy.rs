@@ -6,7 +6,7 @@ use super::super::{Edit, Failover, Layout, Node, WeightRange, invalid};
 use super::table::{Shape, Table};
 use super::{Built, Case, KeyPart, Router};
 use crate::placement::system::{HAPROXY_WEIGHT_MAX, hashes, proxies, total_weight};
-use crate::placement::{Algorithm, PlacementError, System, WeightedNode};
+use crate::placement::{Algorithm, Continuum, PlacementError, System, WeightedNode};
 
 /// Filling a map visits every server for every entry. This bounds the product.
 const MAP_STEPS_MAX: u64 = 1 << 28;
@@ -46,24 +46,44 @@ impl HaproxyHash {
         }
     }
 
-    #[inline]
-    fn of(self, bytes: &[u8]) -> u32 {
-        match self {
-            Self::Sdbm => hashes::sdbm(bytes),
-            Self::Djb2 => hashes::djb2_32(bytes),
-            Self::Wt6 => hashes::wt6(bytes),
-            Self::Crc32 => hashes::CRC32.checksum(bytes),
-            Self::Source => {
-                let (words, _) = bytes.as_chunks::<4>();
-                words
-                    .iter()
-                    .fold(0, |hash, &word| hash ^ u32::from_be_bytes(word))
-            }
+    fn function(self, avalanche: bool) -> fn(&[u8]) -> u32 {
+        use hashes::{CRC32, avalanche as mix, djb2, sdbm, wt6};
+        match (self, avalanche) {
+            (Self::Sdbm, false) => sdbm,
+            (Self::Sdbm, true) => |bytes| mix(sdbm(bytes)),
+            (Self::Djb2, false) => djb2,
+            (Self::Djb2, true) => |bytes| mix(djb2(bytes)),
+            (Self::Wt6, false) => wt6,
+            (Self::Wt6, true) => |bytes| mix(wt6(bytes)),
+            (Self::Crc32, false) => |bytes| CRC32.checksum(bytes),
+            (Self::Crc32, true) => |bytes| mix(CRC32.checksum(bytes)),
+            (Self::Source, false) => xor_words,
+            (Self::Source, true) => |bytes| mix(xor_words(bytes)),
         }
     }
 }
 
+fn xor_words(address: &[u8]) -> u32 {
+    let (words, _) = address.as_chunks::<4>();
+    words
+        .iter()
+        .fold(0, |hash, &word| hash ^ u32::from_be_bytes(word))
+}
+
 impl Haproxy {
+    pub(crate) fn consistent(hash: HaproxyHash, avalanche: bool) -> Self {
+        Self {
+            hash,
+            avalanche,
+            is_consistent: true,
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn ring(&self, servers: &[WeightedNode]) -> Result<Continuum, PlacementError> {
+        proxies::haproxy(servers, self.hash.function(self.avalanche))
+    }
+
     pub(super) fn system(&self) -> Option<System> {
         let hashes_sample_unchanged = matches!(
             self.key,
@@ -113,7 +133,7 @@ impl Haproxy {
                 server.weight = 0;
             }
             if self.is_consistent {
-                return proxies::haproxy(&servers, hashes::sdbm_avalanche).map(Shape::Ring);
+                return self.ring(&servers).map(Shape::Ring);
             }
             servers
                 .iter_mut()
@@ -122,6 +142,7 @@ impl Haproxy {
         })?;
         Ok(Arc::new(Backend {
             settings: self.clone(),
+            function: self.hash.function(self.avalanche),
             table,
         }))
     }
@@ -159,28 +180,22 @@ fn interleave(servers: &[WeightedNode]) -> Result<Vec<u16>, PlacementError> {
 
 struct Backend {
     settings: Haproxy,
+    function: fn(&[u8]) -> u32,
     table: Table,
 }
 
 impl Backend {
     #[inline]
     fn hash(&self, key: &[u8]) -> Option<u64> {
-        let Haproxy {
-            hash,
-            avalanche,
-            case,
-            ..
-        } = self.settings;
-        let hash = self.settings.key.with(key, |bytes| match case {
-            None => hash.of(bytes),
-            Some(Case::Lower) => hash.of(&bytes.to_ascii_lowercase()),
-            Some(Case::Upper) => hash.of(&bytes.to_ascii_uppercase()),
-        })?;
-        Some(self.table.fit(if avalanche {
-            hashes::avalanche(hash)
-        } else {
-            hash
-        }))
+        let hash = self
+            .settings
+            .key
+            .with(key, |bytes| match self.settings.case {
+                None => (self.function)(bytes),
+                Some(Case::Lower) => (self.function)(&bytes.to_ascii_lowercase()),
+                Some(Case::Upper) => (self.function)(&bytes.to_ascii_uppercase()),
+            })?;
+        Some(self.table.fit(hash))
     }
 }
 

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use super::super::{Edit, Failover, Layout, Node, WeightRange};
+use super::super::{Edit, Failover, Layout, Node};
 use super::{Built, Router, fill, require_active};
 use crate::placement::distinct::first_distinct;
 use crate::placement::{Algorithm, PlacementError};
 use crate::ring::hash::{Token, token};
-use crate::ring::{NodeId, NodeSpec, Replication, Ring, Spread, WEIGHT_MAX, Weight};
+use crate::ring::{NodeId, NodeSpec, Replication, Ring, Spread, Weight};
 
 pub(crate) struct RingRouter {
     /// Node ids equal node indices.
@@ -66,14 +66,6 @@ impl Router for RingRouter {
 
     fn algorithm(&self) -> Option<Algorithm> {
         Some(Algorithm::Ring)
-    }
-
-    fn weights(&self) -> Option<WeightRange> {
-        Some(WeightRange {
-            min: 0.001,
-            max: WEIGHT_MAX.into(),
-            step: 0.001,
-        })
     }
 
     fn failover(&self) -> Failover {

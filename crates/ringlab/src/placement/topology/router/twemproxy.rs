@@ -6,10 +6,10 @@ use super::super::{Edit, Failover, Layout, Node, WeightRange};
 use super::table::{Shape, Table};
 use super::{Built, Router, require_active, select};
 use crate::placement::redis::hash_tag;
-use crate::placement::system::hashes::md5_low;
+
 use crate::placement::system::hashkit::KeyHash;
 use crate::placement::system::ketama::{self, without_default_port};
-use crate::placement::{Algorithm, System};
+use crate::placement::{Algorithm, Continuum, PlacementError, System, WeightedNode};
 
 #[derive(Clone, Copy)]
 pub(crate) struct Twemproxy {
@@ -45,6 +45,11 @@ impl Twemproxy {
         }
     }
 
+    /// Builds the ketama ring over servers that have their hashed names.
+    pub(super) fn ring(&self, servers: &[WeightedNode]) -> Result<Continuum, PlacementError> {
+        ketama::weighted(servers, self.hash.function)
+    }
+
     pub(super) fn build(self, nodes: &[Node]) -> Built {
         require_active("twemproxy", nodes)?;
         let name = |index: usize| hashed_name(&nodes[index]);
@@ -58,7 +63,7 @@ impl Twemproxy {
             for (server, index) in servers.iter_mut().zip(members) {
                 server.name = name(index).parse()?;
             }
-            ketama::weighted(&servers, md5_low).map(Shape::Ring)
+            self.ring(&servers).map(Shape::Ring)
         })?;
         Ok(Arc::new(Pool {
             settings: self,

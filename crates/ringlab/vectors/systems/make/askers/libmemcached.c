@@ -1,4 +1,4 @@
-/* The owner of each key by libmemcached: `weighted` or `ketama`, then nodes as host:port=weight. */
+/* The owner of each key by libmemcached: `weighted`, `ketama` or `default`, then nodes as host:port=weight. */
 #include <libmemcached/memcached.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +17,7 @@ int main(int count, char **arguments) {
     if (strcmp(arguments[1], "weighted") == 0) {
         must(memcached_behavior_set(client, MEMCACHED_BEHAVIOR_KETAMA_WEIGHTED, 1), "weighted");
         must(memcached_behavior_set(client, MEMCACHED_BEHAVIOR_HASH, MEMCACHED_HASH_MD5), "md5");
-    } else {
+    } else if (strcmp(arguments[1], "ketama") == 0) {
         must(memcached_behavior_set_distribution(client, MEMCACHED_DISTRIBUTION_CONSISTENT_KETAMA),
              "ketama");
     }

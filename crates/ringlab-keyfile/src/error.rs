@@ -1,0 +1,154 @@
+//! Bad rows and fatal errors. Messages have no final full stop, so callers can embed them.
+
+use std::fmt;
+
+use ringlab::keyspace::{KeyError, LOAD_MAX};
+use serde::{Deserialize, Serialize};
+
+/// Maximum number of bad rows listed in a report. Later ones are only counted.
+pub const BAD_ROWS_KEPT_MAX: usize = 100;
+
+/// A rejected row.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BadRow {
+    /// The line on which the row starts, counting from 1.
+    pub line: u64,
+    /// Why the row was rejected.
+    pub reason: BadRowReason,
+}
+
+/// The reason a row was rejected.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum BadRowReason {
+    /// The key cannot be stored.
+    Key(KeyError),
+    /// The row ends before the key column.
+    NoKey,
+    /// The request count is not a whole number or is too large.
+    Requests {
+        /// The start of the invalid field.
+        text: String,
+    },
+    /// The size is not a whole number or is too large.
+    Bytes {
+        /// The start of the invalid field.
+        text: String,
+    },
+    /// The row has more columns than the table.
+    TooManyColumns {
+        /// The maximum number of columns.
+        most: u64,
+    },
+    /// The row exceeds the length limit.
+    TooLong {
+        /// The limit in bytes.
+        limit: u64,
+    },
+    /// A quote is not closed on this line or soon after. The following lines are parsed as separate
+    /// rows.
+    UnfinishedQuote,
+    /// The key contains a NUL byte.
+    ZeroByte,
+    /// The line is not a valid JSON row.
+    Json {
+        /// The column of the error, counting from 1, or 0 if it applies to the whole line.
+        column: u64,
+        /// The JSON parser's message.
+        text: String,
+    },
+}
+
+/// An error that aborts an import. Previously loaded data is unaffected.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+pub enum ImportError {
+    /// The file has no rows.
+    #[error("the file has no rows")]
+    Empty,
+    /// Never returned: UTF-16 is supported.
+    #[error("the file is UTF-16; save it as UTF-8")]
+    Utf16,
+    /// The file appears to be binary.
+    #[error("the file is not text; save it as CSV, or unpack it")]
+    NotText,
+    /// Never returned: JSON arrays are supported.
+    #[error("the file is a JSON array; write one object per line (jq -c '.[]')")]
+    JsonArray,
+    /// The gzip data is truncated or its final checksum is wrong. The decoder does not distinguish
+    /// the two.
+    #[error("the gzip data is cut off, or its checksum wrong, after byte {at}")]
+    GzipEnd {
+        /// The file's length in bytes.
+        at: u64,
+    },
+    /// The gzip data is corrupt.
+    #[error("the gzip data is corrupt shortly after byte {at}")]
+    GzipCorrupt {
+        /// The corruption was detected within [`crate::GZIP_SLICE_BYTES`] bytes
+        /// after this offset.
+        at: u64,
+    },
+    /// The file is too large.
+    #[error("the file is larger than {limit} bytes, before or after decompression")]
+    TooLarge {
+        /// The maximum size in bytes, both before and after decompression.
+        limit: u64,
+    },
+    /// The keyspace is full.
+    #[error("line {line}: {reason}")]
+    Full {
+        /// The first line that did not fit.
+        line: u64,
+        /// The limit that was reached.
+        #[source]
+        reason: KeyError,
+    },
+    /// The file has no valid rows.
+    #[error(fmt = fmt_every_row_bad)]
+    EveryRowBad {
+        /// The number of rows.
+        rows: u64,
+        /// The first rejected row.
+        first: BadRow,
+    },
+}
+
+impl fmt::Display for BadRowReason {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Key(reason) => reason.fmt(f),
+            Self::NoKey => write!(f, "the row has no key"),
+            Self::Requests { text } => fmt_invalid_number(f, "requests", text),
+            Self::Bytes { text } => fmt_invalid_number(f, "bytes", text),
+            Self::TooManyColumns { most } => write!(f, "more than {most} columns"),
+            Self::TooLong { limit } => write!(f, "longer than {limit} bytes"),
+            Self::UnfinishedQuote => write!(f, "a quote opens and is not closed"),
+            Self::ZeroByte => write!(f, "has a zero byte"),
+            Self::Json { column: 0, text } => write!(f, "{text}"),
+            Self::Json { column, text } => write!(f, "{text} at column {column}"),
+        }
+    }
+}
+
+fn fmt_invalid_number(f: &mut fmt::Formatter<'_>, column: &str, text: &str) -> fmt::Result {
+    write!(
+        f,
+        "{column} {text:?}: a whole number is expected, at most {LOAD_MAX}"
+    )
+}
+
+impl fmt::Display for BadRow {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "line {}: {}", self.line, self.reason)
+    }
+}
+
+fn fmt_every_row_bad(rows: &u64, first: &BadRow, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    match rows {
+        0 => write!(f, "{}", first.reason),
+        1 => write!(f, "the file's only row is bad: {first}"),
+        _ => write!(
+            f,
+            "all {rows} rows are bad, starting with {first}; set the format or the columns"
+        ),
+    }
+}

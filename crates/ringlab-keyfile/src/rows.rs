@@ -1,0 +1,189 @@
+//! Turns records into rows, and reports those that are bad or are not data.
+
+use ringlab::keyspace::KeyError;
+
+use super::charset::Fallback;
+use super::columns::Mapping;
+use super::report::excerpt;
+use super::split::{Fields, Record};
+use super::{Options, ReadError, Report, Sink, Syntax, noise, number};
+use crate::{BAD_ROWS_KEPT_MAX, BadRow, BadRowReason, ImportError};
+
+/// The labels of a spreadsheet's total row.
+const TOTALS: [&str; 10] = [
+    "total",
+    "totals",
+    "grand total",
+    "subtotal",
+    "sum",
+    "summe",
+    "gesamt",
+    "gesamtergebnis",
+    "total général",
+    "total general",
+];
+
+pub(super) struct Rows {
+    mapping: Mapping,
+    options: Options,
+    fallback: Fallback,
+    /// The requests and bytes so far, which a total row would repeat.
+    sums: [u64; 2],
+}
+
+struct Row<'a> {
+    key: &'a [u8],
+    requests: Option<u64>,
+    bytes: Option<u64>,
+}
+
+impl Rows {
+    pub(super) fn new(mapping: Mapping, head: &[u8], options: &Options) -> Self {
+        Self {
+            mapping,
+            options: options.clone(),
+            fallback: Fallback::new(head),
+            sums: [0; 2],
+        }
+    }
+
+    pub(super) fn add(
+        &mut self,
+        line: u64,
+        record: Record<'_>,
+        report: &mut Report,
+        sink: &mut Sink<'_>,
+    ) -> Result<(), ReadError> {
+        if Some(line) <= report.header_line
+            || record.as_ref().is_ok_and(|fields| self.is_noise(fields))
+        {
+            return Ok(());
+        }
+        let outcome = match record.and_then(|fields| self.parse(&fields)) {
+            Ok(row) if self.is_total(&row, report) => {
+                report.skip(line, row.key, "a total");
+                return Ok(());
+            }
+            row => row.and_then(|row| self.deliver(line, &row, report, sink)),
+        };
+        report.rows += 1;
+        match outcome {
+            Ok(()) => {}
+            Err(BadRowReason::Key(
+                reason @ (KeyError::TooMany { .. } | KeyError::TooManyBytes { .. }),
+            )) => {
+                return Err(ImportError::Full { line, reason }.into());
+            }
+            Err(reason) => {
+                report.bad_rows += 1;
+                if report.first_bad.len() < BAD_ROWS_KEPT_MAX {
+                    report.first_bad.push(BadRow { line, reason });
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn deliver(
+        &mut self,
+        line: u64,
+        row: &Row<'_>,
+        report: &mut Report,
+        sink: &mut Sink<'_>,
+    ) -> Result<(), BadRowReason> {
+        let key = match self.mapping.syntax {
+            // Its escapes stand for exact bytes.
+            Syntax::RedisCli => row.key.into(),
+            _ if row.key.contains(&0) => return Err(BadRowReason::ZeroByte),
+            _ if self.options.encoding.is_some() => row.key.into(),
+            _ => self.fallback.decode(row.key, line, report),
+        };
+        for (sum, amount) in self.sums.iter_mut().zip([row.requests, row.bytes]) {
+            *sum = sum.saturating_add(amount.unwrap_or(0));
+        }
+        let outcome = if key.is_empty() {
+            Err(KeyError::Empty)
+        } else {
+            sink(&key, row.requests.unwrap_or(1), row.bytes)
+        };
+        outcome.map_err(BadRowReason::Key)
+    }
+
+    /// Recognizes a footer, or the header again where files were concatenated or output was paged.
+    fn is_noise(&self, fields: &Fields<'_>) -> bool {
+        let Mapping { header, syntax, .. } = &self.mapping;
+        let is_alone = |test: fn(&str) -> bool| {
+            fields.ends.len() == 1 && str::from_utf8(fields.bytes.trim_ascii()).is_ok_and(test)
+        };
+        if *syntax == Syntax::Lines {
+            let may_be_noise =
+                matches!(fields.bytes.last(), Some(b' ' | b'>' | b'$' | b'#' | b'`'));
+            return may_be_noise
+                && self.options.format.is_none()
+                && (is_alone(noise::is_prompt) || is_alone(noise::is_fence));
+        }
+        let may_repeat = header.len() > 1 || *syntax == Syntax::Table;
+        let names = fields
+            .all()
+            .map(|name| name.strip_prefix("\u{feff}".as_bytes()).unwrap_or(name));
+        is_alone(noise::is_footer) || (may_repeat && names.eq(header.iter().map(String::as_bytes)))
+    }
+
+    /// `total` can be a real key, so in lower case it must also add up.
+    fn is_total(&self, row: &Row<'_>, report: &Report) -> bool {
+        let label = row.key.strip_suffix(b":").unwrap_or(row.key).trim_ascii();
+        let is_label = TOTALS
+            .iter()
+            .any(|total| total.as_bytes().eq_ignore_ascii_case(label));
+        let adds_up = report.rows > 1
+            && (row.requests == Some(self.sums[0]) || row.bytes == Some(self.sums[1]));
+        let is_heading = is_label && label[0].is_ascii_uppercase() && self.mapping.header.len() > 1;
+        !self.options.keep_totals
+            && (is_heading || (adds_up && (is_label || matches!(label, b"" | b"NULL"))))
+    }
+
+    fn parse<'a>(&self, fields: &Fields<'a>) -> Result<Row<'a>, BadRowReason> {
+        let Mapping {
+            key,
+            requests,
+            bytes,
+            width,
+            unit,
+            trims_keys,
+            ..
+        } = self.mapping;
+        if fields.ends.len() > width
+            && fields
+                .all()
+                .skip(width)
+                .any(|extra| !extra.trim_ascii().is_empty())
+        {
+            return Err(BadRowReason::TooManyColumns { most: width as u64 });
+        }
+        let amount =
+            |column: Option<usize>, parse: fn(&[u8], Option<char>, u64) -> Option<u64>, unit| {
+                match column.and_then(|column| fields.get(column)).map(unquote) {
+                    None | Some(b"" | b"NULL" | b"null" | br"\N") => Ok(None),
+                    Some(field) => parse(field, self.options.decimal, unit)
+                        .map(Some)
+                        .ok_or_else(|| excerpt(field)),
+                }
+            };
+        let key = fields.get(key).ok_or(BadRowReason::NoKey)?;
+        Ok(Row {
+            key: if trims_keys { unquote(key) } else { key },
+            requests: amount(requests, number::parse, 1)
+                .map_err(|text| BadRowReason::Requests { text })?,
+            bytes: amount(bytes, number::parse_size, unit)
+                .map_err(|text| BadRowReason::Bytes { text })?,
+        })
+    }
+}
+
+/// Removes padding, and the quotes that a CSV parser leaves when they follow a space.
+fn unquote(field: &[u8]) -> &[u8] {
+    match field.trim_ascii() {
+        [b'"', inner @ .., b'"'] => inner,
+        field => field,
+    }
+}

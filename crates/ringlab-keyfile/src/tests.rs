@@ -1,0 +1,261 @@
+//! Key files in the forms in which people get them.
+
+use std::collections::BTreeSet;
+
+#[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+use wasm_bindgen_test::wasm_bindgen_test as test;
+
+use super::*;
+
+macro_rules! example {
+    ($name:literal) => {
+        include_bytes!(concat!("../data/key-files/", $name))
+    };
+}
+
+/// A file, one of its keys, and its distinct keys, requests and bytes.
+#[rustfmt::skip]
+const EXAMPLES: &[(&[u8], &str, [u64; 3])] = &[
+    (example!("redis-keys-terminal.txt"), "user:1001", [6, 6, 0]),
+    (example!("redis-rdb-memory.csv"), "user:1001", [6, 6, 136_820]),
+    (example!("uniq-c.txt"), "user:1001", [6, 17_624, 0]),
+    (example!("key-space-count.txt"), "user:1001", [6, 17_624, 0]),
+    (example!("count-first.tsv"), "user:1001", [6, 17_624, 0]),
+    (example!("psql-table.txt"), "user:1001", [6, 17_624, 0]),
+    (example!("psql-unaligned.txt"), "user:1001", [6, 17_624, 0]),
+    (example!("psql-one-column.txt"), "user:1001", [6, 6, 0]),
+    (example!("mysql-table.txt"), "user:1001", [6, 17_624, 0]),
+    (example!("mysql-batch.tsv"), "user:1001", [6, 17_624, 0]),
+    (example!("cqlsh-table.txt"), "user:1001", [6, 17_624, 0]),
+    (example!("header-other-count.csv"), "user:1001", [6, 17_624, 0]),
+    (example!("header-id-and-text.csv"), "user:1001", [6, 6, 0]),
+    (example!("excel-windows-1252.csv"), "café:menü", [8, 17_642, 0]),
+    (example!("space-after-comma.csv"), "user:1001", [6, 17_624, 0]),
+    (example!("json-array-one-line.json"), "user:1001", [6, 6, 0]),
+    (example!("jsonl-other-count.jsonl"), "user:1001", [6, 17_624, 0]),
+    (example!("nginx-access.log"), "/index.html", [3, 4, 0]),
+    (example!("some-keys-with-commas.txt"), "tile:12,654", [6, 6, 0]),
+    (example!("jsonl-comment.jsonl"), "user:1001", [6, 17_624, 0]),
+    (example!("lines-cr.txt"), "user:1001", [6, 6, 0]),
+    (example!("header-other-key.csv"), "user:1001", [6, 17_624, 0]),
+    (example!("header-other-key-size.csv"), "user:1001", [6, 6, 136_820]),
+    (example!("excel-sep-line.csv"), "user:1001", [6, 17_624, 136_820]),
+    (example!("excel-title-row.csv"), "user:1001", [6, 17_624, 136_820]),
+    (example!("excel-thousands-comma.csv"), "user:1001", [6, 17_624, 0]),
+    (example!("excel-thousands-dot.csv"), "user:1001", [6, 17_024, 0]),
+    (example!("exponent.csv"), "hot", [7, 2_517_624, 0]),
+    (example!("header-other-key-wide.csv"), "user:1001", [6, 17_624, 136_820]),
+    (example!("excel-utf16.txt"), "user:1001", [6, 17_624, 136_820]),
+    (example!("powershell-utf16.txt"), "user:1001", [6, 6, 0]),
+    (example!("json-array-pretty.json"), "user:1001", [6, 6, 0]),
+    (example!("json-array-objects.json"), "user:1001", [6, 17_624, 0]),
+    (example!("json-object-counts.json"), "user:1001", [6, 17_624, 0]),
+];
+
+type Row = (String, u64, Option<u64>);
+
+/// Reads a file with options in JSON, and checks that chunking makes no difference.
+fn read(file: &[u8], options: &str) -> Result<(Vec<Row>, Report), ReadError> {
+    let [whole, in_pieces] = [usize::MAX, 3].map(|chunk| {
+        let (mut reader, mut rows) = (
+            Reader::new(serde_json::from_str(options).unwrap()),
+            Vec::new(),
+        );
+        let sink: &mut Sink<'_> = &mut |key, requests, bytes| {
+            rows.push((String::from_utf8_lossy(key).into_owned(), requests, bytes));
+            Ok(())
+        };
+        file.chunks(chunk)
+            .try_for_each(|chunk| reader.push(chunk, sink))?;
+        reader.finish(sink)?;
+        Ok((rows, reader.report().clone()))
+    });
+    assert_eq!(whole, in_pieces);
+    whole
+}
+
+/// Describes the rows as `key=requests/bytes`, or names the option that the file needs.
+fn outcome(file: &[u8], options: &str) -> String {
+    let describe = |(key, requests, bytes): Row| {
+        format!(
+            "{key}={requests}{}",
+            bytes.map(|bytes| format!("/{bytes}")).unwrap_or_default()
+        )
+    };
+    match read(file, options) {
+        Ok((rows, report)) => rows
+            .into_iter()
+            .map(describe)
+            .chain(report.first_bad.iter().map(ToString::to_string))
+            .collect::<Vec<_>>()
+            .join(" "),
+        Err(ReadError::Option { option, .. }) => format!("needs {option}"),
+        Err(error) => error.to_string(),
+    }
+}
+
+#[track_caller]
+fn assert_all_read_as(expected: &str, files: &[&str]) {
+    let outcomes = files
+        .iter()
+        .map(|file| (file, outcome(file.as_bytes(), "{}")));
+    let wrong: Vec<_> = outcomes
+        .filter(|(_, outcome)| outcome != expected)
+        .collect();
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+fn utf_16(text: &str) -> Vec<u8> {
+    text.encode_utf16().flat_map(u16::to_be_bytes).collect()
+}
+
+#[test]
+fn reads_each_example_however_it_is_saved() {
+    for &(file, key, totals) in EXAMPLES {
+        let mut variants = vec![file.to_vec()];
+        if let Ok(text) =
+            str::from_utf8(file).map(|text| text.replace("\r\n", "\n").replace('\u{feff}', ""))
+        {
+            let windows = format!("\u{feff}{}\r\n", text.replace('\n', "\r\n"));
+            variants.extend([
+                utf_16(&text),
+                text.trim_end().into(),
+                text.replace('\n', "\r").into(),
+            ]);
+            variants.extend(text.contains('\n').then(|| windows.into()));
+        }
+        for variant in variants {
+            let text = String::from_utf8_lossy(&variant);
+            let (rows, report) = read(&variant, "{}").expect(&text);
+            let keys: BTreeSet<_> = rows.iter().map(|row| row.0.as_str()).collect();
+            let found = [
+                keys.len() as u64,
+                rows.iter().map(|row| row.1).sum(),
+                rows.iter().filter_map(|row| row.2).sum(),
+            ];
+            assert_eq!(
+                (keys.contains(key), found, report.bad_rows),
+                (true, totals, 0),
+                "{text:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn reads_counts_in_other_shapes() {
+    assert_all_read_as(
+        "a:1=1200 b:2=35",
+        &[
+            "Hot keys\nExported,2026-01-02\n\nPartition Key,Request Count\na:1,\"1,200\"\nb:2,35\nTotal,\"1,235\"\n",
+            "sep=\t\nkey\tcalls\na:1\t1\u{202f}200\nb:2\t35\n",
+            "Schlüssel;Anzahl;\na:1;1.200,00;\nb:2;35;\nSumme;1.235;\n",
+            ",cacheKey,hitCount,missCount\n0,a:1,1200,7\n1,b:2,35.0,9\n",
+            "# hits,key\n1200,a:1\n35,b:2\n",
+            "key,hits\na:1,1200\nkey,hits\nb:2,35\n",
+            "#TYPE GroupInfo\n\"Count\",\"Name\"\n\"1200\",\"a:1\"\n\"35\",\"b:2\"\n",
+            "Count Name\n----- ----\n 1200 a:1\n   35 b:2\n",
+            "$ sort log | uniq -c\n   1200 a:1\n     35 b:2\nme@host:~$ \n",
+            "1200 a:1\n35 b:2\n",
+            "key,hits\na:1,1.200E+03\nb:2,3.500E+01\n",
+            "key;hits\na:1;1,200E+03\nb:2;3,500e1\n",
+            "```csv\nkey,hits\na:1,1200\nb:2,35\n```\n",
+            "```json\n{\"key\":\"a:1\",\"n\":1200}\n{\"key\":\"b:2\",\"n\":35}\n```\n",
+            "db=# select k, count(*)\ndb-# from t;\n k | count\n---+---\n a:1 | 1200\n b:2 | 35\n(2 rows)\n\nTime: 1 ms\ndb=# ",
+            "mysql> q;\n+---+---+\n| id | n |\n+---+---+\n| a:1 | 1200 |\n| b:2 | 35 |\n| NULL | 1235 |\n+---+---+\n3 rows in set (0.00 sec)\n",
+            "| key | hits |\n|---|--:|\n| a:1 | 1,200 |\n| b:2 | 35 |\n",
+            "# Scanning\n\n-------- summary -------\nhot key found with counter: 1200\tkeyname: \"a:1\"\nhot key found with counter: 35\tkeyname: \"b:2\"\n",
+            r#"{"a:1":1200,"b:2":35}"#,
+            r#"{"a:1":{"hits":1200},"b:2":{"hits":35}}"#,
+            r#"[["a:1",1200],["b:2","35"]]"#,
+            r#"{"took":3,"top":{"buckets":[{"key":"a:1","doc_count":1200},{"key":"b:2","doc_count":35}]}}"#,
+            "{\n \"id\": \"a:1\",\n \"n\": 1200\n}\n{\n \"id\": \"b:2\",\n \"n\": 35\n}\n",
+        ],
+    );
+}
+
+#[test]
+fn reads_keys_that_contain_delimiters() {
+    assert_all_read_as(
+        "é|1=1 b,\"c]=1",
+        &[
+            "127.0.0.1:6379> scan 0\n1) \"17\"\n2) 1) \"\\xc3\\xa9|1\"\n   2) \"b,\\\"c]\"\n127.0.0.1:6379> ",
+            "OK\n1.5 [0 lua] \"select\" \"1\"\n1.6 [0 [::1]:1] \"MGET\" \"\\xc3\\xa9|1\" \"b,\\\"c]\"\n",
+            " k\n-----\n é|1\n b,\"c]\n",
+            "cache_key\né|1\n\"b,\"\"c]\"\n",
+            r#"{"keys":["\u00e9|1","b,\"c]"]}"#,
+        ],
+    );
+    assert_all_read_as(
+        "12345678901234567890123=1 7=1",
+        &[
+            "[12345678901234567890123,7]",
+            "```\n12345678901234567890123\n7\n```",
+            "user_id\n12345678901234567890123\n7",
+        ],
+    );
+    assert_all_read_as("total=3 sum=4", &["name,downloads\ntotal,3\nsum,4"]);
+    assert_all_read_as(
+        "a=1/1536 b=1/2048",
+        &[
+            "key,Size (KiB)\na,1.5\nb,2",
+            "key,memory\na,1.5 KiB\nb,2048 B",
+        ],
+    );
+}
+
+#[test]
+fn the_option_that_an_ambiguous_file_names_settles_it() {
+    let cases: &[(&[u8], &str, &str, &str)] = &[
+        (
+            example!("twitter-cache-trace.csv"),
+            "keyColumn",
+            "2",
+            "user:1001=1 user:1002=1",
+        ),
+        (b"user_id,order_id\na,b", "keyColumn", "order_id", "b=1"),
+        (b"id,email\n1,a@b", "keyColumn", "email", "a@b=1"),
+        (b"key,reads,calls\na,2,3", "requestsColumn", "calls", "a=3"),
+        (b"1,a\n2,b\n3,c", "requestsColumn", "none", "a=1 b=1"),
+        (b"key,hits\na,1.200\nb,3.750", "decimal", ".", "a=1 b=4"),
+        (b"order 12\norder 13", "format", "lines", "order 12=1"),
+        (b"a|5\nb|6", "format", "pipes", "a=5"),
+    ];
+    for &(file, option, value, rows) in cases {
+        assert_eq!(outcome(file, "{}"), format!("needs {option}"), "{rows}");
+        let settled = outcome(file, &format!(r#"{{"{option}":"{value}"}}"#));
+        assert!(settled.starts_with(rows), "{settled}");
+    }
+    assert!(
+        outcome(example!("keys-with-coordinates.txt"), "{}")
+            .ends_with("set the format or the columns")
+    );
+    assert_eq!(
+        outcome(b"\xea\xee\xf2", r#"{"encoding":"windows-1251"}"#),
+        "кот=1"
+    );
+}
+
+#[test]
+fn streams_json_beyond_the_head_and_refuses_it_cut_off() {
+    let json = serde_json::to_string(&vec!["🔑,]"; 12_000]).unwrap();
+    assert_eq!(
+        read(&utf_16(&json), "{}").unwrap().0,
+        vec![("🔑,]".to_owned(), 1, None); 12_000]
+    );
+    assert!(outcome(json.trim_end_matches(']').as_bytes(), "{}").contains("cut off"));
+}
+
+#[test]
+fn reports_columns_and_everything_left_out() {
+    let (_, report) = read(b"Top keys\nkey,ttl,hits\na,9,2\n,9,3\nTotal,,5", "{}").unwrap();
+    assert_eq!(
+        report.sentences(),
+        [
+            r#"Read 1 row as csv (UTF-8): keys from "key", requests from "hits", ignoring "ttl"."#,
+            r#"Skipped line 1, which precedes the data: "Top keys"."#,
+            r#"Skipped line 5, a total: "Total"."#,
+            "Left out line 4: the key is empty.",
+        ]
+    );
+}
