@@ -6,8 +6,8 @@ use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::tools;
 
-const LAST_RELEASE: &str = "1719b52";
-const CRATES: [&str; 3] = ["ringlab", "ringlab-sim", "ringlab-disk"];
+const LAST_RELEASE: &str = "b63fe00";
+const CRATES: [&str; 4] = ["ringlab", "ringlab-sim", "ringlab-disk", "ringlab-server"];
 
 /// Compares the library crates with the revision in `args`, or with the last release.
 pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure> {

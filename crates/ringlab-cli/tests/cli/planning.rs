@@ -1,6 +1,7 @@
 //! The planning commands.
 
 mod real_services;
+mod released_json;
 
 use std::fs;
 

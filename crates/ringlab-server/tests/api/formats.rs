@@ -1,5 +1,7 @@
 //! Released formats keep opening. Never regenerate `tests/fixtures`; add a directory instead.
 
+mod b63fe00;
+
 use std::path::Path;
 
 use ringlab_server::Peering;
