@@ -9,12 +9,12 @@ use anyhow::{Context, Result, bail, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use clap::Args;
 use ringlab::store::model::pair::VALUE_BYTES_MAX;
+use ringlab_client::ApiError;
+use ringlab_client::http::{Client, Method, Request, Response, StatusCode, encode, read_json};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use ureq::http::{Method, StatusCode};
 
 use crate::ClientCommand;
-use crate::client::{ApiError, Client, Request, Response, encode, read_json};
 use crate::output::{KEY_NOT_FOUND, Output, SIBLINGS, escape};
 
 const CONTEXT: &str = "ringlab-context";

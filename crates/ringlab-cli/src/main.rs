@@ -11,15 +11,16 @@ mod planning;
 mod valkey;
 #[cfg(feature = "dashboard")]
 mod dashboard;
-mod client;
+mod connection;
 mod output;
 
 use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::{Args, Parser};
+use ringlab_client::http::Client;
 
-use crate::client::{Client, Connection};
+use crate::connection::Connection;
 use crate::output::Output;
 
 /// A replicated key-value store, and a planner for changes to sharded systems
@@ -68,8 +69,10 @@ struct Remote<C: ClientCommand> {
 
 impl<C: ClientCommand> Remote<C> {
     fn run(self) -> ExitCode {
-        let result =
-            Client::new(self.connection).and_then(|client| self.command.run(&client, self.output));
+        let result = self
+            .connection
+            .client()
+            .and_then(|client| self.command.run(&client, self.output));
         self.output.finish(result)
     }
 }

@@ -2,11 +2,11 @@
 
 use anyhow::{Result, ensure};
 use clap::{ArgGroup, Args, Subcommand};
-use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
-use ureq::http::Method;
+use ringlab_client::http::{Client, Method, Request};
+use ringlab_client::{NewNode, NodeUpdate, Plan, Progress, Transfer};
+use serde::Deserialize;
+use serde_json::Value;
 
-use crate::client::{Client, Request};
 use crate::output::{Output, key_count, node_list, percent, table};
 use crate::{ClientCommand, status};
 
@@ -57,15 +57,13 @@ struct Member {
     options: ChangeOptions,
 }
 
-#[derive(Args, Serialize)]
+#[derive(Args)]
 struct Placement {
     /// Capacity relative to a default node's 1
     #[arg(long, value_parser = parse_weight)]
-    #[serde(skip_serializing_if = "Option::is_none")]
     weight: Option<f64>,
     /// Failure zone, used by the setting spread=zones
     #[arg(long)]
-    #[serde(skip_serializing_if = "Option::is_none")]
     zone: Option<String>,
 }
 
@@ -93,16 +91,19 @@ impl ClientCommand for Node {
                 placement,
                 options,
             } => {
-                let mut body = json!(placement);
-                body["name"] = json!(name);
+                let Placement { weight, zone } = placement;
+                let body = NewNode { name, weight, zone };
                 (
                     client.request(Method::POST, "/v1/admin/nodes").json(&body),
                     options,
                 )
             }
             Action::Remove(member) => (node(Method::DELETE, member.id, ""), member.options),
-            Action::Update { placement, member } => (
-                node(Method::PATCH, member.id, "").json(&json!(placement)),
+            Action::Update {
+                placement: Placement { weight, zone },
+                member,
+            } => (
+                node(Method::PATCH, member.id, "").json(&NodeUpdate { weight, zone }),
                 member.options,
             ),
             Action::Replace(member) => (node(Method::POST, member.id, "/replace"), member.options),
@@ -129,58 +130,42 @@ impl ChangeOptions {
             .fetch()?;
         if document["state"] == "running" && !self.no_wait {
             let status = status::wait_for_change(client, output)?;
-            status.check_applied(Plan::deserialize(&document)?.layout)?;
+            status::check_applied(&status, Plan::deserialize(&document)?.layout)?;
             document["state"] = "done".into();
         }
-        output.print(&document, &Plan::deserialize(&document)?.lines())
+        output.print(&document, &lines(&Plan::deserialize(&document)?))
     }
 }
 
-#[derive(Deserialize)]
-struct Plan {
-    state: String,
-    layout: u64,
-    added: Vec<u32>,
-    removed: Vec<u32>,
-    lost: Vec<u32>,
-    transfers: Vec<Transfer>,
-    keys_estimated: u64,
-    share_at_risk: f64,
-}
-
-#[derive(Deserialize)]
-struct Transfer {
-    from: u32,
-    to: u32,
-    share: f64,
-}
-
-impl Plan {
-    fn lines(&self) -> Vec<String> {
-        let mut steps = Vec::new();
-        for (verb, ids) in [
-            ("add", &self.added),
-            ("remove", &self.removed),
-            ("drop dead", &self.lost),
-        ] {
-            if !ids.is_empty() {
-                steps.push(format!("{verb} {}", node_list(ids)));
-            }
+fn lines(plan: &Plan) -> Vec<String> {
+    let mut steps = Vec::new();
+    for (verb, ids) in [
+        ("add", &plan.added),
+        ("remove", &plan.removed),
+        ("drop dead", &plan.lost),
+    ] {
+        if !ids.is_empty() {
+            steps.push(format!("{verb} {}", node_list(ids)));
         }
-        steps.push(format!("copy about {}", key_count(self.keys_estimated)));
-        let mut lines = vec![format!("{}: {}", self.state, steps.join("; "))];
-        if self.state == "preview" && !self.transfers.is_empty() {
-            let rows = self.transfers.iter().map(|Transfer { from, to, share }| {
-                [from.to_string(), to.to_string(), percent(*share)]
-            });
-            lines.extend(table(["FROM", "TO", "SHARE"], rows));
-        }
-        if self.share_at_risk > 0.0 {
-            let share = percent(self.share_at_risk);
-            lines.push(format!("warning: {share} of the keys may lose writes"));
-        }
-        lines
     }
+    steps.push(format!("copy about {}", key_count(plan.keys_estimated)));
+    let state = match plan.state {
+        Progress::Preview => "preview",
+        Progress::Running => "running",
+        Progress::Done => "done",
+    };
+    let mut lines = vec![format!("{state}: {}", steps.join("; "))];
+    if plan.state == Progress::Preview && !plan.transfers.is_empty() {
+        let rows = plan.transfers.iter().map(|Transfer { from, to, share }| {
+            [from.to_string(), to.to_string(), percent(*share)]
+        });
+        lines.extend(table(["FROM", "TO", "SHARE"], rows));
+    }
+    if plan.share_at_risk > 0.0 {
+        let share = percent(plan.share_at_risk);
+        lines.push(format!("warning: {share} of the keys may lose writes"));
+    }
+    lines
 }
 
 /// Rejects NaN and infinity, which JSON would carry as "no weight".

@@ -9,9 +9,8 @@ use anyhow::Result;
 use clap::Args;
 use clap::builder::FalseyValueParser;
 use indicatif::{ProgressBar, ProgressStyle};
+use ringlab_client::ApiError;
 use serde_json::{Value, json};
-
-use crate::client::ApiError;
 
 /// The error code for a key without a value. The server's `not_found` also covers nodes and routes.
 pub(crate) const KEY_NOT_FOUND: &str = "key_not_found";
@@ -69,7 +68,7 @@ impl Output {
             return ExitCode::from(141);
         }
         let cause = error.downcast_ref::<ApiError>();
-        let code = cause.map_or("failed", |cause| &cause.code);
+        let code = cause.map_or(ApiError::FAILED, |cause| &cause.code);
         let may_be_stored = cause.is_some_and(|cause| cause.may_be_stored);
         let message = format!("{error:#}");
         let mut lines = vec![format!("error: {message}")];

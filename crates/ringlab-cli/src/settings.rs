@@ -2,11 +2,10 @@
 
 use anyhow::{Context, Result};
 use clap::Args;
-use serde::{Deserialize, Serialize};
+use ringlab_client::http::{Client, Method, StatusCode};
+use ringlab_client::{SettingEntry, SettingList};
 use serde_json::{Map, json};
-use ureq::http::{Method, StatusCode};
 
-use crate::client::Client;
 use crate::output::{Output, table};
 use crate::{ClientCommand, status};
 
@@ -17,20 +16,6 @@ pub(crate) struct Settings {
     /// Settings to describe, or to change together [default: list all]
     #[arg(value_name = "NAME[=VALUE]")]
     arguments: Vec<String>,
-}
-
-#[derive(Deserialize)]
-struct Document {
-    settings: Vec<Setting>,
-}
-
-#[derive(Clone, Deserialize, Serialize)]
-struct Setting {
-    name: String,
-    value: String,
-    default: String,
-    allowed: String,
-    description: String,
 }
 
 impl ClientCommand for Settings {
@@ -47,13 +32,10 @@ impl ClientCommand for Settings {
         // Reading first rejects an unknown name before anything has changed.
         let mut settings = fetch(client, &names)?;
         if !changes.is_empty() {
-            let response = client
-                .request(Method::PATCH, PATH)
-                .json(&json!(changes))
-                .send()?;
+            let response = client.request(Method::PATCH, PATH).json(&changes).send()?;
             if response.status() == StatusCode::ACCEPTED {
                 let status = status::wait_for_change(client, output)?;
-                status.check_applied(status.layout)?;
+                status::check_applied(&status, status.layout)?;
             }
             settings = fetch(client, &names)?;
         }
@@ -63,7 +45,7 @@ impl ClientCommand for Settings {
             .map(|row| [row.name, row.value, row.default, row.allowed]);
         let mut lines = table(["NAME", "VALUE", "DEFAULT", "ALLOWED"], rows);
         if changes.is_empty() && !names.is_empty() {
-            for Setting {
+            for SettingEntry {
                 name, description, ..
             } in &settings
             {
@@ -75,8 +57,8 @@ impl ClientCommand for Settings {
 }
 
 /// Returns the named settings, or all of them if `names` is empty.
-fn fetch(client: &Client, names: &[&str]) -> Result<Vec<Setting>> {
-    let Document { settings } = client.request(Method::GET, PATH).fetch()?;
+fn fetch(client: &Client, names: &[&str]) -> Result<Vec<SettingEntry>> {
+    let SettingList { settings } = client.request(Method::GET, PATH).fetch()?;
     if names.is_empty() {
         return Ok(settings);
     }

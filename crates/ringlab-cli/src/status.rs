@@ -8,12 +8,12 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, bail, ensure};
 use clap::Args;
 use indicatif::HumanBytes;
+use ringlab_client::http::{Client, Method};
+use ringlab_client::{ApiError, ChangeStatus, NodeStatus, Status, StoreStatus};
 use serde::Deserialize;
 use serde_json::Value;
-use ureq::http::Method;
 
 use crate::ClientCommand;
-use crate::client::{ApiError, Client};
 use crate::output::{Output, escape, node_list, percent, set_total, table};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -26,135 +26,90 @@ pub(crate) struct Show;
 impl ClientCommand for Show {
     fn run(self, client: &Client, output: Output) -> Result<()> {
         let document = fetch(client)?;
-        let lines = match document["backend"].as_str() {
-            Some("valkey") => valkey::Status::deserialize(&document)?.lines(),
-            _ => Status::deserialize(&document)?.lines(),
+        let lines = match StoreStatus::deserialize(&document)? {
+            StoreStatus::Ringlab(status) => lines(&status),
+            StoreStatus::Valkey(status) => valkey::lines(&status),
         };
         output.print(&document, &lines)
     }
 }
 
-#[derive(Deserialize)]
-pub(crate) struct Status {
-    cluster: String,
-    ready: bool,
-    pub(crate) layout: u64,
-    last_cancelled: Option<u64>,
-    n: u32,
-    r: u32,
-    w: u32,
-    nodes: Vec<Node>,
-    change: Option<Change>,
-    #[serde(default)]
-    standby: Vec<String>,
+/// Fails if the change to `layout` was rolled back.
+pub(crate) fn check_applied(status: &Status, layout: u64) -> Result<()> {
+    let error = ApiError::new("conflict", "the change was cancelled");
+    ensure!(status.last_cancelled != Some(layout), error);
+    Ok(())
 }
 
-#[derive(Deserialize)]
-struct Node {
-    id: u32,
-    name: String,
-    state: String,
-    weight: f64,
-    zone: String,
-    share: f64,
-    keys: u64,
-    bytes: u64,
-    hints: u64,
-    address: Option<String>,
-    problem: Option<String>,
-}
-
-#[derive(Deserialize)]
-struct Change {
-    layout: u64,
-    phase: String,
-    keys_copied: u64,
-    keys_estimated: u64,
-    waiting_for: Vec<u32>,
-    remedy: Option<String>,
-}
-
-impl Status {
-    /// Fails if the change to `layout` was rolled back.
-    pub(crate) fn check_applied(&self, layout: u64) -> Result<()> {
-        let error = ApiError::new("conflict", "the change was cancelled".into());
-        ensure!(self.last_cancelled != Some(layout), error);
-        Ok(())
-    }
-
-    fn lines(&self) -> Vec<String> {
-        let Self {
-            cluster,
-            layout,
-            n,
-            r,
-            w,
-            ..
-        } = self;
-        let ready = if self.ready { "ready" } else { "not ready" };
-        let mut lines = vec![format!(
-            "cluster {cluster}: {ready}, layout {layout}, N={n} R={r} W={w}"
-        )];
-        let has_addresses = self.nodes.iter().any(|node| node.address.is_some());
-        let address = if has_addresses { "ADDRESS" } else { "" };
-        let header = [
-            "ID", "NAME", "STATE", "WEIGHT", "ZONE", "SHARE", "KEYS", "HINTS", "SIZE", address,
-        ];
-        lines.extend(table(header, self.nodes.iter().map(Node::row)));
+fn lines(status: &Status) -> Vec<String> {
+    let Status {
+        cluster,
+        layout,
+        n,
+        r,
+        w,
+        ..
+    } = status;
+    let ready = if status.ready { "ready" } else { "not ready" };
+    let mut lines = vec![format!(
+        "cluster {cluster}: {ready}, layout {layout}, N={n} R={r} W={w}"
+    )];
+    let has_addresses = status.nodes.iter().any(|node| node.address.is_some());
+    let address = if has_addresses { "ADDRESS" } else { "" };
+    let header = [
+        "ID", "NAME", "STATE", "WEIGHT", "ZONE", "SHARE", "KEYS", "HINTS", "SIZE", address,
+    ];
+    lines.extend(table(header, status.nodes.iter().map(row)));
+    lines.extend(
+        status
+            .standby
+            .iter()
+            .map(|address| format!("standby: {address}")),
+    );
+    for node in &status.nodes {
         lines.extend(
-            self.standby
+            node.problem
                 .iter()
-                .map(|address| format!("standby: {address}")),
+                .map(|problem| format!("node {}: {problem}", node.id)),
         );
-        for node in &self.nodes {
-            lines.extend(
-                node.problem
-                    .iter()
-                    .map(|problem| format!("node {}: {problem}", node.id)),
-            );
-        }
-        if let Some(change) = &self.change {
-            lines.push(format!(
-                "changing to layout {}: {}; copied {} of about {} keys",
-                change.layout,
-                change.activity(),
-                change.keys_copied,
-                change.keys_estimated
-            ));
-            lines.extend(change.remedy.clone());
-        }
-        lines
     }
+    if let Some(change) = &status.change {
+        lines.push(format!(
+            "changing to layout {}: {}; copied {} of about {} keys",
+            change.layout,
+            activity(change),
+            change.keys_copied,
+            change.keys_estimated
+        ));
+        lines.extend(change.remedy.clone());
+    }
+    lines
 }
 
-impl Node {
-    fn row(&self) -> [String; 10] {
-        let zone = if self.zone.is_empty() {
-            "-"
-        } else {
-            &self.zone
-        };
-        [
-            self.id.to_string(),
-            self.name.clone(),
-            self.state.clone(),
-            self.weight.to_string(),
-            zone.to_owned(),
-            percent(self.share),
-            self.keys.to_string(),
-            self.hints.to_string(),
-            HumanBytes(self.bytes).to_string(),
-            self.address.clone().unwrap_or_default(),
-        ]
-    }
+fn row(node: &NodeStatus) -> [String; 10] {
+    let zone = if node.zone.is_empty() {
+        "-"
+    } else {
+        &node.zone
+    };
+    [
+        node.id.to_string(),
+        node.name.clone(),
+        node.state.to_string(),
+        node.weight.to_string(),
+        zone.to_owned(),
+        percent(node.share),
+        node.keys.to_string(),
+        node.hints.to_string(),
+        HumanBytes(node.bytes).to_string(),
+        node.address.clone().unwrap_or_default(),
+    ]
 }
 
-impl Change {
-    fn activity(&self) -> String {
-        match self.waiting_for.as_slice() {
-            [] => self.phase.clone(),
-            nodes => format!("{}, waiting for {}", self.phase, node_list(nodes)),
-        }
+fn activity(change: &ChangeStatus) -> String {
+    match change.waiting_for.as_slice() {
+        [] => change.phase.clone(),
+        nodes => format!("{}, waiting for {}", change.phase, node_list(nodes)),
     }
 }
 
@@ -169,7 +124,7 @@ pub(crate) fn wait_for_change(client: &Client, output: Output) -> Result<Status>
         };
         set_total(&bar, change.keys_estimated.max(change.keys_copied));
         bar.set_position(change.keys_copied);
-        bar.set_message(escape(&change.activity()));
+        bar.set_message(escape(&activity(change)));
         match &change.remedy {
             None => last_unblocked = Instant::now(),
             Some(remedy) if last_unblocked.elapsed() > BLOCKED_MAX => {
@@ -183,5 +138,5 @@ pub(crate) fn wait_for_change(client: &Client, output: Output) -> Result<Status>
 }
 
 fn fetch(client: &Client) -> Result<Value> {
-    client.request(Method::GET, "/v1/admin/status").fetch()
+    Ok(client.request(Method::GET, "/v1/admin/status").fetch()?)
 }

@@ -29,15 +29,14 @@ use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use ringlab::ring::{NodeId, Ring};
 use ringlab::store::model::version::ClusterId;
 use ringlab::store::protocol::layout::Layout;
+use ringlab_client::{NewNode, Plan, Progress};
 use tokio::sync::{Mutex, Semaphore};
 
 use self::data_dir::DataDir;
 pub(crate) use self::membership::ChangeOptions;
-pub(crate) use self::overview::RingOverview;
 use self::peers::Peers;
-pub(crate) use self::plan::{Edit, NewNode, NodeUpdate, Plan, Progress};
-pub(crate) use self::settings::{SettingList, explain_setting, parse_setting};
-pub(crate) use self::status::{NodeCondition, NodeStatus, Status};
+pub(crate) use self::plan::Edit;
+pub(crate) use self::settings::{explain_setting, parse_setting};
 use self::view::View;
 use crate::api_error::{ApiResult, Code};
 use crate::driver::{Job, NodeHandle};

@@ -2,26 +2,18 @@
 
 use std::sync::Arc;
 
-use serde::Serialize;
-use utoipa::ToSchema;
+use ringlab_client::StoreStatus;
 
 use crate::api_error::{ApiResult, Code};
 use crate::backend::Backend;
-use crate::cluster::{Cluster, Status};
-use crate::valkey::{Gateway, Topology};
+use crate::cluster::Cluster;
+use crate::valkey::Gateway;
 use crate::{Config, Error};
 
 #[derive(Clone)]
 pub(crate) enum Store {
     Ringlab(Arc<Cluster>),
     Valkey(Arc<Gateway>),
-}
-
-#[derive(Serialize, ToSchema)]
-#[serde(tag = "backend", rename_all = "snake_case")]
-pub(crate) enum StoreStatus {
-    Ringlab(Status),
-    Valkey(Topology),
 }
 
 impl Store {
@@ -53,7 +45,7 @@ impl Store {
     pub(crate) fn status(&self) -> StoreStatus {
         match self {
             Self::Ringlab(cluster) => StoreStatus::Ringlab(cluster.status()),
-            Self::Valkey(gateway) => StoreStatus::Valkey(Topology::clone(&gateway.topology())),
+            Self::Valkey(gateway) => StoreStatus::Valkey(gateway.topology().status()),
         }
     }
 

@@ -21,9 +21,8 @@ use self::connections::Connections;
 use self::endpoint::Endpoint;
 pub use self::endpoint::Options;
 use self::monitor::Monitor;
-pub(crate) use self::overview::SlotOverview;
 pub use self::survey::Survey;
-pub(crate) use self::topology::Topology;
+use self::topology::Topology;
 use crate::Error;
 use crate::api_error::{ApiError, Code};
 

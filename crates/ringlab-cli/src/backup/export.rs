@@ -8,13 +8,12 @@ use std::path::{self, Path, PathBuf};
 use anyhow::{Context, Result};
 use clap::Args;
 use indicatif::ProgressBar;
+use ringlab_client::http::{Client, Method, Response, encode};
 use serde_json::json;
 use tempfile::NamedTempFile;
-use ureq::http::Method;
 
 use super::reader::{Line, Reader};
 use crate::ClientCommand;
-use crate::client::{Client, Response, encode};
 use crate::output::{Output, key_count, set_total};
 
 #[derive(Args)]

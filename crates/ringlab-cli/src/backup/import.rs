@@ -8,13 +8,12 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use indicatif::ProgressBar;
+use ringlab_client::http::{Client, Method};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use ureq::http::Method;
 
 use super::reader::{Line, Reader};
 use crate::ClientCommand;
-use crate::client::Client;
 use crate::output::{Output, key_count, set_total};
 
 /// A batch is sent as soon as it reaches this size.
@@ -108,6 +107,6 @@ impl Import {
             .request(Method::POST, "/v1/admin/import")
             .query("w", self.w)
             .query("skip_siblings", self.skip_siblings.then_some(true));
-        request.body("application/x-ndjson", batch).fetch()
+        Ok(request.body("application/x-ndjson", batch).fetch()?)
     }
 }

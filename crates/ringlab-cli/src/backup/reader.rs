@@ -3,10 +3,9 @@
 use std::io::{BufRead, BufReader, Read};
 
 use anyhow::{Context, Result, bail, ensure};
+use ringlab_client::ApiError;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
-
-use crate::client::ApiError;
 
 /// Holds the default maximum of 100 siblings of 1 MiB each, in base64.
 const LINE_BYTES_MAX: u64 = 256 << 20;

@@ -10,7 +10,7 @@ use ringlab_wire::{AdminRequest, ChangeRequest, Response};
 use utoipa::IntoParams;
 
 use super::admin::{check_settled, check_unblocked};
-use super::plan::unused_id;
+use super::plan::{describe, unused_id};
 use super::{Cluster, DataDir, Edit, Plan, Progress, View};
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::config::NODES_MAX;
@@ -149,13 +149,19 @@ impl Cluster {
         let request = edit.to_request(&before.ring, new_id, &lost)?;
         let leader = view.decider(&lost)?;
         let change = match Change::plan(current + 1, leader, before.clone(), &request) {
-            Err(ChangeError::Nothing) => return Ok((Plan::empty(current), before.clone())),
+            Err(ChangeError::Nothing) => {
+                let plan = Plan {
+                    layout: current,
+                    ..Plan::default()
+                };
+                return Ok((plan, before.clone()));
+            }
             planned => planned?,
         };
         if change.after.ring.len() > NODES_MAX as usize {
             return Err(Code::Conflict.error(format!("a cluster has at most {NODES_MAX} nodes")));
         }
-        let plan = Plan::new(&change, view.estimated_keys());
+        let plan = describe(&change, view.estimated_keys());
         if options.dry_run {
             return Ok((plan, change.after));
         }
@@ -211,7 +217,7 @@ fn check_redundant(placement: &Placement, lost: &[NodeId]) -> ApiResult<()> {
     let share = match Change::plan(1, NodeId::default(), placement.clone(), &request) {
         Err(ChangeError::Nothing) => 0.0,
         Err(ChangeError::LastStorageNode(_)) => 1.0,
-        planned => Plan::new(&planned?, 0).share_at_risk,
+        planned => describe(&planned?, 0).share_at_risk,
     };
     if share == 0.0 {
         return Ok(());

@@ -1,25 +1,13 @@
 //! The ring, its transfers and key samples, for the dashboard.
 
-use serde::Serialize;
-use utoipa::ToSchema;
+use ringlab_client::RingOverview;
 
-use super::plan::Transfer;
-use super::{Cluster, Plan};
+use super::{Cluster, plan};
 use crate::api_error::ApiResult;
 use crate::backend::{KeySizes, Quorum, Scan};
 
 /// The number of evenly spaced places on the ring that a sample is drawn from.
 const SAMPLE_PLACES_MAX: u64 = 500;
-
-#[derive(Serialize, ToSchema)]
-pub(crate) struct RingOverview {
-    /// The ids of the nodes on the ring that serves reads.
-    members: Vec<u32>,
-    /// Virtual nodes per unit of weight.
-    virtual_nodes: u32,
-    /// The transfers of the change in progress.
-    transfers: Vec<Transfer>,
-}
 
 impl Cluster {
     pub(crate) fn overview(&self) -> RingOverview {
@@ -27,7 +15,7 @@ impl Cluster {
         let ring = &view.layout.placement().ring;
         let plan = view
             .change()
-            .map(|change| Plan::new(change, view.estimated_keys()));
+            .map(|change| plan::describe(change, view.estimated_keys()));
         RingOverview {
             members: ring.nodes().map(|node| node.id.0).collect(),
             virtual_nodes: ring.virtual_nodes(),

@@ -8,9 +8,8 @@ use ringlab::store::model::settings::{
 };
 use ringlab::store::protocol::layout::Placement;
 use ringlab::store::protocol::message::Input;
+use ringlab_client::{SettingEntry, SettingList};
 use ringlab_wire::{AdminRequest, Response};
-use serde::Serialize;
-use utoipa::ToSchema;
 
 use super::admin::{blocked_by, check_settled, check_unblocked};
 use super::{Cluster, Progress};
@@ -23,21 +22,6 @@ pub(super) const DEFAULT: Settings = Settings {
     compares: true,
     ..Settings::DEFAULT
 };
-
-#[derive(Serialize, ToSchema)]
-pub(crate) struct SettingList {
-    settings: Vec<SettingEntry>,
-}
-
-#[derive(Serialize, ToSchema)]
-struct SettingEntry {
-    name: &'static str,
-    /// The value with its unit, in a form that a change accepts.
-    value: String,
-    default: String,
-    allowed: String,
-    description: &'static str,
-}
 
 pub(crate) fn parse_setting(name: &str, text: &str) -> Result<(Setting, u64), SettingError> {
     let setting = Setting::from_name(name)?;
@@ -53,7 +37,7 @@ impl Cluster {
     pub(crate) fn settings(&self) -> SettingList {
         let current = self.view().settings();
         let entry = |row: &Row| SettingEntry {
-            name: row.name,
+            name: row.name.to_owned(),
             value: format_value(row.unit, current.get(row.setting)),
             default: format_value(row.unit, DEFAULT.get(row.setting)),
             allowed: match row.unit {
@@ -64,7 +48,7 @@ impl Cluster {
                     format_value(unit, row.most)
                 ),
             },
-            description: row.setting.description(),
+            description: row.setting.description().to_owned(),
         };
         SettingList {
             settings: TABLE.iter().map(entry).collect(),

@@ -5,86 +5,14 @@ use std::collections::BTreeMap;
 use ringlab::ring::{NodeId, NodeSpec};
 use ringlab::store::protocol::layout::{Change, Layout, Step};
 use ringlab::store::protocol::message::NodeState;
+use ringlab_client::{ChangeStatus, NodeCondition, NodeStatus, Status};
 use ringlab_wire::Counters;
-use serde::Serialize;
-use utoipa::ToSchema;
 
 use super::admin::check_unblocked;
 use super::node_dir::NodeDir;
 use super::view::{owners, share};
-use super::{Cluster, Peers, Plan, View};
+use super::{Cluster, Peers, View, plan};
 use crate::driver::Report;
-
-#[derive(Serialize, ToSchema)]
-pub(crate) struct Status {
-    /// The cluster's id.
-    cluster: String,
-    /// The server's release.
-    version: &'static str,
-    /// Whether every key has a read and a write quorum.
-    pub(crate) ready: bool,
-    /// The version of the last settled membership.
-    pub(crate) layout: u64,
-    /// Replicas per key. Like `r` and `w`, it is in effect capped at the number of nodes.
-    n: u32,
-    r: u32,
-    w: u32,
-    pub(crate) nodes: Vec<NodeStatus>,
-    pub(crate) change: Option<ChangeStatus>,
-    /// The layout version of the latest change that was cancelled since the server started.
-    last_cancelled: Option<u64>,
-    /// The node of the process that answered, or null if it runs all nodes.
-    local_node: Option<u32>,
-    /// The addresses of the processes that wait to be added.
-    standby: Vec<String>,
-}
-
-#[derive(Serialize, ToSchema)]
-pub(crate) struct NodeStatus {
-    pub(crate) id: u32,
-    name: String,
-    weight: f64,
-    zone: String,
-    pub(crate) state: NodeCondition,
-    /// The share of the ring that the node replicates, from 0 to 1.
-    share: f64,
-    pub(crate) keys: u64,
-    /// The size of the keys and values.
-    pub(crate) bytes: u64,
-    /// Writes held for other nodes.
-    pub(crate) hints: u64,
-    /// The path on the node's machine, or empty if that has not been reached.
-    directory: String,
-    /// The address that peers dial, or null if one process runs all nodes.
-    address: Option<String>,
-    pub(crate) problem: Option<String>,
-    #[serde(skip)]
-    pub(crate) counters: Counters,
-}
-
-#[derive(Clone, Copy, PartialEq, Serialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum NodeCondition {
-    Live,
-    Joining,
-    Leaving,
-    Recovering,
-    Down,
-}
-
-#[derive(Serialize, ToSchema)]
-pub(crate) struct ChangeStatus {
-    /// The layout version that the change produces.
-    layout: u64,
-    /// One of `announce`, `transfer`, `commit`, `retire` and `cancel`.
-    phase: &'static str,
-    keys_copied: u64,
-    keys_estimated: u64,
-    /// The nodes that are behind in the current phase or cannot continue.
-    waiting_for: Vec<u32>,
-    /// The way out, if the change is blocked.
-    remedy: Option<String>,
-}
 
 impl Cluster {
     pub(crate) fn status(&self) -> Status {
@@ -100,7 +28,7 @@ impl Cluster {
         });
         Status {
             cluster: format!("{:016x}", self.id.0),
-            version: env!("CARGO_PKG_VERSION"),
+            version: env!("CARGO_PKG_VERSION").to_owned(),
             ready: view.is_ready(),
             layout: view.layout.last_settled().0,
             n: placement.sizes.replication.n,
@@ -115,6 +43,15 @@ impl Cluster {
             local_node: self.local_node().map(|id| id.0),
             standby: self.peers.iter().flat_map(Peers::standby).collect(),
             change: view.change().map(|change| change_status(&view, change)),
+        }
+    }
+
+    /// Returns a node's counters, which are zero if it has not been reached.
+    pub(crate) fn counters(&self) -> impl Fn(u32) -> Counters + use<> {
+        let reports = self.view().reports;
+        move |id| {
+            let report = reports.get(&NodeId(id));
+            report.map(|report| report.counters).unwrap_or_default()
         }
     }
 
@@ -143,7 +80,6 @@ impl Cluster {
             directory: self.directory(spec.id),
             address: self.peers.as_ref().and_then(|peers| peers.address(spec.id)),
             problem: report.and_then(|report| problem(spec.id, report)),
-            counters: report.map(|report| report.counters).unwrap_or_default(),
         }
     }
 }
@@ -210,10 +146,11 @@ fn change_status(view: &View, change: &Change) -> ChangeStatus {
             Step::Withdrawn => "cancel",
             Step::Committed => "commit",
             Step::Retired | Step::Released => "retire",
-        },
+        }
+        .to_owned(),
         keys_copied,
         keys_estimated: if stage.step == Step::Announced {
-            Plan::new(change, view.estimated_keys())
+            plan::describe(change, view.estimated_keys())
                 .keys_estimated
                 .max(keys_copied)
         } else {

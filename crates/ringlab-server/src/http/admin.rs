@@ -9,6 +9,7 @@ use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, Uri};
 use ringlab::ring::NodeId;
+use ringlab_client::{NewNode, NodeUpdate, Plan, Progress, SettingList, Status, StoreStatus};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use utoipa_axum::routes;
@@ -16,11 +17,7 @@ use utoipa_axum::routes;
 use super::query::Query;
 use super::{App, AppState, Routes};
 use crate::api_error::{ApiError, ApiResult};
-use crate::cluster::{
-    ChangeOptions, Edit, NewNode, NodeUpdate, Plan, Progress, SettingList, Status, explain_setting,
-    parse_setting,
-};
-use crate::store::StoreStatus;
+use crate::cluster::{ChangeOptions, Edit, explain_setting, parse_setting};
 
 const BODY_BYTES_MAX: usize = 16 << 10;
 const WAIT_SECONDS_MAX: u32 = 300;

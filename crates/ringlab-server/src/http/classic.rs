@@ -7,6 +7,7 @@ use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use ringlab::ring::NodeId;
+use ringlab_client::NewNode;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
@@ -18,7 +19,7 @@ use super::query::Query;
 use super::{App, AppState, Routes};
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::backend::{Object, Quorum, Write};
-use crate::cluster::{ChangeOptions, Edit, NewNode};
+use crate::cluster::{ChangeOptions, Edit};
 
 const BODY_BYTES_MAX: usize = 100 << 10;
 const TEXT: &str = "text/plain; charset=utf-8";

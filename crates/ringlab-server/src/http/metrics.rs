@@ -11,22 +11,22 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
-use serde::Serialize;
-use utoipa::ToSchema;
+use ringlab_client::{NodeCondition, NodeStatus, Traffic};
+use ringlab_wire::Counters;
 use utoipa_axum::routes;
 
 use super::{AppState, Routes};
-use crate::cluster::{NodeCondition, NodeStatus, Status};
-use crate::store::StoreStatus;
+use crate::cluster::Cluster;
+use crate::store::Store;
 
 const CONTENT_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 /// Other methods share one label, so that clients cannot create series.
 const METHODS: [&str; 6] = ["GET", "HEAD", "PUT", "POST", "PATCH", "DELETE"];
 
 /// A metric's name, help text and source.
-type NodeMetric = (&'static str, &'static str, fn(&NodeStatus) -> u64);
+type NodeMetric<T> = (&'static str, &'static str, fn(&T) -> u64);
 
-const NODE_GAUGES: [NodeMetric; 5] = [
+const NODE_GAUGES: [NodeMetric<NodeStatus>; 5] = [
     ("node_up", "Whether the node is running", |node| {
         (node.state != NodeCondition::Down).into()
     }),
@@ -41,20 +41,20 @@ const NODE_GAUGES: [NodeMetric; 5] = [
         node.hints
     }),
 ];
-const NODE_COUNTERS: [NodeMetric; 4] = [
-    ("node_syncs", "Group commits", |node| node.counters.syncs),
+const NODE_COUNTERS: [NodeMetric<Counters>; 4] = [
+    ("node_syncs", "Group commits", |node| node.syncs),
     ("node_writes", "Writes committed as a replica", |node| {
-        node.counters.writes
+        node.writes
     }),
     (
         "node_read_repairs",
         "Reads that found a stale replica",
-        |node| node.counters.read_repairs,
+        |node| node.read_repairs,
     ),
     (
         "node_anti_entropy_records",
         "Records exchanged by anti-entropy",
-        |node| node.counters.anti_entropy_records,
+        |node| node.anti_entropy_records,
     ),
 ];
 
@@ -76,17 +76,6 @@ pub(super) struct RequestMetrics {
     reads: Counter,
     writes: Counter,
     errors: Counter,
-}
-
-/// The requests for single keys that this process has answered.
-#[derive(Serialize, ToSchema)]
-pub(super) struct Traffic {
-    /// The time since the process started.
-    seconds: f64,
-    reads: u64,
-    writes: u64,
-    /// Reads and writes that got a 5xx status.
-    errors: u64,
 }
 
 impl RequestMetrics {
@@ -159,9 +148,9 @@ async fn metrics(State(app): AppState) -> impl IntoResponse {
         "Time until the response starts",
         app.metrics.durations.clone(),
     );
-    match app.store.status() {
-        StoreStatus::Ringlab(status) => register_status(&mut registry, &status),
-        StoreStatus::Valkey(_) => {
+    match &app.store {
+        Store::Ringlab(cluster) => register_cluster(&mut registry, cluster),
+        Store::Valkey(_) => {
             let ready = ConstGauge::<i64>::new(app.backend.check_ready().is_ok().into());
             registry.register("ready", "Whether every slot accepts writes", ready);
         }
@@ -171,7 +160,8 @@ async fn metrics(State(app): AppState) -> impl IntoResponse {
     ([(header::CONTENT_TYPE, CONTENT_TYPE)], body)
 }
 
-fn register_status(registry: &mut Registry, status: &Status) {
+fn register_cluster(registry: &mut Registry, cluster: &Cluster) {
+    let (status, counters) = (cluster.status(), cluster.counters());
     for (name, help, value) in [
         (
             "ready",
@@ -205,7 +195,7 @@ fn register_status(registry: &mut Registry, status: &Status) {
         for node in &status.nodes {
             family
                 .get_or_create(&NodeLabels { node: node.id })
-                .inc_by(value(node));
+                .inc_by(value(&counters(node.id)));
         }
         registry.register(name, help, family);
     }

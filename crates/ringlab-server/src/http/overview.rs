@@ -3,19 +3,15 @@
 use axum::Json;
 use axum::extract::State;
 use axum::http::Uri;
-use serde::Serialize;
+use ringlab_client::{Overview, Placement, Sample, SampledKey};
 use tokio::time::{Duration, timeout};
-use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use super::encoding::encode_key;
-use super::metrics::Traffic;
 use super::query::Query;
 use super::{AppState, Routes};
 use crate::api_error::{ApiResult, Code};
-use crate::cluster::RingOverview;
-use crate::store::{Store, StoreStatus};
-use crate::valkey::SlotOverview;
+use crate::store::Store;
 
 const SAMPLE_KEYS: u32 = 5_000;
 const SAMPLE_KEYS_MAX: u32 = 10_000;
@@ -25,35 +21,6 @@ pub(super) fn routes() -> Routes {
     Routes::default()
         .routes(routes!(overview))
         .routes(routes!(sample))
-}
-
-#[derive(Serialize, ToSchema)]
-struct Overview {
-    status: StoreStatus,
-    placement: Placement,
-    traffic: Traffic,
-}
-
-#[derive(Serialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-enum Placement {
-    Ring(RingOverview),
-    Slots(SlotOverview),
-}
-
-#[derive(Serialize, ToSchema)]
-struct Sample {
-    /// The number of keys in the whole store.
-    estimated_keys: u64,
-    keys: Vec<SampledKey>,
-}
-
-#[derive(Serialize, ToSchema)]
-struct SampledKey {
-    /// Percent-encoded.
-    key: String,
-    /// The size of the key and its values. On Valkey, the memory that they use.
-    bytes: u64,
 }
 
 /// Show the status, placement, transfers and traffic

@@ -2,8 +2,7 @@
 
 use futures_util::future::join_all;
 use redis::{RedisResult, cmd, pipe};
-use serde::Serialize;
-use utoipa::ToSchema;
+use ringlab_client::{Migration, SlotOverview};
 
 use super::Gateway;
 use super::scan::check_ready;
@@ -11,21 +10,6 @@ use super::survey::measure;
 use super::topology::Node;
 use crate::api_error::ApiResult;
 use crate::backend::KeySizes;
-
-#[derive(Serialize, ToSchema)]
-pub(crate) struct SlotOverview {
-    /// The reply to `CLUSTER NODES`, or empty without a cluster.
-    cluster_nodes: String,
-    migrations: Vec<Migration>,
-}
-
-/// A slot that is moving between the nodes with these ids.
-#[derive(Serialize, ToSchema)]
-struct Migration {
-    slot: u16,
-    from: String,
-    to: String,
-}
 
 impl Gateway {
     pub(crate) async fn overview(&self) -> SlotOverview {

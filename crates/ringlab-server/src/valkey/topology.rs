@@ -2,16 +2,13 @@
 
 use redis::InfoDict;
 use ringlab::placement::redis_slot;
-use serde::Serialize;
-use utoipa::ToSchema;
+use ringlab_client::{ValkeyNode, ValkeyStatus};
 
 use super::endpoint::{Address, Options};
 
 const SLOTS: u16 = 16_384;
 
-/// The status of a Valkey backend.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-#[schema(as = ValkeyStatus)]
+#[derive(Clone, Debug)]
 pub(crate) struct Topology {
     pub(crate) clustered: bool,
     /// Whether every slot has a primary that answers.
@@ -19,16 +16,13 @@ pub(crate) struct Topology {
     /// The nodes, by address. Without a cluster, only the primary is listed.
     pub(crate) nodes: Vec<Node>,
     /// The reply to `CLUSTER NODES`.
-    #[serde(skip)]
     pub(crate) description: String,
 }
 
-#[derive(Clone, Debug, Default, Serialize, ToSchema)]
-#[schema(as = ValkeyNode)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Node {
     /// The node's id in the cluster, or empty.
     pub(crate) id: String,
-    #[schema(value_type = String)]
     pub(crate) address: Address,
     /// The id of the primary that this node replicates.
     pub(crate) replica_of: Option<String>,
@@ -44,11 +38,8 @@ pub(crate) struct Node {
     pub(crate) replicas: u32,
     pub(crate) problem: Option<String>,
     /// Changes when the node restarts.
-    #[serde(skip)]
     pub(super) run_id: String,
-    #[serde(skip)]
     version: Vec<u32>,
-    #[serde(skip)]
     has_aof: bool,
 }
 
@@ -66,6 +57,25 @@ impl Topology {
             ready: served == usize::from(SLOTS),
             nodes,
             description,
+        }
+    }
+
+    pub(crate) fn status(&self) -> ValkeyStatus {
+        let node = |node: &Node| ValkeyNode {
+            id: node.id.clone(),
+            address: node.address.to_string(),
+            replica_of: node.replica_of.clone(),
+            slots: node.slots.clone(),
+            keys: node.keys,
+            bytes: node.bytes,
+            commands: node.commands,
+            replicas: node.replicas,
+            problem: node.problem.clone(),
+        };
+        ValkeyStatus {
+            clustered: self.clustered,
+            ready: self.ready,
+            nodes: self.nodes.iter().map(node).collect(),
         }
     }
 

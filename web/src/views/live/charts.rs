@@ -3,10 +3,11 @@
 use std::rc::Rc;
 
 use ringlab::ring::{NodeId, NodeSpec, Ring};
+use ringlab_client::{Placement, Traffic as Counters};
 use yew::prelude::*;
 
 use super::ClusterProps;
-use super::model::{Cluster, Counters, Node, Placement, SLOTS};
+use super::model::{Cluster, Node, SLOTS};
 use crate::charts::{
     Axis, Bar, BarChart, Colour, LineChart, Owner, RingChart, Series, Span, TransferMatrix, Unit,
     position, spans_from_points,
@@ -21,9 +22,9 @@ fn colour(node: &Node) -> Colour {
 
 #[component]
 pub(super) fn Ownership(ClusterProps { cluster, .. }: &ClusterProps) -> Html {
-    let virtual_nodes = match cluster.placement {
-        Placement::Ring { virtual_nodes, .. } => Some(virtual_nodes),
-        Placement::Slots { .. } => None,
+    let virtual_nodes = match &cluster.placement {
+        Placement::Ring(ring) => Some(ring.virtual_nodes),
+        Placement::Slots(_) => None,
     };
     let ring = use_memo(
         (virtual_nodes, cluster.node_specs().ok()),

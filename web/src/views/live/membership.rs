@@ -1,7 +1,7 @@
 //! Previews a membership change and asks for confirmation.
 
 use gloo::net::http::Method;
-use serde::{Deserialize, Serialize};
+use ringlab_client::{NewNode, Plan};
 use web_sys::HtmlDialogElement;
 use yew::prelude::*;
 
@@ -19,19 +19,6 @@ pub(super) struct Edit {
     body: Option<String>,
 }
 
-#[derive(Serialize)]
-struct NewNode<'a> {
-    name: Option<&'a str>,
-    weight: f64,
-    zone: &'a str,
-}
-
-#[derive(Clone, PartialEq, Deserialize)]
-pub(super) struct Preview {
-    keys_estimated: u64,
-    lost: Vec<u32>,
-}
-
 impl Edit {
     pub(super) fn add(name: &str, weight: &str, zone: &str) -> Result<Self, Error> {
         let weight = if weight.is_empty() { "1" } else { weight };
@@ -40,12 +27,14 @@ impl Edit {
             .ok()
             .filter(|weight| weight.is_finite());
         let node = NewNode {
-            name: (!name.is_empty()).then_some(name),
-            weight: weight.ok_or_else(|| Error::new("the weight must be a number, such as 1.5"))?,
-            zone,
+            name: (!name.is_empty()).then(|| name.to_owned()),
+            weight: Some(
+                weight.ok_or_else(|| Error::new("the weight must be a number, such as 1.5"))?,
+            ),
+            zone: Some(zone.to_owned()),
         };
         Ok(Self {
-            title: format!("Add {}", node.name.unwrap_or("a node")),
+            title: format!("Add {}", node.name.as_deref().unwrap_or("a node")),
             method: Method::POST,
             path: "admin/nodes".to_owned(),
             body: Some(serde_json::to_string(&node).map_err(Error::new)?),
@@ -61,12 +50,12 @@ impl Edit {
         }
     }
 
-    pub(super) async fn preview(self, api: Api) -> Result<(Self, Preview), Error> {
+    pub(super) async fn preview(self, api: Api) -> Result<(Self, Plan), Error> {
         let preview = self.send(&api, "dry_run=true").await?;
         Ok((self, preview))
     }
 
-    async fn send(&self, api: &Api, query: &str) -> Result<Preview, Error> {
+    async fn send(&self, api: &Api, query: &str) -> Result<Plan, Error> {
         let path = format!("{}?{query}", self.path);
         let response = api.send(self.method.clone(), &path, self.body.as_deref());
         Ok(response.await?.json().await?)
@@ -77,7 +66,7 @@ impl Edit {
 pub(super) struct Props {
     pub api: Api,
     pub edit: Edit,
-    pub preview: Preview,
+    pub preview: Plan,
     pub on_close: Callback<()>,
 }
 

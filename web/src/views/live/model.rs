@@ -1,7 +1,9 @@
 //! The server's overview, converted to one form for both backends.
 
 use ringlab::ring::{NodeId, NodeSpec, RingError};
-use serde::Deserialize;
+use ringlab_client::{
+    ChangeStatus, NodeStatus, Overview, Placement, StoreStatus, ValkeyNode, ValkeyStatus,
+};
 
 use crate::charts::Transfer;
 
@@ -13,12 +15,13 @@ pub(super) struct Cluster {
     pub ready: bool,
     pub nodes: Vec<Node>,
     pub placement: Placement,
-    pub change: Option<Change>,
+    pub change: Option<ChangeStatus>,
     /// Shares of the ring or of the slots, between indices into `nodes`.
     pub transfers: Vec<Transfer>,
 }
 
-#[derive(Clone, PartialEq, Deserialize)]
+/// A node of either backend.
+#[derive(Clone, PartialEq)]
 pub(super) struct Node {
     pub id: u32,
     pub name: String,
@@ -28,88 +31,7 @@ pub(super) struct Node {
     pub keys: u64,
     pub bytes: u64,
     pub problem: Option<String>,
-    #[serde(skip)]
     pub slots: Vec<[u16; 2]>,
-}
-
-#[derive(PartialEq, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(super) enum Placement {
-    Ring {
-        members: Vec<u32>,
-        virtual_nodes: u32,
-        transfers: Vec<RangeTransfer>,
-    },
-    Slots {
-        cluster_nodes: String,
-        migrations: Vec<SlotMigration>,
-    },
-}
-
-#[derive(PartialEq, Deserialize)]
-pub(super) struct RangeTransfer {
-    from: u32,
-    to: u32,
-    share: f64,
-}
-
-#[derive(PartialEq, Deserialize)]
-pub(super) struct SlotMigration {
-    from: String,
-    to: String,
-}
-
-#[derive(PartialEq, Deserialize)]
-pub(super) struct Change {
-    pub phase: String,
-    pub keys_copied: u64,
-    pub keys_estimated: u64,
-    pub remedy: Option<String>,
-}
-
-/// Totals since the server started.
-#[derive(Clone, Copy, PartialEq, Deserialize)]
-pub(super) struct Counters {
-    pub seconds: f64,
-    pub reads: u64,
-    pub writes: u64,
-    pub errors: u64,
-}
-
-#[derive(Deserialize)]
-pub(super) struct Overview {
-    status: Status,
-    placement: Placement,
-    pub traffic: Counters,
-}
-
-#[derive(Deserialize)]
-#[serde(tag = "backend", rename_all = "snake_case")]
-enum Status {
-    Ringlab {
-        ready: bool,
-        n: u32,
-        r: u32,
-        w: u32,
-        nodes: Vec<Node>,
-        change: Option<Change>,
-    },
-    Valkey {
-        ready: bool,
-        clustered: bool,
-        nodes: Vec<ValkeyNode>,
-    },
-}
-
-#[derive(Deserialize)]
-struct ValkeyNode {
-    id: String,
-    address: String,
-    replica_of: Option<String>,
-    slots: Vec<[u16; 2]>,
-    keys: u64,
-    bytes: u64,
-    problem: Option<String>,
 }
 
 impl From<Overview> for Cluster {
@@ -120,29 +42,27 @@ impl From<Overview> for Cluster {
     ) -> Self {
         let transfers = transfers(&status, &placement);
         let (description, ready, nodes, change) = match status {
-            Status::Ringlab {
-                ready,
-                n,
-                r,
-                w,
-                nodes,
-                change,
-            } => (
-                format!("Ringlab's own nodes, with N={n}, R={r} and W={w}."),
-                ready,
-                nodes,
-                change,
+            StoreStatus::Ringlab(status) => (
+                format!(
+                    "Ringlab's own nodes, with N={}, R={} and W={}.",
+                    status.n, status.r, status.w
+                ),
+                status.ready,
+                status.nodes.into_iter().map(Node::from).collect(),
+                status.change,
             ),
-            Status::Valkey {
-                ready,
-                clustered,
-                nodes,
-            } => {
-                let kind = if clustered { "cluster" } else { "server" };
-                let rows = (1..).zip(&nodes).map(|(id, node)| node.to_row(id, &nodes));
+            StoreStatus::Valkey(status) => {
+                let kind = if status.clustered {
+                    "cluster"
+                } else {
+                    "server"
+                };
+                let rows = (1..)
+                    .zip(&status.nodes)
+                    .map(|(id, node)| Node::from_valkey(id, node, &status));
                 (
                     format!("A gateway to a Valkey or Redis {kind}."),
-                    ready,
+                    status.ready,
                     rows.collect(),
                     None,
                 )
@@ -159,7 +79,7 @@ impl From<Overview> for Cluster {
     }
 }
 
-fn transfers(status: &Status, placement: &Placement) -> Vec<Transfer> {
+fn transfers(status: &StoreStatus, placement: &Placement) -> Vec<Transfer> {
     let transfer = |from: Option<usize>, to: Option<usize>, value| {
         Some(Transfer {
             from: from?,
@@ -168,16 +88,17 @@ fn transfers(status: &Status, placement: &Placement) -> Vec<Transfer> {
         })
     };
     match (status, placement) {
-        (Status::Ringlab { nodes, .. }, Placement::Ring { transfers, .. }) => {
-            let index = |id| nodes.iter().position(|node| node.id == id);
-            transfers
+        (StoreStatus::Ringlab(status), Placement::Ring(ring)) => {
+            let index = |id| status.nodes.iter().position(|node| node.id == id);
+            ring.transfers
                 .iter()
                 .filter_map(|range| transfer(index(range.from), index(range.to), range.share))
                 .collect()
         }
-        (Status::Valkey { nodes, .. }, Placement::Slots { migrations, .. }) => {
-            let index = |id: &str| nodes.iter().position(|node| node.id == id);
-            migrations
+        (StoreStatus::Valkey(status), Placement::Slots(slots)) => {
+            let index = |id: &str| status.nodes.iter().position(|node| node.id == id);
+            slots
+                .migrations
                 .iter()
                 .filter_map(|slot| transfer(index(&slot.from), index(&slot.to), 1.0 / SLOTS))
                 .collect()
@@ -188,14 +109,14 @@ fn transfers(status: &Status, placement: &Placement) -> Vec<Transfer> {
 
 impl Cluster {
     pub(super) fn is_ringlab(&self) -> bool {
-        matches!(self.placement, Placement::Ring { .. })
+        matches!(self.placement, Placement::Ring(_))
     }
 
     /// Returns the nodes that are on the ring or have slots.
     pub(super) fn owners(&self) -> impl Iterator<Item = &Node> {
         self.nodes.iter().filter(|node| match &self.placement {
-            Placement::Ring { members, .. } => members.contains(&node.id),
-            Placement::Slots { .. } => !node.slots.is_empty(),
+            Placement::Ring(ring) => ring.members.contains(&node.id),
+            Placement::Slots(_) => !node.slots.is_empty(),
         })
     }
 
@@ -212,32 +133,41 @@ impl Cluster {
     }
 }
 
-impl ValkeyNode {
-    fn to_row(&self, id: u32, all: &[Self]) -> Node {
-        let primary = all
-            .iter()
-            .find(|node| self.replica_of.as_ref() == Some(&node.id));
-        let slots: usize = self
-            .slots
-            .iter()
-            .map(|&[first, last]| (first..=last).len())
-            .sum();
-        let primaries = all.iter().filter(|node| !node.slots.is_empty()).count();
-        Node {
+impl From<NodeStatus> for Node {
+    fn from(node: NodeStatus) -> Self {
+        Self {
+            id: node.id,
+            name: node.name,
+            state: node.state.to_string(),
+            weight: node.weight,
+            zone: node.zone,
+            keys: node.keys,
+            bytes: node.bytes,
+            problem: node.problem,
+            slots: Vec::new(),
+        }
+    }
+}
+
+impl Node {
+    fn from_valkey(id: u32, node: &ValkeyNode, status: &ValkeyStatus) -> Self {
+        let primaries = status.nodes.iter().filter(|node| !node.slots.is_empty());
+        Self {
             id,
-            name: self.address.clone(),
-            state: match (&self.problem, primary) {
+            name: node.address.clone(),
+            state: match (&node.problem, status.primary_of(node)) {
                 (Some(_), _) => "down".to_owned(),
                 (None, Some(primary)) => format!("replica of {}", primary.address),
                 (None, None) => "primary".to_owned(),
             },
             // An even share of the slots is weight 1.
-            weight: (100.0 * (slots * primaries) as f64 / SLOTS).round() / 100.0,
+            weight: (100.0 * (node.slot_count() * primaries.count()) as f64 / SLOTS).round()
+                / 100.0,
             zone: String::new(),
-            keys: self.keys,
-            bytes: self.bytes,
-            problem: self.problem.clone(),
-            slots: self.slots.clone(),
+            keys: node.keys,
+            bytes: node.bytes,
+            problem: node.problem.clone(),
+            slots: node.slots.clone(),
         }
     }
 }

@@ -5,12 +5,13 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use gloo::utils::document;
+use ringlab_client::{Overview, Traffic};
 use wasm_bindgen_futures::spawn_local;
 use yew::platform::time::sleep;
 use yew::prelude::*;
 
 use super::api::{Api, Error};
-use super::model::{Cluster, Counters, Overview};
+use super::model::Cluster;
 use crate::hooks::use_shared;
 use crate::ui::route::View;
 
@@ -22,7 +23,7 @@ const SAMPLES_MAX: usize = 300;
 pub(super) struct Live {
     /// The last answer, which is out of date if there is an `error`.
     pub cluster: Option<Rc<Cluster>>,
-    pub traffic: Vec<Counters>,
+    pub traffic: Vec<Traffic>,
     pub error: Option<Error>,
 }
 
@@ -44,7 +45,7 @@ impl Reducible for Live {
 }
 
 impl Live {
-    fn record(&mut self, counters: Counters) {
+    fn record(&mut self, counters: Traffic) {
         // The counters start over when the server does.
         if self
             .traffic

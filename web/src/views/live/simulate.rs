@@ -2,14 +2,14 @@
 
 use percent_encoding::percent_decode_str;
 use ringlab::store::model::settings::{Setting, SettingError};
+use ringlab_client::{Placement, RingOverview, Sample, SettingEntry, SettingList};
 use ringlab_sim::spec::{ClusterSpec, KeySource, Settings};
-use serde::Deserialize;
 use yew::prelude::*;
 
 use super::ClusterProps;
 use super::api::{Api, Error};
 use super::form::use_task;
-use super::model::{Cluster, Placement};
+use super::model::Cluster;
 use crate::hooks::{action, use_channel, use_dispatch};
 use crate::ui::numbers::count;
 use crate::ui::route::{Route, View};
@@ -18,29 +18,6 @@ use crate::ui::text::plural;
 use crate::ui::widgets::{Notice, Tone};
 use crate::views::plan::{DraftAction, use_draft};
 use crate::wire::live::{LiveChannel, Rehearsal};
-
-#[derive(Deserialize)]
-struct Sample {
-    estimated_keys: u64,
-    keys: Vec<SampledKey>,
-}
-
-#[derive(Deserialize)]
-struct SampledKey {
-    key: String,
-    bytes: u64,
-}
-
-#[derive(Deserialize)]
-struct SettingList {
-    settings: Vec<SettingEntry>,
-}
-
-#[derive(Deserialize)]
-struct SettingEntry {
-    name: String,
-    value: String,
-}
 
 #[component]
 pub(super) fn Simulate(props: &ClusterProps) -> Html {
@@ -59,8 +36,8 @@ pub(super) fn Simulate(props: &ClusterProps) -> Html {
                     &sample,
                 )?);
                 draft.dispatch(DraftAction::Open(match &cluster.placement {
-                    Placement::Slots { cluster_nodes, .. } => cluster_nodes.clone(),
-                    Placement::Ring { .. } => String::new(),
+                    Placement::Slots(slots) => slots.cluster_nodes.clone(),
+                    Placement::Ring(_) => String::new(),
                 }));
                 Ok(describe(&cluster, &sample))
             });
@@ -85,7 +62,7 @@ pub(super) fn Simulate(props: &ClusterProps) -> Html {
 }
 
 async fn settings(api: &Api, cluster: &Cluster) -> Result<Settings, Error> {
-    let Placement::Ring { virtual_nodes, .. } = cluster.placement else {
+    let Placement::Ring(RingOverview { virtual_nodes, .. }) = cluster.placement else {
         // As many copies as a shard has nodes, of which one must answer.
         let copies = (cluster.nodes.len() / cluster.owners().count().max(1)) as u64;
         let values = [

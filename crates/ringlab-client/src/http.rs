@@ -1,21 +1,24 @@
-//! A blocking client for the server's HTTP API.
+//! A blocking client for the server's HTTP API. Its error messages name the command's flags.
 
-use std::fmt::{self, Display};
+mod pinning;
+
+use std::ffi::OsStr;
+use std::fmt::Display;
 use std::io::{BufReader, ErrorKind};
 use std::net::IpAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
-use clap::{Args, value_parser};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use ureq::http::{self, Method, Uri};
-use ureq::tls::{PemItem, RootCerts, TlsConfig, parse_pem};
-use ureq::{Agent, Body};
+pub use ureq::http::{Method, StatusCode, Uri};
+use ureq::tls::TlsConfig;
+use ureq::{Agent, Body, http};
+
+use crate::ApiError;
 
 /// Larger bodies wait for `100 Continue`, so that a refusal is not hidden by a broken pipe.
 const EAGER_BODY_BYTES_MAX: usize = 16 << 10;
@@ -23,32 +26,26 @@ const EAGER_BODY_BYTES_MAX: usize = 16 << 10;
 const IDLE_MAX: Duration = Duration::from_millis(500);
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
 
-pub(crate) type Response = http::Response<Body>;
+/// A response whose body has yet to be read.
+pub type Response = http::Response<Body>;
 
-#[derive(Args)]
-#[command(next_help_heading = "Connection")]
-pub(crate) struct Connection {
-    /// The server's URL
-    #[arg(long, global = true, env = "RINGLAB_URL")]
-    #[arg(default_value = "http://127.0.0.1:3000", value_parser = parse_url)]
-    url: Uri,
-    /// Bearer token
-    #[arg(long, global = true, env = "RINGLAB_TOKEN", hide_env_values = true)]
-    token: Option<String>,
-    /// Bearer token for administration, if the server has a separate one
-    #[arg(long, global = true, env = "RINGLAB_ADMIN_TOKEN")]
-    #[arg(hide_env_values = true)]
-    admin_token: Option<String>,
-    /// Trust these PEM certificates instead of the public authorities
-    #[arg(long, global = true, env = "RINGLAB_CA_CERT", value_name = "FILE")]
-    ca_cert: Option<PathBuf>,
-    /// Give up when the server is silent for this long
-    #[arg(long, global = true, env = "RINGLAB_TIMEOUT", value_name = "SECONDS")]
-    #[arg(default_value_t = 60, value_parser = value_parser!(u64).range(1..=86_400))]
-    timeout: u64,
+/// How to reach a server.
+pub struct Options {
+    /// The base URL.
+    pub url: Uri,
+    /// The bearer token.
+    pub token: Option<String>,
+    /// The bearer token for administration, if the server has a separate one.
+    pub admin_token: Option<String>,
+    /// A PEM file to trust instead of the public authorities: either authorities, or the server's
+    /// own certificate.
+    pub ca_certificate: Option<PathBuf>,
+    /// How long the server may stay silent.
+    pub timeout: Duration,
 }
 
-pub(crate) struct Client {
+/// A client of one server.
+pub struct Client {
     agent: Agent,
     url: String,
     token: Option<String>,
@@ -56,16 +53,16 @@ pub(crate) struct Client {
 }
 
 impl Client {
-    pub(crate) fn new(connection: Connection) -> Result<Self> {
+    /// Creates a client, without connecting.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the file of certificates is unusable.
+    pub fn new(options: Options) -> Result<Self, ApiError> {
         #[allow(deprecated, reason = "the server uses ring, so it is already linked")]
         let provider = Arc::new(rustls::crypto::ring::default_provider());
-        let mut tls = TlsConfig::builder().unversioned_rustls_crypto_provider(provider);
-        if let Some(path) = &connection.ca_cert {
-            let roots =
-                read_roots(path).with_context(|| format!("--ca-cert {}", path.display()))?;
-            tls = tls.root_certs(roots);
-        }
-        let timeout = Some(Duration::from_secs(connection.timeout));
+        let tls = TlsConfig::builder().unversioned_rustls_crypto_provider(provider.clone());
+        let timeout = Some(options.timeout);
         let mut config = Agent::config_builder()
             .tls_config(tls.build())
             .http_status_as_error(false)
@@ -74,19 +71,24 @@ impl Client {
             .timeout_connect(timeout)
             .timeout_per_read(timeout)
             .timeout_per_write(timeout);
-        if is_loopback(&connection.url) {
+        if is_loopback(&options.url) {
             config = config.proxy(None);
         }
+        let agent = match &options.ca_certificate {
+            Some(path) => pinning::agent(config.build(), provider, path)
+                .map_err(|error| failure(&format!("--ca-cert {}", path.display()), error))?,
+            None => config.build().new_agent(),
+        };
         Ok(Self {
-            agent: config.build().new_agent(),
-            url: connection.url.to_string().trim_end_matches('/').to_owned(),
-            token: connection.token,
-            admin_token: connection.admin_token,
+            agent,
+            url: options.url.to_string().trim_end_matches('/').to_owned(),
+            token: options.token,
+            admin_token: options.admin_token,
         })
     }
 
     /// Starts a request for `path`, which must already be percent-encoded.
-    pub(crate) fn request(&self, method: Method, path: &str) -> Request<'_> {
+    pub fn request(&self, method: Method, path: &str) -> Request<'_> {
         let (data, admin) = (self.token.as_ref(), self.admin_token.as_ref());
         let token = if path.starts_with("/v1/admin/") {
             admin.or(data)
@@ -127,7 +129,8 @@ impl Client {
 }
 
 /// A request under construction. Parameters and headers that are `None` are left out.
-pub(crate) struct Request<'a> {
+#[must_use]
+pub struct Request<'a> {
     client: &'a Client,
     url: String,
     builder: http::request::Builder,
@@ -136,7 +139,7 @@ pub(crate) struct Request<'a> {
 
 impl Request<'_> {
     /// Adds a query parameter, which must already be percent-encoded.
-    pub(crate) fn query(mut self, name: &str, value: Option<impl Display>) -> Self {
+    pub fn query(mut self, name: &str, value: Option<impl Display>) -> Self {
         if let Some(value) = value {
             let separator = if self.url.contains('?') { '&' } else { '?' };
             self.url += &format!("{separator}{name}={value}");
@@ -144,14 +147,16 @@ impl Request<'_> {
         self
     }
 
-    pub(crate) fn header(mut self, name: &str, value: Option<String>) -> Self {
+    /// Adds a header.
+    pub fn header(mut self, name: &str, value: Option<String>) -> Self {
         if let Some(value) = value {
             self.builder = self.builder.header(name, value);
         }
         self
     }
 
-    pub(crate) fn body(mut self, content_type: &str, body: Vec<u8>) -> Self {
+    /// Sets the body.
+    pub fn body(mut self, content_type: &str, body: Vec<u8>) -> Self {
         if body.len() > EAGER_BODY_BYTES_MAX {
             self.builder = self.builder.header("expect", "100-continue");
         }
@@ -160,52 +165,50 @@ impl Request<'_> {
         self
     }
 
-    pub(crate) fn json(self, body: &Value) -> Self {
-        self.body("application/json", body.to_string().into_bytes())
+    /// Sets a JSON body.
+    pub fn json(self, body: &impl Serialize) -> Self {
+        let body = serde_json::to_vec(body).expect("request types have only string keys");
+        self.body("application/json", body)
     }
 
     /// Sends the request and returns the response, whatever its status.
-    pub(crate) fn send_unchecked(self) -> Result<Response> {
+    ///
+    /// # Errors
+    ///
+    /// Fails if the request is not valid HTTP, or gets no answer.
+    pub fn send_unchecked(self) -> Result<Response, ApiError> {
         let request = self.builder.uri(self.url).body(self.body);
-        let request =
-            request.context("the key, token, context or content type is not valid in HTTP")?;
+        let invalid = "the key, token, context or content type is not valid in HTTP";
+        let request = request.map_err(|error| failure(invalid, error))?;
         let is_write = !request.method().is_safe();
         let response = match *request.method() {
             Method::GET | Method::DELETE => self.client.agent.run(request.map(drop)),
             _ => self.client.agent.run(request),
         };
-        Ok(response.map_err(|error| self.client.transport_error(&error, is_write))?)
+        response.map_err(|error| self.client.transport_error(&error, is_write))
     }
 
-    /// Sends the request and fails unless the status is 2xx.
-    pub(crate) fn send(self) -> Result<Response> {
+    /// Sends the request and returns a successful response.
+    ///
+    /// # Errors
+    ///
+    /// Fails unless the server answers with a 2xx status.
+    pub fn send(self) -> Result<Response, ApiError> {
         let response = self.send_unchecked()?;
-        ensure!(response.status().is_success(), ApiError::from(response));
-        Ok(response)
+        if response.status().is_success() {
+            Ok(response)
+        } else {
+            Err(response.into())
+        }
     }
 
     /// Sends the request and parses the JSON of a successful response.
-    pub(crate) fn fetch<T: DeserializeOwned>(self) -> Result<T> {
+    ///
+    /// # Errors
+    ///
+    /// Fails unless the server answers with a 2xx status and a `T`.
+    pub fn fetch<T: DeserializeOwned>(self) -> Result<T, ApiError> {
         read_json(self.send()?)
-    }
-}
-
-/// A failure in the form that the server reports.
-#[derive(Debug, Deserialize)]
-pub(crate) struct ApiError {
-    pub(crate) code: String,
-    message: String,
-    #[serde(default)]
-    pub(crate) may_be_stored: bool,
-}
-
-impl ApiError {
-    pub(crate) fn new(code: &str, message: String) -> Self {
-        Self {
-            code: code.to_owned(),
-            message,
-            may_be_stored: false,
-        }
     }
 }
 
@@ -224,46 +227,27 @@ impl From<Response> for ApiError {
     }
 }
 
-impl Display for ApiError {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&self.message)
-    }
-}
-
-impl std::error::Error for ApiError {}
-
-pub(crate) fn read_json<T: DeserializeOwned>(response: Response) -> Result<T> {
+/// Parses a response's body.
+///
+/// # Errors
+///
+/// Fails if the connection does, or if the body is not a `T`.
+pub fn read_json<T: DeserializeOwned>(response: Response) -> Result<T, ApiError> {
+    let unreadable = "cannot read the response; check that --url is a Ringlab server";
     serde_json::from_reader(BufReader::new(response.into_body().into_reader()))
-        .context("cannot read the response; check that --url is a Ringlab server")
+        .map_err(|error| failure(unreadable, error))
 }
 
 /// Percent-encodes a path segment or query parameter.
-pub(crate) fn encode(text: impl AsRef<std::ffi::OsStr>) -> String {
+pub fn encode(text: impl AsRef<OsStr>) -> String {
     percent_encode(text.as_ref().as_encoded_bytes(), ESCAPED).to_string()
 }
 
-fn parse_url(text: &str) -> Result<Uri> {
-    let scheme = if text.contains("://") { "" } else { "http://" };
-    let url: Uri = format!("{scheme}{text}").parse()?;
-    ensure!(
-        matches!(url.scheme_str(), Some("http" | "https")) && url.query().is_none(),
-        "expected a URL such as http://127.0.0.1:3000"
-    );
-    Ok(url)
+fn failure(context: &str, cause: impl Display) -> ApiError {
+    ApiError::new(ApiError::FAILED, format!("{context}: {cause}"))
 }
 
 fn is_loopback(url: &Uri) -> bool {
     let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
     host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
-}
-
-fn read_roots(path: &Path) -> Result<RootCerts> {
-    let mut certificates = Vec::new();
-    for item in parse_pem(&std::fs::read(path)?) {
-        if let PemItem::Certificate(certificate) = item? {
-            certificates.push(certificate);
-        }
-    }
-    ensure!(!certificates.is_empty(), "the file has no PEM certificate");
-    Ok(RootCerts::new_with_certs(&certificates))
 }

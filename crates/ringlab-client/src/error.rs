@@ -1,0 +1,39 @@
+//! Errors as a client sees them.
+
+use std::fmt;
+
+use serde::Deserialize;
+
+/// The `error` member of a failed response, or a client's own failure in the same form.
+#[derive(Clone, Debug, PartialEq, Deserialize)]
+pub struct ApiError {
+    /// The kind of error. It is text, because a newer server may have more kinds.
+    pub code: String,
+    /// An explanation for people.
+    pub message: String,
+    /// Whether the request may have taken effect, or still may.
+    #[serde(default)]
+    pub may_be_stored: bool,
+}
+
+impl ApiError {
+    /// The code of a client's failures that have no more specific one.
+    pub const FAILED: &str = "failed";
+
+    /// Creates an error for a request that had no effect.
+    pub fn new(code: &str, message: impl Into<String>) -> Self {
+        Self {
+            code: code.to_owned(),
+            message: message.into(),
+            may_be_stored: false,
+        }
+    }
+}
+
+impl fmt::Display for ApiError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+impl std::error::Error for ApiError {}
