@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 #[serde(tag = "backend", rename_all = "snake_case")]
+#[allow(clippy::large_enum_variant, reason = "there is one per response")]
 pub enum StoreStatus {
     /// Ringlab's own nodes.
     Ringlab(Status),
