@@ -1,4 +1,4 @@
-// How the release build is tested in a browser. `cargo xtask test e2e` builds it and runs this.
+// How the dashboard is tested in a browser. `cargo xtask test e2e` builds it and runs this.
 //
 // Nothing is tried twice: a test that fails now and then is a fault of the page or of the test. Two
 // tests run at once, each in a browser of its own, but what is measured runs alone: a frame that is

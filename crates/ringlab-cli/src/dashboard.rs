@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use include_dir::{Dir, include_dir};
 
-static DIST: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../dist");
+static DIST: Dir<'_> = include_dir!("$RINGLAB_EMBED_DIR");
+// Unlike the macro above, this makes Cargo rebuild the crate when the variable changes.
+const _: &str = env!("RINGLAB_EMBED_DIR");
 
 pub(crate) fn files() -> BTreeMap<String, &'static [u8]> {
     let (mut files, mut folders) = (BTreeMap::new(), vec![&DIST]);

@@ -2,6 +2,7 @@
 // esbuild makes an entry of each for every place where it may run.
 // Usage: node build.mjs [--scripts | --sizes]: the scripts alone around the wasm of the last build, or
 // the sizes of what is there. CARGO_TARGET_DIR is heeded.
+// For tests, RINGLAB_NPM_PROFILE names one Cargo profile for all modules, and skips wasm-opt.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -19,7 +20,8 @@ const here = dirname(fileURLToPath(import.meta.url));
 const root = resolve(here, '../../..');
 const dist = join(here, 'dist');
 const target = resolve(root, process.env.CARGO_TARGET_DIR ?? 'target');
-const made = join(target, 'npm');
+const testProfile = process.env.RINGLAB_NPM_PROFILE;
+const made = join(target, testProfile ? `npm-${testProfile}` : 'npm');
 
 // What each module has beside the ring, and how it is built.
 // Ring and placements are built for speed, all else small. Each
@@ -194,11 +196,26 @@ export function sizes() {
     }));
 }
 
-// Compiles the modules, unless those of the last build have the same sources.
-async function compile() {
-  const [stamp, sources] = [join(made, 'fingerprint'), fingerprint(root)];
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === sources) return;
-  rmSync(stamp, { force: true });
+/** Builds the modules from the libraries that the dashboard's test build has compiled. */
+async function compileForTests() {
+  const triple = 'wasm32-unknown-unknown';
+  for (const { name, features } of MODULES) {
+    // Selecting the dashboard too gives the core and the simulator the same features as there.
+    await run(
+      'cargo', 'build', '--quiet', '--target-dir', target, '--profile', testProfile, '--target', triple,
+      '--package', 'ringlab-wasm', '--package', 'ringlab-web', '--lib', '--no-default-features', '--features', features,
+    );
+    const out = join(made, name);
+    await run(
+      'wasm-bindgen', '--target', 'web', '--omit-default-module-path', '--no-typescript', '--remove-name-section',
+      '--out-dir', out, '--out-name', name, join(target, triple, testProfile, 'ringlab_wasm.wasm'),
+    );
+    copyFileSync(join(out, `${name}_bg.wasm`), join(out, `${name}.wasm`));
+  }
+}
+
+/** Builds the modules as they are published. */
+async function compileForRelease() {
   await run('cargo', 'xtask', 'setup-wasm').catch((cause) => {
     if (cause.code !== 'ENOENT') throw cause;
     throw new Error('ringlab is compiled from Rust, but cargo is not on PATH: install Rust from rustup.rs');
@@ -207,6 +224,14 @@ async function compile() {
   const built = await Promise.allSettled(MODULES.map((module) => bindInTurn(module).then(() => shrink(module))));
   const failed = built.find(({ status }) => status === 'rejected');
   if (failed) throw failed.reason;
+}
+
+// Compiles the modules, unless those of the last build have the same sources.
+async function compile() {
+  const [stamp, sources] = [join(made, 'fingerprint'), fingerprint(root)];
+  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === sources) return;
+  rmSync(stamp, { force: true });
+  await (testProfile ? compileForTests() : compileForRelease());
   writeFileSync(stamp, sources);
 }
 

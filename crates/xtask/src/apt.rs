@@ -1,5 +1,7 @@
 //! Installs Debian packages.
 
+use std::sync::Mutex;
+
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::tools::installing;
@@ -10,6 +12,9 @@ pub(crate) fn install(
     packages: &[&str],
     missing: fn() -> Failure,
 ) -> Result<(), Failure> {
+    // Steps run concurrently, and apt fails if it cannot take its lock at once.
+    static APT: Mutex<()> = Mutex::new(());
+    let _turn = APT.lock();
     checkout.find("apt-get").ok_or_else(missing)?;
     let prefix: &[&str] = match process::stdout(checkout.command("id").arg("-u")).as_deref() {
         Some("0") => &["apt-get"],

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use lexopt::{Arg, Parser};
 
-use crate::checks::{STEPS, Step};
+use crate::checks::{STEPS, Step, Suite};
 use crate::process::Failure;
 
 /// The task selected on the command line.
@@ -67,6 +67,10 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Task, Failure> {
         "setup" => without_options(parser, Task::Setup),
         "setup-wasm" => without_options(parser, Task::SetupWasm),
         "pack" => without_options(parser, Task::Pack),
+        "release-check" => {
+            let steps = steps_of(&[Suite::Release]);
+            without_options(parser, Task::Check { steps })
+        }
         "test" => parse_test(parser, Vec::new()),
         other => parse_test(parser, vec![step(other)?]),
     }
@@ -80,8 +84,9 @@ pub(crate) fn help() -> String {
 Usage: cargo xtask TASK
 
   serve [TRUNK OPTIONS]   Install missing tools and serve the dashboard
-  test                    Run every step below and print `N passed, N failed`
+  test                    Run every step not marked R, and print `N passed, N failed`
   test --quick            Run the steps marked *, which need neither Node nor a browser
+  release-check           Run the steps marked R, which build and test the optimized artefacts
   [test] STEP...          Run only the named steps
   bench [NAME] [OPTIONS]  Run benchmarks and write JSON to target/bench/. NAME is one of
                           ring, placement, plan, keyspace, storage, comparison, npm, page, crowd,
@@ -108,7 +113,11 @@ Steps:
 ",
     );
     for step in STEPS {
-        let mark = if step.quick { '*' } else { ' ' };
+        let mark = match step.suite {
+            Suite::Quick => '*',
+            Suite::Full => ' ',
+            Suite::Release => 'R',
+        };
         writeln!(text, "  {:<12} {mark} {}", step.name, step.about)
             .expect("writing to a String cannot fail");
     }
@@ -126,7 +135,11 @@ fn parse_test(mut parser: Parser, mut steps: Vec<&'static Step>) -> Result<Task,
         }
     }
     if steps.is_empty() {
-        steps = STEPS.iter().filter(|step| step.quick || !quick).collect();
+        steps = steps_of(if quick {
+            &[Suite::Quick]
+        } else {
+            &[Suite::Quick, Suite::Full]
+        });
     } else if quick {
         return Err(Failure::Usage(
             "--quick cannot be combined with step names".into(),
@@ -141,6 +154,13 @@ fn without_options(mut parser: Parser, task: Task) -> Result<Task, Failure> {
         Some(Arg::Short('h') | Arg::Long("help")) => Ok(Task::Help),
         Some(other) => Err(usage(other.unexpected())),
     }
+}
+
+fn steps_of(suites: &[Suite]) -> Vec<&'static Step> {
+    STEPS
+        .iter()
+        .filter(|step| suites.contains(&step.suite))
+        .collect()
 }
 
 fn step(name: &str) -> Result<&'static Step, Failure> {

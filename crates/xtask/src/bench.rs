@@ -9,7 +9,8 @@ use std::path::Path;
 
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
-use crate::{browser, checks, node, tools};
+use crate::profile::Profile;
+use crate::{browser, dashboard, node, tools};
 
 const CORE: &str = "crates/ringlab-bench/Cargo.toml";
 
@@ -119,21 +120,21 @@ fn npm(checkout: &Checkout) -> Result<(), Failure> {
 /// Measures the dashboard. `baseline` is another build's `dist`, to compare startup times with.
 fn page(checkout: &Checkout, baseline: Option<&Path>) -> Result<(), Failure> {
     node::packages(checkout)?;
-    let mut playwright = checks::playwright(checkout, &browser::browser(checkout)?, "bench");
+    let mut playwright = dashboard::playwright(checkout, &browser::browser(checkout)?, "bench");
     if let Some(baseline) = baseline {
         let path = baseline.join("index.html");
         let mut folder = fs::canonicalize(&path).map_err(|error| Failure::File { path, error })?;
         folder.pop();
         playwright.env("RINGLAB_BASELINE", folder);
     }
-    checks::release_build(checkout)?;
+    dashboard::build(checkout, Profile::Release)?;
     process::run(playwright.args(["--grep", "page.bench"]))
 }
 
 fn crowd_worker(checkout: &Checkout) -> Result<(), Failure> {
     node::packages(checkout)?;
     let browser = browser::browser(checkout)?;
-    checks::release_build(checkout)?;
+    dashboard::build(checkout, Profile::Release)?;
     crowd::for_worker(checkout)?;
-    process::run(checks::playwright(checkout, &browser, "bench").args(["--grep", "crowd.bench"]))
+    process::run(dashboard::playwright(checkout, &browser, "bench").args(["--grep", "crowd.bench"]))
 }

@@ -20,6 +20,10 @@ impl Checkout {
             .ancestors()
             .nth(2)
             .expect("xtask is two directories below the root");
+        Checkout::at(root)
+    }
+
+    pub(crate) fn at(root: &Path) -> Checkout {
         Checkout {
             root: root.to_path_buf(),
         }
@@ -44,6 +48,14 @@ impl Checkout {
         command
             .current_dir(&self.root)
             .env("PATH", self.search_path());
+        // `cargo run` describes xtask in these. The build script of `ring` watches them, so passing
+        // them on would rebuild it, and its dependents, after every plain `cargo` command.
+        for (name, _) in env::vars_os() {
+            let text = name.to_string_lossy();
+            if text.starts_with("CARGO_PKG_") || text.starts_with("CARGO_MANIFEST_") {
+                command.env_remove(&name);
+            }
+        }
         command
     }
 

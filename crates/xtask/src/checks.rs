@@ -1,116 +1,187 @@
-//! The steps of `cargo xtask test`, and the runner that totals their results.
+//! The steps of `cargo xtask test` and `cargo xtask release-check`.
 
 use std::process::Command;
-use std::sync::OnceLock;
-use std::time::{Duration, Instant};
 
 use crate::browser::{self, Browser};
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
+use crate::profile::{self, Profile};
 use crate::tally::Tally;
-use crate::{dist, node, services, tidy, tools};
+use crate::{dashboard, dist, node, output, services, tidy, tools};
 
 /// A test step. Steps are independent, so each can run alone.
 #[derive(Debug)]
 pub(crate) struct Step {
     pub(crate) name: &'static str,
     pub(crate) about: &'static str,
-    /// Part of `--quick`: needs neither Node nor a browser nor the wasm32 target.
-    pub(crate) quick: bool,
-    run: fn(&Checkout) -> Result<Tally, Failure>,
+    pub(crate) suite: Suite,
+    pub(crate) lane: Lane,
+    pub(crate) run: fn(&Checkout) -> Result<Tally, Failure>,
 }
 
-/// All steps in execution order, with the quickest to fail first.
+/// The commands that run a step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Suite {
+    /// `test --quick` and `test`. Needs neither Node nor a browser nor the wasm32 target.
+    Quick,
+    /// `test`.
+    Full,
+    /// `release-check`.
+    Release,
+}
+
+/// When a step runs. The steps of one lane run in turn.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Lane {
+    /// Builds with the `dev` profile.
+    Native,
+    /// Builds with other profiles, so it can run beside [`Lane::Native`] without waiting for Cargo's lock.
+    Wasm,
+    /// Runs after both, because it uses their builds and keeps two cores busy.
+    Last,
+}
+
+/// All steps. Within a lane, the quickest to fail come first.
 pub(crate) const STEPS: &[Step] = &[
     Step {
         name: "fmt",
         about: "formatting of every crate",
-        quick: true,
+        suite: Suite::Quick,
+        lane: Lane::Native,
         run: fmt,
     },
     Step {
         name: "tidy",
         about: "layering and version pins",
-        quick: true,
+        suite: Suite::Quick,
+        lane: Lane::Native,
         run: tidy,
     },
     Step {
         name: "lint",
         about: "clippy on every crate",
-        quick: true,
+        suite: Suite::Quick,
+        lane: Lane::Native,
         run: lint,
     },
     Step {
         name: "native",
-        about: "native tests and doc examples",
-        quick: true,
+        about: "native tests, except the slow ones",
+        suite: Suite::Quick,
+        lane: Lane::Native,
         run: native,
     },
     Step {
         name: "native-slow",
-        about: "the model checker, 2,000 simulator seeds, and real Valkey and twemproxy",
-        quick: false,
+        about: "the model checker, 2,000 seeds, processes under faults, Valkey and twemproxy",
+        suite: Suite::Full,
+        lane: Lane::Native,
         run: native_slow,
     },
     Step {
-        name: "lint-js",
-        about: "ESLint and tsc on JavaScript",
-        quick: false,
-        run: lint_js,
+        name: "doctests",
+        about: "the examples in the libraries' documentation",
+        suite: Suite::Full,
+        lane: Lane::Native,
+        run: doctests,
     },
     Step {
         name: "package",
         about: "library documentation and the packaged core crate",
-        quick: false,
+        suite: Suite::Full,
+        lane: Lane::Native,
         run: package,
-    },
-    Step {
-        name: "lint-wasm",
-        about: "clippy on the libraries as wasm32",
-        quick: false,
-        run: lint_wasm,
-    },
-    Step {
-        name: "lint-bench",
-        about: "clippy on the benchmarks",
-        quick: false,
-        run: lint_bench,
     },
     Step {
         name: "native-bench",
         about: "tests of the benchmarks",
-        quick: false,
+        suite: Suite::Full,
+        lane: Lane::Native,
         run: native_bench,
     },
     Step {
-        name: "wasm",
-        about: "library tests as wasm32, in Node and Chromium",
-        quick: false,
-        run: wasm,
+        name: "lint-js",
+        about: "ESLint and tsc on JavaScript",
+        suite: Suite::Full,
+        lane: Lane::Wasm,
+        run: lint_js,
     },
     Step {
-        name: "build",
-        about: "the dashboard's release build and its size",
-        quick: false,
-        run: build,
-    },
-    Step {
-        name: "e2e",
-        about: "the release build in headless Chromium",
-        quick: false,
-        run: e2e,
-    },
-    Step {
-        name: "live",
-        about: "the release archive, unpacked, and its Live view in Chromium",
-        quick: false,
-        run: live,
+        name: "dashboard",
+        about: "the dashboard's test build",
+        suite: Suite::Full,
+        lane: Lane::Wasm,
+        run: test_dashboard,
     },
     Step {
         name: "npm",
         about: "the packed npm package in runtimes, bundlers and browsers",
-        quick: false,
-        run: npm,
+        suite: Suite::Full,
+        lane: Lane::Wasm,
+        run: |checkout| npm(checkout, Profile::Test),
+    },
+    Step {
+        name: "wasm",
+        about: "library tests as wasm32, in Node and Chromium",
+        suite: Suite::Full,
+        lane: Lane::Wasm,
+        run: wasm,
+    },
+    Step {
+        name: "lint-wasm",
+        about: "clippy on the libraries as wasm32",
+        suite: Suite::Full,
+        lane: Lane::Wasm,
+        run: lint_wasm,
+    },
+    Step {
+        name: "e2e",
+        about: "the dashboard in headless Chromium",
+        suite: Suite::Full,
+        lane: Lane::Last,
+        run: |checkout| e2e(checkout, Profile::Test),
+    },
+    Step {
+        name: "live",
+        about: "the archive, unpacked, and its Live view in Chromium",
+        suite: Suite::Full,
+        lane: Lane::Last,
+        run: |checkout| live(checkout, Profile::Test),
+    },
+    Step {
+        name: "lint-bench",
+        about: "clippy on the benchmarks",
+        suite: Suite::Release,
+        lane: Lane::Native,
+        run: lint_bench,
+    },
+    Step {
+        name: "build",
+        about: "the dashboard's release build and its size",
+        suite: Suite::Release,
+        lane: Lane::Wasm,
+        run: release_dashboard,
+    },
+    Step {
+        name: "npm-release",
+        about: "`npm` on the optimized modules, and their sizes",
+        suite: Suite::Release,
+        lane: Lane::Wasm,
+        run: |checkout| npm(checkout, Profile::Release),
+    },
+    Step {
+        name: "e2e-release",
+        about: "`e2e` on the release build",
+        suite: Suite::Release,
+        lane: Lane::Last,
+        run: |checkout| e2e(checkout, Profile::Release),
+    },
+    Step {
+        name: "live-release",
+        about: "`live` on the release archive",
+        suite: Suite::Release,
+        lane: Lane::Last,
+        run: |checkout| live(checkout, Profile::Release),
     },
 ];
 
@@ -119,7 +190,10 @@ const TOOLS_CRATE: &str = "crates/xtask/tools/Cargo.toml";
 const BENCH_CRATE: &str = "crates/ringlab-bench/Cargo.toml";
 
 /// Name filters for the tests that `native` leaves to `native-slow`.
-const SLOW_TESTS: [&str; 3] = [
+const SLOW_TESTS: [&str; 6] = [
+    "crash::",
+    "exhaustion::",
+    "peers::",
     "real_services::",
     "model_checker::",
     "seeds_are_deterministic",
@@ -135,31 +209,8 @@ const LIBRARIES: [&str; 4] = [
 ];
 /// Selects the tests of the JavaScript bindings, which include a recorded cluster history.
 const BINDING_TESTS: [&str; 2] = ["--test=bindings", "--test=same_history"];
-/// A simulated cluster in a debug build takes longer than the runner's 20 seconds.
+/// A simulated cluster in a test build takes longer than the runner's 20 seconds.
 const WASM_TIMEOUT_SECONDS: &str = "600";
-
-/// Runs every step, even after a failure, and prints the totals. Returns `true` if all passed.
-pub(crate) fn run(checkout: &Checkout, steps: &[&Step]) -> bool {
-    let mut total = Tally::default();
-    let mut lines = Vec::new();
-    for step in steps {
-        println!("\n== {}: {}", step.name, step.about);
-        let start = Instant::now();
-        let tally = (step.run)(checkout).unwrap_or_else(|failure| {
-            println!("{}: {failure}", step.name);
-            Tally::one(false)
-        });
-        let line = summary(step, start.elapsed(), tally);
-        println!("{line}");
-        lines.push(line);
-        total += tally;
-    }
-    if lines.len() > 1 {
-        println!("\n{}", lines.join("\n"));
-    }
-    println!("{total}");
-    total.failed == 0
-}
 
 /// Installs the tools for all steps.
 pub(crate) fn setup(checkout: &Checkout) -> Result<(), Failure> {
@@ -172,13 +223,19 @@ pub(crate) fn setup(checkout: &Checkout) -> Result<(), Failure> {
     browser::browser(checkout).map(|_| ())
 }
 
-/// Formats a step's result. The prefix distinguishes it from the final total.
-fn summary(step: &Step, took: Duration, tally: Tally) -> String {
-    format!(
-        "-- {:<12} {:>6.1} s   {tally}",
-        step.name,
-        took.as_secs_f64()
-    )
+/// Creates the command that builds a binary in `target/debug` from the libraries that the native
+/// tests use. Selecting the examples activates the dev-dependencies, and so the same features.
+pub(crate) fn build_beside_tests(checkout: &Checkout, binary: &str) -> Command {
+    let mut cargo = checkout.cargo();
+    cargo.args([
+        "build",
+        "--workspace",
+        "--examples",
+        "--target-dir=target",
+        "--bin",
+        binary,
+    ]);
+    cargo
 }
 
 fn fmt(checkout: &Checkout) -> Result<Tally, Failure> {
@@ -188,7 +245,7 @@ fn fmt(checkout: &Checkout) -> Result<Tally, Failure> {
         clean &= check(checkout.cargo().args(args)).passed == 1;
     }
     if !clean {
-        println!("run `cargo fmt --all`, with --manifest-path for a separate workspace");
+        output::print("run `cargo fmt --all`, with --manifest-path for a separate workspace");
     }
     Ok(Tally::one(clean))
 }
@@ -196,7 +253,7 @@ fn fmt(checkout: &Checkout) -> Result<Tally, Failure> {
 fn tidy(checkout: &Checkout) -> Result<Tally, Failure> {
     let violations = tidy::check(checkout.root())?;
     for violation in &violations {
-        println!("{violation}");
+        output::print(violation);
     }
     Ok(Tally::one(violations.is_empty()))
 }
@@ -209,7 +266,7 @@ fn native(checkout: &Checkout) -> Result<Tally, Failure> {
     process::count(
         checkout
             .cargo()
-            .args(["test", "--workspace", "--no-fail-fast", "--"])
+            .args(["test", "--workspace", "--tests", "--no-fail-fast", "--"])
             .args(SLOW_TESTS.map(|filter| format!("--skip={filter}"))),
     )
 }
@@ -222,6 +279,11 @@ fn native_slow(checkout: &Checkout) -> Result<Tally, Failure> {
             .args(["test", "--workspace", "--tests", "--no-fail-fast", "--"])
             .args(SLOW_TESTS),
     )
+}
+
+fn doctests(checkout: &Checkout) -> Result<Tally, Failure> {
+    let args = ["test", "--workspace", "--doc", "--no-fail-fast"];
+    process::count(checkout.cargo().args(args))
 }
 
 fn lint_js(checkout: &Checkout) -> Result<Tally, Failure> {
@@ -237,7 +299,8 @@ fn lint_js(checkout: &Checkout) -> Result<Tally, Failure> {
 }
 
 fn package(checkout: &Checkout) -> Result<Tally, Failure> {
-    let args = ["doc", "--workspace", "--no-deps"];
+    // Selecting the examples activates the features that `lint` checked the dependencies with.
+    let args = ["doc", "--workspace", "--no-deps", "--lib", "--examples"];
     let mut tally = check(
         checkout
             .cargo()
@@ -246,13 +309,14 @@ fn package(checkout: &Checkout) -> Result<Tally, Failure> {
     );
     // Builds the packaged sources on their own, without features.
     let args = ["package", "--package", "ringlab", "--allow-dirty"];
-    tally += check(checkout.cargo().args(args));
+    tally += check(checkout.cargo().args(args).env("CARGO_INCREMENTAL", "0"));
     Ok(tally)
 }
 
 fn lint_wasm(checkout: &Checkout) -> Result<Tally, Failure> {
     tools::wasm_target(checkout)?;
     let mut args = vec!["--lib", "--target", tools::WASM_TARGET];
+    args.extend(["--profile", profile::WASM_TEST]);
     args.extend(LIBRARIES);
     args.extend(BINDING_TESTS);
     Ok(clippy(checkout, &args))
@@ -292,96 +356,70 @@ fn wasm(checkout: &Checkout) -> Result<Tally, Failure> {
     // Node and Chromium share a wasm engine, so only the tests that call JavaScript run in both.
     let mut in_chromium = wasm_tests(checkout, &browser);
     in_chromium.env("WASM_BINDGEN_USE_DEDICATED_WORKER", "1");
-    let (mut tally, chromium_tally) = process::count_both(&mut in_node, &mut in_chromium)?;
-    tally += chromium_tally;
+    let mut tally = process::count(&mut in_node)?;
+    tally += process::count(&mut in_chromium)?;
     Ok(tally)
 }
 
-fn build(checkout: &Checkout) -> Result<Tally, Failure> {
-    release_build(checkout)?;
-    let sizes = check(
-        checkout
-            .command("node")
-            .args(["web/e2e/support/sizes.mjs", "dist"]),
-    );
+fn test_dashboard(checkout: &Checkout) -> Result<Tally, Failure> {
+    dashboard::build(checkout, Profile::Test)?;
+    Ok(Tally::one(true))
+}
+
+fn release_dashboard(checkout: &Checkout) -> Result<Tally, Failure> {
+    dashboard::build(checkout, Profile::Release)?;
+    let args = [
+        "web/e2e/support/sizes.mjs",
+        dashboard::directory(Profile::Release),
+    ];
     let mut tally = Tally::one(true);
-    tally += sizes;
+    tally += check(checkout.command("node").args(args));
     Ok(tally)
 }
 
-fn e2e(checkout: &Checkout) -> Result<Tally, Failure> {
-    node::packages(checkout)?;
-    let browser = browser::browser(checkout)?;
-    release_build(checkout)?;
-    process::count(&mut playwright(checkout, &browser, "page"))
+fn e2e(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
+    let mut playwright = playwright(checkout, profile, "page")?;
+    // A test replays a link natively.
+    process::run(&mut build_beside_tests(checkout, "sim"))?;
+    process::count(&mut playwright)
 }
 
-fn live(checkout: &Checkout) -> Result<Tally, Failure> {
+fn live(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
     services::install(checkout)?;
-    let browser = browser::browser(checkout)?;
-    let archive = dist::build(checkout)?;
-    process::count(playwright(checkout, &browser, "live").env("RINGLAB_ARCHIVE", archive))
+    let mut playwright = playwright(checkout, profile, "live")?;
+    process::count(playwright.env("RINGLAB_ARCHIVE", dist::build(checkout, profile)?))
 }
 
-fn npm(checkout: &Checkout) -> Result<Tally, Failure> {
-    node::packages(checkout)?;
-    node::consumers(checkout)?;
-    let browser = browser::browser(checkout)?;
-    process::count(
-        checkout
-            .command("node")
-            .arg(format!("{}/test/run.mjs", node::PACKAGE))
-            .env("CHROME", &browser.chromium),
-    )
-}
-
-/// Builds the dashboard into `dist/`, at most once per process: Trunk reruns wasm-opt every time.
-pub(crate) fn release_build(checkout: &Checkout) -> Result<(), Failure> {
-    static BUILT: OnceLock<()> = OnceLock::new();
-    if BUILT.get().is_some() {
-        return Ok(());
-    }
+fn npm(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
     tools::wasm_target(checkout)?;
-    tools::trunk(checkout)?;
     tools::wasm_bindgen(checkout)?;
     node::packages(checkout)?;
-    // Link the app and the worker in parallel. Trunk would link them in turn, but reuses these.
-    process::run(
-        checkout
-            .cargo()
-            .args(["build", "--package", "ringlab-web", "--bins"])
-            .args(["--profile", "web", "--target", tools::WASM_TARGET]),
-    )?;
-    // Trunk parses NO_COLOR as a boolean and rejects the conventional `1`.
-    process::run(
-        checkout
-            .command("trunk")
-            .args(["build", "--release"])
-            .env_remove("NO_COLOR"),
-    )?;
-    BUILT.get_or_init(|| ());
-    Ok(())
+    node::consumers(checkout)?;
+    let mut tests = checkout.command("node");
+    tests
+        .arg(format!("{}/test/run.mjs", node::PACKAGE))
+        .env("CHROME", browser::browser(checkout)?.chromium);
+    if profile == Profile::Test {
+        tests.env("RINGLAB_NPM_PROFILE", profile::WASM_TEST);
+    }
+    process::count(&mut tests)
 }
 
-/// Creates the command that runs one Playwright project.
-pub(crate) fn playwright(checkout: &Checkout, browser: &Browser, project: &str) -> Command {
-    let mut command = checkout.command("node");
-    command
-        .args(["node_modules/@playwright/test/cli.js", "test"])
-        .args([
-            "--config",
-            "web/e2e/playwright.config.mjs",
-            "--project",
-            project,
-        ])
-        .env("CHROME", &browser.chromium);
-    command
+/// Builds the dashboard, and creates the command that runs a Playwright project on that build.
+fn playwright(checkout: &Checkout, profile: Profile, project: &str) -> Result<Command, Failure> {
+    node::packages(checkout)?;
+    let browser = browser::browser(checkout)?;
+    dashboard::build(checkout, profile)?;
+    let mut command = dashboard::playwright(checkout, &browser, project);
+    command.env("RINGLAB_DIST", dashboard::directory(profile));
+    Ok(command)
 }
 
 fn wasm_tests(checkout: &Checkout, browser: &Browser) -> Command {
     let mut command = checkout.cargo();
     command
         .args(["test", "--no-fail-fast", "--target", tools::WASM_TARGET])
+        .args(["--profile", profile::WASM_TEST])
         .args(LIBRARIES)
         .args(BINDING_TESTS)
         .env("WASM_BINDGEN_TEST_TIMEOUT", WASM_TIMEOUT_SECONDS)
@@ -404,7 +442,7 @@ fn clippy(checkout: &Checkout, args: &[&str]) -> Tally {
 fn check(command: &mut Command) -> Tally {
     let outcome = process::run(command);
     if let Err(failure) = &outcome {
-        println!("{failure}");
+        output::print(failure);
     }
     Tally::one(outcome.is_ok())
 }

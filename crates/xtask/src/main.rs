@@ -6,11 +6,15 @@ mod bench;
 mod browser;
 mod checkout;
 mod checks;
+mod dashboard;
 mod dist;
 mod fuzz;
 mod node;
+mod output;
 mod process;
+mod profile;
 mod program;
+mod runner;
 mod semver;
 mod serve;
 mod services;
@@ -23,6 +27,7 @@ use std::process::ExitCode;
 
 use arguments::Task;
 use checkout::Checkout;
+use profile::Profile;
 
 fn main() -> ExitCode {
     let checkout = Checkout::locate();
@@ -32,12 +37,12 @@ fn main() -> ExitCode {
             Ok(true)
         }
         Ok(Task::Serve { trunk }) => serve::run(&checkout, &trunk).map(|()| true),
-        Ok(Task::Check { steps }) => Ok(checks::run(&checkout, &steps)),
+        Ok(Task::Check { steps }) => runner::run(&checkout, &steps),
         Ok(Task::Bench { rest }) => bench::run(&checkout, &rest).map(|()| true),
         Ok(Task::Sim { rest }) => sim::run(&checkout, &rest),
         Ok(Task::Fuzz { rest }) => fuzz::run(&checkout, &rest),
         Ok(Task::Semver { rest }) => semver::run(&checkout, &rest).map(|()| true),
-        Ok(Task::Dist) => dist::build(&checkout).map(|_| true),
+        Ok(Task::Dist) => dist::build(&checkout, Profile::Release).map(|_| true),
         Ok(Task::Pack) => node::pack(&checkout).map(|()| true),
         Ok(Task::SetupWasm) => tools::wasm_target(&checkout)
             .and_then(|()| tools::wasm_bindgen(&checkout))

@@ -2,10 +2,10 @@
 
 use std::fmt;
 use std::io::{self, BufRead, BufReader};
-use std::panic::resume_unwind;
 use std::path::PathBuf;
 use std::process::{Command, ExitStatus, Stdio};
 
+use crate::output;
 use crate::tally::Tally;
 
 /// An error that stops a task.
@@ -36,11 +36,11 @@ impl fmt::Display for Failure {
     }
 }
 
-/// Prints a command and runs it with inherited output.
+/// Prints a command and runs it.
 pub(crate) fn run(command: &mut Command) -> Result<(), Failure> {
-    println!("{}", prompt_line(command));
-    let status = command
-        .status()
+    output::print(prompt_line(command));
+    let status = output::attach(command)
+        .and_then(Command::status)
         .map_err(|error| not_started(command, error))?;
     check_status(command, status)
 }
@@ -63,42 +63,15 @@ pub(crate) fn exec(command: &mut Command) -> Result<(), Failure> {
 /// Exiting unsuccessfully without reporting a failed test counts as one failure. So does running no
 /// tests.
 pub(crate) fn count(command: &mut Command) -> Result<Tally, Failure> {
-    count_with(command, |line| println!("{line}"))
-}
-
-/// Runs two test commands concurrently. The second command's stdout is buffered until the first
-/// finishes; stderr is not buffered.
-pub(crate) fn count_both(
-    first: &mut Command,
-    second: &mut Command,
-) -> Result<(Tally, Tally), Failure> {
-    std::thread::scope(|scope| {
-        let running = scope.spawn(|| {
-            let mut output = Vec::new();
-            let tally = count_with(second, |line| output.push(line.to_owned()));
-            (output, tally)
-        });
-        let first = count(first);
-        let (output, second) = running.join().unwrap_or_else(|panic| resume_unwind(panic));
-        for line in output {
-            println!("{line}");
-        }
-        Ok((first?, second?))
-    })
-}
-
-fn count_with(command: &mut Command, mut print: impl FnMut(&str)) -> Result<Tally, Failure> {
-    print(&prompt_line(command));
-    let mut child = command
-        .stdin(Stdio::null())
-        .stdout(Stdio::piped())
-        .spawn()
+    output::print(prompt_line(command));
+    let mut child = output::attach(command)
+        .and_then(|command| command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn())
         .map_err(|error| not_started(command, error))?;
-    let output = child.stdout.take().expect("stdout is piped");
+    let stdout = child.stdout.take().expect("stdout is piped");
     let mut tally = Tally::default();
-    for line in BufReader::new(output).split(b'\n').map_while(Result::ok) {
+    for line in BufReader::new(stdout).split(b'\n').map_while(Result::ok) {
         let line = String::from_utf8_lossy(&line);
-        print(&line);
+        output::print(&line);
         tally += Tally::parse(&line);
     }
     let status = child.wait().map_err(|error| not_started(command, error))?;
@@ -108,7 +81,7 @@ fn count_with(command: &mut Command, mut print: impl FnMut(&str)) -> Result<Tall
         } else {
             status.to_string()
         };
-        print(&format!("`{}`: {reason}", describe(command)));
+        output::print(format_args!("`{}`: {reason}", describe(command)));
         tally.failed = 1;
     }
     Ok(tally)

@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use std::time::Instant;
 
 use crate::checkout::Checkout;
+use crate::output;
 use crate::process::{self, Failure};
 
 pub(crate) const TRUNK: &str = "0.21.14";
@@ -120,13 +121,13 @@ pub(crate) fn installing(
     estimate: &str,
     install: impl FnOnce() -> Result<(), Failure>,
 ) -> Result<(), Failure> {
-    println!("Installing {name}: about {estimate} on two cores, once.");
+    output::print(format_args!(
+        "Installing {name}: about {estimate} on two cores, once."
+    ));
     let start = Instant::now();
     install()?;
-    println!(
-        "Installed {name} in {:.0} s.",
-        start.elapsed().as_secs_f64()
-    );
+    let seconds = start.elapsed().as_secs_f64();
+    output::print(format_args!("Installed {name} in {seconds:.0} s."));
     Ok(())
 }
 

@@ -1,15 +1,18 @@
 // Links: what they carry, older versions, and broken ones.
 
 import { execFile } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 import { expect, test } from '../support/cluster.mjs';
 import { firstFragment, fragment, packed } from '../support/link.mjs';
 import { linkText, runLink } from '../support/run-link.mjs';
 
+// `cargo xtask e2e` builds it, as does `cargo build`.
+const SIMULATOR = fileURLToPath(new URL('../../../target/debug/sim', import.meta.url));
+
 test('a link replays to the same digest in the browser and natively', async ({ cluster, page }) => {
-  // Cargo may have to build the simulator first.
-  test.setTimeout(600_000);
+  test.slow();
   await cluster.open({ rate: 20, seconds: 1 });
   await cluster.click('Add node');
   await cluster.finish();
@@ -30,8 +33,7 @@ test('a link replays to the same digest in the browser and natively', async ({ c
   await expect(cluster.summary).toContainText('node-3 is down.');
   expect(await cluster.digest()).toBe(digest);
 
-  const command = ['run', '-q', '-p', 'ringlab-sim', '--bin', 'sim', '--', '--link', link];
-  const { stdout } = await promisify(execFile)('cargo', command);
+  const { stdout } = await promisify(execFile)(SIMULATOR, ['--link', link]);
   expect(stdout).toContain(`digest ${digest}`);
 });
 

@@ -23,7 +23,9 @@ const { tarball, project, install } = await packed();
 const expected = JSON.parse(readFileSync(join(home, 'consumers/expected.json'), 'utf8'));
 const isExpected = (printed) => assert.deepEqual(JSON.parse(printed), expected);
 
-for (const { file, packed: bytes } of sizes()) console.log(`${file}: ${bytes} bytes as gzip`);
+if (!process.env.RINGLAB_NPM_PROFILE) {
+  for (const { file, packed: bytes } of sizes()) console.log(`${file}: ${bytes} bytes as gzip`);
+}
 check('publint finds nothing', async () => {
   const script = 'publint/src/cli.js';
   await tool(home, script, 'run', tarball, '--strict');

@@ -10,9 +10,12 @@ fn steps(line: &[&str]) -> Vec<&'static str> {
 }
 
 #[test]
-fn test_runs_every_step_by_default() {
+fn test_and_release_check_run_every_step_once() {
     let every: Vec<_> = STEPS.iter().map(|step| step.name).collect();
-    assert_eq!(steps(&["test"]), every);
+    assert_eq!(
+        [steps(&["test"]), steps(&["release-check"])].concat(),
+        every
+    );
 }
 
 #[test]

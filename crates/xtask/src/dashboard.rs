@@ -1,0 +1,66 @@
+//! Builds the dashboard, and runs Playwright on it.
+
+use std::process::Command;
+use std::sync::Mutex;
+
+use crate::browser::Browser;
+use crate::checkout::Checkout;
+use crate::process::{self, Failure};
+use crate::profile::{self, Profile};
+use crate::{node, tools};
+
+/// Returns the directory of a build, relative to the repository.
+pub(crate) fn directory(profile: Profile) -> &'static str {
+    match profile {
+        Profile::Test => "target/dashboard",
+        Profile::Release => "dist",
+    }
+}
+
+/// Builds the dashboard, at most once per process: Trunk reruns wasm-bindgen and wasm-opt every
+/// time.
+pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<(), Failure> {
+    static BUILT: Mutex<Vec<Profile>> = Mutex::new(Vec::new());
+    let mut built = BUILT.lock().expect("no build has panicked");
+    if built.contains(&profile) {
+        return Ok(());
+    }
+    tools::wasm_target(checkout)?;
+    tools::trunk(checkout)?;
+    tools::wasm_bindgen(checkout)?;
+    let (cargo_profile, trunk_options): (_, &[_]) = match profile {
+        Profile::Test => (profile::WASM_TEST, &["--cargo-profile", profile::WASM_TEST]),
+        Profile::Release => {
+            node::packages(checkout)?;
+            ("web", &["--release"])
+        }
+    };
+    // Link the app and the worker in parallel. Trunk would link them in turn, but reuses these.
+    process::run(
+        checkout
+            .cargo()
+            .args(["build", "--package", "ringlab-web", "--bins"])
+            .args(["--profile", cargo_profile, "--target", tools::WASM_TARGET]),
+    )?;
+    // Trunk parses NO_COLOR as a boolean and rejects the conventional `1`.
+    process::run(
+        checkout
+            .command("trunk")
+            .args(["build", "--dist", directory(profile)])
+            .args(trunk_options)
+            .env_remove("NO_COLOR"),
+    )?;
+    built.push(profile);
+    Ok(())
+}
+
+/// Creates the command that runs one Playwright project.
+pub(crate) fn playwright(checkout: &Checkout, browser: &Browser, project: &str) -> Command {
+    let mut command = checkout.command("node");
+    command
+        .args(["node_modules/@playwright/test/cli.js", "test"])
+        .args(["--config", "web/e2e/playwright.config.mjs"])
+        .args(["--project", project])
+        .env("CHROME", &browser.chromium);
+    command
+}
