@@ -16,8 +16,7 @@ use std::time::{Duration, Instant};
 use rand_chacha::ChaCha8Rng;
 use rand_core::{RngCore, SeedableRng};
 use ringlab::ring::NodeId;
-use ringlab::store::model::settings::Strictness;
-use ringlab::store::protocol::message::{Effect, Input, Message, RequestId, TimerId};
+use ringlab::store::{Effect, Input, PeerMessage};
 use ringlab::time;
 use ringlab_disk::directory::Directory;
 
@@ -27,7 +26,6 @@ pub(crate) use self::mailbox::{Job, Mailbox};
 pub(crate) use self::report::Report;
 use self::report::Reporter;
 use self::requests::Requests;
-pub(crate) use self::requests::{Completion, Operation};
 use self::timers::Timers;
 use crate::transport::Transport;
 
@@ -51,7 +49,7 @@ struct Driver {
     requests: Requests,
     reporter: Reporter,
     transport: Arc<dyn Transport>,
-    outgoing: BTreeMap<NodeId, Vec<Message>>,
+    outgoing: BTreeMap<NodeId, Vec<PeerMessage>>,
     /// Empty between inputs, and kept for its capacity.
     effects: Vec<Effect>,
     needs_sync: bool,
@@ -117,22 +115,18 @@ impl Driver {
                     self.handle(Input::Message { from, message });
                 }
             }
-            Job::Request(operation, reply) => {
+            Job::Request(request, reply) => {
                 if !reply.is_closed() {
-                    let input = self.requests.begin(operation, reply);
-                    self.handle(input);
+                    let id = self.requests.add_client(reply);
+                    self.handle(Input::Request { id, request });
                 }
             }
-            Job::Admin(input) => self.handle(input),
-            Job::Inspect(inspect) => inspect(&self.node),
-            Job::AcceptLoss => {
-                self.node.accept_data_loss(
-                    self.now(),
-                    &mut || self.rng.next_u64(),
-                    &mut self.effects,
-                );
-                self.apply_effects();
+            Job::Admin(command, reply) => {
+                let id = Some(self.requests.add_operator(reply));
+                self.handle(Input::Admin { id, command });
             }
+            Job::Input(input) => self.handle(input),
+            Job::Inspect(inspect) => inspect(&self.node),
             Job::Stop => self.is_stopping = true,
         }
     }
@@ -143,7 +137,7 @@ impl Driver {
         while let Some(timer) = self.timers.pop_before(now) {
             let started = Instant::now();
             self.handle(Input::Timer(timer));
-            if timer == TimerId::Disk {
+            if timer.is_background_work() {
                 // A request takes several turns, and would otherwise wait for a slice in each.
                 let rest = (SLICE_REST_FACTOR * started.elapsed()).min(SLICE_REST_MAX);
                 self.timers.postpone(timer, self.now() + rest);
@@ -161,11 +155,15 @@ impl Driver {
             self.reporter.count_sync();
         }
         self.reporter.publish(&self.node, !self.needs_sync);
+        if !self.needs_sync {
+            // An operator reads the report next, so it must show the effect.
+            self.requests.reply_to_operators();
+        }
         self.flush();
     }
 
     fn handle(&mut self, input: Input) {
-        self.node.handle(
+        self.node.step(
             self.now(),
             &mut || self.rng.next_u64(),
             input,
@@ -175,51 +173,32 @@ impl Driver {
     }
 
     fn apply_effects(&mut self) {
-        let mut replies = Vec::new();
         for effect in self.effects.drain(..) {
             match effect {
                 Effect::Send { to, message } => self.outgoing.entry(to).or_default().push(message),
-                Effect::Reply { id, outcome } => replies.push((id, outcome)),
+                Effect::Reply { id, outcome } => self.requests.queue_outcome(id, outcome),
+                Effect::AdminReply { id, result } => self.requests.queue_result(id, result),
                 Effect::SetTimer { id, at } => self.timers.set(id, at),
                 Effect::CancelTimer(id) => self.timers.cancel(id),
                 Effect::Sync => self.needs_sync = true,
                 Effect::Observe(event) => self.reporter.observe(event),
-                Effect::Append { .. } | Effect::Stored(_) => {}
-            }
-        }
-        // One at a time, so that each write's context covers the writes started before it.
-        for (id, outcome) in replies {
-            if let Some(next_leg) = self.requests.advance(id, outcome, &self.node) {
-                self.handle(next_leg);
+                _ => {}
             }
         }
     }
 
     fn flush(&mut self) {
-        let strictness = self.node.settings().strictness;
         while let Some((to, messages)) = self.outgoing.pop_first() {
-            let awaited = messages
+            let rejections = messages
                 .iter()
-                .filter_map(|message| awaited_request(message, strictness));
-            let requests: Vec<_> = awaited.collect();
+                .filter_map(|message| self.node.rejection_of(message));
+            let rejections: Vec<_> = rejections.collect();
             if !self.transport.send(self.node.id(), to, messages) {
-                // These certainly did not arrive, so the coordinator need not wait for its deadline.
-                for request in requests {
-                    let message = Message::Declined { request };
+                for message in rejections {
                     self.handle(Input::Message { from: to, message });
                 }
             }
         }
-        self.requests.send_replies();
-    }
-}
-
-/// Returns the request that would wait in vain if `message` were lost. A sloppy write does not: it
-/// leaves a hint when its fallback timeout fires.
-fn awaited_request(message: &Message, strictness: Strictness) -> Option<RequestId> {
-    match message {
-        Message::Read { request, .. } | Message::Write { request, .. } => Some(*request),
-        Message::Replicate { request, .. } if strictness == Strictness::Strict => Some(*request),
-        _ => None,
+        self.requests.reply_to_clients();
     }
 }

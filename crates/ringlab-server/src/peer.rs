@@ -22,7 +22,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use ringlab::ring::NodeId;
 use ringlab::store::model::version::ClusterId;
-use ringlab::store::protocol::message::Message;
+use ringlab::store::{Input, Level, PeerMessage};
 use ringlab_wire::{Contact, Request, Response};
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
@@ -33,7 +33,7 @@ pub(crate) use self::outbound::unexpected_response;
 use self::secret::Credentials;
 pub(crate) use self::secret::Secret;
 use crate::api_error::ApiResult;
-use crate::driver::Mailbox;
+use crate::driver::{Job, Mailbox};
 use crate::transport::Transport;
 
 /// Maximum number of requests that wait to be taken, and that one connection has in progress.
@@ -116,10 +116,19 @@ impl Network {
             }
         }
         let link = Arc::new(Link::new(contact.clone()));
+        self.report_level(contact.id, link.level());
         let tasks = Tasks(watch::Sender::new(()));
         self.spawn(until(tasks.0.subscribe(), link.clone().run(self.clone())));
         links.insert(contact.id, (link, tasks));
         Ok(())
+    }
+
+    /// Tells the local node which level a peer has.
+    fn report_level(&self, peer: NodeId, level: Level) {
+        if let Some(mailbox) = &*lock(&self.mailbox) {
+            // If the node has stopped, its successor is told when it is attached.
+            let _ = mailbox.send(Job::Input(Input::PeerLevel { peer, level }));
+        }
     }
 
     fn learn_all(self: &Arc<Self>, contacts: &[Contact]) {
@@ -151,12 +160,15 @@ impl Network {
 }
 
 impl Transport for Network {
-    fn send(&self, _from: NodeId, to: NodeId, messages: Vec<Message>) -> bool {
+    fn send(&self, _from: NodeId, to: NodeId, messages: Vec<PeerMessage>) -> bool {
         self.link(to).is_some_and(|link| link.send(messages))
     }
 
     fn attach(&self, _node: NodeId, mailbox: Mailbox) {
         *lock(&self.mailbox) = Some(mailbox);
+        for link in self.links() {
+            self.report_level(link.contact.id, link.level());
+        }
     }
 
     fn detach(&self, _node: NodeId) {

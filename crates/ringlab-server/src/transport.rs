@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{PoisonError, RwLock};
 
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::Message;
+use ringlab::store::PeerMessage;
 
 use crate::driver::{Job, Mailbox};
 
@@ -14,7 +14,7 @@ pub(crate) trait Transport: Send + Sync {
     /// is repeated across a restart can bring a deleted value back.
     ///
     /// Returns `false` only if none of them can arrive.
-    fn send(&self, from: NodeId, to: NodeId, messages: Vec<Message>) -> bool;
+    fn send(&self, from: NodeId, to: NodeId, messages: Vec<PeerMessage>) -> bool;
 
     /// Starts delivering the messages for a node of this process.
     fn attach(&self, node: NodeId, mailbox: Mailbox);
@@ -29,7 +29,7 @@ pub(crate) struct InProcess {
 }
 
 impl Transport for InProcess {
-    fn send(&self, from: NodeId, to: NodeId, messages: Vec<Message>) -> bool {
+    fn send(&self, from: NodeId, to: NodeId, messages: Vec<PeerMessage>) -> bool {
         let mailboxes = self
             .mailboxes
             .read()

@@ -7,11 +7,12 @@ use std::sync::Arc;
 use ringlab::keyspace::Load;
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
+use ringlab::store::Level;
+use ringlab::store::model::config::{ConfigChange, VersionedConfig};
 use ringlab::store::model::pair::Key;
-use ringlab::store::model::settings::{SettingsChange, VersionedSettings};
 use ringlab::store::model::version::Siblings;
+use ringlab::store::protocol::NodeState;
 use ringlab::store::protocol::layout::{Change, Layout, Lead, Placement, Stage};
-use ringlab::store::protocol::message::NodeState;
 use ringlab::store::storage::RangeSet;
 use serde::{Deserialize, Serialize};
 
@@ -42,7 +43,7 @@ pub enum AdminRequest {
     /// Cancels the change in progress.
     Cancel,
     /// Changes settings.
-    Settings(SettingsChange),
+    Settings(ConfigChange),
     /// Gives up a node's unrecoverable data.
     AcceptLoss(NodeId),
 }
@@ -81,6 +82,34 @@ pub enum Response {
     Moving(u64, Placement),
     /// The change that was asked to roll back.
     Cancelling(Arc<Change>),
+    /// Level 2: a report, and the details that belong in it.
+    DetailedReport(Box<PeerReport>, #[serde(with = "json")] Details),
+}
+
+impl Request {
+    /// Returns the lowest level that understands the request.
+    #[must_use]
+    pub fn level(&self) -> Level {
+        match self {
+            Self::Admin(AdminRequest::Settings(values)) => {
+                let levels = values.iter().map(|(parameter, _)| parameter.level());
+                levels.fold(Level::V1, Level::max)
+            }
+            _ => Level::V1,
+        }
+    }
+}
+
+impl Response {
+    pub(crate) fn for_level(mut self, level: Level) -> Self {
+        if let Self::Report(report) | Self::DetailedReport(report, _) = &mut self {
+            report.node.settings = report.node.settings.for_level(level);
+        }
+        match self {
+            Self::DetailedReport(report, _) if level < Level::V2 => Self::Report(report),
+            response => response,
+        }
+    }
 }
 
 /// A request for a node's first records in some ranges.
@@ -133,7 +162,7 @@ pub struct PeerReport {
 pub struct NodeReport {
     pub state: NodeState,
     pub layout: Option<Layout>,
-    pub settings: VersionedSettings,
+    pub settings: VersionedConfig,
     pub has_deferred_change: bool,
     pub unsynced_version: u64,
     pub load: Load,
@@ -147,6 +176,18 @@ pub struct NodeReport {
     pub keys_copied: u64,
     pub last_cancelled: Option<u64>,
     pub counters: Counters,
+    /// Travels beside the report, in [`Response::DetailedReport`].
+    #[serde(skip)]
+    pub details: Details,
+}
+
+/// The part of a node's state that level 1 lacks. It travels as JSON, so a field can be added
+/// without a new level. A field that the sender lacks has its default.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Details {
+    /// The node's protocol level, or 0 if it sent no details.
+    pub level: u8,
 }
 
 /// Totals since a node started.
@@ -160,4 +201,22 @@ pub struct Counters {
     pub read_repairs: u64,
     /// Records exchanged by anti-entropy.
     pub anti_entropy_records: u64,
+}
+
+/// Serializes a value as a string of JSON.
+mod json {
+    use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
+
+    pub(super) fn serialize<S: Serializer>(
+        value: &impl Serialize,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&serde_json::to_string(value).map_err(ser::Error::custom)?)
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>, T: de::DeserializeOwned>(
+        deserializer: D,
+    ) -> Result<T, D::Error> {
+        serde_json::from_str(<&str>::deserialize(deserializer)?).map_err(de::Error::custom)
+    }
 }

@@ -4,18 +4,19 @@
 //! [`Frame`]s: a little-endian `u32` length, then that many bytes of postcard.
 //!
 //! This crate is internal to `ringlab-server`: the bytes are stable, but the Rust types are not.
-//! Postcard identifies fields and variants by position, so any change to these types or to the
-//! core's messages needs a new version and a new fixture.
+//! Postcard identifies fields and variants by position, so existing ones never change. A new variant
+//! goes at the end, and [`Frame::for_level`] keeps it from older peers. The two sides agree on a
+//! [`Level`] during the TLS handshake, through ALPN; a peer that offers none has level 1.
 
 mod call;
 
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::Message;
+use ringlab::store::{Level, PeerMessage};
 use serde::{Deserialize, Serialize};
 
 pub use self::call::{
-    AdminRequest, ChangeRequest, Counters, NodeReport, PeerReport, Request, Response, Slice,
-    SliceRequest,
+    AdminRequest, ChangeRequest, Counters, Details, NodeReport, PeerReport, Request, Response,
+    Slice, SliceRequest,
 };
 
 /// The version of the format.
@@ -36,7 +37,7 @@ pub enum Frame {
     /// Shows that an idle connection still works.
     Heartbeat,
     /// A message from the dialling node to the accepting one.
-    Message(Message),
+    Message(PeerMessage),
     /// A numbered request from the dialling process.
     Request(u64, Box<Request>),
     /// The response to the request with this number.
@@ -79,7 +80,33 @@ pub enum Error {
     Malformed,
 }
 
+/// Returns the ALPN identifier of `level`.
+#[must_use]
+pub fn protocol_name(level: Level) -> Vec<u8> {
+    format!("ringlab/{level}").into_bytes()
+}
+
+/// Returns the level that a TLS handshake has selected.
+#[must_use]
+pub fn negotiated_level(protocol: Option<&[u8]>) -> Level {
+    let is_selected = |level: &Level| protocol == Some(&protocol_name(*level));
+    Level::supported().find(is_selected).unwrap_or(Level::V1)
+}
+
 impl Frame {
+    /// Returns the frame in a form that a peer at `level` understands, or `None` if it has none.
+    #[must_use]
+    pub fn for_level(self, level: Level) -> Option<Self> {
+        match self {
+            Self::Message(message) => message.for_level(level).map(Self::Message),
+            Self::Request(_, request) if request.level() > level => None,
+            Self::Response(number, response) => {
+                Some(Self::Response(number, response.for_level(level).into()))
+            }
+            frame => Some(frame),
+        }
+    }
+
     /// Appends the frame to `out`.
     ///
     /// # Errors

@@ -1,16 +1,15 @@
-//! Gives an operator's requests answers and deadlines.
+//! Passes an operator's requests to a node, one at a time, and waits for changes to end.
 //!
-//! The core does not reply to them. So they are submitted one at a time, and the nodes' reports are
-//! watched for the effect or a refusal. Separate processes forward them to the lowest running member.
+//! Separate processes forward the requests to the lowest running member.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, mpsc};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use ringlab::ring::{NodeId, RingError};
 use ringlab::store::protocol::layout::ChangeError;
-use ringlab::store::protocol::message::Input;
+use ringlab::store::{AdminCommand, AdminError};
 use ringlab_wire::{AdminRequest, Request, Response};
 
 use super::{Cluster, DataDir, Progress, View};
@@ -18,8 +17,8 @@ use crate::Error;
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::driver::Job;
 
-/// The deadline of each step. It outlasts the poll that a restarted claimant runs first.
-const STEP_TIME_MAX: Duration = Duration::from_secs(15);
+/// The deadline of each step. It outlasts a node's own deadline for a command.
+const STEP_TIME_MAX: Duration = Duration::from_secs(16);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Each poll of other processes is a call to all of them.
 const REMOTE_POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -85,47 +84,33 @@ impl Cluster {
         }
     }
 
-    /// Passes `input` to `node`, and blocks until it has taken effect or is refused.
-    pub(super) fn submit(
-        &self,
-        node: NodeId,
-        input: &Input,
-        has_effect: impl Fn(&View) -> bool,
-    ) -> ApiResult<()> {
-        // The local node passes the input on if another decides, and hears of a refusal.
+    /// Passes `command` to `node`, and blocks until it has taken effect there or is refused.
+    pub(super) fn submit(&self, node: NodeId, command: AdminCommand) -> ApiResult<()> {
+        // The local node passes the command on if another decides.
         let node = self.local_node().unwrap_or(node);
+        let (reply, result) = mpsc::sync_channel(1);
+        self.send(node, Job::Admin(command, reply))?;
+        let result = result.recv_timeout(STEP_TIME_MAX);
+        Ok(result.map_err(|_| timed_out(&format!("node {}", node.0)))??)
+    }
+
+    /// Blocks until the nodes' reports satisfy `condition`. `what` names it after a timeout.
+    pub(super) fn await_view(
+        &self,
+        what: &str,
+        condition: impl Fn(&View) -> bool,
+    ) -> ApiResult<()> {
         let started = Instant::now();
-        let mut sent = started;
-        self.send(node, Job::Admin(input.clone()))?;
-        while started.elapsed() < STEP_TIME_MAX {
-            thread::sleep(self.poll_interval());
+        loop {
             self.refresh_blocking();
-            let view = self.view();
-            if has_effect(&view) {
+            if condition(&self.view()) {
                 return Ok(());
             }
-            let refusal = view
-                .reports
-                .get(&node)
-                .and_then(|report| report.refusal.clone());
-            match refusal
-                .filter(|(at, _)| *at >= sent)
-                .map(|(_, reason)| reason)
-            {
-                // The node has yet to notice that the last change ended, or to learn the layout.
-                Some(
-                    ChangeError::UnderWay { .. }
-                    | ChangeError::DecidedElsewhere
-                    | ChangeError::NotInCluster,
-                ) => {
-                    sent = Instant::now();
-                    self.send(node, Job::Admin(input.clone()))?;
-                }
-                Some(reason) => return Err(reason.into()),
-                None => {}
+            if started.elapsed() >= STEP_TIME_MAX {
+                return Err(timed_out(what));
             }
+            thread::sleep(self.poll_interval());
         }
-        Err(timed_out(&format!("node {}", node.0)))
     }
 
     /// Waits up to `wait` for the change to layout `version` to end.
@@ -165,8 +150,7 @@ impl Cluster {
         if !has_loss().ok_or(RingError::UnknownNode(id))? {
             return Err(Code::Conflict.error(format!("node {} has no unrecoverable data", id.0)));
         }
-        self.send(id, Job::AcceptLoss)?;
-        wait_until(&format!("node {}", id.0), || has_loss() != Some(true))
+        self.submit(id, AdminCommand::AcceptDataLoss)
     }
 }
 
@@ -215,6 +199,17 @@ pub(super) fn blocked_by(NodeId(id): NodeId) -> ApiError {
 fn timed_out(what: &str) -> ApiError {
     let message = format!("timed out waiting for {what}; see /v1/admin/status");
     Code::Timeout.error(message).uncertain_if(true)
+}
+
+impl From<AdminError> for ApiError {
+    fn from(error: AdminError) -> Self {
+        match error {
+            AdminError::Refused(error) => error.into(),
+            AdminError::Config(_) => Self::bad_request(error),
+            AdminError::Timeout => timed_out("the deciding node"),
+            _ => Code::Conflict.error(error),
+        }
+    }
 }
 
 impl From<ChangeError> for ApiError {

@@ -28,7 +28,11 @@ impl Cluster {
     async fn answer(self: &Arc<Self>, request: Request) -> ApiResult<Response> {
         let peers = self.peers.as_ref().ok_or_else(no_node)?;
         match request {
-            Request::Report(known) => Ok(Response::Report(self.peer_report(peers, known)?.into())),
+            Request::Report(known) => {
+                let report = self.peer_report(peers, known)?;
+                let details = report.node.details.clone();
+                Ok(Response::DetailedReport(report.into(), details))
+            }
             Request::Slice(slice) => Ok(Response::Slice(
                 self.local_slice(peers.local.id, slice).await,
             )),

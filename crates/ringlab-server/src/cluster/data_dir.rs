@@ -37,7 +37,7 @@ impl DataDir {
     /// Locks the directory, and founds a cluster if it is empty and there is none `to_join`.
     pub(super) fn open(config: &Config, to_join: Option<ClusterId>) -> Result<Self, Error> {
         let path = &config.data;
-        let settings = super::settings::apply(super::settings::DEFAULT, &config.settings)
+        let settings = super::settings::apply(super::settings::DEFAULT.into(), &config.settings)
             .map_err(|error| Error::Config(super::explain_setting(&error)))?;
         // Refuse a foreign directory before creating the lock file in it.
         if Manifest::read(path)?.is_none() {

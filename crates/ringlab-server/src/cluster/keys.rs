@@ -10,9 +10,8 @@ use ringlab::ring::hash::{self, Token};
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::Merge;
 use ringlab::store::model::version::{ClusterId, ContextError, Siblings, VersionVector};
-use ringlab::store::protocol::message::{
-    Certainty, Command, NodeState, Options, Outcome, Refusal, RequestKind,
-};
+use ringlab::store::protocol::{NodeState, Options, RequestKind};
+use ringlab::store::{Outcome, Refusal, Request};
 use tokio::sync::{Semaphore, SemaphorePermit, oneshot};
 use tokio::time::timeout;
 
@@ -21,7 +20,7 @@ use super::status::problem;
 use super::view::no_node;
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::backend::{Backend, KeySizes, Page, Quorum, Scan, Versions, Write, envelope};
-use crate::driver::{Completion, Job, Operation, Report};
+use crate::driver::{Job, Report};
 
 /// Maximum number of requests in the nodes at once, which bounds the records they hold in memory.
 pub(super) const REQUESTS_MAX: usize = 128;
@@ -31,15 +30,8 @@ pub(super) const QUEUE_TIME_MAX: Duration = Duration::from_secs(5);
 impl Backend for Cluster {
     fn read<'a>(&'a self, key: &'a [u8], quorum: Quorum) -> BoxFuture<'a, ApiResult<Versions>> {
         Box::pin(async move {
-            let command = Command::Get {
-                key: Key::new(key).map_err(ApiError::bad_request)?,
-            };
-            let operation = Operation {
-                command,
-                reads_first: false,
-                options: options(quorum),
-            };
-            let record = self.execute(operation).await?;
+            let request = Request::get(Key::new(key).map_err(ApiError::bad_request)?);
+            let record = self.execute(request.with_options(options(quorum))).await?;
             Ok(Versions {
                 objects: envelope::decode_all(&record)?,
                 context: self.encode_context(key, &record),
@@ -53,21 +45,18 @@ impl Backend for Cluster {
             let context = write
                 .context
                 .map(|text| self.decode_context(write.key, text));
-            let context = context.transpose()?.unwrap_or_default();
-            let command = match write.object.map(envelope::encode).transpose()? {
-                Some(value) => Command::Put {
-                    key,
-                    context,
-                    value,
-                },
-                None => Command::Delete { key, context },
+            let context = context.transpose()?;
+            let request = match write.object.map(envelope::encode).transpose()? {
+                Some(value) => Request::put(key, value),
+                None => Request::delete(key),
             };
-            let operation = Operation {
-                command,
-                reads_first: write.context.is_none(),
-                options: options(write.quorum),
+            let request = match context {
+                Some(context) => request.with_context(&context),
+                None => request.replacing(),
             };
-            let record = self.execute(operation).await?;
+            let record = self
+                .execute(request.with_options(options(write.quorum)))
+                .await?;
             let has_siblings = record.values().count() > usize::from(write.object.is_some());
             Ok((!has_siblings).then(|| self.encode_context(write.key, &record)))
         })
@@ -101,38 +90,43 @@ impl Backend for Cluster {
 }
 
 impl Cluster {
-    async fn execute(&self, operation: Operation) -> ApiResult<Siblings> {
+    async fn execute(&self, request: Request) -> ApiResult<Siblings> {
         let _slot = acquire(&self.request_slots).await?;
-        let token = operation.command.key().token();
-        let is_write = operation.command.kind() != RequestKind::Get;
+        let token = request.command().key().token();
+        let is_write = request.command().kind() != RequestKind::Get;
         let mut departed = Vec::new();
         loop {
             let (coordinator, deadline) = self
                 .pick_coordinator(token, &departed)
                 .ok_or_else(|| self.no_coordinator())?;
             let (reply, completion) = oneshot::channel();
-            self.send(coordinator, Job::Request(operation.clone(), reply))?;
+            self.send(coordinator, Job::Request(request.clone(), reply))?;
             // The coordinator enforces the deadline of each leg, unless its disk hangs.
             let completion = timeout(2 * deadline + QUEUE_TIME_MAX, completion).await;
-            let Ok(Ok(Completion { outcome, certainty })) = completion else {
+            let Ok(Ok(outcome)) = completion else {
                 return Err(no_answer(coordinator).uncertain_if(is_write));
             };
-            let error = match outcome {
+            match outcome {
                 Outcome::Stored(answer) | Outcome::Values(answer) => return Ok(answer.siblings),
-                Outcome::Refused(Refusal::NotInCluster) => {
-                    departed.push(coordinator);
-                    continue;
-                }
+                Outcome::Refused(Refusal::NotInCluster) => departed.push(coordinator),
                 Outcome::Refused(refusal) => return Err(refused(refusal)),
                 Outcome::QuorumUnreachable {
-                    needed, answered, ..
+                    needed,
+                    answered,
+                    may_be_stored,
+                    ..
                 } => {
                     let message = format!("{answered} of the {needed} required replicas answered");
-                    self.explain(Code::QuorumUnreachable.error(message), token, is_write)
+                    let error =
+                        self.explain(Code::QuorumUnreachable.error(message), token, is_write);
+                    return Err(error.uncertain_if(may_be_stored));
                 }
-                Outcome::NoAnswer => no_answer(coordinator),
-            };
-            return Err(error.uncertain_if(certainty == Certainty::Unknown));
+                _ => {
+                    return Err(Code::Internal
+                        .error("unknown outcome")
+                        .uncertain_if(is_write));
+                }
+            }
         }
     }
 
@@ -147,7 +141,7 @@ impl Cluster {
                 .filter(|id| !excluded.contains(id))
                 .find_map(|id| {
                     let report = state.nodes.get(id)?.report();
-                    let deadline = report.settings.settings.request_deadline;
+                    let deadline = report.settings.config.settings().request_deadline;
                     (report.is_serving() && is_suitable(&report)).then_some((*id, deadline))
                 })
         };
@@ -234,15 +228,18 @@ fn no_answer(node: NodeId) -> ApiError {
 /// Translates a refusal. Nothing is delivered twice here, so a refused write was not stored.
 fn refused(refusal: Refusal) -> ApiError {
     match refusal {
-        Refusal::NotInCluster | Refusal::RepeatedId => Code::Internal.error(refusal),
         Refusal::Overloaded => Code::Overloaded.error("too many requests; try again later"),
         Refusal::TooFewReplicasUp => {
             Code::QuorumUnreachable.error("too few replicas are up; see /v1/admin/status")
         }
-        Refusal::Sizes(error) => ApiError::bad_request(error),
+        Refusal::Quorum(error) => ApiError::bad_request(error),
         Refusal::ValueTooLarge { bytes, limit } => envelope::too_large(bytes, limit),
         Refusal::TooManySiblings { limit, .. } => Code::TooManySiblings.error(format!(
             "the key has reached {limit} siblings; read it, then write with that context"
         )),
+        Refusal::SiblingsTooLarge { .. } => Code::TooManySiblings.error(format!(
+            "{refusal} (sibling-bytes-max); read the key, then write with that context"
+        )),
+        _ => Code::Internal.error(refusal),
     }
 }

@@ -4,14 +4,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
+use ringlab::store::AdminCommand;
 use ringlab::store::protocol::layout::{Change, ChangeError, MembershipChange, Placement, Step};
-use ringlab::store::protocol::message::Input;
 use ringlab_wire::{AdminRequest, ChangeRequest, Response};
 use utoipa::IntoParams;
 
 use super::admin::{check_settled, check_unblocked};
 use super::plan::{describe, unused_id};
-use super::{Cluster, DataDir, Edit, Plan, Progress, View};
+use super::{Cluster, DataDir, Edit, Plan, Progress};
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::config::NODES_MAX;
 use crate::peer::unexpected_response;
@@ -134,10 +134,11 @@ impl Cluster {
             if !options.force {
                 check_redundant(view.layout.placement(), &lost)?;
             }
-            let take_over = Input::TakeOver(lost.as_slice().into());
-            self.submit(view.successor()?, &take_over, |view| {
-                view.has_ended(version)
-            })?;
+            self.submit(
+                view.successor()?,
+                AdminCommand::TakeOver(lost.as_slice().into()),
+            )?;
+            self.await_view("the current change to end", |view| view.has_ended(version))?;
             view = self.view();
         }
         check_settled(&view)?;
@@ -175,8 +176,7 @@ impl Cluster {
                 None => self.start_new_node(node.id, data_dir)?,
             }
         }
-        let is_announced = |view: &View| view.layout.stage().version > current;
-        self.submit(leader, &Input::Admin(request.into()), is_announced)?;
+        self.submit(leader, AdminCommand::Change(request.into()))?;
         Ok((plan, change.after))
     }
 
@@ -196,14 +196,12 @@ impl Cluster {
         }
         let (leader, down) = (view.decider(&[])?, view.down());
         // A takeover rolls back any change that is not committed.
-        let (node, input) = if down.contains(&leader) {
-            (view.successor()?, Input::TakeOver(down.into()))
+        let (node, command) = if down.contains(&leader) {
+            (view.successor()?, AdminCommand::TakeOver(down.into()))
         } else {
-            (leader, Input::Withdraw(down.into()))
+            (leader, AdminCommand::Abort(down.into()))
         };
-        self.submit(node, &input, |view| {
-            view.layout.stage().step != Step::Announced
-        })?;
+        self.submit(node, command)?;
         Ok(change.clone())
     }
 }

@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
 use ringlab::ring::NodeId;
-use ringlab::store::model::settings::Settings;
 use ringlab::store::model::version::ClusterId;
 use ringlab::store::node::{Identity, NodeResources, StartError, StartOptions};
 use ringlab::store::protocol::layout::Layout;
 use ringlab::store::storage::LsmSettings;
+use ringlab::store::{Config, Parameter};
 use ringlab_disk::directory::Directory;
 
 use super::data_dir::replace_file;
@@ -42,8 +42,12 @@ impl NodeDir {
         &self.path
     }
 
-    pub(super) fn create(&self, settings: Settings, layout: Layout) -> Result<(), Error> {
-        Node::create(&self.options(), settings, layout, self.resources()?)
+    pub(super) fn create(&self, config: Config, layout: Layout) -> Result<(), Error> {
+        let mut options = self.options();
+        options.settings = Parameter::all()
+            .map(|parameter| (parameter, config.get(parameter)))
+            .collect();
+        Node::create(&options, settings::DEFAULT, layout, self.resources()?)
             .map(drop)
             .map_err(|error| Error::data(&self.path, error))
     }

@@ -3,11 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::store::model::settings::{
-    Row, Setting, SettingError, Settings, SettingsChange, TABLE, Unit,
-};
+use ringlab::store::model::settings::{Settings, Unit};
 use ringlab::store::protocol::layout::Placement;
-use ringlab::store::protocol::message::Input;
+use ringlab::store::{AdminCommand, Config, ConfigChange, ConfigError, Parameter};
 use ringlab_client::{SettingEntry, SettingList};
 use ringlab_wire::{AdminRequest, Response};
 
@@ -23,41 +21,28 @@ pub(super) const DEFAULT: Settings = Settings {
     ..Settings::DEFAULT
 };
 
-pub(crate) fn parse_setting(name: &str, text: &str) -> Result<(Setting, u64), SettingError> {
-    let setting = Setting::from_name(name)?;
+pub(crate) fn parse_setting(name: &str, text: &str) -> Result<(Parameter, u64), ConfigError> {
+    let setting = Parameter::from_name(name)?;
     Ok((setting, setting.parse(text)?))
 }
 
-pub(super) fn apply(base: Settings, values: &[(String, String)]) -> Result<Settings, SettingError> {
+pub(super) fn apply(base: Config, values: &[(String, String)]) -> Result<Config, ConfigError> {
     let values = values.iter().map(|(name, text)| parse_setting(name, text));
     base.with(&values.collect::<Result<Vec<_>, _>>()?)
 }
 
 impl Cluster {
     pub(crate) fn settings(&self) -> SettingList {
-        let current = self.view().settings();
-        let entry = |row: &Row| SettingEntry {
-            name: row.name.to_owned(),
-            value: format_value(row.unit, current.get(row.setting)),
-            default: format_value(row.unit, DEFAULT.get(row.setting)),
-            allowed: match row.unit {
-                Unit::Choice(options) => options.join(", "),
-                unit => format!(
-                    "{} to {}",
-                    format_value(unit, row.least),
-                    format_value(unit, row.most)
-                ),
-            },
-            description: row.setting.description().to_owned(),
-        };
+        let current = self.view().config();
+        let entries = Parameter::all().map(|parameter| entry(parameter, &current));
         SettingList {
-            settings: TABLE.iter().map(entry).collect(),
+            settings: entries.collect(),
         }
     }
 
     pub(crate) async fn change_settings(
         self: &Arc<Self>,
-        values: SettingsChange,
+        values: ConfigChange,
         wait: Duration,
     ) -> ApiResult<Progress> {
         match self.administer(AdminRequest::Settings(values)).await? {
@@ -71,16 +56,16 @@ impl Cluster {
     /// and placement if they start a membership change.
     pub(super) fn submit_settings(
         &self,
-        values: SettingsChange,
+        values: ConfigChange,
     ) -> ApiResult<Option<(u64, Placement)>> {
         let view = self.view();
-        let current = view.settings();
+        let current = view.config();
         let wanted = current.with(&values).map_err(ApiError::bad_request)?;
         if wanted == current {
             return Ok(None);
         }
-        let sizes = wanted.quorum_config();
-        let changes_layout = sizes != current.quorum_config();
+        let sizes = wanted.settings().quorum_config();
+        let changes_layout = sizes != current.settings().quorum_config();
         if changes_layout {
             check_settled(&view)?;
             check_unblocked(&view, &[])?;
@@ -91,16 +76,31 @@ impl Cluster {
         }
         check_unblocked(&view, &view.down())?;
         let version = view.layout.stage().version + u64::from(changes_layout);
-        self.submit(decider, &Input::Settings(values), |view| {
-            let is_wanted = |settings: Settings| settings.with_quorum_config(sizes) == wanted;
+        self.submit(decider, AdminCommand::Configure(values))?;
+        self.await_view("every running node to store the settings", |view| {
+            let is_wanted = |config: Config| config.with_quorum_config(sizes) == wanted;
             view.layout.stage().version >= version
-                && is_wanted(view.settings())
+                && is_wanted(view.config())
                 && view
                     .serving()
-                    .all(|(_, report)| is_wanted(report.settings.settings))
+                    .all(|(_, report)| is_wanted(report.settings.config))
         })?;
         let ring = view.layout.reads().clone();
         Ok(changes_layout.then_some((version, Placement { ring, sizes })))
+    }
+}
+
+fn entry(parameter: Parameter, config: &Config) -> SettingEntry {
+    let format = |value| format_value(parameter.unit(), value);
+    SettingEntry {
+        name: parameter.name().to_owned(),
+        value: format(config.get(parameter)),
+        default: format(Config::from(DEFAULT).get(parameter)),
+        allowed: match parameter.unit() {
+            Unit::Choice(options) => options.join(", "),
+            _ => format!("{} to {}", format(parameter.min()), format(parameter.max())),
+        },
+        description: parameter.description().to_owned(),
     }
 }
 
@@ -116,10 +116,13 @@ fn format_value(unit: Unit, value: u64) -> String {
 }
 
 /// Explains an invalid setting, and lists the valid names after an unknown one.
-pub(crate) fn explain_setting(error: &SettingError) -> String {
-    if !matches!(error, SettingError::Unknown { .. }) {
+pub(crate) fn explain_setting(error: &ConfigError) -> String {
+    if !matches!(error, ConfigError::Unknown { .. }) {
         return error.to_string();
     }
-    let names: Vec<_> = TABLE.iter().map(|row| row.name).collect();
+    let names: Vec<_> = Parameter::all().map(Parameter::name).collect();
     format!("{error}; the settings are {}", names.join(", "))
 }
+
+#[cfg(test)]
+mod tests;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use ringlab::ring::{NodeId, NodeSpec};
+use ringlab::store::protocol::NodeState;
 use ringlab::store::protocol::layout::{Change, Layout, Step};
-use ringlab::store::protocol::message::NodeState;
 use ringlab_client::{ChangeStatus, NodeCondition, NodeStatus, Status};
 use ringlab_wire::Counters;
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use std::{panic, thread};
 
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::Input;
+use ringlab::store::{AdminCommand, Input};
 
 use super::admin::wait_until;
 use super::node_dir::random;
@@ -203,9 +203,10 @@ impl Cluster {
         let wiped: Arc<[NodeId]> = view.reports.keys().copied().filter(is_wiped).collect();
         // If the successor runs in another process, this fails here and succeeds there.
         if (is_forgotten || !wiped.is_empty())
-            && let Err(error) = view
-                .successor()
-                .and_then(|node| self.send(node, Job::Admin(Input::TakeOver(wiped))))
+            && let Err(error) = view.successor().and_then(|node| {
+                let command = AdminCommand::TakeOver(wiped);
+                self.send(node, Job::Input(Input::Admin { id: None, command }))
+            })
         {
             tracing::debug!(error.message, "cannot take over the change");
         }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use ringlab::ring::{NodeId, NodeSpec, TokenRange};
+use ringlab::store::Config;
 use ringlab::store::model::settings::Settings;
 use ringlab::store::node::held_ranges;
 use ringlab::store::protocol::layout::{Change, Layout, Placement};
@@ -101,6 +102,10 @@ impl View {
     }
 
     pub(super) fn settings(&self) -> Settings {
+        *self.config().settings()
+    }
+
+    pub(super) fn config(&self) -> Config {
         let members = self
             .reports
             .values()
@@ -108,8 +113,8 @@ impl View {
         let latest = members
             .map(|report| report.settings)
             .max_by_key(|settings| settings.epoch);
-        let settings = latest.map_or(settings::DEFAULT, |latest| latest.settings);
-        settings.with_quorum_config(self.layout.placement().sizes)
+        let config = latest.map_or(settings::DEFAULT.into(), |latest| latest.config);
+        config.with_quorum_config(self.layout.placement().sizes)
     }
 
     /// Extrapolates the number of keys from the nodes that have all their data.

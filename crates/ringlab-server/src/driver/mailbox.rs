@@ -5,10 +5,12 @@ use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::{Input, Message};
+use ringlab::store::protocol::Command;
+use ringlab::store::{AdminCommand, Input, Outcome, PeerMessage, Request};
 use tokio::sync::oneshot;
 
-use super::{Completion, Node, Operation};
+use super::Node;
+use super::requests::AdminReply;
 use crate::api_error::{ApiResult, Code};
 
 /// The backlog at which new requests are refused.
@@ -21,13 +23,13 @@ const JOB_BYTES: u64 = 256;
 pub(crate) enum Job {
     Messages {
         from: NodeId,
-        messages: Vec<Message>,
+        messages: Vec<PeerMessage>,
     },
-    Request(Operation, oneshot::Sender<Completion>),
-    /// An operator's input, whose result appears in the node's report.
-    Admin(Input),
+    Request(Request, oneshot::Sender<Outcome>),
+    Admin(AdminCommand, AdminReply),
+    /// A rare input that needs no reply.
+    Input(Input),
     Inspect(Box<dyn FnOnce(&Node) + Send>),
-    AcceptLoss,
     Stop,
 }
 
@@ -65,12 +67,12 @@ impl Mailbox {
     pub(crate) fn send(&self, job: Job) -> ApiResult<()> {
         let (payload, limit) = match &job {
             Job::Messages { messages, .. } => (
-                messages.iter().map(Message::bytes).sum(),
+                messages.iter().map(PeerMessage::bytes).sum(),
                 MESSAGE_BACKLOG_MAX,
             ),
-            Job::Request(operation, _) => (operation.bytes(), REQUEST_BACKLOG_MAX),
-            Job::Admin(_) | Job::Inspect(_) | Job::AcceptLoss => (0, MESSAGE_BACKLOG_MAX),
-            Job::Stop => (0, u64::MAX),
+            Job::Request(request, _) => (request_bytes(request), REQUEST_BACKLOG_MAX),
+            Job::Admin(..) | Job::Inspect(_) => (0, MESSAGE_BACKLOG_MAX),
+            Job::Input(_) | Job::Stop => (0, u64::MAX),
         };
         if self.backlog.load(Ordering::Relaxed) >= limit {
             return Err(Code::Overloaded.error("a node's queue is full; try again later"));
@@ -81,6 +83,14 @@ impl Mailbox {
             .send(Queued { job, bytes })
             .map_err(|_| Code::Unavailable.error("the node has stopped; see /v1/admin/status"))
     }
+}
+
+fn request_bytes(request: &Request) -> u64 {
+    let value = match request.command() {
+        Command::Put { value, .. } => value.bytes().len(),
+        Command::Get { .. } | Command::Delete { .. } => 0,
+    };
+    (request.command().key().bytes().len() + value) as u64
 }
 
 impl Inbox {

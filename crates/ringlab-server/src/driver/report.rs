@@ -4,12 +4,12 @@ use std::time::{Duration, Instant};
 
 use ringlab::keyspace::Load;
 use ringlab::ring::NodeId;
+use ringlab::store::model::config::VersionedConfig;
 use ringlab::store::model::health::Health;
-use ringlab::store::model::settings::VersionedSettings;
-use ringlab::store::protocol::layout::{ChangeError, Layout, Step};
-use ringlab::store::protocol::message::{Event, NodeState};
+use ringlab::store::protocol::layout::{Layout, Step};
+use ringlab::store::protocol::{Event, NodeState};
 use ringlab::store::storage::RangeSet;
-use ringlab_wire::{Counters, NodeReport};
+use ringlab_wire::{Counters, Details, NodeReport};
 use tokio::sync::watch;
 
 use super::Node;
@@ -23,7 +23,7 @@ pub(crate) struct Report {
     /// The layout as of the last sync.
     pub(crate) layout: Option<Layout>,
     /// The settings as of the last sync.
-    pub(crate) settings: VersionedSettings,
+    pub(crate) settings: VersionedConfig,
     pub(crate) has_deferred_change: bool,
     /// The layout version in memory, which may be ahead of `layout`.
     pub(crate) unsynced_version: u64,
@@ -40,13 +40,12 @@ pub(crate) struct Report {
     pub(crate) failure: Option<String>,
     /// The peers that its failure detector does not count as up.
     pub(crate) suspects: Vec<NodeId>,
-    /// The latest refusal of an operator's input.
-    pub(crate) refusal: Option<(Instant, ChangeError)>,
     /// Keys sent to new owners in the change to `unsynced_version`.
     pub(crate) keys_copied: u64,
     /// The latest change that this node rolled back.
     pub(crate) last_cancelled: Option<u64>,
     pub(crate) counters: Counters,
+    pub(crate) details: Details,
     published: Instant,
 }
 
@@ -61,7 +60,7 @@ impl Report {
         Self {
             state: NodeState::Joining,
             layout: None,
-            settings: VersionedSettings::default(),
+            settings: VersionedConfig::default(),
             has_deferred_change: false,
             unsynced_version: 0,
             load: Load::default(),
@@ -72,10 +71,10 @@ impl Report {
             is_disk_full: false,
             failure,
             suspects: Vec::new(),
-            refusal: None,
             keys_copied: 0,
             last_cancelled: None,
             counters: Counters::default(),
+            details: Details::default(),
             published: Instant::now(),
         }
     }
@@ -120,6 +119,7 @@ impl From<Report> for NodeReport {
             keys_copied: report.keys_copied,
             last_cancelled: report.last_cancelled,
             counters: report.counters,
+            details: report.details,
         }
     }
 }
@@ -142,6 +142,7 @@ impl From<NodeReport> for Report {
             keys_copied: report.keys_copied,
             last_cancelled: report.last_cancelled,
             counters: report.counters,
+            details: report.details,
             ..Self::new(report.failure)
         }
     }
@@ -151,6 +152,7 @@ impl Reporter {
     pub(super) fn new(node: &Node) -> (Self, watch::Receiver<Report>) {
         let mut draft = Report::new(None);
         draft.settled_keys = node.load().keys;
+        draft.details.level = node.level().get();
         let (sender, receiver) = watch::channel(draft.clone());
         let mut reporter = Self { draft, sender };
         reporter.publish(node, true);
@@ -172,7 +174,7 @@ impl Reporter {
         if is_synced && !draft.is_disk_full && draft.failure.is_none() {
             draft.state = node.state();
             draft.layout = node.layout().cloned();
-            draft.settings = node.versioned_settings();
+            draft.settings = node.versioned_config();
             draft.has_deferred_change = node.deferred_change().is_some();
         }
         if node.layout().and_then(Layout::change).is_none() {
@@ -204,16 +206,15 @@ impl Reporter {
         match event {
             Event::Stored { .. } => draft.counters.writes += 1,
             Event::Repaired { .. } => draft.counters.read_repairs += 1,
-            Event::ExchangeEnded { tally, .. } => {
-                draft.counters.anti_entropy_records += tally.received + tally.sent;
+            Event::ExchangeEnded { stats, .. } => {
+                draft.counters.anti_entropy_records += stats.received + stats.sent;
             }
             Event::BatchConfirmed { load, .. } => draft.keys_copied += load.keys,
-            Event::ChangeRefused { reason } => draft.refusal = Some((Instant::now(), reason)),
             Event::StepTaken {
                 version,
                 step: Step::Withdrawn,
             }
-            | Event::ChangeWithdrawn { version } => draft.last_cancelled = Some(version),
+            | Event::ChangeAborted { version } => draft.last_cancelled = Some(version),
             Event::DiskFull => draft.is_disk_full = true,
             Event::DiskHasRoom => draft.is_disk_full = false,
             Event::DiskFailed { reason } => draft.failure = Some(reason),
@@ -240,10 +241,10 @@ fn log(event: &Event) {
         Event::DiskFull => warn!("out of disk space or file descriptors; declining writes"),
         Event::DiskHasRoom => info!("accepting writes again"),
         Event::DiskFailed { reason } => error!(reason, "the disk failed; restarting the node"),
-        Event::Damaged { what, .. } => warn!(cause = what, "resyncing from other replicas"),
-        Event::Whole => info!("resync finished"),
+        Event::DataLost { cause, .. } => warn!(cause, "resyncing from other replicas"),
+        Event::Resynced => info!("resync finished"),
         Event::ChangeBegan { version, .. } => info!(layout = version, "change started"),
-        Event::ChangeWithdrawn { version } => info!(layout = version, "change cancelled"),
+        Event::ChangeAborted { version } => info!(layout = version, "change cancelled"),
         Event::ChangeEnded { version } => info!(layout = version, "layout settled"),
         Event::ChangeStuck { version, waiting } => {
             warn!(layout = version, ?waiting, "change blocked")

@@ -1,53 +1,20 @@
-//! Matches a coordinator's replies to waiting clients.
-//!
-//! A write without a context takes two legs, a read and then the write. Both start here, which
-//! saves a round trip to the HTTP threads.
+//! Matches a node's replies to the clients and operators that wait for them.
 
 use std::collections::HashMap;
+use std::sync::mpsc;
 
-use ringlab::store::protocol::message::{
-    Certainty, Command, Input, Options, Outcome, RequestId, RequestKind,
-};
+use ringlab::store::{AdminError, Outcome, RequestId};
 use tokio::sync::oneshot;
 
-use super::Node;
+pub(crate) type AdminReply = mpsc::SyncSender<Result<(), AdminError>>;
 
-#[derive(Clone)]
-pub(crate) struct Operation {
-    pub(crate) command: Command,
-    /// Whether to read the key first, and write with that read's context.
-    pub(crate) reads_first: bool,
-    pub(crate) options: Options,
-}
-
-pub(crate) struct Completion {
-    pub(crate) outcome: Outcome,
-    pub(crate) certainty: Certainty,
-}
-
-/// The requests in flight, whose number the coordinator limits.
+/// The requests in flight, whose number the node limits.
 pub(super) struct Requests {
     last_number: u64,
-    pending: HashMap<u64, Pending>,
-    completed: Vec<(oneshot::Sender<Completion>, Completion)>,
-}
-
-struct Pending {
-    /// The kind of the current leg.
-    kind: RequestKind,
-    next_leg: Option<Command>,
-    options: Options,
-    reply: oneshot::Sender<Completion>,
-}
-
-impl Operation {
-    pub(super) fn bytes(&self) -> u64 {
-        let value = match &self.command {
-            Command::Put { value, .. } => value.bytes().len(),
-            Command::Get { .. } | Command::Delete { .. } => 0,
-        };
-        (self.command.key().bytes().len() + value) as u64
-    }
+    clients: HashMap<u64, oneshot::Sender<Outcome>>,
+    operators: HashMap<u64, AdminReply>,
+    outcomes: Vec<(RequestId, Outcome)>,
+    results: Vec<(u64, Result<(), AdminError>)>,
 }
 
 impl Requests {
@@ -55,82 +22,51 @@ impl Requests {
     pub(super) fn new(random: u64) -> Self {
         Self {
             last_number: random / 2,
-            pending: HashMap::new(),
-            completed: Vec::new(),
+            clients: HashMap::new(),
+            operators: HashMap::new(),
+            outcomes: Vec::new(),
+            results: Vec::new(),
         }
     }
 
-    pub(super) fn begin(
-        &mut self,
-        operation: Operation,
-        reply: oneshot::Sender<Completion>,
-    ) -> Input {
-        let Operation {
-            command,
-            reads_first,
-            options,
-        } = operation;
-        let (command, next_leg) = if reads_first {
-            let key = command.key().clone();
-            (Command::Get { key }, Some(command))
-        } else {
-            (command, None)
-        };
+    pub(super) fn add_client(&mut self, reply: oneshot::Sender<Outcome>) -> RequestId {
         self.last_number += 1;
-        let id = RequestId {
+        self.clients.insert(self.last_number, reply);
+        RequestId {
             number: self.last_number,
             leg: 0,
-        };
-        let pending = Pending {
-            kind: command.kind(),
-            next_leg,
-            options,
-            reply,
-        };
-        self.pending.insert(id.number, pending);
-        Input::Request {
-            id,
-            command,
-            options,
         }
     }
 
-    /// Handles the outcome of a leg, and returns the next leg if there is one.
-    pub(super) fn advance(
-        &mut self,
-        id: RequestId,
-        outcome: Outcome,
-        node: &Node,
-    ) -> Option<Input> {
-        let mut pending = self.pending.remove(&id.number)?;
-        let (Some(mut command), Outcome::Values(read)) = (pending.next_leg.take(), &outcome) else {
-            let certainty = outcome.certainty(pending.kind);
-            self.completed
-                .push((pending.reply, Completion { outcome, certainty }));
-            return None;
-        };
-        if let Command::Put { key, context, .. } | Command::Delete { key, context } = &mut command {
-            *context = read.siblings.context();
-            // Also replace what arrived here during the read. A key's writes share a coordinator,
-            // so racing writers overwrite each other instead of piling up siblings.
-            if let Some(local) = node.cell(key) {
-                context.join(&local.context());
+    pub(super) fn add_operator(&mut self, reply: AdminReply) -> u64 {
+        self.last_number += 1;
+        self.operators.insert(self.last_number, reply);
+        self.last_number
+    }
+
+    pub(super) fn queue_outcome(&mut self, id: RequestId, outcome: Outcome) {
+        self.outcomes.push((id, outcome));
+    }
+
+    pub(super) fn queue_result(&mut self, id: u64, result: Result<(), AdminError>) {
+        self.results.push((id, result));
+    }
+
+    pub(super) fn reply_to_clients(&mut self) {
+        for (id, outcome) in self.outcomes.drain(..) {
+            if let Some(client) = self.clients.remove(&id.number) {
+                // The client may have gone.
+                let _ = client.send(outcome);
             }
         }
-        pending.kind = command.kind();
-        let options = pending.options;
-        self.pending.insert(id.number, pending);
-        Some(Input::Request {
-            id: RequestId { leg: 1, ..id },
-            command,
-            options,
-        })
     }
 
-    pub(super) fn send_replies(&mut self) {
-        for (reply, completion) in self.completed.drain(..) {
-            // The client may have gone.
-            let _ = reply.send(completion);
+    pub(super) fn reply_to_operators(&mut self) {
+        for (id, result) in self.results.drain(..) {
+            if let Some(operator) = self.operators.remove(&id) {
+                // The operator may have given up.
+                let _ = operator.try_send(result);
+            }
         }
     }
 }

@@ -2,17 +2,17 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use ringlab::store::protocol::message::TimerId;
+use ringlab::store::Timer;
 use ringlab::time::Instant;
 
 #[derive(Default)]
 pub(super) struct Timers {
-    deadlines: HashMap<TimerId, Instant>,
-    queue: BTreeSet<(Instant, TimerId)>,
+    deadlines: HashMap<Timer, Instant>,
+    queue: BTreeSet<(Instant, Timer)>,
 }
 
 impl Timers {
-    pub(super) fn set(&mut self, id: TimerId, at: Instant) {
+    pub(super) fn set(&mut self, id: Timer, at: Instant) {
         if let Some(previous) = self.deadlines.insert(id, at) {
             self.queue.remove(&(previous, id));
         }
@@ -20,13 +20,13 @@ impl Timers {
     }
 
     /// Moves a pending timer to `at` if it would fire earlier.
-    pub(super) fn postpone(&mut self, id: TimerId, at: Instant) {
+    pub(super) fn postpone(&mut self, id: Timer, at: Instant) {
         if let Some(&deadline) = self.deadlines.get(&id) {
             self.set(id, deadline.max(at));
         }
     }
 
-    pub(super) fn cancel(&mut self, id: TimerId) {
+    pub(super) fn cancel(&mut self, id: Timer) {
         if let Some(at) = self.deadlines.remove(&id) {
             self.queue.remove(&(at, id));
         }
@@ -37,7 +37,7 @@ impl Timers {
     }
 
     /// Removes the earliest timer if its deadline is strictly before `now`.
-    pub(super) fn pop_before(&mut self, now: Instant) -> Option<TimerId> {
+    pub(super) fn pop_before(&mut self, now: Instant) -> Option<Timer> {
         let &(_, id) = self.queue.first().filter(|(at, _)| *at < now)?;
         self.cancel(id);
         Some(id)

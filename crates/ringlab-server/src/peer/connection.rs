@@ -6,7 +6,8 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use bytes::{Buf, BytesMut};
-use ringlab_wire::{Frame, VERSION};
+use ringlab::store::Level;
+use ringlab_wire::{Frame, VERSION, negotiated_level};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 use tokio::sync::Notify;
@@ -26,6 +27,7 @@ const BUFFER_BYTES: usize = 64 << 10;
 pub(super) struct Connection {
     pub(super) reader: Reader,
     pub(super) writer: Writer,
+    pub(super) level: Level,
 }
 
 pub(super) struct Reader {
@@ -36,8 +38,8 @@ pub(super) struct Reader {
 pub(super) struct Writer(WriteHalf<TlsStream<TcpStream>>);
 
 /// The frames that wait for one connection. They are dropped with it, and so never sent twice.
-#[derive(Default)]
 pub(super) struct SendQueue {
+    pub(super) level: Level,
     bytes: Mutex<Vec<u8>>,
     ready: Notify,
 }
@@ -54,6 +56,7 @@ impl Connection {
                 "it uses wire format {version}, not {VERSION}; run the same release on every node"
             )));
         }
+        let level = negotiated_level(stream.get_ref().1.alpn_protocol());
         let (stream, writer) = tokio::io::split(stream);
         Ok(Self {
             reader: Reader {
@@ -61,6 +64,7 @@ impl Connection {
                 buffer: BytesMut::new(),
             },
             writer: Writer(writer),
+            level,
         })
     }
 }
@@ -127,11 +131,23 @@ impl Writer {
 }
 
 impl SendQueue {
-    /// Queues frames until the backlog reaches its limit. Returns whether it took any.
+    pub(super) fn new(level: Level) -> Self {
+        Self {
+            level,
+            bytes: Mutex::default(),
+            ready: Notify::new(),
+        }
+    }
+
+    /// Queues frames, adapted to the peer's level, until the backlog reaches its limit. Returns
+    /// whether it took any.
     pub(super) fn push(&self, frames: impl IntoIterator<Item = Frame>) -> bool {
         let mut bytes = lock(&self.bytes);
         let before = bytes.len();
-        for frame in frames {
+        for frame in frames
+            .into_iter()
+            .filter_map(|frame| frame.for_level(self.level))
+        {
             if bytes.len() >= QUEUE_BYTES_MAX {
                 break;
             }

@@ -6,7 +6,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::store::protocol::message::Message;
+use ringlab::store::PeerMessage;
 use ringlab_wire::{Contact, Frame, Hello, Request, Response};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::oneshot;
@@ -91,10 +91,14 @@ impl Network {
 
     async fn serve(
         self: Arc<Self>,
-        Connection { reader, writer }: Connection,
+        Connection {
+            reader,
+            writer,
+            level,
+        }: Connection,
         from: Option<Contact>,
     ) {
-        let queue = Arc::default();
+        let queue = Arc::new(SendQueue::new(level));
         let Err(error) = tokio::try_join!(writer.drain(&queue), self.receive(reader, from, &queue));
         tracing::debug!(%error, "a peer disconnected");
     }
@@ -133,7 +137,7 @@ impl Network {
     }
 
     /// Fails once a later run of the sender has connected.
-    fn deliver(self: &Arc<Self>, from: &Contact, messages: Vec<Message>) -> io::Result<()> {
+    fn deliver(self: &Arc<Self>, from: &Contact, messages: Vec<PeerMessage>) -> io::Result<()> {
         self.learn(from).map_err(invalid)?;
         if !messages.is_empty()
             && let Some(mailbox) = &*lock(&self.mailbox)

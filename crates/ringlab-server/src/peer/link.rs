@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use ringlab::store::protocol::message::{MembershipMessage, Message};
+use ringlab::store::{Level, PeerMessage};
 use ringlab_wire::{Contact, Frame, PeerReport, Request, Response};
 use tokio::time::sleep;
 
@@ -34,6 +34,8 @@ struct Lane {
     session: Mutex<Option<Arc<Session>>>,
     /// Why there is no session, once dialling has been tried.
     error: Mutex<Option<String>>,
+    /// The level of the latest session.
+    level: Mutex<Option<Level>>,
 }
 
 impl Link {
@@ -82,8 +84,13 @@ impl Link {
         let known = layout
             .as_ref()
             .map(|layout| (layout.stage(), layout.lead().cloned()));
-        let Ok(Response::Report(mut report)) = self.call(Request::Report(known)).await else {
-            return None;
+        let mut report = match self.call(Request::Report(known)).await.ok()? {
+            Response::Report(report) => report,
+            Response::DetailedReport(mut report, details) => {
+                report.node.details = details;
+                report
+            }
+            _ => return None,
         };
         if report.is_layout_unchanged {
             report.node.layout = layout;
@@ -93,6 +100,11 @@ impl Link {
 
     pub(crate) fn report(&self) -> Option<Arc<PeerReport>> {
         lock(&self.report).clone()
+    }
+
+    /// Returns the level agreed with the peer, or the lowest if it has not been reached.
+    pub(super) fn level(&self) -> Level {
+        lock(&self.urgent.level).unwrap_or(Level::V1)
     }
 
     pub(crate) fn is_connected(&self) -> bool {
@@ -122,9 +134,9 @@ impl Link {
     }
 
     /// Returns whether any message was queued.
-    pub(super) fn send(&self, mut messages: Vec<Message>) -> bool {
+    pub(super) fn send(&self, mut messages: Vec<PeerMessage>) -> bool {
         let bulk = messages
-            .extract_if(.., |message| is_bulk(message))
+            .extract_if(.., |message| message.is_bulk())
             .collect();
         self.urgent.send(messages) | self.bulk.send(bulk)
     }
@@ -136,9 +148,11 @@ impl Lane {
         loop {
             let error = match network.dial(&peer.address, Some(peer.id)).await {
                 Ok(connection) => {
-                    let session = Arc::new(Session::new(&peer.address));
+                    let session = Arc::new(Session::new(&peer.address, connection.level));
                     *lock(&self.session) = Some(session.clone());
                     *lock(&self.error) = None;
+                    *lock(&self.level) = Some(connection.level);
+                    network.report_level(peer.id, connection.level);
                     pause = REDIAL_MIN;
                     session.run(connection).await
                 }
@@ -155,19 +169,9 @@ impl Lane {
         lock(&self.session).clone()
     }
 
-    fn send(&self, messages: Vec<Message>) -> bool {
+    fn send(&self, messages: Vec<PeerMessage>) -> bool {
         let frames = messages.into_iter().map(Frame::Message);
         self.session()
             .is_some_and(|session| session.queue.push(frames))
     }
-}
-
-fn is_bulk(message: &Message) -> bool {
-    matches!(
-        message,
-        Message::Membership(MembershipMessage::Batch(_))
-            | Message::AntiEntropy(_)
-            | Message::Collection(_)
-            | Message::HandOver { .. }
-    )
 }

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
+use ringlab::store::Level;
 use ringlab_wire::{Frame, Hello, Request, Response};
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
@@ -80,7 +81,8 @@ impl Network {
         address: &str,
         request: Request,
     ) -> io::Result<ApiResult<Response>> {
-        let (connection, session) = (self.dial(address, None).await?, Session::new(address));
+        let connection = self.dial(address, None).await?;
+        let session = Session::new(address, connection.level);
         tokio::select! {
             response = session.call(request) => Ok(response),
             error = session.run(connection) => Err(error),
@@ -89,9 +91,9 @@ impl Network {
 }
 
 impl Session {
-    pub(super) fn new(address: &str) -> Self {
+    pub(super) fn new(address: &str, level: Level) -> Self {
         Self {
-            queue: SendQueue::default(),
+            queue: SendQueue::new(level),
             address: address.to_owned(),
             next_call: AtomicU64::default(),
             pending: Mutex::new(Some(HashMap::new())),
@@ -99,13 +101,20 @@ impl Session {
     }
 
     /// Runs the connection until it fails.
-    pub(super) async fn run(&self, Connection { reader, writer }: Connection) -> io::Error {
+    pub(super) async fn run(&self, Connection { reader, writer, .. }: Connection) -> io::Error {
         let _closer = Closer(self);
         let Err(error) = tokio::try_join!(writer.drain(&self.queue), self.receive(reader));
         error
     }
 
     pub(super) async fn call(&self, request: Request) -> ApiResult<Response> {
+        if request.level() > self.queue.level {
+            let message = format!(
+                "{} runs an older release that lacks this; upgrade every node first",
+                self.address
+            );
+            return Err(Code::Conflict.error(message));
+        }
         let number = self.next_call.fetch_add(1, Ordering::Relaxed);
         let (reply, response) = oneshot::channel();
         let is_queued = lock(&self.pending).as_mut().is_some_and(|pending| {

@@ -11,7 +11,9 @@ use std::sync::Arc;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
+use ringlab::store::Level;
 use ringlab::store::model::version::ClusterId;
+use ringlab_wire::protocol_name;
 use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 use tokio_rustls::rustls::server::WebPkiClientVerifier;
 use tokio_rustls::rustls::version::TLS13;
@@ -118,10 +120,12 @@ impl Secret {
             .with_client_cert_verifier(verifier.build()?)
             .with_single_cert(chain.clone(), key.clone_key())?;
         server.send_tls13_tickets = 0;
-        let client = ClientConfig::builder_with_provider(provider)
+        let mut client = ClientConfig::builder_with_provider(provider)
             .with_protocol_versions(&[&TLS13])?
             .with_root_certificates(roots)
             .with_client_auth_cert(chain, key)?;
+        server.alpn_protocols = Level::supported().map(protocol_name).collect();
+        client.alpn_protocols.clone_from(&server.alpn_protocols);
         Ok(Credentials {
             acceptor: Arc::new(server).into(),
             connector: Arc::new(client).into(),

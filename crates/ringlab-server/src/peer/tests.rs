@@ -121,9 +121,34 @@ async fn another_version_is_told_ours_and_disconnected() {
     assert_eq!(reply, 1_u32.to_le_bytes());
 }
 
+#[tokio::test]
+async fn peers_agree_on_the_highest_level_that_both_have() {
+    let secret = Secret::generate(ClusterId(7));
+    let (one, two) = (
+        Process::start(&secret, 1, 10, 1),
+        Process::start(&secret, 2, 20, 1),
+    );
+    let connection = two.network.dial(&one.contact.address, None).await.unwrap();
+    assert_eq!(connection.level, Level::LATEST);
+
+    let next_release = [
+        b"ringlab/200".to_vec(),
+        ringlab_wire::protocol_name(Level::LATEST),
+    ];
+    for (offered, level) in [(&[][..], Level::V1), (&next_release, Level::LATEST)] {
+        let mut config = (**two.network.credentials.connector.config()).clone();
+        config.alpn_protocols = offered.to_vec();
+        let socket = TcpStream::connect(&one.contact.address).await.unwrap();
+        let name = ServerName::try_from("from-0.ringlab.invalid").unwrap();
+        let stream = tokio_rustls::TlsConnector::from(Arc::new(config)).connect(name, socket);
+        let connection = connection::Connection::open(stream.await.unwrap().into()).await;
+        assert_eq!(connection.unwrap().level, level);
+    }
+}
+
 #[test]
 fn the_send_queue_refuses_oversized_frames_and_a_backlog() {
-    let queue = SendQueue::default();
+    let queue = SendQueue::new(Level::LATEST);
     let push = |bytes| queue.push([Frame::Refused("x".repeat(bytes))]);
     assert!(!push(FRAME_BYTES_MAX));
     assert!(push(QUEUE_BYTES_MAX / 2) && push(QUEUE_BYTES_MAX / 2));

@@ -4,10 +4,16 @@
 
 mod samples;
 
-use ringlab_wire::{Error, FRAME_BYTES_MAX, Frame, Response};
+use ringlab::store::{Config, Level, Parameter};
+use ringlab_wire::{
+    AdminRequest, Details, Error, FRAME_BYTES_MAX, Frame, PeerReport, Request, Response,
+};
 
 /// The frames in `samples`, one after another.
 const VERSION_1: &[u8] = include_bytes!("../fixtures/v1.bin");
+
+/// What three b63fe00 processes sent while they formed a cluster, served requests and shrank.
+const CONVERSATION_1: &[u8] = include_bytes!("../fixtures/v1-conversation.bin");
 
 fn encode(frame: &Frame) -> Vec<u8> {
     let mut bytes = Vec::new();
@@ -25,6 +31,58 @@ fn every_kind_of_frame_matches_the_fixture() {
         rest = &rest[length..];
     }
     assert!(rest.is_empty());
+}
+
+#[test]
+fn a_recorded_conversation_is_understood_and_could_be_repeated_at_level_1() {
+    let (mut rest, mut frames) = (CONVERSATION_1, 0);
+    while let Some((frame, length)) = Frame::decode(rest).unwrap() {
+        assert_eq!(encode(&frame.for_level(Level::V1).unwrap()), rest[..length]);
+        (rest, frames) = (&rest[length..], frames + 1);
+    }
+    assert!(rest.is_empty() && frames > 100, "{frames} frames");
+}
+
+#[test]
+fn a_level_1_peer_is_sent_no_later_setting_and_no_details() {
+    let values = [(Parameter::SIBLING_BYTES_MAX, 5)];
+    let request = || {
+        Frame::Request(
+            0,
+            Request::Admin(AdminRequest::Settings(values.into())).into(),
+        )
+    };
+    assert!(request().for_level(Level::V1).is_none());
+    assert!(request().for_level(Level::V2).is_some());
+
+    let plain = PeerReport {
+        node: samples::node_report(),
+        is_layout_unchanged: false,
+        directory: String::new(),
+        contacts: Vec::new(),
+        reaches: Vec::new(),
+        standby: Vec::new(),
+    };
+    let mut later = plain.clone();
+    later.node.settings = Config::default().with(&values).unwrap().into();
+    let frame = |response: Response| Frame::Response(0, response.into());
+    let detailed = || {
+        frame(Response::DetailedReport(
+            later.clone().into(),
+            Details {
+                level: 2,
+                ..Details::default()
+            },
+        ))
+    };
+    assert_eq!(
+        encode(&detailed().for_level(Level::V1).unwrap()),
+        encode(&frame(Response::Report(plain.into())))
+    );
+    let (decoded, _) = Frame::decode(&encode(&detailed().for_level(Level::V2).unwrap()))
+        .unwrap()
+        .unwrap();
+    assert_eq!(format!("{decoded:?}"), format!("{:?}", detailed()));
 }
 
 #[test]

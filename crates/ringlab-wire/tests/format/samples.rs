@@ -49,7 +49,11 @@ pub(crate) fn frames() -> Vec<Frame> {
     let mut messages = [replication(), background()].concat();
     messages.extend(membership().into_iter().map(Message::Membership));
     messages.extend(anti_entropy().into_iter().map(Message::AntiEntropy));
-    frames.extend(messages.into_iter().map(Frame::Message));
+    frames.extend(
+        messages
+            .into_iter()
+            .map(|message| Frame::Message(message.into())),
+    );
     frames.extend(
         requests()
             .into_iter()
@@ -170,7 +174,7 @@ fn requests() -> Vec<Request> {
         Request::Assign(NodeId(2), vec![contact()]),
         Request::Admin(AdminRequest::Change(change)),
         Request::Admin(AdminRequest::Cancel),
-        Request::Admin(AdminRequest::Settings([(Setting::R, 1)].into())),
+        Request::Admin(AdminRequest::Settings([(Setting::R.into(), 1)].into())),
         Request::Admin(AdminRequest::AcceptLoss(NODE)),
     ]
 }
@@ -201,7 +205,7 @@ fn responses() -> Vec<Response> {
     ]
 }
 
-fn node_report() -> NodeReport {
+pub(crate) fn node_report() -> NodeReport {
     let mut layout = Layout::announced(change());
     layout.follow(&lead());
     layout.take(Step::Committed);
@@ -209,6 +213,7 @@ fn node_report() -> NodeReport {
         state: NodeState::Live,
         layout: Some(layout),
         settings: Settings::DEFAULT.into(),
+        details: Details::default(),
         has_deferred_change: true,
         unsynced_version: 5,
         load: LOAD,

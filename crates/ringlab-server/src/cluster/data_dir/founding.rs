@@ -7,7 +7,7 @@ use std::path::Path;
 use std::{fs, io};
 
 use ringlab::ring::{NodeId, Ring};
-use ringlab::store::model::settings::Settings;
+use ringlab::store::Config;
 use ringlab::store::model::version::ClusterId;
 use ringlab::store::protocol::layout::Layout;
 
@@ -20,11 +20,7 @@ const STAGING: &str = ".founding";
 const NODES: u32 = 3;
 const VIRTUAL_NODES: u32 = 160;
 
-pub(super) fn begin(
-    path: &Path,
-    nodes: Option<u32>,
-    settings: Settings,
-) -> Result<Manifest, Error> {
+pub(super) fn begin(path: &Path, nodes: Option<u32>, settings: Config) -> Result<Manifest, Error> {
     let existing = existing_nodes(path)?;
     let manifest = if existing.is_empty() {
         create(&path.join(STAGING), nodes.unwrap_or(NODES), settings)?
@@ -64,14 +60,14 @@ pub(super) fn existing_nodes(path: &Path) -> Result<Vec<NodeId>, Error> {
     }
 }
 
-fn create(staging: &Path, nodes: u32, settings: Settings) -> Result<Manifest, Error> {
+fn create(staging: &Path, nodes: u32, settings: Config) -> Result<Manifest, Error> {
     if staging.exists() {
         fs::remove_dir_all(staging).map_err(|error| Error::data(staging, error))?;
     }
     let ids = (1..=nodes).map(NodeId);
     let ring = Ring::with_nodes(VIRTUAL_NODES, ids.clone().map(default_spec))
         .map_err(|error| Error::Config(error.to_string()))?;
-    let layout = Layout::settled(1, ring.into(), settings.quorum_config());
+    let layout = Layout::settled(1, ring.into(), settings.settings().quorum_config());
     let mut manifest = Manifest::new(ClusterId(random()));
     for id in ids {
         NodeDir::new(staging, manifest.cluster, id).create(settings, layout.clone())?;

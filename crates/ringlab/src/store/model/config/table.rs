@@ -126,7 +126,7 @@ settings! {
         name: "gossip", level: V1, unit: ON_OR_OFF,
         min: 0, max: 1, default: 0,
         description: "whether failure detection is enabled",
-        source: "off until the application enables it",
+        source: "on in the server; off in the library until the application enables it",
     }
     11 GOSSIP_INTERVAL {
         name: "gossip-interval", level: V1, unit: Unit::Milliseconds,
@@ -156,7 +156,7 @@ settings! {
         name: "anti-entropy", level: V1, unit: ON_OR_OFF,
         min: 0, max: 1, default: 0,
         description: "whether replicas synchronize in the background",
-        source: "off until the application enables it",
+        source: "on in the server; off in the library until the application enables it",
     }
     16 ANTI_ENTROPY_INTERVAL {
         name: "anti-entropy-interval", level: V1, unit: Unit::Milliseconds,

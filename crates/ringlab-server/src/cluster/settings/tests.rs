@@ -1,0 +1,31 @@
+//! Keeps the table in `docs/settings.md` equal to the core's. `RINGLAB_REWRITE=1` rewrites it.
+
+use std::{env, fs};
+
+use super::*;
+
+const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/settings.md");
+const HEADER: &str = "| Name | Default | Allowed | Level | Meaning | Source of the default |\n|---|---|---|---|---|---|\n";
+
+#[test]
+fn the_manual_lists_every_setting() {
+    let page = fs::read_to_string(PAGE).unwrap();
+    let mut expected = format!("{}{HEADER}", page.split_once(HEADER).unwrap().0);
+    for parameter in Parameter::all() {
+        let SettingEntry {
+            name,
+            default,
+            allowed,
+            description,
+            ..
+        } = entry(parameter, &Config::default());
+        let (level, source) = (parameter.level(), parameter.source());
+        expected +=
+            &format!("| `{name}` | {default} | {allowed} | {level} | {description} | {source} |\n");
+    }
+    if env::var_os("RINGLAB_REWRITE").is_some() {
+        fs::write(PAGE, expected).unwrap();
+    } else {
+        assert_eq!(page, expected, "run this test with RINGLAB_REWRITE=1");
+    }
+}
