@@ -201,9 +201,10 @@ const SLOW_TESTS: [&str; 6] = [
 
 /// Selects the library crates. Using one list everywhere keeps their features, and so their builds,
 /// identical between commands.
-const LIBRARIES: [&str; 4] = [
+const LIBRARIES: [&str; 5] = [
     "--package=ringlab",
     "--package=ringlab-disk",
+    "--package=ringlab-keyfile",
     "--package=ringlab-sim",
     "--package=ringlab-wasm",
 ];
