@@ -95,6 +95,33 @@ fn nodes_find_each_other_after_all_have_moved_and_refill_a_wiped_one() {
 }
 
 #[test]
+fn a_refilling_node_is_not_ready_and_does_not_count_as_a_copy() {
+    let mut cluster = Processes::start(3);
+    cluster.take_down(1).stop();
+    let contents = cluster[2].fill(0..20, "value");
+    cluster.take_down(2).kill();
+    cluster.take_down(3).kill();
+    fs::remove_dir_all(cluster[3].node_directory(3)).unwrap();
+    cluster.restart(1, &[]);
+    let probe = |cluster: &Processes, id, path| cluster[id].http().status("GET", path, "");
+    assert_eq!(probe(&cluster, 1, "/readyz"), Some(503));
+    assert_eq!(probe(&cluster, 1, "/readyz/node"), Some(200));
+
+    cluster.restart(3, &[]);
+    wait_until("the node refills", || {
+        cluster[1].http().cluster()["nodes"][2]["state"] == "recovering"
+    });
+    cluster[1].fails(&["node", "remove", "2"], 1, "node 3 is still refilling");
+    cluster.restart(2, &[]);
+    wait_until("the node is ready", || {
+        probe(&cluster, 3, "/readyz") == Some(200)
+    });
+    assert_eq!(cluster[3].http().cluster()["nodes"][2]["keys"], 20);
+    cluster.settle();
+    assert_eq!(cluster[1].contents(), contents);
+}
+
+#[test]
 fn hints_reach_a_node_that_was_down() {
     let mut cluster = Processes::start(4);
     cluster[2].ok(&["settings", "strictness=sloppy", "fallback-patience=3s"]);

@@ -79,8 +79,21 @@ impl Backend for Cluster {
     }
 
     fn check_ready(&self) -> ApiResult<()> {
-        if self.peers.is_some() && self.pick_coordinator(Token::default(), &[]).is_none() {
-            return Err(self.no_coordinator());
+        if let Some(id) = self.local_node() {
+            self.check_node_ready()?;
+            // A rolling restart stops the next node once this succeeds.
+            let view = self.view();
+            let is_joining = view
+                .reports
+                .get(&id)
+                .is_some_and(|report| report.state == NodeState::Joining);
+            if is_joining || !view.missing(id).is_empty() {
+                let message = format!(
+                    "node {} is still receiving its data; see /v1/admin/status",
+                    id.0
+                );
+                return Err(Code::Unavailable.error(message));
+            }
         }
         if self.view().is_ready() {
             return Ok(());
@@ -90,6 +103,12 @@ impl Backend for Cluster {
 }
 
 impl Cluster {
+    /// Fails unless a node of this process can coordinate requests.
+    pub(crate) fn check_node_ready(&self) -> ApiResult<()> {
+        let coordinator = self.pick_coordinator(Token::default(), &[]);
+        coordinator.map(drop).ok_or_else(|| self.no_coordinator())
+    }
+
     async fn execute(&self, request: Request) -> ApiResult<Siblings> {
         let _slot = acquire(&self.request_slots).await?;
         let token = request.command().key().token();

@@ -5,13 +5,14 @@ use std::time::Duration;
 
 use ringlab::ring::NodeId;
 use ringlab::store::AdminCommand;
-use ringlab::store::protocol::layout::{Change, ChangeError, MembershipChange, Placement, Step};
+use ringlab::store::protocol::layout::{Change, ChangeError, Placement, Step};
 use ringlab_wire::{AdminRequest, ChangeRequest, Response};
 use utoipa::IntoParams;
 
 use super::admin::{check_settled, check_unblocked};
 use super::plan::{describe, unused_id};
-use super::{Cluster, DataDir, Edit, Plan, Progress};
+use super::view::share;
+use super::{Cluster, DataDir, Edit, Plan, Progress, View};
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::config::NODES_MAX;
 use crate::peer::unexpected_response;
@@ -132,7 +133,7 @@ impl Cluster {
             // The lost nodes block the current change, which has to end without them first.
             check_unblocked(&view, &lost)?;
             if !options.force {
-                check_redundant(view.layout.placement(), &lost)?;
+                check_redundant(&view, view.layout.placement(), &lost)?;
             }
             self.submit(
                 view.successor()?,
@@ -162,13 +163,14 @@ impl Cluster {
         if change.after.ring.len() > NODES_MAX as usize {
             return Err(Code::Conflict.error(format!("a cluster has at most {NODES_MAX} nodes")));
         }
-        let plan = describe(&change, view.estimated_keys());
+        let mut plan = describe(&change, view.estimated_keys());
+        plan.share_at_risk = plan.share_at_risk.max(share(&view.at_risk(before, &lost)));
         if options.dry_run {
             return Ok((plan, change.after));
         }
         check_unblocked(&view, &lost)?;
         if !options.force {
-            check_redundant(before, &lost)?;
+            check_redundant(&view, before, &lost)?;
         }
         for node in &request.add {
             match &self.peers {
@@ -207,22 +209,23 @@ impl Cluster {
 }
 
 /// Fails if an acknowledged write may exist only on the `lost` nodes.
-fn check_redundant(placement: &Placement, lost: &[NodeId]) -> ApiResult<()> {
-    let mut request = MembershipChange::default();
-    request
-        .lost
-        .extend(lost.iter().filter(|&&id| placement.ring.node(id).is_some()));
-    let share = match Change::plan(1, NodeId::default(), placement.clone(), &request) {
-        Err(ChangeError::Nothing) => 0.0,
-        Err(ChangeError::LastStorageNode(_)) => 1.0,
-        planned => describe(&planned?, 0).share_at_risk,
-    };
-    if share == 0.0 {
+fn check_redundant(view: &View, placement: &Placement, lost: &[NodeId]) -> ApiResult<()> {
+    let at_risk = view.at_risk(placement, lost);
+    if at_risk.is_empty() {
         return Ok(());
     }
+    let is_refilling =
+        |id: &&NodeId| !lost.contains(id) && !view.missing(**id).intersection(&at_risk).is_empty();
+    let refilling: String = view
+        .members()
+        .keys()
+        .filter(is_refilling)
+        .map(|id| format!(", which node {} is still refilling", id.0))
+        .take(1)
+        .collect();
     Err(Code::ChangeBlocked.error(format!(
-        "the node is down and may hold the only copy of writes to {:.1}% of the ring; repair its \
-         directory, or use force to accept the loss",
-        share * 100.0
+        "the node is down and may hold the only copy of writes to {:.1}% of the ring{refilling}; \
+         start it or repair its directory, or use force to accept the loss",
+        share(&at_risk) * 100.0
     )))
 }

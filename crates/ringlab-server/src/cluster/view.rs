@@ -135,6 +135,36 @@ impl View {
         }
     }
 
+    /// Returns the ranges in which a node is not known to have all that it acknowledged.
+    pub(super) fn missing(&self, id: NodeId) -> RangeSet {
+        match self.reports.get(&id).filter(|report| report.is_serving()) {
+            Some(report) => report.incomplete.clone(),
+            None => RangeSet::default().complement(),
+        }
+    }
+
+    /// Returns the ranges in which giving up the `lost` nodes may lose an acknowledged write: those
+    /// where they and the incomplete replicas may have been its only holders.
+    pub(super) fn at_risk(&self, placement: &Placement, lost: &[NodeId]) -> RangeSet {
+        let on_lost =
+            owners(placement).filter_map(|(id, ranges)| lost.contains(&id).then_some(ranges));
+        let unsure = owners(placement).map(|(id, ranges)| {
+            if lost.contains(&id) {
+                ranges
+            } else {
+                ranges.intersection(&self.missing(id))
+            }
+        });
+        // Not W, which may have been lower at the time of a write.
+        let quorum = placement.effective_quorum();
+        let copies = if quorum.intersect() {
+            quorum.replication.n - quorum.r + 1
+        } else {
+            1
+        };
+        covered(unsure, copies).intersection(&covered(on_lost, 1))
+    }
+
     /// Returns whether every token has enough healthy replicas for both quorums.
     pub(super) fn is_ready(&self) -> bool {
         let quorum = self.layout.placement().effective_quorum();

@@ -28,7 +28,7 @@ impl Access {
     pub(super) fn check(&self, method: &Method, route: &str, headers: &HeaderMap) -> ApiResult<()> {
         self.check_site(headers)?;
         let required = match route {
-            "/healthz" | "/readyz" | "/ui" | "/ui/" | "/ui/{*file}" => &None,
+            "/healthz" | "/readyz" | "/readyz/node" | "/ui" | "/ui/" | "/ui/{*file}" => &None,
             "/coordinator/node" if method == Method::POST => &self.admin_token,
             "/coordinator/{key}" if method == Method::DELETE => &self.admin_token,
             _ if route.starts_with("/v1/admin/") => &self.admin_token,

@@ -10,6 +10,7 @@ pub(super) fn routes() -> Routes {
     Routes::default()
         .routes(routes!(healthz))
         .routes(routes!(readyz))
+        .routes(routes!(node_readyz))
 }
 
 /// Check that the process is running
@@ -22,10 +23,25 @@ async fn healthz() -> &'static str {
 }
 
 /// Check that every key has a read and a write quorum
+///
+/// In a cluster of processes, this process's node must also have all its data.
 #[utoipa::path(
     get, path = "/readyz", tag = "operations", security(()),
     responses((status = 200, description = "Ready", body = String)),
 )]
 async fn readyz(State(app): AppState) -> ApiResult<&'static str> {
     app.backend.check_ready().map(|()| "ok")
+}
+
+/// Check that this process can take requests, whatever the state of other nodes
+#[utoipa::path(
+    get, path = "/readyz/node", tag = "operations", security(()),
+    responses((status = 200, description = "Ready", body = String)),
+)]
+async fn node_readyz(State(app): AppState) -> ApiResult<&'static str> {
+    match app.store.cluster() {
+        Ok(cluster) => cluster.check_node_ready()?,
+        Err(_) => app.backend.check_ready()?,
+    }
+    Ok("ok")
 }

@@ -23,7 +23,7 @@ fn every_route_requires_its_token() {
     for (path, item) in document["paths"].as_object().unwrap() {
         for (method, operation) in item.as_object().unwrap() {
             let target = format!("{} {}", method.to_uppercase(), path.replace(['{', '}'], ""));
-            let is_open = path == "/healthz" || path == "/readyz";
+            let is_open = path == "/healthz" || path.starts_with("/readyz");
             let is_admin = operation["tags"][0] == "admin"
                 || operation["operationId"]
                     .as_str()
