@@ -11,6 +11,7 @@ mod units;
 
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt;
+use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Result, ensure};
@@ -43,7 +44,7 @@ pub(crate) enum Command {
     #[command(after_help = "Example: ringlab balance --topology haproxy.cfg --keys access.log")]
     Balance(Box<Invocation<Balance>>),
     /// Show what losing each node, pair of nodes or zone costs
-    #[command(after_help = "Example: ringlab failures --topology ring.txt --replicas 3 --keys ids")]
+    #[command(after_help = "Example: ringlab failures --topology ring.txt --replicas east=3")]
     Failures(Box<Invocation<Failures>>),
     /// Compare placement algorithms and virtual-node counts on the same keys
     #[command(after_help = "Example: seq 100000 | ringlab compare --nodes 8 --keys -")]
@@ -66,6 +67,11 @@ impl Command {
 }
 
 pub(crate) trait Question: Args {
+    /// Returns the file of the topology to change to.
+    fn target(&self) -> Option<&Path> {
+        None
+    }
+
     fn answer(self, common: &Common, cluster: Cluster) -> Result<()>;
 }
 
@@ -92,7 +98,7 @@ impl<Q: Question> Invocation<Q> {
         let Self { question, common } = self;
         let result = common
             .cluster
-            .open(&common.keys)
+            .open(&common.keys, question.target())
             .and_then(|cluster| question.answer(&common, cluster));
         common.presentation.output.finish(result.map_err(name_flag))
     }
@@ -148,19 +154,25 @@ pub(crate) struct Plan {
 }
 
 impl Question for Plan {
+    fn target(&self) -> Option<&Path> {
+        self.change.to.as_deref()
+    }
+
     fn answer(self, common: &Common, mut cluster: Cluster) -> Result<()> {
         let mut options = Options::default();
         (options.by, options.bandwidth) = (Some(self.by), self.bandwidth);
         (options.default_bytes, options.hot_keys) = (self.default_bytes, self.hot_keys);
-        let change = self.change.resolve(&mut cluster, &common.cluster)?;
+        let change = self.change.resolve(&mut cluster)?;
         let analysis = plan::plan(&cluster.topology, &change, &options)?;
         let files = self.artifacts.prepare(&mut cluster)?;
-        let mut plan = cluster.keys.analyze(analysis)?;
-        // Without keys, only Redis slots can be planned.
-        ensure!(
-            plan.input.rows > 0 || cluster.topology.slots().is_some(),
-            plan::PlanError::NoKeys
-        );
+        // Redis slots are planned exactly, even without keys.
+        let uses_slots = cluster.topology.slots().is_some()
+            && !matches!(&change, plan::Change::To(after) if after.slots().is_none());
+        let mut plan = if uses_slots {
+            cluster.keys.analyze_given(analysis)?
+        } else {
+            cluster.keys.analyze(analysis)?
+        };
         plan.notes
             .extend(files.write(&mut cluster, &change, &plan.slot_moves)?);
         common.presentation.print(&plan, &cluster)
@@ -206,6 +218,12 @@ pub(crate) struct Failures {
     /// Copies that a write needs [default: a majority, or 1 for Redis]
     #[arg(short, long, value_name = "COUNT")]
     write_quorum: Option<usize>,
+    /// Count only the copies in the client's datacenter, as Cassandra's LOCAL_QUORUM does
+    #[arg(long)]
+    local_quorum: bool,
+    /// The clients' datacenter; implies --local-quorum [default: the one that suffers most]
+    #[arg(long, value_name = "NAME")]
+    datacenter: Option<String>,
     /// Number of worst pairs to list; all are evaluated
     #[arg(long, value_name = "COUNT", default_value_t = Options::default().pairs)]
     pairs: usize,
@@ -216,6 +234,7 @@ impl Question for Failures {
         let mut options = Options::default();
         (options.read_quorum, options.write_quorum) = (self.read_quorum, self.write_quorum);
         options.pairs = self.pairs;
+        (options.local_quorum, options.datacenter) = (self.local_quorum, self.datacenter);
         let failures = cluster
             .keys
             .analyze(plan::failures(&cluster.topology, &options)?)?;
@@ -236,10 +255,14 @@ pub(crate) struct Compare {
 }
 
 impl Question for Compare {
+    fn target(&self) -> Option<&Path> {
+        self.change.to.as_deref()
+    }
+
     fn answer(self, common: &Common, mut cluster: Cluster) -> Result<()> {
         let mut options = Options::default();
         (options.by, options.algorithms) = (Some(self.by), self.algorithms);
-        let change = self.change.resolve(&mut cluster, &common.cluster)?;
+        let change = self.change.resolve(&mut cluster)?;
         let comparison =
             cluster
                 .keys

@@ -3,6 +3,8 @@
 mod names;
 
 pub(super) use self::names::STANDARD_NAMES;
+use ringlab::placement::topology::LogField;
+
 use super::number::{self, is_number};
 use super::options::needs;
 use super::report::excerpt;
@@ -74,6 +76,10 @@ pub(super) fn map(
         .map(|row| row.iter().map(|field| excerpt(field.as_bytes())).collect())
         .collect();
 
+    let options = &Options {
+        key_column: columns.hashed_column(syntax, options)?,
+        ..options.clone()
+    };
     let [key, requests, bytes] = columns.assign(options)?;
     let key = key.ok_or_else(|| needs("keyColumn", "the keys need a column"))?;
     let is_padded = |row: &Vec<String>| {
@@ -164,6 +170,40 @@ impl<'a> Columns<'a> {
             is_named: names.is_some(),
             rows,
             taken: Vec::new(),
+        }
+    }
+
+    /// Returns the chosen key column, or else the one of a log that the topology hashes.
+    fn hashed_column(
+        &self,
+        syntax: Syntax,
+        options: &Options,
+    ) -> Result<Option<String>, ReadError> {
+        const CLIENT: [&str; 5] = [
+            "client",
+            "client_ip",
+            "remote_addr",
+            "src",
+            "downstream_remote_address",
+        ];
+        match (&options.key_column, &options.hashed) {
+            (None, Some(hashed)) if hashed.field == LogField::Client => Ok(self
+                .names
+                .iter()
+                .find(|name| CLIENT.contains(&name.to_lowercase().as_str()))
+                .cloned()),
+            (None, Some(hashed))
+                if hashed.field == LogField::Missing && syntax == Syntax::AccessLog =>
+            {
+                Err(needs(
+                    "keyColumn",
+                    format!(
+                        "the topology hashes {}, which this log does not have: give a file of those values, or choose a column that holds them",
+                        hashed.description
+                    ),
+                ))
+            }
+            (chosen, _) => Ok(chosen.clone()),
         }
     }
 

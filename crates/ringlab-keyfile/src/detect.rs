@@ -195,7 +195,11 @@ fn json_syntax(head: &[u8], lines: &[&str]) -> Option<Syntax> {
         ("{", None | Some('"' | '}')) | ("[", None | Some('"' | '{' | '[' | ']')) => {
             Some(Syntax::Json)
         }
-        ("[", Some('0'..='9')) if lines.len() == 1 && first.contains(',') => Some(Syntax::Json),
+        ("[", Some('0'..='9'))
+            if lines.len() == 1 && first.contains(',') && !first.contains(" HTTP/") =>
+        {
+            Some(Syntax::Json)
+        }
         _ => None,
     }
 }
@@ -243,6 +247,8 @@ fn tool_syntax(head: &[u8], lines: &[&str]) -> Result<Option<Syntax>, ReadError>
                 ));
             }
             Syntax::RedisCli
+        } else if lines[0].starts_with("key=") && text::item(lines[0].as_bytes()).is_some() {
+            Syntax::Metadump
         } else if let Some(rule) = rule {
             if rule.contains("- ") && !rule.contains('|') {
                 Syntax::Spaces

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use ringlab::placement::topology::Hashed;
 use serde::{Deserialize, Serialize};
 
 use super::Role;
@@ -33,6 +34,9 @@ pub struct Options {
     pub decimal: Option<char>,
     /// Reads a row such as `Total` as a key.
     pub keep_totals: bool,
+    /// What the topology hashes, which picks the default column of a log.
+    #[serde(skip)]
+    pub hashed: Option<Hashed>,
 }
 
 /// The format of a key file.
@@ -62,8 +66,10 @@ pub enum Syntax {
     JsonLines,
     /// The output of `KEYS`, `SCAN`, `MONITOR` or `--hotkeys`.
     RedisCli,
-    /// A log with quoted request lines, as from nginx, Apache or HAProxy.
+    /// A log with quoted request lines, as from nginx, Apache, HAProxy or Envoy.
     AccessLog,
+    /// The output of memcached's `lru_crawler metadump`.
+    Metadump,
 }
 
 /// The reason that a key file cannot be read.
@@ -114,6 +120,7 @@ impl Syntax {
         Self::JsonLines,
         Self::RedisCli,
         Self::AccessLog,
+        Self::Metadump,
     ];
 
     /// Returns the name that [`FromStr`] accepts.
@@ -132,6 +139,7 @@ impl Syntax {
             Self::JsonLines => "json-lines",
             Self::RedisCli => "redis-cli",
             Self::AccessLog => "access-log",
+            Self::Metadump => "metadump",
         }
     }
 

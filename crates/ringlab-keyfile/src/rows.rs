@@ -93,7 +93,7 @@ impl Rows {
     ) -> Result<(), BadRowReason> {
         let key = match self.mapping.syntax {
             // Its escapes stand for exact bytes.
-            Syntax::RedisCli => row.key.into(),
+            Syntax::RedisCli | Syntax::Metadump => row.key.into(),
             _ if row.key.contains(&0) => return Err(BadRowReason::ZeroByte),
             _ if self.options.encoding.is_some() => row.key.into(),
             _ => self.fallback.decode(row.key, line, report),

@@ -187,6 +187,7 @@ impl Parser {
             Syntax::RedisCli if self.redis == redis::Output::HotKeys => &["key", "counter"],
             Syntax::RedisCli => &["key"],
             Syntax::AccessLog => &text::LOG_COLUMNS,
+            Syntax::Metadump => &["key", "size"],
             _ => return None,
         };
         Some(names.iter().map(ToString::to_string).collect())
@@ -211,6 +212,10 @@ impl Parser {
             Syntax::Table => Ok(buffer.fill(text::cells(line))),
             _ if is(noise::is_footer) || is(noise::is_preamble) => return Ok(()),
             Syntax::Spaces => Ok(buffer.fill(text::words(line))),
+            Syntax::Metadump if line.trim_ascii() == b"END" => return Ok(()),
+            Syntax::Metadump => text::item(line)
+                .map(|fields| buffer.fill(fields))
+                .ok_or(BadRowReason::NoKey),
             Syntax::AccessLog => text::request(line)
                 .map(|fields| buffer.fill(fields))
                 .ok_or(BadRowReason::NoKey),

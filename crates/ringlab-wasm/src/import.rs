@@ -2,7 +2,7 @@
 
 use js_sys::Object;
 use ringlab::placement::Topology;
-use ringlab::placement::topology::{ParseOptions, Source, TopologyError};
+use ringlab::placement::topology::{KeyType, ParseOptions, Source, TopologyError};
 use serde::Deserialize;
 use wasm_bindgen::prelude::*;
 
@@ -20,6 +20,7 @@ struct Options {
     datacenters: Vec<(String, usize)>,
     algorithm: Option<String>,
     virtual_nodes: Option<u32>,
+    key_type: Option<String>,
     allow_unassigned_slots: Option<bool>,
 }
 
@@ -66,6 +67,11 @@ pub(crate) fn parse_topology(text: &[u8], options: &Object) -> Result<Topology, 
     options.system = system.map_err(|cause| option_error("system", &cause.to_string()))?;
     let algorithm = given.algorithm.map(|name| name.parse()).transpose();
     options.placement = algorithm.map_err(|cause| placement_error(&cause))?;
+    let key_type = given
+        .key_type
+        .map(|name| name.parse::<KeyType>())
+        .transpose();
+    options.key_type = key_type.map_err(|cause| option_error("keyType", &cause.to_string()))?;
     options.pool = given.pool;
     options.replicas = given.replicas;
     options.datacenters = given.datacenters;

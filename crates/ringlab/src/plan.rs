@@ -46,6 +46,6 @@ pub use self::document::{Cell, Document, Report, Table};
 pub use self::failures::{Failures, Heir, Outage, failures};
 pub use self::locate::{Location, Locations, locate};
 pub use self::migration::{KeyMove, Migration, MoveFormat};
-pub use self::movement::{Plan, plan};
+pub use self::movement::{BrokerLoad, Plan, plan};
 pub use self::options::{Measure, Options, PlanError};
 pub use self::slots::SlotMove;

@@ -72,6 +72,9 @@ pub(crate) struct Config {
     pub factors: BTreeMap<String, usize>,
     /// Whether Cassandra uses SimpleStrategy, whose one factor is under [`WHOLE_CLUSTER`].
     pub is_simple: bool,
+    /// The CQL type of Cassandra's partition key. Empty means text.
+    pub key_type: String,
+    pub is_local_quorum: bool,
 }
 
 pub(crate) const WHOLE_CLUSTER: &str = "the cluster";
@@ -138,6 +141,7 @@ pub(crate) struct Choices {
     pub pool: Option<String>,
     /// The datacenters, if the system needs replication factors.
     pub datacenters: Option<Vec<String>>,
+    pub has_key_type: bool,
 }
 
 /// A topology before the change.

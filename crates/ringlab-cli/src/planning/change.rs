@@ -2,12 +2,12 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use clap::Args;
-use ringlab::placement::topology::{Edit, Topology};
+use ringlab::placement::topology::{Edit, Node, Topology};
 use ringlab::plan::Change;
 
-use super::cluster::{Cluster, ClusterArgs};
+use super::cluster::Cluster;
 
 #[derive(Args)]
 #[command(next_help_heading = "Change (each flag can be repeated)")]
@@ -27,21 +27,34 @@ pub(super) struct ChangeArgs {
     /// Return a node to service
     #[arg(long, value_name = "NODE")]
     enable: Vec<String>,
+    /// Grow a Kafka topic to this many partitions
+    #[arg(long, value_name = "COUNT", conflicts_with_all = ["add", "to"])]
+    to_partitions: Option<u16>,
     /// Change to the topology in this file instead
     #[arg(long, value_name = "FILE")]
     #[arg(conflicts_with_all = ["add", "remove", "reweight", "disable", "enable"])]
-    to: Option<PathBuf>,
+    pub(super) to: Option<PathBuf>,
 }
 
 impl ChangeArgs {
-    pub(super) fn resolve(self, cluster: &mut Cluster, source: &ClusterArgs) -> Result<Change> {
-        if let Some(path) = self.to {
-            let after = source.read(&path)?;
-            cluster.inputs.push(path);
+    pub(super) fn resolve(self, cluster: &mut Cluster) -> Result<Change> {
+        if let Some(after) = cluster.target.take() {
             return Ok(Change::To(after.into()));
         }
         // Removals come first, so that a new node can take over a name.
         let mut edits: Vec<_> = self.remove.into_iter().map(Edit::Remove).collect();
+        if let Some(count) = self.to_partitions.map(usize::from) {
+            let current = cluster.topology.nodes().len();
+            ensure!(
+                cluster.topology.is_kafka(),
+                "--to-partitions is only for Kafka; use --add"
+            );
+            ensure!(
+                count > current,
+                "--to-partitions must be above today's {current}, because Kafka can only add partitions"
+            );
+            edits.extend((current..count).map(|number| Edit::Add(Node::new(number.to_string()))));
+        }
         for node in &self.add {
             edits.push(add(&cluster.topology, node).with_context(|| format!("--add {node}"))?);
         }

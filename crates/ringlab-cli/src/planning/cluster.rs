@@ -1,14 +1,18 @@
 //! Gets the topology from a file, a list of names or a live cluster.
 
 use std::io::Read;
-use std::num::NonZeroU32;
+use std::num::{NonZeroU16, NonZeroU32};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::Args;
+use ringlab::placement::PlacementError;
 use ringlab::placement::import::IMPORT_BYTES_MAX;
-use ringlab::placement::registry::Descriptor;
-use ringlab::placement::topology::{ParseOptions, Source, Topology};
+use ringlab::placement::registry::{self, Descriptor, Family};
+use ringlab::placement::topology::{
+    Contents, KeyType, ParseOptions, Source, Topology, TopologyError,
+};
+use ringlab::ring::RingError;
 
 use super::keys::{KeyArgs, Keys, Live, open};
 use crate::valkey::Certificates;
@@ -17,12 +21,18 @@ use crate::valkey::Certificates;
 #[command(next_help_heading = "Cluster")]
 pub(super) struct ClusterArgs {
     /// A node list, or the configuration or status of twemproxy, nginx, HAProxy, Envoy, Redis
-    /// Cluster or Cassandra; - for stdin
+    /// Cluster, Cassandra, Kafka or Graphite; - for stdin
     #[arg(long, value_name = "FILE", conflicts_with_all = ["nodes", "from"])]
     topology: Option<PathBuf>,
     /// A number of nodes, or their names
     #[arg(long, value_name = "COUNT|NAME,...", conflicts_with = "from")]
     nodes: Option<String>,
+    /// Number of partitions of a Kafka topic
+    #[arg(long, value_name = "COUNT", conflicts_with_all = ["topology", "nodes", "from", "algorithm"])]
+    partitions: Option<NonZeroU16>,
+    /// Kafka producer: java, librdkafka, sarama or kafkajs-legacy [default: java]
+    #[arg(long, value_name = "NAME", value_parser = partitioner, conflicts_with_all = ["nodes", "from", "algorithm"])]
+    partitioner: Option<Descriptor>,
     /// Read slots, keys and sizes from a live Valkey or Redis Cluster, without changing it
     #[arg(long, env = "RINGLAB_FROM", hide_env_values = true, value_name = "URL")]
     from: Option<String>,
@@ -32,8 +42,8 @@ pub(super) struct ClusterArgs {
     /// System that the topology belongs to [default: detected]
     #[arg(long, value_name = "NAME")]
     system: Option<Source>,
-    /// Pool, upstream or backend, if the file has several
-    #[arg(long, value_name = "NAME")]
+    /// Pool, upstream, backend or topic, if the file has several
+    #[arg(long, visible_alias = "topic", value_name = "NAME")]
     pool: Option<String>,
     /// Copies of each key: 3, or east=3,west=2 for Cassandra datacenters
     #[arg(long, value_name = "COUNT", value_delimiter = ',')]
@@ -44,54 +54,68 @@ pub(super) struct ClusterArgs {
     /// Virtual nodes per unit of weight, for a node list on the ring [default: 160]
     #[arg(long, value_name = "COUNT")]
     virtual_nodes: Option<u32>,
+    /// CQL type of a Cassandra partition key, such as uuid or text,int [default: text]
+    #[arg(long, value_name = "TYPE,...")]
+    key_type: Option<KeyType>,
     #[command(flatten)]
     certificates: Certificates,
 }
 
 pub(crate) struct Cluster {
     pub(super) topology: Topology,
+    /// The topology to change to, if one was given.
+    pub(super) target: Option<Topology>,
     pub(super) keys: Keys,
     /// The files that no output may replace.
     pub(super) inputs: Vec<PathBuf>,
 }
 
 impl ClusterArgs {
-    pub(super) fn open(&self, keys: &KeyArgs) -> Result<Cluster> {
-        let inputs: Vec<_> = self.topology.iter().chain(&keys.keys).cloned().collect();
+    pub(super) fn open(&self, keys: &KeyArgs, target: Option<&Path>) -> Result<Cluster> {
+        let inputs = [self.topology.as_deref(), keys.keys.as_deref(), target];
+        let inputs: Vec<_> = inputs.into_iter().flatten().map(Path::to_owned).collect();
         ensure!(
-            inputs != ["-", "-"].map(Path::new),
-            "only one of --topology and --keys can be stdin"
+            inputs.iter().filter(|&path| path == Path::new("-")).count() < 2,
+            "only one of --topology, --keys and --to can be stdin"
         );
         let connect = |url: &String| Live::connect(&self.certificates.options(url), self.rate);
         let live = self.from.as_ref().map(connect).transpose()?;
-        let topology = match (&self.topology, &self.nodes, &live) {
-            (Some(path), ..) => self.read(path)?,
-            (_, Some(nodes), _) => self.parse(node_list(nodes).as_bytes()).context("--nodes")?,
-            (.., Some(live)) => self.parse(live.survey.cluster_nodes().as_bytes())?,
-            _ => bail!("no cluster; give --topology FILE, --nodes COUNT or --from URL"),
+        let mut options = self.options()?;
+        let text = match (&self.topology, &self.nodes, self.partitions, &live) {
+            (Some(path), ..) => Text::read(path)?,
+            (_, Some(nodes), ..) => Text::new("--nodes", node_list(nodes)),
+            (_, _, Some(count), _) => {
+                options.placement = Some(self.partitioner.map_or_else(|| partitioner("java"), Ok)?);
+                Text::new(
+                    "--partitions",
+                    (0..count.get())
+                        .map(|number| format!("{number}\n"))
+                        .collect(),
+                )
+            }
+            (.., Some(live)) => Text::new("--from", live.survey.cluster_nodes().to_owned()),
+            _ => bail!(
+                "no cluster; give --topology FILE, --nodes COUNT, --partitions COUNT or --from URL"
+            ),
         };
+        let target = target.map(Text::read).transpose()?;
+        let topology = text.parse(options.clone(), target.as_ref())?;
         Ok(Cluster {
+            keys: Keys::new(keys, &topology, live),
+            target: target
+                .map(|target| target.parse(options, Some(&text)))
+                .transpose()?,
             topology,
-            keys: Keys::new(keys, live),
             inputs,
         })
     }
 
-    pub(super) fn read(&self, path: &Path) -> Result<Topology> {
-        let mut bytes = Vec::new();
-        let read = open(path).and_then(|file| {
-            file.take(IMPORT_BYTES_MAX as u64 + 1)
-                .read_to_end(&mut bytes)
-        });
-        read.with_context(|| format!("cannot read {}", path.display()))?;
-        self.parse(&bytes)
-            .with_context(|| path.display().to_string())
-    }
-
-    fn parse(&self, bytes: &[u8]) -> Result<Topology> {
+    fn options(&self) -> Result<ParseOptions> {
         let mut options = ParseOptions::default();
+        options.key_type = self.key_type.clone();
         (options.system, options.pool) = (self.system, self.pool.clone());
-        (options.placement, options.virtual_nodes) = (self.algorithm, self.virtual_nodes);
+        (options.placement, options.virtual_nodes) =
+            (self.algorithm.or(self.partitioner), self.virtual_nodes);
         for factor in &self.replicas {
             let count = |text: &str| {
                 text.parse().with_context(|| {
@@ -105,8 +129,89 @@ impl ClusterArgs {
                 None => options.replicas = Some(count(factor)?),
             }
         }
-        Ok(Topology::parse(bytes, &options)?)
+        let mut names: Vec<_> = options.datacenters.iter().map(|(name, _)| name).collect();
+        names.sort();
+        names.dedup();
+        ensure!(
+            names.len() + usize::from(options.replicas.is_some()) == self.replicas.len(),
+            "--replicas takes one count, or one for each datacenter, as in east=3,west=2"
+        );
+        Ok(options)
     }
+}
+
+/// A topology's text, and the file or flag that it came from.
+struct Text {
+    origin: String,
+    bytes: Vec<u8>,
+}
+
+impl Text {
+    fn new(origin: &str, text: String) -> Self {
+        Self {
+            origin: origin.to_owned(),
+            bytes: text.into_bytes(),
+        }
+    }
+
+    fn read(path: &Path) -> Result<Self> {
+        let mut bytes = Vec::new();
+        let read = open(path).and_then(|file| {
+            file.take(IMPORT_BYTES_MAX as u64 + 1)
+                .read_to_end(&mut bytes)
+        });
+        read.with_context(|| format!("cannot read {}", path.display()))?;
+        Ok(Self {
+            origin: path.display().to_string(),
+            bytes,
+        })
+    }
+
+    /// Leaves out the options that apply only to the `other` side of a change.
+    fn parse(&self, mut options: ParseOptions, other: Option<&Self>) -> Result<Topology> {
+        let inspect = |text: &Self| Topology::inspect(&text.bytes, options.system).ok();
+        if let Some(other) = other.and_then(inspect)
+            && let Some(own) = inspect(self)
+        {
+            let is_theirs = |applies: &dyn Fn(&Contents) -> bool| applies(&other) && !applies(&own);
+            let has_pool = |file: &Contents| {
+                file.pools
+                    .iter()
+                    .any(|(name, _)| Some(name) == options.pool.as_ref())
+            };
+            if is_theirs(&has_pool) {
+                options.pool = None;
+            }
+            if is_theirs(&|file| !file.placements.is_empty()) {
+                (options.placement, options.virtual_nodes) = (None, None);
+            }
+            if is_theirs(&|file| file.system == Source::Cassandra) {
+                (options.key_type, options.datacenters) = (None, Vec::new());
+            }
+        }
+        match Topology::parse(&self.bytes, &options) {
+            Err(TopologyError::Placement(PlacementError::Name(
+                error @ RingError::VirtualNodes { .. },
+            ))) if options.virtual_nodes.is_some() => bail!("--virtual-nodes: {error}"),
+            // Its message already includes its source.
+            Err(TopologyError::Placement(error)) => bail!("{}: {error}", self.origin),
+            result => result.with_context(|| self.origin.clone()),
+        }
+    }
+}
+
+fn partitioner(name: &str) -> Result<Descriptor> {
+    let short = |entry: Descriptor| entry.name().trim_start_matches("kafka-");
+    let all = registry::all().filter(|entry| entry.family() == Family::Kafka);
+    let found = all
+        .clone()
+        .find(|&entry| name == short(entry) || name == entry.name());
+    found.ok_or_else(|| {
+        anyhow!(
+            "expected one of {}",
+            all.map(short).collect::<Vec<_>>().join(", ")
+        )
+    })
 }
 
 fn node_list(nodes: &str) -> String {

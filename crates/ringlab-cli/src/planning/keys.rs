@@ -1,14 +1,18 @@
 //! Streams keys from a file, stdin or a live cluster, with a progress bar.
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, IsTerminal, Read};
 use std::num::NonZeroU32;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result, anyhow, ensure};
 use clap::Args;
 use indicatif::ProgressBar;
-use ringlab::plan::{Analysis, Step};
+use ringlab::keyspace::KeyError;
+use ringlab::placement::Topology;
+use ringlab::plan::format::plural;
+use ringlab::plan::{Analysis, PlanError, Step};
 use ringlab_keyfile::{Options, Reader, Report, Sink, Syntax};
 use ringlab_server::valkey::{self, Survey};
 use tokio::runtime::Runtime;
@@ -17,6 +21,8 @@ use super::artifacts::Spool;
 use crate::output::{Output, set_total, style};
 
 const CHUNK_BYTES: usize = 256 << 10;
+/// The most keys whose requests are held in memory while a live cluster is read.
+const REQUESTED_KEYS_MAX: u64 = 5_000_000;
 
 #[derive(Args)]
 #[command(next_help_heading = "Keys (detected unless given)")]
@@ -25,7 +31,7 @@ pub(super) struct KeyArgs {
     #[arg(long, value_name = "FILE")]
     pub(super) keys: Option<PathBuf>,
     /// Format of the key file: lines, csv, tsv, semicolon-csv, pipes, spaces, uniq, table, json,
-    /// json-lines, redis-cli or access-log
+    /// json-lines, redis-cli, access-log or metadump
     #[arg(long, value_name = "NAME")]
     format: Option<Syntax>,
     /// Character encoding, such as windows-1251; utf-8 takes the bytes as they are
@@ -56,8 +62,9 @@ pub(super) struct KeyArgs {
 }
 
 impl KeyArgs {
-    fn options(&self) -> Options {
+    fn options(&self, topology: &Topology) -> Options {
         let mut options = Options::default();
+        options.hashed = Some(topology.hashed());
         options.format = self.format;
         options.encoding = self.encoding.clone();
         options.skip_lines = self.skip_lines;
@@ -77,24 +84,36 @@ pub(super) struct Keys {
     live: Option<Live>,
     /// How the file was read.
     pub(super) report: Option<Report>,
+    /// Caveats of reading a live cluster.
+    pub(super) notes: Vec<String>,
     /// Keeps the keys of an analysis for a second pass.
     pub(super) spool: Option<Spool>,
 }
 
 impl Keys {
-    pub(super) fn new(args: &KeyArgs, live: Option<Live>) -> Self {
+    pub(super) fn new(args: &KeyArgs, topology: &Topology, live: Option<Live>) -> Self {
         Self {
             path: args.keys.clone(),
-            options: args.options(),
+            options: args.options(topology),
+            notes: Vec::new(),
             live,
             report: None,
             spool: None,
         }
     }
 
-    pub(super) fn analyze<R>(&mut self, mut analysis: Analysis<R>) -> Result<R> {
+    /// Runs the analysis on the keys, or on the hash space if there are none.
+    pub(super) fn analyze<R>(&mut self, analysis: Analysis<R>) -> Result<R> {
+        if self.path.is_some() || self.live.is_some() {
+            return self.analyze_given(analysis);
+        }
+        ensure!(self.spool.is_none(), PlanError::NoKeys);
+        self.analyze_given(analysis.with_hash_space())
+    }
+
+    pub(super) fn analyze_given<R>(&mut self, mut analysis: Analysis<R>) -> Result<R> {
         let mut spool = self.spool.take();
-        self.read(&mut |key, requests, bytes| {
+        self.read_merged(&mut |key, requests, bytes| {
             analysis.push(key, requests, bytes)?;
             if let Some(spool) = &mut spool {
                 spool.push(key);
@@ -109,6 +128,32 @@ impl Keys {
                 Step::Done(result) => return Ok(result),
             }
         }
+    }
+
+    /// Takes the keys and sizes from a live cluster, and only their requests from a file.
+    fn read_merged(&mut self, sink: &mut Sink<'_>) -> Result<()> {
+        let Some(mut live) = self.live.take() else {
+            return self.read(sink);
+        };
+        self.notes
+            .push("Sizes are the cluster's own estimates, from MEMORY USAGE.".to_owned());
+        if self.path.is_none() {
+            return live.read(sink);
+        }
+        let mut requested = BTreeMap::<Vec<u8>, u64>::new();
+        self.read(&mut |key, requests, _| {
+            if requested.len() as u64 == REQUESTED_KEYS_MAX && !requested.contains_key(key) {
+                return Err(KeyError::TooMany {
+                    limit: REQUESTED_KEYS_MAX,
+                });
+            }
+            let sum = requested.entry(key.to_vec()).or_default();
+            *sum = sum.saturating_add(requests);
+            Ok(())
+        })?;
+        live.read(&mut |key, _, bytes| sink(key, requested.remove(key).unwrap_or(0), bytes))?;
+        self.notes.push(format!("Keys and sizes are from the cluster, and only the requests from the file. Left out {} that the file has and the cluster does not.", plural(requested.len() as u64, "key")));
+        Ok(())
     }
 
     pub(super) fn read(&mut self, sink: &mut Sink<'_>) -> Result<()> {

@@ -51,6 +51,9 @@ impl Presentation {
         if self.output.json {
             let mut document = json!(result);
             document["keyFile"] = key_file.map(to_json).into();
+            if let Some(notes) = document["notes"].as_array_mut() {
+                notes.extend(cluster.keys.notes.iter().map(|note| json!(note)));
+            }
             return self.output.print(&document, &[]);
         }
         let mut document = result.document();
@@ -58,6 +61,7 @@ impl Presentation {
             ..0,
             key_file.into_iter().flat_map(keyfile::Report::sentences),
         );
+        document.notes.extend(cluster.keys.notes.clone());
         if let Some(name) = &self.table {
             let names: Vec<_> = document
                 .tables
@@ -72,6 +76,10 @@ impl Presentation {
             document.tables.retain(|table| table.id == *name);
         }
         let text = if self.csv {
+            // The summary carries the warnings that could invalidate the tables.
+            if document.summary.starts_with("Warning: ") {
+                writeln!(io::stderr(), "{}", escape(&document.summary))?;
+            }
             for note in &document.notes {
                 writeln!(io::stderr(), "Note: {}", escape(note))?;
             }

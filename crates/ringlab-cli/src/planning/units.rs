@@ -41,14 +41,16 @@ fn bytes(text: &str) -> Result<f64> {
         None => (unit.strip_suffix('B').unwrap_or(unit), 1.0),
     };
     let factor = match prefix.to_lowercase().as_str() {
-        "" => 1,
+        "" => 1_u64,
         "k" => 1_000,
         "m" => 1_000_000,
         "g" => 1_000_000_000,
+        "t" => 1_000_000_000_000,
+        "ti" => 1 << 40,
         "ki" => 1 << 10,
         "mi" => 1 << 20,
         "gi" => 1 << 30,
         _ => bail!("{unit:?} is unclear; write bytes as in MB or MiB, and bits as in Mbit"),
     };
-    Ok(number.context("expected a number and a unit, such as 50MB")? * f64::from(factor) * scale)
+    Ok(number.context("expected a number and a unit, such as 50MB")? * factor as f64 * scale)
 }

@@ -1,5 +1,6 @@
 //! The planning commands.
 
+mod answers;
 mod real_services;
 mod released_json;
 
@@ -61,7 +62,11 @@ fn errors_name_the_flag_and_spare_the_files() {
     let cli = workspace(&files);
     for (command, message) in [
         ("plan --keys keys", "--topology"),
-        ("plan --nodes 3", "--keys"),
+        ("plan --nodes 3 --moves old", "--keys"),
+        ("plan --nodes 3 --add a:1,b:1", "one at a time"),
+        ("plan --nodes 3 --virtual-nodes 9999", "--virtual-nodes: "),
+        ("plan --nodes 3 --replicas 3,2", "one count"),
+        ("plan --partitions 3 --remove 2", "cannot remove"),
         ("plan --nodes 3 --keys wide --moves old", "set --key-column"),
         (
             "plan --nodes 3 --keys keys --moves ./keys",

@@ -38,9 +38,9 @@ export class Placement extends Algorithms {
   // The same, with the system detected.
   static parse(text, options) {
     if (typeof text !== 'string' && !isBytes(text)) throw wrong('BAD_TOPOLOGY', 'text or bytes', text);
-    const { system, pool, replicas, datacenters, allowUnassignedSlots } = named(options);
-    checkOptions('Placement.parse', options, ['system', 'pool', 'replicas', 'datacenters', 'allowUnassignedSlots']);
-    const given = { system, pool, replicas, datacenters: Object.entries(named(datacenters)), allowUnassignedSlots };
+    const { system, pool, replicas, datacenters, keyType, allowUnassignedSlots } = named(options);
+    checkOptions('Placement.parse', options, ['system', 'pool', 'replicas', 'datacenters', 'keyType', 'allowUnassignedSlots']);
+    const given = { system, pool, replicas, datacenters: Object.entries(named(datacenters)), keyType, allowUnassignedSlots };
     ready();
     return new Placement(attempt(() => RawPlacement.parse(bytesOf(text), given)));
   }

@@ -21,11 +21,13 @@ export interface TopologyOptions {
 
 export interface ParseOptions extends Omit<TopologyOptions, 'nodes'> {
   /** Detected by default. `nodes` is a plain list of nodes. */
-  readonly system?: System | 'nodes';
+  readonly system?: System | 'kafka' | 'graphite' | 'nodes';
   /** The pool, upstream, backend or Envoy cluster, if there are several. */
   readonly pool?: string;
   /** The replication factors of Cassandra's `NetworkTopologyStrategy`. */
   readonly datacenters?: Readonly<Record<string, number>>;
+  /** The CQL type of Cassandra's partition key, such as `uuid` or `text,int`. Defaults to `text`. */
+  readonly keyType?: string;
   /** Accepts a Redis Cluster with missing slots, which usually mean that the text is truncated. */
   readonly allowUnassignedSlots?: boolean;
 }
@@ -126,6 +128,10 @@ export interface FailureOptions extends InputOptions {
   /** Both quorums default to a majority of the copies, or for Redis to 1. */
   readonly readQuorum?: number;
   readonly writeQuorum?: number;
+  /** Counts only the copies in the client's datacenter, as Cassandra's `LOCAL_QUORUM` does. */
+  readonly localQuorum?: boolean;
+  /** The clients' datacenter, for a local quorum. Defaults to the one that suffers most. */
+  readonly datacenter?: string;
   /** The number of worst pairs to list. Defaults to 100. */
   readonly pairs?: number;
 }
@@ -150,13 +156,14 @@ export interface KeyMove {
 
 /** Finds the owners of keys. */
 export function locate(topology: Topology, keys: Key | Iterable<Key>): Locations;
-/** Counts what a change moves. Without a change, reports today's balance and hot keys. */
-export function plan(topology: Topology, keys: Keys, options?: PlanOptions): Promise<Plan & Proposal>;
+/** Counts what a change moves. Without a change, reports today's balance and hot keys. With `null` as
+ * the keys, this and the other analyses answer in shares of the hash space. */
+export function plan(topology: Topology, keys: Keys | null, options?: PlanOptions): Promise<Plan & Proposal>;
 /** Proposes weights or slot moves that lower the busiest node's load. */
-export function balance(topology: Topology, keys: Keys, options?: BalanceOptions): Promise<Balance & Proposal>;
+export function balance(topology: Topology, keys: Keys | null, options?: BalanceOptions): Promise<Balance & Proposal>;
 /** Evaluates the outage of each node, pair and zone. */
-export function failures(topology: Topology, keys: Keys, options?: FailureOptions): Promise<Failures>;
+export function failures(topology: Topology, keys: Keys | null, options?: FailureOptions): Promise<Failures>;
 /** Makes the same change under each algorithm. Without a change, adds one node. */
-export function compare(topology: Topology, keys: Keys, options?: CompareOptions): Promise<Comparison>;
+export function compare(topology: Topology, keys: Keys | null, options?: CompareOptions): Promise<Comparison>;
 /** Lists the exact keys to copy, once for each new owner. */
 export function keysToMove(before: Topology, after: Topology, keys: Keys): AsyncIterableIterator<KeyMove>;

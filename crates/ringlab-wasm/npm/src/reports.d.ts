@@ -39,6 +39,12 @@ export interface Input {
   readonly uncheckedRows: number;
   /** The size of the sample, if some figures are estimated from one. */
   readonly sampledKeys: number | null;
+  /** What the system hashes. */
+  readonly hashed: string;
+  /** The keys that are not hashed, and so count for no node. */
+  readonly unhashed: Load;
+  /** Whether random keys stand for the hash space. */
+  readonly isHashSpace: boolean;
 }
 
 export interface HotKey {
@@ -54,6 +60,10 @@ export interface HotKey {
 export interface Locations extends Report {
   /** The keys, in the order given. */
   readonly keys: Location[];
+  /** The answer in words, after any warnings. */
+  readonly summary: string;
+  /** What the system hashes. */
+  readonly hashed: string;
 }
 
 export interface Location {
@@ -76,6 +86,14 @@ export interface Plan extends Analysis {
   readonly peakAfter: number;
   /** The keys that get at least one new copy. */
   readonly moved: Load;
+  /** The keys that lose their only server. */
+  readonly stranded: Load;
+  /** The keys that keep fewer copies. */
+  readonly degraded: Load;
+  /** Whether the nodes are Kafka partitions, so that nothing is copied. */
+  readonly recordsStay: boolean;
+  /** The load on the partitions that each Kafka broker leads. */
+  readonly brokers: { readonly name: string; readonly before: Load; readonly after: Load }[];
   /** All new copies. Its bytes are the cluster's extra disk space until old copies are deleted. */
   readonly copied: Load;
   /** The fewest copies that could give the same key counts: the sum of the nodes' net gains. */
@@ -103,6 +121,10 @@ export interface NodeLoad {
   readonly weightBefore: number;
   /** Its weight after the change. */
   readonly weightAfter: number;
+  /** Its fair share of all copies. */
+  readonly shareBefore: number;
+  /** The same after the change. */
+  readonly shareAfter: number;
   /** Its load before the change. */
   readonly before: Load;
   /** Its load after the change. */
@@ -165,6 +187,8 @@ export interface Failures extends Analysis {
   readonly readQuorum: number;
   /** The copies that a write needs. */
   readonly writeQuorum: number;
+  /** The nodes that are down today. */
+  readonly alreadyDown: string[];
   readonly nodes: Outage[];
   readonly pairs: Outage[];
   /** Every zone and datacenter. */
@@ -185,6 +209,10 @@ export interface Outage {
   readonly noWriteQuorum: number;
   /** The share of keys with no copy left. */
   readonly noCopy: number;
+  /** Whether a Redis Cluster loses its majority of masters. */
+  readonly stopsCluster: boolean;
+  /** Whether the zone is a whole datacenter. */
+  readonly isDatacenter: boolean;
   /** The keys that these nodes served and others take over. */
   readonly inherited: Load;
   /** The number of nodes that take over keys. */
@@ -217,6 +245,8 @@ export interface Contender {
   readonly isCurrent: boolean;
   /** The share of keys whose owner changes. */
   readonly movedShare: number | null;
+  /** For another client of the same servers, the share of keys that it sends elsewhere today. */
+  readonly disputedShare: number | null;
   /** The highest load of any node relative to its share by weight. */
   readonly peakBefore: number | null;
   /** The same after the change. */

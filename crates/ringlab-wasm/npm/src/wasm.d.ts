@@ -28,6 +28,7 @@ declare module '#wasm' {
   export class Job {
     static analysis(kind: string, topology: Topology, change: Change, options: object): Job;
     static migration(before: Topology, after: Topology, moves: [Uint8Array, string, string][]): Job;
+    useHashSpace(): void;
     push(key: Uint8Array, requests: number, bytes?: number): void;
     useKeyspace(keyspace: Keyspace): void;
     startFile(options: object): void;

@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use js_sys::{Array, Object, Uint8Array};
 use ringlab::keyspace::{self, KeyError};
+use ringlab::placement::topology::Hashed;
 use ringlab::plan::{self, Analysis, KeyMove, Migration, Report};
-use ringlab_sim::dataset::reader::Reader;
+use ringlab_sim::dataset::reader::{self, Reader};
 use serde::Serialize;
 use wasm_bindgen::prelude::*;
 
@@ -21,10 +22,14 @@ pub struct Job {
     task: Box<dyn Task>,
     reader: Reader,
     keyspace: Option<Arc<keyspace::Keyspace>>,
+    hashed: Hashed,
+    uses_hash_space: bool,
 }
 
 trait Task {
     fn push(&mut self, key: &[u8], requests: u64, bytes: Option<u64>) -> Result<(), KeyError>;
+
+    fn with_hash_space(self: Box<Self>) -> Box<dyn Task>;
 
     /// Consumes the keyspace, if there is one, and returns the result.
     fn finish(
@@ -50,11 +55,14 @@ impl Job {
         options: &Object,
     ) -> Result<Self, JsValue> {
         let (topology, change, options) = (&topology.0, &change.0, &parse_options(options)?);
+        let hashed = topology.hashed();
         let job = match kind {
-            "plan" => plan::plan(topology, change, options).map(Self::new),
-            "balance" => plan::balance(topology, options).map(Self::new),
-            "failures" => plan::failures(topology, options).map(Self::new),
-            "compare" => plan::compare(topology, change, options).map(Self::new),
+            "plan" => plan::plan(topology, change, options).map(|task| Self::new(task, hashed)),
+            "balance" => plan::balance(topology, options).map(|task| Self::new(task, hashed)),
+            "failures" => plan::failures(topology, options).map(|task| Self::new(task, hashed)),
+            "compare" => {
+                plan::compare(topology, change, options).map(|task| Self::new(task, hashed))
+            }
             _ => return Err(error("BAD_OPTION", &format!("unknown analysis {kind:?}"))),
         };
         job.map_err(plan_error)
@@ -63,7 +71,10 @@ impl Job {
     /// Starts appending `[key, source, target]` to `moves` for each copy that a change needs.
     #[must_use]
     pub fn migration(before: &Topology, after: &Topology, moves: Array) -> Self {
-        Self::new(Moves(Migration::new(&before.0, &after.0), moves))
+        Self::new(
+            Moves(Migration::new(&before.0, &after.0), moves),
+            before.0.hashed(),
+        )
     }
 
     /// Adds one row.
@@ -84,6 +95,12 @@ impl Job {
         self.keyspace = Some(keyspace.keys.clone());
     }
 
+    /// Answers in shares of the hash space, instead of reading keys.
+    #[wasm_bindgen(js_name = useHashSpace)]
+    pub fn use_hash_space(&mut self) {
+        self.uses_hash_space = true;
+    }
+
     /// Starts a key file.
     ///
     /// # Errors
@@ -91,7 +108,9 @@ impl Job {
     /// Fails if an option is invalid.
     #[wasm_bindgen(js_name = startFile)]
     pub fn start_file(&mut self, options: &Object) -> Result<(), JsValue> {
-        self.reader = Reader::new(parse_options(options)?);
+        let mut options: reader::Options = parse_options(options)?;
+        options.hashed = Some(self.hashed.clone());
+        self.reader = Reader::new(options);
         Ok(())
     }
 
@@ -127,21 +146,32 @@ impl Job {
     ///
     /// Fails like [`Analysis::finish`].
     pub fn finish(self) -> Result<JsValue, JsValue> {
-        self.task.finish(self.keyspace)
+        let task = if self.uses_hash_space {
+            self.task.with_hash_space()
+        } else {
+            self.task
+        };
+        task.finish(self.keyspace)
     }
 }
 
 impl Job {
-    fn new(task: impl Task + 'static) -> Self {
+    fn new(task: impl Task + 'static, hashed: Hashed) -> Self {
         Self {
             task: Box::new(task),
             reader: Reader::new(Default::default()),
             keyspace: None,
+            uses_hash_space: false,
+            hashed,
         }
     }
 }
 
-impl<R: Report + Serialize> Task for Analysis<R> {
+impl<R: Report + Serialize + 'static> Task for Analysis<R> {
+    fn with_hash_space(self: Box<Self>) -> Box<dyn Task> {
+        Box::new(Analysis::with_hash_space(*self))
+    }
+
     fn push(&mut self, key: &[u8], requests: u64, bytes: Option<u64>) -> Result<(), KeyError> {
         Analysis::push(self, key, requests, bytes)
     }
@@ -160,6 +190,11 @@ impl<R: Report + Serialize> Task for Analysis<R> {
 }
 
 impl Task for Moves {
+    /// Random keys are not worth listing.
+    fn with_hash_space(self: Box<Self>) -> Box<dyn Task> {
+        self
+    }
+
     fn push(&mut self, key: &[u8], _: u64, _: Option<u64>) -> Result<(), KeyError> {
         for KeyMove { key, from, to, .. } in self.0.moves(key) {
             self.1.push(&Array::of3(

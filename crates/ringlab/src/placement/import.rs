@@ -13,7 +13,10 @@ mod haproxy;
 mod nginx;
 mod redis;
 mod config;
+mod embedded;
 mod envoy;
+mod graphite;
+mod kafka;
 mod twemproxy;
 mod words;
 mod yaml;
@@ -26,7 +29,8 @@ mod tests;
 
 pub use self::cassandra::cassandra_ring;
 pub use self::cassandra_ranges::cassandra_ranges;
-pub(crate) use self::config::{Balancing, NamedConfig};
+pub(crate) use self::config::{Balancing, NamedConfig, Settings};
+pub(crate) use self::embedded::embedded;
 pub use self::format::Format;
 pub use self::haproxy::haproxy_backends;
 pub use self::nginx::nginx_upstreams;
@@ -96,6 +100,8 @@ pub(crate) fn read(text: &str, source: Source) -> Result<Imported, ImportError> 
         Source::Nginx => Imported::Pools(nginx::read(text)?),
         Source::Haproxy => Imported::Pools(haproxy::read(text)?),
         Source::Envoy => Imported::Pools(envoy::read(text)?),
+        Source::Graphite => Imported::Pools(graphite::read(text)?),
+        Source::Kafka => Imported::Pools(kafka::read(text)?),
         Source::Redis => Imported::Redis(redis::read(text)?),
         Source::Cassandra if text.contains("TokenRange") => {
             Imported::Cassandra(cassandra_ranges::read(text)?)

@@ -404,13 +404,15 @@ fn registered_limits_are_true() {
 #[test]
 fn topology_agrees_with_bare_placement() {
     for entry in registry::all() {
-        let list = nodes(&[1; 5]);
+        // Kafka needs these names.
+        let node = |number: u8| WeightedNode::named(&number.to_string()).unwrap();
+        let list: Vec<_> = (0..5).map(node).collect();
         let mut topology =
             Topology::with_placement(entry, list.iter().map(Into::into).collect()).unwrap();
         let mut placement = entry.place(list).unwrap();
         assert_eq!(topology.descriptor(), Some(entry));
         for changed in [&mut topology as &mut dyn Placement, &mut *placement] {
-            changed.add(WeightedNode::named("node-5").unwrap()).unwrap();
+            changed.add(node(5)).unwrap();
         }
         assert_eq!(owners(&topology), owners(&*placement), "{entry}");
     }

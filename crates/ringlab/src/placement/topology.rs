@@ -4,6 +4,8 @@
 //! the `Router` trait. See `docs/topologies.md` for the supported files and settings.
 
 mod edit;
+mod hashed;
+mod key_type;
 mod layout;
 mod node;
 mod parse;
@@ -13,6 +15,8 @@ use std::fmt;
 use std::sync::Arc;
 
 pub use self::edit::Edit;
+pub use self::hashed::{Hashed, LogField, Unhashed};
+pub use self::key_type::KeyType;
 pub use self::layout::{Layout, LayoutKind, OwnedRange};
 pub use self::node::{Node, Role, WeightRange};
 pub use self::parse::{Contents, ParseOptions, TopologyError};
@@ -20,7 +24,7 @@ pub use super::import::Source;
 
 use self::router::{RingRouter, Router};
 use super::nodes::Nodes;
-use super::registry::Descriptor;
+use super::registry::{Descriptor, Family};
 use super::{Algorithm, Placement, PlacementError, WeightedNode};
 use crate::ring::{REPLICAS_MAX, Replication, Ring};
 
@@ -45,11 +49,14 @@ pub struct Topology {
     nodes: Vec<Node>,
     /// The same nodes as [`Placement`] presents them, indexed by name.
     weighted: Nodes,
+    /// The number of nodes that lookups must pass over.
     down_count: usize,
     router: Arc<dyn Router>,
     /// The number of copies, unless the router dictates it.
     replicas: usize,
     pool: Option<String>,
+    /// The importer's description of the key, if it has one.
+    hashed: Option<Hashed>,
     warnings: Vec<String>,
 }
 
@@ -116,13 +123,16 @@ impl Topology {
         router: impl FnOnce(&[Node]) -> router::Built,
     ) -> Result<Self, PlacementError> {
         let weighted: Result<Vec<_>, _> = nodes.iter().map(Node::rounded).collect();
+        let weighted = Nodes::new(weighted?)?;
+        let router = router(&nodes)?;
         Ok(Self {
-            weighted: Nodes::new(weighted?)?,
-            down_count: nodes.iter().filter(|node| node.is_down).count(),
-            router: router(&nodes)?,
+            weighted,
+            down_count: avoided(&nodes, &*router),
+            router,
             nodes,
             replicas: 1,
             pool: None,
+            hashed: None,
             warnings: Vec::new(),
         })
     }
@@ -170,6 +180,49 @@ impl Topology {
         &self.warnings
     }
 
+    /// Returns what the system hashes.
+    #[must_use]
+    pub fn hashed(&self) -> Hashed {
+        self.hashed.clone().unwrap_or_else(|| self.router.hashed())
+    }
+
+    /// Returns the reason if `key` is not hashed, and so has no owner.
+    #[must_use]
+    pub fn unhashed(&self, key: &[u8]) -> Option<Unhashed> {
+        self.router.unhashed(key)
+    }
+
+    /// Names the types that `key` seems to have, if it is hashed as text only for want of a type.
+    pub(crate) fn suspected_type(&self, key: &[u8]) -> Option<&'static str> {
+        self.router.assumes_text().then(|| KeyType::guess(key))?
+    }
+
+    /// Returns whether nodes that are down still get requests, as in Envoy's panic mode.
+    pub(crate) fn ignores_health(&self) -> bool {
+        self.router.ignores_health()
+    }
+
+    /// Returns the copies in each datacenter that has some, if Cassandra places them by datacenter.
+    #[must_use]
+    pub fn datacenters(&self) -> &[(String, usize)] {
+        self.router.datacenters()
+    }
+
+    /// Returns whether this is a Kafka topic, whose nodes are partitions.
+    #[must_use]
+    pub fn is_kafka(&self) -> bool {
+        self.family() == Some(Family::Kafka)
+    }
+
+    pub(crate) fn family(&self) -> Option<Family> {
+        self.descriptor().map(Descriptor::family)
+    }
+
+    /// Returns the number of points or buckets, if weights can make it large.
+    pub(crate) fn size(&self) -> usize {
+        self.router.size()
+    }
+
     /// Returns the equivalent algorithm, unless the settings go beyond what one can express.
     #[must_use]
     pub fn algorithm(&self) -> Option<Algorithm> {
@@ -211,6 +264,7 @@ impl Topology {
     }
 
     /// Returns the node that serves `key`, if any. For Cassandra this is the range's owner.
+    /// Only Envoy, in panic mode, picks a node that is down.
     #[must_use]
     #[inline]
     pub fn owner(&self, key: &[u8]) -> Option<usize> {
@@ -290,11 +344,12 @@ impl Topology {
         for &index in nodes {
             let missing = || invalid(format!("no node has index {index}"));
             let node = outage.nodes.get_mut(index).ok_or_else(missing)?;
-            outage.down_count += usize::from(!std::mem::replace(&mut node.is_down, true));
+            node.is_down = true;
         }
         if self.failover() == Failover::Rehash {
             outage.router = self.router.rebuilt(&outage.nodes, &[])?;
         }
+        outage.down_count = avoided(&outage.nodes, &*outage.router);
         Ok(outage)
     }
 
@@ -333,6 +388,14 @@ impl Topology {
         self.router.check_automatic()?;
         let unknown = |_| PlacementError::UnknownNode(name.to_owned());
         Ok(self.nodes[self.find(name).map_err(unknown)?].name.clone())
+    }
+}
+
+fn avoided(nodes: &[Node], router: &dyn Router) -> usize {
+    if router.ignores_health() {
+        0
+    } else {
+        nodes.iter().filter(|node| node.is_down).count()
     }
 }
 

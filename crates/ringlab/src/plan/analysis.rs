@@ -1,6 +1,7 @@
 //! Feeds keys to an analysis, then runs it in steps.
 
 mod batch;
+mod caveats;
 mod distinct;
 mod heavy;
 mod sample;
@@ -10,6 +11,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use self::batch::Batch;
+pub(super) use self::caveats::Caveats;
 pub(super) use self::distinct::{Distinct, Seen};
 use self::heavy::HeavyKeys;
 use self::sample::Sampler;
@@ -22,6 +24,9 @@ use crate::ring::hash::token;
 
 /// The keys handled in one step, where the work can be divided.
 pub(super) const STEP_KEYS: usize = 8_192;
+
+/// The number of random keys that stand for the hash space.
+const HASH_SPACE_KEYS: u64 = 200_000;
 
 /// An analysis that produces an `R`. [`push`](Self::push) the keys, then call
 /// [`finish`](Self::finish), or [`step`](Self::step) to show progress and allow cancelling.
@@ -57,6 +62,15 @@ pub struct Input {
     pub unchecked_rows: u64,
     /// The size of the sample, if some figures are estimated from one.
     pub sampled_keys: Option<u64>,
+    /// What the system hashes.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub hashed: String,
+    /// The keys that are not hashed, and so count for no node.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub unhashed: Load,
+    /// Whether the keys are random ones that stand for the hash space, so that only shares matter.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub is_hash_space: bool,
 }
 
 /// A key with an above-average load.
@@ -95,6 +109,7 @@ pub(super) struct Context {
     pub(super) hot_keys: Vec<HotKey>,
     /// All keys, or a sample whose loads are scaled up to stand for them, in random order.
     pub(super) sample: Vec<Row>,
+    pub(super) caveats: Caveats,
 }
 
 struct Collectors {
@@ -125,7 +140,11 @@ impl<R> Analysis<R> {
             context: Context {
                 topology: topology.clone(),
                 options: options.clone(),
-                input: Input::default(),
+                input: Input {
+                    hashed: topology.hashed().description,
+                    ..Input::default()
+                },
+                caveats: Caveats::default(),
                 hot_keys: Vec::new(),
                 sample: Vec::new(),
             },
@@ -141,6 +160,27 @@ impl<R> Analysis<R> {
             source: Some((keyspace, 0)),
             ..self
         }
+    }
+
+    /// Answers in shares of the hash space, by placing random keys instead of given ones.
+    #[must_use]
+    pub fn with_hash_space(mut self) -> Self {
+        let forms: [fn(u64) -> String; 4] = [
+            |random| format!("k{random:x}"),
+            |random| std::net::Ipv4Addr::from(random as u32).to_string(),
+            |random| (random as i32).to_string(),
+            |random| format!("{:08x}-0000-4000-8000-{:012x}", random >> 32, random as u32),
+        ];
+        let is_hashed =
+            |form: &fn(u64) -> String| self.context.topology.unhashed(form(1).as_bytes()).is_none();
+        let form = forms.into_iter().find(is_hashed).unwrap_or(forms[0]);
+        self.context.input.is_hash_space = true;
+        for number in 0..HASH_SPACE_KEYS {
+            let key = form(token(&number.to_le_bytes()).0);
+            self.push(key.as_bytes(), 1, Some(0))
+                .expect("the keys are within every limit");
+        }
+        self
     }
 
     /// Adds a row. A repeated key counts once, and its requests and bytes are summed.
@@ -194,6 +234,9 @@ impl<R> Analysis<R> {
             self.context.complete(collectors);
         }
         let (by, total) = (self.context.options.measure(), self.context.input.total);
+        if self.context.input.is_hash_space && self.context.input.unhashed == total {
+            return Err(PlanError::NoKeys);
+        }
         if total.keys > 0 && by.of(total) == 0 {
             return Err(invalid(
                 "by",
@@ -230,7 +273,10 @@ impl<R> Analysis<R> {
             return;
         };
         let Context {
-            topology, input, ..
+            topology,
+            input,
+            caveats,
+            ..
         } = &mut self.context;
         let hashes: Vec<_> = batch.rows().map(|(key, _)| token(key).0).collect();
         let seen: Vec<_> = hashes.iter().map(|&hash| distinct.insert(hash)).collect();
@@ -246,6 +292,10 @@ impl<R> Analysis<R> {
             input.rows += 1;
             input.unchecked_rows += u64::from(seen == Seen::Unknown);
             input.total += load;
+            if !caveats.check(topology, key, load) {
+                input.unhashed += load;
+                continue;
+            }
             heavy.add(key, hash, load, seen);
             if let Some(sampler) = sampler {
                 sampler.add(key, hash, load);
@@ -293,7 +343,11 @@ impl Context {
         };
         self.hot_keys = heavy
             .iter()
-            .take(self.options.hot_keys)
+            .take(if self.input.is_hash_space {
+                0
+            } else {
+                self.options.hot_keys
+            })
             .map(describe)
             .collect();
         if let Some(sampler) = sampler {
@@ -306,9 +360,20 @@ impl Context {
     pub(super) fn require_keys(&self) -> Result<(), PlanError> {
         if self.input.rows == 0 {
             Err(PlanError::NoKeys)
+        } else if self.input.unhashed == self.input.total {
+            Err(PlanError::NotHashed(
+                self.headline(String::new())
+                    .trim_end_matches('.')
+                    .to_owned(),
+            ))
         } else {
             Ok(())
         }
+    }
+
+    /// Puts whatever could invalidate `summary` in front of it.
+    pub(super) fn headline(&self, summary: String) -> String {
+        self.caveats.before(&self.topology, summary)
     }
 
     /// Returns the caveats of the input and of `topologies`.
@@ -318,14 +383,22 @@ impl Context {
             total,
             unchecked_rows,
             sampled_keys,
+            is_hash_space,
+            ..
         } = self.input;
         let mut notes = Vec::new();
+        if is_hash_space {
+            notes.push(format!("No keys were given, so these are shares of the hash space, estimated from {} random keys.", format::count(HASH_SPACE_KEYS)));
+        }
         for warning in topologies.iter().flat_map(|topology| topology.warnings()) {
             if !notes.contains(warning) {
                 notes.push(warning.clone());
             }
         }
-        if rows > total.keys {
+        if topologies.iter().any(|topology| topology.ignores_health()) {
+            notes.push(super::locate::PANIC_NOTE.to_owned());
+        }
+        if rows > total.keys && !is_hash_space {
             notes.push(format!(
                 "{} repeated a key. Each key counts once, with its requests and bytes summed.",
                 format::plural(rows - total.keys, "row")

@@ -57,12 +57,18 @@ impl Task<Balance> for Balancing {
                 let search = search.get_or_insert_with(|| Box::new(Search::new(context)));
                 Ok(match search.step(context) {
                     Some(done) => Step::Working(done),
-                    None => Step::Done(report(
-                        context,
-                        &search.best,
-                        Vec::new(),
-                        search.is_limited_by_budget(),
-                    )),
+                    None => {
+                        let mut balance = report(
+                            context,
+                            &search.best,
+                            Vec::new(),
+                            search.is_limited_by_budget(),
+                        );
+                        if search.is_exhausted() {
+                            balance.notes.push("The search stopped early, because this ring has so many points. Smaller weights or a smaller ring allow a full search.".to_owned());
+                        }
+                        Step::Done(balance)
+                    }
                 })
             }
         }
@@ -118,9 +124,10 @@ fn balance_slots(context: &Context, slots: &SlotLoads) -> Result<Balance, PlanEr
 /// Returns the weight that a node's load should follow.
 fn capacity(node: &NodeLoad, options: &Options) -> f64 {
     if options.weights_are_capacity || node.weight_before == 0.0 {
-        node.weight_before
+        node.share_before
     } else {
-        1.0
+        // This is the same for all nodes, except between datacenters.
+        node.share_before / node.weight_before
     }
 }
 
@@ -178,6 +185,6 @@ fn report(
         nodes,
         hot_keys: context.hot_keys.clone(),
     };
-    balance.summary = balance.summarize();
+    balance.summary = context.headline(balance.summarize());
     balance
 }

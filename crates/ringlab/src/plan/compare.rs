@@ -28,12 +28,17 @@ pub fn compare(
     options: &Options,
 ) -> Result<Analysis<Comparison>, PlanError> {
     let parse = |name: &String| {
-        name.parse::<Descriptor>()
+        let partitioner = format!("kafka-{name}").parse::<Descriptor>();
+        partitioner
+            .or_else(|_| name.parse::<Descriptor>())
             .map_err(|error| invalid("algorithms", error.to_string()))
     };
     let algorithms = match options.algorithms.as_slice() {
         [] => registry::all()
-            .filter(|algorithm| algorithm.family() == Family::General)
+            .filter(|&algorithm| {
+                algorithm.family() == Family::General && !topology.is_kafka()
+                    || is_rival(algorithm, topology)
+            })
             .filter(|algorithm| algorithm.name() != topology.name())
             .collect(),
         names => names.iter().map(parse).collect::<Result<_, _>>()?,
@@ -63,6 +68,16 @@ pub fn compare(
     Analysis::new(topology, options, task)
 }
 
+/// Returns whether another client of the same servers could be using `algorithm`.
+fn is_rival(algorithm: Descriptor, topology: &Topology) -> bool {
+    topology.family() == Some(algorithm.family())
+        && match algorithm.family() {
+            Family::Kafka | Family::Graphite => true,
+            Family::Memcached => topology.pool().is_none(),
+            _ => false,
+        }
+}
+
 /// Returns a new node like the first that serves keys. In Cassandra it gets random tokens.
 fn example_node(topology: &Topology) -> Result<Node, PlanError> {
     let model = topology
@@ -70,6 +85,9 @@ fn example_node(topology: &Topology) -> Result<Node, PlanError> {
         .iter()
         .find(|node| node.is_serving())
         .ok_or(PlanError::NoNodes)?;
+    if topology.is_kafka() {
+        return Ok(Node::new(topology.nodes().len().to_string()));
+    }
     let mut names = (1..).map(|port| format!("new-node:{port}"));
     let name = names
         .find(|name| topology.find(name).is_err())
@@ -140,6 +158,8 @@ impl Task<Comparison> for Comparing {
                     ..Contender::default()
                 }),
             }
+        } else if before.is_kafka() {
+            return Ok(Step::Done(self.report(context, Vec::new())));
         } else {
             let curve = self
                 .curve
@@ -171,12 +191,12 @@ impl Comparing {
             ideal_share: diff::ideal_share(
                 nodes
                     .iter()
-                    .map(|node| (node.weight_before, node.weight_after)),
+                    .map(|node| (node.share_before, node.share_after)),
             ),
             contenders: self.contenders.clone(),
             curve,
         };
-        comparison.summary = comparison.summarize();
+        comparison.summary = context.headline(comparison.summarize());
         comparison
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Measure;
 use crate::keyspace::Load;
-use crate::placement::topology::{Node, Topology};
+use crate::placement::topology::{Node, Role, Topology};
 
 /// A node's load, counting every copy that it holds. In Redis Cluster only masters count.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -18,6 +18,12 @@ pub struct NodeLoad {
     pub weight_before: f64,
     /// Its weight after the change.
     pub weight_after: f64,
+    /// Its fair share of all copies before the change, by weight and datacenter.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub share_before: f64,
+    /// The same after the change.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub share_after: f64,
     /// Its load before the change.
     pub before: Load,
     /// Its load after the change.
@@ -53,6 +59,10 @@ pub(super) struct Diff {
     /// The holders of the key that was located last.
     old: Vec<usize>,
     new: Vec<usize>,
+    /// Its live copies before and after, including Redis replicas.
+    copy_counts: [usize; 2],
+    /// The [`shard_sizes`] before and after.
+    shards: [Vec<usize>; 2],
 }
 
 impl Diff {
@@ -86,12 +96,28 @@ impl Diff {
             names,
             old: Vec::new(),
             new: Vec::new(),
+            copy_counts: [0; 2],
+            shards: [before, after].map(shard_sizes),
         }
     }
 
     pub(super) fn locate(&mut self, key: &[u8]) {
         holders(&self.before, key, &mut self.old);
         holders(&self.after, key, &mut self.new);
+        self.finish_locating();
+    }
+
+    fn finish_locating(&mut self) {
+        let count = |holders: &[usize], shards: &[usize]| {
+            holders
+                .first()
+                .and_then(|&node| shards.get(node).copied())
+                .unwrap_or(holders.len())
+        };
+        self.copy_counts = [
+            count(&self.old, &self.shards[0]),
+            count(&self.new, &self.shards[1]),
+        ];
         for node in &mut self.new {
             *node = self.numbers[*node];
         }
@@ -100,7 +126,8 @@ impl Diff {
     fn locate_slot(&mut self, slot: usize) {
         let master = |topology: &Topology| topology.slots()?[slot].map(usize::from);
         self.old = Vec::from_iter(master(&self.before));
-        self.new = Vec::from_iter(master(&self.after).map(|node| self.numbers[node]));
+        self.new = Vec::from_iter(master(&self.after));
+        self.finish_locating();
     }
 
     /// Returns the source and target of each new copy. A node that gives the key up is the source,
@@ -146,6 +173,52 @@ pub(super) fn holders(topology: &Topology, key: &[u8], nodes: &mut Vec<usize>) {
     nodes.resize(copies, 0);
     let found = topology.owners(key, nodes);
     nodes.truncate(found);
+    nodes.retain(|&node| !topology.nodes()[node].is_down);
+}
+
+/// Returns the live nodes in each Redis node's shard, or nothing for other systems.
+fn shard_sizes(topology: &Topology) -> Vec<usize> {
+    fn master(node: &Node) -> &String {
+        match &node.role {
+            Role::Replica { of } => of,
+            _ => &node.name,
+        }
+    }
+    let nodes = || {
+        topology
+            .nodes()
+            .iter()
+            .filter(|_| topology.slots().is_some())
+    };
+    let mut sizes = BTreeMap::<_, usize>::new();
+    for node in nodes() {
+        *sizes.entry(master(node)).or_default() += usize::from(!node.is_down);
+    }
+    nodes().map(|node| sizes[master(node)]).collect()
+}
+
+/// Returns each node's fair share of all copies. A datacenter's share follows its replication factor.
+pub(super) fn fair_shares(topology: &Topology) -> Vec<f64> {
+    let (nodes, datacenters) = (topology.nodes(), topology.datacenters());
+    let mut totals = BTreeMap::<_, f64>::new();
+    let group = |node: &Node| {
+        datacenters
+            .iter()
+            .position(|(name, _)| Some(name) == node.datacenter.as_ref())
+    };
+    for node in nodes {
+        *totals.entry(group(node)).or_default() += serving_weight(node);
+    }
+    let copies: usize = datacenters.iter().map(|(_, copies)| copies).sum();
+    let share = |node: &Node| match group(node) {
+        _ if !node.is_serving() => 0.0,
+        None if copies > 0 => 0.0,
+        None => node.weight / totals[&None],
+        Some(index) => {
+            node.weight / totals[&Some(index)] * datacenters[index].1 as f64 / copies as f64
+        }
+    };
+    nodes.iter().map(share).collect()
 }
 
 pub(super) fn serving_weight(node: &Node) -> f64 {
@@ -175,8 +248,14 @@ pub(super) struct Tally {
     pub(super) total: Load,
     /// The keys that get at least one new copy.
     pub(super) moved: Load,
-    /// The number of keys that no node serves, before or after.
+    /// The number of keys that no node serves before the change.
     pub(super) unserved: u64,
+    /// The keys that have a server before the change, and none after.
+    pub(super) stranded: Load,
+    /// The keys that keep some of their copies, but not as many.
+    pub(super) degraded: Load,
+    /// The number of keys that only the new system does not hash.
+    pub(super) unhashed: u64,
 }
 
 impl Tally {
@@ -187,11 +266,21 @@ impl Tally {
             ..NodeLoad::default()
         };
         let mut nodes: Vec<_> = diff.names.iter().map(named).collect();
-        for (row, node) in nodes.iter_mut().zip(before.nodes()) {
-            row.weight_before = serving_weight(node);
+        let weighed = |topology: &Topology| {
+            let weigh =
+                |(node, share): (&Node, f64)| (if share > 0.0 { node.weight } else { 0.0 }, share);
+            topology
+                .nodes()
+                .iter()
+                .zip(fair_shares(topology))
+                .map(weigh)
+                .collect::<Vec<_>>()
+        };
+        for (row, weights) in nodes.iter_mut().zip(weighed(before)) {
+            (row.weight_before, row.share_before) = weights;
         }
-        for (&number, node) in diff.numbers.iter().zip(after.nodes()) {
-            nodes[number].weight_after = serving_weight(node);
+        for (&number, weights) in diff.numbers.iter().zip(weighed(after)) {
+            (nodes[number].weight_after, nodes[number].share_after) = weights;
         }
         Self {
             diff,
@@ -200,6 +289,9 @@ impl Tally {
             total: Load::default(),
             moved: Load::default(),
             unserved: 0,
+            stranded: Load::default(),
+            degraded: Load::default(),
+            unhashed: 0,
         }
     }
 
@@ -215,6 +307,10 @@ impl Tally {
 
     pub(super) fn add(&mut self, key: &[u8], load: Load) {
         self.diff.locate(key);
+        if self.diff.new.is_empty() && self.diff.after.unhashed(key).is_some() {
+            self.unhashed += load.keys;
+            self.diff.copy_counts[1] = self.diff.copy_counts[0];
+        }
         self.add_located(load);
     }
 
@@ -226,8 +322,11 @@ impl Tally {
         for &node in &self.diff.new {
             self.nodes[node].after += load;
         }
-        if self.diff.old.is_empty() || self.diff.new.is_empty() {
-            self.unserved += load.keys;
+        match self.diff.copy_counts {
+            [0, _] => self.unserved += load.keys,
+            [_, 0] => self.stranded += load,
+            [before, after] if after < before => self.degraded += load,
+            _ => {}
         }
         for (copy, (from, to)) in self.diff.copies().enumerate() {
             if copy == 0 {

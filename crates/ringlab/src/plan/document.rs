@@ -2,6 +2,7 @@
 
 mod table;
 
+pub(super) use self::table::Builder;
 pub use self::table::{Cell, Table};
 use super::format::{markdown, printable};
 

@@ -1,59 +1,65 @@
 //! Counts the keys that an outage of each node, pair and zone would affect.
 
 mod groups;
+mod quorums;
 mod report;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
 use self::groups::{Groups, Losses};
+use self::quorums::{Masters, Quorums};
 pub use self::report::{Failures, Heir, Outage};
 use super::analysis::{Context, Task};
-use super::options::invalid;
+use crate::placement::PlacementError;
+
 use super::{Analysis, Options, PlanError, Step};
 use crate::keyspace::Load;
 use crate::placement::topology::{Failover, Topology};
 
+/// Whether an outage stops the cluster, and its losses. Worse outages compare greater.
+type Severity = (bool, Losses);
+
 /// The most heirs listed for one outage.
 const HEIRS_MAX: usize = 10;
 
-/// Evaluates every node, pair of nodes and zone. Nodes that are down already stay down.
+/// Evaluates every node, pair of nodes and zone. Nodes that are down or have failed stay down.
 ///
 /// # Errors
 ///
 /// Fails if an option is invalid, such as a quorum above the number of copies.
 pub fn failures(topology: &Topology, options: &Options) -> Result<Analysis<Failures>, PlanError> {
-    let copies = topology.replicas().min(topology.nodes().len()).max(1);
-    let default = if topology.slots().is_some() {
-        1
-    } else {
-        copies / 2 + 1
-    };
-    let quorum = |option, given: Option<usize>| match given.unwrap_or(default) {
-        quorum if (1..=copies).contains(&quorum) => Ok(quorum),
-        _ => Err(invalid(
-            option,
-            format!("a quorum must be from 1 to {copies}, the number of copies"),
-        )),
-    };
-    let (read_quorum, write_quorum) = (
-        quorum("read_quorum", options.read_quorum)?,
-        quorum("write_quorum", options.write_quorum)?,
-    );
+    if topology.is_kafka() {
+        let (algorithm, what) = (
+            "the analysis of failures",
+            "be run on Kafka, whose brokers and leader elections are not modelled",
+        );
+        return Err(PlacementError::Unable { algorithm, what }.into());
+    }
+    let down: Vec<_> = (0..topology.nodes().len())
+        .filter(|&node| topology.nodes()[node].is_down || topology.nodes()[node].has_failed)
+        .collect();
+    let topology = &topology.with_down(&down)?;
+    let quorums = Quorums::new(topology, options)?;
     let live: Vec<_> = (0..topology.nodes().len())
         .filter(|&node| !topology.nodes()[node].is_down)
         .collect();
     let task = Outages {
-        groups: Groups::new(topology, read_quorum, write_quorum),
+        groups: quorums.groups(topology),
+        masters: Masters::new(topology),
         reroutes: matches!(topology.failover(), Failover::NextNode | Failover::Rehash),
         rows_by_owner: Vec::new(),
         zones: zones(topology, &live),
         live,
         worst_pairs: BinaryHeap::new(),
         report: Failures {
-            copies,
-            read_quorum,
-            write_quorum,
+            copies: quorums.copies,
+            read_quorum: quorums.read,
+            write_quorum: quorums.write,
+            already_down: down
+                .iter()
+                .map(|&node| topology.nodes()[node].name.clone())
+                .collect(),
             ..Failures::default()
         },
     };
@@ -73,11 +79,28 @@ fn zones(topology: &Topology, live: &[usize]) -> Vec<(String, Vec<usize>)> {
                 .push(index);
         }
     }
-    zones.into_iter().collect()
+    // Losing the only datacenter is no news.
+    let is_only_datacenter = |name: &String| {
+        live.iter()
+            .all(|&node| topology.nodes()[node].datacenter.as_ref() == Some(name))
+    };
+    zones
+        .into_iter()
+        .filter(|(name, _)| !is_only_datacenter(name))
+        .collect()
+}
+
+/// Returns the greatest loss of each kind.
+fn worst(losses: impl Iterator<Item = Losses>) -> Losses {
+    losses.fold(Losses::default(), |a, b| {
+        std::array::from_fn(|kind| a[kind].max(b[kind]))
+    })
 }
 
 struct Outages {
-    groups: Groups,
+    /// All copies, then those of each datacenter whose local quorum counts.
+    groups: Vec<Groups>,
+    masters: Masters,
     /// Whether a failed node's keys go to nodes that have no copy, as in a cache.
     reroutes: bool,
     /// Indices into the sample.
@@ -86,7 +109,7 @@ struct Outages {
     /// The zones still to evaluate.
     zones: Vec<(String, Vec<usize>)>,
     /// The mildest is on top.
-    worst_pairs: BinaryHeap<(Reverse<Losses>, [usize; 2])>,
+    worst_pairs: BinaryHeap<(Reverse<Severity>, [usize; 2])>,
     report: Failures,
 }
 
@@ -96,7 +119,9 @@ impl Task<Failures> for Outages {
     }
 
     fn count(&mut self, topology: &Topology, key: &[u8], load: Load) {
-        self.groups.add(topology, key, load);
+        for groups in &mut self.groups {
+            groups.add(topology, key, load);
+        }
     }
 
     /// Evaluates one outage.
@@ -113,11 +138,14 @@ impl Task<Failures> for Outages {
             self.report.pairs.push(self.outage(context, &pair)?);
         } else if let Some((name, nodes)) = self.zones.pop() {
             self.report.zones.push(Outage {
+                is_datacenter: context.topology.nodes()[nodes[0]].datacenter.as_ref()
+                    == Some(&name),
                 name,
                 ..self.outage(context, &nodes)?
             });
         } else {
-            return Ok(Step::Done(self.report.clone().complete(context)));
+            let today = self.outage(context, &[])?;
+            return Ok(Step::Done(self.report.clone().complete(context, &today)));
         }
         Ok(Step::Working(done as f64 / (self.live.len() + 1) as f64))
     }
@@ -125,7 +153,7 @@ impl Task<Failures> for Outages {
 
 impl Outages {
     fn index(&mut self, context: &Context) {
-        self.groups.index();
+        self.groups.iter_mut().for_each(Groups::index);
         self.rows_by_owner = vec![Vec::new(); context.topology.nodes().len()];
         for (index, row) in context.sample.iter().enumerate() {
             if let Some(owner) = context.topology.owner(&row.key) {
@@ -137,12 +165,19 @@ impl Outages {
     /// Evaluates the pairs of the live node at `position` with each later one.
     fn rank_pairs(&mut self, position: usize, limit: usize) {
         let first = self.live[position];
-        let losses = self.groups.pair_losses(first);
+        let losses: Vec<_> = self
+            .groups
+            .iter()
+            .map(|groups| groups.pair_losses(first))
+            .collect();
         for &second in &self.live[position + 1..] {
+            let severity = (
+                self.masters.lack_majority(&[first, second]),
+                worst(losses.iter().map(|losses| losses[second])),
+            );
             self.report.pairs_evaluated += 1;
-            self.report.pairs_with_losses += u64::from(losses[second] != Losses::default());
-            self.worst_pairs
-                .push((Reverse(losses[second]), [first, second]));
+            self.report.pairs_with_losses += u64::from(severity != Default::default());
+            self.worst_pairs.push((Reverse(severity), [first, second]));
             if self.worst_pairs.len() > limit {
                 self.worst_pairs.pop();
             }
@@ -153,23 +188,27 @@ impl Outages {
     fn outage(&self, context: &Context, down: &[usize]) -> Result<Outage, PlanError> {
         let name = |node: usize| context.topology.nodes()[node].name.clone();
         let nodes: Vec<_> = down.iter().copied().map(name).collect();
-        let inherited = if self.reroutes {
+        let stops_cluster = self.masters.lack_majority(down);
+        let inherited = if stops_cluster {
+            BTreeMap::new()
+        } else if self.reroutes {
             self.rerouted(context, down)?
         } else {
-            self.groups.heirs(down)
+            self.groups[0].heirs(down)
         };
         let mut heirs = Vec::from_iter(inherited);
         heirs.sort_by_key(|(_, load)| Reverse((load.requests, load.keys)));
-        let [no_copy, no_write_quorum, no_read_quorum] = self
-            .groups
-            .losses(down)
-            .map(|keys| keys as f64 / context.input.total.keys as f64);
+        let [no_copy, no_write_quorum, no_read_quorum] =
+            worst(self.groups.iter().map(|groups| groups.losses(down)))
+                .map(|keys| keys as f64 / context.input.total.keys as f64);
         Ok(Outage {
             name: nodes.join(" + "),
             nodes,
-            no_read_quorum,
-            no_write_quorum,
+            no_read_quorum: if stops_cluster { 1.0 } else { no_read_quorum },
+            no_write_quorum: if stops_cluster { 1.0 } else { no_write_quorum },
             no_copy,
+            stops_cluster,
+            is_datacenter: false,
             inherited: heirs.iter().map(|&(_, load)| load).sum(),
             heir_count: heirs.len(),
             heirs: heirs
@@ -192,7 +231,10 @@ impl Outages {
         let mut heirs = BTreeMap::<_, Load>::new();
         for &index in down.iter().flat_map(|&node| &self.rows_by_owner[node]) {
             let row = &context.sample[index];
-            if let Some(heir) = outage.owner(&row.key) {
+            if let Some(heir) = outage
+                .owner(&row.key)
+                .filter(|&heir| !outage.nodes()[heir].is_down)
+            {
                 *heirs.entry(heir).or_default() += row.load;
             }
         }

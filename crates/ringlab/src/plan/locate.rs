@@ -1,7 +1,11 @@
 //! Finds the owners of given keys.
 
+use super::analysis::Caveats;
 use super::{Cell, Document, Report, Table, format};
+use crate::keyspace::Load;
 use crate::placement::{Topology, redis_slot};
+
+pub(super) const PANIC_NOTE: &str = "With so few healthy hosts Envoy is in panic mode, and sends requests to the unhealthy ones too.";
 
 /// The owners of some keys.
 #[derive(Clone, Debug, PartialEq)]
@@ -9,6 +13,12 @@ use crate::placement::{Topology, redis_slot};
 #[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 #[non_exhaustive]
 pub struct Locations {
+    /// The answer in words.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub summary: String,
+    /// What the system hashes.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub hashed: String,
     /// The system and its settings.
     pub placement: String,
     /// Assumptions and caveats.
@@ -33,13 +43,33 @@ pub struct Location {
 
 /// Finds the owners of `keys`.
 pub fn locate(topology: &Topology, keys: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Locations {
+    let mut caveats = Caveats::default();
+    let mut locate = |key: &[u8]| {
+        caveats.check(
+            topology,
+            key,
+            Load {
+                keys: 1,
+                requests: 1,
+                bytes: 0,
+            },
+        );
+        Location::new(topology, key)
+    };
+    let keys: Vec<_> = keys.into_iter().map(|key| locate(key.as_ref())).collect();
+    let (placement, hashed) = (topology.description(), topology.hashed().description);
+    let summary = format!(
+        "{} under {placement}, which hashes {hashed}.",
+        format::plural(keys.len() as u64, "key")
+    );
+    let mut notes = topology.warnings().to_vec();
+    notes.extend(topology.ignores_health().then(|| PANIC_NOTE.to_owned()));
     Locations {
-        placement: topology.description(),
-        notes: topology.warnings().to_vec(),
-        keys: keys
-            .into_iter()
-            .map(|key| Location::new(topology, key.as_ref()))
-            .collect(),
+        summary: caveats.before(topology, summary),
+        hashed,
+        placement,
+        notes,
+        keys,
     }
 }
 
@@ -74,14 +104,10 @@ impl Report for Locations {
             .column("Other copies", |row| {
                 Cell::list(row.owners.get(1..).unwrap_or_default())
             });
-        let summary = format!(
-            "{} under {}.",
-            format::plural(self.keys.len() as u64, "key"),
-            self.placement
-        );
+
         Document {
             notes: self.notes.clone(),
-            ..Document::new("Key locations", &summary, [table.build()])
+            ..Document::new("Key locations", &self.summary, [table.build()])
         }
     }
 }

@@ -1,7 +1,9 @@
 //! Counts what a change moves.
 
+mod kafka;
 mod report;
 
+pub use self::kafka::BrokerLoad;
 pub use self::report::Plan;
 pub(super) use self::report::{hot_key_table, node_table, slot_table};
 use super::analysis::{Context, Task};
@@ -91,7 +93,16 @@ impl Planning {
         if tally.unserved > 0 {
             let keys = format::plural(tally.unserved, "key");
             notes.push(format!(
-                "No node serves {keys} before or after the change, so no transfer includes them."
+                "No node serves {keys} today, so no transfer includes them."
+            ));
+        }
+        if tally.unhashed > 0 {
+            let (keys, hashed) = (
+                format::plural(tally.unhashed, "key"),
+                tally.diff.after.hashed().description,
+            );
+            notes.push(format!(
+                "The new system hashes {hashed}, so it has no fixed owner for {keys}."
             ));
         }
         let mut plan = Plan {
@@ -103,14 +114,18 @@ impl Planning {
             peak_before: peak(
                 nodes
                     .iter()
-                    .map(|node| (by.of(node.before), node.weight_before)),
+                    .map(|node| (by.of(node.before), node.share_before)),
             ),
             peak_after: peak(
                 nodes
                     .iter()
-                    .map(|node| (by.of(node.after), node.weight_after)),
+                    .map(|node| (by.of(node.after), node.share_after)),
             ),
             moved: tally.moved,
+            stranded: tally.stranded,
+            degraded: tally.degraded,
+            records_stay: false,
+            brokers: Vec::new(),
             copied: nodes.iter().map(|node| node.received).sum(),
             minimum_copies: nodes
                 .iter()
@@ -119,7 +134,7 @@ impl Planning {
             ideal_share: ideal_share(
                 nodes
                     .iter()
-                    .map(|node| (node.weight_before, node.weight_after)),
+                    .map(|node| (node.share_before, node.share_after)),
             ),
             bandwidth: context.options.bandwidth,
             seconds: most(|node| node.sent.bytes.max(node.received.bytes))
@@ -131,7 +146,10 @@ impl Planning {
             hot_keys: context.hot_keys.clone(),
             notes,
         };
-        plan.summary = plan.summarize();
+        if context.topology.is_kafka() && tally.diff.after.is_kafka() {
+            kafka::adapt(&mut plan, &context.topology, &tally.diff.after);
+        }
+        plan.summary = context.headline(plan.summarize());
         plan
     }
 }

@@ -43,6 +43,10 @@ pub struct Options {
     pub read_quorum: Option<usize>,
     /// The copies that a write needs, with the same default.
     pub write_quorum: Option<usize>,
+    /// Whether quorums count only the copies in the client's datacenter, as `LOCAL_QUORUM` does.
+    pub local_quorum: bool,
+    /// The clients' datacenter, with `local_quorum`. Without it, each outage counts for the worst.
+    pub datacenter: Option<String>,
     /// The number of worst pairs that `failures` lists. It evaluates all.
     pub pairs: usize,
     /// The names of the algorithms for `compare`. Defaults to all general-purpose ones.
@@ -77,6 +81,9 @@ pub enum PlanError {
     /// The analysis needs keys.
     #[error("the input has no keys, and this analysis needs some")]
     NoKeys,
+    /// No key is of the kind that the system hashes. The message says what it needs.
+    #[error("{0}")]
+    NotHashed(String),
 }
 
 impl Measure {
@@ -134,6 +141,8 @@ impl Default for Options {
             weights_are_capacity: false,
             read_quorum: None,
             write_quorum: None,
+            local_quorum: false,
+            datacenter: None,
             pairs: 100,
             algorithms: Vec::new(),
             tracked_keys: 14_000_000,

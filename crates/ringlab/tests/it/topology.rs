@@ -1,5 +1,7 @@
 //! `Topology` on configuration files and command output.
 
+mod headlines;
+mod keys;
 mod recorded;
 mod settings;
 

@@ -24,7 +24,7 @@ pub(super) fn view(plan: &Plan, layouts: Option<&Layouts>, assumed_bytes: Option
             }
             <div class="plan-charts">
                 { layouts.map(|layouts| hash_space(plan, layouts)) }
-                { loads(&plan.nodes, plan.by, plan.has_change, |node| node.weight_after) }
+                { loads(&plan.nodes, plan.by, plan.has_change, |node| node.share_after) }
                 if !plan.transfers.is_empty() { { transfers(plan) } }
             </div>
         </>
@@ -43,8 +43,10 @@ fn costs(plan: &Plan, assumed_bytes: Option<u64>) -> Html {
     };
     html! {
         <dl class="stats">
-            <Stat label="Copies to make" value={count(plan.copied.keys)} note={format!("minimum {}", count(plan.minimum_copies))} {tone} />
+            if !plan.records_stay {
+                <Stat label="Copies to make" value={count(plan.copied.keys)} note={format!("minimum {}", count(plan.minimum_copies))} {tone} />
             <Stat label="Data to copy" value={bytes(plan.copied.bytes)} note={size} />
+            }
             if let (Some(seconds), Some(extra)) = (plan.seconds, plan.peak_extra_bytes) {
                 <Stat label="Duration" value={duration(seconds)} note={format!("at {}/s per node", bytes(plan.bandwidth as u64))} />
                 <Stat label="Extra disk" value={bytes(extra)} note="most on one node" />

@@ -3,7 +3,7 @@
 use js_sys::Uint8Array;
 use ringlab::placement::import::IMPORT_BYTES_MAX;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
-use web_sys::{File, HtmlTextAreaElement, TextDecoder};
+use web_sys::{File, HtmlInputElement, HtmlTextAreaElement, TextDecoder};
 use yew::prelude::*;
 
 use super::IdProps;
@@ -16,7 +16,7 @@ use crate::ui::widgets::{Card, FileButton, Notice, Select, Tone};
 use crate::wire::plan::{Choices, Config, Problem, Task, WHOLE_CLUSTER};
 
 const PLACEHOLDER: &str = "Paste or drop yours: an nginx upstream, an HAProxy, Envoy or twemproxy \
-    config, Redis CLUSTER NODES, nodetool ring, or one node name a line.";
+    config, Redis CLUSTER NODES, nodetool ring, kafka-topics --describe, or one node name a line.";
 
 /// Laying out a longer text would freeze the page.
 const SHOWN_BYTES_MAX: usize = 200_000;
@@ -153,6 +153,9 @@ fn choices(draft: &DraftHandle, choices: &Choices) -> Html {
             .checked_sub(1)
             .and_then(|index| algorithms.get(index).cloned())
     });
+    let on_key_type = configure(draft, |config, event: Event| {
+        config.key_type = event.target_unchecked_into::<HtmlInputElement>().value()
+    });
     let on_pool = configure(draft, move |config, index: usize| {
         config.pool = pools.get(index).cloned()
     });
@@ -165,6 +168,12 @@ fn choices(draft: &DraftHandle, choices: &Choices) -> Html {
                 { choice("Hashing", ["Default"].into_iter().chain(choices.algorithms.iter().map(String::as_str)), algorithm, on_algorithm) }
             }
             if !choices.pools.is_empty() { { choice("Pool", &choices.pools, pool, on_pool) } }
+            if choices.has_key_type {
+                <label class="option">
+                    { "Key type" }
+                    <input class="input" placeholder="text, uuid or text,int" value={config.key_type.clone()} onchange={on_key_type} />
+                </label>
+            }
             if let Some(datacenters) = &choices.datacenters { { replication(draft, datacenters) } }
         </>
     }
@@ -184,6 +193,9 @@ fn replication(draft: &DraftHandle, datacenters: &[String]) -> Html {
             on_change,
         )
     };
+    let on_quorum = configure(draft, |config, index: usize| {
+        config.is_local_quorum = index == 1
+    });
     let on_strategy = configure(draft, |config, index: usize| config.is_simple = index == 1);
     html! {
         <>
@@ -192,6 +204,7 @@ fn replication(draft: &DraftHandle, datacenters: &[String]) -> Html {
                 { factor(WHOLE_CLUSTER) }
             } else {
                 { for datacenters.iter().map(|name| factor(name)) }
+                if datacenters.len() > 1 { { choice("Consistency", ["QUORUM", "LOCAL_QUORUM"], config.is_local_quorum.into(), on_quorum) } }
             }
         </>
     }

@@ -121,6 +121,8 @@ impl Run {
                         topology::quorums(&self.spec)
                             .map(|quorum| Some(quorum.min(after.replicas())));
                 }
+                self.options.local_quorum =
+                    self.inputs.config.is_local_quorum && after.datacenters().len() > 1;
                 let mut failures = self.analyze(plan::failures(&after, &self.options)?).await?;
                 failures.notes.extend(staged_note);
                 Finding::Failures(failures)

@@ -29,6 +29,7 @@ pub(super) fn choices(config: &Config) -> Choices {
     let Ok(contents) = contents else {
         return choices;
     };
+    choices.has_key_type = contents.system == Source::Cassandra;
     choices.algorithms = contents
         .placements
         .iter()
@@ -64,6 +65,9 @@ pub(super) fn open(
         .as_ref()
         .filter(|name| choices.algorithms.contains(name));
     options.placement = algorithm.map(|name| name.parse()).transpose()?;
+    if choices.has_key_type && !config.key_type.trim().is_empty() {
+        options.key_type = Some(config.key_type.parse()?);
+    }
     options.pool.clone_from(&choices.pool);
     match &choices.datacenters {
         Some(names) if config.is_simple || names.is_empty() => {

@@ -135,6 +135,16 @@ fn the_commands_give_each_valkey_node_the_predicted_keys() {
     let plan = cli.json(&words(&command));
     assert!(plan["peakAfter"].as_f64().unwrap() < 1.1, "{plan}");
 
+    // A file adds requests to the live keys, and adds no keys.
+    fs::write(cli.path("top"), "key,hits\nabsent,9\n").unwrap();
+    let from = command.split(" --add").next().unwrap();
+    let merged = cli.json(&words(&format!("{from} --keys top")));
+    assert_eq!(
+        merged["input"]["total"]["keys"],
+        plan["input"]["total"]["keys"]
+    );
+    assert_eq!(merged["input"]["total"]["requests"], 0);
+
     // The second run finds nothing left to do.
     for _ in 0..2 {
         let output = cli

@@ -12,13 +12,13 @@ import { CHANGE_OPTIONS, Topology, rawChange } from './topology.mjs';
 
 /** @import { Key } from '../index.js' */
 /** @import { Change, Keys } from '../plan.js' */
-/** @typedef {(topology: Topology, keys: Keys, options?: Change) => Promise<Report>} Analysis */
+/** @typedef {(topology: Topology, keys: Keys | null, options?: Change) => Promise<Report>} Analysis */
 
 const INPUT_OPTIONS = ['defaultBytes', 'trackedKeys', 'sampleKeys'];
 const OPTIONS = {
   plan: [...CHANGE_OPTIONS, 'by', 'bandwidth', 'hotKeys', ...INPUT_OPTIONS],
   balance: ['by', 'budget', 'weightsAreCapacity', 'hotKeys', ...INPUT_OPTIONS],
-  failures: ['readQuorum', 'writeQuorum', 'pairs', ...INPUT_OPTIONS],
+  failures: ['readQuorum', 'writeQuorum', 'localQuorum', 'datacenter', 'pairs', ...INPUT_OPTIONS],
   compare: [...CHANGE_OPTIONS, 'by', 'algorithms', ...INPUT_OPTIONS],
 };
 
@@ -62,7 +62,7 @@ export async function* keysToMove(before, after, keys) {
 /**
  * @param {keyof typeof OPTIONS} kind
  * @param {Topology} topology
- * @param {Keys} keys
+ * @param {Keys | null} keys
  * @param {Change} [options]
  */
 async function analyze(kind, topology, keys, options) {
@@ -71,7 +71,8 @@ async function analyze(kind, topology, keys, options) {
   const raw = rawOf(topology, Topology);
   const job = attempt(() => Job.analysis(kind, raw, rawChange(raw, given), given));
   let keyFile;
-  for await (const report of feed(job, keys)) keyFile = report;
+  if (keys === null) job.useHashSpace();
+  else for await (const report of feed(job, keys)) keyFile = report;
   const rendered = attempt(() => job.finish());
   const report = new Report(rendered, keyFile);
   const [{ slotMoves, weights }] = rendered;

@@ -12,7 +12,7 @@ import { checkFields, checkOptions } from '../options.mjs';
 
 export const CHANGE_OPTIONS = ['add', 'remove', 'reweight', 'disable', 'enable', 'to'];
 const LIST_OPTIONS = ['algorithm', 'replicas', 'virtualNodes'];
-const PARSE_OPTIONS = ['system', 'pool', 'datacenters', 'allowUnassignedSlots', ...LIST_OPTIONS];
+const PARSE_OPTIONS = ['system', 'pool', 'datacenters', 'keyType', 'allowUnassignedSlots', ...LIST_OPTIONS];
 
 /** @extends {Handle<RawTopology>} */
 export class Topology extends Handle {

@@ -145,7 +145,12 @@ impl<'a> RingParser<'a> {
             ));
             return Ok(());
         }
-        if (status.text, state.text) != ("Up", "Normal") {
+        if status.text == "Down" {
+            self.warnings.insert(format!(
+                "{} has failed; only the analysis of failures counts it as down",
+                address.text
+            ));
+        } else if (status.text, state.text) != ("Up", "Normal") {
             self.warnings.insert(format!(
                 "{:?} is not Up and Normal, but is counted as such",
                 address.text
@@ -154,6 +159,7 @@ impl<'a> RingParser<'a> {
         let token = self.collector.token(token)?;
         let node = self.collector.node(address, datacenter, rack)?;
         self.collector.nodes[node].tokens.push(token);
+        self.collector.nodes[node].has_failed = status.text == "Down";
         Ok(())
     }
 

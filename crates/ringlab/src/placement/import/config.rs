@@ -1,10 +1,10 @@
-//! What the proxy parsers produce, and its conversion to the narrower [`Pool`].
+//! What the parsers of pools produce, and its conversion to the narrower [`Pool`].
 
 use super::words::Word;
 use super::{ImportError, Pool, Pools, Position};
 use crate::placement::WeightedNode;
-use crate::placement::topology::Node;
-use crate::placement::topology::router::Proxy;
+use crate::placement::topology::router::{Graphite, Proxy};
+use crate::placement::topology::{Hashed, Node};
 
 /// A pool, upstream, backend or Envoy cluster, whether or not it can be placed.
 pub(crate) struct NamedConfig {
@@ -23,9 +23,17 @@ pub(crate) enum Balancing {
 }
 
 pub(crate) struct Config {
-    pub(crate) proxy: Proxy,
+    pub(crate) settings: Settings,
+    /// What is hashed, unless the router can tell.
+    pub(crate) hashed: Option<Hashed>,
     pub(crate) nodes: Vec<Node>,
     pub(crate) warnings: Vec<String>,
+}
+
+pub(crate) enum Settings {
+    Proxy(Proxy),
+    Graphite(Graphite),
+    Kafka,
 }
 
 impl NamedConfig {
@@ -66,6 +74,9 @@ impl NamedConfig {
 impl Config {
     /// Returns the equivalent pool, in which servers that are out of service have weight 0.
     fn pool(&self) -> Option<Pool> {
+        let Settings::Proxy(proxy) = &self.settings else {
+            return None;
+        };
         let needs_backups = !self.nodes.iter().any(Node::is_serving);
         let convert = |node: &Node| {
             if needs_backups && node.is_standing_by() {
@@ -82,7 +93,7 @@ impl Config {
             })
         };
         Some(Pool {
-            system: self.proxy.system()?,
+            system: proxy.system()?,
             nodes: self.nodes.iter().map(convert).collect::<Option<_>>()?,
         })
     }

@@ -2,9 +2,13 @@
 
 mod hosts;
 mod message;
+mod routes;
+
+use std::collections::BTreeMap;
 
 use self::message::Message;
-use super::config::{Balancing, Config, NamedConfig};
+use self::routes::Routes;
+use super::config::{Balancing, Config, NamedConfig, Settings};
 use super::yaml::Yaml;
 use super::{ImportError, Position};
 use crate::placement::TableSize;
@@ -19,8 +23,24 @@ const UNSUPPORTED: [&str; 3] = [
 ];
 
 pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
-    let mut clusters = Vec::new();
-    collect(&Yaml::parse(text, "an Envoy configuration")?, &mut clusters);
+    let root = Yaml::parse(text, "an Envoy configuration")?;
+    let mut resources = Resources::default();
+    resources.collect(&root);
+    let mut clusters: Vec<NamedConfig> = Vec::new();
+    for &(name, cluster) in &resources.clusters {
+        // A dump has each static cluster twice: in the bootstrap, and then as it is in use.
+        if root.get("configs").is_some() {
+            clusters.retain(|earlier| earlier.name != name.text());
+        }
+        clusters.push(match policy(cluster) {
+            Ok((is_ring, settings)) => NamedConfig::new(
+                name.word(),
+                Balancing::Consistent,
+                config(&resources, name.text(), cluster, is_ring, settings),
+            ),
+            Err(error) => NamedConfig::new(name.word(), Balancing::Other, Err(error)),
+        });
+    }
     if clusters.is_empty() {
         return Err(ImportError::new(
             Position::START,
@@ -30,23 +50,51 @@ pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
     Ok(clusters)
 }
 
-fn collect(value: &Yaml, clusters: &mut Vec<NamedConfig>) {
-    let has = |name| message::field(value, name).is_some();
-    let is_cluster = ["load_assignment", "lb_policy", "load_balancing_policy"]
-        .into_iter()
-        .any(has);
-    let Some(name) = value.get("name").filter(|_| is_cluster) else {
-        return value.children().for_each(|child| collect(child, clusters));
-    };
-    let cluster = Message::new(value);
-    clusters.push(match policy(cluster) {
-        Ok((is_ring, settings)) => NamedConfig::new(
-            name.word(),
-            Balancing::Consistent,
-            config(cluster, is_ring, settings),
-        ),
-        Err(error) => NamedConfig::new(name.word(), Balancing::Other, Err(error)),
-    });
+/// The parts of a file that decide placement.
+#[derive(Default)]
+struct Resources<'a> {
+    /// Each cluster's name and settings.
+    clusters: Vec<(&'a Yaml, Message<'a>)>,
+    /// The endpoints that EDS supplies, by service name.
+    assignments: BTreeMap<&'a str, Message<'a>>,
+    routes: Routes<'a>,
+}
+
+impl<'a> Resources<'a> {
+    fn collect(&mut self, value: &'a Yaml) {
+        let field = |name| message::field(value, name);
+        let is_cluster = ["load_assignment", "lb_policy", "load_balancing_policy"]
+            .into_iter()
+            .any(|name| field(name).is_some());
+        if let Some(name) = value.get("name").filter(|_| is_cluster) {
+            self.clusters.push((name, Message::new(value)));
+        } else if let (Some(name), Some(_)) = (field("cluster_name"), field("endpoints")) {
+            self.assignments.insert(name.text(), Message::new(value));
+        } else if !self.routes.visit(value) {
+            // A warming cluster is not in use yet.
+            let warming = field("dynamic_warming_clusters");
+            for child in value
+                .children()
+                .filter(|&child| !warming.is_some_and(|warming| std::ptr::eq(warming, child)))
+            {
+                self.collect(child);
+            }
+        }
+    }
+
+    fn assignment(&self, name: &str, cluster: Message<'a>) -> Result<Message<'a>, ImportError> {
+        if cluster.word("load_assignment")?.is_some() {
+            return cluster.child("load_assignment");
+        }
+        let service = cluster.child("eds_cluster_config")?.text("service_name")?;
+        let missing = || {
+            cluster.start().error("this cluster lists no endpoints: for EDS, save /config_dump?include_eds, or else put them in its load_assignment")
+        };
+        self.assignments
+            .get(service.unwrap_or(name))
+            .copied()
+            .ok_or_else(missing)
+    }
 }
 
 /// Returns whether the cluster uses a ring instead of Maglev, and the policy's settings.
@@ -82,10 +130,12 @@ fn policy(cluster: Message<'_>) -> Result<(bool, Message<'_>), ImportError> {
     }
 }
 
-fn config(
-    cluster: Message<'_>,
+fn config<'a>(
+    resources: &Resources<'a>,
+    name: &str,
+    cluster: Message<'a>,
     is_ring: bool,
-    settings: Message<'_>,
+    settings: Message<'a>,
 ) -> Result<Config, ImportError> {
     const HASHING: &str = "consistent_hashing_lb_config";
     cluster.only_with_prefix("ring", "ring_hash_lb_config")?;
@@ -115,15 +165,27 @@ fn config(
     } else {
         maglev(settings)?
     });
-    proxy.panic_threshold = common
-        .child("healthy_panic_threshold")?
-        .number("value", proxy.panic_threshold)?;
-    let (nodes, mut warnings) = hosts::read(cluster, by_hostname)?;
-    warnings.push(
-        "each key must be the value of the route's only hash_policy, such as a header".to_owned(),
-    );
+    if common.word("healthy_panic_threshold")?.is_some() {
+        proxy.panic_threshold = common
+            .child("healthy_panic_threshold")?
+            .number("value", 0.0)?;
+    }
+    let assignment = resources.assignment(name, cluster)?;
+    let policy = assignment.child("policy")?;
+    proxy.overprovisioning = policy.number("overprovisioning_factor", proxy.overprovisioning)?;
+    if let Some(flag) = policy
+        .word("weighted_priority_health")?
+        .filter(|flag| flag.text == "true")
+    {
+        return Err(flag.error("weighted_priority_health is not supported: remove it to count healthy hosts instead of their weights"));
+    }
+    let (nodes, mut warnings) = hosts::read(cluster, assignment, by_hostname, &mut proxy.draining)?;
+    let hashed = resources
+        .routes
+        .key(name, settings.child(HASHING)?, &mut proxy, &mut warnings)?;
     Ok(Config {
-        proxy: Proxy::Envoy(proxy),
+        settings: Settings::Proxy(Proxy::Envoy(proxy)),
+        hashed: Some(hashed),
         nodes,
         warnings,
     })

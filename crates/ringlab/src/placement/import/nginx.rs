@@ -1,15 +1,16 @@
 //! Parser for nginx `upstream` blocks.
 
+mod key;
 mod tokens;
 
 use std::collections::BTreeMap;
 
-use super::config::{Balancing, Config, NamedConfig, consistent_pools};
+use super::config::{Balancing, Config, NamedConfig, Settings, consistent_pools};
 use super::text::check_not_elided;
 use super::words::{Names, Word};
 use super::{ImportError, Pools, Position, check_input};
 use crate::placement::topology::router::{KeyPart, Nginx, NginxMethod, Proxy};
-use crate::placement::topology::{Node, Role};
+use crate::placement::topology::{Hashed, Node, Role};
 
 const METHODS: [&str; 8] = [
     "hash",
@@ -58,6 +59,24 @@ pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
         pools.push(upstream(*name, &body[..end]));
         rest = &body[end..];
     }
+    let changes_uri = |pair: &&[Word<'_>]| {
+        matches!(
+            (pair[0].text, pair[1].text),
+            ("rewrite", _) | ("merge_slashes", "off") | ("set", "$args")
+        )
+    };
+    if let Some([directive, _]) = words.windows(2).find(changes_uri) {
+        let is_affected = |config: &&mut Config| matches!(&config.settings, Settings::Proxy(Proxy::Nginx(nginx)) if key::follows_rewrites(&nginx.key));
+        for config in pools
+            .iter_mut()
+            .flat_map(|pool| &mut pool.config)
+            .filter(is_affected)
+        {
+            config.warnings.push(directive.warning(
+                "this can change the hashed part of the URI, and is not applied to the keys",
+            ));
+        }
+    }
     if pools.is_empty() {
         return Err(ImportError::new(
             Position::START,
@@ -97,6 +116,7 @@ struct Upstream<'a> {
     settings: Nginx,
     /// Whether the method seen last hashes.
     hashes: bool,
+    hashed: Option<Hashed>,
     servers: Vec<(Word<'a>, Node)>,
     warnings: Vec<String>,
 }
@@ -113,16 +133,17 @@ impl<'a> Upstream<'a> {
         match (name.text, arguments) {
             ("server", [address, options @ ..]) => self.server(*address, options)?,
             ("server", []) => return Err(name.expected_after("an address")),
-            ("hash", [key]) => self.hash(*key, NginxMethod::Plain),
+            ("hash", [key]) => self.hash(*key, NginxMethod::Plain)?,
             ("hash", [key, last]) if last.text == "consistent" => {
-                self.hash(*key, NginxMethod::Consistent)
+                self.hash(*key, NginxMethod::Consistent)?
             }
             ("hash", [.., last]) => {
                 return Err(last.expected("one key, and then \"consistent\" or \";\""));
             }
             ("hash", []) => return Err(name.expected_after("a key")),
             ("ip_hash", _) => {
-                (self.settings.method, self.settings.key) = (NginxMethod::IpHash, KeyPart::Address)
+                (self.settings.method, self.settings.key) = (NginxMethod::IpHash, KeyPart::Address);
+                self.hashed = Some(Hashed::client());
             }
             ("include" | "state" | "upsync" | "balancer_by_lua_file", _) => {
                 return Err(name.error(format!(
@@ -144,36 +165,10 @@ impl<'a> Upstream<'a> {
         Ok(())
     }
 
-    fn hash(&mut self, key: Word<'_>, method: NginxMethod) {
-        let is_name = |name: &&str| {
-            name.bytes()
-                .all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
-        };
-        let variable = key
-            .text
-            .strip_prefix('$')
-            .map(|name| name.trim_matches(['{', '}']))
-            .filter(is_name);
-        self.settings.method = method;
-        self.settings.key = match variable {
-            Some("uri" | "document_uri") => {
-                self.warnings.push(
-                    key.warning("nginx decodes and normalises $uri, so keys must be in that form"),
-                );
-                KeyPart::path(false)
-            }
-            Some("binary_remote_addr") => KeyPart::Address,
-            Some(name) => name
-                .strip_prefix("arg_")
-                .map_or(KeyPart::Whole, |name| KeyPart::Parameter(name.to_owned())),
-            None => {
-                self.warnings.push(key.warning(&format!(
-                    "each key must be the whole value of {:?}",
-                    key.text
-                )));
-                KeyPart::Whole
-            }
-        };
+    fn hash(&mut self, key: Word<'_>, method: NginxMethod) -> Result<(), ImportError> {
+        let (part, hashed) = key::read(key)?;
+        (self.settings.method, self.settings.key, self.hashed) = (method, part, Some(hashed));
+        Ok(())
     }
 
     fn server(&mut self, address: Word<'a>, options: &[Word<'a>]) -> Result<(), ImportError> {
@@ -199,6 +194,7 @@ name => return Err(option.with_text(name).unknown(&["weight=", "down", "backup"]
             mut settings,
             servers,
             mut warnings,
+            hashed,
             ..
         } = self;
         let is_consistent = settings.method == NginxMethod::Consistent;
@@ -235,7 +231,8 @@ name => return Err(option.with_text(name).unknown(&["weight=", "down", "backup"]
             )));
         }
         Ok(Config {
-            proxy: Proxy::Nginx(settings),
+            settings: Settings::Proxy(Proxy::Nginx(settings)),
+            hashed,
             nodes,
             warnings,
         })

@@ -7,7 +7,11 @@ use super::{ImportError, Position};
 use crate::placement::registry::Descriptor;
 use crate::placement::topology::Node;
 
-const NAME_COLUMNS: [&str; 5] = ["name", "node", "host", "server", "address"];
+const NAME_COLUMNS: [&str; 7] = [
+    "name", "node", "host", "hostname", "server", "address", "ip",
+];
+/// The most lines above a header.
+const TITLE_LINES_MAX: usize = 10;
 const TOTALS: [&str; 4] = ["total", "totals", "grand total", "sum"];
 
 /// The nodes, and the settings that a JSON or YAML list may carry.
@@ -17,12 +21,13 @@ pub(crate) struct NodeList {
     pub(crate) placement: Option<Descriptor>,
     pub(crate) replicas: Option<usize>,
     pub(crate) virtual_nodes: Option<u32>,
+    pub(crate) warnings: Vec<String>,
     names: Names,
 }
 
 pub(super) fn read(text: &str) -> Result<NodeList, ImportError> {
     let mut list = NodeList::default();
-    if is_document(text) {
+    if is_document(text) && !is_spreadsheet(text) {
         list.read_document(&Yaml::parse(text, "a list of nodes")?)?;
     } else {
         list.read_lines(text)?;
@@ -38,7 +43,8 @@ pub(super) fn read(text: &str) -> Result<NodeList, ImportError> {
 
 /// Returns whether the text starts like a node list.
 pub(super) fn is_plausible(text: &str) -> bool {
-    let is_entry = |line: Word<'_>| header(line).is_some() || Node::parse(line.text, 1.0).is_ok();
+    let is_entry =
+        |line: Word<'_>| Header::of(line).is_some() || Node::parse(line.text, 1.0).is_ok();
     is_document(text) || entries(text).next().is_none_or(is_entry)
 }
 
@@ -64,71 +70,147 @@ fn entries(text: &str) -> impl Iterator<Item = Word<'_>> {
     lines
         .map(|line| line.with_text(line.text.split(" #").next().unwrap_or_default()))
         .filter(|line| {
-            cells(line.text).iter().any(|cell| !cell.is_empty()) && !line.text.starts_with("sep=")
+            !line
+                .text
+                .trim_matches(['\t', ';', ',', ' ', '"'])
+                .is_empty()
+                && !line.text.starts_with("sep=")
         })
 }
 
-fn cells(line: &str) -> Vec<&str> {
-    match ['\t', ';', ',']
+/// Returns whether the text has a header of delimited columns, perhaps below a title.
+pub(super) fn is_spreadsheet(text: &str) -> bool {
+    Header::find(text).is_some_and(|(_, header)| header.delimiter.is_some())
+}
+
+fn delimiter(line: &str) -> Option<char> {
+    ['\t', ';', ',']
         .into_iter()
         .find(|&delimiter| line.contains(delimiter))
-    {
-        Some(delimiter) => line
-            .split(delimiter)
-            .map(|cell| cell.trim().trim_matches('"'))
-            .collect(),
-        None => line
-            .split_whitespace()
-            .map(|cell| cell.trim_matches('"'))
-            .collect(),
-    }
 }
 
-fn header(line: Word<'_>) -> Option<Vec<String>> {
-    let columns: Vec<_> = cells(line.text)
-        .into_iter()
-        .map(str::to_lowercase)
-        .collect();
-    let has_values = line
-        .text
-        .contains(|character: char| character.is_ascii_digit() || character == '=');
-    (!has_values
-        && columns
+/// Splits a line at the delimiters outside quotes, or else at spaces.
+fn cells(line: &str, delimiter: Option<char>) -> Vec<&str> {
+    let mut is_quoted = false;
+    let cells = line.split(|char: char| {
+        is_quoted ^= char == '"';
+        !is_quoted && delimiter.map_or(char.is_whitespace(), |delimiter| char == delimiter)
+    });
+    let cells = cells.filter(|cell| delimiter.is_some() || !cell.is_empty());
+    cells.map(|cell| cell.trim().trim_matches('"')).collect()
+}
+
+struct Header {
+    columns: Vec<String>,
+    delimiter: Option<char>,
+}
+
+impl Header {
+    fn of(line: Word<'_>) -> Option<Self> {
+        let delimiter = delimiter(line.text);
+        let columns: Vec<_> = cells(line.text, delimiter)
+            .into_iter()
+            .map(str::to_lowercase)
+            .collect();
+        let is_value = |cell: &String| {
+            cell.contains(['=', ':', '{', '['])
+                || cell.starts_with(|char: char| char.is_ascii_digit())
+        };
+        let has_name = columns
             .iter()
-            .any(|column| NAME_COLUMNS.contains(&column.as_str())))
-    .then_some(columns)
-}
+            .any(|column| NAME_COLUMNS.contains(&column.as_str()));
+        (has_name && !columns.iter().any(is_value)).then_some(Self { columns, delimiter })
+    }
 
-fn row(columns: &[String], line: &str) -> Result<Node, String> {
-    let cells = cells(line);
-    if cells.len() > columns.len() {
-        return Err(format!(
-            "expected {} columns, found {}",
-            columns.len(),
-            cells.len()
-        ));
+    /// Returns the header and the number of entries above it. Below a title, it must have two known
+    /// columns, because the lines above could be nodes.
+    fn find(text: &str) -> Option<(usize, Self)> {
+        let headers = entries(text)
+            .take(TITLE_LINES_MAX)
+            .enumerate()
+            .filter_map(|(index, line)| Some((index, Self::of(line)?)));
+        let known = |header: &Self| {
+            header
+                .columns
+                .iter()
+                .filter(|column| Node::ATTRIBUTES.contains(&column.as_str()))
+                .count()
+        };
+        let candidates = headers.filter(|(index, header)| {
+            *index == 0 || header.delimiter.is_some() && known(header) > 1
+        });
+        candidates.min_by_key(|(_, header)| known(header) == 1)
     }
-    let mut node = Node::new("");
-    for (column, cell) in columns
-        .iter()
-        .zip(cells)
-        .filter(|(_, cell)| !cell.is_empty())
-    {
-        node.set(column, cell)?;
+
+    fn row(&self, line: &str) -> Result<Node, String> {
+        let cells = cells(line, self.delimiter);
+        if cells
+            .iter()
+            .skip(self.columns.len())
+            .any(|cell| !cell.is_empty())
+        {
+            return Err(format!(
+                "expected {} columns, found {}",
+                self.columns.len(),
+                cells.len()
+            ));
+        }
+        let mut node = Node::new("");
+        for (column, cell) in self
+            .columns
+            .iter()
+            .zip(cells)
+            .filter(|(_, cell)| !cell.is_empty())
+        {
+            match (column.as_str(), cell.split_once(',')) {
+                ("weight", Some((whole, fraction))) if fraction.len() == 3 && whole != "0" => {
+                    return Err(format!(
+                        "the comma in {cell:?} could mark decimals or thousands: write {whole}.{fraction} or {whole}{fraction}"
+                    ));
+                }
+                ("weight", _) => node.set(column, &cell.replace(',', "."))?,
+                (known, _) if Node::ATTRIBUTES.contains(&known) => node.set(column, cell)?,
+                _ => {}
+            }
+        }
+        Ok(node)
     }
-    Ok(node)
 }
 
 impl NodeList {
     fn read_lines(&mut self, text: &str) -> Result<(), ImportError> {
-        let columns = entries(text).next().and_then(header);
-        for line in entries(text).skip(usize::from(columns.is_some())) {
-            let node = match &columns {
-                Some(columns) => row(columns, line.text),
-                None => Node::parse(&cells(line.text).join(" "), 1.0),
+        let (titles, header) = Header::find(text).unzip();
+        let mut lines = entries(text);
+        for title in lines.by_ref().take(titles.unwrap_or(0)) {
+            self.warnings
+                .push(title.warning("skipped a line above the header"));
+        }
+        if let Some(header) = &header
+            && let Some(line) = lines.next()
+        {
+            for column in header
+                .columns
+                .iter()
+                .filter(|column| !column.is_empty() && !Node::ATTRIBUTES.contains(&column.as_str()))
+            {
+                // Ignoring a column such as "Weight (GB)" would silently give every node weight 1.
+                let word = line.with_text(column);
+                word.check_spelling(&["weight", "zone", "datacenter"])?;
+                if column.contains("weight")
+                    && !header.columns.iter().any(|other| other == "weight")
+                {
+                    return Err(word.expected("a column named just \"weight\""));
+                }
+                self.warnings.push(format!("ignored the column {column:?}"));
+            }
+        }
+        for line in lines {
+            let node = match &header {
+                Some(header) => header.row(line.text),
+                None => Node::parse(&cells(line.text, delimiter(line.text)).join(" "), 1.0),
             };
             let node = node.map_err(|message| line.error(message))?;
-            if columns.is_none() || !self.is_total(&node) {
+            if header.is_none() || !self.is_total(&node) {
                 self.push(node, line)?;
             }
         }

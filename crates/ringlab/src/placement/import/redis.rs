@@ -58,6 +58,7 @@ impl<'a> Entry<'a> {
     fn node(&self) -> Node {
         Node {
             id: Some(self.id.to_owned()).filter(|id| !id.is_empty()),
+            has_failed: self.has_failed,
             ..Node::new(&self.name)
         }
     }
@@ -153,8 +154,12 @@ fn assemble(entries: &[Entry<'_>]) -> Result<SlotMap, ImportError> {
             .into_iter()
             .chain(replicas)
             .filter(|entry| entry.has_failed);
-        warnings
-            .extend(failed.map(|entry| format!("{} has failed, but is counted as up", entry.name)));
+        warnings.extend(failed.map(|entry| {
+            format!(
+                "{} has failed; only the analysis of failures counts it as down",
+                entry.name
+            )
+        }));
         shards.push(Shard {
             nodes,
             slots: master.slots.clone(),

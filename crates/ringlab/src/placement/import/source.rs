@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use super::{Format, node_list, redis};
+use super::{Format, graphite, node_list, redis};
 use crate::placement::PlacementError;
 
 /// The system that a configuration file or command output comes from.
@@ -24,6 +24,10 @@ pub enum Source {
     Cassandra,
     /// A list of nodes as lines, CSV, JSON or YAML.
     Nodes,
+    /// A configuration of carbon-relay or carbon-c-relay.
+    Graphite,
+    /// The output of `kafka-topics --describe`.
+    Kafka,
 }
 
 impl Source {
@@ -35,6 +39,8 @@ impl Source {
         Self::Envoy,
         Self::Redis,
         Self::Cassandra,
+        Self::Kafka,
+        Self::Graphite,
         Self::Nodes,
     ];
 
@@ -48,6 +54,8 @@ impl Source {
             Self::Envoy => "envoy",
             Self::Redis => "redis",
             Self::Cassandra => "cassandra",
+            Self::Kafka => "kafka",
+            Self::Graphite => "graphite",
             Self::Nodes => "nodes",
         }
     }
@@ -57,25 +65,38 @@ impl Source {
         names.join(", ")
     }
 
+    /// Recognizes the systems that [`Format`] does not name.
+    pub(super) fn detect_by_markers(text: &str) -> Option<Self> {
+        if has_any(
+            text,
+            &[
+                "lb_policy",
+                "lb_endpoints",
+                "lbPolicy",
+                "lbEndpoints",
+                "static_resources",
+                "type.googleapis.com/envoy.",
+            ],
+        ) {
+            Some(Self::Envoy)
+        } else if has_any(text, &["PartitionCount:", "Partition: "]) && has_any(text, &["Topic:"]) {
+            Some(Self::Kafka)
+        } else {
+            graphite::matches(text).then_some(Self::Graphite)
+        }
+    }
+
     /// Guesses the source without validating the text.
     pub(crate) fn detect(text: &str) -> Option<Self> {
-        let has_any = |markers: &[&str]| {
-            let mut lines = text
-                .lines()
-                .filter(|line| !line.trim_start().starts_with('#'));
-            lines.any(|line| markers.iter().any(|marker| line.contains(marker)))
-        };
-        if has_any(&[
-            "lb_policy",
-            "lb_endpoints",
-            "lbPolicy",
-            "lbEndpoints",
-            "static_resources",
-        ]) {
-            return Some(Self::Envoy);
+        let has_any = |markers: &[&str]| has_any(text, markers);
+        if let Some(source) = Self::detect_by_markers(text) {
+            return Some(source);
         }
         if redis::is_other_form(text) {
             return Some(Self::Redis);
+        }
+        if node_list::is_spreadsheet(text) {
+            return Some(Self::Nodes);
         }
         Some(match Format::detect(text) {
             Some(Format::Twemproxy) => Self::Twemproxy,
@@ -98,6 +119,13 @@ impl Source {
             None => return None,
         })
     }
+}
+
+fn has_any(text: &str, markers: &[&str]) -> bool {
+    let mut lines = text
+        .lines()
+        .filter(|line| !line.trim_start().starts_with('#'));
+    lines.any(|line| markers.iter().any(|marker| line.contains(marker)))
 }
 
 impl fmt::Display for Source {

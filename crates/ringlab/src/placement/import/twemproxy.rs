@@ -1,6 +1,6 @@
 //! Parser for twemproxy (nutcracker) configuration, a YAML mapping of pool names to settings.
 
-use super::config::{Balancing, Config, NamedConfig, consistent_pools};
+use super::config::{Balancing, Config, NamedConfig, Settings, consistent_pools};
 use super::text::check_not_elided;
 use super::words::{Names, Word, whole_lines};
 use super::yaml::Yaml;
@@ -61,7 +61,9 @@ pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
         .filter(|line| !(has_start_marker && is_end_marker(line)))
         .try_for_each(check_not_elided)?;
     let root = Yaml::parse(text, "a mapping of pools")?;
-    let pools = root.entries("a mapping of pools")?;
+    let pools = pools_in(&root)
+        .unwrap_or(&root)
+        .entries("a mapping of pools")?;
     if pools.is_empty() {
         return root.expected("a pool");
     }
@@ -75,6 +77,15 @@ pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
         ))
     };
     pools.iter().map(parse_entry).collect()
+}
+
+/// Finds the mapping of pools, which Helm values nest under other keys.
+fn pools_in(value: &Yaml) -> Option<&Yaml> {
+    let has_servers = value.entries("a mapping").is_ok()
+        && value.children().any(|pool| pool.get("servers").is_some());
+    has_servers
+        .then_some(value)
+        .or_else(|| value.children().find_map(pools_in))
 }
 
 fn pool(name: Word<'_>, settings: &Yaml) -> Result<Config, ImportError> {
@@ -118,7 +129,8 @@ fn pool(name: Word<'_>, settings: &Yaml) -> Result<Config, ImportError> {
         warnings.push("crc32 yields only 15 bits, so ketama puts nearly all keys on one server; crc32a does not".to_owned());
     }
     Ok(Config {
-        proxy: Proxy::Twemproxy(proxy),
+        settings: Settings::Proxy(Proxy::Twemproxy(proxy)),
+        hashed: None,
         nodes,
         warnings,
     })

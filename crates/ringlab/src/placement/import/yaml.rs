@@ -36,6 +36,12 @@ impl Yaml {
         Events::new(text).document()?.ok_or_else(empty)
     }
 
+    /// Parses every document.
+    pub(super) fn parse_all(text: &str) -> Result<Vec<Self>, ImportError> {
+        let mut events = Events::new(text);
+        std::iter::from_fn(|| events.document().transpose()).collect()
+    }
+
     /// Looks up a key if this is a mapping.
     pub(super) fn get(&self, key: &str) -> Option<&Self> {
         let Value::Mapping(entries) = &self.value else {
@@ -123,12 +129,12 @@ impl<'a> Events<'a> {
         }
     }
 
-    /// Parses the first document, if there is one.
+    /// Parses the next document, if there is one.
     fn document(&mut self) -> Result<Option<Yaml>, ImportError> {
         loop {
             match self.next()? {
                 (Event::StreamEnd, _) => return Ok(None),
-                (Event::StreamStart | Event::DocumentStart(_), _) => {}
+                (Event::StreamStart | Event::DocumentStart(_) | Event::DocumentEnd, _) => {}
                 (event, position) => return self.value(event, position, 0).map(Some),
             }
         }

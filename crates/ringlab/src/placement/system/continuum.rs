@@ -71,9 +71,13 @@ impl Continuum {
         }
     }
 
-    /// Yields the owner of every point.
-    pub(super) fn owners(&self) -> impl Iterator<Item = usize> {
-        self.circle.clockwise(0)
+    pub(crate) fn len(&self) -> usize {
+        self.circle.len()
+    }
+
+    /// Yields the owner of every point, clockwise from `hash`.
+    pub(crate) fn owners_from(&self, hash: u64) -> impl Iterator<Item = usize> {
+        self.circle.clockwise(self.locate(hash).unwrap_or_default())
     }
 
     /// Yields the last hash of each point's range, in no particular order.

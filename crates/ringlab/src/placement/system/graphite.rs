@@ -14,7 +14,7 @@ const SHIFT: u32 = 47;
 const DEFAULT_PORT: &str = "2003";
 
 /// A relay and its hash type.
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Relay {
     pub(crate) is_c_relay: bool,
     pub(crate) is_fnv1a: bool,

@@ -41,6 +41,25 @@ pub(crate) fn xxh64(data: &[u8]) -> u64 {
     xxhash_rust::xxh64::xxh64(data, 0)
 }
 
+/// Computes the 64-bit MurmurHash2 with the seed of Envoy and libstdc++.
+pub(crate) fn murmur2_64(data: &[u8]) -> u64 {
+    let multiply = |value: u64| value.wrapping_mul(0xc6a4_a793_5bd1_e995);
+    let fold = |value: u64| value ^ (value >> 47);
+    let (blocks, tail) = data.as_chunks::<8>();
+    let mut hash = 0xc70f_6907 ^ multiply(data.len() as u64);
+    for &block in blocks {
+        hash = multiply(hash ^ multiply(fold(multiply(u64::from_le_bytes(block)))));
+    }
+    if !tail.is_empty() {
+        hash = multiply(
+            hash ^ tail
+                .iter()
+                .rfold(0, |word, &byte| word << 8 | u64::from(byte)),
+        );
+    }
+    fold(multiply(fold(hash)))
+}
+
 /// Sign-extends a byte like a C `char` on x86-64.
 pub(super) const fn sign_extend(character: u8) -> u32 {
     character.cast_signed() as u32

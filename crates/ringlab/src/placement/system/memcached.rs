@@ -90,7 +90,7 @@ impl Table for Dalli {
             .primary(key)
             .into_iter()
             .chain((0..DALLI_RETRIES).filter_map(retry));
-        first_distinct(tried.chain(self.0.owners()), usize::MAX, owners)
+        first_distinct(tried.chain(self.0.owners_from(0)), usize::MAX, owners)
     }
 }
 

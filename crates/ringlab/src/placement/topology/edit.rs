@@ -11,6 +11,8 @@ use crate::placement::PlacementError;
 #[non_exhaustive]
 pub enum Edit {
     /// Appends a node. A Redis master starts without slots, and a Cassandra node needs tokens.
+    ///
+    /// A node that takes the name of one removed earlier in the batch takes its place and id too.
     Add(Node),
     /// Deletes a node. A Redis master takes its replicas with it, and the same batch must move its
     /// slots away.
@@ -39,6 +41,20 @@ impl Topology {
     ///
     /// Fails if an attribute is unknown or malformed.
     pub fn new_node(&self, description: &str) -> Result<Node, PlacementError> {
+        // In `a,b` the second word would pass for the first one's name or address.
+        if let Some((first, rest)) = description.split_once(',')
+            && !first.contains('=')
+            && let Some(second) = rest.split([',', ' ']).find(|word| !word.is_empty())
+            && !second.contains('=')
+            && second.parse::<f64>().is_err()
+            && first.parse::<f64>().is_err()
+            && !first.trim().contains(' ')
+            && !matches!(second, "backup" | "down" | "disabled")
+        {
+            return Err(invalid(format!(
+                "{description:?} lists several nodes: give one at a time"
+            )));
+        }
         self.router.parse_node(description).map_err(invalid)
     }
 
@@ -50,12 +66,14 @@ impl Topology {
     pub fn apply(&mut self, edits: &[Edit]) -> Result<(), PlacementError> {
         let mut nodes = self.nodes.clone();
         let mut edits = edits.to_vec();
+        self.replace_in_place(&mut nodes, &mut edits)?;
         for edit in &mut edits {
             self.edit_nodes(&mut nodes, edit)?;
         }
         let mut changed = Self::build(nodes, |nodes| self.router.rebuilt(nodes, &edits))?;
         changed.replicas = self.replicas;
         changed.pool = self.pool.take();
+        changed.hashed = self.hashed.take();
         changed.warnings = std::mem::take(&mut self.warnings);
         for warning in edits.iter().filter_map(|edit| self.warning(edit)) {
             if !changed.warnings.contains(&warning) {
@@ -63,6 +81,43 @@ impl Topology {
             }
         }
         *self = changed;
+        Ok(())
+    }
+
+    /// Carries out each pair of edits that gives a name to another machine. The router sees at most
+    /// a new weight, as it would if the address on the node's line were changed.
+    fn replace_in_place(
+        &self,
+        nodes: &mut [Node],
+        edits: &mut Vec<Edit>,
+    ) -> Result<(), PlacementError> {
+        if self.slots().is_some() {
+            return Ok(());
+        }
+        for added in (0..edits.len()).rev() {
+            let Some(Edit::Add(node)) = edits.get(added) else {
+                continue;
+            };
+            let Some(index) = nodes
+                .iter()
+                .position(|old| old.name == node.name && old.tokens.is_empty())
+            else {
+                continue;
+            };
+            let removes_it =
+                |edit: &Edit| matches!(edit, Edit::Remove(name) if find(nodes, name) == Ok(index));
+            let Some(removed) = edits[..added].iter().position(removes_it) else {
+                continue;
+            };
+            let mut node = node.clone();
+            self.router.admit(&mut node, &self.nodes)?;
+            node.id = node.id.or(nodes[index].id.take());
+            let reweight = (node.weight != nodes[index].weight)
+                .then(|| Edit::Reweight(node.name.clone(), node.weight));
+            nodes[index] = node;
+            edits.splice(added..=added, reweight);
+            edits.remove(removed);
+        }
         Ok(())
     }
 
@@ -79,7 +134,10 @@ impl Topology {
             }
             Edit::Reweight(name, weight) => resolve(nodes, name)?.weight = *weight,
             Edit::Disable(name) => resolve(nodes, name)?.is_down = true,
-            Edit::Enable(name) => resolve(nodes, name)?.is_down = false,
+            Edit::Enable(name) => {
+                let node = resolve(nodes, name)?;
+                (node.is_down, node.has_failed) = (false, false);
+            }
             Edit::MoveSlots { to, .. } => {
                 if self.slots().is_none() {
                     return Err(self.unable("move slots: only Redis Cluster has them"));

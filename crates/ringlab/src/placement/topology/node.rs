@@ -26,10 +26,15 @@ pub struct Node {
     pub role: Role,
     /// Whether the node is configured but out of service.
     pub is_down: bool,
+    /// Whether the cluster reported the node as failed. It keeps its keys, and only a failure
+    /// analysis counts it as down.
+    pub has_failed: bool,
     /// An explicit HAProxy server id, or a Redis node id.
     pub id: Option<String>,
     /// The Cassandra tokens.
     pub tokens: Vec<i128>,
+    /// The brokers that hold a Kafka partition, the leader first. Empty if it has no known leader.
+    pub brokers: Vec<String>,
 }
 
 /// When a [`Node`] serves keys.
@@ -84,8 +89,10 @@ impl Node {
             datacenter: None,
             role: Role::Active,
             is_down: false,
+            has_failed: false,
             id: None,
             tokens: Vec::new(),
+            brokers: Vec::new(),
         }
     }
 
@@ -162,7 +169,7 @@ impl Node {
         let name = words.next().filter(|name| !name.contains('='));
         let mut node = Self::new(name.ok_or("expected a node's name or address first")?);
         node.weight = default_weight;
-        let mut previous = "";
+        let (mut previous, mut seen) = ("", Vec::new());
         while let Some(word) = words.next() {
             let (attribute, value) = match (word.split_once('='), previous) {
                 (Some(pair), _) => pair,
@@ -170,6 +177,12 @@ impl Node {
                 _ if matches!(word, "backup" | "down" | "disabled") => ("state", word),
                 (_, "token" | "tokens") => ("tokens", word),
                 (_, "" | "address") if word.parse::<f64>().is_ok() => ("weight", word),
+                (_, "") if is_address(&node.name) && is_address(word) && word != node.name => {
+                    return Err(format!(
+                        "{:?} and {word:?} are both addresses: give one node at a time",
+                        node.name
+                    ));
+                }
                 (_, "") if word.contains(':') => ("address", word),
                 (_, "") if node.name.contains(':') => ("name", word),
                 // A number here would be the second half of a weight with a decimal comma.
@@ -180,11 +193,37 @@ impl Node {
                     ));
                 }
             };
+            if seen.contains(&attribute) && !matches!(attribute, "token" | "tokens" | "state") {
+                return Err(format!("{attribute} is given twice: keep one"));
+            }
+            seen.push(attribute);
             node.set(attribute, value)?;
             previous = attribute;
         }
         Ok(node)
     }
+
+    /// The names that [`Self::set`] accepts.
+    pub(crate) const ATTRIBUTES: &[&str] = &[
+        "name",
+        "node",
+        "address",
+        "host",
+        "hostname",
+        "server",
+        "ip",
+        "weight",
+        "zone",
+        "rack",
+        "az",
+        "datacenter",
+        "dc",
+        "id",
+        "token",
+        "tokens",
+        "replica-of",
+        "state",
+    ];
 
     /// Sets an attribute by name.
     pub(crate) fn set(&mut self, attribute: &str, value: &str) -> Result<(), String> {
@@ -197,7 +236,7 @@ impl Node {
                     self.address.get_or_insert(address);
                 }
             }
-            "address" | "host" | "server" => self.address = text,
+            "address" | "host" | "hostname" | "server" | "ip" => self.address = text,
             "weight" => self.weight = value.parse().map_err(|_| expected("a number"))?,
             "zone" | "rack" | "az" => self.zone = text,
             "datacenter" | "dc" => self.datacenter = text,
@@ -225,6 +264,15 @@ impl Node {
         }
         Ok(())
     }
+}
+
+/// Returns whether `word` is an IP address or has a port.
+fn is_address(word: &str) -> bool {
+    let has_port = word
+        .split(':')
+        .skip(1)
+        .any(|port| port.parse::<u16>().is_ok());
+    has_port || word.parse::<std::net::IpAddr>().is_ok()
 }
 
 impl From<&WeightedNode> for Node {

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use super::node::list;
 use super::router::{SlotRouter, TokenRouter};
-use super::{Node, Source, Topology};
+use super::{KeyType, Node, Source, Topology};
 use crate::placement::import::{
-    self, Balancing, ImportError, Imported, NamedConfig, NodeList, SlotMap,
+    self, Balancing, ImportError, Imported, NamedConfig, NodeList, Settings, SlotMap,
 };
-use crate::placement::registry::{self, Descriptor};
+use crate::placement::registry::{self, Descriptor, Family};
 use crate::placement::{Algorithm, CassandraStrategy, PlacementError, REDIS_SLOTS};
 
 /// What a file does not say, or what overrides it.
@@ -28,6 +28,8 @@ pub struct ParseOptions {
     pub algorithm: Option<Algorithm>,
     /// Like `algorithm`, for any placement in the registry. It wins if both are set.
     pub placement: Option<Descriptor>,
+    /// The type of Cassandra's partition key. Defaults to text.
+    pub key_type: Option<KeyType>,
     /// The points per unit of weight, for a node list on Ringlab's ring.
     pub virtual_nodes: Option<u32>,
     /// Accepts, with a warning, a Redis Cluster in which some slots have no master. That is
@@ -64,7 +66,7 @@ pub enum TopologyError {
     /// An option is missing or does not fit the file.
     #[error("{message}")]
     Option {
-        /// `"system"`, `"pool"`, `"replicas"` or `"algorithm"`.
+        /// `"system"`, `"pool"`, `"replicas"`, `"algorithm"` or `"key_type"`.
         option: &'static str,
         /// A description of the problem.
         message: String,
@@ -91,14 +93,18 @@ impl Topology {
         match imported {
             Imported::Nodes(list) => Self::from_list(list, options),
             Imported::Pools(pools) => {
-                Self::from_pools(pools, options.pool.as_deref())?.replicated(options.replicas)
+                Self::from_pools(pools, options)?.replicated(options.replicas)
             }
             Imported::Redis(map) => Self::from_slots(map, options)?.replicated(options.replicas),
             Imported::Cassandra(ring) => {
                 let strategy = options.strategy(&ring.nodes, ring.listed)?;
+                let mut warnings = ring.warnings;
+                warnings.extend(simple_strategy_warning(&ring.nodes, &strategy));
                 Ok(Self {
-                    warnings: ring.warnings,
-                    ..Self::build(ring.nodes, |nodes| TokenRouter::build(nodes, strategy))?
+                    warnings,
+                    ..Self::build(ring.nodes, |nodes| {
+                        TokenRouter::build(nodes, strategy, options.key_type.clone())
+                    })?
                 })
             }
         }
@@ -116,7 +122,10 @@ impl Topology {
             pools: Vec::new(),
             datacenters: Vec::new(),
             needs_replicas: false,
-            placements: Vec::new(),
+            placements: registry::all()
+                .filter(|&entry| accepts(system, entry))
+                .map(Descriptor::name)
+                .collect(),
         };
         match imported {
             Imported::Pools(pools) => {
@@ -129,18 +138,16 @@ impl Topology {
                 contents.datacenters = datacenters(&ring.nodes).into_iter().cloned().collect();
                 contents.needs_replicas = ring.listed.is_none();
             }
-            Imported::Nodes(_) => {
-                contents.placements = registry::all().map(Descriptor::name).collect()
-            }
-            Imported::Redis(_) => {}
+            Imported::Redis(_) | Imported::Nodes(_) => {}
         }
         Ok(contents)
     }
 
     fn from_pools(
         mut pools: Vec<NamedConfig>,
-        wanted: Option<&str>,
+        options: &ParseOptions,
     ) -> Result<Self, TopologyError> {
+        let wanted = options.pool.as_deref();
         let pool = pools.remove(choose(&pools, wanted)?);
         let name = pool.name.clone();
         let mut config = pool.into_config()?;
@@ -151,10 +158,28 @@ impl Topology {
                 list(pools.iter().map(|pool| &pool.name))
             ));
         }
+        let topology = match config.settings {
+            Settings::Proxy(proxy) => Self::build(config.nodes, |nodes| proxy.build(nodes))?,
+            Settings::Graphite(graphite) => {
+                Self::build(config.nodes, |nodes| graphite.build(nodes))?
+            }
+            Settings::Kafka => {
+                if options.chosen().is_none() {
+                    config.warnings.push(
+                        "the producers choose the partitioner, and Java's is assumed".to_owned(),
+                    );
+                }
+                Self::with_placement(
+                    options.chosen().map_or_else(|| "kafka-java".parse(), Ok)?,
+                    config.nodes,
+                )?
+            }
+        };
         Ok(Self {
             pool: Some(name),
+            hashed: config.hashed,
             warnings: config.warnings,
-            ..Self::build(config.nodes, |nodes| config.proxy.build(nodes))?
+            ..topology
         })
     }
 
@@ -203,7 +228,11 @@ impl Topology {
             }
             _ => Self::with_placement(placement, list.nodes)?,
         };
-        topology.replicated(options.replicas.or(list.replicas))
+        Self {
+            warnings: list.warnings,
+            ..topology
+        }
+        .replicated(options.replicas.or(list.replicas))
     }
 
     fn replicated(mut self, replicas: Option<usize>) -> Result<Self, TopologyError> {
@@ -226,10 +255,16 @@ impl ParseOptions {
             Source::Redis | Source::Cassandra | Source::Nodes if self.pool.is_some() => {
                 ("pool", "has no pools")
             }
-            _ if system != Source::Nodes
-                && (self.chosen().is_some() || self.virtual_nodes.is_some()) =>
+            Source::Kafka if self.chosen().is_some_and(|entry| !accepts(system, entry)) => {
+                ("algorithm", "needs one of Kafka's partitioners")
+            }
+            _ if self.chosen().is_some_and(|entry| !accepts(system, entry))
+                || system != Source::Nodes && self.virtual_nodes.is_some() =>
             {
                 ("algorithm", "defines its own algorithm")
+            }
+            _ if system != Source::Cassandra && self.key_type.is_some() => {
+                ("key_type", "has no key types")
             }
             _ if system != Source::Cassandra && !self.datacenters.is_empty() => {
                 ("replicas", "has no datacenters")
@@ -266,6 +301,26 @@ impl ParseOptions {
     }
 }
 
+/// Returns whether a file of this system can be used with `placement`.
+fn accepts(system: Source, placement: Descriptor) -> bool {
+    system == Source::Nodes || system == Source::Kafka && placement.family() == Family::Kafka
+}
+
+fn simple_strategy_warning(nodes: &[Node], strategy: &CassandraStrategy) -> Option<String> {
+    let &CassandraStrategy::Simple(factor) = strategy else {
+        return None;
+    };
+    let racks: BTreeSet<_> = nodes
+        .iter()
+        .map(|node| (&node.datacenter, &node.zone))
+        .collect();
+    let factors: Vec<_> = datacenters(nodes)
+        .into_iter()
+        .map(|name| format!("{name}={factor}"))
+        .collect();
+    (racks.len() > 1).then(|| format!("a single replication factor means SimpleStrategy, which ignores this ring's {} racks; for NetworkTopologyStrategy, give the replicas by datacenter, as in {}", racks.len(), factors.join(",")))
+}
+
 fn datacenters(nodes: &[Node]) -> BTreeSet<&String> {
     nodes
         .iter()
@@ -275,6 +330,7 @@ fn datacenters(nodes: &[Node]) -> BTreeSet<&String> {
 
 fn read(bytes: &[u8], system: Option<Source>) -> Result<(Source, Imported), TopologyError> {
     let text = import::decode(bytes)?;
+    let text = import::embedded(&text, system).unwrap_or(text);
     let unknown = || {
         bad_option(
             "system",

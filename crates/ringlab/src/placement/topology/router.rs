@@ -4,7 +4,9 @@ mod cassandra;
 mod client;
 mod envoy;
 mod general;
+mod graphite;
 mod haproxy;
+mod kafka;
 mod key;
 mod nginx;
 mod redis;
@@ -16,16 +18,17 @@ use std::sync::Arc;
 
 pub(crate) use self::cassandra::TokenRouter;
 pub(crate) use self::envoy::{Envoy, EnvoyPolicy};
+pub(crate) use self::graphite::Graphite;
 pub(crate) use self::haproxy::{Haproxy, HaproxyHash};
-pub(crate) use self::key::{Case, KeyPart};
+pub(crate) use self::key::{Case, Dialect, KeyPart, Piece};
 pub(crate) use self::nginx::{Nginx, NginxMethod};
 pub(crate) use self::redis::SlotRouter;
 pub(crate) use self::ring::RingRouter;
 pub(crate) use self::twemproxy::Twemproxy;
 
-use super::{Edit, Failover, Layout, Node, WeightRange, invalid};
+use super::{Edit, Failover, Hashed, Layout, Node, Unhashed, WeightRange, invalid};
 use crate::placement::algorithm::VIRTUAL_NODES;
-use crate::placement::registry::Descriptor;
+use crate::placement::registry::{Descriptor, Family};
 use crate::placement::system::{Recipe, ketama, proxies};
 use crate::placement::{Algorithm, PlacementError, System, SystemTable, WeightedNode};
 use crate::ring::Ring;
@@ -61,6 +64,35 @@ pub(crate) trait Router: Send + Sync {
     /// Returns the number of copies if the system decides it.
     fn replicas(&self) -> Option<usize> {
         None
+    }
+
+    /// Applies unless an importer describes the key more exactly.
+    fn hashed(&self) -> Hashed {
+        Hashed::key(None)
+    }
+
+    fn unhashed(&self, _key: &[u8]) -> Option<Unhashed> {
+        None
+    }
+
+    /// Returns whether keys are hashed as text only because no type was given.
+    fn assumes_text(&self) -> bool {
+        false
+    }
+
+    /// Returns whether nodes that are down still get requests.
+    fn ignores_health(&self) -> bool {
+        false
+    }
+
+    /// Returns the copies in each datacenter, if the system places them by datacenter.
+    fn datacenters(&self) -> &[(String, usize)] {
+        &[]
+    }
+
+    /// Returns the number of points or buckets, if weights can make it large.
+    fn size(&self) -> usize {
+        0
     }
 
     fn owner(&self, key: &[u8]) -> Option<usize>;
@@ -164,6 +196,7 @@ pub(super) fn for_descriptor(descriptor: Descriptor, nodes: &[Node]) -> Built {
             Recipe::Ring(_) => client::build(system, nodes),
             Recipe::Proxy(proxy) => proxy.build(nodes),
         },
+        _ if descriptor.family() == Family::Kafka => kafka::build(descriptor, nodes),
         _ => general::build(descriptor, nodes),
     }
 }

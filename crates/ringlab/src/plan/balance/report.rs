@@ -105,19 +105,22 @@ impl Balance {
 
 impl Report for Balance {
     fn document(&self) -> Document {
-        let total = self.input.total;
+        let input = &self.input;
         let weights = Table::of("weights", "Proposed weights", &self.weights)
             .column("Node", |row| Cell::text(&row.name))
             .column("Weight before", |row| Cell::Number(row.before))
             .column("Weight after", |row| Cell::Number(row.after));
         let tables = [
             weights.build(),
-            slot_table(&self.slot_moves, total),
-            node_table(&self.nodes, total),
-            hot_key_table(&self.hot_keys, total),
+            slot_table(&self.slot_moves, input),
+            node_table(&self.nodes, input),
+            hot_key_table(&self.hot_keys, input),
         ];
         Document {
-            details: vec![format!("Placement: {}", self.placement)],
+            details: vec![format!(
+                "Placement: {}, which hashes {}",
+                self.placement, self.input.hashed
+            )],
             notes: self.notes.clone(),
             ..Document::new("Balance proposal", &self.summary, tables)
         }

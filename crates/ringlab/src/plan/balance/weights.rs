@@ -10,6 +10,8 @@ use crate::plan::analysis::Context;
 use crate::plan::diff::{Tally, relative_loads};
 
 const TRIALS: usize = 72;
+/// The most points or buckets to build over all candidates.
+const POINTS_MAX: usize = 24_000_000;
 /// A peak this close to a fair share is not worth moving data for.
 const GOOD_ENOUGH: f64 = 1.005;
 /// Weights are scaled up, if the budget allows, until the average one has this many steps.
@@ -29,6 +31,7 @@ pub(super) struct Search {
     /// The step size of each kind of move: all nodes, the busiest, and the idlest.
     gains: [f64; 3],
     trial: usize,
+    points_built: usize,
 }
 
 struct Candidate {
@@ -51,6 +54,7 @@ impl Search {
             current,
             gains: [1.0; 3],
             trial: 0,
+            points_built: 0,
         }
     }
 
@@ -58,12 +62,15 @@ impl Search {
         self.unaffordable_peak * GOOD_ENOUGH < self.best_peak
     }
 
+    pub(super) fn is_exhausted(&self) -> bool {
+        self.points_built >= POINTS_MAX
+    }
+
     /// Tries one candidate and returns the progress, or `None` at the end.
     pub(super) fn step(&mut self, context: &Context) -> Option<f64> {
-        let range = context
-            .topology
-            .weights()
-            .filter(|_| self.trial < TRIALS && self.best_peak > GOOD_ENOUGH)?;
+        let range = context.topology.weights().filter(|_| {
+            self.trial < TRIALS && !self.is_exhausted() && self.best_peak > GOOD_ENOUGH
+        })?;
         let kind = self.trial % self.gains.len();
         let weights = self.nudge(kind, range);
         if weights == self.current.weights || !self.attempt(context, &weights) {
@@ -72,7 +79,11 @@ impl Search {
             *gain *= if *gain > 0.05 { 0.6 } else { 40.0 };
         }
         self.trial += 1;
-        Some(self.trial as f64 / TRIALS as f64)
+        Some(
+            (self.trial as f64 / TRIALS as f64)
+                .max(self.points_built as f64 / POINTS_MAX as f64)
+                .min(1.0),
+        )
     }
 
     fn nudge(&self, kind: usize, range: WeightRange) -> Vec<f64> {
@@ -96,6 +107,7 @@ impl Search {
         let Some(tally) = evaluate(context, weights) else {
             return false;
         };
+        self.points_built += tally.diff.after.size();
         let candidate = Candidate::new(context, &tally);
         if tally.moved_share() > context.options.budget {
             self.unaffordable_peak = self.unaffordable_peak.min(candidate.peak());
@@ -139,7 +151,9 @@ impl Candidate {
     fn refined(mut self, context: &Context) -> Self {
         let serving = self.weights.iter().filter(|&&weight| weight > 0.0).count() as f64;
         let step = context.topology.weights().map_or(0.0, |range| range.step);
-        while self.weights.iter().sum::<f64>() / serving < RESOLUTION * step {
+        while self.weights.iter().sum::<f64>() / serving < RESOLUTION * step
+            && context.topology.size() < POINTS_MAX / TRIALS
+        {
             let scaled: Vec<_> = self.weights.iter().map(|weight| weight * 10.0).collect();
             match evaluate(context, &scaled) {
                 Some(tally) if tally.moved_share() <= context.options.budget => {

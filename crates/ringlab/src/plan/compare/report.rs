@@ -44,6 +44,9 @@ pub struct Contender {
     pub peak_before: Option<f64>,
     /// The same after the change.
     pub peak_after: Option<f64>,
+    /// For another client of the same servers, the share of keys that it sends elsewhere today.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub disputed_share: Option<f64>,
     /// A caveat, or the reason that there are no figures.
     pub note: Option<String>,
 }
@@ -86,7 +89,25 @@ impl Comparison {
             .contenders
             .first()
             .and_then(|current| current.moved_share);
-        let mut summary = format!(
+        let rivals = self
+            .contenders
+            .iter()
+            .filter_map(|row| Some((&row.name, row.disputed_share?)));
+        let verdicts: Vec<_> = rivals
+            .map(|(name, share)| match share {
+                0.0 => format!("{name} agrees on every key"),
+                _ => format!("{name} disagrees on {} of the keys", percent(share)),
+            })
+            .collect();
+        let mut summary = String::new();
+        if !verdicts.is_empty() {
+            summary = format!(
+                "Compared with {} today, {}. ",
+                self.contenders[0].name,
+                verdicts.join("; ")
+            );
+        }
+        summary += &format!(
             "The current placement moves {} of the keys; an ideal one moves {}.",
             percent(moved.unwrap_or_default()),
             percent(self.ideal_share)
@@ -96,7 +117,9 @@ impl Comparison {
             .iter()
             .filter_map(|row| Some((row.peak_after?, row.moved_share?, row)))
             .filter(|&(_, share, _)| share <= SIMILAR_MOVEMENT * moved.unwrap_or(1.0));
-        if let Some((peak, moved, row)) = peaks.min_by(|a, b| a.0.total_cmp(&b.0)) {
+        if let Some((peak, moved, row)) = peaks.min_by(|a, b| a.0.total_cmp(&b.0))
+            && verdicts.len() + 1 < self.contenders.len().max(2)
+        {
             summary += &format!(
                 " The most even without much more movement is {}, which peaks at {} a fair share and moves {}.",
                 row.label(),
@@ -112,6 +135,9 @@ impl Report for Comparison {
     fn document(&self) -> Document {
         let algorithms = Table::of("algorithms", "Algorithms", &self.contenders)
             .column("Algorithm", |row| Cell::text(&row.label()))
+            .column("Placed elsewhere today", |row| {
+                row.disputed_share.map_or(Cell::Empty, Cell::Share)
+            })
             .column("Keys moved", |row| {
                 row.moved_share.map_or(Cell::Empty, Cell::Share)
             })
@@ -132,7 +158,10 @@ impl Report for Comparison {
         .column("Median", |row| Cell::Factor(row.median))
         .column("95th percentile", |row| Cell::Factor(row.high));
         let details = vec![
-            format!("Placement: {}", self.placement),
+            format!(
+                "Placement: {}, which hashes {}",
+                self.placement, self.input.hashed
+            ),
             format!(
                 "Peak: the busiest node's {} relative to its share by weight, counting primaries",
                 self.by

@@ -1,13 +1,13 @@
 //! Runs the keys through one algorithm, before and after the change.
 
-use super::Contender;
+use super::{Contender, is_rival};
 use crate::keyspace::Load;
 use crate::placement::registry::Descriptor;
 use crate::placement::topology::{Node, Topology};
 use crate::placement::{Algorithm, Placement, PlacementError, WeightedNode};
 use crate::plan::Measure;
 use crate::plan::analysis::{Context, STEP_KEYS};
-use crate::plan::diff::{match_nodes, peak, serving_weight};
+use crate::plan::diff::{fair_shares, match_nodes, peak, serving_weight};
 
 /// The largest factor used to turn relative weights into whole numbers.
 const SCALE_MAX: u32 = 10;
@@ -20,6 +20,8 @@ pub(super) struct Trial {
     previous: Vec<Option<usize>>,
     next_row: usize,
     moved: Load,
+    /// The keys whose owner today is another than the topology's, if this is a rival client.
+    disputed: Option<Load>,
 }
 
 type Lookup = Box<dyn FnMut(&[u8]) -> Option<usize> + Send>;
@@ -49,6 +51,7 @@ impl Trial {
             name: algorithm.to_string(),
             ..Contender::default()
         };
+        let disputed = is_rival(algorithm, before).then(Load::default);
         let (old, new) = (members(before, before), members(after, before));
         if algorithm.algorithm() == Some(Algorithm::Ring) {
             return Ok(Self::new(
@@ -71,7 +74,10 @@ impl Trial {
             contender.note = Some(format!("rebuilt from scratch, because {error}"));
             algorithm.place(new)
         })?;
-        Ok(Self::new(contender, before.into(), after.into()))
+        Ok(Self {
+            disputed,
+            ..Self::new(contender, before.into(), after.into())
+        })
     }
 
     fn new(contender: Contender, before: Side, after: Side) -> Self {
@@ -82,6 +88,7 @@ impl Trial {
             after,
             next_row: 0,
             moved: Load::default(),
+            disputed: None,
         }
     }
 
@@ -95,12 +102,24 @@ impl Trial {
             if old != new.and_then(|node| self.previous[node]) {
                 self.moved += row.load;
             }
+            if let Some(disputed) = &mut self.disputed {
+                let current = context
+                    .topology
+                    .owner(&row.key)
+                    .map(|node| &context.topology.nodes()[node].name);
+                if current != old.map(|node| &self.before.nodes[node].name) {
+                    *disputed += row.load;
+                }
+            }
             self.next_row += 1;
         }
         (self.next_row == context.sample.len()).then(|| Contender {
             moved_share: Some(
                 Measure::Keys.share(self.moved, context.sample.iter().map(|row| row.load).sum()),
             ),
+            disputed_share: self.disputed.map(|load| {
+                Measure::Keys.share(load, context.sample.iter().map(|row| row.load).sum())
+            }),
             peak_before: Some(self.before.peak(context.options.measure())),
             peak_after: Some(self.after.peak(context.options.measure())),
             ..self.contender.clone()
@@ -120,7 +139,12 @@ pub(super) fn members(topology: &Topology, reference: &Topology) -> Vec<Node> {
     weights.sort_by(f64::total_cmp);
     let unit = weights[(weights.len() - 1) / 2];
     let relative = |node: &Node| (1e3 * node.weight / unit).round().clamp(1.0, 1e5) / 1e3;
-    let serving = topology.nodes().iter().filter(|node| node.is_serving());
+    let serving = topology
+        .nodes()
+        .iter()
+        .zip(fair_shares(topology))
+        .filter(|&(_, share)| share > 0.0)
+        .map(|(node, _)| node);
     serving
         .map(|node| Node::new(&node.name).with_weight(relative(node)))
         .collect()
@@ -184,7 +208,15 @@ impl Side {
 impl From<Topology> for Side {
     fn from(topology: Topology) -> Self {
         Self::new(
-            topology.nodes().to_vec(),
+            topology
+                .nodes()
+                .iter()
+                .zip(fair_shares(&topology))
+                .map(|(node, share)| {
+                    node.clone()
+                        .with_weight(if share > 0.0 { node.weight } else { 0.0 })
+                })
+                .collect(),
             Box::new(move |key| topology.owner(key)),
         )
     }

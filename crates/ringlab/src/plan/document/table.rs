@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::keyspace::Load;
-use crate::plan::{Measure, format};
+use crate::plan::{Input, Measure, format};
 
 /// A longer cell overflows instead of widening its column.
 const WIDTH_MAX: usize = 64;
@@ -163,9 +163,9 @@ impl<T> Builder<'_, T> {
     }
 
     /// Adds a column for each measure.
-    pub(crate) fn loads(self, total: Load, load: impl Fn(&T) -> Load) -> Self {
+    pub(crate) fn loads(self, input: &Input, load: impl Fn(&T) -> Load) -> Self {
         Table::MEASURES.into_iter().fold(self, |table, (name, by)| {
-            table.column(name, |item| Cell::load(by, load(item), total))
+            table.column(name, |item| Cell::load(by, load(item), input))
         })
     }
 
@@ -187,9 +187,12 @@ impl Cell {
         Self::text(&items.join(", "))
     }
 
-    /// Returns one measure of `load`, unless the input's `total` has none of it.
-    pub(crate) fn load(by: Measure, load: Load, total: Load) -> Self {
+    /// Returns one measure of `load`, unless the input has none of it.
+    pub(crate) fn load(by: Measure, load: Load, input: &Input) -> Self {
+        let total = input.total;
         match by {
+            Measure::Keys if input.is_hash_space => Self::Share(by.share(load, total)),
+            _ if input.is_hash_space => Self::Empty,
             _ if by.of(total) == 0 => Self::Empty,
             Measure::Bytes => Self::Bytes(load.bytes),
             _ => Self::Count(by.of(load)),

@@ -13,6 +13,8 @@ pub(super) type Losses = [i64; 3];
 pub(super) struct Groups {
     /// The copies needed to avoid each kind of loss.
     needed: [usize; 3],
+    /// Whether each node's copies count.
+    is_counted: Vec<bool>,
     groups: Vec<Group>,
     /// Indices into `groups`.
     by_owners: HashTable<usize>,
@@ -29,22 +31,37 @@ struct Group {
 }
 
 impl Groups {
-    pub(super) fn new(topology: &Topology, read_quorum: usize, write_quorum: usize) -> Self {
+    pub(super) fn new(
+        topology: &Topology,
+        needed: [usize; 3],
+        datacenter: Option<&String>,
+    ) -> Self {
         let nodes = topology.nodes().len();
         Self {
-            needed: [1, write_quorum, read_quorum],
+            needed,
+            is_counted: topology
+                .nodes()
+                .iter()
+                .map(|node| {
+                    !node.is_down
+                        && (datacenter.is_none() || datacenter == node.datacenter.as_ref())
+                })
+                .collect(),
             groups: Vec::new(),
             by_owners: HashTable::new(),
             by_node: vec![Vec::new(); nodes],
             base: Losses::default(),
             added_by: vec![Losses::default(); nodes],
-            buffer: vec![0; topology.replicas()],
+            buffer: Vec::new(),
         }
     }
 
     pub(super) fn add(&mut self, topology: &Topology, key: &[u8], load: Load) {
+        self.buffer.resize(topology.replicas(), 0);
         let found = topology.owners(key, &mut self.buffer);
-        let (owners, groups) = (&self.buffer[..found], &mut self.groups);
+        self.buffer.truncate(found);
+        self.buffer.retain(|&node| self.is_counted[node]);
+        let (owners, groups) = (&self.buffer[..], &mut self.groups);
         let entry = self.by_owners.entry(
             hash(owners),
             |&index| *groups[index].owners == *owners,

@@ -28,7 +28,10 @@ pub struct Failures {
     pub read_quorum: usize,
     /// The copies that a write needs.
     pub write_quorum: usize,
-    /// Every node.
+    /// The nodes that are down today, and stay down in every outage.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub already_down: Vec<String>,
+    /// Every other node.
     pub nodes: Vec<Outage>,
     /// The worst pairs.
     pub pairs: Vec<Outage>,
@@ -56,6 +59,12 @@ pub struct Outage {
     pub no_write_quorum: f64,
     /// The share of keys with no copy left.
     pub no_copy: f64,
+    /// Whether a Redis Cluster loses its majority of masters, and so serves nothing.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub stops_cluster: bool,
+    /// Whether the zone is a whole datacenter.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub is_datacenter: bool,
     /// The keys that these nodes served and others take over.
     pub inherited: Load,
     /// The number of nodes that take over keys.
@@ -77,33 +86,78 @@ pub struct Heir {
 }
 
 impl Outage {
-    fn severity(&self) -> [f64; 3] {
-        [self.no_copy, self.no_write_quorum, self.no_read_quorum]
+    fn severity(&self) -> (bool, [f64; 3]) {
+        (
+            self.stops_cluster,
+            [self.no_copy, self.no_write_quorum, self.no_read_quorum],
+        )
+    }
+
+    /// Completes a sentence about the outage, unless it is harmless.
+    fn effect(&self) -> Option<String> {
+        if self.stops_cluster {
+            return Some(
+                "stops the whole cluster, which needs a majority of its masters".to_owned(),
+            );
+        }
+        let (mut most, mut losses) = (0.0, Vec::new());
+        for (share, what) in
+            self.severity()
+                .1
+                .into_iter()
+                .zip(["a copy", "a write quorum", "a read quorum"])
+        {
+            if share > most {
+                losses.push(format!("{} of the keys without {what}", percent(share)));
+                most = share;
+            }
+        }
+        (most > 0.0).then(|| format!("leaves {}", losses.join(", and ")))
     }
 
     fn describe(&self, kind: &str) -> String {
-        let mut losses =
-            self.severity()
-                .into_iter()
-                .zip(["a copy", "a write quorum", "a read quorum"]);
-        match losses.find(|&(share, _)| share > 0.0) {
-            Some((share, what)) => format!(
-                "Losing the worst {kind}, {}, leaves {} of the keys without {what}.",
-                self.name,
-                percent(share)
-            ),
+        match self.effect() {
+            Some(effect) => format!("Losing the worst {kind}, {}, {effect}.", self.name),
             None => format!("Every key keeps its quorums if any one {kind} fails."),
         }
     }
 }
 
 impl Failures {
-    pub(super) fn complete(mut self, context: &Context) -> Self {
-        let mut sentences = Vec::new();
+    /// `today` is the outage of no further node.
+    pub(super) fn complete(mut self, context: &Context, today: &Outage) -> Self {
+        let (topology, options, mut sentences) = (&context.topology, &context.options, Vec::new());
+        match &options.datacenter {
+            Some(name) => sentences.push(format!("Quorums are local to {name}.")),
+            None if options.local_quorum => sentences.push(
+                "Quorums are local, and each figure is for the datacenter that suffers most."
+                    .to_owned(),
+            ),
+            None if topology.datacenters().len() > 1 => {
+                sentences.push("Quorums span all datacenters, unlike LOCAL_QUORUM.".to_owned())
+            }
+            None => {}
+        }
+        let subject = match &self.already_down[..] {
+            [] => None,
+            [only] => Some(format!("{only} is already down")),
+            all => Some(format!("{} nodes are already down", all.len())),
+        };
+        sentences.extend(match (subject, today.effect()) {
+            (Some(subject), Some(effect)) => Some(format!("{subject}, which {effect}.")),
+            (Some(subject), None) => Some(format!("{subject}.")),
+            (None, effect) => {
+                effect.map(|effect| format!("Even with every node up, the cluster {effect}."))
+            }
+        });
+        let has_racks = topology
+            .nodes()
+            .iter()
+            .any(|node| node.datacenter.is_some());
         for (kind, outages) in [
             ("node", &mut self.nodes),
             ("pair", &mut self.pairs),
-            ("zone", &mut self.zones),
+            (if has_racks { "rack" } else { "zone" }, &mut self.zones),
         ] {
             outages.sort_by(|a, b| {
                 b.severity()
@@ -111,12 +165,16 @@ impl Failures {
                     .unwrap_or(Ordering::Equal)
                     .then(a.name.cmp(&b.name))
             });
-            sentences.extend(outages.first().map(|worst| worst.describe(kind)));
+            for (kind, is_datacenter) in [(kind, false), ("datacenter", true)] {
+                let worst = outages
+                    .iter()
+                    .find(|outage| outage.is_datacenter == is_datacenter);
+                sentences.extend(worst.map(|worst| worst.describe(kind)));
+            }
         }
-        let topology = &context.topology;
         let model = match topology.failover() {
             _ if topology.slots().is_some() => {
-                "This counts copies. Promoting a replica also needs a majority of the masters."
+                "Unless cluster-require-full-coverage is off, Redis refuses every request while any slot has no copy."
             }
             Failover::Replicas => {
                 "Quorums are strict, and a key's first surviving copy takes over its requests."
@@ -132,7 +190,7 @@ impl Failures {
         let mut notes = context.notes(&[topology]);
         notes.push(model.to_owned());
         Self {
-            summary: sentences.join(" "),
+            summary: context.headline(sentences.join(" ")),
             placement: topology.description(),
             input: context.input.clone(),
             notes,
@@ -168,7 +226,10 @@ impl Report for Failures {
             self.table("zones", "One zone", &self.zones),
         ];
         let details = vec![
-            format!("Placement: {}", self.placement),
+            format!(
+                "Placement: {}, which hashes {}",
+                self.placement, self.input.hashed
+            ),
             format!(
                 "Copies: {}; a read needs {} and a write {}",
                 self.copies, self.read_quorum, self.write_quorum

@@ -1,9 +1,10 @@
 //! The result of planning a change.
 
 use crate::keyspace::Load;
+use crate::plan::document::Builder;
 use crate::plan::format::{bytes, count, duration, factor, percent, plural};
 use crate::plan::{
-    Cell, Document, HotKey, Input, Measure, NodeLoad, Report, SlotMove, Table, Transfer,
+    BrokerLoad, Cell, Document, HotKey, Input, Measure, NodeLoad, Report, SlotMove, Table, Transfer,
 };
 
 /// The cost and effect of a change.
@@ -30,6 +31,18 @@ pub struct Plan {
     pub peak_after: f64,
     /// The keys that get at least one new copy.
     pub moved: Load,
+    /// The keys that have a server before the change, and none after.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub stranded: Load,
+    /// The keys that keep some of their copies, but not as many.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub degraded: Load,
+    /// Whether the nodes are Kafka partitions, so that keys move but nothing is copied.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub records_stay: bool,
+    /// The Kafka brokers, if the topology names them.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub brokers: Vec<BrokerLoad>,
     /// All new copies. Its bytes are the cluster's extra disk space until old copies are deleted.
     pub copied: Load,
     /// The fewest copies that could give the same key counts: the sum of the nodes' net gains.
@@ -66,6 +79,10 @@ impl Plan {
                 slots => format!("The change moves {}.", plural(slots, "slot")),
             };
         }
+        if self.input.unhashed == total {
+            // The caveats in front of the summary say why.
+            return String::new();
+        }
         if self
             .nodes
             .iter()
@@ -81,29 +98,68 @@ impl Plan {
         };
         let busiest = self.nodes.iter().max_by_key(|node| by.of(node.before));
         if let Some(node) = busiest.filter(|_| !self.has_change) {
-            let nodes = plural(self.nodes.len() as u64, "node");
+            let nodes = plural(
+                self.nodes.len() as u64,
+                if self.records_stay {
+                    "partition"
+                } else {
+                    "node"
+                },
+            );
+            let measure = if self.input.is_hash_space {
+                "hash space".to_owned()
+            } else {
+                by.to_string()
+            };
             return format!(
-                "The busiest of {nodes} is {}, with {} of the {by}.{caveat}",
+                "The busiest of {nodes} is {}, with {} of the {measure}.{caveat}",
                 node.name,
                 percent(by.share(node.before, total))
             );
         }
         let share = |measure: Measure| percent(measure.share(self.moved, total));
-        let mut summary = format!(
-            "The change moves {} of {} ({})",
-            count(self.moved.keys),
-            plural(total.keys, "key"),
-            share(Measure::Keys)
-        );
-        if total.requests != total.keys {
+        let amount = |load: Load| {
+            let share = percent(Measure::Keys.share(load, total));
+            if self.input.is_hash_space {
+                format!("{share} of the hash space")
+            } else {
+                format!(
+                    "{} of {} ({share})",
+                    count(load.keys),
+                    plural(total.keys, "key")
+                )
+            }
+        };
+        let mut summary = String::new();
+        for (load, loss) in [
+            (self.stranded, "without a server"),
+            (self.degraded, "with fewer copies than today"),
+        ] {
+            if load.keys > 0 {
+                summary += &format!("The change leaves {} {loss}. ", amount(load));
+            }
+        }
+        let verb = if self.records_stay {
+            "gives another partition to"
+        } else {
+            "moves"
+        };
+        summary += &format!("The change {verb} {}", amount(self.moved));
+        if total.requests != total.keys && !self.input.is_hash_space {
             summary += &format!(", which get {} of the requests", share(Measure::Requests));
+        }
+        if self.records_stay && self.moved.keys > 0 {
+            summary += ". Their old records stay where they are, so those keys lose their order across the change";
         }
         summary + "." + caveat
     }
 
     fn details(&self) -> Vec<String> {
         let (before, after) = (factor(self.peak_before), factor(self.peak_after));
-        let mut details = vec![format!("Placement: {}", self.placement)];
+        let mut details = vec![format!(
+            "Placement: {}, which hashes {}",
+            self.placement, self.input.hashed
+        )];
         if !self.has_change {
             details.push(format!(
                 "Peak load: {before} a fair share of the {}",
@@ -115,6 +171,15 @@ impl Plan {
             "Peak load: {before} a fair share of the {} before, {after} after",
             self.by
         ));
+        if self.records_stay {
+            return details;
+        } else if self.input.is_hash_space {
+            details.push(format!(
+                "An ideal placement moves {} of the data",
+                percent(self.ideal_share)
+            ));
+            return details;
+        }
         details.push(format!(
             "Copies to make: {}; the minimum for the same key counts is {}, and an ideal placement moves {} of the data",
             count(self.copied.keys), count(self.minimum_copies), percent(self.ideal_share)
@@ -142,26 +207,38 @@ impl Plan {
 
 impl Report for Plan {
     fn document(&self) -> Document {
-        let total = self.input.total;
+        let input = &self.input;
         let transfers = Table::of("transfers", "Transfers", &self.transfers)
             .column("From", |row| Cell::text(&row.from))
             .column("To", |row| Cell::text(&row.to))
-            .loads(total, |row| row.load);
+            .loads(input, |row| row.load);
         let (title, nodes) = if self.has_change {
-            ("Migration plan", node_table(&self.nodes, total))
+            ("Migration plan", node_table(&self.nodes, input))
         } else {
             let nodes = Table::of("nodes", "Nodes", &self.nodes)
                 .column("Node", |row| Cell::text(&row.name))
                 .column("Weight", |row| Cell::Number(row.weight_before))
-                .loads(total, |row| row.before);
+                .loads(input, |row| row.before);
             ("Current balance", nodes.build())
         };
-        let tables = [
+        let brokers = Table::of("brokers", "Load by leader", &self.brokers)
+            .column("Broker", |row| Cell::text(&row.name));
+        let brokers = if self.has_change {
+            before_and_after(brokers, input, |row| [row.before, row.after])
+        } else {
+            brokers.loads(input, |row| row.before)
+        };
+        let mut tables = vec![
             nodes,
             transfers.build(),
-            slot_table(&self.slot_moves, total),
-            hot_key_table(&self.hot_keys, total),
+            slot_table(&self.slot_moves, input),
+            hot_key_table(&self.hot_keys, input),
         ];
+        if self.records_stay {
+            (tables[0].title, tables[0].columns[0]) = ("Partitions".into(), "Partition".into());
+            tables[1].title = "Keys that change partition".into();
+            tables.insert(1, brokers.build());
+        }
         Document {
             details: self.details(),
             notes: self.notes.clone(),
@@ -170,21 +247,27 @@ impl Report for Plan {
     }
 }
 
-pub(crate) fn node_table(nodes: &[NodeLoad], total: Load) -> Table {
-    let mut table = Table::of("nodes", "Nodes", nodes).column("Node", |row| Cell::text(&row.name));
-    for (name, by) in Table::MEASURES {
-        table = table
-            .column(&format!("{name} before"), |row| {
-                Cell::load(by, row.before, total)
-            })
-            .column(&format!("{name} after"), |row| {
-                Cell::load(by, row.after, total)
-            });
-    }
-    table.build()
+pub(crate) fn node_table(nodes: &[NodeLoad], input: &Input) -> Table {
+    let table = Table::of("nodes", "Nodes", nodes).column("Node", |row| Cell::text(&row.name));
+    before_and_after(table, input, |row| [row.before, row.after]).build()
 }
 
-pub(crate) fn slot_table(moves: &[SlotMove], total: Load) -> Table {
+fn before_and_after<'a, T>(
+    mut table: Builder<'a, T>,
+    input: &Input,
+    loads: fn(&T) -> [Load; 2],
+) -> Builder<'a, T> {
+    for (name, by) in Table::MEASURES {
+        for (side, when) in ["before", "after"].into_iter().enumerate() {
+            table = table.column(&format!("{name} {when}"), |row| {
+                Cell::load(by, loads(row)[side], input)
+            });
+        }
+    }
+    table
+}
+
+pub(crate) fn slot_table(moves: &[SlotMove], input: &Input) -> Table {
     let range = |&(first, last): &(u16, u16)| {
         if first == last {
             first.to_string()
@@ -196,21 +279,21 @@ pub(crate) fn slot_table(moves: &[SlotMove], total: Load) -> Table {
         .column("From", |row| Cell::text(&row.from))
         .column("To", |row| Cell::text(&row.to))
         .column("Slots", |row| Cell::Count(row.slots.into()))
-        .loads(total, |row| row.load)
+        .loads(input, |row| row.load)
         .column("Ranges", |row| {
             Cell::list(&row.ranges.iter().map(range).collect::<Vec<_>>())
         })
         .build()
 }
 
-pub(crate) fn hot_key_table(keys: &[HotKey], total: Load) -> Table {
+pub(crate) fn hot_key_table(keys: &[HotKey], input: &Input) -> Table {
     Table::of("hot-keys", "Hot keys", keys)
         .column("Key", |row| Cell::text(&row.key))
         .column("Owner", |row| Cell::list(row.owner.as_slice()))
-        .column("Bytes", |row| Cell::load(Measure::Bytes, row.load, total))
+        .column("Bytes", |row| Cell::load(Measure::Bytes, row.load, input))
         .column("Requests", |row| Cell::Count(row.load.requests))
         .column("Share of requests", |row| {
-            Cell::Share(Measure::Requests.share(row.load, total))
+            Cell::Share(Measure::Requests.share(row.load, input.total))
         })
         .column("Note", |row| {
             Cell::text(if row.is_exact { "" } else { "at least" })

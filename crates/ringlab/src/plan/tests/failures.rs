@@ -7,6 +7,11 @@ use super::*;
 
 #[track_caller]
 fn check_outage(topology: &Topology, keys: &Keys, report: &Failures, outage: &Outage) {
+    if outage.stops_cluster {
+        assert_eq!((outage.no_read_quorum, outage.heir_count), (1.0, 0));
+        assert!(topology.slots().is_some() && !outage.nodes.contains(&"192.0.2.4:80".into()));
+        return;
+    }
     let survivors = |key: &str| {
         owners(topology, key)
             .iter()

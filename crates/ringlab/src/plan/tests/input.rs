@@ -32,7 +32,9 @@ fn a_repeated_key_counts_once_up_to_the_limit() {
                 rows: 5,
                 total,
                 unchecked_rows,
-                sampled_keys: None
+                sampled_keys: None,
+                hashed: "the whole key".into(),
+                ..Input::default()
             }
         );
     }

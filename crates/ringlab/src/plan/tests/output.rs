@@ -63,5 +63,9 @@ fn the_summary_says_when_no_key_has_an_owner() {
         plan(&by_address, &Change::default(), &Options::default()),
         &keys(9),
     );
-    assert!(plan.summary.starts_with("None of these keys"), "{plan:?}");
+    assert!(
+        plan.summary
+            .starts_with("No owner is known for 9 of 9 keys"),
+        "{plan:?}"
+    );
 }

@@ -54,6 +54,8 @@ fn node_list_formats_are_equivalent() {
         "a zone=x weight=2.5\nb",
         "name,weight,zone\na,2.5,x\nb,1,\nTotal,3.5,\n",
         "sep=;\nZone;Name;Weight\nx;\"a\";2.5\n;b;\n;;\n",
+        "Cache servers:;;\n\nName;Weight;Zone;Cost 2026\na;2,5;x;\"1;2\"\nb;;;\n",
+        "name,weight,zone,notes\na,\"2,5\",x,\"old, slow\"\nb,,,\n",
         r#"[{"name":"a","weight":2.5,"zone":"x"},"b"]"#,
         "replicas: 2\nnodes:\n- { name: a, weight: 2.5, zone: x }\n- b\n",
     ] {
@@ -89,6 +91,20 @@ fn refusals_name_their_cause() {
             haproxy("balance hdr(host) use_domain_only"),
             "cannot be reproduced",
         ),
+        (haproxy("balance hash rand"), "no owners"),
+        (nginx("hash $request_id;"), "no owners"),
+        ("name,wieght\na,2\n".into(), "did you mean \"weight\""),
+        ("name;weight\na;1,500\n".into(), "decimals or thousands"),
+        (
+            "Topic: a\tPartitionCount: 2\n\tTopic: a\tPartition: 0\tLeader: 1\tReplicas: 1\n"
+                .into(),
+            "provide all",
+        ),
+        (
+            "cluster a jump_fnv1a_ch h:1;".into(),
+            "carbon_ch or fnv1a_ch",
+        ),
+        ("cluster a carbon_ch h:1".into(), "expected \";\""),
         (haproxy("stick on src"), "stick table"),
         (haproxy("[...]"), "truncated"),
         (nginx("sever h:2;"), "did you mean \"server\""),

@@ -7,16 +7,18 @@ use super::super::words::Names;
 use super::{ImportError, Message};
 use crate::placement::topology::{Node, Role};
 
-/// Returns the nodes and any warnings.
+/// Returns the nodes and any warnings, and adds the names of draining hosts to `draining`.
 pub(super) fn read(
     cluster: Message<'_>,
+    assignment: Message<'_>,
     by_hostname: bool,
+    draining: &mut Vec<String>,
 ) -> Result<(Vec<Node>, Vec<String>), ImportError> {
     let uses_dns = cluster
         .text("type")?
         .is_some_and(|kind| kind.to_ascii_uppercase().ends_with("_DNS"));
     let (mut nodes, mut names, mut warnings) = (Vec::new(), Names::default(), Vec::new());
-    let groups = cluster.child("load_assignment")?.list("endpoints")?;
+    let groups = assignment.list("endpoints")?;
     for group in &groups {
         if let Some(weight) = group
             .word("load_balancing_weight")?
@@ -37,6 +39,9 @@ pub(super) fn read(
                 role: role.clone(),
                 ..host(entry, by_hostname, uses_dns)?.with_zone(zone)
             };
+            if entry.text("health_status")? == Some("DRAINING") {
+                draining.push(node.name.clone());
+            }
             nodes.push(names.admit(node, entry.start())?);
         }
     }
@@ -85,7 +90,7 @@ fn host(entry: Message<'_>, by_hostname: bool, uses_dns: bool) -> Result<Node, I
         .child("metadata")?
         .child("filter_metadata")?
         .child("envoy.lb")?;
-    let name = match metadata.text("hash_key")? {
+    let name = match metadata.string("hash_key")? {
         Some(key) => key,
         None if by_hostname => {
             let hostname = endpoint.text("hostname")?.or(uses_dns.then_some(host.text));

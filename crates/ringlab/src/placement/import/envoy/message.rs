@@ -116,6 +116,21 @@ impl<'a> Message<'a> {
         Ok(text.filter(|text| !text.is_empty()))
     }
 
+    /// Like [`Self::text`], for untyped metadata, in which an unquoted integer or boolean is not text.
+    pub(super) fn string(self, name: &str) -> Result<Option<&'a str>, ImportError> {
+        match self.get(name)?.filter(|value| value.is_verbatim) {
+            Some(value)
+                if value.text().parse::<i32>().is_ok() || value.text().parse::<bool>().is_ok() =>
+            {
+                Ok(None)
+            }
+            Some(value) if value.text().parse::<f64>().is_ok_and(f64::is_finite) => {
+                value.expected("text in quotes, because Envoy ignores a number here")
+            }
+            _ => self.text(name),
+        }
+    }
+
     pub(super) fn required(self, name: &str) -> Result<Word<'a>, ImportError> {
         let value = self
             .get(name)?

@@ -1,15 +1,11 @@
 //! The `balance` and `hash-type` lines: what is hashed, and how.
 
 use super::{ImportError, Word};
-use crate::placement::topology::router::{Case, Haproxy, HaproxyHash, KeyPart};
+use crate::placement::topology::router::{Case, Dialect, Haproxy, HaproxyHash, KeyPart, Piece};
+use crate::placement::topology::{Hashed, LogField};
 
 /// Sample fetches that return text, which the key stands for.
-const TEXT_SAMPLES: [&str; 19] = [
-    "url",
-    "base",
-    "baseq",
-    "hdr",
-    "req.hdr",
+const TEXT_SAMPLES: [&str; 13] = [
     "req.fhdr",
     "cook",
     "cookie",
@@ -23,7 +19,6 @@ const TEXT_SAMPLES: [&str; 19] = [
     "ssl_c_s_dn",
     "http_auth_user",
     "http_auth_bearer",
-    "capture.req.uri",
 ];
 
 /// Reads the arguments of `hash-type`.
@@ -62,13 +57,32 @@ pub(super) fn method(
     method: Word<'_>,
     options: &[Word<'_>],
     warnings: &mut Vec<String>,
-) -> Result<(), ImportError> {
+) -> Result<Hashed, ImportError> {
+    let mut hashed = Hashed::new(LogField::Missing, format!("the value of {}", method.text));
     match (method.text, options) {
-        ("source", _) => (proxy.key, proxy.hash) = (KeyPart::Address, HaproxyHash::Source),
-        ("uri", _) => proxy.key = uri(options)?,
-        ("url_param", [name, ..]) => proxy.key = KeyPart::Parameter(name.text.to_owned()),
-        ("hash", [expression]) => sample(proxy, *expression, warnings)?,
+        ("source", _) => {
+            (proxy.key, proxy.hash, hashed) =
+                (KeyPart::Address, HaproxyHash::Source, Hashed::client())
+        }
+        ("uri", _) => (proxy.key, hashed) = uri(method, options, warnings)?,
+        ("url_param", [name, rest @ ..]) => {
+            warnings.extend(rest.first().map(|option| {
+                option.warning(
+                    "a parameter in the body of a POST is hashed too; give its value as the key",
+                )
+            }));
+            proxy.key = KeyPart::Parameter(name.text.to_owned(), Dialect::Haproxy);
+            hashed = Hashed::new(
+                LogField::Uri,
+                format!("the URI's parameter {:?}", name.text),
+            );
+        }
+        ("hash", [expression]) => hashed = sample(proxy, *expression, warnings)?,
         ("url_param" | "hash", _) => return Err(method.expected_after("one argument")),
+        (header, []) if header.starts_with("hdr(") => {
+            proxy.key = KeyPart::ListItem(1);
+            hashed.description += ", up to any comma";
+        }
         (_, []) => {}
         // HAProxy looks at the byte after the header, so the same host can reach different servers.
         (_, [option]) if option.text == "use_domain_only" => return Err(option.error(
@@ -76,10 +90,14 @@ pub(super) fn method(
         )),
         (_, [.., option]) => return Err(option.unknown(&["use_domain_only"])),
     }
-    Ok(())
+    Ok(hashed)
 }
 
-fn uri(options: &[Word<'_>]) -> Result<KeyPart, ImportError> {
+fn uri(
+    method: Word<'_>,
+    options: &[Word<'_>],
+    warnings: &mut Vec<String>,
+) -> Result<(KeyPart, Hashed), ImportError> {
     let (mut with_query, mut path_only, mut depth, mut length) = (false, false, None, None);
     let mut options = options.iter();
     while let Some(option) = options.next() {
@@ -99,12 +117,26 @@ fn uri(options: &[Word<'_>]) -> Result<KeyPart, ImportError> {
             _ => return Err(option.expected("whole, path-only, depth or len")),
         }
     }
-    Ok(KeyPart::Uri {
-        with_query,
-        path_only,
-        depth,
-        length,
-    })
+    if !path_only {
+        warnings.push(method.warning("over HTTP/2, \"balance uri\" hashes the absolute URI, so give such requests as https://host/path; \"path-only\" hashes the path under every protocol"));
+    }
+    let mut description = format!("the URI{}", if path_only { "'s path" } else { "" });
+    description += if with_query {
+        " with its query"
+    } else {
+        " without its query"
+    };
+    description.extend(depth.map(|depth| format!(", to depth {depth}")));
+    description.extend(length.map(|length| format!(", up to {length} bytes")));
+    Ok((
+        KeyPart::Uri {
+            with_query,
+            path_only,
+            depth,
+            length,
+        },
+        Hashed::new(LogField::Uri, description),
+    ))
 }
 
 /// Reads `fetch(arguments),converter,...`.
@@ -112,7 +144,7 @@ fn sample(
     proxy: &mut Haproxy,
     expression: Word<'_>,
     warnings: &mut Vec<String>,
-) -> Result<(), ImportError> {
+) -> Result<Hashed, ImportError> {
     let text = expression.text;
     let (fetch, rest) = text.split_at(text.find(['(', ',']).unwrap_or(text.len()));
     let (arguments, converters) = rest
@@ -124,10 +156,29 @@ fn sample(
     };
     proxy.key =
         match fetch {
+            "rand" | "uuid" | "date" | "date_us" | "unique-id" => {
+                return Err(expression.error(format!(
+                    "{fetch:?} changes from one request to the next, so keys have no owners"
+                )));
+            }
+            "url" | "capture.req.uri" => KeyPart::Uri {
+                with_query: true,
+                path_only: false,
+                depth: None,
+                length: None,
+            },
+            "base" => KeyPart::Template(vec![Piece::Authority, Piece::Path]),
+            "baseq" => KeyPart::Template(vec![Piece::Authority, Piece::Target]),
+            "hdr" | "req.hdr" => {
+                let position = arguments.split_once(',').map_or(Ok(-1), |(_, position)| {
+                    expression.with_text(position).number("an occurrence")
+                })?;
+                KeyPart::ListItem(if position == 0 { -1 } else { position })
+            }
             "query" => KeyPart::Query,
             "path" | "pathq" => KeyPart::path(fetch == "pathq"),
             "urlp" | "url_param" if !arguments.is_empty() && !arguments.contains(',') => {
-                KeyPart::SampledParameter(arguments.to_owned())
+                KeyPart::Parameter(arguments.to_owned(), Dialect::HaproxySample)
             }
             "src" | "dst" | "hdr_ip" | "req.hdr_ip" => KeyPart::Address,
             "src_port" | "dst_port" | "hdr_val" | "req.hdr_val" | "req.cook_val" | "urlp_val" => {
@@ -153,5 +204,10 @@ fn sample(
             _ => return Err(unsupported(converter)),
         });
     }
-    Ok(())
+    Ok(match fetch {
+        "src" => Hashed::client(),
+        "base" | "baseq" => Hashed::new(LogField::Uri, format!("{text} of an absolute URL")),
+        _ if proxy.key.is_of_uri() => Hashed::new(LogField::Uri, format!("{text} of the URI")),
+        _ => Hashed::new(LogField::Missing, format!("the value of {text}")),
+    })
 }

@@ -1,6 +1,6 @@
 //! The settings of one `defaults`, `backend` or `listen` section.
 
-use super::super::config::{Balancing, Config, NamedConfig};
+use super::super::config::{self, Balancing, Config, NamedConfig};
 use super::super::text::check_not_elided;
 use super::servers::{Options, Servers};
 use super::{ImportError, Word, balance};
@@ -132,7 +132,7 @@ impl<'a> Section<'a> {
             .map_or_else(|| self.method(), Err)?;
         let (settings, mut warnings) = (self.settings, self.warnings);
         let mut proxy = balance::hash_type(&settings.hash_type)?;
-        balance::method(&mut proxy, method, &settings.balance[1..], &mut warnings)?;
+        let hashed = balance::method(&mut proxy, method, &settings.balance[1..], &mut warnings)?;
         proxy.all_backups = settings.all_backups;
         proxy.default_weight = settings.server.weight;
         if let Some(factor) = settings.balance_factor.filter(|_| proxy.is_consistent) {
@@ -144,13 +144,7 @@ impl<'a> Section<'a> {
         {
             return Err(sample.error("a stick table overrides the hash and cannot be reproduced: remove the rule to place first requests"));
         }
-        let hashes_uri = matches!(
-            proxy.key,
-            KeyPart::Uri { .. }
-                | KeyPart::Parameter(_)
-                | KeyPart::SampledParameter(_)
-                | KeyPart::Query
-        );
+        let hashes_uri = proxy.key.is_of_uri();
         if let Some(action) = self.rewrite.filter(|_| hashes_uri) {
             return Err(action.error("this rule changes the URI before it is hashed: remove it and use the rewritten URIs as keys"));
         }
@@ -181,7 +175,8 @@ impl<'a> Section<'a> {
             warnings.push("placed as by HAProxy 2.6; releases of 3.0 to 3.2 from before October 2025 use other ring points".to_owned());
         }
         Ok(Config {
-            proxy: Proxy::Haproxy(proxy),
+            settings: config::Settings::Proxy(Proxy::Haproxy(proxy)),
+            hashed: Some(hashed),
             nodes: self.servers.nodes,
             warnings,
         })

@@ -1,12 +1,12 @@
 //! A Cassandra keyspace under `Murmur3Partitioner` or `RandomPartitioner`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use md5::{Digest, Md5};
 
 use super::super::node::list;
-use super::super::{Edit, Failover, Layout, Node, invalid};
+use super::super::{Edit, Failover, Hashed, KeyType, Layout, LogField, Node, Unhashed, invalid};
 use super::{Built, Router, fill, require_active};
 use crate::placement::cassandra::{FIXED_TOPOLOGY, unsigned};
 use crate::placement::{
@@ -54,11 +54,18 @@ pub(crate) struct TokenRouter {
     /// bits under either partitioner.
     ranked: Cassandra,
     most_replicas: usize,
+    datacenters: Vec<(String, usize)>,
+    /// `None` means text.
+    key_type: Option<KeyType>,
 }
 
 impl TokenRouter {
     /// Builds the ring, inferring the partitioner from the size of the tokens.
-    pub(crate) fn build(nodes: &[Node], strategy: CassandraStrategy) -> Built {
+    pub(crate) fn build(
+        nodes: &[Node],
+        strategy: CassandraStrategy,
+        key_type: Option<KeyType>,
+    ) -> Built {
         let mut tokens = nodes.iter().flat_map(|node| &node.tokens);
         let is_random = tokens.any(|&token| token > u64::MAX.into());
         let partitioner = if is_random {
@@ -66,13 +73,14 @@ impl TokenRouter {
         } else {
             Partitioner::Murmur3
         };
-        Self::with_partitioner(nodes, strategy, partitioner)
+        Self::with_partitioner(nodes, strategy, partitioner, key_type)
     }
 
     fn with_partitioner(
         nodes: &[Node],
         strategy: CassandraStrategy,
         partitioner: Partitioner,
+        key_type: Option<KeyType>,
     ) -> Built {
         require_active("Cassandra", nodes)?;
         let tokens = sorted_tokens(nodes, partitioner)?;
@@ -88,8 +96,14 @@ impl TokenRouter {
         }
         let ranked = Cassandra::new(&ranked, &strategy)?;
         let counts = (0..tokens.len()).map(|range| ranked.replicas_at(range).len());
+        let datacenters = match strategy {
+            CassandraStrategy::Simple(_) => Vec::new(),
+            _ => copies_by_datacenter(nodes, &ranked, tokens.len()),
+        };
         Ok(Arc::new(Self {
             partitioner,
+            datacenters,
+            key_type,
             strategy,
             most_replicas: counts.fold(1, usize::max),
             owners: (0..tokens.len())
@@ -101,9 +115,17 @@ impl TokenRouter {
     }
 
     #[inline]
-    fn range(&self, key: &[u8]) -> usize {
-        let token = self.partitioner.token(key);
-        self.tokens.partition_point(|&end| end < token) % self.tokens.len()
+    fn token(&self, key: &[u8]) -> Option<i128> {
+        Some(match &self.key_type {
+            Some(key_type) => self.partitioner.token(&key_type.encode(key)?),
+            None => self.partitioner.token(key),
+        })
+    }
+
+    #[inline]
+    fn range(&self, key: &[u8]) -> Option<usize> {
+        let token = self.token(key)?;
+        Some(self.tokens.partition_point(|&end| end < token) % self.tokens.len())
     }
 
     fn replicas_at(&self, range: usize) -> impl Iterator<Item = usize> {
@@ -112,6 +134,25 @@ impl TokenRouter {
             .iter()
             .map(|&node| node.into())
     }
+}
+
+/// Returns the most copies of any range in each datacenter that has some.
+fn copies_by_datacenter(nodes: &[Node], ring: &Cassandra, ranges: usize) -> Vec<(String, usize)> {
+    let mut most = BTreeMap::<&String, usize>::new();
+    for range in 0..ranges {
+        let names = || {
+            ring.replicas_at(range)
+                .iter()
+                .flat_map(|&node| &nodes[usize::from(node)].datacenter)
+        };
+        for name in names() {
+            let copies = most.entry(name).or_default();
+            *copies = names().filter(|&other| other == name).count().max(*copies);
+        }
+    }
+    most.into_iter()
+        .map(|(name, copies)| (name.clone(), copies))
+        .collect()
 }
 
 fn sorted_tokens(nodes: &[Node], partitioner: Partitioner) -> Result<Vec<i128>, PlacementError> {
@@ -183,18 +224,45 @@ impl Router for TokenRouter {
     }
 
     fn owner(&self, key: &[u8]) -> Option<usize> {
-        self.owners[self.range(key)]
+        self.owners[self.range(key)?]
     }
 
     fn preference(&self, key: &[u8], nodes: &mut [usize]) -> usize {
-        fill(nodes, self.replicas_at(self.range(key)))
+        self.range(key)
+            .map_or(0, |range| fill(nodes, self.replicas_at(range)))
     }
 
     fn copies(&self, key: &[u8], nodes: &mut [usize]) -> usize {
-        let range = self.range(key);
+        let Some(range) = self.range(key) else {
+            return 0;
+        };
         let owner = self.owners[range];
         let others = self.replicas_at(range).filter(|&node| Some(node) != owner);
         fill(nodes, owner.into_iter().chain(others))
+    }
+
+    fn hashed(&self) -> Hashed {
+        let name = self
+            .key_type
+            .as_ref()
+            .map_or_else(|| "text".to_owned(), KeyType::to_string);
+        Hashed::new(LogField::Uri, format!("the partition key, of type {name}"))
+    }
+
+    fn unhashed(&self, key: &[u8]) -> Option<Unhashed> {
+        self.key_type
+            .as_ref()?
+            .encode(key)
+            .is_none()
+            .then_some(Unhashed::Mismatched)
+    }
+
+    fn assumes_text(&self) -> bool {
+        self.key_type.is_none()
+    }
+
+    fn datacenters(&self) -> &[(String, usize)] {
+        &self.datacenters
     }
 
     fn layout(&self) -> Option<Layout> {
@@ -206,7 +274,7 @@ impl Router for TokenRouter {
     }
 
     fn position(&self, key: &[u8]) -> Option<u64> {
-        Some(self.partitioner.position(self.partitioner.token(key)))
+        Some(self.partitioner.position(self.token(key)?))
     }
 
     fn rebuilt(&self, nodes: &[Node], edits: &[Edit]) -> Built {
@@ -225,7 +293,12 @@ impl Router for TokenRouter {
                 what,
             });
         }
-        Self::with_partitioner(nodes, self.strategy.clone(), self.partitioner)
+        Self::with_partitioner(
+            nodes,
+            self.strategy.clone(),
+            self.partitioner,
+            self.key_type.clone(),
+        )
     }
 
     fn admit(&self, node: &mut Node, members: &[Node]) -> Result<(), PlacementError> {

@@ -41,6 +41,10 @@ impl Router for Client {
         self.ring.first(self.ring.hash(key), nodes)
     }
 
+    fn size(&self) -> usize {
+        self.ring.len()
+    }
+
     fn layout(&self) -> Option<Layout> {
         Some(Layout::ring(self.ring.range_ends(), |hash| {
             self.ring.owner(hash)

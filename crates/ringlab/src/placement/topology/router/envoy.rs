@@ -2,19 +2,23 @@
 
 use std::sync::Arc;
 
-use super::super::{Edit, Failover, Layout, Node, Role, WeightRange};
+use super::super::{Edit, Failover, Layout, Node, Role, Unhashed, WeightRange};
 use super::table::{Shape, Table};
-use super::{Built, Router, select};
+use super::{Built, KeyPart, Router, select};
 use crate::placement::system::envoy::{EnvoyMaglevTable, RING_MAX, ring_hash};
-use crate::placement::system::hashes::xxh64;
+use crate::placement::system::hashes::{murmur2_64, xxh64};
 use crate::placement::{Algorithm, PlacementError, System, SystemTable, TableSize, WeightedNode};
 
-/// Envoy's default overprovisioning factor: it sees no shortage while 1 in 1.4 hosts is healthy.
-const OVERPROVISIONING: f64 = 1.4;
-
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub(crate) struct Envoy {
     pub(crate) policy: EnvoyPolicy,
+    pub(crate) key: KeyPart,
+    /// Whether the Redis proxy routes to the cluster. It hashes keys with MurmurHash2.
+    pub(crate) is_redis: bool,
+    /// The percentage by which the share of healthy hosts is scaled before it counts as a shortage.
+    pub(crate) overprovisioning: u32,
+    /// Hosts that are down on purpose, and so do not count towards panic.
+    pub(crate) draining: Vec<String>,
     /// The percentage of healthy hosts below which Envoy ignores health.
     pub(crate) panic_threshold: f64,
 }
@@ -47,12 +51,17 @@ impl Envoy {
     pub(crate) const fn new(policy: EnvoyPolicy) -> Self {
         Self {
             policy,
+            key: KeyPart::Whole,
+            is_redis: false,
+            overprovisioning: 140,
+            draining: Vec::new(),
             panic_threshold: 50.0,
         }
     }
 
     pub(super) fn system(&self) -> Option<System> {
         match self.policy {
+            _ if self.is_redis => None,
             EnvoyPolicy::Ring { minimum, maximum } => {
                 (maximum == RING_MAX).then_some(System::EnvoyRingHash { minimum })
             }
@@ -60,11 +69,14 @@ impl Envoy {
         }
     }
 
-    pub(super) fn build(self, nodes: &[Node]) -> Built {
+    pub(super) fn build(&self, nodes: &[Node]) -> Built {
         let all = select(nodes, |node| node.role == Role::Active && node.weight > 0.0);
         let healthy = select(nodes, Node::is_serving);
-        let percent = 100.0 * healthy.len() as f64 / all.len() as f64;
-        let panics = percent < self.panic_threshold.min(100.0 / OVERPROVISIONING)
+        let is_counted =
+            |node: &&usize| !(nodes[**node].is_down && self.draining.contains(&nodes[**node].name));
+        let share = healthy.len() as f64 / all.iter().filter(is_counted).count().max(1) as f64;
+        let panics = 100.0 * share < self.panic_threshold.floor()
+            && share * f64::from(self.overprovisioning) < 100.0
             && !nodes.iter().any(Node::is_standing_by);
         let table = Table::new(nodes, if panics { all } else { healthy }, |hosts| {
             Ok(match self.policy.table(&hosts)? {
@@ -73,8 +85,9 @@ impl Envoy {
             })
         })?;
         Ok(Arc::new(Cluster {
-            settings: self,
+            settings: self.clone(),
             table,
+            panics,
         }))
     }
 }
@@ -82,13 +95,27 @@ impl Envoy {
 struct Cluster {
     settings: Envoy,
     table: Table,
+    panics: bool,
+}
+
+impl Cluster {
+    #[inline]
+    fn hash(&self, key: &[u8]) -> Option<u64> {
+        let part = self.settings.key.of(key).ok()?;
+        Some(if self.settings.is_redis {
+            murmur2_64(&part)
+        } else {
+            xxh64(&part)
+        })
+    }
 }
 
 impl Router for Cluster {
     fn name(&self) -> &'static str {
-        self.settings
-            .system()
-            .map_or("envoy-ring-hash", System::name)
+        match self.settings.policy {
+            EnvoyPolicy::Ring { minimum, .. } => System::EnvoyRingHash { minimum }.name(),
+            EnvoyPolicy::Maglev(size) => System::EnvoyMaglev { size }.name(),
+        }
     }
 
     fn description(&self) -> String {
@@ -113,11 +140,24 @@ impl Router for Cluster {
     }
 
     fn owner(&self, key: &[u8]) -> Option<usize> {
-        self.table.owner(xxh64(key))
+        self.table.owner(self.hash(key)?)
     }
 
     fn preference(&self, key: &[u8], nodes: &mut [usize]) -> usize {
-        self.table.preference(xxh64(key), nodes)
+        self.hash(key)
+            .map_or(0, |hash| self.table.preference(hash, nodes))
+    }
+
+    fn size(&self) -> usize {
+        self.table.size()
+    }
+
+    fn unhashed(&self, key: &[u8]) -> Option<Unhashed> {
+        self.settings.key.of(key).err()
+    }
+
+    fn ignores_health(&self) -> bool {
+        self.panics
     }
 
     fn layout(&self) -> Option<Layout> {
@@ -125,7 +165,7 @@ impl Router for Cluster {
     }
 
     fn position(&self, key: &[u8]) -> Option<u64> {
-        Some(self.table.position(xxh64(key)))
+        Some(self.table.position(self.hash(key)?))
     }
 
     fn rebuilt(&self, nodes: &[Node], _: &[Edit]) -> Built {

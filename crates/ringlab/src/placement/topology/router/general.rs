@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::super::layout::entry_position;
 use super::super::{Edit, Failover, Layout, LayoutKind, Node};
 use super::{Built, Router, require_active};
-use crate::placement::algorithm::PARTITIONS;
+use crate::placement::algorithm::{PARTITIONS, VIRTUAL_NODES};
 use crate::placement::registry::Descriptor;
 use crate::placement::{Algorithm, Maglev, Partitions, Placement};
 use crate::ring::hash::token;
@@ -88,6 +88,20 @@ impl Router for General {
 
     fn preference(&self, key: &[u8], nodes: &mut [usize]) -> usize {
         self.placement().first(key, nodes)
+    }
+
+    fn size(&self) -> usize {
+        let weight: usize = self
+            .placement()
+            .nodes()
+            .iter()
+            .map(|node| node.weight as usize)
+            .fold(0, usize::saturating_add);
+        match self.algorithm() {
+            Some(Algorithm::MultiProbe) => weight,
+            Some(Algorithm::BoundedLoads { .. }) => weight.saturating_mul(VIRTUAL_NODES as usize),
+            _ => 0,
+        }
     }
 
     fn layout(&self) -> Option<Layout> {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::super::{Edit, Failover, Layout, Node, WeightRange, invalid};
+use super::super::{Edit, Failover, Layout, Node, Unhashed, WeightRange, invalid};
 use super::table::{Shape, Table};
 use super::{Built, Case, KeyPart, Router};
 use crate::placement::system::{HAPROXY_WEIGHT_MAX, hashes, proxies, total_weight};
@@ -88,8 +88,9 @@ impl Haproxy {
         let hashes_sample_unchanged = matches!(
             self.key,
             KeyPart::Whole
-                | KeyPart::Parameter(_)
-                | KeyPart::SampledParameter(_)
+                | KeyPart::Parameter(..)
+                | KeyPart::Template(_)
+                | KeyPart::ListItem(_)
                 | KeyPart::Query
                 | KeyPart::Uri {
                     depth: None,
@@ -187,14 +188,12 @@ struct Backend {
 impl Backend {
     #[inline]
     fn hash(&self, key: &[u8]) -> Option<u64> {
-        let hash = self
-            .settings
-            .key
-            .with(key, |bytes| match self.settings.case {
-                None => (self.function)(bytes),
-                Some(Case::Lower) => (self.function)(&bytes.to_ascii_lowercase()),
-                Some(Case::Upper) => (self.function)(&bytes.to_ascii_uppercase()),
-            })?;
+        let bytes = self.settings.key.of(key).ok()?;
+        let hash = match self.settings.case {
+            None => (self.function)(&bytes),
+            Some(Case::Lower) => (self.function)(&bytes.to_ascii_lowercase()),
+            Some(Case::Upper) => (self.function)(&bytes.to_ascii_uppercase()),
+        };
         Some(self.table.fit(hash))
     }
 }
@@ -243,6 +242,14 @@ impl Router for Backend {
     fn preference(&self, key: &[u8], nodes: &mut [usize]) -> usize {
         self.hash(key)
             .map_or(0, |hash| self.table.preference(hash, nodes))
+    }
+
+    fn size(&self) -> usize {
+        self.table.size()
+    }
+
+    fn unhashed(&self, key: &[u8]) -> Option<Unhashed> {
+        self.settings.key.of(key).err()
     }
 
     fn layout(&self) -> Option<Layout> {

@@ -1,12 +1,24 @@
-//! The part of a key that a proxy hashes.
+//! The part of a request that a proxy hashes.
+//!
+//! A key may be a URI, from which the part is cut, or the hashed value itself.
 
-use std::net::IpAddr;
+mod uri;
+
+use std::borrow::Cow;
+use std::net::{IpAddr, SocketAddr};
+
+pub(crate) use self::uri::{Dialect, Piece};
+use self::uri::{Uri, offsets};
+use super::super::Unhashed;
+use crate::placement::redis::hash_tag;
 
 /// How a key becomes the bytes to hash.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) enum KeyPart {
     #[default]
     Whole,
+    /// The text in braces, or else the whole key.
+    HashTag,
     /// A prefix of a request URI.
     Uri {
         with_query: bool,
@@ -17,14 +29,18 @@ pub(crate) enum KeyPart {
         /// The most bytes to include.
         length: Option<usize>,
     },
-    /// A parameter of the query string. A key without a query is taken as the value itself.
-    Parameter(String),
-    /// Like `Parameter`, but a semicolon separates parameters too.
-    SampledParameter(String),
-    /// The query string. A key without one is taken as the query itself.
+    /// A parameter of the query string.
+    Parameter(String, Dialect),
+    /// The query string.
     Query,
+    /// Text and parts of a URI, joined.
+    Template(Vec<Piece>),
+    /// One item of a header's list, counted from 1, or from -1 at the end.
+    ListItem(isize),
     /// An IP address in network byte order.
     Address,
+    /// An IP address as text.
+    AddressText,
     /// A decimal number, wrapped to 32 bits, as eight big-endian bytes.
     Integer,
 }
@@ -46,60 +62,89 @@ impl KeyPart {
         }
     }
 
-    /// Calls `hash` on the selected bytes, or returns `None` if the key has no such part.
+    /// Returns whether the part is cut from the request's URI.
+    pub(crate) const fn is_of_uri(&self) -> bool {
+        matches!(
+            self,
+            Self::Uri { .. } | Self::Parameter(..) | Self::Query | Self::Template(_)
+        )
+    }
+
+    /// Returns the bytes to hash.
     #[inline]
-    pub(super) fn with<T>(&self, key: &[u8], hash: impl FnOnce(&[u8]) -> T) -> Option<T> {
-        Some(match self {
-            Self::Whole => hash(key),
+    pub(super) fn of<'a>(&self, key: &'a [u8]) -> Result<Cow<'a, [u8]>, Unhashed> {
+        let part = match self {
+            Self::Whole => Some(key),
+            Self::HashTag => hash_tag(key, *b"{}").or(Some(key)),
             &Self::Uri {
                 with_query,
                 path_only,
                 depth,
                 length,
             } => {
-                let uri = if path_only { without_origin(key) } else { key };
-                let query = offsets(uri, b'?').next().filter(|_| !with_query);
-                let too_deep = depth.and_then(|depth| offsets(uri, b'/').nth(depth));
-                let ends = [query, too_deep, length].into_iter().flatten();
-                hash(&uri[..ends.fold(uri.len(), usize::min)])
+                let uri = if path_only {
+                    Uri::new(key).target()
+                } else {
+                    key.into()
+                };
+                let query = offsets(&uri, b'?').next().filter(|_| !with_query);
+                let too_deep = depth.and_then(|depth| offsets(&uri, b'/').nth(depth));
+                let end = [query, too_deep, length]
+                    .into_iter()
+                    .flatten()
+                    .fold(uri.len(), usize::min);
+                return Ok(match uri {
+                    Cow::Borrowed(uri) => uri[..end].into(),
+                    Cow::Owned(uri) => uri[..end].to_vec().into(),
+                });
             }
-            Self::Parameter(name) => hash(parameter(key, name, b"&")?),
-            Self::SampledParameter(name) => hash(parameter(key, name, b"&;")?),
-            Self::Query => hash(
-                offsets(key, b'?')
-                    .next()
-                    .map_or(key, |mark| &key[mark + 1..]),
-            ),
-            Self::Address => match parse(key)? {
-                IpAddr::V4(address) => hash(&address.octets()),
-                IpAddr::V6(address) => hash(&address.octets()),
-            },
-            Self::Integer => hash(&i64::from(parse::<i128>(key)? as i32).to_be_bytes()),
+            Self::Parameter(..) | Self::Query if !Uri::new(key).is_uri() => Some(key),
+            Self::Parameter(name, dialect) => Uri::new(key).parameter(name, *dialect),
+            Self::Query => Uri::new(key).query,
+            Self::Template(pieces) => return uri::expand(pieces, key),
+            Self::ListItem(position) => list_item(key, *position),
+            Self::Address => {
+                return Ok(match address(key)? {
+                    IpAddr::V4(address) => address.octets().to_vec().into(),
+                    IpAddr::V6(address) => address.octets().to_vec().into(),
+                });
+            }
+            Self::AddressText => return Ok(address(key)?.to_string().into_bytes().into()),
+            Self::Integer => {
+                return Ok(i64::from(parse::<i128>(key)? as i32)
+                    .to_be_bytes()
+                    .to_vec()
+                    .into());
+            }
+        };
+        part.map(Cow::Borrowed).ok_or(Unhashed::Absent)
+    }
+}
+
+fn parse<T: std::str::FromStr>(key: &[u8]) -> Result<T, Unhashed> {
+    let text = str::from_utf8(key).ok();
+    text.and_then(|text| text.parse().ok())
+        .ok_or(Unhashed::Mismatched)
+}
+
+/// Logs often have the client's port too.
+fn address(key: &[u8]) -> Result<IpAddr, Unhashed> {
+    parse(key).or_else(|_| parse::<SocketAddr>(key).map(|socket| socket.ip()))
+}
+
+/// Splits at the commas that are not in quotes.
+fn list_item(value: &[u8], position: isize) -> Option<&[u8]> {
+    let items = || {
+        let (mut is_quoted, mut is_escaped) = (false, false);
+        value.split(move |&byte| {
+            is_quoted ^= byte == b'"' && !is_escaped;
+            is_escaped = is_quoted && !is_escaped && byte == b'\\';
+            byte == b',' && !is_quoted
         })
-    }
-}
-
-fn parse<T: std::str::FromStr>(key: &[u8]) -> Option<T> {
-    str::from_utf8(key).ok()?.parse().ok()
-}
-
-fn offsets(bytes: &[u8], wanted: u8) -> impl Iterator<Item = usize> {
-    (0..bytes.len()).filter(move |&offset| bytes[offset] == wanted)
-}
-
-fn without_origin(uri: &[u8]) -> &[u8] {
-    if !uri.starts_with(b"http://") && !uri.starts_with(b"https://") {
-        return uri;
-    }
-    offsets(uri, b'/')
-        .nth(2)
-        .map_or(b"/", |start| &uri[start..])
-}
-
-fn parameter<'a>(key: &'a [u8], name: &str, separators: &[u8]) -> Option<&'a [u8]> {
-    let Some(query) = offsets(key, b'?').next() else {
-        return Some(key);
     };
-    let mut pairs = key[query + 1..].split(|byte| separators.contains(byte));
-    pairs.find_map(|pair| pair.strip_prefix(name.as_bytes())?.strip_prefix(b"="))
+    let index = match position {
+        1.. => position.unsigned_abs() - 1,
+        _ => items().count().checked_add_signed(position)?,
+    };
+    items().nth(index).map(<[u8]>::trim_ascii)
 }

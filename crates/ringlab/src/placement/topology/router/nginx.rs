@@ -1,9 +1,10 @@
 //! An nginx upstream with `hash`, `hash ... consistent` or `ip_hash`.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::super::{Edit, Failover, Layout, Node, Role, WeightRange};
+use super::super::{Edit, Failover, Layout, Node, Role, Unhashed, WeightRange};
 use super::table::{Shape, Table};
 use super::{Built, KeyPart, Router, select};
 use crate::placement::distinct::first_distinct;
@@ -93,20 +94,31 @@ struct Upstream {
 }
 
 impl Upstream {
+    /// nginx does not hash an empty value.
+    #[inline]
+    fn part<'a>(&self, key: &'a [u8]) -> Result<Cow<'a, [u8]>, Unhashed> {
+        let part = self.settings.key.of(key)?;
+        // An empty key keeps the owner that the bare algorithm gives it.
+        if part.is_empty() && !key.is_empty() {
+            Err(Unhashed::Absent)
+        } else {
+            Ok(part)
+        }
+    }
+
     /// Returns the hash for an attempt, given the previous attempt's.
     #[inline]
     fn hash(&self, key: &[u8], attempt: u8, previous: Option<u64>) -> Option<u64> {
-        self.settings
-            .key
-            .with(key, |bytes| match self.settings.method {
-                NginxMethod::Consistent => crc32(bytes),
-                NginxMethod::Plain => previous.unwrap_or(0) + salted_crc(bytes, attempt),
-                NginxMethod::IpHash => {
-                    let network = if bytes.len() == 4 { &bytes[..3] } else { bytes };
-                    let step = |hash: u64, &byte: &u8| (hash * 113 + u64::from(byte)) % 6_271;
-                    network.iter().fold(previous.unwrap_or(89), step)
-                }
-            })
+        let bytes = &*self.part(key).ok()?;
+        Some(match self.settings.method {
+            NginxMethod::Consistent => crc32(bytes),
+            NginxMethod::Plain => previous.unwrap_or(0) + salted_crc(bytes, attempt),
+            NginxMethod::IpHash => {
+                let network = if bytes.len() == 4 { &bytes[..3] } else { bytes };
+                let step = |hash: u64, &byte: &u8| (hash * 113 + u64::from(byte)) % 6_271;
+                network.iter().fold(previous.unwrap_or(89), step)
+            }
+        })
     }
 }
 
@@ -165,6 +177,14 @@ impl Router for Upstream {
         });
         // Round robin has no fixed order, so configuration order stands in for it.
         first_distinct(attempts.chain(self.table.nodes()), usize::MAX, nodes)
+    }
+
+    fn size(&self) -> usize {
+        self.table.size()
+    }
+
+    fn unhashed(&self, key: &[u8]) -> Option<Unhashed> {
+        self.part(key).err()
     }
 
     fn layout(&self) -> Option<Layout> {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::super::layout::entry_position;
-use super::super::{Edit, Failover, Layout, LayoutKind, Node, Role, invalid};
+use super::super::{Edit, Failover, Hashed, Layout, LayoutKind, Node, Role, invalid};
 use super::{Built, Router, fill};
 use crate::placement::redis::FIXED_TOPOLOGY;
 use crate::placement::{PlacementError, REDIS_SLOTS, redis_slot};
@@ -81,6 +81,10 @@ impl Router for SlotRouter {
     fn preference(&self, key: &[u8], nodes: &mut [usize]) -> usize {
         self.owner(key)
             .map_or(0, |master| fill(nodes, self.shards[master].iter().copied()))
+    }
+
+    fn hashed(&self) -> Hashed {
+        Hashed::key(Some(*b"{}"))
     }
 
     fn layout(&self) -> Option<Layout> {

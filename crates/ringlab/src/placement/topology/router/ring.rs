@@ -90,6 +90,10 @@ impl Router for RingRouter {
         fill(nodes, list.iter().map(|id| id.index()))
     }
 
+    fn size(&self) -> usize {
+        self.ring.points().count()
+    }
+
     fn layout(&self) -> Option<Layout> {
         let ends = self.ring.points().map(|(token, _)| token.0);
         Some(Layout::ring(ends, |end| {

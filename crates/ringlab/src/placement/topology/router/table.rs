@@ -83,6 +83,13 @@ impl Table {
         found + super::fill(rest, backups.copied())
     }
 
+    pub(super) fn size(&self) -> usize {
+        match &self.shape {
+            Shape::Ring(ring) => ring.len(),
+            Shape::Buckets(owners) => owners.len(),
+        }
+    }
+
     /// Iterates over the members, then the backups.
     pub(super) fn nodes(&self) -> impl Iterator<Item = usize> {
         self.members.iter().chain(&self.backups).copied()

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::super::{Edit, Failover, Layout, Node, WeightRange};
+use super::super::{Edit, Failover, Hashed, Layout, Node, WeightRange};
 use super::table::{Shape, Table};
 use super::{Built, Router, require_active, select};
 use crate::placement::redis::hash_tag;
@@ -149,6 +149,14 @@ impl Router for Pool {
 
     fn preference(&self, key: &[u8], nodes: &mut [usize]) -> usize {
         self.table.preference(self.hash(key), nodes)
+    }
+
+    fn size(&self) -> usize {
+        self.table.size()
+    }
+
+    fn hashed(&self) -> Hashed {
+        Hashed::key(self.settings.hash_tag)
     }
 
     fn layout(&self) -> Option<Layout> {

@@ -1,0 +1,221 @@
+//! The CQL types of a Cassandra partition key. Cassandra hashes a key's stored bytes, not its text.
+
+use std::borrow::Cow;
+use std::fmt;
+use std::net::IpAddr;
+use std::str::FromStr;
+
+use super::invalid;
+use crate::placement::PlacementError;
+
+type Encode = fn(&str) -> Option<Vec<u8>>;
+
+static TYPES: [(&str, Encode); 17] = [
+    ("text", text),
+    ("varchar", text),
+    ("ascii", text),
+    ("uuid", uuid),
+    ("timeuuid", uuid),
+    ("tinyint", |text| {
+        Some(text.parse::<i8>().ok()?.to_be_bytes().into())
+    }),
+    ("smallint", |text| {
+        Some(text.parse::<i16>().ok()?.to_be_bytes().into())
+    }),
+    ("int", |text| {
+        Some(text.parse::<i32>().ok()?.to_be_bytes().into())
+    }),
+    ("bigint", |text| {
+        Some(text.parse::<i64>().ok()?.to_be_bytes().into())
+    }),
+    ("varint", varint),
+    ("float", |text| {
+        Some(text.parse::<f32>().ok()?.to_be_bytes().into())
+    }),
+    ("double", |text| {
+        Some(text.parse::<f64>().ok()?.to_be_bytes().into())
+    }),
+    ("boolean", |text| {
+        Some(vec![text.to_ascii_lowercase().parse::<bool>().ok()?.into()])
+    }),
+    ("blob", |text| hex(text.strip_prefix("0x").unwrap_or(text))),
+    ("inet", inet),
+    ("date", |text| {
+        Some(
+            u32::try_from(days(text)? + (1 << 31))
+                .ok()?
+                .to_be_bytes()
+                .into(),
+        )
+    }),
+    ("timestamp", |text| {
+        Some(
+            text.parse()
+                .ok()
+                .or_else(|| milliseconds(text))?
+                .to_be_bytes()
+                .into(),
+        )
+    }),
+];
+
+/// The types of a partition key's columns. Parse one from `uuid` or `text,int`.
+///
+/// Keys are written as cqlsh prints them. As for `nodetool getendpoints`, a colon separates the
+/// columns of a composite key, and `\:` is a colon within one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KeyType {
+    /// Indices into [`TYPES`].
+    columns: Vec<usize>,
+}
+
+impl KeyType {
+    /// Returns the stored bytes, or `None` if the key is not of this type.
+    pub(super) fn encode<'a>(&self, key: &'a [u8]) -> Option<Cow<'a, [u8]>> {
+        if self.columns == [0] {
+            return Some(key.into());
+        }
+        let mut rest = str::from_utf8(key).ok()?;
+        if let [only] = self.columns[..] {
+            return TYPES[only].1(rest).map(Cow::Owned);
+        }
+        let mut stored = Vec::new();
+        for (position, &column) in (1..).zip(&self.columns) {
+            // The last column takes the remainder, so a final timestamp needs no escapes.
+            let mut value = rest;
+            if position < self.columns.len() {
+                let (colon, _) = rest
+                    .match_indices(':')
+                    .find(|&(at, _)| !rest[..at].ends_with('\\'))?;
+                (value, rest) = (&rest[..colon], &rest[colon + 1..]);
+            }
+            let bytes = TYPES[column].1(&value.replace("\\:", ":"))?;
+            stored.extend(u16::try_from(bytes.len()).ok()?.to_be_bytes());
+            stored.extend(bytes);
+            stored.push(0);
+        }
+        Some(stored.into())
+    }
+
+    /// Names the types that a key seems to have, unless it looks like text.
+    pub(crate) fn guess(key: &[u8]) -> Option<&'static str> {
+        let key = str::from_utf8(key).ok()?;
+        if uuid(key).is_some() {
+            Some("uuid")
+        } else if key.parse::<i64>().is_ok() {
+            Some("int or bigint")
+        } else if key.strip_prefix("0x").and_then(hex).is_some() {
+            Some("blob")
+        } else if days(key).is_some() {
+            Some("date")
+        } else {
+            milliseconds(key).map(|_| "timestamp")
+        }
+    }
+}
+
+impl FromStr for KeyType {
+    type Err = PlacementError;
+
+    fn from_str(text: &str) -> Result<Self, PlacementError> {
+        let find = |name: &str| {
+            let found = TYPES
+                .iter()
+                .position(|(known, _)| known.eq_ignore_ascii_case(name.trim()));
+            found.ok_or_else(|| {
+                let names = TYPES.map(|(name, _)| name).join(", ");
+                invalid(format!("unknown key type {:?}: expected one of {names}, or several with commas between them", name.trim()))
+            })
+        };
+        let names = text.trim().trim_matches(['(', ')']).split(',');
+        Ok(Self {
+            columns: names.map(find).collect::<Result<_, _>>()?,
+        })
+    }
+}
+
+impl fmt::Display for KeyType {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let names: Vec<_> = self.columns.iter().map(|&column| TYPES[column].0).collect();
+        f.write_str(&names.join(":"))
+    }
+}
+
+fn text(text: &str) -> Option<Vec<u8>> {
+    Some(text.into())
+}
+
+fn hex(digits: &str) -> Option<Vec<u8>> {
+    let (pairs, []) = digits.as_bytes().as_chunks::<2>() else {
+        return None;
+    };
+    let digit = |byte: u8| char::from(byte).to_digit(16);
+    pairs
+        .iter()
+        .map(|&[high, low]| Some((digit(high)? << 4 | digit(low)?) as u8))
+        .collect()
+}
+
+fn uuid(text: &str) -> Option<Vec<u8>> {
+    let is_grouped = text.split('-').map(str::len).eq([8, 4, 4, 4, 12]);
+    is_grouped.then(|| hex(&text.replace('-', "")))?
+}
+
+/// Encodes the shortest two's complement.
+fn varint(text: &str) -> Option<Vec<u8>> {
+    let number: i128 = text.parse().ok()?;
+    let sign_bits = number.leading_zeros().max(number.leading_ones());
+    Some(number.to_be_bytes()[(sign_bits as usize - 1) / 8..].into())
+}
+
+fn inet(text: &str) -> Option<Vec<u8>> {
+    Some(match text.parse::<IpAddr>().ok()?.to_canonical() {
+        IpAddr::V4(address) => address.octets().into(),
+        IpAddr::V6(address) => address.octets().into(),
+    })
+}
+
+/// Parses `YYYY-MM-DD` as days since 1970.
+fn days(date: &str) -> Option<i64> {
+    let mut parts = date.split('-');
+    let mut part = |digits| {
+        Some(i64::from(
+            parts
+                .next()
+                .filter(|part| part.len() == digits)?
+                .parse::<u16>()
+                .ok()?,
+        ))
+    };
+    let (year, month, day) = (part(4)?, part(2)?, part(2)?);
+    // In a year that starts in March, the leap day comes last.
+    let first_of = |month: i64| {
+        let (year, month) = (
+            year + (month - 3).div_euclid(12),
+            (month - 3).rem_euclid(12),
+        );
+        365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 - 719_468
+    };
+    let is_valid =
+        (1..=12).contains(&month) && (1..=first_of(month + 1) - first_of(month)).contains(&day);
+    (is_valid && date.len() == 10).then(|| first_of(month) + day - 1)
+}
+
+/// Parses `YYYY-MM-DD HH:MM[:SS[.fff]]` and an offset. Without one, the instant is unknown.
+fn milliseconds(timestamp: &str) -> Option<i64> {
+    let (date, rest) = timestamp.split_once([' ', 'T'])?;
+    let (time, zone) = rest.split_at(rest.find(['Z', '+', '-'])?);
+    let (clock, fraction) = time.split_once('.').unwrap_or((time, ""));
+    let seconds = |text: &str| {
+        let digits = format!("{:0<6}", text.replace(':', ""));
+        let number = i64::from(digits.parse::<u32>().ok().filter(|_| digits.len() == 6)?);
+        let (hours, minutes, seconds) = (number / 10_000, number / 100 % 100, number % 100);
+        (hours < 24 && minutes < 60 && seconds < 60)
+            .then_some(3_600 * hours + 60 * minutes + seconds)
+    };
+    let offset = seconds(&zone[1..])? * if zone.starts_with('-') { -1 } else { 1 };
+    let fraction: u16 = format!("{fraction:0<3.3}").parse().ok()?;
+    let is_padded = clock.split(':').all(|part| part.len() == 2);
+    is_padded
+        .then_some(1_000 * (86_400 * days(date)? + seconds(clock)? - offset) + i64::from(fraction))
+}
