@@ -352,6 +352,7 @@ impl<D: Disk> Node<D> {
             Message::Membership(message) => {
                 self.rejoin_if_listed(&message, out);
                 self.record_confirmation(from, &message);
+                self.confirm_source(from, &message, out);
                 let ready = self.with_membership(|membership, cx| {
                     membership.handle_message(from, message, cx, out)
                 });

@@ -84,6 +84,8 @@ pub(crate) struct Replica<D> {
     storage_errors: Vec<LsmError>,
     /// Ranges in which records may have been lost.
     corrupt_ranges: RangeSet,
+    /// See [`Self::is_restored`].
+    is_restored: bool,
     /// Corrupt files to rewrite once the corruption is journaled.
     files_to_salvage: SortedSet<String>,
     /// The number of salvage attempts that failed on a full disk.
@@ -126,6 +128,7 @@ impl<D: Disk> Replica<D> {
             state: DiskState::Healthy,
             storage_errors: Vec::new(),
             corrupt_ranges,
+            is_restored: false,
             files_to_salvage: SortedSet::new(),
             salvage_failures: 0,
             salvage_retry_at: None,

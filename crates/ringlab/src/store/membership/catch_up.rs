@@ -16,6 +16,12 @@ use crate::store::storage::disk::Disk;
 use super::leader::Leader;
 use super::{Context, MembershipState};
 
+/// The stage that a node without a layout reports. It precedes all others.
+const NO_LAYOUT: Stage = Stage {
+    version: 0,
+    step: Step::Announced,
+};
+
 impl MembershipState {
     /// Polls a random node of the last known ring, which replies with its layout if that is newer.
     ///
@@ -33,13 +39,9 @@ impl MembershipState {
 
     /// Asks `peer` for its stage, and for its layout if that is newer.
     pub(crate) fn inquire(&self, peer: NodeId, replica: &Replica<impl Disk>, out: &mut Outbox<'_>) {
-        let earliest = Stage {
-            version: 0,
-            step: Step::Announced,
-        };
         let inquire = MembershipMessage::Poll {
             generation: replica.generation(),
-            stage: self.layout.as_ref().map_or(earliest, Layout::stage),
+            stage: self.layout.as_ref().map_or(NO_LAYOUT, Layout::stage),
         };
         out.send(peer, Message::Membership(inquire));
     }
@@ -51,6 +53,32 @@ impl MembershipState {
             let message = MembershipMessage::Layout {
                 version: layout.stage().version,
                 placement: layout.placement().clone(),
+                led_by: layout.ended_by(),
+            };
+            out.send(node, Message::Membership(message));
+        }
+    }
+
+    /// During a change, sends the layout that it started from to a node at `stage`, if that node
+    /// has an even older one. It could not follow the change otherwise.
+    pub(super) fn send_layout_before_change(
+        &self,
+        node: NodeId,
+        stage: Stage,
+        out: &mut Outbox<'_>,
+    ) {
+        let Some(layout) = self
+            .layout
+            .as_ref()
+            .filter(|layout| layout.change().is_some())
+        else {
+            return;
+        };
+        let ((version, placement), step) = (layout.last_settled(), Step::Released);
+        if NO_LAYOUT < stage && stage < (Stage { version, step }) {
+            let message = MembershipMessage::Layout {
+                version,
+                placement: placement.clone(),
                 led_by: layout.ended_by(),
             };
             out.send(node, Message::Membership(message));
@@ -76,6 +104,8 @@ impl MembershipState {
         }
         let leads_version = |leader: &&mut Leader| leader.leads_to(version);
         let leader = self.leader.as_mut().filter(leads_version);
+        // A restored leader may have finished long ago, and would wait for nodes that have left.
+        let leader = leader.filter(|_| !cx.replica.is_restored());
         if leader.is_some_and(|leader| leader.handle_settled(from, &placement, led_by, out)) {
             return;
         }

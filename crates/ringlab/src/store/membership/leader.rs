@@ -281,10 +281,17 @@ impl Leader {
     /// Handles `node`'s acknowledgement of `stage`. A node that reports an earlier stage has lost
     /// some steps and is sent the next one it needs, but only once the current decision is durable.
     pub(crate) fn handle_ack(&mut self, node: NodeId, stage: Stage, out: &mut Outbox<'_>) {
+        let version = self.change.version;
+        if self.state == State::Transfer
+            && stage.version < version
+            && self.streaming.contains(&node)
+        {
+            let announce = MembershipMessage::Announce(self.change.clone());
+            out.send(node, Message::Membership(announce));
+        }
         let Some(step) = self.state.step() else {
             return;
         };
-        let version = self.change.version;
         let requested = Stage { version, step };
         if stage == requested {
             self.waiting.remove(&node);

@@ -193,6 +193,7 @@ impl MembershipState {
         let stage = self.layout.as_ref().map(Layout::stage);
         if stage > Some(peer_stage) {
             self.send_layout(from, out);
+            self.send_layout_before_change(from, peer_stage, out);
         }
         out.send(
             from,

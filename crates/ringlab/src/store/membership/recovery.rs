@@ -32,7 +32,7 @@ impl MembershipState {
     }
 
     /// Resumes leading the change that a restart interrupted, or reports again that it ended.
-    pub(crate) fn resume_change(&mut self, out: &mut Outbox<'_>) {
+    pub(crate) fn resume_change(&mut self, is_restored: bool, out: &mut Outbox<'_>) {
         let Some(layout) = &self.layout else {
             return;
         };
@@ -43,7 +43,10 @@ impl MembershipState {
             }
             return;
         };
-        if lead.leader == self.id {
+        if lead.leader == self.id && is_restored {
+            // The disk may predate the decision to commit or abort, so ask the followers.
+            self.take_over(&[], out);
+        } else if lead.leader == self.id {
             self.leader = Some(match lead.term {
                 0 => Leader::resume(change, lead, layout.stage().step, out),
                 _ => Leader::take_over(change, lead, out),

@@ -30,6 +30,11 @@ impl MembershipState {
                 out.send(leader, Message::Membership(streaming));
                 let streamed = MembershipMessage::Streamed { version };
                 out.send(leader, Message::Membership(streamed));
+            } else if let Some(local) = self.layout.as_ref().map(Layout::stage)
+                && local.version < version
+            {
+                let step = Step::Announced;
+                self.report_lag(leader, local, Stage { version, step }, out);
             }
             return;
         };

@@ -60,8 +60,13 @@ impl MembershipState {
     ) {
         self.abandon_if_superseded(&change, cx, out);
         let version = change.version;
-        let local = self.layout.as_ref().map(Layout::stage);
         let at = |step| Some(Stage { version, step });
+        if cx.replica.is_restored() && self.layout.as_ref().map(Layout::stage) < at(Step::Announced)
+        {
+            // The resync also fetches what the change had copied here, so the node can catch up.
+            self.handle_announce(from, change.clone(), cx, out);
+        }
+        let local = self.layout.as_ref().map(Layout::stage);
         let step = if local >= at(Step::Released) {
             // The change has already ended here.
             return self.send_layout(from, out);

@@ -3,6 +3,9 @@
 //! The node cannot tell which records it lost, so it fetches the affected ranges from every other
 //! replica, and serves them again only after all have replied. A range of which no replica has an
 //! intact copy stays unavailable until an operator accepts the loss.
+//!
+//! An older copy of a disk may predate a layout, and then names the wrong ranges and the wrong
+//! replicas. A restored node therefore fetches only from peers that know no later layout.
 
 use std::collections::VecDeque;
 
@@ -14,7 +17,7 @@ use crate::store::membership::ownership::{held_ranges, hold_preloaded, owned_ran
 use crate::store::membership::recovery::schedule_resync;
 use crate::store::protocol::layout::{Layout, Placement, Stage, Step};
 use crate::store::protocol::outbox::Outbox;
-use crate::store::protocol::{AntiEntropyMessage, Message, NodeState, TimerId};
+use crate::store::protocol::{AntiEntropyMessage, MembershipMessage, Message, NodeState, TimerId};
 use crate::store::replica::SLICE_INTERVAL;
 use crate::store::storage::disk::{Disk, DiskError};
 use crate::store::storage::{RangeSet, Work};
@@ -49,6 +52,8 @@ struct Source {
     tokens: RangeSet,
     /// The ranges of which this replica should have a full copy.
     complete: RangeSet,
+    /// Whether this replica has confirmed that the local layout is the latest.
+    is_confirmed: bool,
     /// The number of the unanswered request, if any. Retries reuse it.
     pending: Option<u64>,
 }
@@ -117,6 +122,7 @@ impl<D: Disk> Node<D> {
                 node,
                 tokens: tokens.intersection(&missing),
                 complete: complete.remove(&node).unwrap_or_default(),
+                is_confirmed: !self.replica.is_restored(),
                 pending: None,
             });
             let sources = shared.filter(|source| !source.tokens.is_empty());
@@ -126,6 +132,29 @@ impl<D: Disk> Node<D> {
             self.resync.unrecoverable = RangeSet::default();
         }
         self.fetch_next(out);
+    }
+
+    /// Starts fetching from `from` if `message` shows that it knows no later layout.
+    pub(super) fn confirm_source(
+        &mut self,
+        from: NodeId,
+        message: &MembershipMessage,
+        out: &mut Outbox<'_>,
+    ) {
+        if let MembershipMessage::PollReply {
+            generation,
+            stage: Some(stage),
+        } = *message
+            && let Some((local, _)) = self.resync.scope
+            && self.resync.scope == Some((local, generation))
+            // Later steps of the same change wait for this resync, so they must not delay it.
+            && (stage <= local || stage.version == local.version && stage.step != Step::Released)
+            && let Some(source) = self.resync.sources.front_mut()
+            && (source.node, source.is_confirmed) == (from, false)
+        {
+            source.is_confirmed = true;
+            self.fetch_next(out);
+        }
     }
 
     /// Replies to a peer's resync request with the first page of records in `tokens`.
@@ -229,8 +258,14 @@ impl<D: Disk> Node<D> {
             self.replica.finish_resync(out);
             return self.membership.send_batches(&mut self.replica, out);
         };
+        if !source.is_confirmed {
+            self.membership.inquire(source.node, &self.replica, out);
+            return schedule_resync(out);
+        }
         let number = source.pending.unwrap_or_else(|| {
-            self.resync.number = (self.resync.number + 1).max(generation << 32);
+            // The random generation after a wipe can reach the flag's bit.
+            let first = (generation << 32) & !INCOMPLETE;
+            self.resync.number = (self.resync.number + 1).max(first);
             self.resync.number
         });
         source.pending = Some(number);

@@ -378,6 +378,9 @@ impl<D: Disk> Node<D> {
     /// Starts the background protocols and resumes work that a restart interrupted.
     pub(super) fn start(&mut self, out: &mut Outbox<'_>) {
         self.started_at = out.now;
+        if self.options.is_some() && self.replica.corrupt_ranges().complement().is_empty() {
+            self.replica.mark_restored(out);
+        }
         out.observe(Event::State(self.membership.state()));
         self.with_membership(|membership, cx| membership.update_gossip_peers(cx, out));
         self.apply_initial_settings(out);
@@ -388,7 +391,8 @@ impl<D: Disk> Node<D> {
         if !self.replica.corrupt_ranges().is_empty() {
             self.resume_resync(out);
         }
-        self.membership.resume_change(out);
+        self.membership
+            .resume_change(self.replica.is_restored(), out);
         self.poll_for_layout(out);
         if let Some(heartbeat) = self.heartbeat(out.now) {
             self.replica.write_journal(&heartbeat, out);

@@ -211,15 +211,36 @@ impl<D: Disk> Replica<D> {
     }
 
     /// Schedules a resync of all `owned` ranges after the disk was wiped or lost synced writes.
-    ///
-    /// The previous generation is unknown, so a random one is chosen to avoid reusing dots and hint
-    /// IDs.
     pub(crate) fn reset_after_data_loss(
         &mut self,
         owned: &RangeSet,
         reason: &str,
         out: &mut Outbox<'_>,
     ) {
+        self.skip_generations(out);
+        self.corrupt_ranges = self.corrupt_ranges.union(owned);
+        self.journal.write(&Entry::Corrupt(owned.clone()));
+        out.observe(Event::DataLost {
+            cause: reason.into(),
+            millionths: millionths(owned),
+        });
+        out.set_timer(TimerId::Resync, out.now + WORK_INTERVAL);
+    }
+
+    /// Records that the disk may be an older copy, whose journal cannot be trusted until the resync.
+    pub(crate) fn mark_restored(&mut self, out: &mut Outbox<'_>) {
+        self.is_restored = true;
+        self.skip_generations(out);
+    }
+
+    /// Returns whether the node started from an older copy of its disk and has yet to resync.
+    pub(crate) const fn is_restored(&self) -> bool {
+        self.is_restored
+    }
+
+    /// Picks a random generation because the previous one is unknown. Reusing it would repeat dots,
+    /// hint IDs and settings epochs.
+    fn skip_generations(&mut self, out: &mut Outbox<'_>) {
         self.generation = match self.generation {
             ..FIRST_GENERATION_AFTER_WIPE => {
                 FIRST_GENERATION_AFTER_WIPE + out.random_below(FIRST_GENERATION_AFTER_WIPE)
@@ -227,14 +248,7 @@ impl<D: Disk> Replica<D> {
             generation => generation + 1 + out.random_below(GENERATION_SKIP_MAX),
         };
         self.hints.start_generation(self.generation);
-        self.corrupt_ranges = owned.clone();
         self.journal.write(&Entry::Generation(self.generation));
-        self.journal.write(&Entry::Corrupt(owned.clone()));
-        out.observe(Event::DataLost {
-            cause: reason.into(),
-            millionths: millionths(owned),
-        });
-        out.set_timer(TimerId::Resync, out.now + WORK_INTERVAL);
     }
 
     /// Serves all ranges again except `remaining`. This is not journaled, so a restart may resync
@@ -246,6 +260,7 @@ impl<D: Disk> Replica<D> {
     /// Records that all corrupt ranges have been resynced.
     pub(crate) fn finish_resync(&mut self, out: &mut Outbox<'_>) {
         self.corrupt_ranges = RangeSet::default();
+        self.is_restored = false;
         self.journal.write(&Entry::Resynced);
         self.append(Record::Cells([].into()), None, out);
         out.observe(Event::Resynced);
