@@ -93,9 +93,6 @@ pub struct Engine {
     rebuilds: u32,
     /// Number of times the data has been replaced, which invalidates all causal contexts.
     data_generation: u32,
-    /// Whether a rebuild or a wipe has left dots in circulation that no disk accounts for. From then
-    /// on, nodes start with random actors.
-    may_repeat_dots: bool,
     client_names: BTreeMap<String, ClientId>,
     contents: Contents,
     /// The ring described by the spec, plus the coordinator.
@@ -150,7 +147,6 @@ impl Engine {
             spec,
             rebuilds: 0,
             data_generation: 0,
-            may_repeat_dots: false,
             client_names: requests::user_names(),
             contents,
             ring: Arc::new(ring),

@@ -24,6 +24,8 @@ use std::time::Duration;
 use ringlab::ring::NodeId;
 use ringlab::store::model::settings::{Setting, Settings};
 
+use crate::world::fault::Fault;
+
 /// A parsed scenario.
 #[derive(Clone, Debug)]
 pub struct Scenario {
@@ -48,7 +50,7 @@ struct Step {
 
 /// The command of a step. For client and operator requests, the last `NodeId` field is the node
 /// that receives the request.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 enum Action {
     /// Reads a key and saves its context.
     Get(User, String, NodeId),
@@ -64,24 +66,8 @@ enum Action {
     Flood(u32, NodeId),
     /// Advances simulated time.
     Run(Duration),
-    /// Suspends a node.
-    Pause(NodeId),
-    /// Resumes a paused node.
-    Resume(NodeId),
-    /// Partitions the network into these groups.
-    Partition(Vec<Vec<NodeId>>),
-    /// Drops messages from the first node to the second.
-    Cut(NodeId, NodeId),
-    /// Duplicates one in this many messages.
-    Double(u32),
-    /// Drops one in this many messages.
-    Lose(u32),
-    /// Multiplies the latency of a node's links.
-    Slow(NodeId, u32),
-    /// Ends all network faults.
-    Heal,
-    /// Shifts a node's clock by this many milliseconds.
-    Skew(NodeId, i64),
+    /// Injects or ends a fault.
+    Fault(Fault),
     /// Adds a node.
     Add(NodeId, NodeId),
     /// Removes a node.
@@ -92,12 +78,6 @@ enum Action {
     Withdraw(NodeId, Vec<NodeId>),
     /// Makes a node lead the change in progress, declaring the listed nodes lost.
     TakeOver(NodeId, Vec<NodeId>),
-    /// Stops a node.
-    Crash(NodeId),
-    /// Restarts a stopped node from its disk.
-    Restart(NodeId),
-    /// Stops a node and erases its disk.
-    Wipe(NodeId),
     /// Changes a setting on the running cluster.
     Set(Setting, u64, NodeId),
     /// Prints each node's record for a key.

@@ -32,7 +32,10 @@ use crate::campaign::settings_bounds::SettingsBounds;
 use crate::campaign::workload::Users;
 use crate::world::cluster::{Cluster, Observation};
 
-pub(crate) use lost_updates::PAIRS_MAX;
+#[doc(hidden)]
+pub use lost_updates::PAIRS_MAX;
+#[doc(hidden)]
+pub use ownership::ownership_violation;
 
 /// Maximum number of violations recorded per invariant and run. More would be repetitive.
 const VIOLATIONS_MAX: usize = 5;

@@ -5,12 +5,14 @@
 
 mod writes;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::{Dot, Siblings};
-use ringlab::store::protocol::message::{Answer, RequestId, RequestKind};
+use ringlab::store::protocol::message::{Answer, Event, Outcome, Record, RequestId, RequestKind};
 use ringlab::time::Instant;
+
+use crate::world::cluster::Observation;
 
 pub use writes::Writes;
 
@@ -19,6 +21,8 @@ pub use writes::Writes;
 pub struct Oracle {
     keys: BTreeMap<Key, KeyHistory>,
     requests: BTreeMap<RequestId, Request>,
+    /// The writes whose context their coordinator read.
+    replacing: BTreeSet<RequestId>,
 }
 
 /// A request and the model's state when it was sent.
@@ -106,6 +110,30 @@ impl Oracle {
         self.requests.insert(id, request);
     }
 
+    /// Records the write that follows the read of a replacing request, which found `versions`.
+    /// Returns the request that wrote each of them, or `None` for a preloaded row.
+    pub(crate) fn record_replacing_write(
+        &mut self,
+        id: RequestId,
+        kind: RequestKind,
+        now: Instant,
+        versions: &[Dot],
+    ) -> Vec<Option<RequestId>> {
+        let get = self.requests[&previous_leg(id)].clone();
+        let history = &self.keys[&get.key];
+        let read = history.covered_by_dots(versions.iter().copied());
+        let found = versions.iter().filter_map(|dot| history.dots.get(dot));
+        let writers = found.map(|&index| history.writes[index].request).collect();
+        self.record_request(id, (get.user, now), (&get.key, kind), &read);
+        self.replacing.insert(id);
+        writers
+    }
+
+    /// Returns the read that preceded the write `id`, if they make up a replacing request.
+    pub(crate) fn read_before(&self, id: RequestId) -> Option<RequestId> {
+        self.replacing.contains(&id).then(|| previous_leg(id))
+    }
+
     /// Records that the write of request `id` was assigned `dot`.
     ///
     /// # Errors
@@ -171,6 +199,32 @@ impl Oracle {
         }
     }
 
+    /// Records the dot, acknowledgement, purge or drop in an observation, if it has one.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::record_dot`].
+    pub fn observe(&mut self, observation: &Observation) -> Result<(), String> {
+        match observation {
+            Observation::Event(_, Event::Named { request, dot }) => {
+                self.record_dot(*request, *dot)?
+            }
+            Observation::Event(_, Event::Dropped { request, versions }) => {
+                self.record_drop(*request, versions);
+            }
+            Observation::Appended(_, _, Record::Forgotten(records)) => {
+                for (key, record) in records.iter() {
+                    self.record_purge(key, record);
+                }
+            }
+            Observation::Replied(_, id, Outcome::Stored(answer)) => {
+                self.record_ack(*id, answer);
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
     /// Looks up a request by id.
     #[must_use]
     pub fn request(&self, id: RequestId) -> Option<&Request> {
@@ -198,13 +252,24 @@ impl Oracle {
     }
 }
 
+const fn previous_leg(id: RequestId) -> RequestId {
+    RequestId {
+        leg: id.leg - 1,
+        ..id
+    }
+}
+
 impl KeyHistory {
     /// Returns the writes that `siblings` contain or supersede.
     #[must_use]
     pub fn covered_by(&self, siblings: &Siblings) -> Writes {
+        self.covered_by_dots(siblings.versions().iter().map(|version| version.dot))
+    }
+
+    fn covered_by_dots(&self, dots: impl Iterator<Item = Dot>) -> Writes {
         let mut known = Writes::default();
-        for version in siblings.versions() {
-            if let Some(&index) = self.dots.get(&version.dot) {
+        for dot in dots {
+            if let Some(&index) = self.dots.get(&dot) {
                 known.insert(index);
                 known.extend(&self.writes[index].replaced);
             }
@@ -257,7 +322,12 @@ impl KeyHistory {
     /// Returns the writes in `required` that `siblings` do not cover, excluding purged and dropped
     /// writes.
     pub fn unseen(&self, required: &Writes, siblings: &Siblings) -> Vec<usize> {
-        let mut seen = self.accounted_for(siblings);
+        self.missing_from(required, self.covered_by(siblings))
+    }
+
+    /// Returns the writes in `required` that are neither in `seen`, purged nor dropped.
+    pub(crate) fn missing_from(&self, required: &Writes, mut seen: Writes) -> Vec<usize> {
+        seen.extend(&self.purged);
         seen.extend(&self.dropped);
         required.without(&seen).collect()
     }

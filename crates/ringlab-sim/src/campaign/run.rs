@@ -1,4 +1,4 @@
-//! Executes one script against a simulated cluster.
+//! Executes one trial against a simulated cluster.
 //!
 //! As in TigerBeetle's `vopr`, a run has two phases. The safety phase injects faults while users
 //! issue requests. The liveness phase ends all faults and requires the cluster to converge.
@@ -6,6 +6,8 @@
 mod fault_limits;
 mod liveness;
 mod operator;
+mod replacing;
+mod restores;
 mod trace;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,22 +15,25 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
-use ringlab::ring::{NodeId, NodeSpec};
-use ringlab::store::model::pair::Key;
+use ringlab::ring::{NodeId, NodeSpec, Ring, Weight};
+use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::settings::Setting;
-use ringlab::store::protocol::message::{Event, Outcome, Record};
+use ringlab::store::model::version::Siblings;
+use ringlab::store::protocol::message::Event;
 use ringlab::time::Instant;
 
+use self::operator::Operator;
 use crate::campaign::checker::{self, Check, CheckContext, Checker, Violation, Violations};
-use crate::campaign::fault::ActiveFault;
+use crate::campaign::fault::{ActiveFault, Fault};
 use crate::campaign::operation_history::{Guarantees, OperationHistory};
 use crate::campaign::oracle::{KeyHistory, Oracle};
 use crate::campaign::script::{Action, Choice, Keep, Recipients, Script};
 use crate::campaign::settings_bounds::SettingsBounds;
+use crate::campaign::trial::{Trial, TrialAction};
 use crate::campaign::workload::{Users, key_name};
-use crate::world::cluster::{Cluster, InitialState, Node, Observation, WorldOptions};
+use crate::world::cluster::{Cluster, InitialState, Node, Observation, Startup, WorldOptions};
+use crate::world::fault::Fault as WorldFault;
 use crate::world::network::NetworkFaultCounts;
-use crate::world::origin::uniform_ring;
 
 pub use crate::world::origin::START_TIME;
 
@@ -53,7 +58,7 @@ pub struct Verdict {
 
 /// The state of a run in progress.
 struct Run<'a> {
-    script: &'a Script,
+    trial: &'a Trial,
     cluster: Cluster,
     oracle: Oracle,
     users: Users,
@@ -63,12 +68,16 @@ struct Run<'a> {
     observations: Vec<Observation>,
     /// Active faults, keyed by the time of their next transition and their step index.
     ongoing: BTreeMap<(Instant, usize), ActiveFault>,
-    operator: operator::Operator,
+    operator: Operator,
     settings_bounds: SettingsBounds,
     /// Settings that the operator keeps requesting until every node has adopted them.
     target_settings: Vec<(Setting, u64)>,
     /// The only node whose disk may lose or corrupt data in this run.
     victim: Option<NodeId>,
+    replacing: replacing::ReplacingWrites,
+    backup: Option<restores::Backup>,
+    /// When to check for a stuck change. `None` until a disk has been wiped or restored.
+    next_supervision: Option<Instant>,
     /// The victim, if it cannot recover its identity and has to be replaced.
     dead: Option<NodeId>,
     /// Whether the dead node has left the layout. A change request in flight may still name it.
@@ -100,59 +109,85 @@ struct Run<'a> {
     trace: Option<&'a mut dyn FnMut(String)>,
 }
 
-/// Runs the steps of `script` that `keep` selects. O(events).
+/// Runs the steps of `script` that `keep` selects, on nodes started by `Node::bootstrap` and
+/// `Node::open`. To test what the server runs, use [`Trial::from_seed`].
 #[must_use]
 pub fn run(script: &Script, keep: &Keep) -> Verdict {
-    Run::new(script, None).execute(keep)
-}
-
-/// Runs a script with an injected bug.
-#[cfg(test)]
-#[must_use]
-pub(crate) fn run_with_bug(
-    script: &Script,
-    keep: &Keep,
-    bug: crate::campaign::injected_bug::InjectedBug,
-) -> Verdict {
-    let mut run = Run::new(script, None);
-    run.cluster.set_interceptor(std::rc::Rc::new(bug));
-    run.execute(keep)
+    Trial::from(script).run(keep)
 }
 
 /// Runs a script like [`run`], passing a readable line to `trace` for each step and observation.
 pub fn run_traced(script: &Script, keep: &Keep, trace: &mut dyn FnMut(String)) -> Verdict {
-    Run::new(script, Some(trace)).execute(keep)
+    Trial::from(script).run_traced(keep, trace)
 }
 
-impl<'a> Run<'a> {
-    fn new(script: &'a Script, trace: Option<&'a mut dyn FnMut(String)>) -> Self {
-        let setup = &script.setup;
-        let ring = uniform_ring(setup.nodes, setup.virtual_nodes);
-        let keyspace = Arc::new(preloaded_keyspace(setup.rows));
-        let mut oracle = Oracle::default();
-        for row in 0..setup.rows {
-            let key = Key::new(key_name(row).as_bytes()).expect("generated key names are valid");
-            oracle.record_preload(&key);
-        }
-        let origin = InitialState {
-            ring,
+impl Trial {
+    /// Runs the steps that `keep` selects. O(events).
+    #[must_use]
+    pub fn run(&self, keep: &Keep) -> Verdict {
+        Run::new(self, None).execute(keep)
+    }
+
+    /// Like [`run`](Self::run), but passes a readable line to `trace` for each step and observation.
+    pub fn run_traced(&self, keep: &Keep, trace: &mut dyn FnMut(String)) -> Verdict {
+        Run::new(self, Some(trace)).execute(keep)
+    }
+
+    #[cfg(test)]
+    pub(crate) fn run_with_bug(&self, bug: crate::campaign::injected_bug::InjectedBug) -> Verdict {
+        let mut run = Run::new(self, None);
+        run.cluster.set_interceptor(std::rc::Rc::new(bug));
+        run.execute(&Keep::All)
+    }
+
+    /// Starts the cluster, with the initial rows on its nodes.
+    fn start_cluster(&self, operator: &Operator, seed: u64) -> Cluster {
+        let setup = &self.setup;
+        let nodes = (0..setup.nodes).map(|id| operator.node_spec(id, Weight::ONE));
+        let ring = Ring::with_nodes(setup.virtual_nodes, nodes);
+        let mut origin = InitialState {
+            ring: ring.expect("node ids and names are distinct"),
             settings: setup.settings,
-            keyspace,
+            keyspace: Arc::new(preloaded_keyspace(0)),
             cells: Vec::new(),
             coordinators: Vec::new(),
         };
+        if let Startup::Server { old_releases } = &self.startup {
+            origin.cells = (0..setup.rows).map(row_record).collect();
+            Cluster::like_server(
+                origin,
+                WorldOptions::DATA_CENTRE,
+                START_TIME,
+                seed,
+                old_releases.clone(),
+            )
+        } else {
+            origin.keyspace = Arc::new(preloaded_keyspace(setup.rows));
+            Cluster::new(origin, WorldOptions::DATA_CENTRE, START_TIME, seed)
+        }
+    }
+}
+
+impl<'a> Run<'a> {
+    fn new(trial: &'a Trial, trace: Option<&'a mut dyn FnMut(String)>) -> Self {
+        let setup = &trial.setup;
+        let mut oracle = Oracle::default();
+        for (key, _) in (0..setup.rows).map(row_record) {
+            oracle.record_preload(&key);
+        }
         // Keep the cluster's random numbers independent of the script's.
-        let seed = script.seed ^ 0x9e37_79b9_7f4a_7c15;
-        let mut cluster = Cluster::new(origin, WorldOptions::DATA_CENTRE, START_TIME, seed);
+        let seed = trial.seed ^ 0x9e37_79b9_7f4a_7c15;
+        let operator = Operator::new(setup.nodes, trial.zones);
+        let mut cluster = trial.start_cluster(&operator, seed);
         cluster.record_observations();
         let mut users = Users::new(setup.users, setup.tries, seed ^ 1);
         if setup.has_patron {
             users = users.with_managed_client(seed ^ 2);
         }
         Self {
-            script,
+            trial,
             users,
-            operator: operator::Operator::new(setup.nodes),
+            operator,
             settings_bounds: SettingsBounds::new(&setup.settings),
             cluster,
             oracle,
@@ -162,6 +197,9 @@ impl<'a> Run<'a> {
             ongoing: BTreeMap::new(),
             target_settings: Vec::new(),
             victim: None,
+            replacing: Default::default(),
+            backup: None,
+            next_supervision: None,
             dead: None,
             is_dead_removed: false,
             is_victim_abandoned: false,
@@ -196,20 +234,46 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Runs the script's steps, including its faults.
+    /// Runs the trial's steps, including its faults.
     fn run_safety_phase(&mut self, keep: &Keep) {
-        let script = self.script;
-        let steps = script.steps.iter().enumerate();
-        for (index, step) in steps.filter(|(index, _)| keep.contains(*index)) {
-            self.run_until(START_TIME + step.at);
-            self.emit_trace(|now| Some(trace::step(now, index, step)));
-            self.act(index, step.act);
+        let steps = self.trial.steps.iter().enumerate();
+        for (index, &(at, action)) in steps.filter(|(index, _)| keep.contains(*index)) {
+            self.run_until(START_TIME + at);
+            self.emit_trace(|now| Some(trace::step(now, index, action)));
+            self.act(index, action);
             self.process_observations();
         }
-        self.run_until(START_TIME + script.setup.span);
+        self.run_until(START_TIME + self.trial.setup.span);
     }
 
-    fn act(&mut self, index: usize, act: Action) {
+    fn act(&mut self, index: usize, action: TrialAction) {
+        match action {
+            TrialAction::Script(action) => self.act_as_scripted(index, action),
+            TrialAction::Refill(node, downtime) => self.wipe_and_refill(index, node, downtime),
+            TrialAction::Replace(user, operation) => {
+                self.users
+                    .submit_replacing(user, operation, &mut self.cluster, &mut self.oracle);
+            }
+            TrialAction::Upgrade(node, downtime) => {
+                self.cluster.inject(WorldFault::Upgrade(node));
+                let restart = self.cluster.now() + downtime;
+                self.ongoing
+                    .insert((restart, index), ActiveFault::Down(node));
+            }
+            TrialAction::LimitSiblingBytes => self.operator.limit_sibling_bytes(&mut self.cluster),
+            TrialAction::BackUp(node) => self.back_up(node),
+            TrialAction::Restore {
+                downtime,
+                is_flagged,
+            } => self.restore(index, is_flagged, downtime),
+            TrialAction::Rezone(node, zone) => {
+                self.layout_changes = true;
+                self.operator.request_rezone(node, zone, &mut self.cluster);
+            }
+        }
+    }
+
+    fn act_as_scripted(&mut self, index: usize, act: Action) {
         match act {
             Action::Operate(user, operation) => {
                 self.users
@@ -219,6 +283,9 @@ impl<'a> Run<'a> {
                 let Some(fault) = self.admit_fault(fault) else {
                     return;
                 };
+                if matches!(fault, Fault::Wipe(_)) {
+                    self.dead = self.victim;
+                }
                 let number = u32::try_from(index).unwrap_or(u32::MAX);
                 if let Some((next, ongoing)) = fault.begin(&mut self.cluster, number, duration) {
                     self.ongoing.insert((next, index), ongoing);
@@ -265,7 +332,8 @@ impl<'a> Run<'a> {
         self.process_observations();
         loop {
             let fault = self.ongoing.keys().next().map(|(at, _)| *at);
-            let earliest = [fault, self.users.next_at()].into_iter().flatten().min();
+            let due = [fault, self.users.next_at(), self.next_supervision];
+            let earliest = due.into_iter().flatten().min();
             let next = earliest.map_or(until, |earliest| earliest.min(until));
             while self.cluster.step(next) {
                 self.process_observations();
@@ -283,6 +351,7 @@ impl<'a> Run<'a> {
                 self.emit_trace(|now| Some(trace::fault_ended(now, index)));
                 ongoing.end(&mut self.cluster);
             }
+            self.supervise();
             self.process_observations();
             if next >= until {
                 return;
@@ -316,25 +385,17 @@ impl<'a> Run<'a> {
     fn observe(&mut self, observation: &Observation) {
         self.emit_trace(|now| trace::observation(now, observation));
         self.detect_data_loss();
+        if let Observation::Asked(_, id, command) = observation {
+            self.track_write(*id, command);
+        }
+        if let Err(message) = self.oracle.observe(observation) {
+            let now = self.cluster.now();
+            self.findings.report(Check::DotsAreUnique, now, message);
+        }
         match observation {
-            Observation::Event(_, Event::Named { request, dot }) => {
-                if let Err(message) = self.oracle.record_dot(*request, *dot) {
-                    let now = self.cluster.now();
-                    self.findings.report(Check::DotsAreUnique, now, message);
-                }
-            }
-            Observation::Appended(_, _, Record::Forgotten(cells)) => {
-                for (key, cell) in cells.iter() {
-                    self.oracle.record_purge(key, cell);
-                }
-            }
-            Observation::Event(_, Event::Dropped { request, versions }) => {
-                self.oracle.record_drop(*request, versions);
-            }
             Observation::Event(node, Event::DiskFailed { .. }) => {
                 self.failed.insert(*node);
             }
-            Observation::Wiped(node) => self.dead = Some(*node),
             Observation::Crashed(node) => {
                 self.failed.remove(node);
             }
@@ -353,15 +414,9 @@ impl<'a> Run<'a> {
         for checker in &mut self.checkers {
             checker.saw(observation, &context, &mut self.findings);
         }
-        match observation {
-            Observation::Replied(_, id, Outcome::Stored(answer)) => {
-                self.oracle.record_ack(*id, answer);
-            }
-            Observation::Told(id, outcome) => {
-                self.users
-                    .handle_response(*id, outcome, &mut self.cluster, &mut self.oracle);
-            }
-            _ => {}
+        if let Observation::Told(id, outcome) = observation {
+            self.users
+                .handle_response(*id, outcome, &mut self.cluster, &mut self.oracle);
         }
     }
 
@@ -371,7 +426,7 @@ impl<'a> Run<'a> {
         let quorums_overlap = bounds.quorums_overlap() && !bounds.is_sloppy() && !self.ever_lost;
         let keeps_siblings = !bounds.may_drop_writes();
         let settled = self.settled.filter(|_| keeps_siblings);
-        let keys = 0..self.script.setup.rows;
+        let keys = 0..self.trial.setup.rows;
         Guarantees {
             regular: quorums_overlap && keeps_siblings,
             exact: !bounds.may_truncate(checker::PAIRS_MAX),
@@ -403,7 +458,7 @@ impl<'a> Run<'a> {
             history: (history.events(), history.digest()),
             chronicle: OperationHistory {
                 promises: self.guarantees(),
-                deeds: self.users.operations().to_vec(),
+                deeds: self.operations(),
             },
             dropped,
             network: self.cluster.network().fault_counts(),
@@ -416,6 +471,12 @@ impl<'a> Run<'a> {
 /// Returns the request count of a preloaded row, which is also its value.
 fn row_value(row: u32) -> u64 {
     u64::from(row) + 1
+}
+
+fn row_record(row: u32) -> (Key, Siblings) {
+    let key = Key::new(key_name(row).as_bytes()).expect("generated key names are valid");
+    let value = Value::new(row_value(row).to_string().as_bytes()).expect("a number is short");
+    (key, Siblings::preloaded(value))
 }
 
 fn preloaded_keyspace(rows: u32) -> Keyspace {

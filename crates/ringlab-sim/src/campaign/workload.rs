@@ -13,6 +13,7 @@ use ringlab::store::model::pair::Key;
 
 pub use mix::{Keys, Mix};
 pub use record::{OperationData, OperationRecord, OperationStatus};
+pub(crate) use user::value_name;
 pub use users::Users;
 pub use zipf::Zipf;
 

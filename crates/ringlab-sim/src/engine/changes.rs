@@ -127,11 +127,7 @@ impl Engine {
             }
             // After an undo, the id may have belonged to another node.
             self.faults.forget(id);
-            if self.may_repeat_dots {
-                self.cluster.start_unique_node(id);
-            } else {
-                self.cluster.start_joining_node(id);
-            }
+            self.cluster.start_joining_node(id);
         }
         self.apply_partition();
     }

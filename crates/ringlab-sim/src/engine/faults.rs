@@ -8,7 +8,8 @@ use ringlab::store::protocol::message::ExchangeEnd;
 
 use super::{COORDINATOR, Engine};
 use crate::engine::protocol::{CommandError, Condition, Fault};
-use crate::world::cluster::Node;
+use crate::world::cluster::{Node, Startup};
+use crate::world::fault::Fault as WorldFault;
 use crate::world::network::NetworkFault;
 
 /// Network fault id of the partition. Only one partition exists at a time.
@@ -175,12 +176,12 @@ impl Engine {
         for node in self.spec.nodes.iter().map(|node| node.id) {
             faults.lost.remove(&node);
             if faults.crashed.contains(&node) {
-                self.cluster.crash(node);
+                self.cluster.inject(WorldFault::Crash(node));
                 continue;
             }
             faults.wiped.remove(&node);
             if faults.paused.contains(&node) {
-                self.cluster.pause(node);
+                self.cluster.inject(WorldFault::Pause(node));
             }
         }
         self.apply_partition();
@@ -201,7 +202,7 @@ impl Engine {
     pub(super) fn apply_partition(&mut self) {
         let isolated = &self.faults.isolated;
         if isolated.is_empty() {
-            return self.cluster.network_mut().remove_fault(PARTITION);
+            return self.cluster.inject(WorldFault::EndNetwork(PARTITION));
         }
         let others = self.cluster.nodes().map(Node::id);
         let others = others.filter(|node| !isolated.contains(node));
@@ -210,7 +211,7 @@ impl Engine {
             isolated.iter().flat_map(both_directions)
         });
         let cut = NetworkFault::Cuts(links.collect());
-        self.cluster.network_mut().add_fault(PARTITION, cut);
+        self.cluster.inject(WorldFault::Network(PARTITION, cut));
     }
 
     fn crash(&mut self, node: NodeId) {
@@ -218,7 +219,7 @@ impl Engine {
         if running.is_some_and(is_complete) {
             self.faults.wiped.remove(&node);
         }
-        self.cluster.crash(node);
+        self.cluster.inject(WorldFault::Crash(node));
         self.faults.crashed.insert(node);
         self.faults.paused.remove(&node);
     }
@@ -227,14 +228,14 @@ impl Engine {
         if !self.cluster.is_up(node) {
             return Err(CommandError::Crashed(node));
         }
-        self.cluster.pause(node);
+        self.cluster.inject(WorldFault::Pause(node));
         self.faults.paused.insert(node);
         Ok(())
     }
 
     fn resume(&mut self, node: NodeId) {
         if self.cluster.is_paused(node) {
-            self.cluster.resume(node);
+            self.cluster.inject(WorldFault::Resume(node));
             self.faults.paused.remove(&node);
             self.faults.returned.insert(node);
         }
@@ -244,16 +245,8 @@ impl Engine {
         if self.cluster.is_up(node) {
             return Ok(());
         }
-        let restarted = if self.may_repeat_dots {
-            self.cluster
-                .recover(node)
-                .map_err(|error| error.to_string())
-        } else {
-            self.cluster
-                .restart(node)
-                .map_err(|error| error.to_string())
-        };
-        restarted.map_err(|reason| CommandError::CannotRestart(node, reason))?;
+        let restarted = self.cluster.apply(WorldFault::Restart(node));
+        restarted.map_err(|error| CommandError::CannotRestart(node, error.to_string()))?;
         self.faults.crashed.remove(&node);
         self.faults.returned.insert(node);
         if self.cluster.node(node).is_some_and(is_complete) {
@@ -268,14 +261,15 @@ impl Engine {
 
     fn wipe(&mut self, node: NodeId) {
         self.crash(node);
-        self.cluster.wipe(node);
-        self.may_repeat_dots = true;
+        self.cluster.inject(WorldFault::Wipe(node));
+        // No disk accounts for the node's dots any more, so nodes need random actors from now on.
+        self.cluster.set_startup(Startup::Recover);
         self.faults.wiped.insert(node);
         self.faults.differing.remove(&node);
     }
 
     fn heal(&mut self) -> Result<(), CommandError> {
-        self.cluster.network_mut().heal();
+        self.cluster.inject(WorldFault::HealNetwork);
         let isolated = std::mem::take(&mut self.faults.isolated);
         self.faults.returned.extend(isolated);
         let nodes: Vec<NodeId> = self.cluster.nodes().map(|node| node.id()).collect();

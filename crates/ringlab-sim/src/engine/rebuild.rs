@@ -128,7 +128,6 @@ impl Engine {
         let inverse = self.exchange_data(data, &mut records);
 
         self.rebuilds += 1;
-        self.may_repeat_dots = true;
         let seed = spec.seed ^ u64::from(self.rebuilds) << u32::BITS;
         let origin = initial_state(spec, ring, &self.contents, records);
         let successor = self.cluster.successor(origin, seed);

@@ -25,6 +25,7 @@ use super::protocol::{Action, LabError, Marker, Workload};
 use crate::engine::Engine;
 use crate::engine::protocol::{Command, CommandError, Fault, Refusal, Subject};
 use crate::world::cluster::tap::{Packet, Payload, Tapped};
+use crate::world::fault::Fault as WorldFault;
 use crate::world::network::{Degradation, Endpoint};
 
 /// An engine, its background traffic and the instruments that watch them.
@@ -114,10 +115,8 @@ impl Run {
                 label,
             });
         }
-        self.engine
-            .cluster_mut()
-            .network_mut()
-            .degrade(self.degradation.clone());
+        let degrade = WorldFault::Degrade(self.degradation.clone());
+        self.engine.cluster_mut().inject(degrade);
         self.observe();
         self.finish_instant();
         result.map_err(Rejection::Engine)

@@ -5,10 +5,13 @@ use std::time::Duration;
 
 use ringlab::keyspace::KEY_BYTES_MAX;
 use ringlab::ring::NodeId;
+use ringlab::sorted::SortedSet;
 use ringlab::store::model::pair::VALUE_BYTES_MAX;
 use ringlab::store::model::settings::{Setting, SettingError, Settings};
 
 use super::{Action, Scenario, ScenarioError, Setup, Step, User};
+use crate::world::fault::{ClockFault, Fault};
+use crate::world::network::{Endpoint, LinkSelector, NetworkFault};
 
 /// The prefix of a command line.
 pub(super) const STEP_PREFIX: &str = "> ";
@@ -136,19 +139,7 @@ fn action(cursor: &mut Cursor<'_>) -> Parsed<Action> {
             cursor.via()?,
         ),
         "run" => Action::Run(cursor.duration()?),
-        "pause" => Action::Pause(cursor.node()?),
-        "resume" => Action::Resume(cursor.node()?),
-        "partition" => Action::Partition(cursor.groups()?),
-        "cut" => Action::Cut(cursor.node()?, cursor.node()?),
-        "double" => Action::Double(cursor.number("a number n, for one message in n")?),
-        "lose" => Action::Lose(cursor.number("a number n, for one message in n")?),
-        "slow" => Action::Slow(cursor.node()?, cursor.number("a slowdown factor")?),
-        "heal" => Action::Heal,
-        "skew" => Action::Skew(cursor.node()?, cursor.skew()?),
         "add" | "remove" | "replace" | "withdraw" | "takeover" => change(&verb, cursor)?,
-        "crash" => Action::Crash(cursor.node()?),
-        "restart" => Action::Restart(cursor.node()?),
-        "wipe" => Action::Wipe(cursor.node()?),
         "set" => {
             let (setting, value) = cursor.setting()?;
             Action::Set(setting, value, cursor.via()?)
@@ -158,17 +149,66 @@ fn action(cursor: &mut Cursor<'_>) -> Parsed<Action> {
         "disk" => Action::Disk(cursor.node()?),
         "beliefs" => Action::PeerStates,
         "ring" => Action::Ring,
-        _ => {
+        _ => Action::Fault(fault(&verb, cursor)?.ok_or_else(|| {
             cursor.offset = start;
-            return Err(cursor.error(
+            cursor.error(
                 "get, put, blind, delete, fill, flood, run, pause, resume, partition, cut, double, \
                  lose, slow, heal, skew, add, remove, replace, withdraw, takeover, crash, restart, \
                  wipe, set, show, hints, disk, beliefs or ring",
-            ));
-        }
+            )
+        })?),
     };
     cursor.end()?;
     Ok(action)
+}
+
+/// Parses the arguments of a fault, or returns `None` if `verb` names none.
+fn fault(verb: &str, cursor: &mut Cursor<'_>) -> Parsed<Option<Fault>> {
+    const ONE_IN: &str = "a number n, for one message in n";
+    let id = u32::try_from(cursor.line).unwrap_or(u32::MAX);
+    let network = |fault| Fault::Network(id, fault);
+    let ways = LinkSelector::BetweenNodes;
+    Ok(Some(match verb {
+        "pause" => Fault::Pause(cursor.node()?),
+        "resume" => Fault::Resume(cursor.node()?),
+        "crash" => Fault::Crash(cursor.node()?),
+        "restart" => Fault::Restart(cursor.node()?),
+        "wipe" => Fault::Wipe(cursor.node()?),
+        "skew" => Fault::Clock(cursor.node()?, ClockFault::Jump(cursor.skew()? * 1_000)),
+        "partition" => network(NetworkFault::Cuts(links_between(&cursor.groups()?))),
+        "cut" => network(NetworkFault::Cuts(
+            [(cursor.node()?, cursor.node()?)].into(),
+        )),
+        "double" => {
+            let one_in = cursor.number(ONE_IN)?;
+            network(NetworkFault::Doubles { ways, one_in })
+        }
+        "lose" => {
+            let one_in = cursor.number(ONE_IN)?;
+            network(NetworkFault::Loses { ways, one_in })
+        }
+        "slow" => network(NetworkFault::Slows {
+            ways: LinkSelector::Of(Endpoint::Node(cursor.node()?)),
+            times: cursor.number("a slowdown factor")?,
+        }),
+        "heal" => Fault::HealNetwork,
+        _ => return Ok(None),
+    }))
+}
+
+/// Returns the links between nodes of different groups, in both directions.
+fn links_between(groups: &[Vec<NodeId>]) -> SortedSet<(NodeId, NodeId)> {
+    let mut links = SortedSet::new();
+    for (index, group) in groups.iter().enumerate() {
+        for &other in groups[index + 1..].iter().flatten() {
+            links.extend(
+                group
+                    .iter()
+                    .flat_map(|&node| [(node, other), (other, node)]),
+            );
+        }
+    }
+    links
 }
 
 /// Parses the arguments of a membership command.

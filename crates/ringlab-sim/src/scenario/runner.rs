@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use ringlab::ring::{NodeId, NodeSpec, Weight};
-use ringlab::sorted::{SortedMap, SortedSet};
+use ringlab::sorted::SortedMap;
 use ringlab::store::model::health::Health;
 use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::quorum::Fallback;
@@ -16,7 +16,6 @@ use ringlab::store::protocol::message::{Command, Event, Outcome, RequestId};
 use super::{Action, Setup, User};
 use crate::world::cluster::{Cluster, Node, Observation};
 use crate::world::disk::IDENTITY_FILE;
-use crate::world::network::{LinkSelector, NetworkFault};
 use crate::world::origin::{node_spec, steady_cluster, uniform_ring};
 
 /// Number of users available to a scenario.
@@ -30,7 +29,6 @@ pub(super) struct Runner {
     cluster: Cluster,
     contexts: SortedMap<(User, Key), VersionVector>,
     requests: u64,
-    fault_count: u32,
 }
 
 impl Runner {
@@ -40,7 +38,6 @@ impl Runner {
             cluster: steady_cluster(ring, setup.settings),
             contexts: SortedMap::new(),
             requests: 0,
-            fault_count: 0,
         }
     }
 
@@ -90,53 +87,12 @@ impl Runner {
                 let nodes = node.layout()?.reads().nodes().map(|node| node.id);
                 Some(format!("reads by {}", ids(nodes.collect())))
             }),
-            fault => {
-                self.fault(fault);
+            Action::Fault(fault) => {
+                let applied = self.cluster.apply(fault.clone());
+                applied.expect("scenarios inject no disk faults");
                 Vec::new()
             }
         }
-    }
-
-    fn fault(&mut self, fault: &Action) {
-        self.fault_count += 1;
-        let now = self.cluster.now();
-        let links = LinkSelector::BetweenNodes;
-        let network_fault = match fault {
-            Action::Pause(node) => return self.cluster.pause(*node),
-            Action::Resume(node) => return self.cluster.resume(*node),
-            Action::Crash(node) => return self.cluster.crash(*node),
-            Action::Restart(node) => {
-                return self
-                    .cluster
-                    .restart(*node)
-                    .unwrap_or_else(|_| unreachable!("scenarios inject no disk faults"));
-            }
-            Action::Wipe(node) => return self.cluster.wipe(*node),
-            Action::Heal => return self.cluster.network_mut().heal(),
-            Action::Skew(node, millis) => {
-                return self
-                    .cluster
-                    .set_clock(*node, |clock| clock.jump(now, millis * 1_000));
-            }
-            Action::Partition(groups) => NetworkFault::Cuts(cuts(groups)),
-            Action::Cut(from, to) => NetworkFault::Cuts([(*from, *to)].into()),
-            Action::Double(one_in) => NetworkFault::Doubles {
-                ways: links,
-                one_in: *one_in,
-            },
-            Action::Lose(one_in) => NetworkFault::Loses {
-                ways: links,
-                one_in: *one_in,
-            },
-            Action::Slow(node, times) => NetworkFault::Slows {
-                ways: LinkSelector::Of(crate::world::network::Endpoint::Node(*node)),
-                times: *times,
-            },
-            _ => return,
-        };
-        self.cluster
-            .network_mut()
-            .add_fault(self.fault_count, network_fault);
     }
 
     /// Writes keys `1..=keys` sequentially and reports how many were stored.
@@ -317,24 +273,6 @@ impl Runner {
         let context = self.contexts.get(&(user, key.clone()));
         context.cloned().unwrap_or_default()
     }
-}
-
-fn cuts(groups: &[Vec<NodeId>]) -> SortedSet<(NodeId, NodeId)> {
-    let mut cuts = SortedSet::new();
-    for (index, group) in groups.iter().enumerate() {
-        for (_, other) in groups
-            .iter()
-            .enumerate()
-            .filter(|(other_index, _)| *other_index != index)
-        {
-            for &from in group {
-                for &to in other {
-                    cuts.insert((from, to));
-                }
-            }
-        }
-    }
-    cuts
 }
 
 /// Appends a line if the observation is a notable event.

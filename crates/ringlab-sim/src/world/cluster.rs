@@ -5,8 +5,10 @@ mod clients;
 mod hosts;
 mod faults;
 mod interceptor;
+mod messages;
 mod operator;
 mod settings;
+mod startup;
 mod successor;
 mod observation;
 pub(crate) mod tap;
@@ -16,7 +18,7 @@ pub mod testing;
 mod timers;
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,13 +29,12 @@ use ringlab::sorted::SortedMap;
 use ringlab::store::client::Client;
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::Settings;
-use ringlab::store::model::version::Siblings;
+use ringlab::store::model::version::{Dot, Siblings};
 use ringlab::store::node::{format, held_ranges};
 use ringlab::store::protocol::layout::Layout;
-use ringlab::store::protocol::message::{
-    AppendId, Effect, Event, Input, Message, Outcome, RequestId, TimerId,
-};
+use ringlab::store::protocol::message::{self, AppendId, Command, Outcome, RequestId, TimerId};
 use ringlab::store::storage::LsmSettings;
+use ringlab::store::{AdminCommand, Effect, Event, Input, Level, Timer};
 use ringlab::time::Instant;
 
 use crate::world::clock::Clock;
@@ -46,6 +47,7 @@ use crate::world::schedule::{Schedule, Slot};
 use self::hosts::{Host, cells_by_owner};
 pub(crate) use self::interceptor::Interceptor;
 pub use self::interceptor::Tampered;
+pub(crate) use self::startup::Startup;
 use self::tap::Tapped;
 use self::timers::Timers;
 pub use clients::USERS;
@@ -95,6 +97,7 @@ pub struct Cluster {
     world: WorldOptions,
     settings: Settings,
     store: LsmSettings,
+    startup: Startup,
     /// Boxed to keep entries small, because every input looks up its host.
     hosts: SortedMap<NodeId, Box<Host>>,
     /// Whether nodes keep running after their removal, so that tests can inspect them.
@@ -111,6 +114,12 @@ pub struct Cluster {
     clients: Vec<Client>,
     /// Pending requests that bypass the client library.
     direct: BTreeSet<RequestId>,
+    /// The writes of pending replacing requests that are still reading.
+    unwritten: BTreeMap<RequestId, Command>,
+    /// The replacing requests whose write has begun.
+    writing: BTreeSet<RequestId>,
+    /// The versions that each such write supersedes, until they are taken.
+    replaced: BTreeMap<RequestId, Vec<Dot>>,
     schedule: Schedule<ScheduledEvent>,
     timers: Timers,
     rng: SimRng,
@@ -168,15 +177,22 @@ impl Cluster {
     /// Panics if the settings fail [`Settings::check`].
     #[must_use]
     pub fn new(origin: InitialState, world: WorldOptions, now: Instant, seed: u64) -> Self {
-        Self::build(
-            origin,
-            world,
-            now,
-            seed,
-            LsmSettings::SMALL,
-            0,
-            Self::bootstrap_host,
-        )
+        let store = LsmSettings::SMALL;
+        Self::build(origin, world, now, seed, store, 0, Startup::Legacy)
+    }
+
+    /// Starts a cluster as the server does. Its nodes share no dataset, so all initial data must be
+    /// in `origin.cells`.
+    pub(crate) fn like_server(
+        origin: InitialState,
+        world: WorldOptions,
+        now: Instant,
+        seed: u64,
+        old_releases: SortedMap<NodeId, Level>,
+    ) -> Self {
+        let store = LsmSettings::SMALL;
+        let startup = Startup::Server { old_releases };
+        Self::build(origin, world, now, seed, store, 1, startup)
     }
 
     fn build(
@@ -186,7 +202,7 @@ impl Cluster {
         seed: u64,
         store: LsmSettings,
         layout_version: u64,
-        found: fn(&mut Self, NodeId, &SimulatedDisk, &Layout) -> Host,
+        startup: Startup,
     ) -> Self {
         let InitialState {
             ring,
@@ -203,6 +219,7 @@ impl Cluster {
             world,
             settings,
             store,
+            startup,
             schedule: Schedule::default(),
             timers: Timers::default(),
             rng: SimRng::new(seed),
@@ -220,6 +237,9 @@ impl Cluster {
             slow_disks: SortedMap::new(),
             clients: vec![Client::default(); USERS],
             direct: BTreeSet::new(),
+            unwritten: BTreeMap::new(),
+            writing: BTreeSet::new(),
+            replaced: BTreeMap::new(),
             observations: None,
             tapped: None,
             interceptor: None,
@@ -231,17 +251,21 @@ impl Cluster {
         let mut image = SimulatedDisk::new(world.disk, DiskFaults::NONE, seed);
         format(&mut image, &layout).expect("a new disk has no faults");
         for id in ring.nodes().map(|node| node.id) {
-            let mut host = found(&mut cluster, id, &image, &layout);
+            let mut host = cluster.founding_host(id, &image, layout.clone());
             let ranges = held.remove(&id).unwrap_or_default();
             let cells = cells.remove(&id).unwrap_or_default();
             let cells = cells.iter().map(|(key, cell)| (key, cell));
+            let rows = (!cluster.is_server()).then_some((&cluster.keyspace, &ranges));
             host.node
-                .preload(Some((&cluster.keyspace, &ranges)), cells)
+                .preload(rows, cells)
                 .expect("a new disk has no faults");
             cluster.hosts.insert(id, Box::new(host));
         }
         for id in ring.nodes().map(|node| node.id) {
             cluster.handle(id, Input::Start);
+        }
+        for id in ring.nodes().map(|node| node.id) {
+            cluster.connect(id);
         }
         cluster
     }
@@ -311,10 +335,9 @@ impl Cluster {
     #[must_use]
     pub fn has_messages_in_flight(&self) -> bool {
         self.schedule.events().any(|(_, event)| match event {
-            ScheduledEvent::Input(_, Input::Message { message, .. }) => !matches!(
-                message,
-                Message::Gossip { .. } | Message::AntiEntropy(_) | Message::Collection(_)
-            ),
+            ScheduledEvent::Input(_, Input::Message { message, .. }) => {
+                !messages::is_periodic(message)
+            }
             ScheduledEvent::Input(_, Input::Request { .. }) => true,
             _ => false,
         })
@@ -335,7 +358,8 @@ impl Cluster {
     /// whose clock was ahead and has been reset.
     #[must_use]
     pub fn last_probe_deadline(&self) -> Instant {
-        let is_detector_timer = |id| matches!(id, TimerId::Gossip | TimerId::Probe);
+        let is_detector_timer =
+            |id: Timer| matches!(id.into_v1(), Some(TimerId::Gossip | TimerId::Probe));
         self.timers.last(is_detector_timer).unwrap_or(self.now)
     }
 
@@ -362,7 +386,14 @@ impl Cluster {
         std::mem::take(&mut self.replies)
     }
 
+    /// Returns the time on a node's own clock.
+    fn local_time(&self, node: NodeId) -> Instant {
+        let clock = self.clocks.get(&node);
+        clock.map_or(self.now, |clock| clock.read(self.now))
+    }
+
     fn handle(&mut self, id: NodeId, input: Input) {
+        let now = self.local_time(id);
         // Inputs for a removed or crashed node are dropped.
         let host = self.hosts.get_mut_near(&id, id.index());
         let Some(host) = host.filter(|host| !host.is_down) else {
@@ -375,14 +406,12 @@ impl Cluster {
             return;
         }
         let mut effects = std::mem::take(&mut self.effects);
-        let now = self
-            .clocks
-            .get(&id)
-            .map_or(self.now, |clock| clock.read(self.now));
-        host.node.handle(now, &mut self.rng, input, &mut effects);
+        host.node.step(now, &mut self.rng, input, &mut effects);
         if !host.node.unrecoverable_ranges().is_empty() {
             // The simulated operator has no backup to restore.
-            host.node.accept_data_loss(now, &mut self.rng, &mut effects);
+            let command = AdminCommand::AcceptDataLoss;
+            let accept = Input::Admin { id: None, command };
+            host.node.step(now, &mut self.rng, accept, &mut effects);
         }
         let loses_power = host.disk.borrow().is_off();
         if loses_power {
@@ -401,54 +430,16 @@ impl Cluster {
     fn apply_effect(&mut self, node: NodeId, effect: Effect) {
         match effect {
             Effect::Send { to, message } => self.send(node, to, message),
-            Effect::Reply { id, outcome } => {
-                let outcome = match &self.interceptor {
-                    Some(interceptor) => interceptor.on_reply(id, outcome),
-                    None => outcome,
-                };
-                self.record(|| Observation::Replied(node, id, outcome.clone()));
-                let link = (Endpoint::Node(node), Endpoint::Clients);
-                let bytes = clients::reply_bytes(&outcome);
-                self.transmit(link, bytes, ScheduledEvent::Reply { id, outcome });
-            }
+            Effect::Reply { id, outcome } => self.send_reply(node, id, outcome.into()),
             Effect::SetTimer { id, at } => self.set_timer(node, id, at),
             Effect::CancelTimer(id) => self.timers.cancel(node, id),
             Effect::Append { id, record } => self.handle_append(node, id, record),
             Effect::Sync => self.sync(node),
             Effect::Stored(last) => self.handle_stored(node, last),
             Effect::Observe(event) => self.observe(node, event),
+            // The simulated operator asks for no replies.
+            _ => {}
         }
-    }
-
-    fn send(&mut self, from: NodeId, to: NodeId, message: Message) {
-        self.record(|| Observation::Sent(from, to, message.clone()));
-        let Some(interceptor) = &self.interceptor else {
-            return self.deliver(from, to, message);
-        };
-        let Tampered {
-            delivered,
-            forged,
-            waste,
-        } = interceptor.on_message(self, from, to, message);
-        if let Some((copies, delay)) = waste {
-            for _ in 0..copies {
-                let filler = ScheduledEvent::Stored(from, AppendId(u64::MAX));
-                self.schedule.push(self.now + delay, filler);
-            }
-        }
-        for (from, to, message) in forged {
-            self.record(|| Observation::Sent(from, to, message.clone()));
-            self.deliver(from, to, message);
-        }
-        if let Some(message) = delivered {
-            self.deliver(from, to, message);
-        }
-    }
-
-    fn deliver(&mut self, from: NodeId, to: NodeId, message: Message) {
-        let bytes = message.bytes();
-        let arrival = ScheduledEvent::Input(to, Input::Message { from, message });
-        self.transmit((Endpoint::Node(from), Endpoint::Node(to)), bytes, arrival);
     }
 
     /// Schedules `event` once for each copy that the network delivers.
@@ -465,7 +456,7 @@ impl Cluster {
         }
     }
 
-    fn set_timer(&mut self, node: NodeId, id: TimerId, at: Instant) {
+    fn set_timer(&mut self, node: NodeId, id: Timer, at: Instant) {
         let due = self
             .clocks
             .get(&node)
@@ -489,13 +480,19 @@ impl Cluster {
         }
     }
 
-    fn observe(&mut self, node: NodeId, mut event: Event) {
+    fn observe(&mut self, node: NodeId, event: Event) {
+        self.history.push(self.now, node, &event);
+        if let Event::Replacing { request, versions } = event {
+            return self.observe_replacing_write(node, request, versions);
+        }
+        let Some(mut event) = event.into_v1() else {
+            return;
+        };
         if let Some(interceptor) = &self.interceptor {
             interceptor.on_event(&mut event);
         }
-        self.history.push(self.now, node, &event);
         self.tap(|| Tapped::Event(node, event.clone()));
-        if matches!(event, Event::ChangeEnded { .. }) {
+        if matches!(event, message::Event::ChangeEnded { .. }) {
             self.shut_down_removed();
         }
         match &mut self.observations {

@@ -3,7 +3,7 @@
 use std::hash::{Hash, Hasher};
 
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::Event;
+use ringlab::store::Event;
 use ringlab::time::Instant;
 
 /// A running 64-bit digest of all events, and their count.

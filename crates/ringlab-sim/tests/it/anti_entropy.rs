@@ -11,7 +11,7 @@ use ringlab::store::protocol::layout::MembershipChange;
 use ringlab::store::protocol::merkle::FAN_OUT;
 use ringlab::store::protocol::message::{Event, ExchangeEnd, ExchangeRefusal, ExchangeStats};
 
-use crate::harness::{Bug, Check, Setup, TestCluster, assert_caught, for_each_seed};
+use crate::harness::{Bug, Invariant, Setup, TestCluster, assert_caught, for_each_seed};
 
 /// Enough for all pairs of five nodes to meet, except in one run out of many thousands.
 const EXCHANGES: u32 = 40;
@@ -93,18 +93,13 @@ fn converges_with_bounded_traffic() {
 fn replicas_stay_stale_when_disabled() {
     let mut cluster = diverged(1, Bug::None);
     check_converged(&mut cluster);
-    let violations = &cluster.checks.violations;
-    assert!(
-        violations
-            .iter()
-            .any(|(check, _)| *check == Check::NoLostUpdate)
-    );
+    assert!(cluster.has_violation(Invariant::NoLostUpdate));
 }
 
 #[test]
 fn catches_peers_that_do_not_repair() {
     for bug in [Bug::AllIsEqual, Bug::PushNotStored] {
-        assert_caught(Check::NoLostUpdate, 10, |seed| {
+        assert_caught(Invariant::NoLostUpdate, 10, |seed| {
             let mut cluster = diverged(seed, bug);
             // Keep this short: a node that drops pushes still catches up through its own exchanges.
             cluster.repair(every_second(BUCKETS), 2);

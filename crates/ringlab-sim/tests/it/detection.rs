@@ -13,7 +13,7 @@ use ringlab::store::protocol::layout::{MembershipChange, Stage};
 use ringlab::store::protocol::message::{Event, TimerId};
 use ringlab::store::storage::RangeSet;
 
-use crate::harness::{Bug, Check, Setup, TestCluster, for_each_seed};
+use crate::harness::{Bug, InjectedBug, Invariant, Setup, TestCluster, for_each_seed};
 
 const SEEDS: u64 = 8;
 /// The node that fails.
@@ -202,8 +202,8 @@ fn catches_removal_of_down_node() {
         let mut cluster = TestCluster::new(setup);
         cluster.crash(VICTIM);
         cluster.run_for(DETECTION_TIME);
-        cluster.has_violation(Check::ChangesAreRequested)
+        cluster.has_violation(Invariant::BeliefsChangeNothing)
     };
     assert!(!caught(Bug::None));
-    assert!(caught(Bug::DownIsRemoved));
+    assert!(caught(Bug::Campaign(InjectedBug::DownIsRemoved)));
 }

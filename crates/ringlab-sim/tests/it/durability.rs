@@ -16,7 +16,8 @@ use ringlab::store::storage::disk::Disk;
 use ringlab_sim::world::disk::{DiskFaults, MILLION, SimulatedDisk};
 
 use crate::harness::{
-    Bug, Check, HARDWARE, RARE_LOSS, Setup, TestCluster, assert_caught, for_each_seed, key, value,
+    Bug, HARDWARE, Invariant, RARE_LOSS, Setup, TestCluster, assert_caught, for_each_seed, key,
+    value,
 };
 
 const SEEDS: u64 = 6;
@@ -85,7 +86,7 @@ fn acknowledged_writes_survive_crashes() {
 
 #[test]
 fn catches_lying_sync() {
-    assert_caught(Check::AcknowledgedIsStored, SEEDS, |seed| {
+    assert_caught(Invariant::AcknowledgedIsStored, SEEDS, |seed| {
         with_crashes(seed, Bug::DiskLies)
     });
 }
@@ -180,7 +181,7 @@ fn wiped_node_assigns_no_dots() {
         cluster
             .checks
             .violations
-            .retain(|(check, _)| *check == Check::DotsUnique);
+            .retain(|(check, _)| *check == Invariant::DotsAreUnique.into());
         cluster
     });
 }

@@ -3,7 +3,6 @@
 
 mod actions;
 mod bugs;
-mod causality;
 mod checks;
 mod filter;
 mod seeds;
@@ -17,12 +16,13 @@ use std::time::Duration;
 
 use ringlab::keyspace::Keyspace;
 use ringlab::ring::{NodeId, Ring};
+use ringlab::store::Input;
 use ringlab::store::client::ClientRequest;
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::Settings;
 use ringlab::store::node::NodeResources;
 use ringlab::store::protocol::message::{
-    AppendId, Event, Input, Message, NodeState, Outcome, Random, Record, RequestId, TimerId,
+    Event, Message, NodeState, Outcome, Random, RequestId, TimerId,
 };
 use ringlab::time::Instant;
 pub(crate) use ringlab_sim::world::cluster::Node;
@@ -30,9 +30,9 @@ use ringlab_sim::world::cluster::{Cluster, InitialState, NodeDisk, Observation};
 use ringlab_sim::world::disk::{DiskFaults, MILLION, SimulatedDisk};
 use ringlab_sim::world::random::SimRng;
 
-pub(crate) use self::bugs::{Bug, FIRST_JOINER, LOST};
-pub(crate) use self::checks::Check;
+pub(crate) use self::bugs::{Bug, FIRST_JOINER, InjectedBug, LOST};
 use self::checks::Checks;
+pub(crate) use self::checks::{Check, Invariant};
 use self::filter::Filter;
 pub(crate) use self::seeds::{assert_caught, for_each_seed, replayed_seed};
 pub(crate) use self::setup::{HARDWARE, PRELOADED, RARE_LOSS, Setup, key, value};
@@ -41,6 +41,8 @@ use self::setup::{STORE, keyspace, spec};
 pub(crate) const CLIENTS: usize = 3;
 /// The number of keys in the random workload, half of them preloaded. Few keys cause conflicts.
 const HOT_KEYS: u64 = 24;
+/// One acknowledgement in this many is verified by simulating a crash of the disks.
+const CRASH_CHECK_INTERVAL: u64 = 16;
 /// How far [`TestCluster::step`] looks ahead for an event.
 const STEP_HORIZON: Duration = Duration::from_secs(24 * 60 * 60);
 /// The number of steps after which a test is considered stuck.
@@ -61,8 +63,7 @@ pub(crate) struct TestCluster {
     next_node_id: u32,
     /// The client of each request, by request number.
     request_clients: Vec<usize>,
-    /// Records that have been appended but are not durable yet.
-    unsynced: BTreeMap<(NodeId, AppendId), Record>,
+    acknowledgements: u64,
     cut_links: BTreeSet<(NodeId, NodeId)>,
     isolated: BTreeSet<NodeId>,
     killed: BTreeSet<NodeId>,
@@ -99,7 +100,7 @@ impl TestCluster {
             steps: 0,
             next_node_id: setup.weights.len() as u32,
             request_clients: Vec::new(),
-            unsynced: BTreeMap::new(),
+            acknowledgements: 0,
             cut_links: BTreeSet::new(),
             isolated: BTreeSet::new(),
             killed: BTreeSet::new(),
@@ -140,7 +141,8 @@ impl TestCluster {
         self.inner.pending_timers(node).any(|id| id == timer)
     }
 
-    pub(crate) fn has_violation(&self, check: Check) -> bool {
+    pub(crate) fn has_violation(&self, check: impl Into<Check>) -> bool {
+        let check = check.into();
         self.checks
             .violations
             .iter()
@@ -228,14 +230,11 @@ impl TestCluster {
     }
 
     fn is_idle(&self) -> bool {
-        let is_gossip = |input: &Input| {
-            matches!(
-                input,
-                Input::Message {
-                    message: Message::Gossip { .. },
-                    ..
-                }
-            )
+        let is_gossip = |input: &Input| match input {
+            Input::Message { message, .. } => {
+                matches!(message.clone().into_v1(), Some(Message::Gossip { .. }))
+            }
+            _ => false,
         };
         let is_periodic = |id| matches!(id, TimerId::Gossip | TimerId::Probe | TimerId::Collection);
         let mut timers = self.node_ids().flat_map(|id| self.inner.pending_timers(id));
@@ -267,34 +266,17 @@ impl TestCluster {
     }
 
     fn observe(&mut self, observation: Observation) {
+        let client_of = |id: RequestId| self.request_clients[id.number as usize];
+        self.checks.observe(&observation, &self.inner, client_of);
         match observation {
             Observation::Event(node, event) => {
-                self.checks.on_event(node, &event, &self.inner);
                 if matches!(event, Event::State(_)) {
                     self.update_coordinators();
                 }
                 self.events.push((node, event));
             }
-            Observation::Asked(_, id, command) => {
-                let client = self.request_clients[id.number as usize];
-                self.checks.on_request(id, client, &command);
-            }
-            Observation::Replied(node, id, outcome) => {
-                self.checks.on_reply_sent(node, id, &outcome);
-                self.check_crash_safety(id, &outcome);
-            }
-            Observation::Told(id, outcome) => self.checks.on_reply_received(id, &outcome),
-            Observation::Sent(from, _, message) => self.checks.on_message(from, &message),
-            Observation::Appended(node, id, record) => {
-                self.unsynced.insert((node, id), record);
-            }
-            Observation::Stored(node, id) => {
-                let record = self.unsynced.remove(&(node, id)).unwrap();
-                self.checks.on_durable(node, &record, &self.inner);
-            }
-            Observation::Wished(_) => self.checks.on_change_requested(),
-            Observation::Crashed(node) => self.unsynced.retain(|(owner, _), _| *owner != node),
-            Observation::Resumed(..) | Observation::Wiped(_) => {}
+            Observation::Replied(_, id, Outcome::Stored(_)) => self.check_crash_safety(id),
+            _ => {}
         }
     }
 
@@ -311,19 +293,24 @@ impl TestCluster {
     }
 
     /// Checks, for a sample of acknowledged writes, that W nodes would recover them after a crash.
-    fn check_crash_safety(&mut self, id: RequestId, outcome: &Outcome) {
-        let Some((key, dot, w)) = self.checks.sample_acknowledgement(id, outcome) else {
+    fn check_crash_safety(&mut self, id: RequestId) {
+        self.acknowledgements += 1;
+        if !self.acknowledgements.is_multiple_of(CRASH_CHECK_INTERVAL) {
             return;
-        };
+        }
+        let (key, w) = (self.checks.key_of(id), self.checks.write_quorum());
         let has_write = |node: &Node| {
-            node.cell(&key).is_some_and(|cell| cell.knows(dot))
-                || node.hinted_versions(&key).knows(dot)
+            let mut records = node
+                .cell(key)
+                .into_iter()
+                .chain([node.hinted_versions(key)]);
+            records.any(|record| self.checks.covers(&record, id))
         };
         let recovered = self.node_ids().filter_map(|id| self.recover_copy(id));
         let copies = recovered.filter(has_write).take(w).count();
         if copies < w {
-            let detail = format!("{key:?} {dot:?} would survive a crash on only {copies} disks");
-            self.checks.violate(Check::AcknowledgedIsStored, detail);
+            let detail = format!("{key:?} {id:?} would survive a crash on only {copies} disks");
+            self.checks.violate(Invariant::AcknowledgedIsStored, detail);
         }
     }
 

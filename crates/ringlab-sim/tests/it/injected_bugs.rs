@@ -6,7 +6,10 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use ringlab::ring::NodeId;
 use ringlab::store::protocol::layout::MembershipChange;
 
-use crate::harness::{Bug, Check, FIRST_JOINER, Setup, TestCluster, assert_caught, for_each_seed};
+use crate::harness::{
+    Bug, Check, FIRST_JOINER, InjectedBug, Invariant, Setup, TestCluster, assert_caught,
+    for_each_seed,
+};
 
 const SEEDS: u64 = 30;
 
@@ -30,7 +33,7 @@ fn run_with_bug(bug: Bug, seed: u64) -> TestCluster {
     cluster
 }
 
-fn catches(bug: Bug, check: Check) {
+fn catches(bug: Bug, check: impl Into<Check>) {
     assert_caught(check, SEEDS, |seed| run_with_bug(bug, seed));
 }
 
@@ -41,7 +44,7 @@ fn correct_cluster_passes() {
 
 #[test]
 fn catches_lying_disk() {
-    catches(Bug::DiskLies, Check::AcknowledgedIsStored);
+    catches(Bug::DiskLies, Invariant::AcknowledgedIsStored);
 }
 
 #[test]
@@ -51,7 +54,10 @@ fn catches_skipped_transfer() {
 
 #[test]
 fn catches_unstored_batch() {
-    catches(Bug::BatchNotStored, Check::QuorumsCoverWrites);
+    catches(
+        Bug::Campaign(InjectedBug::BatchNotStored),
+        Check::QuorumsCoverWrites,
+    );
 }
 
 #[test]
@@ -66,7 +72,7 @@ fn catches_transfer_from_wrong_owner() {
 
 #[test]
 fn catches_missing_barrier() {
-    catches(Bug::NoBarrier, Check::NoLostUpdate);
+    catches(Bug::NoBarrier, Invariant::NoLostUpdate);
 }
 
 #[test]
@@ -81,5 +87,8 @@ fn catches_deletion_before_retirement() {
 
 #[test]
 fn catches_replication_without_siblings() {
-    catches(Bug::VersionAlone, Check::NoLostUpdate);
+    catches(
+        Bug::Campaign(InjectedBug::VersionAlone),
+        Invariant::NoLostUpdate,
+    );
 }

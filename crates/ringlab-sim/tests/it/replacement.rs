@@ -12,8 +12,8 @@ use ringlab::store::protocol::layout::MembershipChange;
 use ringlab::store::protocol::message::{Event, NodeState, Outcome};
 
 use crate::harness::{
-    Bug, Check, FIRST_JOINER, LOST, RARE_LOSS, Setup, TestCluster, assert_caught, for_each_seed,
-    key, value,
+    Bug, Check, FIRST_JOINER, Invariant, LOST, RARE_LOSS, Setup, TestCluster, assert_caught,
+    for_each_seed, key, value,
 };
 
 const SEEDS: u64 = 12;
@@ -116,7 +116,7 @@ fn survives_two_losses_with_w_3() {
 
 #[test]
 fn catches_lost_write_with_w_2() {
-    assert_caught(Check::NoLostUpdate, 4 * SEEDS, |seed| {
+    assert_caught(Invariant::NoLostUpdate, 4 * SEEDS, |seed| {
         lose_two_nodes(2, seed)
     });
 }

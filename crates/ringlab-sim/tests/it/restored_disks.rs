@@ -10,7 +10,7 @@ use ringlab::store::model::settings::AntiEntropy;
 use ringlab::store::node::StartError;
 use ringlab::store::protocol::layout::MembershipChange;
 
-use crate::harness::{Check, RARE_LOSS, Setup, TestCluster, assert_caught, for_each_seed};
+use crate::harness::{Invariant, RARE_LOSS, Setup, TestCluster, assert_caught, for_each_seed};
 
 const SEEDS: u64 = 6;
 
@@ -50,7 +50,7 @@ fn older_copy_loses_no_write() {
 
 #[test]
 fn catches_older_copy_without_entropy() {
-    assert_caught(Check::DotsUnique, SEEDS, |seed| {
+    assert_caught(Invariant::DotsAreUnique, SEEDS, |seed| {
         with_rollbacks(seed, TestCluster::restart)
     });
 }

@@ -99,10 +99,10 @@ impl Toggle {
     fn run(&self, seed: u64, bug: Bug) -> TestCluster {
         let mut cluster = TestCluster::new(self.setup(seed, bug));
         cluster.checks.scan_interval = SCAN_INTERVAL;
-        // Nodes use a new actor id in each layout, so contexts grow until they are truncated.
-        cluster.checks.allow_false_siblings =
-            self.setting == Setting::ClockPairs || self.setting.is_layout_setting();
-        cluster.checks.allow_reported_drops = self.setting == Setting::Merge;
+        if self.setting.is_layout_setting() {
+            // Nodes use a new actor id in each layout, so contexts grow until they are truncated.
+            cluster.checks.allow_settings(&[(Setting::ClockPairs, 2)]);
+        }
         for change in 0..CHANGES {
             let value = [(self.setting, self.values[change as usize % 2])];
             if !self.setting.is_layout_setting() {

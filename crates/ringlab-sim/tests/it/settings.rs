@@ -58,7 +58,6 @@ fn values(second: bool) -> Vec<(Setting, u64)> {
 fn changes_all_settings_under_load() {
     for_each_seed(2, |seed| {
         let mut cluster = TestCluster::new(Setup::new(seed, NODES as usize));
-        cluster.checks.allow_false_siblings = true;
         for round in 1..=CHANGES {
             let values = values(round % 2 == 1);
             let contact = NodeId(cluster.random_below(NODES) as u32);

@@ -12,7 +12,7 @@ use ringlab::store::model::settings::{AntiEntropy, Strictness};
 use ringlab::store::protocol::message::{Event, Outcome};
 
 use crate::harness::{
-    Bug, CLIENTS, Node, PRELOADED, Setup, TestCluster, for_each_seed, key, value,
+    Bug, CLIENTS, InjectedBug, Node, PRELOADED, Setup, TestCluster, for_each_seed, key, value,
 };
 
 /// Much longer than a request, but short enough to simulate.
@@ -145,7 +145,7 @@ fn waits_for_unreachable_replica() {
 #[test]
 fn catches_purge_despite_stale_replica() {
     let mut buggy = setup(3);
-    buggy.bug = Bug::PurgeUnchecked;
+    buggy.bug = Bug::Campaign(InjectedBug::NothingElseSaid);
     let mut cluster = TestCluster::new(buggy);
     let key = new_key();
     execute(&mut cluster, ClientRequest::Put(key.clone(), value(1)));
@@ -262,7 +262,7 @@ fn late_hint_does_not_resurrect_value() {
 
 #[test]
 fn catches_purge_despite_offline_hint() {
-    let (cluster, key) = with_late_holder(Bug::PurgeUnchecked);
+    let (cluster, key) = with_late_holder(Bug::Campaign(InjectedBug::NothingElseSaid));
     assert!(
         values(&cluster, &key) > 0,
         "the bug should resurrect the value"

@@ -8,7 +8,7 @@ use ringlab::store::client::ClientRequest;
 use ringlab::store::model::settings::{Merge, Setting};
 use ringlab::store::protocol::message::{Event, Options, Outcome, Refusal};
 
-use crate::harness::{Check, Setup, TestCluster, assert_caught, for_each_seed, key, value};
+use crate::harness::{Invariant, Setup, TestCluster, assert_caught, for_each_seed, key, value};
 
 const SEEDS: u64 = 8;
 
@@ -17,7 +17,9 @@ fn last_writer_wins(seed: u64, is_counted: bool) -> TestCluster {
     let mut setup = Setup::new(seed, 5);
     setup.loss = if seed.is_multiple_of(2) { 0 } else { 6 };
     let mut cluster = TestCluster::new(setup);
-    cluster.checks.allow_reported_drops = is_counted;
+    if is_counted {
+        cluster.checks.allow_settings(&[(Setting::Merge, 1)]);
+    }
     cluster.filter.write_options.set(Options {
         merge: Some(Merge::LastWriterWins),
         ..Options::default()
@@ -43,7 +45,7 @@ fn last_writer_wins_reports_every_dropped_write() {
         cluster
     });
     // Ignoring the reports must make the dropped writes look lost.
-    assert_caught(Check::NoLostUpdate, SEEDS, |seed| {
+    assert_caught(Invariant::NoLostUpdate, SEEDS, |seed| {
         last_writer_wins(seed, false)
     });
 }
@@ -54,8 +56,6 @@ fn changing_context_limit_loses_no_writes() {
         let mut setup = Setup::new(seed, 6);
         setup.loss = if seed.is_multiple_of(2) { 0 } else { 6 };
         let mut cluster = TestCluster::new(setup);
-        // Nodes use different limits until each change has reached all of them.
-        cluster.checks.allow_false_siblings = true;
         for pairs in [2, 50, 3, 2] {
             cluster.request_settings(NodeId(0), &[(Setting::ClockPairs, pairs)]);
             cluster.run_requests(150);

@@ -60,6 +60,7 @@ pub(crate) fn parse(args: &[OsString]) -> Result<Mode, Failure> {
             }
             Arg::Long("until-failure") => until.failure = true,
             Arg::Long("trained") => build = Build::Trained,
+            Arg::Long("legacy" | "unsafe-restores") => is_single = true,
             Arg::Long("seed" | "keep" | "export" | "check") => {
                 is_single = true;
                 parser.value().map_err(usage)?;
@@ -71,7 +72,9 @@ pub(crate) fn parse(args: &[OsString]) -> Result<Mode, Failure> {
         return match seeds {
             None if (until, build) == Default::default() => Ok(Mode::Single(args.to_vec())),
             _ => Err(invalid(
-                "--seed accepts only --keep and --export; --check accepts no other option".into(),
+                "--seed accepts only --keep, --export, --legacy and --unsafe-restores; --check accepts \
+                 no other option"
+                    .into(),
             )),
         };
     }

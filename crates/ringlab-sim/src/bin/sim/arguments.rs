@@ -3,18 +3,21 @@
 use std::ops::Range;
 
 use lexopt::prelude::*;
-use ringlab_sim::campaign::script::Keep;
+use ringlab_sim::campaign::script::{Keep, Script};
+use ringlab_sim::campaign::trial::Trial;
 
 /// The task selected on the command line.
 pub(crate) enum Task {
     /// Runs a range of seeds, optionally stopping at the first failure.
     Seeds {
         seeds: Range<u64>,
+        mode: Mode,
         until_failure: bool,
     },
     /// Runs one seed and prints its full trace.
     Replay {
         seed: u64,
+        mode: Mode,
         keep: Keep,
         export: Option<String>,
     },
@@ -24,16 +27,43 @@ pub(crate) enum Task {
     Link { url: String, keys: Option<String> },
 }
 
+/// The kind of trial that a seed stands for.
+#[derive(Clone, Copy)]
+pub(crate) enum Mode {
+    Server,
+    UnsafeRestores,
+    Legacy,
+}
+
+impl Mode {
+    pub(crate) fn trial(self, seed: u64) -> Trial {
+        match self {
+            Self::Server => Trial::from_seed(seed),
+            Self::UnsafeRestores => Trial::from_seed(seed).with_unsafe_restores(),
+            Self::Legacy => Trial::from(&Script::from_seed(seed)),
+        }
+    }
+
+    /// Returns the argument that selects this mode, with a leading space.
+    pub(crate) const fn argument(self) -> &'static str {
+        match self {
+            Self::Server => "",
+            Self::UnsafeRestores => " --unsafe-restores",
+            Self::Legacy => " --legacy",
+        }
+    }
+}
+
 pub(crate) const USAGE: &str = "\
-usage: sim --seeds A..B [--until-failure]
-       sim --seed S [--keep 3,7-9] [--export FILE]
+usage: sim --seeds A..B [--until-failure] [--legacy | --unsafe-restores]
+       sim --seed S [--keep 3,7-9] [--export FILE] [--legacy | --unsafe-restores]
        sim --check FILE
        sim --link URL [--keys FILE]";
 
 pub(crate) fn parse(mut parser: lexopt::Parser) -> Result<Task, lexopt::Error> {
     let (mut seeds, mut seed, mut keep, mut export) = (None, None, Keep::All, None);
     let (mut until_failure, mut check) = (false, None);
-    let (mut link, mut keys) = (None, None);
+    let (mut link, mut keys, mut mode) = (None, None, Mode::Server);
     while let Some(argument) = parser.next()? {
         match argument {
             Long("seeds") => seeds = Some(parser.value()?.parse_with(parse_range)?),
@@ -44,6 +74,8 @@ pub(crate) fn parse(mut parser: lexopt::Parser) -> Result<Task, lexopt::Error> {
             Long("link") => link = Some(parser.value()?.string()?),
             Long("keys") => keys = Some(parser.value()?.string()?),
             Long("until-failure") => until_failure = true,
+            Long("legacy") => mode = Mode::Legacy,
+            Long("unsafe-restores") => mode = Mode::UnsafeRestores,
             _ => return Err(argument.unexpected()),
         }
     }
@@ -53,9 +85,15 @@ pub(crate) fn parse(mut parser: lexopt::Parser) -> Result<Task, lexopt::Error> {
     match (seeds, seed, check, link) {
         (Some(seeds), None, None, None) => Ok(Task::Seeds {
             seeds,
+            mode,
             until_failure,
         }),
-        (None, Some(seed), None, None) => Ok(Task::Replay { seed, keep, export }),
+        (None, Some(seed), None, None) => Ok(Task::Replay {
+            seed,
+            mode,
+            keep,
+            export,
+        }),
         (None, None, Some(path), None) => Ok(Task::Check(path)),
         (None, None, None, Some(url)) => Ok(Task::Link { url, keys }),
         _ => Err("expected exactly one of --seeds, --seed, --check and --link".into()),

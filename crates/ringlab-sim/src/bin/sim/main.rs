@@ -22,11 +22,17 @@ fn main() -> ExitCode {
     let passed = match task {
         Task::Seeds {
             seeds,
+            mode,
             until_failure,
-        } => report::seeds(seeds, until_failure),
+        } => report::seeds(seeds, mode, until_failure),
         Task::Link { url, keys } => link::replay(&url, keys.as_deref()).map(|()| true),
         Task::Check(path) => report::check(&path),
-        Task::Replay { seed, keep, export } => report::replay(seed, &keep, export.as_deref()),
+        Task::Replay {
+            seed,
+            mode,
+            keep,
+            export,
+        } => report::replay(&mode.trial(seed), &keep, export.as_deref()),
     };
     match passed {
         Ok(true) => ExitCode::SUCCESS,

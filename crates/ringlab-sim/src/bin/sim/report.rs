@@ -7,20 +7,23 @@ use std::ops::Range;
 use ringlab_sim::campaign::checker::Check;
 use ringlab_sim::campaign::history_checker::check_history;
 use ringlab_sim::campaign::operation_history::OperationHistory;
-use ringlab_sim::campaign::run::{Verdict, run, run_traced};
-use ringlab_sim::campaign::script::{Keep, Script};
+use ringlab_sim::campaign::run::Verdict;
+use ringlab_sim::campaign::script::Keep;
 use ringlab_sim::campaign::shrink::shrink;
+use ringlab_sim::campaign::trial::Trial;
+
+use crate::arguments::Mode;
 
 /// Number of failing seeds to shrink and report in full. Further failures get one line each.
 const DETAILED_FAILURES_MAX: u32 = 5;
 
 /// Runs `seeds` and returns whether all passed. `cargo xtask sim` parses the final summary line.
-pub(crate) fn seeds(seeds: Range<u64>, until_failure: bool) -> io::Result<bool> {
+pub(crate) fn seeds(seeds: Range<u64>, mode: Mode, until_failure: bool) -> io::Result<bool> {
     let mut out = io::stdout().lock();
     let (mut ran, mut broken, mut dropped, mut events, mut simulated) = (0_u64, 0, 0, 0, 0);
     for seed in seeds {
-        let script = Script::from_seed(seed);
-        let verdict = run(&script, &Keep::All);
+        let trial = mode.trial(seed);
+        let verdict = trial.run(&Keep::All);
         ran += 1;
         dropped += verdict.dropped;
         events += verdict.history.0;
@@ -30,7 +33,7 @@ pub(crate) fn seeds(seeds: Range<u64>, until_failure: bool) -> io::Result<bool> 
         };
         broken += 1;
         if broken <= DETAILED_FAILURES_MAX {
-            writeln!(out, "{}", failure_report(&script, first.check))?;
+            writeln!(out, "{}", failure_report(&trial, mode, first.check))?;
         } else {
             writeln!(out, "seed {seed}: {first}")?;
         }
@@ -76,12 +79,11 @@ pub(crate) fn check(path: &str) -> io::Result<bool> {
 
 /// Runs one seed with tracing and returns whether it passed. Writes the operation history to
 /// `export`, if given.
-pub(crate) fn replay(seed: u64, keep: &Keep, export: Option<&str>) -> io::Result<bool> {
-    let script = Script::from_seed(seed);
+pub(crate) fn replay(trial: &Trial, keep: &Keep, export: Option<&str>) -> io::Result<bool> {
     let mut out = io::stdout().lock();
-    writeln!(out, "seed {seed}: {}", script.setup)?;
+    writeln!(out, "{trial}")?;
     let mut write_error = None;
-    let verdict = run_traced(&script, keep, &mut |line| {
+    let verdict = trial.run_traced(keep, &mut |line| {
         write_error = writeln!(out, "{line}").err().or(write_error.take());
     });
     if let Some(error) = write_error {
@@ -115,28 +117,29 @@ fn print_summary(out: &mut impl io::Write, verdict: &Verdict) -> io::Result<()> 
     Ok(())
 }
 
-/// Shrinks a script that violates `check`, and formats the remaining steps and a replay command.
-fn failure_report(script: &Script, check: Check) -> String {
+/// Shrinks a trial that violates `check`, and formats the remaining steps and a replay command.
+fn failure_report(trial: &Trial, mode: Mode, check: Check) -> String {
     let fails = |kept: &BTreeSet<usize>| {
-        let verdict = run(script, &Keep::Only(kept.clone()));
+        let verdict = trial.run(&Keep::Only(kept.clone()));
         verdict
             .violations
             .iter()
             .any(|violation| violation.check == check)
     };
-    let kept = Keep::Only(shrink(script.steps.len(), fails));
-    let verdict = run(script, &kept);
-    let mut text = format!("seed {}: {}\n", script.seed, script.setup);
-    for (index, step) in script.steps.iter().enumerate() {
+    let kept = Keep::Only(shrink(trial.steps().len(), fails));
+    let verdict = trial.run(&kept);
+    let mut text = format!("{trial}\n");
+    for (index, (at, action)) in trial.steps().enumerate() {
         if kept.contains(index) {
-            text += &format!("  {index:>4} {:>10?} {}\n", step.at, step.act);
+            text += &format!("  {index:>4} {at:>10?} {action}\n");
         }
     }
     for violation in &verdict.violations {
         text += &format!("  VIOLATION {violation}\n");
     }
     text + &format!(
-        "  replay: cargo xtask sim --seed {} --keep {kept}",
-        script.seed
+        "  replay: cargo xtask sim --seed {} --keep {kept}{}",
+        trial.seed(),
+        mode.argument()
     )
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::message::{Event, Message, RequestId, RequestKind};
+use ringlab::time::Instant;
 
 use super::{Check, CheckContext, Checker, Violations};
 use crate::world::cluster::Observation;
@@ -14,6 +15,8 @@ pub(super) struct CleanReads {
     /// no message is sent.
     replies: BTreeMap<RequestId, Vec<Siblings>>,
     exempt: BTreeSet<RequestId>,
+    /// The last read whose coordinator answered itself, and when.
+    last_local: Option<(RequestId, Instant)>,
 }
 
 impl Checker for CleanReads {
@@ -39,6 +42,16 @@ impl Checker for CleanReads {
                 {
                     let local = coordinator.cell(&read.key).unwrap_or_default();
                     self.replies.entry(*request).or_default().push(local);
+                    self.last_local = Some((*request, context.now()));
+                }
+            }
+            // If a replacing write begins in the same step as its read, the local record that was
+            // taken for the coordinator's reply already includes the write.
+            Observation::Asked(_, write, _) => {
+                if let Some(read) = context.oracle.read_before(*write)
+                    && self.last_local == Some((read, context.now()))
+                {
+                    self.exempt.insert(read);
                 }
             }
             Observation::Sent(_, _, Message::ReadReply { request, siblings }) => {

@@ -13,7 +13,7 @@ use crate::campaign::oracle::{Flaw, KeyHistory, Write};
 use crate::world::cluster::Observation;
 
 /// Upper bound on the entries in a run's contexts, across all nodes and generations.
-pub(crate) const PAIRS_MAX: u64 = 32;
+pub const PAIRS_MAX: u64 = 32;
 
 pub(super) struct LostUpdates;
 

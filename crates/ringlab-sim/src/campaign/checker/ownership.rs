@@ -21,7 +21,7 @@ impl Checker for Ownership {
         let mut held = held_ranges(&placement.ring, placement.sizes.replication);
         for node in context.cluster.nodes() {
             let owned = held.remove(&node.id()).unwrap_or_default();
-            if let Some(message) = find_violation(node, &owned) {
+            if let Some(message) = ownership_violation(node, &owned) {
                 violations.report(Check::HeldIsOwned, context.now(), message);
             }
         }
@@ -36,7 +36,8 @@ impl Checker for Ownership {
     }
 }
 
-fn find_violation(node: &Node, owned: &RangeSet) -> Option<String> {
+/// Describes how a node's data or load counters differ from what it owns, if they do.
+pub fn ownership_violation(node: &Node, owned: &RangeSet) -> Option<String> {
     let (id, storage) = (node.id(), node.storage());
     if storage.keyspace().is_some() && storage.held() != owned {
         return Some(format!("{id:?} holds {:?}, owns {owned:?}", storage.held()));

@@ -6,6 +6,7 @@ use ringlab::store::protocol::message::{Outcome, Refusal, RequestId};
 
 use super::{Check, CheckContext, Checker, Violations};
 use crate::campaign::oracle::{KeyHistory, Write};
+use crate::campaign::trial::SIBLING_BYTES_LIMIT;
 use crate::world::cluster::{Node, Observation};
 
 #[derive(Default)]
@@ -27,7 +28,11 @@ impl Checker for Refusals {
             // Only the duplicate is rejected; the original request continues.
             Refusal::RepeatedId => true,
             // A replica may have assigned the write a dot, then crashed and lost track of it.
-            Refusal::TooManySiblings { .. } => find_write(context, *id).is_some(),
+            Refusal::TooManySiblings { .. }
+            | Refusal::ValueTooLarge {
+                limit: SIBLING_BYTES_LIMIT,
+                ..
+            } => find_write(context, *id).is_some(),
             _ => false,
         };
         if !is_exempt {

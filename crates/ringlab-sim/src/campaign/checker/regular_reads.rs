@@ -30,6 +30,12 @@ impl Checker for RegularReads {
                 self.overlapping.insert(*request);
             }
         }
+        if let Observation::Asked(_, write, _) = observation
+            && let Some(read) = context.oracle.read_before(*write)
+            && self.overlapping.remove(&read)
+        {
+            check_replacing_write(read, *write, context, violations);
+        }
         let Observation::Replied(coordinator, id, Outcome::Values(answer)) = observation else {
             return;
         };
@@ -56,6 +62,31 @@ impl Checker for RegularReads {
                 "{:?}: {id:?}, answered by {:?} via {coordinator:?}, does not see the write of \
                  {write:?}",
                 request.key, answer.replicas
+            );
+            violations.report(Check::RegularReads, context.now(), message);
+        }
+    }
+}
+
+/// Checks that a replacing write supersedes every write acknowledged before its read began.
+fn check_replacing_write(
+    read: RequestId,
+    write: RequestId,
+    context: &CheckContext<'_>,
+    violations: &mut Violations,
+) {
+    let (oracle, bounds) = (context.oracle, context.chosen);
+    if bounds.is_sloppy() || bounds.may_drop_writes() || context.lost_by.is_some() {
+        return;
+    }
+    if let (Some(get), Some(put)) = (oracle.request(read), oracle.request(write))
+        && let Some(history) = oracle.history(&get.key)
+    {
+        for index in history.missing_from(&get.acknowledged, put.read.clone()) {
+            let missed = history.writes()[index].request;
+            let message = format!(
+                "{:?}: {write:?} does not replace the write of {missed:?}",
+                get.key
             );
             violations.report(Check::RegularReads, context.now(), message);
         }

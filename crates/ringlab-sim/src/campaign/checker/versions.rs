@@ -39,11 +39,9 @@ impl Checker for Versions {
                 let Some(key) = self.commands.get(id).map(Command::key) else {
                     return;
                 };
-                // Under last-writer-wins, a version's context also covers the versions it dropped.
-                let covers_more = context.chosen.may_drop_writes();
                 let versions = answer.siblings.versions().iter();
                 for version in versions.filter(|version| version.dot != Dot::PRELOADED) {
-                    if let Some(reason) = self.find_violation(key, version, covers_more) {
+                    if let Some(reason) = self.find_violation(key, version, context) {
                         let message = format!("{key:?}: {id:?} returned {version:?}, {reason}");
                         violations.report(Check::ToldAsWritten, context.now(), message);
                     }
@@ -59,7 +57,7 @@ impl Versions {
         &self,
         key: &Key,
         version: &Version,
-        covers_more: bool,
+        run: &CheckContext<'_>,
     ) -> Option<&'static str> {
         let writer = self.writers.get(&(key.clone(), version.dot));
         let (context, value) = match writer.and_then(|writer| self.commands.get(writer)) {
@@ -70,6 +68,10 @@ impl Versions {
         if version.value.as_ref() != value {
             return Some("which was written with a different value");
         }
+        // Under last-writer-wins, a version's context also covers the versions it dropped. That of a
+        // replacing write is not the client's.
+        let is_replacing = writer.is_some_and(|&id| run.oracle.read_before(id).is_some());
+        let covers_more = run.chosen.may_drop_writes() || is_replacing;
         // A context may be truncated, but never covers more than its writer had read.
         (!covers_more && !context.covers(&version.context))
             .then_some("whose context exceeds its writer's")

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use crate::world::cluster::Node;
 use ringlab::ring::NodeId;
 use ringlab::time::Instant;
 
 use super::{Fault, NodeIndex, OneIn};
 use crate::world::clock::Strobe;
-use crate::world::cluster::Cluster;
-use crate::world::disk::{DiskFaults, MILLION};
+use crate::world::cluster::{Cluster, Node};
+use crate::world::disk::MILLION;
+use crate::world::fault::{ClockFault, DiskFault, Fault as WorldFault};
 use crate::world::network::{Endpoint, LinkSelector, NetworkFault};
 
 /// The size of a strobing clock's jumps.
@@ -60,113 +60,98 @@ impl Fault {
         number: u32,
         duration: Duration,
     ) -> Option<(Instant, ActiveFault)> {
-        let ongoing = self.inject(cluster, number, duration)?;
-        let next = ongoing.next_cycle(cluster);
-        Some((next.unwrap_or(cluster.now() + duration), ongoing))
-    }
-
-    fn inject(self, cluster: &mut Cluster, number: u32, duration: Duration) -> Option<ActiveFault> {
         let nodes: Vec<NodeId> = cluster.nodes().map(Node::id).collect();
         if nodes.is_empty() {
             return None;
         }
-        let node = |index: NodeIndex| nodes[index.0 as usize % nodes.len()];
-        let now = cluster.now();
-        Some(match self {
-            Self::Pause(index) => {
-                cluster.pause(node(index));
-                ActiveFault::Paused(node(index))
-            }
-            Self::Crash(index) => {
-                cluster.crash(node(index));
-                ActiveFault::Down(node(index))
-            }
-            Self::RestartLoop(index, after) => {
-                ActiveFault::Restarting(node(index), after, now + duration)
-            }
-            Self::Reset(one, other) => {
-                cluster.reset_connection(node(one), node(other));
-                return None;
-            }
-            Self::Wipe(index) => {
-                cluster.wipe(node(index));
-                return None;
-            }
-            Self::SlowDisk(index, times) => {
-                cluster.slow_disk(node(index), times);
-                ActiveFault::SlowDisk(node(index))
-            }
-            Self::Skew(index, micros) => {
-                cluster.set_clock(node(index), |clock| clock.jump(now, micros));
-                ActiveFault::Skewed(node(index), micros)
-            }
-            Self::Drift(index, ppm) => {
-                cluster.set_clock(node(index), |clock| clock.set_drift(now, ppm));
-                ActiveFault::Drifting(node(index))
-            }
-            Self::Strobe(index, every) => {
-                let strobe = Strobe {
-                    every,
-                    by: STROBE_OFFSET,
-                };
-                cluster.set_clock(node(index), |clock| clock.set_strobe(Some(strobe)));
-                ActiveFault::Strobing(node(index))
-            }
-            other => {
-                if let Some(ongoing) = other.begin_on_disk(cluster, &nodes) {
-                    return Some(ongoing);
-                }
-                let network_fault = other.network_fault(&nodes, now + duration)?;
-                cluster.network_mut().add_fault(number, network_fault);
-                ActiveFault::Trouble(number)
-            }
-        })
+        let until = cluster.now() + duration;
+        let (fault, ongoing) = self.resolve(&nodes, number, until)?;
+        cluster.inject(fault);
+        let ongoing = ongoing?;
+        Some((ongoing.next_cycle(cluster).unwrap_or(until), ongoing))
     }
 
-    /// Starts a disk fault. Returns `None` for other kinds.
-    fn begin_on_disk(self, cluster: &Cluster, nodes: &[NodeId]) -> Option<ActiveFault> {
+    /// Returns how the fault starts among `nodes`, and what it leaves to be ended.
+    fn resolve(
+        self,
+        nodes: &[NodeId],
+        number: u32,
+        until: Instant,
+    ) -> Option<(WorldFault, Option<ActiveFault>)> {
         let node = |index: NodeIndex| nodes[index.0 as usize % nodes.len()];
-        Some(match self {
+        let disk = |index, fault, active: fn(NodeId) -> ActiveFault| {
+            (WorldFault::Disk(node(index), fault), active(node(index)))
+        };
+        let clock = |index, fault| WorldFault::Clock(node(index), fault);
+        let ppm = |OneIn(count)| MILLION / count;
+        let (fault, active) = match self {
+            Self::Reset(one, other) => {
+                return Some((WorldFault::ResetConnection(node(one), node(other)), None));
+            }
+            Self::Wipe(index) => return Some((WorldFault::Wipe(node(index)), None)),
+            Self::Pause(index) => (
+                WorldFault::Pause(node(index)),
+                ActiveFault::Paused(node(index)),
+            ),
+            Self::Crash(index) => (
+                WorldFault::Crash(node(index)),
+                ActiveFault::Down(node(index)),
+            ),
+            Self::RestartLoop(index, after) => (
+                WorldFault::Crash(node(index)),
+                ActiveFault::Restarting(node(index), after, until),
+            ),
             Self::PowerCut(index, after) => {
-                let disk = cluster.disk(node(index))?;
-                disk.borrow_mut().cut_power_after(after.into());
-                ActiveFault::Down(node(index))
+                disk(index, DiskFault::PowerCut(after), ActiveFault::Down)
             }
-            Self::FullDisk(index) => {
-                change_disk(cluster, node(index), |faults| faults.capacity_bytes = 0);
-                ActiveFault::FullDisk(node(index))
+            Self::SlowDisk(index, times) => {
+                disk(index, DiskFault::Slow(times), ActiveFault::SlowDisk)
             }
-            Self::WriteErrors(index, OneIn(one_in)) => {
-                let ppm = MILLION / one_in;
-                change_disk(cluster, node(index), |faults| {
-                    (faults.write_error, faults.sync_error) = (ppm, ppm);
-                });
-                ActiveFault::FailingDisk(node(index))
+            Self::FullDisk(index) => disk(index, DiskFault::Capacity(0), ActiveFault::FullDisk),
+            Self::WriteErrors(index, rate) => disk(
+                index,
+                DiskFault::WriteErrors(ppm(rate)),
+                ActiveFault::FailingDisk,
+            ),
+            Self::ReadErrors(index, rate) => disk(
+                index,
+                DiskFault::ReadErrors(ppm(rate)),
+                ActiveFault::FailingDisk,
+            ),
+            Self::FlippedBits(index, rate) => disk(
+                index,
+                DiskFault::FlippedBits(ppm(rate)),
+                ActiveFault::DamagingDisk,
+            ),
+            Self::MisdirectedWrites(index, rate) => disk(
+                index,
+                DiskFault::MisdirectedWrites(ppm(rate)),
+                ActiveFault::DamagingDisk,
+            ),
+            Self::LyingSyncs(index) => disk(
+                index,
+                DiskFault::LyingSyncs(MILLION),
+                ActiveFault::LyingDisk,
+            ),
+            Self::Skew(index, micros) => (
+                clock(index, ClockFault::Jump(micros)),
+                ActiveFault::Skewed(node(index), micros),
+            ),
+            Self::Drift(index, ppm) => (
+                clock(index, ClockFault::Drift(ppm)),
+                ActiveFault::Drifting(node(index)),
+            ),
+            Self::Strobe(index, every) => {
+                let by = STROBE_OFFSET;
+                let strobe = ClockFault::Strobe(Some(Strobe { every, by }));
+                (clock(index, strobe), ActiveFault::Strobing(node(index)))
             }
-            Self::ReadErrors(index, OneIn(one_in)) => {
-                change_disk(cluster, node(index), |faults| {
-                    faults.read_error = MILLION / one_in;
-                });
-                ActiveFault::FailingDisk(node(index))
-            }
-            Self::FlippedBits(index, OneIn(one_in)) => {
-                change_disk(cluster, node(index), |faults| {
-                    faults.flipped_bit = MILLION / one_in;
-                });
-                ActiveFault::DamagingDisk(node(index))
-            }
-            Self::MisdirectedWrites(index, OneIn(one_in)) => {
-                change_disk(cluster, node(index), |faults| {
-                    faults.misdirected = MILLION / one_in;
-                });
-                ActiveFault::DamagingDisk(node(index))
-            }
-            Self::LyingSyncs(index) => {
-                change_disk(cluster, node(index), |faults| faults.lying_sync = MILLION);
-                ActiveFault::LyingDisk(node(index))
-            }
-            _ => return None,
-        })
+            _ => (
+                WorldFault::Network(number, self.network_fault(nodes, until)?),
+                ActiveFault::Trouble(number),
+            ),
+        };
+        Some((fault, Some(active)))
     }
 
     /// Resolves a network fault against `nodes`. Returns `None` for other kinds.
@@ -227,70 +212,44 @@ impl ActiveFault {
             return None;
         }
         restart(cluster, node);
-        if let Some(disk) = cluster.disk(node) {
-            disk.borrow_mut().cut_power_after(after.into());
-        }
+        cluster.inject(WorldFault::Disk(node, DiskFault::PowerCut(after)));
         Some(until.min(now + RESTART_EVERY))
     }
 
     /// Ends the fault. Safe to call even if the target node has been removed.
     pub fn end(self, cluster: &mut Cluster) {
-        let now = cluster.now();
+        use ClockFault::{Drift, Jump};
+        use WorldFault::{Clock, Disk};
         match self {
-            Self::Trouble(number) => cluster.network_mut().remove_fault(number),
-            Self::Paused(node) => cluster.resume(node),
+            Self::Trouble(number) => cluster.inject(WorldFault::EndNetwork(number)),
+            Self::Paused(node) => cluster.inject(WorldFault::Resume(node)),
             Self::Down(node) | Self::Restarting(node, ..) => restart(cluster, node),
-            Self::SlowDisk(node) => cluster.slow_disk(node, 1),
-            Self::FullDisk(node) => {
-                change_disk(cluster, node, |faults| faults.capacity_bytes = u64::MAX);
+            Self::SlowDisk(node) => cluster.inject(Disk(node, DiskFault::Slow(1))),
+            Self::FullDisk(node) => cluster.inject(Disk(node, DiskFault::Capacity(u64::MAX))),
+            Self::DamagingDisk(node) => {
+                cluster.inject(Disk(node, DiskFault::FlippedBits(0)));
+                cluster.inject(Disk(node, DiskFault::MisdirectedWrites(0)));
             }
-            Self::DamagingDisk(node) => change_disk(cluster, node, |faults| {
-                (faults.flipped_bit, faults.misdirected) =
-                    (DiskFaults::NONE.flipped_bit, DiskFaults::NONE.misdirected);
-            }),
             Self::LyingDisk(node) => {
-                change_disk(cluster, node, |faults| {
-                    faults.lying_sync = DiskFaults::NONE.lying_sync;
-                });
+                cluster.inject(Disk(node, DiskFault::LyingSyncs(0)));
                 restart(cluster, node);
             }
             Self::FailingDisk(node) => {
-                change_disk(cluster, node, |faults| {
-                    let DiskFaults {
-                        write_error,
-                        sync_error,
-                        read_error,
-                        ..
-                    } = DiskFaults::NONE;
-                    (faults.write_error, faults.sync_error) = (write_error, sync_error);
-                    faults.read_error = read_error;
-                });
+                cluster.inject(Disk(node, DiskFault::WriteErrors(0)));
+                cluster.inject(Disk(node, DiskFault::ReadErrors(0)));
                 restart(cluster, node);
             }
-            Self::Skewed(node, micros) => {
-                cluster.set_clock(node, |clock| clock.jump(now, -micros));
-            }
-            Self::Drifting(node) => cluster.set_clock(node, |clock| clock.set_drift(now, 0)),
-            Self::Strobing(node) => cluster.set_clock(node, |clock| clock.set_strobe(None)),
+            Self::Skewed(node, micros) => cluster.inject(Clock(node, Jump(-micros))),
+            Self::Drifting(node) => cluster.inject(Clock(node, Drift(0))),
+            Self::Strobing(node) => cluster.inject(Clock(node, ClockFault::Strobe(None))),
         }
     }
 }
 
-/// Crashes a node, if it is running, and restarts it.
+/// Crashes a node, if it is running, and restarts it. If a disk fault prevents recovery, the node
+/// stays down until that fault ends.
 fn restart(cluster: &mut Cluster, node: NodeId) {
-    cluster.crash(node);
-    if let Some(disk) = cluster.disk(node) {
-        disk.borrow_mut().restore_power();
-    }
-    // If another disk fault prevents recovery, the node stays down until that fault ends.
-    let _ = cluster.restart(node);
-}
-
-fn change_disk(cluster: &Cluster, node: NodeId, change: impl FnOnce(&mut DiskFaults)) {
-    if let Some(disk) = cluster.disk(node) {
-        let mut disk = disk.borrow_mut();
-        let mut faults = disk.faults();
-        change(&mut faults);
-        disk.set_faults(faults);
-    }
+    cluster.inject(WorldFault::Crash(node));
+    cluster.inject(WorldFault::Disk(node, DiskFault::RestorePower));
+    cluster.inject(WorldFault::Restart(node));
 }

@@ -7,6 +7,7 @@ use super::*;
 use crate::campaign::injected_bug::InjectedBug;
 use crate::campaign::run;
 use crate::campaign::script::{Keep, Script};
+use crate::campaign::trial::Trial;
 
 /// Number of simulated runs to check.
 const SEEDS: u64 = if cfg!(target_arch = "wasm32") { 5 } else { 200 };
@@ -201,7 +202,7 @@ fn detects_injected_bugs() {
         InjectedBug::ContextIgnored,
     ] {
         let is_detected = |seed| {
-            let verdict = run::run_with_bug(&Script::from_seed(seed), &Keep::All, bug);
+            let verdict = Trial::from_seed(seed).run_with_bug(bug);
             !check_history(&verdict.chronicle).is_empty()
         };
         assert!((0..200).any(is_detected), "{bug:?} was not detected");

@@ -4,8 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
-use crate::campaign::run;
-use crate::campaign::script::{Keep, Script};
+use crate::campaign::trial::Trial;
 
 /// The number of seeds within which each bug must be caught.
 const SEEDS: u64 = 500;
@@ -14,7 +13,7 @@ const SEEDS: u64 = 500;
 fn every_bug_is_caught() {
     for &(bug, check) in CAUGHT_BY {
         let catches = |seed| {
-            let verdict = run::run_with_bug(&Script::from_seed(seed), &Keep::All, bug);
+            let verdict = Trial::from_seed(seed).run_with_bug(bug);
             let violations = verdict.violations.iter();
             violations
                 .map(|violation| violation.check)

@@ -15,18 +15,28 @@ const REMOVED_MAX: usize = 1;
 
 impl Run<'_> {
     /// Returns the fault to inject, or `None` if it must be skipped.
-    ///
-    /// Faults that destroy data are redirected to a single victim per run, and are allowed only if
-    /// every acknowledged write has at least two copies.
     pub(super) fn admit_fault(&mut self, fault: Fault) -> Option<Fault> {
-        let Some(NodeIndex(index)) = fault.data_loss_target() else {
+        let Some(index) = fault.data_loss_target() else {
             return Some(fault);
         };
         let corrupts = matches!(fault, Fault::FlippedBits(..) | Fault::MisdirectedWrites(..));
-        if corrupts && self.script.setup.settings.tombstone_grace < TOMBSTONE_GRACE {
+        if corrupts && self.trial.setup.settings.tombstone_grace < TOMBSTONE_GRACE {
             // The marker of a purged key is not replicated.
             return None;
         }
+        let victim = self.choose_victim(index)?;
+        let loses_synced_data =
+            matches!(fault, Fault::LyingSyncs(_) | Fault::MisdirectedWrites(..));
+        if loses_synced_data && self.may_lead(victim, 0) {
+            return None;
+        }
+        let index = self.cluster.nodes().position(|node| node.id() == victim)?;
+        Some(fault.with_data_loss_target(NodeIndex(u32::try_from(index).ok()?)))
+    }
+
+    /// Returns the one node whose data may be destroyed in this run, which the first call selects.
+    /// Returns `None` unless every acknowledged write has at least two copies.
+    pub(super) fn choose_victim(&mut self, NodeIndex(index): NodeIndex) -> Option<NodeId> {
         let nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
         let layouts = self.cluster.nodes().filter_map(Node::layout);
         let stored_on = layouts.map(|layout| {
@@ -44,16 +54,11 @@ impl Run<'_> {
         if copies < 2 {
             return None;
         }
-        let victim = *self
-            .victim
-            .get_or_insert(nodes[index as usize % nodes.len()]);
-        let loses_synced_data =
-            matches!(fault, Fault::LyingSyncs(_) | Fault::MisdirectedWrites(..));
-        if loses_synced_data && self.may_lead(victim, 0) {
-            return None;
-        }
-        let index = nodes.iter().position(|&node| node == victim)?;
-        Some(fault.with_data_loss_target(NodeIndex(u32::try_from(index).ok()?)))
+        Some(
+            *self
+                .victim
+                .get_or_insert(nodes[index as usize % nodes.len()]),
+        )
     }
 
     /// Counts the storage nodes of `ring`, excluding any whose removal has been requested and may

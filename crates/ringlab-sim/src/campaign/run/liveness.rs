@@ -16,6 +16,7 @@ use crate::campaign::checker::Check;
 use crate::campaign::script::Recipients;
 use crate::campaign::workload::{Operation, Size};
 use crate::world::cluster::Node;
+use crate::world::fault::Fault;
 use crate::world::network::{Endpoint, LinkSelector, NetworkFault};
 
 /// How long the cluster may take to settle. Allows for six attempts by a leader and for
@@ -82,16 +83,16 @@ impl Run<'_> {
     /// Deletes every key while one node is isolated, then leaves time for a purge. That node still
     /// has the old values, which later reads must not return.
     fn exercise_tombstone_gc(&mut self) -> bool {
-        let grace = self.script.setup.settings.tombstone_grace;
+        let grace = self.trial.setup.settings.tombstone_grace;
         if grace >= TOMBSTONE_GRACE {
             return true;
         }
         let nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
-        let isolated = Endpoint::Node(nodes[self.script.seed as usize % nodes.len()]);
+        let isolated = Endpoint::Node(nodes[self.trial.seed as usize % nodes.len()]);
         let (ways, one_in) = (LinkSelector::Of(isolated), 1);
         let network = self.cluster.network_mut();
         network.add_fault(u32::MAX, NetworkFault::Loses { ways, one_in });
-        for key in 0..self.script.setup.mix.keys.count() {
+        for key in 0..self.trial.setup.mix.keys.count() {
             let delete = Operation::Delete(key);
             self.users
                 .submit(0, delete, &mut self.cluster, &mut self.oracle);
@@ -108,7 +109,7 @@ impl Run<'_> {
 
     /// Requests the initial values of the selected settings, but with anti-entropy off.
     fn restore_settings(&mut self, is_selected: impl Fn(Setting) -> bool) {
-        let initial = self.script.setup.settings;
+        let initial = self.trial.setup.settings;
         let settings = TABLE.iter().map(|row| row.setting);
         let values = settings
             .filter(|&setting| is_selected(setting))
@@ -158,7 +159,7 @@ impl Run<'_> {
             if self.dead == Some(node) {
                 continue;
             }
-            match self.cluster.restart(node) {
+            match self.cluster.apply(Fault::Restart(node)) {
                 Ok(()) => {}
                 Err(_) if self.victim == Some(node) => self.dead = Some(node),
                 Err(error) => {
@@ -327,7 +328,7 @@ impl Run<'_> {
         // Requests must succeed only if they start after `healed`.
         self.run_until(now + POLL_INTERVAL);
         self.cluster.shut_down_non_members();
-        let mix = &self.script.setup.mix;
+        let mix = &self.trial.setup.mix;
         for user in 0..self.users.count() {
             for key in 0..mix.keys.count() {
                 let operation = match user {
@@ -350,7 +351,7 @@ impl Run<'_> {
     /// Reads every key and set, so that the operation history includes the final state.
     fn read_final_state(&mut self) {
         self.settled = Some(self.cluster.now());
-        let mix = &self.script.setup.mix;
+        let mix = &self.trial.setup.mix;
         let keys = (0..mix.keys.count()).map(Operation::Get);
         let sets = (0..mix.sets).map(Operation::Elements);
         for operation in keys.chain(sets) {

@@ -1,12 +1,14 @@
 //! The simulated operator, who turns script steps into membership and settings requests.
 
-use ringlab::ring::{NodeId, NodeSpec, Weight};
+use ringlab::ring::{NodeId, NodeSpec, Weight, Zone};
 use ringlab::store::model::settings::Setting;
 use ringlab::store::protocol::layout::MembershipChange;
 use ringlab::store::protocol::message::NodeState;
+use ringlab::store::{AdminCommand, Parameter};
 
 use crate::campaign::fault::NodeIndex;
 use crate::campaign::script::MembershipAction;
+use crate::campaign::trial::SIBLING_BYTES_LIMIT;
 use crate::world::cluster::{Cluster, Node};
 use crate::world::origin::node_spec;
 
@@ -18,13 +20,16 @@ pub(super) struct Operator {
     next_id: u32,
     /// Nodes whose removal has been requested.
     removed: Vec<NodeId>,
+    /// The number of zones that new nodes are spread over, or 0 for none.
+    zones: u32,
 }
 
 impl Operator {
-    pub(super) const fn new(nodes: u32) -> Self {
+    pub(super) const fn new(nodes: u32, zones: u32) -> Self {
         Self {
             next_id: nodes,
             removed: Vec::new(),
+            zones,
         }
     }
 
@@ -88,11 +93,32 @@ impl Operator {
         }
     }
 
+    /// Asks a live node to move to another zone.
+    pub(super) fn request_rezone(&self, index: NodeIndex, number: u32, cluster: &mut Cluster) {
+        let nodes: Vec<NodeId> = cluster.nodes().filter(is_live).map(Node::id).collect();
+        if let Some(index) = (index.0 as usize).checked_rem(nodes.len()) {
+            let change = MembershipChange {
+                rezone: vec![(nodes[index], zone(number))],
+                ..MembershipChange::default()
+            };
+            cluster.admin(nodes[index], change);
+        }
+    }
+
     /// Submits new settings to the first live node.
     pub(super) fn request_settings(&mut self, values: &[(Setting, u64)], cluster: &mut Cluster) {
         let contact = cluster.nodes().find(is_live).map(Node::id);
         if let Some(contact) = contact {
             cluster.request_settings(contact, values);
+        }
+    }
+
+    /// Asks the first live node to limit the size of siblings, which needs all nodes at level 2.
+    pub(super) fn limit_sibling_bytes(&self, cluster: &mut Cluster) {
+        let contact = cluster.nodes().find(is_live).map(Node::id);
+        if let Some(contact) = contact {
+            let change = [(Parameter::SIBLING_BYTES_MAX, SIBLING_BYTES_LIMIT)];
+            cluster.command(contact, AdminCommand::Configure(change.into()));
         }
     }
 
@@ -104,7 +130,15 @@ impl Operator {
     pub(super) fn new_node(&mut self, weight: u32) -> Option<NodeSpec> {
         let id = self.next_id;
         self.next_id = (id + 1).min(NODES_MAX);
-        (id < NODES_MAX).then(|| node_spec(id, weight_of(weight)))
+        (id < NODES_MAX).then(|| self.node_spec(id, weight_of(weight)))
+    }
+
+    /// Describes a new node. Nodes take turns among the zones.
+    pub(super) fn node_spec(&self, id: u32, weight: Weight) -> NodeSpec {
+        NodeSpec {
+            zone: id.checked_rem(self.zones).map(zone).unwrap_or_default(),
+            ..node_spec(id, weight)
+        }
     }
 
     fn removal(&mut self, node: NodeId) -> MembershipChange {
@@ -125,6 +159,10 @@ fn addition(id: NodeId) -> MembershipChange {
         add: vec![node_spec(id.0, Weight::ONE)],
         ..MembershipChange::default()
     }
+}
+
+fn zone(number: u32) -> Zone {
+    format!("zone-{number}").parse().expect("valid zone name")
 }
 
 fn weight_of(thousandths: u32) -> Weight {

@@ -9,12 +9,14 @@ mod determinism_lints;
 use std::ops::Range;
 
 use super::*;
+use crate::campaign::history_checker::check_history;
 use crate::campaign::injected_bug::InjectedBug;
-use crate::campaign::script::Step;
 use crate::campaign::workload::{OperationData, OperationRecord, OperationStatus};
 
 /// The recorded history digests of the first seeds, one per line.
 const HISTORIES: &str = include_str!("../../../data/histories.txt");
+/// The digests of the first scripts on nodes from the released constructors. They must never change.
+const LEGACY_HISTORIES: &str = include_str!("../../../data/legacy-histories.txt");
 /// The number of seeds to run. The default is low on wasm32, which is slow; `RINGLAB_SEEDS=1000
 /// cargo xtask test wasm` checks every recorded history there.
 const SEEDS: u64 = {
@@ -30,9 +32,9 @@ const SEEDS: u64 = {
 };
 
 /// Runs a seed twice. Returns the verdict if both histories match each other and the recording.
-fn run_twice(seed: u64, mut run: impl FnMut(&Script) -> Verdict) -> Option<Verdict> {
-    let script = Script::from_seed(seed);
-    let (first, second) = (run(&script), run(&script));
+fn run_twice(seed: u64, mut run: impl FnMut(&Trial) -> Verdict) -> Option<Verdict> {
+    let trial = Trial::from_seed(seed);
+    let (first, second) = (run(&trial), run(&trial));
     let recorded = HISTORIES.lines().nth(seed as usize);
     let matches_recording =
         recorded.is_none_or(|digest| digest == format!("{:016x}", first.history.1));
@@ -42,25 +44,43 @@ fn run_twice(seed: u64, mut run: impl FnMut(&Script) -> Verdict) -> Option<Verdi
 fn check_seeds(seeds: Range<u64>) {
     for seed in seeds {
         let replay = format!("replay: cargo xtask sim --seed {seed}");
-        let verdict = run_twice(seed, |script| run(script, &Keep::All));
+        let verdict = run_twice(seed, |trial| trial.run(&Keep::All));
         let verdict = verdict.unwrap_or_else(|| panic!("the history digest differs; {replay}"));
         assert_eq!(verdict.violations, [], "{replay}");
     }
 }
 
+#[test]
+fn exported_histories_pass_the_history_checker() {
+    for seed in 0..SEEDS.min(100) {
+        let history = Trial::from_seed(seed).run(&Keep::All).chronicle;
+        assert_eq!(check_history(&history), [], "seed {seed}");
+    }
+}
+
+#[test]
+fn catches_replacing_write_that_misses_a_version() {
+    let misses = |violation: &Violation| violation.what.contains("does not replace");
+    let catches = |seed| {
+        let verdict = Trial::from_seed(seed).run_with_bug(InjectedBug::CopyNotStored);
+        verdict.violations.iter().any(misses)
+    };
+    assert!((0..200).any(catches));
+}
+
 /// Covers both a run that differs from its repetition and one that differs from the recording.
 #[test]
 fn catches_nondeterminism() {
-    let refuses = |script: &Script| run_with_bug(script, &Keep::All, InjectedBug::RefusesAtRandom);
+    let refuses = |trial: &Trial| trial.run_with_bug(InjectedBug::RefusesAtRandom);
     let mut runs = 0;
-    let sometimes = |script: &Script| {
+    let sometimes = |trial: &Trial| {
         runs += 1;
         match runs {
-            1 => run(script, &Keep::All),
-            _ => refuses(script),
+            1 => trial.run(&Keep::All),
+            _ => refuses(trial),
         }
     };
-    assert!(run_twice(0, |script| run(script, &Keep::All)).is_some());
+    assert!(run_twice(0, |trial| trial.run(&Keep::All)).is_some());
     assert!(run_twice(0, sometimes).is_none());
     assert!(run_twice(0, refuses).is_none());
 }
@@ -76,16 +96,31 @@ fn upper_seeds_are_deterministic_and_pass() {
 }
 
 #[test]
+fn released_constructors_keep_their_histories() {
+    for (seed, recorded) in (0..SEEDS).zip(LEGACY_HISTORIES.lines()) {
+        let replay = format!("replay: cargo xtask sim --seed {seed} --legacy");
+        let verdict = run(&Script::from_seed(seed), &Keep::All);
+        assert_eq!(verdict.violations, [], "{replay}");
+        assert_eq!(format!("{:016x}", verdict.history.1), recorded, "{replay}");
+    }
+}
+
+#[test]
 fn only_last_writer_wins_drops_writes() {
-    let enables_lww = |step: &Step| matches!(step.act, Action::Choose(Choice(values), _) if values.contains(&(Setting::Merge, 1)));
+    let enables_lww = |&(_, action): &(Duration, TrialAction)| match action {
+        TrialAction::Script(Action::Choose(Choice(values), _)) => {
+            values.contains(&(Setting::Merge, 1))
+        }
+        _ => false,
+    };
     let (mut with, mut without, mut dropped) = (0, 0, 0);
-    for script in (0..200).map(Script::from_seed) {
-        let may_drop = script.steps.iter().any(enables_lww);
+    for trial in (0..200).map(Trial::from_seed) {
+        let may_drop = trial.steps.iter().any(enables_lww);
         let runs = if may_drop { &mut with } else { &mut without };
         if *runs < SEEDS.min(20) {
             *runs += 1;
-            let verdict = run(&script, &Keep::All);
-            assert!(may_drop || verdict.dropped == 0, "seed {}", script.seed);
+            let verdict = trial.run(&Keep::All);
+            assert!(may_drop || verdict.dropped == 0, "seed {}", trial.seed);
             dropped += verdict.dropped;
         }
     }
@@ -95,13 +130,13 @@ fn only_last_writer_wins_drops_writes() {
 /// Some runs include a user who reads, writes and deletes through the client library.
 #[test]
 fn managed_client_completes_operations() {
-    let scripts = (0..SEEDS.min(20)).map(Script::from_seed);
-    let scripts = scripts.filter(|script| script.setup.has_patron);
+    let trials = (0..SEEDS.min(20)).map(Trial::from_seed);
+    let trials = trials.filter(|trial| trial.setup.has_patron);
     let mut done = [0; 3];
-    for script in scripts {
-        let operations = run(&script, &Keep::All).chronicle.deeds;
+    for trial in trials {
+        let operations = trial.run(&Keep::All).chronicle.deeds;
         let is_managed = |operation: &&OperationRecord| {
-            operation.user == script.setup.users && operation.end == OperationStatus::Done
+            operation.user == trial.setup.users && operation.end == OperationStatus::Done
         };
         for operation in operations.iter().filter(is_managed) {
             done[match operation.what {
@@ -126,7 +161,7 @@ fn recorded_histories_are_complete() {
     let digest = |seed| {
         format!(
             "{:016x}\n",
-            run(&Script::from_seed(seed), &Keep::All).history.1
+            Trial::from_seed(seed).run(&Keep::All).history.1
         )
     };
     let part = |part| (part * RECORDED / THREADS..(part + 1) * RECORDED / THREADS).map(digest);

@@ -5,12 +5,12 @@ use ringlab::store::protocol::message::{Event, ExchangeEnd, Message, Outcome};
 use ringlab::time::Instant;
 
 use super::START_TIME;
-use crate::campaign::script::Step;
+use crate::campaign::trial::TrialAction;
 use crate::world::cluster::Observation;
 
 /// Formats the start of a script step.
-pub(super) fn step(now: Instant, index: usize, step: &Step) -> String {
-    line(now, &format!("== step {index}: {}", step.act))
+pub(super) fn step(now: Instant, index: usize, action: TrialAction) -> String {
+    line(now, &format!("== step {index}: {action}"))
 }
 
 /// Formats the end of the fault that step `index` started.

@@ -26,10 +26,21 @@ const SAFE_OPTIONS_ONE_IN: u32 = 8;
 #[derive(Clone, Debug)]
 pub(super) struct User {
     pub(super) number: usize,
-    pub(super) waiting: VecDeque<Operation>,
+    pub(super) waiting: VecDeque<(Operation, Method)>,
     pub(super) active: Option<ActiveOperation>,
+    /// The request number of the latest operation, if that is a replacing write.
+    pub(super) replacing_request: Option<u64>,
     contexts: BTreeMap<Key, VecDeque<Context>>,
     written: u64,
+}
+
+/// Who reads the context of a write.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Method {
+    /// The user, if the operation calls for it.
+    Explicit,
+    /// The coordinator, as for the server's PUT and DELETE without a context.
+    Replacing,
 }
 
 /// A causal context from one response, with the writes and values it covers.
@@ -45,6 +56,7 @@ struct Context {
 pub(super) struct ActiveOperation {
     pub(super) key: Key,
     operation: Operation,
+    pub(super) method: Method,
     began: Instant,
     /// The outstanding request.
     pub(super) id: RequestId,
@@ -75,6 +87,7 @@ impl User {
             number,
             waiting: VecDeque::new(),
             active: None,
+            replacing_request: None,
             contexts: BTreeMap::new(),
             written: 0,
         }
@@ -85,7 +98,7 @@ impl User {
         if self.active.is_some() {
             return false;
         }
-        let Some(operation) = self.waiting.pop_front() else {
+        let Some((operation, method)) = self.waiting.pop_front() else {
             return false;
         };
         let key = operation.key();
@@ -99,16 +112,22 @@ impl User {
         let mut active = ActiveOperation {
             key,
             operation,
+            method,
             began: now,
             id: RequestId::default(),
             deadline: now,
-            retries,
+            // A second attempt would supersede other values, which makes it another operation.
+            retries: if method == Method::Replacing {
+                0
+            } else {
+                retries
+            },
             context,
             write: None,
             writes: 0,
             may_have_applied: false,
         };
-        if !operation.reads() {
+        if !operation.reads() || method == Method::Replacing {
             active.write = Some(self.write(&active));
         }
         self.active = Some(active);
@@ -293,11 +312,13 @@ pub(super) fn random_options(rng: &mut SimRng) -> Options {
 
 /// Returns the values in `answer` without their padding.
 pub(super) fn value_names(answer: &Answer) -> BTreeSet<String> {
-    let names = answer.siblings.values().map(|value| {
-        let name = value.bytes().split(|byte| *byte == b' ').next();
-        String::from_utf8_lossy(name.unwrap_or_default()).into_owned()
-    });
-    names.collect()
+    answer.siblings.values().map(value_name).collect()
+}
+
+/// Returns a value without its padding.
+pub(crate) fn value_name(value: &Value) -> String {
+    let name = value.bytes().split(|byte| *byte == b' ').next();
+    String::from_utf8_lossy(name.unwrap_or_default()).into_owned()
 }
 
 /// Builds a value from `name`, padded with spaces if it is huge.

@@ -2,11 +2,11 @@
 
 use crate::world::cluster::Node;
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::{Outcome, RequestId};
+use ringlab::store::protocol::message::{Outcome, RequestId, RequestKind};
 use ringlab::time::Instant;
 
 use super::managed_client::{Action, ManagedClient};
-use super::user::{Next, User, random_options};
+use super::user::{Method, Next, User, random_options};
 use super::{Operation, OperationRecord, OperationStatus};
 use crate::campaign::oracle::Oracle;
 use crate::world::cluster::Cluster;
@@ -21,6 +21,8 @@ pub struct Users {
     users: Vec<User>,
     requests: u64,
     operations: Vec<OperationRecord>,
+    /// The request number and the index in `operations` of each replacing write.
+    replacing_operations: Vec<(u64, usize)>,
     rng: SimRng,
     /// Number of retries per operation.
     retries: u32,
@@ -36,6 +38,7 @@ impl Users {
             users: (0..count).map(User::new).collect(),
             requests: 0,
             operations: Vec::new(),
+            replacing_operations: Vec::new(),
             rng: SimRng::new(seed),
             retries,
             client: None,
@@ -81,6 +84,31 @@ impl Users {
             }
             return;
         }
+        self.enqueue(user, (operation, Method::Explicit), cluster, oracle);
+    }
+
+    /// Queues a put or delete that supersedes whatever its coordinator reads first.
+    pub(crate) fn submit_replacing(
+        &mut self,
+        user: usize,
+        operation: Operation,
+        cluster: &mut Cluster,
+        oracle: &mut Oracle,
+    ) {
+        self.enqueue(user, (operation, Method::Replacing), cluster, oracle);
+    }
+
+    pub(crate) fn replacing_operations(&self) -> &[(u64, usize)] {
+        &self.replacing_operations
+    }
+
+    fn enqueue(
+        &mut self,
+        user: usize,
+        operation: (Operation, Method),
+        cluster: &mut Cluster,
+        oracle: &mut Oracle,
+    ) {
         if self.users[user].waiting.len() < WAITING_MAX {
             self.users[user].waiting.push_back(operation);
             self.start_next(user, cluster, oracle);
@@ -166,6 +194,10 @@ impl Users {
         match next {
             Some(Next::Send) => self.send_request(user, cluster, oracle),
             Some(Next::Complete(operation)) => {
+                if let Some(number) = self.users[user].replacing_request.take() {
+                    self.replacing_operations
+                        .push((number, self.operations.len()));
+                }
                 self.operations.push(operation);
                 self.start_next(user, cluster, oracle);
             }
@@ -229,6 +261,12 @@ impl Users {
         };
         active.start_request(RequestId { number, leg: 0 }, now);
         let (command, read) = active.command();
+        if active.method == Method::Replacing {
+            user.replacing_request = Some(number);
+            let target = (command.key(), RequestKind::Get);
+            oracle.record_request(active.id, (user.number, now), target, read);
+            return cluster.request_replacing(options, coordinator, active.id, command);
+        }
         let target = (command.key(), command.kind());
         oracle.record_request(active.id, (user.number, now), target, read);
         cluster.request_with(options, coordinator, active.id, command);

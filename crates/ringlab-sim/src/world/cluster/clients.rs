@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use ringlab::ring::NodeId;
 use ringlab::store::client::{Client, ClientEffect, ClientRequest, DEFAULT_TIMEOUT};
-use ringlab::store::protocol::message::{Command, Input, Options, Outcome, RequestId};
+use ringlab::store::model::version::Dot;
+use ringlab::store::protocol::message::{Command, Options, Outcome, RequestId};
+use ringlab::store::{Input, Request};
 
 use super::{Cluster, CompletedRequest, Observation, ScheduledEvent, Tapped};
 use crate::world::network::Endpoint;
@@ -49,6 +51,62 @@ impl Cluster {
     ) {
         self.direct.insert(id);
         self.send_request(options, coordinator, id, command);
+    }
+
+    /// Sends a direct write that supersedes whatever its coordinator reads first.
+    ///
+    /// It is observed as the two requests that it amounts to: a get with this ID, and then a write
+    /// with the next leg. [`take_replaced`](Self::take_replaced) stands in for the write's context.
+    pub(crate) fn request_replacing(
+        &mut self,
+        options: Options,
+        coordinator: NodeId,
+        id: RequestId,
+        command: Command,
+    ) {
+        let key = command.key().clone();
+        self.record(|| Observation::Asked(coordinator, id, Command::Get { key }));
+        self.direct.insert(id);
+        self.unwritten.insert(id, command.clone());
+        let request = Request::from(command).with_options(options).replacing();
+        self.transmit_request(coordinator, id, request);
+    }
+
+    /// Takes the dots of the versions that `write` supersedes, if it is part of a replacing request.
+    pub(crate) fn take_replaced(&mut self, write: RequestId) -> Option<Vec<Dot>> {
+        self.replaced.remove(&write)
+    }
+
+    pub(super) fn observe_replacing_write(
+        &mut self,
+        node: NodeId,
+        read: RequestId,
+        versions: Vec<Dot>,
+    ) {
+        if let Some(command) = self.unwritten.remove(&read) {
+            self.writing.insert(read);
+            self.replaced.insert(next_leg(read), versions);
+            self.record(|| Observation::Asked(node, next_leg(read), command));
+        }
+    }
+
+    pub(super) fn send_reply(&mut self, node: NodeId, id: RequestId, outcome: Outcome) {
+        let outcome = match &self.interceptor {
+            Some(interceptor) => interceptor.on_reply(id, outcome),
+            None => outcome,
+        };
+        self.unwritten.remove(&id);
+        let leg = if self.writing.remove(&id) {
+            next_leg(id)
+        } else {
+            id
+        };
+        self.record(|| Observation::Replied(node, leg, outcome.clone()));
+        let (link, bytes) = (
+            (Endpoint::Node(node), Endpoint::Clients),
+            reply_bytes(&outcome),
+        );
+        self.transmit(link, bytes, ScheduledEvent::Reply { id, outcome });
     }
 
     /// Stops waiting for the reply to a direct request.
@@ -138,14 +196,25 @@ impl Cluster {
             None => options,
         };
         self.record(|| Observation::Asked(coordinator, id, command.clone()));
-        let bytes = request_bytes(&command);
-        let input = Input::Request {
+        self.transmit_request(
+            coordinator,
             id,
-            command,
-            options,
-        };
+            Request::from(command).with_options(options),
+        );
+    }
+
+    fn transmit_request(&mut self, coordinator: NodeId, id: RequestId, request: Request) {
+        let bytes = request_bytes(request.command());
+        let input = Input::Request { id, request };
         let link = (Endpoint::Clients, Endpoint::Node(coordinator));
         self.transmit(link, bytes, ScheduledEvent::Input(coordinator, input));
+    }
+}
+
+const fn next_leg(id: RequestId) -> RequestId {
+    RequestId {
+        leg: id.leg + 1,
+        ..id
     }
 }
 
@@ -159,7 +228,7 @@ fn request_bytes(command: &Command) -> u64 {
 }
 
 /// Estimates the wire size of a reply in bytes.
-pub(super) fn reply_bytes(outcome: &Outcome) -> u64 {
+fn reply_bytes(outcome: &Outcome) -> u64 {
     match outcome {
         Outcome::Values(answer) | Outcome::Stored(answer) => answer.siblings.bytes(),
         Outcome::QuorumUnreachable { .. } | Outcome::Refused(_) | Outcome::NoAnswer => 0,

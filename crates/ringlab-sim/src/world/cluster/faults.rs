@@ -1,7 +1,7 @@
 //! Injection of network faults, clock faults and process pauses.
 
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::Input;
+use ringlab::store::Input;
 
 use super::{Cluster, Observation, ScheduledEvent};
 use crate::world::clock::Clock;

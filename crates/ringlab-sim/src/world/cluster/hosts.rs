@@ -7,16 +7,15 @@ use std::sync::Arc;
 
 use ringlab::ring::{NodeId, Ring};
 use ringlab::sorted::SortedMap;
+use ringlab::store::Input;
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::Settings;
-use ringlab::store::model::version::{ClusterId, Siblings};
-use ringlab::store::node::{NodeResources, OpenError, StartError, StartOptions};
+use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::layout::Layout;
-use ringlab::store::protocol::message::{AppendId, Input, Random, Record};
-use ringlab::time::Instant;
+use ringlab::store::protocol::message::{AppendId, Record};
 
 use super::{Cluster, Node, NodeDisk, Observation, ScheduledEvent, Tapped};
-use crate::world::disk::{DiskFaults, DiskOptions, SimulatedDisk};
+use crate::world::disk::{DiskOptions, SimulatedDisk};
 
 /// Estimated memory per point of a ring, allowing for the driver's own copy.
 const POINT_BYTES: usize = 48;
@@ -29,6 +28,8 @@ pub(super) struct Host {
     unsynced: Unsynced,
     /// Whether the node has crashed and not restarted.
     pub(super) is_down: bool,
+    /// Whether the disk is known to have been wiped or restored since the node last started.
+    pub(super) is_stale: bool,
 }
 
 /// Appends that have not been synced yet.
@@ -45,6 +46,7 @@ impl Host {
             disk,
             unsynced: Unsynced::default(),
             is_down: false,
+            is_stale: false,
         }
     }
 }
@@ -57,6 +59,7 @@ impl Clone for Host {
             disk,
             unsynced: self.unsynced.clone(),
             is_down: self.is_down,
+            is_stale: self.is_stale,
         }
     }
 }
@@ -98,59 +101,13 @@ impl Cluster {
         self.record(|| Observation::Crashed(node));
     }
 
-    /// Restarts a crashed node from its disk. Does nothing for a running or unknown node.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the node cannot recover its state. It then stays down, and can be wiped.
-    pub fn restart(&mut self, id: NodeId) -> Result<(), OpenError> {
-        let settings = self.settings;
-        self.restart_with(id, |resources| Node::open(id, settings, resources))
-    }
-
-    /// Restarts a crashed node as a server does, through `Node::recover`. Unlike
-    /// [`restart`](Self::restart), this refills a wiped node and is safe after
-    /// [`roll_back`](Self::roll_back).
-    ///
-    /// # Errors
-    ///
-    /// Fails if the disk is refused or the node cannot recover its state. It then stays down.
-    pub fn recover(&mut self, id: NodeId) -> Result<(), StartError> {
-        let (time, entropy) = (self.now.since(Instant::ZERO), self.rng.next_u64());
-        let mut options = StartOptions::new(id, ClusterId(self.seed), time, entropy);
-        options.peers = self.hosts.keys().copied().collect();
-        let settings = self.settings;
-        self.restart_with(id, |resources| Node::recover(&options, settings, resources))
-    }
-
-    fn restart_with<E>(
-        &mut self,
-        id: NodeId,
-        open: impl FnOnce(NodeResources<NodeDisk>) -> Result<Node, E>,
-    ) -> Result<(), E> {
-        let Some(host) = self.hosts.get(&id).filter(|host| host.is_down) else {
-            return Ok(());
-        };
-        let disk = host.disk.clone();
-        let node = match open(self.machine(disk.clone())) {
-            Ok(node) => node,
-            Err(error) => {
-                // The power may have failed again during recovery.
-                disk.borrow_mut().crash();
-                return Err(error);
-            }
-        };
-        self.hosts.insert(id, Box::new(Host::new(node, disk)));
-        self.handle(id, Input::Start);
-        Ok(())
-    }
-
     /// Crashes a node and erases its disk. After a restart it has no layout, although the other
     /// nodes still consider it a member. Does nothing for an unknown node.
     pub fn wipe(&mut self, node: NodeId) {
         self.crash(node);
-        if let Some(host) = self.hosts.get(&node) {
+        if let Some(host) = self.hosts.get_mut(&node) {
             host.disk.borrow_mut().wipe();
+            host.is_stale = true;
             self.record(|| Observation::Wiped(node));
         }
     }
@@ -162,6 +119,16 @@ impl Cluster {
         if let Some(host) = self.hosts.get(&node) {
             copy.crash();
             host.disk.replace(copy);
+        }
+    }
+
+    /// Crashes a node and replaces its files with those of `copy`. The disk keeps its faults.
+    pub(crate) fn restore(&mut self, node: NodeId, copy: &SimulatedDisk, is_flagged: bool) {
+        self.crash(node);
+        if let Some(host) = self.hosts.get_mut(&node) {
+            host.disk.borrow_mut().restore_files(copy);
+            host.is_stale = is_flagged;
+            self.record(|| Observation::Wiped(node));
         }
     }
 
@@ -186,38 +153,6 @@ impl Cluster {
     /// Sets the factor by which a node's disk latency is multiplied.
     pub fn slow_disk(&mut self, node: NodeId, factor: u32) {
         self.slow_disks.insert(node, factor.max(1));
-    }
-
-    /// Creates a founding member on a copy of `image`, a disk formatted for `layout`.
-    pub(super) fn bootstrap_host(
-        &mut self,
-        id: NodeId,
-        image: &SimulatedDisk,
-        layout: &Layout,
-    ) -> Host {
-        let disk = Rc::new(RefCell::new(image.copy(disk_seed(self.seed, id))));
-        let machine = self.machine(disk.clone());
-        let node = Node::bootstrap(id, self.settings, layout.clone(), machine)
-            .expect("the cluster's settings must be valid");
-        Host::new(node, disk)
-    }
-
-    /// Creates a node with an empty disk, ready to join.
-    pub(super) fn empty_host(&self, id: NodeId) -> Host {
-        let seed = disk_seed(self.seed, id);
-        let disk = SimulatedDisk::new(self.world.disk, DiskFaults::NONE, seed);
-        let disk = Rc::new(RefCell::new(disk));
-        let node = Node::open(id, self.settings, self.machine(disk.clone()))
-            .expect("a new disk has no faults");
-        Host::new(node, disk)
-    }
-
-    pub(super) fn machine(&self, disk: NodeDisk) -> NodeResources<NodeDisk> {
-        NodeResources {
-            keyspace: Some(self.keyspace.clone()),
-            store: self.store,
-            disk,
-        }
     }
 
     pub(super) fn handle_append(&mut self, node: NodeId, id: AppendId, record: Record) {
@@ -273,11 +208,6 @@ impl Cluster {
             }
         }
     }
-}
-
-/// Derives a seed per disk, so that disks fail independently.
-pub(super) const fn disk_seed(seed: u64, node: NodeId) -> u64 {
-    seed ^ (node.0 as u64 + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15)
 }
 
 /// Groups the initial records by the nodes that replicate them.

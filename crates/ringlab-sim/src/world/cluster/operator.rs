@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use ringlab::ring::{NodeId, NodeSpec};
 use ringlab::store::protocol::layout::{Layout, MembershipChange};
-use ringlab::store::protocol::message::{Input, NodeState};
+use ringlab::store::protocol::message::NodeState;
+use ringlab::store::{AdminCommand, Input};
 
 use super::{Cluster, Node, Observation};
 
@@ -15,16 +16,12 @@ impl Cluster {
             self.start_joining_node(node.id);
         }
         self.record(|| Observation::Wished(change.clone()));
-        self.handle(leader, Input::Admin(Arc::new(change)));
+        self.command(leader, AdminCommand::Change(Arc::new(change)));
     }
 
-    /// Starts a node with an empty disk, unless the id is in use.
-    pub(crate) fn start_joining_node(&mut self, id: NodeId) {
-        if !self.hosts.contains_key(&id) {
-            let host = self.empty_host(id);
-            self.hosts.insert(id, Box::new(host));
-            self.handle(id, Input::Start);
-        }
+    /// Submits a command, whose result shows only in events.
+    pub(crate) fn command(&mut self, contact: NodeId, command: AdminCommand) {
+        self.handle(contact, Input::Admin { id: None, command });
     }
 
     /// Asks `contact` to declare a node lost and add a replacement, which needs a new id but may
@@ -41,13 +38,13 @@ impl Cluster {
     /// Asks `contact` to abort the change in progress without waiting for the `lost` nodes. A
     /// committed change cannot be aborted.
     pub fn abort_change(&mut self, contact: NodeId, lost: &[NodeId]) {
-        self.handle(contact, Input::Withdraw(lost.into()));
+        self.command(contact, AdminCommand::Abort(lost.into()));
     }
 
     /// Asks `contact` to lead the change in progress without the `lost` nodes, which may include
     /// the current leader. It completes a committed change and aborts any other.
     pub fn take_over(&mut self, contact: NodeId, lost: &[NodeId]) {
-        self.handle(contact, Input::TakeOver(lost.into()));
+        self.command(contact, AdminCommand::TakeOver(lost.into()));
     }
 
     /// Shuts down removed nodes, unless they hold hints or a running node still waits for them in a

@@ -9,7 +9,7 @@ use super::{Cluster, Node};
 impl Cluster {
     /// Asks `contact` to change settings, as an operator would.
     pub fn request_settings(&mut self, contact: NodeId, values: &[(Setting, u64)]) {
-        self.handle(contact, Input::Settings(values.into()));
+        self.handle(contact, Input::Settings(values.into()).into());
     }
 
     /// Delivers a new settings epoch directly to `recipients`. Other nodes learn of it only through
@@ -35,7 +35,7 @@ impl Cluster {
         let adopted = latest.versioned_settings().next(author, values)?;
         for &from in recipients {
             let message = Message::Settings(SettingsMessage::Adopt(Box::new(adopted)));
-            self.handle(from, Input::Message { from, message });
+            self.handle(from, Input::Message { from, message }.into());
         }
         Ok(())
     }

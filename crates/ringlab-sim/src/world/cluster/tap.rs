@@ -61,10 +61,13 @@ impl Cluster {
         };
         let payload = match event {
             ScheduledEvent::Input(_, Input::Message { message, .. }) => {
-                Payload::Message(message.clone())
+                let Some(message) = message.clone().into_v1() else {
+                    return;
+                };
+                Payload::Message(message)
             }
-            ScheduledEvent::Input(_, Input::Request { id, command, .. }) => {
-                Payload::Request(*id, command.kind())
+            ScheduledEvent::Input(_, Input::Request { id, request }) => {
+                Payload::Request(*id, request.command().kind())
             }
             ScheduledEvent::Reply { id, outcome } => Payload::Reply(*id, outcome.clone()),
             _ => return,

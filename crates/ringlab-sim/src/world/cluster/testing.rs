@@ -3,13 +3,14 @@
 use std::rc::Rc;
 
 use ringlab::ring::NodeId;
+use ringlab::store::Input;
 use ringlab::store::client::Client;
-use ringlab::store::protocol::message::{Input, TimerId};
+use ringlab::store::protocol::message::TimerId;
 use ringlab::store::storage::LsmSettings;
 use ringlab::time::Instant;
 
 pub use super::interceptor::Interceptor;
-use super::{Cluster, InitialState, ScheduledEvent, WorldOptions};
+use super::{Cluster, InitialState, ScheduledEvent, Startup, WorldOptions};
 
 #[doc(hidden)]
 impl Cluster {
@@ -36,7 +37,7 @@ impl Cluster {
                 seed,
                 store,
                 1,
-                Self::bootstrap_host,
+                Startup::Legacy,
             )
         }
     }
@@ -61,11 +62,12 @@ impl Cluster {
 
     /// Iterates over a node's pending timers.
     pub fn pending_timers(&self, node: NodeId) -> impl Iterator<Item = TimerId> {
-        self.timers.for_node(node).into_iter().map(|(id, _)| id)
+        let timers = self.timers.for_node(node).into_iter();
+        timers.filter_map(|(id, _)| id.into_v1())
     }
 
     /// Drops a timer without notifying its node.
     pub fn drop_timer(&mut self, node: NodeId, id: TimerId) {
-        self.timers.cancel(node, id);
+        self.timers.cancel(node, id.into());
     }
 }

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 use ringlab::ring::NodeId;
 use ringlab::sorted::SortedMap;
-use ringlab::store::protocol::message::TimerId;
+use ringlab::store::Timer;
 use ringlab::time::Instant;
 
 use crate::world::schedule::Slot;
@@ -18,12 +18,12 @@ use crate::world::schedule::Slot;
 /// Timers indexed by node and by due time.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Timers {
-    by_node: SortedMap<NodeId, SortedMap<TimerId, Timer>>,
-    due: BTreeMap<Slot, (NodeId, TimerId)>,
+    by_node: SortedMap<NodeId, SortedMap<Timer, Deadline>>,
+    due: BTreeMap<Slot, (NodeId, Timer)>,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Timer {
+struct Deadline {
     /// The deadline in simulated time.
     due: Slot,
     /// The deadline on the node's own clock.
@@ -33,9 +33,9 @@ struct Timer {
 impl Timers {
     /// Sets or moves a timer. If the due time is unchanged, the timer keeps its order among
     /// simultaneous events. O(log timers + timers of the node).
-    pub(super) fn set(&mut self, node: NodeId, id: TimerId, due: Slot, at: Instant) {
+    pub(super) fn set(&mut self, node: NodeId, id: Timer, due: Slot, at: Instant) {
         let timers = self.by_node.entry_near(node, node.index()).or_default();
-        let timer = timers.entry(id).or_insert(Timer { due, at });
+        let timer = timers.entry(id).or_insert(Deadline { due, at });
         timer.at = at;
         if timer.due.at != due.at {
             self.due.remove(&timer.due);
@@ -45,7 +45,7 @@ impl Timers {
     }
 
     /// Cancels a timer if it is set. O(log timers + timers of the node).
-    pub(super) fn cancel(&mut self, node: NodeId, id: TimerId) {
+    pub(super) fn cancel(&mut self, node: NodeId, id: Timer) {
         let timers = self.by_node.get_mut_near(&node, node.index());
         if let Some(timer) = timers.and_then(|timers| timers.remove(&id)) {
             self.due.remove(&timer.due);
@@ -58,7 +58,7 @@ impl Timers {
     }
 
     /// Removes and returns the earliest timer. O(log timers + timers of the node).
-    pub(super) fn pop(&mut self) -> Option<(Slot, NodeId, TimerId)> {
+    pub(super) fn pop(&mut self) -> Option<(Slot, NodeId, Timer)> {
         let (due, (node, id)) = self.due.pop_first()?;
         if let Some(timers) = self.by_node.get_mut_near(&node, node.index()) {
             timers.remove(&id);
@@ -67,13 +67,13 @@ impl Timers {
     }
 
     /// Returns a node's timers with their deadlines on its own clock.
-    pub(super) fn for_node(&self, node: NodeId) -> Vec<(TimerId, Instant)> {
+    pub(super) fn for_node(&self, node: NodeId) -> Vec<(Timer, Instant)> {
         let timers = self.by_node.get(&node).into_iter().flatten();
         timers.map(|(&id, timer)| (id, timer.at)).collect()
     }
 
     /// Returns the simulated time at which the last matching timer is due. O(timers).
-    pub(super) fn last(&self, predicate: impl Fn(TimerId) -> bool) -> Option<Instant> {
+    pub(super) fn last(&self, predicate: impl Fn(Timer) -> bool) -> Option<Instant> {
         let due = self.due.iter().filter(|(_, (_, id))| predicate(*id));
         due.map(|(due, _)| due.at).next_back()
     }

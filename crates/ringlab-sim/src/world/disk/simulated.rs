@@ -160,6 +160,12 @@ impl SimulatedDisk {
         self.power = None;
     }
 
+    /// Replaces all files with what a crash would leave of those of `copy`.
+    pub(crate) fn restore_files(&mut self, copy: &Self) {
+        self.files.clone_from(&copy.files);
+        self.crash();
+    }
+
     /// Samples the time needed to make `bytes` bytes durable.
     #[must_use]
     pub fn time_to_sync(&self, bytes: u64) -> Duration {

@@ -9,7 +9,7 @@ use ringlab_sim::world::disk::{MILLION, SimulatedDisk};
 use ringlab_sim::world::network::NetworkFault;
 
 use super::setup::{DISK_JITTER, TAIL_LATENCY, spec};
-use super::{Bug, Check, TestCluster};
+use super::{Bug, Invariant, TestCluster};
 
 const LATENCY_FAULT_ID: u32 = 0;
 const PARTITION_FAULT_ID: u32 = 1;
@@ -57,17 +57,13 @@ impl TestCluster {
     }
 
     pub(crate) fn request_settings(&mut self, contact: NodeId, values: &[(Setting, u64)]) {
-        if values
-            .iter()
-            .any(|(setting, _)| setting.is_layout_setting())
-        {
-            self.checks.on_change_requested();
-        }
+        self.checks.allow_settings(values);
         self.drive(|cluster| cluster.request_settings(contact, values));
     }
 
     /// Delivers new settings directly to `recipients`. Other nodes learn of them only by gossip.
     pub(crate) fn push_settings(&mut self, recipients: &[NodeId], values: &[(Setting, u64)]) {
+        self.checks.allow_settings(values);
         self.drive(|cluster| cluster.push_settings(recipients, values).unwrap());
     }
 
@@ -92,7 +88,7 @@ impl TestCluster {
     pub(crate) fn restart(&mut self, node: NodeId) {
         if let Err(error) = self.drive(|cluster| cluster.restart(node)) {
             let detail = format!("{node:?} failed to restart: {error}");
-            self.checks.violate(Check::AcknowledgedIsStored, detail);
+            self.checks.violate(Invariant::AcknowledgedIsStored, detail);
         }
     }
 

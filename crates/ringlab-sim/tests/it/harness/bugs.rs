@@ -9,7 +9,7 @@ use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::layout::{Change, Stage, Step};
 use ringlab::store::protocol::message::{AntiEntropyMessage, MembershipMessage, Message};
 use ringlab::store::storage::RangeSet;
-use ringlab_sim::campaign::injected_bug::InjectedBug;
+pub(crate) use ringlab_sim::campaign::injected_bug::InjectedBug;
 use ringlab_sim::world::cluster::{Cluster, Node, Tampered};
 
 /// The lowest id of a joining node in tests that inject bugs.
@@ -20,14 +20,14 @@ pub(crate) const LOST: NodeId = NodeId(3);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Bug {
     None,
+    /// A bug of the fault campaign that affects only messages.
+    Campaign(InjectedBug),
     /// Disks report syncs without persisting anything.
     DiskLies,
     /// A coordinator switches to a later stage in the middle of a request.
     StageMoves,
     /// A transfer source reports completion without copying anything.
     NothingCopied,
-    /// A transfer target confirms a batch that it does not store.
-    BatchNotStored,
     /// Writes skip the new owners while data moves.
     OldOwnersOnly,
     /// New owners copy from a node other than the one they displace.
@@ -44,12 +44,6 @@ pub(crate) enum Bug {
     FenceIsOpen,
     /// New owners delete their data as soon as a change is aborted.
     UndoneEarly,
-    /// A new version is replicated without its siblings.
-    VersionAlone,
-    /// A node requests the removal of any peer that is reported down.
-    DownIsRemoved,
-    /// A node agrees to purge tombstones without checking for other versions.
-    PurgeUnchecked,
     /// An anti-entropy peer never reports a difference.
     AllIsEqual,
     /// An anti-entropy peer confirms records that it does not store.
@@ -71,7 +65,7 @@ impl Bug {
         to: NodeId,
         message: Message,
     ) -> Tampered {
-        if let Some(bug) = self.campaign_bug() {
+        if let Self::Campaign(bug) = self {
             return bug.tamper(from, to, message);
         }
         let epoch = |id| cluster.node(id).map(Node::epoch);
@@ -117,17 +111,6 @@ impl Bug {
             delivered,
             forged,
             waste: None,
-        }
-    }
-
-    /// Returns the equivalent bug of the fault campaign, if there is one.
-    const fn campaign_bug(self) -> Option<InjectedBug> {
-        match self {
-            Self::BatchNotStored => Some(InjectedBug::BatchNotStored),
-            Self::VersionAlone => Some(InjectedBug::VersionAlone),
-            Self::DownIsRemoved => Some(InjectedBug::DownIsRemoved),
-            Self::PurgeUnchecked => Some(InjectedBug::NothingElseSaid),
-            _ => None,
         }
     }
 

@@ -1,240 +1,291 @@
-//! Invariants that are checked as a test runs, from the nodes' events and stored data.
+//! Invariants that are checked as a test runs: those of the fault campaign, and some stricter ones.
 //!
-//! These complement the campaign's checkers. Tests control which faults occur, so they can demand
-//! more: for example, that no request fails and that every possible read quorum is up to date.
+//! Tests control which faults occur, so they can demand more than a campaign: for example, that no
+//! request fails and that every possible read quorum is up to date.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use ringlab::keyspace::Keyspace;
 use ringlab::ring::NodeId;
 use ringlab::store::model::pair::Key;
-use ringlab::store::model::settings::{Settings, Strictness};
-use ringlab::store::model::version::{Dot, Siblings};
+use ringlab::store::model::settings::{Setting, Settings};
+use ringlab::store::model::version::Siblings;
 use ringlab::store::node::held_ranges;
 use ringlab::store::protocol::layout::{Layout, Placement, Stage, Step};
-use ringlab::store::protocol::message::{
-    Command, Event, Message, NodeState, Outcome, Record, RequestId,
+use ringlab::store::protocol::message::{Event, Message, NodeState, Outcome, RequestId};
+pub(crate) use ringlab_sim::campaign::checker::Check as Invariant;
+use ringlab_sim::campaign::checker::{
+    self, CheckContext, Checker, Violations, ownership_violation,
 };
-use ringlab::store::storage::{Lsm, Storage};
-use ringlab_sim::world::cluster::{Cluster, Node, NodeDisk};
-
-use super::causality::Causality;
+use ringlab_sim::campaign::oracle::{Flaw, KeyHistory, Oracle, Writes};
+use ringlab_sim::campaign::settings_bounds::SettingsBounds;
+use ringlab_sim::campaign::workload::Users;
+use ringlab_sim::world::cluster::{Cluster, Node, Observation};
 
 /// The default number of steps between scans of all keys. Progress in a membership change also
 /// triggers a scan.
 const SCAN_INTERVAL: u64 = 64;
-/// One acknowledgement in this many is verified by simulating a crash of the disks.
-const CRASH_CHECK_INTERVAL: u64 = 16;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Check {
-    /// No dot is assigned twice.
-    DotsUnique,
-    /// A write is durable on W nodes when it is acknowledged.
-    AcknowledgedIsStored,
+    /// An invariant of the fault campaign.
+    Campaign(Invariant),
     /// Every read quorum of every layout in use covers every acknowledged write.
     QuorumsCoverWrites,
-    /// A get that begins after an acknowledgement sees that write.
-    RegularReads,
     /// Old owners delete data only after every node has retired or aborted the change.
     DeletedLast,
     /// A request uses one layout stage from start to finish.
     OneStagePerRequest,
     /// Without faults no request fails.
     NothingFails,
-    /// Replicas end with exactly the writes that were not superseded.
-    NoLostUpdate,
-    /// Ownership changes only at an operator's request.
-    ChangesAreRequested,
-    /// Each node ends with exactly the data it owns, and its load counters match a recount.
-    HeldIsOwned,
     /// An excluded node cannot complete a request that needs other nodes.
     LostNodeIsFenced,
 }
 
+impl From<Invariant> for Check {
+    fn from(invariant: Invariant) -> Self {
+        Self::Campaign(invariant)
+    }
+}
+
 pub(crate) struct Checks {
     pub(crate) violations: Vec<(Check, String)>,
-    pub(crate) causality: Causality,
-    settings: Settings,
-    /// Whether the network drops messages, so that requests may fail and replicas may lag.
-    lossy: bool,
     /// Requires every replica to be complete despite earlier message loss.
     pub(crate) repaired: bool,
     /// Allows unacknowledged writes to vanish, for example when their only replica gives up the
     /// range.
     pub(crate) allow_unacknowledged_loss: bool,
-    /// Treats versions that last-writer-wins reports as dropped as superseded.
-    pub(crate) allow_reported_drops: bool,
-    /// Allows superseded versions to remain as siblings, as they do when contexts are truncated.
-    pub(crate) allow_false_siblings: bool,
     /// Allows requests to be refused.
     pub(crate) allow_refusals: bool,
-    /// The acknowledged writes of each key, including its preloaded value.
-    acknowledged: BTreeMap<Key, BTreeSet<Dot>>,
-    /// The dots of each write. With sloppy quorums a write can get more than one.
-    dots: BTreeMap<RequestId, Vec<Dot>>,
-    /// The writes acknowledged before each request began.
-    must_see: BTreeMap<RequestId, BTreeSet<Dot>>,
-    /// The stage that each coordinator's requests began in.
-    stages: BTreeMap<(NodeId, RequestId), Stage>,
-    /// The durable client writes on each node.
-    disks: BTreeMap<(NodeId, Key), Siblings>,
     /// Nodes that are dead or declared lost, which the checks ignore.
     pub(crate) lost: BTreeSet<NodeId>,
     /// Nodes that a completed change has declared lost.
     pub(crate) excluded: BTreeSet<NodeId>,
-    /// The smallest effective W among the layouts in use.
-    w: u32,
-    /// Requested changes that have neither begun nor been refused.
-    pending_changes: u64,
-    steps: u64,
-    acknowledgements: u64,
-    scan_due: bool,
     /// The number of steps between scans of all keys.
     pub(crate) scan_interval: u64,
+    checkers: Vec<Box<dyn Checker>>,
+    oracle: Oracle,
+    bounds: SettingsBounds,
+    /// None: the checkers that need the campaign's users run only at the end of a campaign.
+    users: Users,
+    /// The writes that each client's context of each key covers.
+    contexts: BTreeMap<(usize, Key), Writes>,
+    /// The stage that each coordinator's requests began in.
+    stages: BTreeMap<(NodeId, RequestId), Stage>,
+    /// Whether the network drops messages, so that requests may fail and replicas may lag.
+    lossy: bool,
+    layout_changes: bool,
+    /// The smallest effective W among the layouts in use.
+    w: u32,
+    steps: u64,
+    scan_due: bool,
 }
 
 impl Checks {
     pub(crate) fn new(keyspace: &Keyspace, settings: Settings, lossy: bool) -> Self {
-        let mut causality = Causality::default();
-        let mut acknowledged = BTreeMap::new();
+        let mut oracle = Oracle::default();
         for row in 0..keyspace.len() {
-            let key = Key::new(keyspace.key(row)).unwrap();
-            causality.preload(key.clone());
-            acknowledged.insert(key, BTreeSet::from([Dot::PRELOADED]));
+            oracle.record_preload(&Key::new(keyspace.key(row)).unwrap());
         }
         Self {
             violations: Vec::new(),
-            causality,
-            settings,
-            lossy,
             repaired: false,
             allow_unacknowledged_loss: false,
-            allow_reported_drops: false,
-            allow_false_siblings: false,
             allow_refusals: false,
-            acknowledged,
-            dots: BTreeMap::new(),
-            must_see: BTreeMap::new(),
-            stages: BTreeMap::new(),
-            disks: BTreeMap::new(),
             lost: BTreeSet::new(),
             excluded: BTreeSet::new(),
-            w: 0,
-            pending_changes: 0,
-            steps: 0,
-            acknowledgements: 0,
-            scan_due: false,
             scan_interval: SCAN_INTERVAL,
+            checkers: checker::all(),
+            oracle,
+            bounds: SettingsBounds::new(&settings),
+            users: Users::new(0, 0, 0),
+            contexts: BTreeMap::new(),
+            stages: BTreeMap::new(),
+            lossy,
+            layout_changes: false,
+            w: 0,
+            steps: 0,
+            scan_due: false,
         }
     }
 
-    pub(crate) fn on_request(&mut self, id: RequestId, client: usize, command: &Command) {
-        self.causality.on_request(id, client, command);
-        let known = self.acknowledged.get(command.key()).cloned();
-        self.must_see.insert(id, known.unwrap_or_default());
+    /// Weakens the checks to what the store guarantees if nodes or requests may use these settings.
+    pub(crate) fn allow_settings(&mut self, values: &[(Setting, u64)]) {
+        self.bounds.add(values);
+        self.layout_changes |= self.bounds.changes_quorum();
     }
 
-    /// Records that an operator has requested a change.
-    pub(crate) fn on_change_requested(&mut self) {
-        self.pending_changes += 1;
-    }
-
-    pub(crate) fn on_event(&mut self, node: NodeId, event: &Event, cluster: &Cluster) {
-        match event {
-            &Event::Named { request, dot } => {
-                if let Err(detail) = self.causality.on_dot_assigned(request, dot) {
-                    self.violate(Check::DotsUnique, detail);
-                }
-                self.dots.entry(request).or_default().push(dot);
+    /// Checks an observation. `client_of` returns the client that made a request.
+    pub(super) fn observe(
+        &mut self,
+        observation: &Observation,
+        cluster: &Cluster,
+        client_of: impl Fn(RequestId) -> usize,
+    ) {
+        match observation {
+            Observation::Asked(_, id, command) => {
+                let (client, key) = (client_of(*id), command.key());
+                let read = self.contexts.entry((client, key.clone())).or_default();
+                self.oracle.record_request(
+                    *id,
+                    (client, cluster.now()),
+                    (key, command.kind()),
+                    read,
+                );
             }
-            Event::Dropped { request, versions } if self.allow_reported_drops => {
-                // Versions hidden by a read are handled in `Causality::on_merged_read`.
-                let last_dot = self.dots.get(request).and_then(|dots| dots.last());
-                if let Some(&dot) = last_dot {
-                    self.causality.on_dropped(*request, dot, versions);
-                }
-            }
-            Event::ChangeBegan { version, .. } => match self.pending_changes.checked_sub(1) {
-                Some(left) => self.pending_changes = left,
-                None => {
-                    let detail = format!("the change to version {version} was not requested");
-                    self.violate(Check::ChangesAreRequested, detail);
-                }
-            },
-            Event::ChangeRefused { .. } => {
-                self.pending_changes = self.pending_changes.saturating_sub(1)
-            }
-            Event::StepTaken { .. } | Event::BatchConfirmed { .. } => self.scan_due = true,
-            Event::TombstonesForgotten { .. } => self.on_purge(cluster),
-            &Event::Released { version, .. } => {
+            Observation::Told(id, outcome) => self.update_context(*id, outcome),
+            Observation::Replied(node, id, outcome) => self.check_reply(*node, *id, outcome),
+            Observation::Sent(from, _, message) => self.check_stage(*from, message),
+            Observation::Wished(_) => self.layout_changes = true,
+            Observation::Event(_, Event::StepTaken { .. } | Event::BatchConfirmed { .. }) => {
                 self.scan_due = true;
-                self.deleted_last(node, version, cluster);
+            }
+            Observation::Event(node, Event::Released { version, .. }) => {
+                self.scan_due = true;
+                self.deleted_last(*node, *version, cluster);
             }
             _ => {}
         }
-    }
-
-    /// Checks a reply as the coordinator sends it.
-    pub(crate) fn on_reply_sent(&mut self, coordinator: NodeId, id: RequestId, outcome: &Outcome) {
-        let key = self.causality.key_of(id).clone();
-        let succeeded = matches!(outcome, Outcome::Stored(_) | Outcome::Values(_));
-        if succeeded && self.excluded.contains(&coordinator) && self.w > 1 {
-            let detail = format!("excluded node {coordinator:?} served {key:?}: {outcome:?}");
-            self.violate(Check::LostNodeIsFenced, detail);
+        let is_drop = matches!(observation, Observation::Event(_, Event::Dropped { .. }));
+        if (self.bounds.may_drop_writes() || !is_drop)
+            && let Err(detail) = self.oracle.observe(observation)
+        {
+            self.violate(Invariant::DotsAreUnique, detail);
         }
-        match outcome {
-            Outcome::Stored(answer) => {
-                let mut dots = self.dots[&id].iter().copied();
-                let dot = dots.find(|&dot| answer.siblings.knows(dot)).unwrap();
-                self.check_copies(&key, dot);
-                self.acknowledged.entry(key).or_default().insert(dot);
-            }
-            // Reads may miss writes that fallbacks have not handed off yet.
-            Outcome::Values(_) if self.is_sloppy() => {}
-            Outcome::Values(answer) => {
-                let siblings = &answer.siblings;
-                let is_purged = siblings.is_empty() && self.causality.is_deleted(&key);
-                for &dot in &self.must_see[&id].clone() {
-                    let is_known = self.causality.has(&key, siblings, dot)
-                        || self.allow_reported_drops && siblings.knows(dot);
-                    if !is_purged && !is_known {
-                        let detail = format!("{key:?}: a get does not see {dot:?}: {siblings:?}");
-                        self.violate(Check::RegularReads, detail);
-                    }
-                }
-            }
-            Outcome::Refused(_) if self.allow_refusals => {}
-            _ if self.lossy => {}
-            failed => self.violate(Check::NothingFails, format!("{key:?}: {failed:?}")),
-        }
-    }
-
-    /// Samples acknowledged writes, returning the key, the dot and how many disks must hold it.
-    pub(crate) fn sample_acknowledgement(
-        &mut self,
-        id: RequestId,
-        outcome: &Outcome,
-    ) -> Option<(Key, Dot, usize)> {
-        let Outcome::Stored(answer) = outcome else {
-            return None;
+        let context = CheckContext {
+            cluster,
+            oracle: &self.oracle,
+            users: &self.users,
+            chosen: &self.bounds,
+            lost_by: None,
+            layout_changes: self.layout_changes,
+            healed: None,
+            is_equal: false,
         };
-        self.acknowledgements += 1;
-        if !self.acknowledgements.is_multiple_of(CRASH_CHECK_INTERVAL) {
-            return None;
+        let mut found = Violations::default();
+        for checker in &mut self.checkers {
+            checker.saw(observation, &context, &mut found);
         }
-        let mut dots = self.dots.get(&id)?.iter().copied();
-        let dot = dots.find(|&dot| answer.siblings.knows(dot))?;
-        let required = self.w as usize;
-        Some((self.causality.key_of(id).clone(), dot, required))
+        for violation in found.violations() {
+            // A leader that was declared lost may still commit a change that the others abort.
+            if violation.check != Invariant::OneChangeAtATime || self.lost.is_empty() {
+                self.violate(violation.check, violation.what.clone());
+            }
+        }
     }
 
-    fn is_sloppy(&self) -> bool {
-        self.settings.strictness == Strictness::Sloppy
+    pub(super) fn key_of(&self, id: RequestId) -> &Key {
+        &self.oracle.request(id).unwrap().key
+    }
+
+    pub(super) const fn write_quorum(&self) -> usize {
+        self.w as usize
+    }
+
+    /// Returns whether `siblings` hold the write of request `id`, or one that supersedes it.
+    pub(super) fn covers(&self, siblings: &Siblings, id: RequestId) -> bool {
+        let history = self.oracle.history(self.key_of(id)).unwrap();
+        let index = history
+            .writes()
+            .iter()
+            .position(|write| write.request == Some(id));
+        history
+            .unseen(&index.into_iter().collect(), siblings)
+            .is_empty()
+    }
+
+    pub(super) fn after_step(&mut self, cluster: &Cluster) {
+        let layouts = self.remaining(cluster).filter_map(Node::layout);
+        let sizes = layouts.map(|layout| layout.placement().effective_quorum());
+        self.w = sizes.map(|sizes| sizes.w).min().unwrap_or(0);
+        self.steps += 1;
+        if std::mem::take(&mut self.scan_due) || self.steps.is_multiple_of(self.scan_interval) {
+            self.check_quorums(cluster);
+        }
+    }
+
+    /// Checks the state of an idle cluster.
+    pub(super) fn check_final_state(&mut self, cluster: &Cluster) {
+        self.check_quorums(cluster);
+        let placements = self.placements(cluster);
+        let [placement] = Vec::from_iter(placements.values())[..] else {
+            let detail = format!("nodes end at {:?}", placements.keys());
+            return self.violate(Invariant::ViewsAgree, detail);
+        };
+        let mut held = held_ranges(&placement.ring, placement.sizes.replication);
+        for node in cluster.nodes() {
+            let owned = held.remove(&node.id()).unwrap_or_default();
+            if (!self.lost.contains(&node.id()) || node.state() == NodeState::Removed)
+                && let Some(detail) = ownership_violation(node, &owned)
+            {
+                self.violate(Invariant::HeldIsOwned, detail);
+            }
+        }
+        let keys = self.oracle.keys();
+        let flaws = keys.filter_map(|(key, history)| {
+            let replicas = placement.replicas(key.token());
+            let record = |owner: &NodeId| cluster.node(*owner).unwrap().cell(key).unwrap();
+            let flaw = self.final_flaw(history, replicas.iter().map(record).collect())?;
+            Some((Invariant::NoLostUpdate.into(), format!("{key:?}: {flaw}")))
+        });
+        let flaws: Vec<_> = flaws.collect();
+        self.violations.extend(flaws);
+    }
+
+    /// Describes what is wrong with the final `records` of a key's replicas, if anything.
+    fn final_flaw(&self, history: &KeyHistory, mut records: Vec<Siblings>) -> Option<String> {
+        if self.repaired && records.iter().any(|record| *record != records[0]) {
+            return Some("replicas differ".to_owned());
+        }
+        if (self.lossy || self.bounds.is_sloppy()) && !self.repaired {
+            // Without repair, only the union of the replicas has to be complete.
+            let mut joined = Siblings::default();
+            records.iter().for_each(|record| joined.join(record));
+            records = vec![joined];
+        }
+        let all: Writes = (0..history.writes().len()).collect();
+        let is_truncated = self.bounds.may_truncate(checker::PAIRS_MAX);
+        records.iter().find_map(|record| {
+            let mut flaws = history.flaws(record);
+            flaws.retain(|flaw| !(is_truncated && matches!(flaw, Flaw::Replaced(_))));
+            if !self.allow_unacknowledged_loss {
+                flaws.extend(history.unseen(&all, record).into_iter().map(Flaw::Lost));
+            }
+            (!flaws.is_empty()).then(|| format!("{flaws:?} in {record:?}"))
+        })
+    }
+
+    /// Mirrors what the client library remembers of a reply.
+    fn update_context(&mut self, id: RequestId, outcome: &Outcome) {
+        let request = self.oracle.request(id).unwrap();
+        let read = match outcome {
+            // The client has not seen the siblings of its write, so it will read again.
+            Outcome::Stored(answer) if answer.siblings.versions().len() > 1 => Writes::default(),
+            Outcome::Values(answer) | Outcome::Stored(answer) => {
+                self.oracle.read(&request.key, &answer.siblings)
+            }
+            _ => return,
+        };
+        self.contexts
+            .insert((request.user, request.key.clone()), read);
+    }
+
+    fn check_reply(&mut self, coordinator: NodeId, id: RequestId, outcome: &Outcome) {
+        let check = match outcome {
+            Outcome::Stored(_) | Outcome::Values(_) => (self.excluded.contains(&coordinator)
+                && self.w > 1)
+                .then_some(Check::LostNodeIsFenced),
+            Outcome::Refused(_) if self.allow_refusals => None,
+            _ => (!self.lossy).then_some(Check::NothingFails),
+        };
+        if let Some(check) = check {
+            let key = self.key_of(id);
+            self.violate(check, format!("{key:?} via {coordinator:?}: {outcome:?}"));
+        }
     }
 
     /// Checks that all messages of a request carry the same stage.
-    pub(crate) fn on_message(&mut self, from: NodeId, message: &Message) {
+    fn check_stage(&mut self, from: NodeId, message: &Message) {
         if let Message::Read { request, stage, .. }
         | Message::Write { request, stage, .. }
         | Message::Replicate { request, stage, .. } = message
@@ -247,173 +298,32 @@ impl Checks {
         }
     }
 
-    pub(crate) fn on_reply_received(&mut self, id: RequestId, outcome: &Outcome) {
-        self.causality.on_reply(id, outcome);
-        if self.allow_reported_drops
-            && let Outcome::Values(answer) = outcome
-        {
-            self.causality.on_merged_read(id, &answer.siblings);
-        }
-    }
-
-    /// Tracks a record that has become durable.
-    pub(crate) fn on_durable(&mut self, node: NodeId, record: &Record, cluster: &Cluster) {
-        let cells: Vec<_> = match record {
-            // A hint counts as a copy.
-            Record::Cell(key, siblings) | Record::Hint((key, _), siblings) => {
-                vec![(key.clone(), siblings.clone())]
-            }
-            Record::HintGone(..) | Record::Forgotten(_) | Record::Step(_) => return,
-            Record::Cells(cells) => cells.to_vec(),
-            Record::Batch(batch) => batch.cells.clone(),
-            Record::Released(_) => {
-                let storage = cluster.node(node).unwrap().storage();
-                self.disks.retain(|(owner, key), _| {
-                    *owner != node || !storage.try_get(key).unwrap().is_empty()
-                });
-                return;
-            }
-        };
-        for (key, siblings) in cells {
-            let disk = self.disks.entry((node, key)).or_default();
-            disk.join(&siblings);
-        }
-    }
-
-    pub(crate) fn after_step(&mut self, cluster: &Cluster) {
-        let layouts = self.remaining(cluster).filter_map(Node::layout);
-        let sizes = layouts.map(|layout| layout.placement().effective_quorum());
-        self.w = sizes.map(|sizes| sizes.w).min().unwrap_or(0);
-        self.steps += 1;
-        let should_scan = self.scan_due || self.steps.is_multiple_of(self.scan_interval);
-        if should_scan && !self.is_sloppy() {
-            self.scan_due = false;
-            self.check_quorums(cluster);
-        }
-    }
-
-    /// Checks the state of an idle cluster.
-    pub(crate) fn check_final_state(&mut self, cluster: &Cluster) {
-        if !self.is_sloppy() {
-            self.check_quorums(cluster);
-        }
-        let layouts = self.remaining(cluster).filter_map(|node| node.layout());
-        let stages: BTreeSet<Stage> = layouts.map(Layout::stage).collect();
-        if stages.len() != 1 {
-            let detail = format!("nodes end at {stages:?}");
-            self.violate(Check::HeldIsOwned, detail);
+    fn check_quorums(&mut self, cluster: &Cluster) {
+        // Reads may miss writes that fallbacks have not handed off yet.
+        if self.bounds.is_sloppy() {
             return;
         }
-        let placement = self.placements(cluster).into_values().next().unwrap();
-        for node in cluster.nodes() {
-            if !self.lost.contains(&node.id()) || node.state() == NodeState::Removed {
-                self.held_is_owned(node.id(), node, &placement);
-            }
-        }
-        for key in self.causality.keys().cloned().collect::<Vec<_>>() {
-            let replicas = placement.replicas(key.token());
-            let cells = replicas
-                .iter()
-                .map(|owner| cluster.node(*owner).unwrap().cell(&key).unwrap());
-            let mut cells: Vec<Siblings> = cells.collect();
-            if (self.lossy || self.is_sloppy()) && !self.repaired {
-                // Without repair, only the union of the replicas has to be complete.
-                let mut joined = Siblings::default();
-                cells.drain(..).for_each(|cell| joined.join(&cell));
-                cells.push(joined);
-            }
-            if self.repaired && cells.iter().any(|cell| *cell != cells[0]) {
-                self.violate(Check::NoLostUpdate, format!("{key:?}: replicas differ"));
-            }
-            self.no_lost_update(&key, &cells);
-        }
-    }
-
-    fn no_lost_update(&mut self, key: &Key, cells: &[Siblings]) {
-        for cell in cells {
-            let expected = if self.allow_unacknowledged_loss {
-                let known = self.acknowledged.get(key).cloned().unwrap_or_default();
-                self.causality.expected_of(key, &known, cell)
-            } else {
-                self.causality.expected(key)
-            };
-            let stored: BTreeSet<Dot> = cell.versions().iter().map(|v| v.dot).collect();
-            let is_correct = match self.allow_false_siblings {
-                true => stored.is_superset(&expected),
-                false => stored == expected,
-            };
-            if !is_correct {
-                let detail = format!("{key:?}: {stored:?}, not {expected:?}");
-                self.violate(Check::NoLostUpdate, detail);
-            }
-        }
-    }
-
-    fn check_copies(&mut self, key: &Key, dot: Dot) {
-        let disks = self.disks.iter();
-        let on_disk = disks.filter(|((_, stored), _)| stored == key);
-        let copies = on_disk.filter(|(_, cell)| self.knows(key, cell, dot));
-        let copies = copies.count() as u32;
-        let required = self.w;
-        if copies < required {
-            let detail = format!("{key:?} {dot:?} is on {copies} disks, not {required}");
-            self.violate(Check::AcknowledgedIsStored, detail);
-        }
-    }
-
-    fn check_quorums(&mut self, cluster: &Cluster) {
-        for (stage, placement) in self.placements(cluster) {
-            if !placement.effective_quorum().intersect() {
-                continue;
-            }
-            for (key, acknowledged) in &self.acknowledged {
+        let mut placements = self.placements(cluster);
+        placements.retain(|_, placement| placement.effective_quorum().intersect());
+        let gap = placements.iter().find_map(|(stage, placement)| {
+            self.oracle.keys().find_map(|(key, history)| {
                 let replicas = placement.replicas(key.token());
                 let r = (placement.sizes.r as usize).min(replicas.len());
                 let reachable = replicas.iter().filter(|owner| !self.lost.contains(owner));
-                let cells = reachable.map(|owner| cluster.node(*owner).unwrap().cell(key).unwrap());
-                let cells: Vec<Siblings> = cells.collect();
-                let is_deleted =
-                    cells.iter().any(Siblings::is_empty) && self.causality.is_deleted(key);
-                let is_purged = |cell: &Siblings| is_deleted && cell.is_empty();
-                for dot in acknowledged {
-                    // Some read quorum misses the write if R replicas lack it.
-                    let lacks = |cell: &&Siblings| !self.knows(key, cell, *dot) && !is_purged(cell);
-                    let lacking = cells.iter().filter(lacks).count();
-                    if lacking >= r {
-                        let detail = format!("{stage:?}: {lacking} of {replicas:?} lack {dot:?}");
-                        self.violations.push((Check::QuorumsCoverWrites, detail));
-                        return;
-                    }
-                }
-            }
-        }
-    }
-
-    /// Returns whether `cell` holds a write or its successor. Truncated contexts cannot tell, so
-    /// the reference model decides for them.
-    fn knows(&self, key: &Key, cell: &Siblings, dot: Dot) -> bool {
-        if self.allow_false_siblings {
-            self.causality.has(key, cell, dot)
-        } else {
-            cell.knows(dot)
-        }
-    }
-
-    /// Stops tracking deleted keys that every node has purged.
-    fn on_purge(&mut self, cluster: &Cluster) {
-        let is_purged = |key: &&Key| {
-            let has = |node: &Node| !node.cell(key).unwrap().is_empty();
-            self.causality.is_deleted(key) && !cluster.nodes().any(has)
-        };
-        let purged: Vec<Key> = self
-            .acknowledged
-            .keys()
-            .filter(is_purged)
-            .cloned()
-            .collect();
-        for key in purged {
-            self.acknowledged.remove(&key);
-            self.causality.forget(&key);
+                let records = reachable.map(|id| cluster.node(*id).unwrap().cell(key).unwrap());
+                let lacks = |record| history.unseen(history.acknowledged(), &record);
+                let mut lacking: Vec<usize> = records.flat_map(lacks).collect();
+                lacking.sort_unstable();
+                // Some read quorum misses a write if R replicas lack it.
+                let missed = lacking.chunk_by(usize::eq).find(|same| same.len() >= r)?;
+                let write = history.writes()[missed[0]].request;
+                Some(format!(
+                    "{stage:?}: {r} of {replicas:?} lack {write:?} of {key:?}"
+                ))
+            })
+        });
+        if let Some(detail) = gap {
+            self.violate(Check::QuorumsCoverWrites, detail);
         }
     }
 
@@ -430,32 +340,11 @@ impl Checks {
         }
     }
 
-    fn held_is_owned(&mut self, id: NodeId, node: &Node, placement: &Placement) {
-        let storage = node.storage();
-        let mut owned = held_ranges(&placement.ring, placement.sizes.replication);
-        let owned = owned.remove(&id).unwrap_or_default();
-        if *storage.held() != owned {
-            let detail = format!("{id:?} holds {:?}, owns {owned:?}", storage.held());
-            self.violate(Check::HeldIsOwned, detail);
-        }
-        let cells = storage.try_records().unwrap();
-        if let Some((key, _)) = cells.iter().find(|(key, _)| !owned.contains(key.token())) {
-            let detail = format!("{id:?} still has {key:?}");
-            self.violate(Check::HeldIsOwned, detail);
-        }
-        let recounted = recount(storage);
-        if storage.load() != recounted {
-            let detail = format!("{id:?} counts {:?}, has {recounted:?}", storage.load());
-            self.violate(Check::HeldIsOwned, detail);
-        }
-    }
-
     /// Returns the placements that nodes currently read from, by stage.
     fn placements(&self, cluster: &Cluster) -> BTreeMap<Stage, Placement> {
         let layouts = self.remaining(cluster).filter_map(Node::layout);
-        layouts
-            .map(|layout| (layout.stage(), layout.placement().clone()))
-            .collect()
+        let entry = |layout: &Layout| (layout.stage(), layout.placement().clone());
+        layouts.map(entry).collect()
     }
 
     fn remaining<'a>(&'a self, cluster: &'a Cluster) -> impl Iterator<Item = &'a Node> {
@@ -464,35 +353,7 @@ impl Checks {
         cluster.nodes().filter(remains)
     }
 
-    pub(super) fn violate(&mut self, check: Check, detail: String) {
-        self.violations.push((check, detail));
+    pub(super) fn violate(&mut self, check: impl Into<Check>, detail: String) {
+        self.violations.push((check.into(), detail));
     }
-}
-
-/// Recomputes the load of a store key by key.
-fn recount(storage: &Storage<Lsm<NodeDisk>>) -> ringlab::keyspace::Load {
-    let mut load = ringlab::keyspace::Load::default();
-    let written: BTreeSet<Key> = storage
-        .try_records()
-        .unwrap()
-        .into_iter()
-        .map(|(key, _)| key)
-        .collect();
-    let keyspace = storage.keyspace();
-    let rows = keyspace.into_iter().flat_map(|keyspace| {
-        let keys = (0..keyspace.len()).map(|row| (row, Key::new(keyspace.key(row)).unwrap()));
-        keys.map(move |(row, key)| (key, keyspace.load_of(row)))
-    });
-    let held = rows.filter(|(key, _)| storage.held().contains(key.token()));
-    let rows: BTreeMap<Key, ringlab::keyspace::Load> = held.collect();
-    for key in written.iter().chain(rows.keys()).collect::<BTreeSet<_>>() {
-        let cell = storage.try_get(key).unwrap();
-        if cell.values().next().is_none() {
-            continue;
-        }
-        load.keys += 1;
-        load.requests += rows.get(key).map_or(0, |row| row.requests);
-        load.bytes += key.bytes().len() as u64 + cell.bytes();
-    }
-    load
 }

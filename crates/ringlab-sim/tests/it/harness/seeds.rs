@@ -24,7 +24,12 @@ pub(crate) fn for_each_seed(seeds: u64, test: impl Fn(u64) -> TestCluster) {
 
 /// Asserts that `test` violates `check` with at least one seed below `seeds`.
 #[track_caller]
-pub(crate) fn assert_caught(check: Check, seeds: u64, test: impl Fn(u64) -> TestCluster) {
+pub(crate) fn assert_caught(
+    check: impl Into<Check>,
+    seeds: u64,
+    test: impl Fn(u64) -> TestCluster,
+) {
+    let check = check.into();
     let is_caught = (0..seeds).any(|seed| test(seed).has_violation(check));
     assert!(is_caught, "{check:?} missed the bug in {seeds} seeds");
 }

@@ -1,0 +1,240 @@
+//! Trials: a script, run on nodes that start as the server's do.
+//!
+//! [`Script`] and its actions are exhaustive. Whatever has been added to the random runs since their
+//! release is generated here, from random numbers of its own.
+
+use std::fmt;
+use std::time::Duration;
+
+use ringlab::ring::{NodeId, Spread};
+use ringlab::sorted::SortedMap;
+use ringlab::store::Level;
+
+use crate::campaign::fault::NodeIndex;
+use crate::campaign::script::{Action, Script, Setup};
+use crate::campaign::workload::{HUGE_BYTES, Operation};
+use crate::world::cluster::Startup;
+use crate::world::random::SimRng;
+
+/// Keeps a trial's random numbers independent of its script's.
+const SALT: u64 = 0x0074_7269_616c;
+/// A downtime within which requests from before the crash are still in flight.
+const SHORT_DOWNTIME: Duration = Duration::from_millis(20);
+
+/// A limit on the size of siblings that only two huge values exceed.
+pub(super) const SIBLING_BYTES_LIMIT: u64 = HUGE_BYTES as u64 * 3 / 2;
+
+/// The configuration and timed steps of one run.
+///
+/// ```
+/// use ringlab_sim::campaign::{script::Keep, trial::Trial};
+///
+/// assert_eq!(Trial::from_seed(7).run(&Keep::All).violations, []);
+/// ```
+#[derive(Clone, Debug)]
+pub struct Trial {
+    pub(super) seed: u64,
+    pub(super) setup: Setup,
+    pub(super) startup: Startup,
+    /// The number of zones that the nodes are spread over, or 0 for none.
+    pub(super) zones: u32,
+    /// Whether restores may be unflagged, or older than the tombstone grace period.
+    pub(super) has_unsafe_restores: bool,
+    /// In chronological order.
+    pub(super) steps: Vec<(Duration, TrialAction)>,
+}
+
+/// An action in a trial.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum TrialAction {
+    Script(Action),
+    /// Queues a put or delete for a user, which supersedes whatever its coordinator reads first.
+    Replace(usize, Operation),
+    /// Restarts a node with the latest release after the downtime.
+    Upgrade(NodeId, Duration),
+    /// Requests [`SIBLING_BYTES_LIMIT`], a setting that nodes at level 1 lack.
+    LimitSiblingBytes,
+    /// Erases a node's disk, and restarts the node after the downtime.
+    Refill(NodeIndex, Duration),
+    /// Copies a node's disk, as a snapshot of its volume would.
+    BackUp(NodeIndex),
+    /// Restarts a node from the latest copy of its disk.
+    Restore {
+        downtime: Duration,
+        /// Whether the node is told that the copy is old. It always is without unsafe restores.
+        is_flagged: bool,
+    },
+    /// Moves a node to the zone with this number.
+    Rezone(NodeIndex, u32),
+}
+
+impl Trial {
+    /// Generates the trial for `seed`. It is based on [`Script::from_seed`].
+    #[must_use]
+    pub fn from_seed(seed: u64) -> Self {
+        let mut trial = Self::from(&Script::from_seed(seed));
+        let mut rng = SimRng::new(seed ^ SALT);
+        trial.add_zones(&mut rng);
+        trial.add_refills(&mut rng);
+        trial.add_restores(&mut rng);
+        trial.add_replacing_writes(&mut rng);
+        trial.add_upgrades(&mut rng);
+        trial.steps.sort_by_key(|(at, _)| *at);
+        trial
+    }
+
+    /// Also restores copies that the node is not told about, like a snapshot of a whole machine,
+    /// and copies older than the tombstone grace period. The store does not survive either.
+    #[must_use]
+    pub const fn with_unsafe_restores(mut self) -> Self {
+        self.has_unsafe_restores = true;
+        self
+    }
+
+    /// Returns the seed that generated the trial.
+    #[must_use]
+    pub const fn seed(&self) -> u64 {
+        self.seed
+    }
+
+    /// Returns the time and a description of each step. [`Keep`](super::script::Keep) selects steps
+    /// by their index here.
+    pub fn steps(&self) -> impl ExactSizeIterator<Item = (Duration, impl fmt::Display)> {
+        self.steps.iter().copied()
+    }
+
+    fn add_zones(&mut self, rng: &mut SimRng) {
+        self.zones = [0, 0, 2, 3][rng.up_to(3) as usize];
+        if self.zones == 0 {
+            return;
+        }
+        if rng.up_to(3) > 0 {
+            self.setup.settings.replication.spread = Spread::Zones;
+        }
+        if rng.up_to(2) == 0 {
+            // The zone after the last one is new.
+            let rezone = TrialAction::Rezone(draw_node(rng), rng.up_to(self.zones));
+            self.steps.push((self.draw_time(rng), rezone));
+        }
+    }
+
+    fn add_refills(&mut self, rng: &mut SimRng) {
+        for _ in 0..rng.up_to(5).saturating_sub(3) {
+            let refill = TrialAction::Refill(draw_node(rng), self.draw_downtime(rng));
+            self.steps.push((self.draw_time(rng), refill));
+        }
+    }
+
+    fn add_restores(&mut self, rng: &mut SimRng) {
+        for _ in 0..rng.up_to(5).saturating_sub(3) {
+            let (one, other) = (self.draw_time(rng), self.draw_time(rng));
+            let restore = TrialAction::Restore {
+                downtime: self.draw_downtime(rng),
+                is_flagged: rng.up_to(1) == 0,
+            };
+            let back_up = TrialAction::BackUp(draw_node(rng));
+            self.steps
+                .extend([(one.min(other), back_up), (one.max(other), restore)]);
+        }
+    }
+
+    /// Turns none, half or all of the writes that start without a context into replacing writes.
+    fn add_replacing_writes(&mut self, rng: &mut SimRng) {
+        use Operation::{Delete, Modify, PutBlind};
+        let halves = rng.up_to(2);
+        for (_, action) in &mut self.steps {
+            if let TrialAction::Script(Action::Operate(user, operation)) = *action
+                && matches!(operation, Modify(..) | PutBlind(_) | Delete(_))
+                && rng.up_to(1) < halves
+            {
+                *action = TrialAction::Replace(user, operation);
+            }
+        }
+    }
+
+    /// Starts a quarter of the clusters at level 1, and upgrades most of their nodes.
+    fn add_upgrades(&mut self, rng: &mut SimRng) {
+        let mut old_releases = SortedMap::new();
+        if rng.up_to(3) == 0 {
+            for node in (0..self.setup.nodes).map(NodeId) {
+                old_releases.insert(node, Level::V1);
+                if rng.up_to(7) > 0 {
+                    let upgrade = TrialAction::Upgrade(node, self.draw_downtime(rng) / 4);
+                    self.steps.push((self.draw_time(rng), upgrade));
+                }
+            }
+        }
+        self.startup = Startup::Server { old_releases };
+        if self.setup.mix.huge_one_in > 0 {
+            self.steps
+                .push((self.draw_time(rng), TrialAction::LimitSiblingBytes));
+        }
+    }
+
+    fn draw_time(&self, rng: &mut SimRng) -> Duration {
+        Duration::from_micros(rng.micros_up_to(self.setup.span).into())
+    }
+
+    fn draw_downtime(&self, rng: &mut SimRng) -> Duration {
+        let max = match rng.up_to(1) {
+            0 => SHORT_DOWNTIME,
+            _ => self.setup.span / 2,
+        };
+        Duration::from_micros(rng.micros_up_to(max).into())
+    }
+}
+
+fn draw_node(rng: &mut SimRng) -> NodeIndex {
+    NodeIndex(rng.up_to(63))
+}
+
+/// Runs exactly the script's steps, on nodes started by `Node::bootstrap` and `Node::open`.
+impl From<&Script> for Trial {
+    fn from(script: &Script) -> Self {
+        let steps = script.steps.iter();
+        let steps = steps.map(|step| (step.at, TrialAction::Script(step.act)));
+        Self {
+            seed: script.seed,
+            setup: script.setup.clone(),
+            startup: Startup::Legacy,
+            zones: 0,
+            has_unsafe_restores: false,
+            steps: steps.collect(),
+        }
+    }
+}
+
+impl fmt::Display for Trial {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "seed {}: {}", self.seed, self.setup)?;
+        if self.zones > 0 {
+            let spread = self.setup.settings.replication.spread;
+            write!(f, ", {} zones, spread {spread:?}", self.zones)?;
+        }
+        if matches!(&self.startup, Startup::Server { old_releases } if !old_releases.is_empty()) {
+            f.write_str(", starting at level 1")?;
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Display for TrialAction {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Script(action) => action.fmt(f),
+            Self::Replace(user, operation) => write!(f, "user {user}, in one request: {operation}"),
+            Self::Upgrade(NodeId(node), downtime) => {
+                write!(f, "upgrade node {node}, restart after {downtime:?}")
+            }
+            Self::LimitSiblingBytes => {
+                write!(f, "operator: sibling-bytes-max {SIBLING_BYTES_LIMIT}")
+            }
+            Self::Refill(node, downtime) => write!(f, "wipe {node}, restart after {downtime:?}"),
+            Self::BackUp(node) => write!(f, "back up {node}"),
+            Self::Restore { downtime, .. } => {
+                write!(f, "restore the backup, restart after {downtime:?}")
+            }
+            Self::Rezone(node, zone) => write!(f, "operator: move {node} to zone {zone}"),
+        }
+    }
+}

@@ -1,0 +1,81 @@
+//! Carries messages between nodes.
+//!
+//! Nodes exchange opaque messages. Observers and interceptors see them in the released form, and do
+//! not see those that have none.
+
+use ringlab::ring::NodeId;
+use ringlab::store::protocol::message::{AppendId, Message};
+use ringlab::store::{Input, PeerMessage};
+
+use super::{Cluster, Node, Observation, ScheduledEvent, Tampered};
+use crate::world::network::Endpoint;
+
+impl Cluster {
+    pub(super) fn send(&mut self, from: NodeId, to: NodeId, message: PeerMessage) {
+        if self.observations.is_none() && self.interceptor.is_none() {
+            return self.deliver(from, to, message);
+        }
+        let Some(released) = message.clone().into_v1() else {
+            return self.deliver(from, to, message);
+        };
+        let Some(interceptor) = self.interceptor.clone() else {
+            self.record(|| Observation::Sent(from, to, released));
+            return self.deliver(from, to, message);
+        };
+        self.record(|| Observation::Sent(from, to, released.clone()));
+        let Tampered {
+            delivered,
+            forged,
+            waste,
+        } = interceptor.on_message(self, from, to, released);
+        if let Some((copies, delay)) = waste {
+            for _ in 0..copies {
+                let filler = ScheduledEvent::Stored(from, AppendId(u64::MAX));
+                self.schedule.push(self.now + delay, filler);
+            }
+        }
+        for (from, to, message) in forged {
+            self.record(|| Observation::Sent(from, to, message.clone()));
+            self.deliver(from, to, message.into());
+        }
+        if let Some(message) = delivered {
+            self.deliver(from, to, message.into());
+        }
+    }
+
+    fn deliver(&mut self, from: NodeId, to: NodeId, message: PeerMessage) {
+        if let Some(message) = self.rejection(from, to, &message) {
+            let reply = Input::Message { from: to, message };
+            return self
+                .schedule
+                .push(self.now, ScheduledEvent::Input(from, reply));
+        }
+        let Some(message) = message.for_level(self.level_of(to)) else {
+            return;
+        };
+        let bytes = message.bytes();
+        let arrival = ScheduledEvent::Input(to, Input::Message { from, message });
+        self.transmit((Endpoint::Node(from), Endpoint::Node(to)), bytes, arrival);
+    }
+
+    /// Returns the reply that a server makes up when it has no connection to `to`. Half of the time,
+    /// it has not noticed yet that the peer is down.
+    fn rejection(
+        &mut self,
+        from: NodeId,
+        to: NodeId,
+        message: &PeerMessage,
+    ) -> Option<PeerMessage> {
+        let is_disconnected = self.is_server() && !self.is_up(to) && self.rng.up_to(1) == 0;
+        let sender: &Node = self.node(from).filter(|_| is_disconnected)?;
+        sender.rejection_of(message)
+    }
+}
+
+/// Returns whether a message belongs to the background traffic that never ends.
+pub(super) fn is_periodic(message: &PeerMessage) -> bool {
+    matches!(
+        message.clone().into_v1(),
+        Some(Message::Gossip { .. } | Message::AntiEntropy(_) | Message::Collection(_))
+    )
+}

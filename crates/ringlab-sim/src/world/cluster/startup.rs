@@ -1,0 +1,229 @@
+//! Starts nodes: founding members, nodes that are about to join, and nodes that have crashed.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::time::Duration;
+
+use ringlab::ring::NodeId;
+use ringlab::sorted::SortedMap;
+use ringlab::store::model::settings::Settings;
+use ringlab::store::model::version::ClusterId;
+use ringlab::store::node::{NodeResources, OpenError, StartError, StartOptions};
+use ringlab::store::protocol::layout::Layout;
+use ringlab::store::protocol::message::Random;
+use ringlab::store::{Input, Level};
+use ringlab::time::Instant;
+
+use super::hosts::Host;
+use super::{Cluster, Node, NodeDisk};
+use crate::world::disk::{DiskFaults, SimulatedDisk};
+
+/// The Unix time at the start of simulated time, so that timestamps have their real size.
+const SERVER_EPOCH: Duration = Duration::from_secs(1_800_000_000);
+
+/// What the server passes to `Node::recover`, whatever the settings of the cluster.
+const SERVER_SETTINGS: Settings = Settings {
+    gossips: true,
+    compares: true,
+    ..Settings::DEFAULT
+};
+
+/// The constructors and options that a cluster starts its nodes with.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Startup {
+    /// `Node::bootstrap` and `Node::open`.
+    Legacy,
+    /// `Node::create` and `Node::recover`, with the cluster's initial settings and dataset. The
+    /// protocol level stays 1, because such nodes share a cluster with legacy ones.
+    Recover,
+    /// `Node::create` and `Node::recover`, exactly as the server calls them. A node knows only
+    /// what its disk and its peers tell it, reads its own clock, and is told if its disk was wiped.
+    Server {
+        /// The nodes that have not been upgraded to the latest protocol level.
+        old_releases: SortedMap<NodeId, Level>,
+    },
+}
+
+impl Cluster {
+    /// Restarts a crashed node from its disk. Does nothing for a running or unknown node.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the node cannot recover its state. It then stays down, and can be wiped.
+    pub fn restart(&mut self, id: NodeId) -> Result<(), OpenError> {
+        let settings = self.settings;
+        self.restart_with(id, |resources| Node::open(id, settings, resources))
+    }
+
+    /// Restarts a crashed node as a server does, through `Node::recover`. Unlike
+    /// [`restart`](Self::restart), this refills a wiped node and is safe after
+    /// [`roll_back`](Self::roll_back).
+    ///
+    /// # Errors
+    ///
+    /// Fails if the disk is refused or the node cannot recover its state. It then stays down.
+    pub fn recover(&mut self, id: NodeId) -> Result<(), StartError> {
+        let mut options = self.start_options(id);
+        options.peers = self.hosts.keys().copied().collect();
+        let settings = self.recovery_settings();
+        self.restart_with(id, |resources| Node::recover(&options, settings, resources))
+    }
+
+    /// Selects how nodes start from now on.
+    pub(crate) fn set_startup(&mut self, startup: Startup) {
+        self.startup = startup;
+    }
+
+    /// Restarts a crashed node with the cluster's [`Startup`].
+    pub(crate) fn start_again(&mut self, id: NodeId) -> Result<(), StartError> {
+        match self.startup {
+            Startup::Legacy => Ok(self.restart(id)?),
+            Startup::Recover | Startup::Server { .. } => self.recover(id),
+        }
+    }
+
+    /// Starts a node with an empty disk, unless the id is in use.
+    pub(crate) fn start_joining_node(&mut self, id: NodeId) {
+        if self.hosts.contains_key(&id) {
+            return;
+        }
+        let disk = self.empty_disk(id);
+        let resources = self.resources(disk.clone());
+        let node = if self.startup == Startup::Legacy {
+            Node::open(id, self.settings, resources).map_err(StartError::from)
+        } else {
+            let mut options = self.start_options(id);
+            if self.is_server() {
+                options.peers = self.hosts.keys().copied().collect();
+            }
+            Node::recover(&options, self.recovery_settings(), resources)
+        };
+        let host = Host::new(node.expect("a new disk has no faults"), disk);
+        self.hosts.insert(id, Box::new(host));
+        self.handle(id, Input::Start);
+        self.connect(id);
+    }
+
+    /// Creates a founding member. `image` is a disk formatted for `layout`.
+    pub(super) fn founding_host(
+        &mut self,
+        id: NodeId,
+        image: &SimulatedDisk,
+        layout: Layout,
+    ) -> Host {
+        let (node, disk);
+        if self.startup == Startup::Legacy {
+            disk = Rc::new(RefCell::new(image.copy(disk_seed(self.seed, id))));
+            let resources = self.resources(disk.clone());
+            node = Node::bootstrap(id, self.settings, layout, resources).map_err(StartError::from);
+        } else {
+            disk = self.empty_disk(id);
+            let options = self.start_options(id);
+            node = Node::create(
+                &options,
+                self.settings,
+                layout,
+                self.resources(disk.clone()),
+            );
+        }
+        Host::new(node.expect("the cluster's settings must be valid"), disk)
+    }
+
+    /// Stops a server and installs the latest release on it.
+    pub(crate) fn upgrade(&mut self, id: NodeId) {
+        self.crash(id);
+        if let Startup::Server { old_releases } = &mut self.startup {
+            old_releases.remove(&id);
+        }
+    }
+
+    pub(super) const fn is_server(&self) -> bool {
+        matches!(self.startup, Startup::Server { .. })
+    }
+
+    /// Returns the protocol level of the release on a node.
+    pub(super) fn level_of(&self, id: NodeId) -> Level {
+        match &self.startup {
+            Startup::Legacy | Startup::Recover => Level::V1,
+            Startup::Server { old_releases } => *old_releases.get(&id).unwrap_or(&Level::LATEST),
+        }
+    }
+
+    /// Has a server that has started agree on a protocol level with each of its peers.
+    pub(super) fn connect(&mut self, id: NodeId) {
+        if !self.is_server() {
+            return;
+        }
+        let peers: Vec<NodeId> = self
+            .hosts
+            .keys()
+            .copied()
+            .filter(|&peer| peer != id)
+            .collect();
+        for peer in peers {
+            let level = self.level_of(id).min(self.level_of(peer));
+            self.handle(id, Input::PeerLevel { peer, level });
+            self.handle(peer, Input::PeerLevel { peer: id, level });
+        }
+    }
+
+    fn restart_with<E>(
+        &mut self,
+        id: NodeId,
+        open: impl FnOnce(NodeResources<NodeDisk>) -> Result<Node, E>,
+    ) -> Result<(), E> {
+        let Some(host) = self.hosts.get(&id).filter(|host| host.is_down) else {
+            return Ok(());
+        };
+        let disk = host.disk.clone();
+        let node = match open(self.resources(disk.clone())) {
+            Ok(node) => node,
+            Err(error) => {
+                // The power may have failed again during recovery.
+                disk.borrow_mut().crash();
+                return Err(error);
+            }
+        };
+        self.hosts.insert(id, Box::new(Host::new(node, disk)));
+        self.handle(id, Input::Start);
+        self.connect(id);
+        Ok(())
+    }
+
+    fn start_options(&mut self, id: NodeId) -> StartOptions {
+        let time = self.now.since(Instant::ZERO);
+        let mut options = StartOptions::new(id, ClusterId(self.seed), time, self.rng.next_u64());
+        options.level = self.level_of(id);
+        if self.is_server() {
+            options.unix_time = SERVER_EPOCH + self.local_time(id).since(Instant::ZERO);
+            options.stale = self.hosts.get(&id).is_some_and(|host| host.is_stale);
+        }
+        options
+    }
+
+    /// Returns the settings that a node uses if its disk holds none.
+    const fn recovery_settings(&self) -> Settings {
+        match self.startup {
+            Startup::Legacy | Startup::Recover => self.settings,
+            Startup::Server { .. } => SERVER_SETTINGS,
+        }
+    }
+
+    fn resources(&self, disk: NodeDisk) -> NodeResources<NodeDisk> {
+        NodeResources {
+            keyspace: (!self.is_server()).then(|| self.keyspace.clone()),
+            store: self.store,
+            disk,
+        }
+    }
+
+    fn empty_disk(&self, id: NodeId) -> NodeDisk {
+        let disk = SimulatedDisk::new(self.world.disk, DiskFaults::NONE, disk_seed(self.seed, id));
+        Rc::new(RefCell::new(disk))
+    }
+}
+
+/// Derives a seed per disk, so that disks fail independently.
+const fn disk_seed(seed: u64, node: NodeId) -> u64 {
+    seed ^ (node.0 as u64 + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15)
+}

@@ -1,0 +1,136 @@
+//! Everything that can go wrong in a simulated cluster, and how it is put right.
+//!
+//! The engine, the lab, scenarios and campaigns each accept faults in a released vocabulary of their
+//! own, and translate it to this one.
+
+use ringlab::ring::NodeId;
+use ringlab::store::node::StartError;
+
+use crate::world::clock::Strobe;
+use crate::world::cluster::Cluster;
+use crate::world::disk::{DiskFaults, SimulatedDisk};
+use crate::world::network::{Degradation, NetworkFault};
+
+/// A change to the environment of the nodes. They are not told, and must cope by themselves.
+#[derive(Clone, Debug)]
+pub(crate) enum Fault {
+    /// Suspends a node and queues its inputs.
+    Pause(NodeId),
+    Resume(NodeId),
+    /// Stops a node, which may lose unsynced data.
+    Crash(NodeId),
+    /// Starts a crashed node from its disk.
+    Restart(NodeId),
+    /// Stops a node and erases its disk.
+    Wipe(NodeId),
+    /// Stops a node and installs the latest release.
+    Upgrade(NodeId),
+    /// Stops a node and replaces its files with those of an older copy.
+    Restore {
+        node: NodeId,
+        copy: Box<SimulatedDisk>,
+        /// Whether the node will be told that its disk is out of date.
+        is_flagged: bool,
+    },
+    Disk(NodeId, DiskFault),
+    Clock(NodeId, ClockFault),
+    /// Starts a network fault, in place of any with the same id.
+    Network(u32, NetworkFault),
+    /// Ends the network fault with this id.
+    EndNetwork(u32),
+    /// Ends all network faults that have an id.
+    HealNetwork,
+    /// Sets the steady loss and delays between nodes.
+    Degrade(Degradation),
+    /// Drops the messages in flight between two nodes.
+    ResetConnection(NodeId, NodeId),
+}
+
+/// A change to a disk. Rates are in parts per million, and 0 ends the fault.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum DiskFault {
+    /// Multiplies the latency.
+    Slow(u32),
+    /// Limits the total size of the files.
+    Capacity(u64),
+    /// Cuts the power after this many mutating operations.
+    PowerCut(u32),
+    RestorePower,
+    /// Fails appends and syncs.
+    WriteErrors(u32),
+    ReadErrors(u32),
+    FlippedBits(u32),
+    MisdirectedWrites(u32),
+    LyingSyncs(u32),
+}
+
+/// A change to a node's clock.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum ClockFault {
+    /// Moves the clock by this many microseconds.
+    Jump(i64),
+    /// Sets the drift, in parts per million.
+    Drift(i32),
+    Strobe(Option<Strobe>),
+}
+
+impl Cluster {
+    /// Applies a fault. One whose node no longer exists has no effect.
+    ///
+    /// # Errors
+    ///
+    /// Only [`Fault::Restart`] can fail. The node then stays down.
+    pub(crate) fn apply(&mut self, fault: Fault) -> Result<(), StartError> {
+        let now = self.now();
+        match fault {
+            Fault::Pause(node) => self.pause(node),
+            Fault::Resume(node) => self.resume(node),
+            Fault::Crash(node) => self.crash(node),
+            Fault::Restart(node) => return self.start_again(node),
+            Fault::Wipe(node) => self.wipe(node),
+            Fault::Upgrade(node) => self.upgrade(node),
+            Fault::Restore {
+                node,
+                copy,
+                is_flagged,
+            } => self.restore(node, &copy, is_flagged),
+            Fault::Disk(node, fault) => self.change_disk(node, fault),
+            Fault::Clock(node, fault) => self.set_clock(node, |clock| match fault {
+                ClockFault::Jump(micros) => clock.jump(now, micros),
+                ClockFault::Drift(ppm) => clock.set_drift(now, ppm),
+                ClockFault::Strobe(strobe) => clock.set_strobe(strobe),
+            }),
+            Fault::Network(id, fault) => self.network_mut().add_fault(id, fault),
+            Fault::EndNetwork(id) => self.network_mut().remove_fault(id),
+            Fault::HealNetwork => self.network_mut().heal(),
+            Fault::Degrade(degradation) => self.network_mut().degrade(degradation),
+            Fault::ResetConnection(one, other) => self.reset_connection(one, other),
+        }
+        Ok(())
+    }
+
+    /// Applies a fault, and leaves a node down if it cannot restart.
+    pub(crate) fn inject(&mut self, fault: Fault) {
+        let _ = self.apply(fault);
+    }
+
+    fn change_disk(&mut self, node: NodeId, fault: DiskFault) {
+        let Some(disk) = self.disk(node).cloned() else {
+            return;
+        };
+        let mut disk = disk.borrow_mut();
+        let mut faults: DiskFaults = disk.faults();
+        match fault {
+            DiskFault::Slow(factor) => self.slow_disk(node, factor),
+            DiskFault::Capacity(bytes) => faults.capacity_bytes = bytes,
+            DiskFault::PowerCut(after) => disk.cut_power_after(after.into()),
+            DiskFault::RestorePower => disk.restore_power(),
+            DiskFault::WriteErrors(ppm) => (faults.write_error, faults.sync_error) = (ppm, ppm),
+            DiskFault::ReadErrors(ppm) => faults.read_error = ppm,
+            DiskFault::FlippedBits(ppm) => faults.flipped_bit = ppm,
+            DiskFault::MisdirectedWrites(ppm) => faults.misdirected = ppm,
+            DiskFault::LyingSyncs(ppm) => faults.lying_sync = ppm,
+        }
+        disk.set_faults(faults);
+    }
+}
