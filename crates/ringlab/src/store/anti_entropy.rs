@@ -175,13 +175,8 @@ impl AntiEntropyState {
             (Ok(()), Some(request)) => {
                 responder::respond(peer, request, self.settings, context, out)
             }
-            (
-                Err(reason),
-                Some(AntiEntropyMessage::Digests {
-                    header: question, ..
-                }),
-            ) => {
-                let number = question.number;
+            (Err(reason), Some(AntiEntropyMessage::Digests { header, .. })) => {
+                let number = header.number;
                 let refused = AntiEntropyMessage::Refused { number, reason };
                 out.send(peer, Message::AntiEntropy(refused));
             }

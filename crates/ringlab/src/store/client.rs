@@ -33,10 +33,10 @@
 mod contexts;
 mod retries;
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::sorted::SortedMap;
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::version::VersionVector;
 use crate::store::protocol::message::{Command, Options, Outcome, Random, Refusal, RequestId};
@@ -122,7 +122,7 @@ pub enum ClientEffect {
 pub struct Client {
     coordinators: Vec<NodeId>,
     contexts: ContextCache,
-    in_flight: SortedMap<u64, InFlight>,
+    in_flight: BTreeMap<u64, InFlight>,
     retries: Retries,
     budget: RetryBudget,
     timeout: Duration,
@@ -145,7 +145,7 @@ impl Default for Client {
         Self {
             coordinators: Vec::new(),
             contexts: ContextCache::default(),
-            in_flight: SortedMap::new(),
+            in_flight: BTreeMap::new(),
             retries: Retries::NONE,
             budget: RetryBudget::default(),
             timeout: DEFAULT_TIMEOUT,

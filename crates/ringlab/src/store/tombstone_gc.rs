@@ -17,13 +17,12 @@
 //! exposes no value, and it is collected later. A tombstone over a preloaded row is permanent, like
 //! the row. Ages are tracked in memory, so a restart resets the grace period.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::ring::NodeId;
 use crate::ring::hash::Token;
-use crate::sorted::{SortedMap, SortedSet};
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Stage};
@@ -97,7 +96,7 @@ struct PendingCheck {
     stage: Stage,
     cells: Arc<[(Key, Siblings)]>,
     /// For each entry of `cells`, the nodes that have not confirmed it.
-    waiting: Vec<SortedSet<NodeId>>,
+    waiting: Vec<BTreeSet<NodeId>>,
     /// Whether more tombstones were due than fit into this check.
     has_more: bool,
 }
@@ -187,7 +186,7 @@ impl Collector {
             pending.has_more = false;
             out.set_timer(TimerId::TombstoneGc, out.now + INTERVAL_MIN);
         }
-        let mut to_purge = SortedMap::<NodeId, Vec<_>>::new();
+        let mut to_purge = BTreeMap::<NodeId, Vec<_>>::new();
         for tombstone in confirmed {
             let digest = digest_of(&tombstone);
             let Some(candidate) = self.candidates.get_mut(&digest) else {
@@ -203,13 +202,12 @@ impl Collector {
             }
         }
         let stage = layout.stage();
-        for (node, cells) in to_purge {
-            let cells = cells.into();
+        for (node, tombstones) in to_purge {
             out.send(
                 node,
                 Message::TombstoneGc(TombstoneGcMessage::Purge {
                     stage,
-                    tombstones: cells,
+                    tombstones: tombstones.into(),
                 }),
             );
         }
@@ -245,7 +243,7 @@ impl Collector {
     ) {
         self.checks += 1;
         let (number, stage) = (self.checks, layout.stage());
-        let nodes: SortedSet<NodeId> = layout.reads().nodes().map(|node| node.id).collect();
+        let nodes: BTreeSet<NodeId> = layout.reads().nodes().map(|node| node.id).collect();
         for &node in &nodes {
             let check = TombstoneGcMessage::Check {
                 number,

@@ -190,15 +190,12 @@ impl Exchange {
             return Ok(None);
         };
         if !to_push.is_empty() {
-            let cells = keys::take_records(replica.storage(), to_push);
-            let cells = replica
-                .ok_or_queue_error(cells)
+            let records = keys::take_records(replica.storage(), to_push);
+            let records = replica
+                .ok_or_queue_error(records)
                 .ok_or(ExchangeRefusal::Unreadable)?;
-            self.stats.sent += cells.len() as u64;
-            return Ok(Some(AntiEntropyMessage::Push {
-                header,
-                records: cells,
-            }));
+            self.stats.sent += records.len() as u64;
+            return Ok(Some(AntiEntropyMessage::Push { header, records }));
         }
         if remaining.is_empty() {
             return Ok(None);
@@ -239,9 +236,9 @@ impl Exchange {
             return Ok(());
         }
         self.stats.received += difference.cells.len() as u64;
-        let cells: Arc<[_]> = difference.cells.into();
-        replica.repair(cells.clone(), None, out);
-        for (key, remote) in &*cells {
+        let records: Arc<[_]> = difference.cells.into();
+        replica.repair(records.clone(), None, out);
+        for (key, remote) in &*records {
             let local = replica.get(key).ok_or(ExchangeRefusal::Unreadable)?;
             if record_digest(key, &local) != record_digest(key, remote) {
                 to_push.push_back(key.clone());

@@ -1,12 +1,11 @@
 //! Reads keys and records in pages that fit into one anti-entropy message.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
-use crate::sorted::SortedMap;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::Difference;
@@ -52,7 +51,7 @@ pub(super) fn compare<C: StorageEngine>(
     tokens: &RangeSet,
     remote: &[(Key, u64)],
 ) -> Result<Difference, C::Error> {
-    let mut missing: SortedMap<&Key, u64> =
+    let mut missing: BTreeMap<&Key, u64> =
         remote.iter().map(|(key, digest)| (key, *digest)).collect();
     let mut cells = Vec::new();
     let until = fill(storage, tokens.ranges(), |budget, key, siblings| {

@@ -51,11 +51,8 @@ pub(super) fn respond<D: Disk>(
             });
             (number, response)
         }
-        AntiEntropyMessage::Push {
-            header,
-            records: cells,
-        } => {
-            let stored = store(from, header, cells, settings, context, out);
+        AntiEntropyMessage::Push { header, records } => {
+            let stored = store(from, header, records, settings, context, out);
             (header.number, stored.map(|()| None))
         }
         _ => return,
@@ -77,7 +74,7 @@ fn differing(tree: &Tree, height: u8, digests: &[(u32, u64)]) -> Vec<u32> {
 fn store<D: Disk>(
     from: NodeId,
     header: ExchangeHeader,
-    cells: Arc<[(Key, Siblings)]>,
+    records: Arc<[(Key, Siblings)]>,
     settings: Option<AntiEntropy>,
     context: &mut RepairContext<'_, D>,
     out: &mut Outbox<'_>,
@@ -86,7 +83,7 @@ fn store<D: Disk>(
     if context.replica.has_room(None) {
         let number = header.number;
         let pushed = Message::AntiEntropy(AntiEntropyMessage::Pushed { number });
-        context.replica.repair(cells, Some((from, pushed)), out);
+        context.replica.repair(records, Some((from, pushed)), out);
     }
     Ok(())
 }

@@ -2,11 +2,10 @@
 //!
 //! All arithmetic is on integers so that every platform makes the same decisions.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::sorted::SortedMap;
 
 /// Size of the sliding window for percentiles.
 const SAMPLES_MAX: usize = 128;
@@ -23,7 +22,7 @@ pub(super) struct Latencies {
     /// The latest samples from all nodes, in microseconds.
     recent: VecDeque<u64>,
     /// A moving mean for each node, in microseconds.
-    means: SortedMap<NodeId, u64>,
+    means: BTreeMap<NodeId, u64>,
 }
 
 impl Latencies {

@@ -3,10 +3,10 @@
 //! Gossip also spreads settings, since a node corrects any peer with an older epoch. The broadcast
 //! matters for joining nodes and when gossip is disabled.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::sorted::SortedSet;
 use crate::store::model::config::VersionedConfig;
 use crate::store::model::settings::Epoch;
 use crate::store::protocol::outbox::Outbox;
@@ -21,7 +21,7 @@ const ACK_DOUBLINGS_MAX: u32 = 6;
 /// Tracks the nodes that have not acknowledged the latest settings.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SettingsBroadcast {
-    waiting: SortedSet<NodeId>,
+    waiting: BTreeSet<NodeId>,
     retries: u32,
 }
 

@@ -7,12 +7,11 @@
 //! A hint is an *orphan* if its intended replica no longer owns the key. An orphan is delivered to
 //! all current owners but remains a single hint, so membership changes do not multiply hints.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::sorted::{SortedMap, SortedSet};
 use crate::store::model::pair::Key;
 use crate::store::model::settings::{HintSettings, TOMBSTONE_GRACE};
 use crate::store::model::version::{Actor, HINT_SINCE_MIN, Siblings};
@@ -76,11 +75,11 @@ struct Hint {
     /// delivered versions, and a later dot of the same actor would appear to cover them.
     actor: Actor,
     /// The nodes most recently asked to take over the hint.
-    successors: SortedSet<NodeId>,
+    successors: BTreeSet<NodeId>,
     /// The successors that have acknowledged it.
-    successor_acks: SortedSet<NodeId>,
+    successor_acks: BTreeSet<NodeId>,
     /// The owners that have acknowledged it, if it is an orphan.
-    owner_acks: SortedSet<NodeId>,
+    owner_acks: BTreeSet<NodeId>,
 }
 
 /// Stops restored hints from ageing until the node starts and has a clock.
@@ -94,9 +93,9 @@ impl Hint {
             age,
             since,
             actor,
-            successors: SortedSet::new(),
-            successor_acks: SortedSet::new(),
-            owner_acks: SortedSet::new(),
+            successors: BTreeSet::new(),
+            successor_acks: BTreeSet::new(),
+            owner_acks: BTreeSet::new(),
         }
     }
 
@@ -341,14 +340,14 @@ impl Hints {
         self.timer_is_set = false;
         self.slow_ageing_during_change(stage, out.now);
         let expired = self.expire(out);
-        let mut sent = SortedMap::<NodeId, (u64, u64)>::new();
+        let mut sent = BTreeMap::<NodeId, (u64, u64)>::new();
         let mut last_sent = None;
         let mut reassigned = Vec::new();
         for (hint_key, hint) in self.in_delivery_order() {
             let is_unacked = |to: &NodeId| !hint.owner_acks.contains(to);
             let receivers = receivers(hint_key).into_iter().filter(is_unacked);
             let receivers = receivers.map(|to| (to, None));
-            let successors = SortedSet::from_iter(successors(hint_key));
+            let successors = BTreeSet::from_iter(successors(hint_key));
             let pending = successors
                 .iter()
                 .filter(|successor| !hint.successor_acks.contains(successor));

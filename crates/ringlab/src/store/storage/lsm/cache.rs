@@ -1,9 +1,8 @@
 //! A size-limited block cache with second-chance eviction.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use crate::sorted::SortedMap;
 use crate::store::storage::disk::Disk;
 
 use super::error::LsmError;
@@ -12,7 +11,7 @@ use super::sstable::Table;
 /// Cached blocks, by table number and block index.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Cache {
-    tables: SortedMap<u64, Vec<Option<CachedBlock>>>,
+    tables: BTreeMap<u64, Vec<Option<CachedBlock>>>,
     /// The eviction queue of `(table, block index)`, oldest first.
     queue: VecDeque<(u64, usize)>,
     bytes: u64,
