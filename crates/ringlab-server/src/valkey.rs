@@ -5,8 +5,9 @@
 
 mod endpoint;
 mod topology;
-mod monitor;
 mod connections;
+mod monitor;
+mod routing;
 mod keys;
 mod scan;
 mod overview;
@@ -16,8 +17,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use redis::RedisError;
+use tokio::sync::Semaphore;
+use tokio::time::sleep;
 
-use self::connections::Connections;
 use self::endpoint::Endpoint;
 pub use self::endpoint::Options;
 use self::monitor::Monitor;
@@ -27,28 +29,28 @@ use crate::Error;
 use crate::api_error::{ApiError, Code};
 
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
+/// How often a new connection checks where a single server's address leads.
+const REDIAL_INTERVAL: Duration = Duration::from_secs(4);
 
 /// The [`Backend`](crate::backend::Backend) that keeps keys in Valkey.
 pub(crate) struct Gateway {
     options: Options,
     monitor: Monitor,
-    connections: Connections,
+    waits: Semaphore,
 }
 
 impl Gateway {
     pub(crate) async fn connect(options: &Options) -> Result<Self, Error> {
-        let endpoint = Endpoint::new(options)?;
-        let monitor = Monitor::connect(endpoint.clone()).await?;
-        let topology = monitor.topology();
+        let monitor = Monitor::connect(Endpoint::new(options)?).await?;
+        let (endpoint, topology) = (monitor.endpoint(), monitor.topology());
         topology
             .check_supports(options)
             .map_err(|problem| endpoint.error(problem))?;
-        let connections = Connections::open(endpoint.clone(), topology.clone()).await;
         tracing::info!(address = %endpoint.seed, nodes = topology.nodes.len(), "using Valkey");
         Ok(Self {
             options: options.clone(),
             monitor,
-            connections: connections.map_err(|error| endpoint.error(error))?,
+            waits: Semaphore::new(routing::WAITS_MAX),
         })
     }
 
@@ -58,13 +60,23 @@ impl Gateway {
 
     /// Keeps the topology and the connections current. Never returns.
     pub(crate) async fn supervise(&self) {
-        loop {
-            tokio::time::sleep(REFRESH_INTERVAL).await;
-            let topology = self.monitor.refresh().await;
-            if let Err(error) = self.connections.follow(topology).await {
-                tracing::warn!(%error, "cannot connect to the new primaries");
+        let refresh = async {
+            loop {
+                sleep(REFRESH_INTERVAL).await;
+                self.monitor.refresh().await;
             }
-        }
+        };
+        let redial = async {
+            loop {
+                sleep(REDIAL_INTERVAL).await;
+                if !self.topology().clustered
+                    && let Err(error) = self.monitor.follow_address().await
+                {
+                    tracing::debug!(%error, "cannot open a new connection to Valkey");
+                }
+            }
+        };
+        tokio::join!(refresh, redial);
     }
 }
 

@@ -41,8 +41,9 @@ pub fn free_port() -> u16 {
     }
 }
 
+/// Polls until `condition` holds.
 #[track_caller]
-fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
+pub fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
     let started = Instant::now();
     while !condition() {
         assert!(

@@ -10,6 +10,7 @@ mod commands;
 mod backup;
 mod docs;
 mod planning;
+mod reshard;
 mod directories;
 mod crash;
 mod peers;

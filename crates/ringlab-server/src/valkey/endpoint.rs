@@ -1,14 +1,16 @@
 //! Addresses, credentials and TLS settings. Nothing here prints the URL, which may hold a password.
 
+use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
-use std::{fmt, fs};
+use std::{fmt, fs, iter};
 
-use redis::cluster::ClusterClientBuilder;
+use redis::aio::MultiplexedConnection;
+use redis::io::AsyncDNSResolver;
 use redis::io::tcp::TcpSettings;
 use redis::{
-    Client, ClientTlsConfig, ConnectionAddr, ConnectionInfo, IntoConnectionInfo, RedisResult,
-    TlsCertificates,
+    AsyncConnectionConfig, Client, ClientTlsConfig, ConnectionAddr, ConnectionInfo,
+    IntoConnectionInfo, RedisFuture, RedisResult, TlsCertificates,
 };
 
 use crate::{Error, Tls};
@@ -67,12 +69,13 @@ impl fmt::Display for Address {
     }
 }
 
-/// Validated options, which make clients for any node.
+/// Validated options, which connect to any node.
 #[derive(Clone)]
 pub(super) struct Endpoint {
     /// The node that the URL names.
     pub(super) seed: Address,
     info: ConnectionInfo,
+    options: Options,
     tls: Option<TlsCertificates>,
 }
 
@@ -92,6 +95,7 @@ impl Endpoint {
         Ok(Self {
             seed: Address { host, port },
             info: info.set_tcp_settings(TcpSettings::default().set_nodelay(true)),
+            options: options.clone(),
             tls,
         })
     }
@@ -104,25 +108,45 @@ impl Endpoint {
         self.info.redis_settings().db()
     }
 
-    pub(super) fn client(&self, address: &Address) -> RedisResult<Client> {
-        match self.tls.clone() {
-            Some(tls) => Client::build_with_tls(self.info_for(address), tls),
-            None => Client::open(self.info_for(address)),
+    pub(super) async fn connect(&self, address: &Address) -> RedisResult<MultiplexedConnection> {
+        let config = AsyncConnectionConfig::new()
+            .set_connection_timeout(Some(NODE_TIMEOUT))
+            .set_response_timeout(Some(NODE_TIMEOUT));
+        let result = self.open(address, &config).await;
+        // Nodes that announce only IP addresses may share a certificate for the name in the URL.
+        if let (Err(error), Ok(ip)) = (&result, address.host.parse())
+            && self.uses_tls()
+            && !error.is_timeout()
+            && self.seed.host.parse::<IpAddr>().is_err()
+        {
+            let named = Address {
+                port: address.port,
+                ..self.seed.clone()
+            };
+            return self
+                .open(&named, &config.set_dns_resolver(FixedIp(ip)))
+                .await;
         }
+        result
     }
 
-    pub(super) fn cluster_client<'a>(
+    async fn open(
         &self,
-        seeds: impl Iterator<Item = &'a Address>,
-    ) -> ClusterClientBuilder {
-        let builder = ClusterClientBuilder::new(seeds.map(|seed| self.info_for(seed)))
-            .tcp_settings(self.info.tcp_settings().clone())
-            .connection_timeout(NODE_TIMEOUT)
-            .response_timeout(NODE_TIMEOUT);
-        match self.tls.clone() {
-            Some(tls) => builder.certs(tls),
-            None => builder,
-        }
+        address: &Address,
+        config: &AsyncConnectionConfig,
+    ) -> RedisResult<MultiplexedConnection> {
+        let info = self.info_for(address);
+        let client = match &self.tls {
+            // Reading the files each time picks up renewed certificates.
+            Some(initial) => {
+                let current = certificates(&self.options).unwrap_or_else(|_| initial.clone());
+                Client::build_with_tls(info, current)?
+            }
+            None => Client::open(info)?,
+        };
+        client
+            .get_multiplexed_async_connection_with_config(config)
+            .await
     }
 
     pub(super) fn error(&self, problem: impl ToString) -> Error {
@@ -140,6 +164,21 @@ impl Endpoint {
             (*host, *port) = (address.host.clone(), address.port);
         }
         self.info.clone().set_addr(target)
+    }
+}
+
+/// Resolves every name to one address.
+struct FixedIp(IpAddr);
+
+impl AsyncDNSResolver for FixedIp {
+    fn resolve<'a, 'b: 'a>(
+        &'a self,
+        _: &'b str,
+        port: u16,
+    ) -> RedisFuture<'a, Box<dyn Iterator<Item = SocketAddr> + Send + 'a>> {
+        let addresses: Box<dyn Iterator<Item = _> + Send> =
+            Box::new(iter::once(SocketAddr::new(self.0, port)));
+        Box::pin(std::future::ready(Ok(addresses)))
     }
 }
 

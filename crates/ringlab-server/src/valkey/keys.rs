@@ -1,11 +1,11 @@
 //! Reads and writes keys as Valkey strings.
 
 use futures_util::future::BoxFuture;
-use redis::{FromRedisValue, Pipeline, RedisError, Value, pipe};
+use redis::{Cmd, FromRedisValue, Pipeline, RedisError, Value, cmd, pipe};
 use ringlab::store::model::pair::VALUE_BYTES_MAX;
 
 use super::Gateway;
-use super::connections::Access;
+use super::routing::{Access, Request};
 use crate::api_error::{ApiResult, Code};
 use crate::backend::{Backend, KeySizes, Object, Page, Quorum, Scan, Versions, Write, envelope};
 
@@ -14,6 +14,17 @@ use crate::backend::{Backend, KeySizes, Object, Page, Quorum, Scan, Versions, Wr
 const CONTEXT: &str = "unsupported";
 /// How long Valkey waits for copies. It exceeds the period of `appendfsync everysec`.
 const WAIT_MILLIS: u32 = 2500;
+/// Deletes a key with a write that replicates even if the key is missing. A full server refuses the
+/// same in a transaction, but lets a script that has begun with a delete finish.
+const DELETE_SCRIPT: &str = "redis.call('GETDEL', KEYS[1]) redis.call('SET', KEYS[1], '') \
+                             return redis.call('GETDEL', KEYS[1])";
+
+/// The copies, counting the primary's, that a write waits for.
+#[derive(Clone, Copy)]
+struct Wait {
+    copies: u32,
+    fsync: bool,
+}
 
 impl Backend for Gateway {
     fn read<'a>(&'a self, key: &'a [u8], quorum: Quorum) -> BoxFuture<'a, ApiResult<Versions>> {
@@ -36,10 +47,13 @@ impl Backend for Gateway {
                 ));
             }
             let copies = write.quorum.w.unwrap_or(self.options.w);
-            match write.object {
-                Some(object) => self.put(write.key, object, copies).await?,
-                None => self.delete(write.key, copies).await?,
-            }
+            let wait = self.wait_for(write.key, copies)?;
+            let mut request = Request::new(self, write.key);
+            let result = match write.object {
+                Some(object) => put(&mut request, object, wait).await,
+                None => delete(&mut request, wait).await,
+            };
+            result.map_err(|error| error.uncertain_if(request.may_have_written))?;
             Ok(None)
         })
     }
@@ -78,13 +92,16 @@ impl Backend for Gateway {
 
 impl Gateway {
     pub(super) async fn get(&self, key: &[u8]) -> ApiResult<Option<Object>> {
+        let mut request = Request::new(self, key);
         // Other clients can store up to 512 MB, so fetch at most one byte more than the limit.
-        let mut stored = self
-            .fetch(key, pipe().getrange(key, 0, VALUE_BYTES_MAX as isize))
-            .await?;
+        let mut stored = fetch(
+            &mut request,
+            pipe().getrange(key, 0, VALUE_BYTES_MAX as isize),
+        )
+        .await?;
         // GETRANGE does not distinguish an empty value from a missing one.
         if stored.as_ref().is_some_and(Vec::is_empty) {
-            stored = self.fetch(key, pipe().cmd("GET").arg(key)).await?;
+            stored = fetch(&mut request, pipe().cmd("GET").arg(key)).await?;
         }
         match stored {
             Some(bytes) if bytes.len() > VALUE_BYTES_MAX => Err(Code::Conflict.error(format!(
@@ -96,80 +113,13 @@ impl Gateway {
         }
     }
 
-    async fn fetch(&self, key: &[u8], command: &Pipeline) -> ApiResult<Option<Vec<u8>>> {
-        parse(
-            self.connections
-                .execute(key, command, Access::Read)
-                .await?
-                .pop(),
-        )
-    }
-
-    async fn put(&self, key: &[u8], object: &Object, copies: u32) -> ApiResult<()> {
-        let value = envelope::encode(object)?;
-        let mut commands = pipe();
-        // With GET, a key that holds a list or hash is refused instead of destroyed.
-        commands.cmd("SET").arg(key).arg(value.bytes()).arg("GET");
-        self.store(key, commands, copies).await
-    }
-
-    async fn delete(&self, key: &[u8], copies: u32) -> ApiResult<()> {
-        let mut commands = pipe();
-        if self.must_wait(copies) {
-            // Deleting a missing key replicates nothing. Without a write to wait for, repeating a
-            // failed delete would succeed while the replicas still hold the value.
-            commands
-                .cmd("MULTI")
-                .set_nx(key, "")
-                .get_del(key)
-                .cmd("EXEC");
-        } else {
-            commands.get_del(key);
-        }
-        self.store(key, commands, copies).await
-    }
-
-    fn must_wait(&self, copies: u32) -> bool {
-        copies > 1 || self.options.fsync
-    }
-
-    /// Runs a write and waits until `copies` nodes have it, counting the primary.
-    async fn store(&self, key: &[u8], mut commands: Pipeline, copies: u32) -> ApiResult<()> {
-        if !self.must_wait(copies) {
-            return self
-                .connections
-                .execute(key, &commands, Access::Write)
-                .await
-                .map(drop);
+    fn wait_for(&self, key: &[u8], copies: u32) -> ApiResult<Option<Wait>> {
+        let fsync = self.options.fsync;
+        if copies == 1 && !fsync {
+            return Ok(None);
         }
         self.check_replicas(key, copies)?;
-        if self.options.fsync {
-            commands.cmd("WAITAOF").arg(1);
-        } else {
-            commands.cmd("WAIT");
-        }
-        commands.arg(copies - 1).arg(WAIT_MILLIS);
-        let reply = self
-            .connections
-            .execute(key, &commands, Access::WriteAndWait)
-            .await?
-            .pop();
-        let counts: ApiResult<(u32, u32)> = if self.options.fsync {
-            parse(reply)
-        } else {
-            parse(reply).map(|replicas| (1, replicas))
-        };
-        let message = match counts.map_err(|error| error.uncertain_if(true))? {
-            (0, _) => "the primary did not sync the write; check its appendfsync setting".into(),
-            (_, replicas) if replicas + 1 < copies => {
-                format!(
-                    "{} of the {copies} required nodes confirmed the write",
-                    replicas + 1
-                )
-            }
-            _ => return Ok(()),
-        };
-        Err(Code::QuorumUnreachable.error(message).uncertain_if(true))
+        Ok(Some(Wait { copies, fsync }))
     }
 
     /// Refuses a write that cannot succeed, before it is stored or ties up a connection.
@@ -185,6 +135,106 @@ impl Gateway {
             }
             _ => Ok(()),
         }
+    }
+}
+
+async fn fetch(request: &mut Request<'_>, command: &Pipeline) -> ApiResult<Option<Vec<u8>>> {
+    parse(request.execute(command, Access::Read).await?.pop())
+}
+
+/// Returns whether the key holds a string that is not empty, and fails if it holds another type.
+///
+/// The commands that check the type as they write also return the old value, so they are used only
+/// when this finds none.
+async fn has_content(request: &mut Request<'_>) -> ApiResult<bool> {
+    let key = request.key;
+    let first_byte = fetch(request, pipe().getrange(key, 0, 0)).await?;
+    Ok(first_byte.is_some_and(|bytes| !bytes.is_empty()))
+}
+
+async fn put(request: &mut Request<'_>, object: &Object, wait: Option<Wait>) -> ApiResult<()> {
+    let value = envelope::encode(object)?;
+    let mut command = pipe();
+    command.cmd("SET").arg(request.key).arg(value.bytes());
+    if !has_content(request).await? {
+        command.arg("GET");
+    }
+    store(request, &command, wait).await.map(drop)
+}
+
+async fn delete(request: &mut Request<'_>, wait: Option<Wait>) -> ApiResult<()> {
+    let key = request.key;
+    if has_content(request).await?
+        && store(request, pipe().unlink(key), wait).await? == Some(Value::Int(1))
+    {
+        return Ok(());
+    }
+    if wait.is_none() {
+        return store(request, pipe().get_del(key), wait).await.map(drop);
+    }
+    // Deleting a missing key replicates nothing. Without a write to wait for, repeating a failed
+    // delete would succeed while the replicas still hold the value.
+    let mut transaction = pipe();
+    transaction
+        .cmd("MULTI")
+        .set_nx(key, "")
+        .get_del(key)
+        .cmd("EXEC");
+    match store(request, &transaction, wait).await {
+        Err(error) if error.code == Code::DiskFull => {
+            store(
+                request,
+                pipe().cmd("EVAL").arg((DELETE_SCRIPT, 1, key)),
+                wait,
+            )
+            .await
+        }
+        result => result,
+    }
+    .map(drop)
+}
+
+/// Runs a write and waits for its copies. Returns the write's last reply.
+async fn store(
+    request: &mut Request<'_>,
+    commands: &Pipeline,
+    wait: Option<Wait>,
+) -> ApiResult<Option<Value>> {
+    let Some(wait) = wait else {
+        return Ok(request.execute(commands, Access::Write).await?.pop());
+    };
+    let mut replies = request
+        .execute(commands, Access::WriteAndWait(&wait.command()))
+        .await?;
+    wait.check(replies.pop())?;
+    Ok(replies.pop())
+}
+
+impl Wait {
+    fn command(self) -> Cmd {
+        let mut command = cmd(if self.fsync { "WAITAOF" } else { "WAIT" });
+        command.arg((self.fsync.then_some(1), self.copies - 1, WAIT_MILLIS));
+        command
+    }
+
+    fn check(self, reply: Option<Value>) -> ApiResult<()> {
+        let Self { copies, fsync } = self;
+        let counts: (u32, u32) = if fsync {
+            parse(reply)?
+        } else {
+            (1, parse(reply)?)
+        };
+        let message = match counts {
+            (0, _) => "the primary did not sync the write; check its appendfsync setting".into(),
+            (_, replicas) if replicas + 1 < copies => {
+                format!(
+                    "{} of the {copies} required nodes confirmed the write",
+                    replicas + 1
+                )
+            }
+            _ => return Ok(()),
+        };
+        Err(Code::QuorumUnreachable.error(message))
     }
 }
 

@@ -1,36 +1,42 @@
-//! Discovers the topology, over a direct connection to each node.
+//! Discovers the topology.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use redis::aio::MultiplexedConnection;
-use redis::{AsyncConnectionConfig, Cmd, FromRedisValue, InfoDict, Pipeline, RedisResult, cmd};
-use tokio::sync::{Mutex, watch};
+use redis::{InfoDict, RedisResult, cmd};
+use tokio::sync::watch;
 
-use super::endpoint::{Address, Endpoint, NODE_TIMEOUT};
+use super::connections::Connections;
+use super::endpoint::{Address, Endpoint};
 use super::topology::{Node, Topology};
 use crate::Error;
 
 pub(super) struct Monitor {
-    pub(super) endpoint: Endpoint,
-    connections: Mutex<BTreeMap<Address, MultiplexedConnection>>,
+    pub(super) connections: Connections,
     latest: watch::Sender<Arc<Topology>>,
 }
+
+/// Each node's reply to `INFO`, or the reason that it gave none.
+type Answers = BTreeMap<Address, Result<InfoDict, String>>;
 
 impl Monitor {
     pub(super) async fn connect(endpoint: Endpoint) -> Result<Self, Error> {
         let monitor = Self {
-            endpoint,
-            connections: Mutex::default(),
+            connections: Connections::new(endpoint),
             latest: watch::Sender::new(Arc::new(Topology::new(String::new(), Vec::new()))),
         };
-        let topology = monitor.discover(&monitor.endpoint.seed).await;
-        monitor.publish(topology.map_err(|error| {
+        let seed = &monitor.endpoint().seed;
+        let topology = monitor.discover(seed, &mut Answers::new()).await;
+        monitor.publish(topology.map_err(|problem| {
             let remedy = "check the address, the credentials and whether it expects TLS";
-            monitor.endpoint.error(format!("{error}; {remedy}"))
+            monitor.endpoint().error(format!("{problem}; {remedy}"))
         })?);
         Ok(monitor)
+    }
+
+    pub(super) fn endpoint(&self) -> &Endpoint {
+        &self.connections.endpoint
     }
 
     /// Returns the topology as of the last refresh.
@@ -38,24 +44,50 @@ impl Monitor {
         self.latest.borrow().clone()
     }
 
-    /// Asks the known nodes in turn, healthy ones first. If none answers, all are marked as down.
+    /// Takes the topology from the first node that answers. If none does, all are marked as down.
     pub(super) async fn refresh(&self) -> Arc<Topology> {
         let known = self.topology();
         let mut nodes = known.nodes.clone();
         nodes.sort_by_key(|node| !node.is_up());
-        for node in &mut nodes {
-            match self.discover(&node.address).await {
-                // A node that was removed and reset knows no slots.
-                Ok(topology) if topology.primaries().next().is_none() => {
-                    node.problem = Some("it knows of no assigned slot".into());
+        // In an outage every address may have changed, with the seed's name pointing at a new one.
+        let sources: Vec<_> = nodes
+            .iter()
+            .filter(|node| node.is_up() || !known.ready)
+            .map(|node| node.address.clone())
+            .chain((!known.ready).then(|| self.endpoint().seed.clone()))
+            .collect();
+        // Asking all at once makes any number of silent nodes cost one timeout.
+        let mut answers = Answers::new();
+        self.ask(&sources, &mut answers).await;
+        for source in &sources {
+            let problem = match self.discover(source, &mut answers).await {
+                Ok(topology) if topology.primaries().next().is_some() => {
+                    return self.publish(topology);
                 }
-                Ok(topology) => return self.publish(topology),
-                Err(error) => node.problem = Some(error.to_string()),
+                // A node that was removed and reset knows no slots.
+                Ok(_) => "it knows of no assigned slot".to_owned(),
+                Err(problem) => problem,
+            };
+            if let Some(node) = nodes.iter_mut().find(|node| node.address == *source) {
+                node.problem = Some(problem);
             }
         }
-        // Every address may have changed, with the seed's name pointing at a new one.
-        let topology = self.discover(&self.endpoint.seed).await;
-        self.publish(topology.unwrap_or_else(|_| Topology::new(known.description.clone(), nodes)))
+        self.publish(Topology::new(known.description.clone(), nodes))
+    }
+
+    /// Reconnects to a single server if its address now leads to another primary. Established
+    /// connections do not notice when a DNS name or a virtual IP moves.
+    pub(super) async fn follow_address(&self) -> RedisResult<()> {
+        let seed = &self.endpoint().seed;
+        let mut connection = self.endpoint().connect(seed).await?;
+        let mut found = Node::standalone(seed.clone());
+        found.update(&cmd("INFO").query_async(&mut connection).await?, 0);
+        let is_current = |node: &Node| node.run_id == found.run_id;
+        if found.is_up() && !self.topology().nodes.iter().any(is_current) {
+            tracing::info!(address = %seed, "the address leads to another primary; reconnecting");
+            self.connections.retain(|_| false);
+        }
+        Ok(())
     }
 
     /// Returns the slots that `node` is sending away, each with the id of its target. Only the
@@ -69,92 +101,70 @@ impl Monitor {
         Ok(description.split_whitespace().filter_map(parse).collect())
     }
 
-    pub(super) async fn query<T: FromRedisValue>(
-        &self,
-        address: &Address,
-        command: &Cmd,
-    ) -> RedisResult<T> {
-        let result = command
-            .query_async(&mut self.connection(address).await?)
-            .await;
-        self.disconnect_on_error(address, result).await
-    }
-
-    pub(super) async fn query_all<T: FromRedisValue>(
-        &self,
-        address: &Address,
-        commands: &Pipeline,
-    ) -> RedisResult<Vec<T>> {
-        if commands.is_empty() {
-            return Ok(Vec::new());
-        }
-        let result = commands
-            .query_async(&mut self.connection(address).await?)
-            .await;
-        self.disconnect_on_error(address, result).await
-    }
-
-    async fn discover(&self, source: &Address) -> RedisResult<Topology> {
-        let info: InfoDict = self.query(source, cmd("INFO").arg("cluster")).await?;
-        let (description, mut nodes) = if info.get("cluster_enabled") == Some(1) {
-            let description = self.describe(source).await?;
-            let parse = |line| Node::parse(line, source, self.endpoint.uses_tls());
+    async fn discover(&self, source: &Address, answers: &mut Answers) -> Result<Topology, String> {
+        self.ask(std::slice::from_ref(source), answers).await;
+        let is_clustered = answers[source].as_ref()?.get("cluster_enabled") == Some(1);
+        let (description, mut nodes) = if is_clustered {
+            let description = self
+                .describe(source)
+                .await
+                .map_err(|error| error.to_string())?;
+            let parse = |line| Node::parse(line, self.endpoint().uses_tls());
             let nodes = description.lines().filter_map(parse).collect();
             (description, nodes)
         } else {
             (String::new(), vec![Node::standalone(source.clone())])
         };
-        let running = nodes.iter_mut().filter(|node| node.is_up());
-        join_all(running.map(|node| self.inspect(node))).await;
-        let mut connections = self.connections.lock().await;
-        connections.retain(|address, _| nodes.iter().any(|node| node.address == *address));
+        let running: Vec<_> = nodes.iter_mut().filter(|node| node.is_up()).collect();
+        let addresses: Vec<_> = running.iter().map(|node| node.address.clone()).collect();
+        self.ask(&addresses, answers).await;
+        for node in running {
+            match &answers[&node.address] {
+                Ok(info) => node.update(info, self.endpoint().database()),
+                Err(problem) => node.problem = Some(problem.clone()),
+            }
+        }
         Ok(Topology::new(description, nodes))
     }
 
-    async fn describe(&self, address: &Address) -> RedisResult<String> {
-        self.query(address, cmd("CLUSTER").arg("NODES")).await
+    /// Adds the answers of those nodes that have not been asked yet.
+    async fn ask(&self, addresses: &[Address], answers: &mut Answers) {
+        let mut addresses: BTreeSet<_> = addresses.iter().cloned().collect();
+        addresses.retain(|address| !answers.contains_key(address));
+        let ask = |address: Address| async move {
+            let info = self.connections.query(&address, &cmd("INFO")).await;
+            (address, info.map_err(|error| error.to_string()))
+        };
+        answers.extend(join_all(addresses.into_iter().map(ask)).await);
     }
 
-    async fn inspect(&self, node: &mut Node) {
-        match self.query(&node.address, &cmd("INFO")).await {
-            Ok(info) => node.update(&info, self.endpoint.database()),
-            Err(error) => node.problem = Some(error.to_string()),
-        }
+    /// Returns the reply to `CLUSTER NODES`, with the node's own host filled in. A node learns that
+    /// only from its first peer.
+    async fn describe(&self, address: &Address) -> RedisResult<String> {
+        let command = cmd("CLUSTER").arg("NODES").clone();
+        let reply: String = self.connections.query(address, &command).await?;
+        let complete = |line: &str| match line.split_once(" :") {
+            Some((id, rest)) if rest.contains("myself") => format!("{id} {}:{rest}", address.host),
+            _ => line.to_owned(),
+        };
+        Ok(reply.split_inclusive('\n').map(complete).collect())
     }
 
     fn publish(&self, topology: Topology) -> Arc<Topology> {
+        // A single server that has become a replica is dialled again, in case its address has moved.
+        let is_kept = |node: &&Node| topology.clustered || node.is_up();
+        let kept: BTreeSet<_> = topology
+            .nodes
+            .iter()
+            .filter(is_kept)
+            .map(|node| &node.address)
+            .collect();
+        self.connections.retain(|address| kept.contains(address));
         let topology = Arc::new(topology);
         let previous = self.latest.send_replace(topology.clone());
         if previous.ready && !topology.ready {
             tracing::warn!("some slots have no working primary; see `ringlab status`");
         }
         topology
-    }
-
-    async fn connection(&self, address: &Address) -> RedisResult<MultiplexedConnection> {
-        if let Some(connection) = self.connections.lock().await.get(address) {
-            return Ok(connection.clone());
-        }
-        let config = AsyncConnectionConfig::new()
-            .set_connection_timeout(Some(NODE_TIMEOUT))
-            .set_response_timeout(Some(NODE_TIMEOUT));
-        let client = self.endpoint.client(address)?;
-        let connection = client
-            .get_multiplexed_async_connection_with_config(&config)
-            .await?;
-        let mut connections = self.connections.lock().await;
-        connections.insert(address.clone(), connection.clone());
-        Ok(connection)
-    }
-
-    async fn disconnect_on_error<T>(
-        &self,
-        address: &Address,
-        result: RedisResult<T>,
-    ) -> RedisResult<T> {
-        if result.is_err() {
-            self.connections.lock().await.remove(address);
-        }
-        result
     }
 }

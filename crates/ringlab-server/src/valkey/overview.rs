@@ -59,7 +59,7 @@ impl Gateway {
         loop {
             let scan = cmd("SCAN").arg((cursor, "COUNT", 500)).clone();
             let (next, batch): (u64, Vec<Vec<u8>>) =
-                self.monitor.query(&node.address, &scan).await?;
+                self.monitor.connections.query(&node.address, &scan).await?;
             keys.extend(batch);
             cursor = next;
             if cursor == 0 {
@@ -73,7 +73,11 @@ impl Gateway {
         for _ in 0..count {
             commands.cmd("RANDOMKEY");
         }
-        let keys: Vec<Option<Vec<u8>>> = self.monitor.query_all(&node.address, &commands).await?;
+        let keys: Vec<Option<Vec<u8>>> = self
+            .monitor
+            .connections
+            .query_all(&node.address, &commands)
+            .await?;
         Ok(keys.into_iter().flatten().collect())
     }
 }

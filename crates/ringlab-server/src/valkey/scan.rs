@@ -48,7 +48,7 @@ impl Gateway {
         if scan.keys_only {
             command.arg(("TYPE", "string"));
         }
-        let (end, mut keys) = self.monitor.query(address, &command).await?;
+        let (end, mut keys) = self.monitor.connections.query(address, &command).await?;
         let mut next = Some(cursor.advance(&mut keys, end, scan.limit));
         if next.is_some_and(|next| next.node == topology.primaries().count() as u64) {
             check_unchanged(&self.monitor, &topology).await?;

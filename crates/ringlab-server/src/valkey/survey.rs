@@ -42,7 +42,7 @@ impl Survey {
         let monitor = Monitor::connect(Endpoint::new(options)?).await?;
         if !monitor.topology().clustered {
             let problem = "it is not in cluster mode, so it has no slots; name a node of a cluster";
-            return Err(monitor.endpoint.error(problem));
+            return Err(monitor.endpoint().error(problem));
         }
         let survey = Self {
             topology: monitor.topology(),
@@ -82,7 +82,7 @@ impl Survey {
         let batch = self.read_batch(&node.address).await;
         let failed = |error| {
             self.monitor
-                .endpoint
+                .endpoint()
                 .error(format!("{}: {error}", node.address))
         };
         batch.map(Some).map_err(failed)
@@ -93,7 +93,8 @@ impl Survey {
         let started = Instant::now();
         let count = (self.keys_per_second / BATCHES_PER_SECOND_MIN).clamp(1, BATCH_KEYS_MAX);
         let scan = cmd("SCAN").arg((self.cursor, "COUNT", count)).clone();
-        let (cursor, keys): (u64, Vec<Vec<u8>>) = self.monitor.query(address, &scan).await?;
+        let (cursor, keys): (u64, Vec<Vec<u8>>) =
+            self.monitor.connections.query(address, &scan).await?;
         let examined = (keys.len() as u64).max(count.into());
         self.next_batch = started + Duration::from_secs(examined) / self.keys_per_second;
         self.cursor = cursor;
@@ -103,14 +104,14 @@ impl Survey {
 
     async fn check_unchanged(&self) -> Result<(), Error> {
         let result = check_unchanged(&self.monitor, &self.topology).await;
-        result.map_err(|error| self.monitor.endpoint.error(error.message))
+        result.map_err(|error| self.monitor.endpoint().error(error.message))
     }
 }
 
 impl fmt::Debug for Survey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("Survey")
-            .field(&self.monitor.endpoint.seed)
+            .field(&self.monitor.endpoint().seed)
             .finish()
     }
 }
@@ -125,7 +126,7 @@ pub(super) async fn measure(
     for key in &keys {
         commands.cmd("MEMORY").arg("USAGE").arg(key);
     }
-    let sizes: Vec<Option<u64>> = monitor.query_all(address, &commands).await?;
+    let sizes: Vec<Option<u64>> = monitor.connections.query_all(address, &commands).await?;
     let sized = keys.into_iter().zip(sizes);
     Ok(sized.filter_map(|(key, size)| Some((key, size?))).collect())
 }

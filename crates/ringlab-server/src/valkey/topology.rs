@@ -24,6 +24,8 @@ pub(crate) struct Node {
     /// The node's id in the cluster, or empty.
     pub(crate) id: String,
     pub(crate) address: Address,
+    /// Whichever of the node's name and IP address is not in `address`. A redirect may use either.
+    alias: Option<String>,
     /// The id of the primary that this node replicates.
     pub(crate) replica_of: Option<String>,
     /// The first and last slot of each range that the node serves.
@@ -90,12 +92,50 @@ impl Topology {
         self.nodes.iter().find(|node| node.slots.iter().any(holds))
     }
 
+    /// Returns the address to send a key's commands to. If the key's slot has no primary, any node
+    /// will explain that.
+    pub(super) fn route(&self, key: &[u8]) -> Address {
+        let node = self
+            .primary_of(key)
+            .or_else(|| self.nodes.iter().find(|node| node.is_up()));
+        node.or(self.nodes.first())
+            .map(|node| node.address.clone())
+            .unwrap_or_default()
+    }
+
+    /// Returns the address to dial for the `target` of a redirect that came from `sender`.
+    pub(super) fn resolve(&self, target: &str, sender: &Address) -> Option<Address> {
+        let (host, port) = target.rsplit_once(':')?;
+        let port = port.parse().ok()?;
+        let has_port = |node: &&Node| node.address.port == port;
+        let is_named = |node: &&Node| node.alias.as_deref() == Some(host);
+        let host: &str = match self.nodes.iter().filter(has_port).find(is_named) {
+            Some(node) => &node.address.host,
+            None if host.is_empty() => &sender.host,
+            None => host,
+        };
+        Some(Address {
+            host: host.to_owned(),
+            port,
+        })
+    }
+
     pub(crate) fn keys(&self) -> u64 {
         self.primaries().map(|node| node.keys).sum()
     }
 
-    /// Checks that the nodes have the commands and settings that a gateway relies on.
+    /// Checks that the nodes can be reached, and have the commands and settings a gateway needs.
     pub(super) fn check_supports(&self, options: &Options) -> Result<(), String> {
+        if self.clustered
+            && !self.nodes.iter().any(Node::is_up)
+            && let Some(node) = self.nodes.first()
+        {
+            let problem = node.problem.as_deref().unwrap_or_default();
+            return Err(format!(
+                "no node is usable at the address it announces; {}: {problem}",
+                node.address
+            ));
+        }
         for node in self.nodes.iter().filter(|node| node.is_up()) {
             let is_before = |release: &[u32]| node.version.as_slice() < release;
             let problem = if is_before(&[6, 2]) {
@@ -122,19 +162,19 @@ impl Node {
         }
     }
 
-    /// Parses a line of the reply that `source` gave to `CLUSTER NODES`.
-    pub(super) fn parse(line: &str, source: &Address, uses_tls: bool) -> Option<Self> {
+    /// Parses a line of the reply to `CLUSTER NODES`.
+    pub(super) fn parse(line: &str, uses_tls: bool) -> Option<Self> {
         let fields: Vec<_> = line.split_whitespace().collect();
         let [id, address, flags, primary, _, _, _, _, slots @ ..] = fields.as_slice() else {
             return None;
         };
         let (ip, port) = address.split('@').next()?.rsplit_once(':')?;
-        let host = match address.split(',').nth(1) {
-            // A certificate is more likely to cover the name than the address.
-            Some(name) if uses_tls && !name.is_empty() => name,
-            // A node learns its own address from its first peer.
-            _ if ip.is_empty() => &source.host,
-            _ => ip,
+        let port = port.parse().ok()?;
+        let name = address.split(',').nth(1).filter(|name| !name.is_empty());
+        // A certificate is more likely to cover the name than the address.
+        let (host, alias) = match name {
+            Some(name) if uses_tls => (name, Some(ip)),
+            _ => (ip, name),
         };
         // Slots in migration are listed again in brackets, which this skips.
         let range = |text: &&str| {
@@ -148,8 +188,9 @@ impl Node {
             id: (*id).to_owned(),
             address: Address {
                 host: host.to_owned(),
-                port: port.parse().ok()?,
+                port,
             },
+            alias: alias.map(str::to_owned),
             replica_of: (*primary != "-").then(|| (*primary).to_owned()),
             slots: slots.iter().filter_map(range).collect(),
             problem: failure.map(|flag| format!("the cluster has flagged it `{flag}`")),

@@ -1,9 +1,10 @@
 //! Gateways on three primaries and three replicas, through resharding and failover.
 
-use std::thread;
+use std::{fs, thread};
 
 use ringlab::placement::redis_slot;
-use ringlab_testkit::{Cluster, PASSWORD};
+use ringlab_server::valkey::Options;
+use ringlab_testkit::{Cluster, Node, PASSWORD, free_port, wait_until};
 
 use super::gateway;
 use crate::contract;
@@ -129,4 +130,55 @@ fn survives_a_primary_that_dies() {
 #[test]
 fn survives_a_primary_that_goes_silent() {
     fails_over_after("STOP");
+}
+
+#[test]
+fn follows_redirects_in_a_tls_cluster_whose_certificate_has_only_a_host_name() {
+    for announced in ["localhost", ""] {
+        let mut server = TestServer::stopped(1);
+        let identity = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
+        let [cert, key] = ["cert.pem", "key.pem"]
+            .map(|name| format!("{}/{name}", server.scratch.path().display()));
+        fs::write(&cert, identity.cert.pem()).unwrap();
+        fs::write(&key, identity.signing_key.serialize_pem()).unwrap();
+        let start = |slots: (u16, u16)| {
+            let [port, bus] = [free_port(), free_port()].map(|port| port.to_string());
+            let settings = [
+                ["--tls-port", &port],
+                ["--tls-cert-file", &cert],
+                ["--tls-key-file", &key],
+                ["--tls-ca-cert-file", &cert],
+                ["--tls-auth-clients", "no"],
+                ["--tls-cluster", "yes"],
+                ["--cluster-enabled", "yes"],
+                ["--cluster-port", &bus],
+            ];
+            let node = Node::start(settings.as_flattened());
+            node.run(("CONFIG", "SET", "cluster-announce-hostname", announced));
+            node.run(("ACL", "SETUSER", "gateway", "on", ">secret", "~*", "+@all"));
+            node.run(("CLUSTER", "ADDSLOTSRANGE", slots));
+            (node, port, bus)
+        };
+        let ((source, seed, _), (target, port, bus)) = (start((0, 8191)), start((8192, 16_383)));
+        source.run(("CLUSTER", "MEET", "127.0.0.1", port, bus));
+        wait_until("the nodes agree", || {
+            let is_up = |node: &Node| {
+                node.query::<String>(("CLUSTER", "INFO"))
+                    .contains("state:ok")
+            };
+            is_up(&source) && is_up(&target)
+        });
+
+        let mut options = Options::new(format!("rediss://gateway:secret@localhost:{seed}"));
+        options.ca_certificate = Some(cert.into());
+        server.config.backend = Some(options);
+        server.start();
+        server.fill(20, "tea");
+        assert_eq!(server.list("", 100).len(), 20);
+        let slot = redis_slot(b"b");
+        target.run(("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id()));
+        source.run(("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id()));
+        server.put(TAG, "jam").assert(204);
+        assert_eq!(target.query::<u32>(("CLUSTER", "COUNTKEYSINSLOT", slot)), 1);
+    }
 }

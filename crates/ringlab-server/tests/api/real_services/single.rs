@@ -76,6 +76,62 @@ fn shares_strings_with_other_clients_and_spares_other_types() {
 }
 
 #[test]
+fn deletes_from_a_full_server_with_any_w() {
+    let (primary, replica) = super::primary_and_replica();
+    let server = gateway(primary.url());
+    for (key, value) in [("a", "tea"), ("b", "jam"), ("empty", "")] {
+        server.put(&format!("{key}?w=2"), value).assert(204);
+    }
+    primary.run(("CONFIG", "SET", "maxmemory", 1));
+    server.put("c?w=2", "ham").assert_refused(507, "disk_full");
+    for key in ["a", "missing", "b?w=2", "empty?w=2", "missing?w=2"] {
+        server.call(&format!("DELETE /v1/keys/{key}")).assert(204);
+    }
+    assert_eq!(replica.query::<u32>("DBSIZE"), 0);
+
+    // Deleting a missing key still waits for the replica.
+    replica.signal("STOP");
+    server.call("DELETE /v1/keys/missing?w=2").assert(503);
+}
+
+#[test]
+fn a_write_does_not_fetch_the_old_value() {
+    let (primary, _replica) = super::primary_and_replica();
+    let server = gateway(primary.url());
+    for target in [
+        "PUT /v1/keys/a",
+        "PUT /v1/keys/a?w=2",
+        "DELETE /v1/keys/a",
+        "DELETE /v1/keys/a?w=2",
+    ] {
+        primary.run(("SETRANGE", "a", 8 << 20, "x"));
+        server.call(target).assert(204);
+        assert_eq!(primary.query::<u32>(("STRLEN", "a")), 0);
+    }
+    let sent: u64 = primary.info("total_net_output_bytes").parse().unwrap();
+    assert!(sent < 8 << 20, "{sent}");
+}
+
+#[test]
+fn an_export_fails_at_a_record_that_an_import_would_refuse() {
+    let node = Node::start(&[]);
+    let server = gateway(node.url());
+    let long = "k".repeat(20_000);
+    for (key, value, is_listed, problem) in [
+        ("", &b"tea"[..], false, "0-byte key"),
+        (&long[..], &b"tea"[..], false, "20000-byte key"),
+        ("typed", &b"\xF5RL\x01\x01\ntea"[..], true, "content type"),
+    ] {
+        node.run(("SET", key, value));
+        let export = server.call("GET /v1/admin/export");
+        let message = export.assert_refused(409, "conflict");
+        assert!(message.contains(problem), "{message}");
+        assert_eq!(server.list("", 10).len(), usize::from(is_listed));
+        node.run(("DEL", key));
+    }
+}
+
+#[test]
 fn an_import_never_reduces_siblings() {
     let node = Node::start(&[]);
     let last_writer_wins = TestServer::new(1);

@@ -1,0 +1,141 @@
+//! Sends a key's commands to its primary, through redirects and failovers.
+
+use std::borrow::Cow;
+use std::time::Duration;
+
+use redis::{Cmd, Pipeline, RedisError, RetryMethod, Value};
+use tokio::time::{Instant, sleep, timeout_at};
+
+use super::Gateway;
+use super::endpoint::Address;
+use crate::api_error::{ApiError, ApiResult, Code};
+
+/// How long a request keeps trying.
+const DEADLINE: Duration = Duration::from_secs(10);
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
+/// Maximum number of requests that wait for copies at once, each on its own connection.
+pub(super) const WAITS_MAX: usize = 32;
+/// Redirects to follow without a pause. It is enough for a stale slot map, a slot in migration, and
+/// that migration ending meanwhile.
+const REDIRECTS_MAX: u32 = 3;
+
+/// The commands of one request for one key. They share a deadline, and each may run more than once.
+pub(super) struct Request<'a> {
+    gateway: &'a Gateway,
+    pub(super) key: &'a [u8],
+    deadline: Instant,
+    /// Whether a write has been sent and not refused.
+    pub(super) may_have_written: bool,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Access<'a> {
+    Read,
+    Write,
+    /// A write, followed on the same connection by this `WAIT` or `WAITAOF`.
+    WriteAndWait(&'a Cmd),
+}
+
+/// Where a node has said to go instead.
+struct Redirect {
+    address: Address,
+    /// The slot is in migration, so its target serves only a command that follows `ASKING`.
+    is_ask: bool,
+}
+
+impl<'a> Request<'a> {
+    pub(super) fn new(gateway: &'a Gateway, key: &'a [u8]) -> Self {
+        Self {
+            gateway,
+            key,
+            deadline: Instant::now() + DEADLINE,
+            may_have_written: false,
+        }
+    }
+
+    /// Runs one command or one transaction, and returns the replies, including any to a wait.
+    pub(super) async fn execute(
+        &mut self,
+        commands: &Pipeline,
+        access: Access<'_>,
+    ) -> ApiResult<Vec<Value>> {
+        let result = timeout_at(self.deadline, self.retry(commands, access)).await;
+        result.unwrap_or_else(|_| {
+            Err(Code::Timeout.error("Valkey did not answer; see /v1/admin/status"))
+        })
+    }
+
+    async fn retry(&mut self, commands: &Pipeline, access: Access<'_>) -> ApiResult<Vec<Value>> {
+        let _permit = match access {
+            Access::WriteAndWait(_) => Some(self.gateway.waits.acquire().await),
+            Access::Read | Access::Write => None,
+        };
+        let (mut redirect, mut redirects) = (None, 0);
+        loop {
+            let (address, is_ask) = match redirect.take() {
+                Some(Redirect { address, is_ask }) => (address, is_ask),
+                None => (self.gateway.topology().route(self.key), false),
+            };
+            let error = match self.attempt(&address, is_ask, commands, access).await {
+                Ok(replies) => return Ok(replies),
+                Err(error) => error,
+            };
+            if !is_transient(&error) || Instant::now() + 2 * RETRY_PAUSE >= self.deadline {
+                return Err(ApiError::from(error));
+            }
+            if redirects < REDIRECTS_MAX
+                && let Some((target, _)) = error.redirect_node()
+            {
+                let address = self.gateway.topology().resolve(target, &address);
+                let is_ask = error.code() == Some("ASK");
+                redirect = address.map(|address| Redirect { address, is_ask });
+            }
+            redirects += 1;
+            if redirect.is_none() {
+                redirects = 0;
+                sleep(RETRY_PAUSE).await;
+            }
+        }
+    }
+
+    async fn attempt(
+        &mut self,
+        address: &Address,
+        is_ask: bool,
+        commands: &Pipeline,
+        access: Access<'_>,
+    ) -> Result<Vec<Value>, RedisError> {
+        let mut pipeline = Cow::Borrowed(commands);
+        if is_ask {
+            let mut asking = Pipeline::new();
+            asking.cmd("ASKING");
+            for command in commands.cmd_iter() {
+                asking.add_command(command.clone());
+            }
+            pipeline = Cow::Owned(asking);
+        }
+        let (connections, before_wait) = (&self.gateway.monitor.connections, pipeline.len());
+        let connection = if let Access::WriteAndWait(wait) = access {
+            pipeline.to_mut().add_command(wait.clone());
+            connections.exclusive(address).await?
+        } else {
+            connections.shared(address).await?
+        };
+        let had_written = self.may_have_written;
+        self.may_have_written |= !matches!(access, Access::Read);
+        let replies = connection.send(&pipeline).await?;
+        let is_error = |reply: &Value| matches!(reply, Value::ServerError(_));
+        if replies.iter().take(before_wait).any(is_error) {
+            self.may_have_written = had_written;
+        }
+        let replies = replies.into_iter().skip(is_ask.into());
+        replies.map(Value::extract_error).collect()
+    }
+}
+
+fn is_transient(error: &RedisError) -> bool {
+    // UNBLOCKED ends a WAIT on a primary that has just been demoted.
+    error.is_io_error()
+        || error.code() == Some("UNBLOCKED")
+        || !matches!(error.retry_method(), RetryMethod::NoRetry)
+}
