@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::{ArgGroup, Args, value_parser};
-use ringlab_server::{Config, Peering, Server, Tls};
+use ringlab_server::{Certificate, Config, Peering, Server, Tls};
 use rustix::process::Signal;
-use tokio::signal::unix::{SignalKind, signal};
+use tokio::signal::unix::{self, SignalKind, signal};
 use tracing_subscriber::filter::LevelFilter;
 
 #[derive(Args)]
@@ -77,7 +77,7 @@ struct Access {
     /// Separate bearer token for administration
     #[arg(long, env = "RINGLAB_ADMIN_TOKEN", hide_env_values = true)]
     admin_token: Option<String>,
-    /// Serve HTTPS with this PEM certificate chain
+    /// Serve HTTPS with this PEM certificate chain; SIGHUP reloads it
     #[arg(long, env = "RINGLAB_TLS_CERT", value_name = "FILE")]
     #[arg(requires = "tls_key")]
     tls_cert: Option<PathBuf>,
@@ -102,11 +102,16 @@ struct Limits {
     #[arg(long, env = "RINGLAB_MAX_BUFFER_BYTES", value_name = "BYTES")]
     #[arg(default_value_t = Config::default().buffer_bytes_max)]
     max_buffer_bytes: usize,
-    /// Time after which a slow or idle client is disconnected
+    /// Time after which a slow client is disconnected
     #[arg(long, env = "RINGLAB_CLIENT_TIMEOUT", value_name = "SECONDS")]
     #[arg(default_value_t = Config::default().client_timeout.as_secs())]
     #[arg(value_parser = value_parser!(u64).range(1..=86_400))]
     client_timeout: u64,
+    /// Time that a connection stays open between requests; keep it above a load balancer's
+    #[arg(long, env = "RINGLAB_IDLE_TIMEOUT", value_name = "SECONDS")]
+    #[arg(default_value_t = Config::default().idle_timeout.as_secs())]
+    #[arg(value_parser = value_parser!(u64).range(1..=86_400))]
+    idle_timeout: u64,
     /// Time that requests get to finish after SIGINT or SIGTERM
     #[arg(long, env = "RINGLAB_SHUTDOWN_TIMEOUT", value_name = "SECONDS")]
     #[arg(default_value_t = Config::default().shutdown_timeout.as_secs())]
@@ -148,6 +153,7 @@ impl Serve {
         config.connections_max = limits.max_connections;
         config.buffer_bytes_max = limits.max_buffer_bytes;
         config.client_timeout = Duration::from_secs(limits.client_timeout);
+        config.idle_timeout = Duration::from_secs(limits.idle_timeout);
         config.shutdown_timeout = Duration::from_secs(limits.shutdown_timeout);
         Ok(config)
     }
@@ -178,16 +184,28 @@ impl Peers {
 async fn serve(config: Config) -> Result<()> {
     // With a handler, exceeding `ulimit -f` fails the write instead of killing the process.
     let _file_size = signal(SignalKind::from_raw(Signal::XFSZ.as_raw()))?;
+    let hangups = signal(SignalKind::hangup())?;
     // The error's message already includes its sources.
     let server = Server::start(config)
         .await
         .map_err(|error| anyhow!("{error}"))?;
+    tokio::spawn(reload_on(hangups, server.certificate()));
     let (graceful, forced) = (stop_signals(1)?, stop_signals(2)?);
     // Scripts read this line to learn the port. The server runs even if nobody does.
     writeln!(io::stdout(), "listening on {}", server.url()).ok();
     tokio::select! {
         () = server.run(graceful) => Ok(()),
         () = forced => bail!("stopped by a second signal; acknowledged writes are on disk"),
+    }
+}
+
+async fn reload_on(mut hangups: unix::Signal, certificate: Option<Certificate>) {
+    while hangups.recv().await.is_some() {
+        match certificate.as_ref().map(Certificate::reload) {
+            Some(Ok(())) => tracing::info!("reloaded the TLS certificate"),
+            Some(Err(error)) => tracing::error!("{error}; the old certificate stays in use"),
+            None => tracing::info!("ignoring SIGHUP: there is no TLS certificate to reload"),
+        }
     }
 }
 

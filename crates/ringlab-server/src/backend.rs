@@ -9,6 +9,9 @@ use futures_util::future::BoxFuture;
 
 use crate::api_error::ApiResult;
 
+/// Maximum length of a key. Fully escaped, it still fits in a request line.
+pub(crate) const KEY_BYTES_MAX: usize = 16 << 10;
+
 /// A key-value store. Every operation must finish within a deadline.
 ///
 /// Contexts and cursors are opaque to callers and safe to put in headers and URLs. They come back
@@ -101,4 +104,11 @@ pub(crate) struct Page {
 pub(crate) struct Entry {
     pub(crate) key: Vec<u8>,
     pub(crate) objects: Vec<Object>,
+}
+
+impl Entry {
+    /// Returns whether a request can name the key. Other clients of the store have other limits.
+    pub(crate) fn is_addressable(&self) -> bool {
+        (1..=KEY_BYTES_MAX).contains(&self.key.len())
+    }
 }

@@ -48,8 +48,11 @@ pub struct Config {
     /// Maximum total size of the request and response bodies held in memory. A single record that
     /// is larger than this is still served, one at a time.
     pub buffer_bytes_max: usize,
-    /// How long a client may stay idle, take to send its headers or a value, or stall a stream.
+    /// How long a client may take to send its headers or a value, or leave a response unread.
     pub client_timeout: Duration,
+    /// How long a connection stays open between requests, and at least `client_timeout`. It should
+    /// exceed a load balancer's, so that no request is sent on a closing connection.
+    pub idle_timeout: Duration,
     /// How long a shutdown waits for requests in flight.
     pub shutdown_timeout: Duration,
 }
@@ -91,6 +94,7 @@ impl Default for Config {
             connections_max: 1024,
             buffer_bytes_max: 128 << 20,
             client_timeout: Duration::from_secs(10),
+            idle_timeout: Duration::from_secs(75),
             shutdown_timeout: Duration::from_secs(10),
         }
     }
@@ -128,6 +132,8 @@ impl Config {
             format!("the buffer limit must be at least {BUFFER_BYTES_MIN} bytes")
         } else if self.client_timeout.is_zero() || self.client_timeout > TIMEOUT_MAX {
             "the client timeout must be above zero and at most one day".to_owned()
+        } else if self.idle_timeout > TIMEOUT_MAX {
+            "the idle timeout must be at most one day".to_owned()
         } else {
             return Ok(());
         };

@@ -43,4 +43,5 @@ mod peer;
 
 pub use config::{Config, Peering, Tls};
 pub use error::Error;
+pub use listener::Certificate;
 pub use server::Server;

@@ -1,6 +1,7 @@
 //! Accepts a limited number of connections, and drains them at shutdown.
 
 mod connection;
+mod timeouts;
 mod tls;
 
 use std::net::SocketAddr;
@@ -12,9 +13,11 @@ use axum::Router;
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
-use tokio_rustls::TlsAcceptor;
 
 use self::connection::Connection;
+pub(crate) use self::timeouts::Download;
+use self::timeouts::Timeouts;
+pub use self::tls::Certificate;
 use crate::{Config, Error};
 
 /// Maximum number of connections that wait in the kernel to be accepted.
@@ -27,16 +30,17 @@ const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 pub(crate) struct Listener {
     socket: TcpListener,
     address: SocketAddr,
-    tls: Option<TlsAcceptor>,
+    tls: Option<Certificate>,
     connections_max: usize,
     refusals_max: usize,
     client_timeout: Duration,
+    idle_timeout: Duration,
     shutdown_timeout: Duration,
 }
 
 impl Listener {
     pub(crate) fn bind(config: &Config) -> Result<Self, Error> {
-        let tls = config.tls.as_ref().map(tls::acceptor).transpose()?;
+        let tls = config.tls.as_ref().map(Certificate::load).transpose()?;
         if tls.is_none() && !config.is_loopback() {
             tracing::warn!("TLS is off, so tokens and values cross the network unencrypted");
         }
@@ -58,12 +62,17 @@ impl Listener {
             connections_max: connections_max.min(Semaphore::MAX_PERMITS),
             refusals_max: (files_max / 16).clamp(1, REFUSALS_MAX),
             client_timeout: config.client_timeout,
+            idle_timeout: config.idle_timeout,
             shutdown_timeout: config.shutdown_timeout,
         })
     }
 
     pub(crate) fn address(&self) -> SocketAddr {
         self.address
+    }
+
+    pub(crate) fn certificate(&self) -> Option<Certificate> {
+        self.tls.clone()
     }
 
     pub(crate) async fn serve(self, router: Router, shutdown: impl Future<Output = ()>) {
@@ -83,10 +92,11 @@ impl Listener {
                     let connection = Connection {
                         router: router.clone(),
                         slot: slots.clone().try_acquire_owned().ok(),
-                        timeout: self.client_timeout,
+                        timeouts: Timeouts::new(self.client_timeout, self.idle_timeout),
                         stopping: stopping.clone(),
                     };
-                    tasks.spawn(connection.run(stream, self.tls.clone()));
+                    let tls = self.tls.as_ref().map(Certificate::acceptor);
+                    tasks.spawn(connection.run(stream, tls));
                 }
                 Err(error) => {
                     tracing::warn!(%error, "cannot accept a connection");

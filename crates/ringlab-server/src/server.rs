@@ -3,7 +3,7 @@
 use std::fmt;
 use std::net::SocketAddr;
 
-use crate::listener::Listener;
+use crate::listener::{Certificate, Listener};
 use crate::store::Store;
 use crate::{Config, Error, http};
 
@@ -50,6 +50,12 @@ impl Server {
             "http"
         };
         format!("{scheme}://{}", self.local_addr())
+    }
+
+    /// Returns the handle that reloads the certificate, if the server uses TLS.
+    #[must_use]
+    pub fn certificate(&self) -> Option<Certificate> {
+        self.listener.certificate()
     }
 
     /// Serves until `shutdown` completes, then finishes the requests in flight and stops the nodes.

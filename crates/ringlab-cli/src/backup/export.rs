@@ -1,16 +1,19 @@
 //! Downloads a backup.
 
 use std::ffi::OsString;
-use std::fs::File;
-use std::io::{self, BufWriter, IsTerminal, Write};
+use std::fs::{File, Permissions};
+use std::io::{self, BufWriter, IsTerminal, Seek, Write};
+use std::os::fd::AsRawFd;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{self, Path, PathBuf};
 
 use anyhow::{Context, Result};
 use clap::Args;
 use indicatif::ProgressBar;
 use ringlab_client::http::{Client, Method, Response, encode};
+use rustix::fs::{AtFlags, CWD, linkat};
 use serde_json::json;
-use tempfile::NamedTempFile;
+use tempfile::{Builder, TempPath};
 
 use super::reader::{Line, Reader};
 use crate::ClientCommand;
@@ -67,12 +70,31 @@ fn save(response: Response, path: &Path, bar: ProgressBar) -> Result<u64> {
     }
     let path = path.canonicalize().or_else(|_| path::absolute(path))?;
     let directory = path.parent().context("the path names no file")?;
-    let mut file = NamedTempFile::with_prefix_in("ringlab-partial-", directory)?;
+    // A file without a name leaves nothing behind, however the process ends.
+    let mut file = tempfile::tempfile_in(directory)?;
+    // Some file systems have no permissions, and refuse this.
+    file.set_permissions(Permissions::from_mode(0o600)).ok();
     let keys = copy(response, &mut file, bar)?;
-    file.as_file().sync_all()?;
-    file.persist(&path)?;
+    file.sync_all()?;
+    give_name(file, directory)?.persist(&path)?;
     File::open(directory)?.sync_all()?;
     Ok(keys)
+}
+
+/// Links an anonymous file into `directory`, or copies it there if the system cannot do that.
+fn give_name(mut file: File, directory: &Path) -> io::Result<TempPath> {
+    let mut builder = Builder::new();
+    builder.prefix("ringlab-partial-");
+    let source = format!("/proc/self/fd/{}", file.as_raw_fd());
+    let link = |path: &Path| Ok(linkat(CWD, &source, CWD, path, AtFlags::SYMLINK_FOLLOW)?);
+    if let Ok(linked) = builder.make_in(directory, link) {
+        return Ok(linked.into_temp_path());
+    }
+    let mut named = builder.tempfile_in(directory)?;
+    file.rewind()?;
+    io::copy(&mut file, &mut named)?;
+    named.as_file().sync_all()?;
+    Ok(named.into_temp_path())
 }
 
 /// Copies a complete backup and returns its number of keys.

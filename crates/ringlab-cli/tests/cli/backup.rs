@@ -4,7 +4,7 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
 use std::{fs, thread};
 
-use crate::support::{Server, files};
+use crate::support::{Server, binary, files};
 
 const HEADER: &str = r#"{"format":"ringlab-export","version":1,"estimated_keys":1}"#;
 const RECORD: &str = r#"{"key":"cart","siblings":[{"content_type":"a/b","value":"YQ=="},{"content_type":"c/d","value":"Yg=="}]}"#;
@@ -82,4 +82,27 @@ fn a_failed_export_keeps_the_previous_backup() {
         );
         assert_eq!(files(&server.path("")).len(), 1);
     }
+}
+
+#[test]
+fn a_killed_export_leaves_no_file() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let mut server = Server::new(&[]);
+    server.url = listener.local_addr().unwrap().to_string();
+    let mut export = server
+        .command(binary())
+        .args(["export", "backup"])
+        .spawn()
+        .unwrap();
+    let (mut stream, _) = listener.accept().unwrap();
+    BufReader::new(&stream)
+        .lines()
+        .map(Result::unwrap)
+        .find(String::is_empty);
+    // This exceeds the sockets' buffers, so the command is writing its file by the end.
+    let padding = format!("{}\n", " ".repeat(1 << 20)).repeat(16);
+    write!(stream, "HTTP/1.0 200 OK\r\n\r\n{HEADER}\n{padding}").unwrap();
+    export.kill().unwrap();
+    export.wait().unwrap();
+    assert_eq!(files(&server.path("")).len(), 0);
 }

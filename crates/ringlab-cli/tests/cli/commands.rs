@@ -5,7 +5,9 @@ use std::net::TcpListener;
 
 use serde_json::Value;
 
-use crate::support::{Server, binary, siblings};
+use rustix::process::{Signal, kill_process};
+
+use crate::support::{Server, binary, siblings, wait_until};
 
 #[test]
 fn any_key_and_value_round_trip() {
@@ -111,6 +113,57 @@ fn tls_and_tokens_protect_the_server() {
     server.ok(&["put", "k", "v", trust, "--token=user"]);
     server.fails(&["status", trust, "--token=user"], 1, "admin token");
     server.ok(&["status", trust, "--token=user", "--admin-token=root"]);
+}
+
+/// Writes a certificate like that of `openssl req -x509`: an authority that signs itself.
+fn write_identity(server: &Server, name: &str, names: &[&str], last_year: i32) {
+    let names: Vec<_> = names.iter().map(ToString::to_string).collect();
+    let mut params = rcgen::CertificateParams::new(names).unwrap();
+    params.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
+    params.not_after = rcgen::date_time_ymd(last_year, 1, 1);
+    let key = rcgen::KeyPair::generate().unwrap();
+    fs::write(
+        server.path("cert.pem"),
+        params.self_signed(&key).unwrap().pem(),
+    )
+    .unwrap();
+    fs::copy(server.path("cert.pem"), server.path(name)).unwrap();
+    fs::write(server.path("key.pem"), key.serialize_pem()).unwrap();
+}
+
+#[test]
+fn sighup_reloads_the_certificate_that_a_client_pins() {
+    let mut server = Server::new(&["--tls-cert=cert.pem", "--tls-key=key.pem"]);
+    write_identity(&server, "first", &[], 3000);
+    server.spawn();
+    server.read_url();
+    server.ok(&["status", "--ca-cert=first"]);
+    let reload = || {
+        let lines = server.log().matches("certificate").count();
+        kill_process(server.pid(), Signal::HUP).unwrap();
+        wait_until("the signal is handled", || {
+            server.log().matches("certificate").count() > lines
+        });
+    };
+
+    write_identity(&server, "second", &["127.0.0.1"], 3000);
+    server.fails(&["status", "--ca-cert=second"], 1, "--ca-cert");
+    reload();
+    server.ok(&["status", "--ca-cert=second"]);
+    server.fails(&["status", "--ca-cert=first"], 1, "--ca-cert");
+
+    // This certificate does not match the key.
+    fs::copy(server.path("first"), server.path("cert.pem")).unwrap();
+    reload();
+    assert!(server.log().contains("the old certificate stays in use"));
+    server.ok(&["status", "--ca-cert=second"]);
+
+    write_identity(&server, "expired", &[], 2000);
+    reload();
+    server.fails(&["status", "--ca-cert=expired"], 1, "expired");
+    write_identity(&server, "misnamed", &["other.example"], 3000);
+    reload();
+    server.fails(&["status", "--ca-cert=misnamed"], 1, "not valid for name");
 }
 
 #[test]

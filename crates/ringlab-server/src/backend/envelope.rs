@@ -27,13 +27,16 @@ impl AsRef<[u8]> for Shared {
 }
 
 pub(crate) fn encode(object: &Object) -> ApiResult<Value> {
-    let content_type = object.content_type.as_bytes();
+    // An export spells the default type out, which must not make the value larger on import.
+    let content_type = match object.content_type.as_str() {
+        Object::DEFAULT_TYPE => &[],
+        given => given.as_bytes(),
+    };
     let Ok(length) = u8::try_from(content_type.len()) else {
         return Err(ApiError::bad_request("the content type exceeds 255 bytes"));
     };
     // Untyped bytes need no envelope unless they look like one, and so can use the whole limit.
-    let is_untyped = object.content_type_or_default() == Object::DEFAULT_TYPE;
-    let value = if is_untyped && !object.bytes.starts_with(MAGIC) {
+    let value = if content_type.is_empty() && !object.bytes.starts_with(MAGIC) {
         Value::new(&object.bytes)
     } else {
         Value::new(&[MAGIC, &[VERSION, length], content_type, &object.bytes].concat())

@@ -16,6 +16,8 @@ use crate::api_error::ApiResult;
 
 const FORMAT: &str = "ringlab-export";
 const VERSION: u32 = 1;
+/// Maximum length of a line. It fits 100 siblings of 1 MiB, the default limits, in base64.
+const LINE_BYTES_MAX: usize = 144 << 20;
 const RETRIES_MAX: u32 = 3;
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 

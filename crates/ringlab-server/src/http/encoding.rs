@@ -7,10 +7,8 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api_error::{ApiError, ApiResult, Code};
-use crate::backend::Object;
+use crate::backend::{KEY_BYTES_MAX, Object};
 
-/// Maximum length of a key. Fully escaped, it still fits in a request line.
-const KEY_BYTES_MAX: usize = 16 << 10;
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'-')
     .remove(b'.')
@@ -65,8 +63,18 @@ pub(super) fn content_type(bytes: &[u8]) -> ApiResult<String> {
     Ok(String::from_utf8_lossy(bytes).into_owned())
 }
 
+/// Encodes a key so that it can be appended to `/v1/keys/`.
 pub(super) fn encode_key(key: &[u8]) -> String {
-    percent_encode(key, ESCAPED).to_string()
+    let text = percent_encode(key, ESCAPED).to_string();
+    // Clients resolve dot segments, even escaped ones, so such a key has to be a single segment.
+    let is_dots = |segment: &str| matches!(segment, "." | "..");
+    if is_dots(&text) {
+        text.replace('.', "%2E")
+    } else if text.split('/').any(is_dots) {
+        text.replace('/', "%2F")
+    } else {
+        text
+    }
 }
 
 pub(super) fn decode_key(text: &str) -> ApiResult<Vec<u8>> {

@@ -18,7 +18,7 @@ use super::openapi::Binary;
 use super::query::Query;
 use super::{App, AppState, Routes};
 use crate::api_error::{ApiError, ApiResult, Code};
-use crate::backend::{Object, Quorum, Scan, Versions, Write};
+use crate::backend::{Entry, Object, Quorum, Scan, Versions, Write};
 
 const CONTEXT: HeaderName = HeaderName::from_static("ringlab-context");
 const PAGE_KEYS: u32 = 1000;
@@ -160,7 +160,7 @@ async fn list_keys(State(app): AppState, uri: Uri) -> ApiResult<Response> {
         let page = app.backend.scan(&scan).await?;
         scan.cursor = page.cursor;
         scan.limit = scan.limit.saturating_sub(page.entries.len());
-        for entry in page.entries {
+        for entry in page.entries.into_iter().filter(Entry::is_addressable) {
             let key = encode_key(&entry.key);
             bytes += key.len();
             keys.push(key);

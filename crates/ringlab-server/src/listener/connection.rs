@@ -1,21 +1,23 @@
 //! Serves HTTP/1.1 on one connection.
 
 use std::io;
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
+use futures_util::TryFutureExt;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
-use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::{OwnedSemaphorePermit, watch};
 use tokio::time::timeout;
-use tokio_io_timeout::TimeoutWriter;
 use tokio_rustls::TlsAcceptor;
 use tower_service::Service;
 
+use super::timeouts::{HeadTimer, Socket, Timeouts};
 use crate::api_error::{ApiError, Code};
 
 /// Maximum size of a request line and its headers. The longest key fits when fully escaped.
@@ -28,7 +30,7 @@ pub(super) struct Connection {
     pub(super) router: Router,
     /// `None` if the connection is over the limit.
     pub(super) slot: Option<OwnedSemaphorePermit>,
-    pub(super) timeout: Duration,
+    pub(super) timeouts: Arc<Timeouts>,
     /// Closed at shutdown.
     pub(super) stopping: watch::Receiver<()>,
 }
@@ -47,11 +49,9 @@ impl Connection {
 
     async fn try_run(&mut self, socket: TcpStream, tls: Option<TlsAcceptor>) -> io::Result<()> {
         socket.set_nodelay(true)?;
-        let mut socket = TimeoutWriter::new(socket);
-        socket.set_timeout(Some(self.timeout));
-        let socket = Box::pin(socket);
+        let socket = Socket::new(socket, self.timeouts.clone());
         let mut stream: Box<dyn Stream> = match tls {
-            Some(tls) => Box::new(timeout(self.timeout, tls.accept(socket)).await??),
+            Some(tls) => Box::new(timeout(self.timeouts.client, tls.accept(socket)).await??),
             None => Box::new(socket),
         };
         if self.slot.is_some() {
@@ -64,16 +64,21 @@ impl Connection {
         }
         stream.shutdown().await?;
         let linger = async { while discard_input(&mut stream).await {} };
-        Ok(timeout(self.timeout, linger).await?)
+        Ok(timeout(self.timeouts.client, linger).await?)
     }
 
     async fn serve(&mut self, stream: Box<dyn Stream>) -> io::Result<Box<dyn Stream>> {
-        let router = self.router.clone();
-        let service =
-            service_fn(move |request: hyper::Request<Incoming>| router.clone().call(request));
+        let (router, timeouts) = (self.router.clone(), self.timeouts.clone());
+        let service = service_fn(move |request: hyper::Request<Incoming>| {
+            let timeouts = timeouts.clone();
+            router
+                .clone()
+                .call(request)
+                .inspect_ok(move |response| timeouts.on_response(response))
+        });
         let mut http = http1::Builder::new()
-            .timer(TokioTimer::new())
-            .header_read_timeout(self.timeout)
+            .timer(HeadTimer(self.timeouts.clone()))
+            .header_read_timeout(self.timeouts.client)
             .max_buf_size(HEAD_BYTES_MAX)
             .half_close(true)
             .serve_connection(TokioIo::new(stream), service);
@@ -88,7 +93,10 @@ impl Connection {
         let mut stream = parts.io.into_inner();
         // An idle connection also times out, but has no request to answer.
         if result.is_err_and(|error| error.is_timeout()) && !parts.read_buf.is_empty() {
-            let message = format!("the headers did not arrive within {:?}", self.timeout);
+            let message = format!(
+                "the headers did not arrive within {:?}",
+                self.timeouts.client
+            );
             write_error(&mut stream, Code::RequestTimeout.error(message)).await?;
         }
         Ok(stream)

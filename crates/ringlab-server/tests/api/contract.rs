@@ -58,6 +58,22 @@ fn stores_any_bytes_under_any_key(server: &TestServer) {
     assert_eq!(server.list("%00%FF", 10), [keys[0]]);
     server.call("DELETE /v1/keys/a%2F%2Fb%2F").assert(204);
     server.get("a//b/").assert(404);
+
+    // Clients resolve dot segments before they send a path, so a listed key must have none.
+    for (key, listed) in [
+        ("tmp/../keep", "tmp%2F..%2Fkeep"),
+        ("../admin/nodes/1", "..%2Fadmin%2Fnodes%2F1"),
+        ("a/.", "a%2F."),
+        ("..", "%2E%2E"),
+        ("a/..b/.c", "a/..b/.c"),
+    ] {
+        server.put(key, key).assert(204);
+        assert_eq!(server.list(key, 10), [listed]);
+        assert_eq!(server.get(listed).assert(200).text(), key);
+        server
+            .call(&format!("DELETE /v1/keys/{listed}"))
+            .assert(204);
+    }
 }
 
 fn keeps_the_content_type_but_prevents_rendering(server: &TestServer) {

@@ -1,6 +1,7 @@
 //! Oversized, malformed and slow requests, and overload.
 
-use std::io::Write;
+use std::io::{Read, Write};
+use std::thread;
 use std::time::Duration;
 
 use crate::client::{Response, head};
@@ -19,6 +20,52 @@ fn slow_requests_time_out() {
     for stream in incomplete.map(|text| server.open(text)) {
         Response::read(stream).assert_refused(408, "request_timeout");
     }
+}
+
+#[test]
+fn only_the_idle_timeout_applies_between_requests() {
+    const REQUEST: &str = "GET /healthz HTTP/1.1\r\nhost: localhost\r\n\r\n";
+    let client_timeout = Duration::from_secs(2);
+    let mut server = TestServer::with(1, |config| config.client_timeout = client_timeout);
+    let mut stream = server.open(REQUEST);
+    thread::sleep(client_timeout + Duration::from_secs(1));
+    write!(stream, "GET / HTTP/1.1\r\nho").unwrap();
+    let text = Response::read(stream).assert(200).text();
+    assert!(text.contains("408"), "{text}");
+
+    server.stop();
+    server.config.idle_timeout = client_timeout;
+    server.start();
+    let response = Response::read(server.open(REQUEST));
+    assert_eq!(response.assert(200).text(), "ok");
+}
+
+#[test]
+fn an_export_outlasts_a_reader_that_pauses() {
+    let mut server = TestServer::new(1);
+    // More than the sockets' buffers hold.
+    server.fill(8, &"x".repeat(MIB));
+    server.stop();
+    server.config.client_timeout = Duration::from_secs(2);
+    server.start();
+    let mut stream = server.open(&head("GET /v1/admin/export", &[], 0));
+    stream.read_exact(&mut [0]).unwrap();
+    thread::sleep(2 * server.config.client_timeout);
+    let backup = Response::read(stream).assert(200).text();
+    assert!(backup.ends_with("{\"end\":true,\"keys\":8}\n"));
+}
+
+#[test]
+fn the_largest_untyped_value_can_be_exported_and_imported() {
+    let server = TestServer::new(1);
+    // It needs an envelope of five bytes, because it starts like one.
+    let value = [&b"\xF5RL"[..], &vec![0; MIB - 8]].concat();
+    server.put("a", &value).assert(204);
+    let backup = server.call("GET /v1/admin/export").assert(200).body;
+    server
+        .send("POST /v1/admin/import", &[], backup)
+        .assert(200);
+    assert!(server.get("a").body == value);
 }
 
 #[test]

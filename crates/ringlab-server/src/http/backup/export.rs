@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 use std::sync::Arc;
 
+use axum::Extension;
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::{Uri, header};
@@ -11,12 +12,13 @@ use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use serde::Serialize;
 
-use super::{FORMAT, Header, Record, Trailer, VERSION, with_retries};
-use crate::api_error::ApiResult;
-use crate::backend::{Entry, Scan};
-use crate::http::encoding::{Sibling, encode_key, to_json};
+use super::{FORMAT, Header, LINE_BYTES_MAX, Record, Trailer, VERSION, with_retries};
+use crate::api_error::{ApiResult, Code};
+use crate::backend::{Entry, KEY_BYTES_MAX, Scan};
+use crate::http::encoding::{Sibling, content_type, encode_key, to_json};
 use crate::http::query::Query;
 use crate::http::{App, AppState};
+use crate::listener::Download;
 
 struct Export {
     app: Arc<App>,
@@ -56,7 +58,8 @@ pub(super) async fn export_keys(State(app): AppState, uri: Uri) -> ApiResult<Res
     });
     let chunks = stream::iter([header.into(), first]).chain(rest);
     let body = Body::from_stream(chunks.map(Ok::<Bytes, Infallible>));
-    Ok(([(header::CONTENT_TYPE, "application/x-ndjson")], body).into_response())
+    let headers = [(header::CONTENT_TYPE, "application/x-ndjson")];
+    Ok((Extension(Download), headers, body).into_response())
 }
 
 impl Export {
@@ -74,11 +77,7 @@ impl Export {
         .await?;
         let mut lines = Vec::new();
         for entry in page.entries {
-            let siblings = entry.objects.iter().map(Sibling::encode).collect();
-            lines.extend(line(&Record {
-                key: encode_key(&entry.key),
-                siblings,
-            }));
+            lines.extend(record(&entry)?);
             self.keys += 1;
         }
         let has_more = page.cursor.is_some();
@@ -91,6 +90,32 @@ impl Export {
         self.scan.cursor = page.cursor;
         Ok((reservation.attach(lines), has_more.then_some(self)))
     }
+}
+
+/// Formats a key's line, unless an import would refuse it.
+fn record(entry: &Entry) -> ApiResult<Vec<u8>> {
+    let key = encode_key(&entry.key);
+    let line = line(&Record {
+        key: key.clone(),
+        siblings: entry.objects.iter().map(Sibling::encode).collect(),
+    });
+    let mut types = entry
+        .objects
+        .iter()
+        .map(|object| object.content_type.as_bytes());
+    let problem = if !entry.is_addressable() {
+        format!("an import takes keys of 1 to {KEY_BYTES_MAX} bytes; rename it with its own client")
+    } else if types.any(|given| content_type(given).is_err()) {
+        "its content type is not printable ASCII; write it again".to_owned()
+    } else if line.len() > LINE_BYTES_MAX {
+        format!("its siblings exceed the {LINE_BYTES_MAX} bytes of a line; merge them")
+    } else {
+        return Ok(line);
+    };
+    Err(Code::Conflict.error(format!(
+        "cannot export the {}-byte key \"{key:.200}\": {problem}, or choose a prefix that excludes it",
+        entry.key.len()
+    )))
 }
 
 fn line(value: &impl Serialize) -> Vec<u8> {

@@ -11,7 +11,7 @@ use serde::Serialize;
 use tokio::time::Instant;
 use utoipa::ToSchema;
 
-use super::{FORMAT, Header, Record, Trailer, VERSION, with_retries};
+use super::{FORMAT, Header, LINE_BYTES_MAX, Record, Trailer, VERSION, with_retries};
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::backend::{Object, Quorum, Write};
 use crate::http::body::Reservation;
@@ -19,8 +19,6 @@ use crate::http::encoding::{Sibling, decode_key};
 use crate::http::query::Query;
 use crate::http::{App, AppState};
 
-/// Maximum length of a line. It fits 100 siblings of 1 MiB, the default limits, in base64.
-const LINE_BYTES_MAX: usize = 144 << 20;
 const BATCH_KEYS_MAX: usize = 128;
 const BATCH_BYTES_MAX: usize = 4 << 20;
 
