@@ -65,9 +65,15 @@ impl Checker for HintsStored {
                         .unseen(&history.covered_by(siblings), &stored)
                         .is_empty()
                 };
+                // The node may already hold a later write that the oracle has yet to observe.
+                let is_covered = siblings
+                    .versions()
+                    .iter()
+                    .all(|version| stored.knows(version.dot));
                 // A successor stores the record as a hint, which is not visible here.
-                let is_stored =
-                    replica.is_some() || !context.oracle.history(key).is_some_and(lacks);
+                let is_stored = replica.is_some()
+                    || is_covered
+                    || !context.oracle.history(key).is_some_and(lacks);
                 if !is_stored {
                     let message =
                         format!("{receiver:?} confirmed a hint for {key:?} but stores {stored:?}");
