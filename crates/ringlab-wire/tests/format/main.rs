@@ -69,10 +69,7 @@ fn a_level_1_peer_is_sent_no_later_setting_and_no_details() {
     let detailed = || {
         frame(Response::DetailedReport(
             later.clone().into(),
-            Details {
-                level: 2,
-                ..Details::default()
-            },
+            Details { level: 2 },
         ))
     };
     assert_eq!(
