@@ -1,14 +1,15 @@
 //! Everything that can go wrong in a simulated cluster, and how it is put right.
 //!
 //! The engine, the lab, scenarios and campaigns each accept faults in a released vocabulary of their
-//! own, and translate it to this one.
+//! own, and translate it to this one. Restoring a backup is [`Cluster::restore`] instead, because a
+//! disk is not `Send` and a scenario must be.
 
 use ringlab::ring::NodeId;
 use ringlab::store::node::StartError;
 
 use crate::world::clock::Strobe;
 use crate::world::cluster::Cluster;
-use crate::world::disk::{DiskFaults, SimulatedDisk};
+use crate::world::disk::DiskFaults;
 use crate::world::network::{Degradation, NetworkFault};
 
 /// A change to the environment of the nodes. They are not told, and must cope by themselves.
@@ -25,13 +26,6 @@ pub(crate) enum Fault {
     Wipe(NodeId),
     /// Stops a node and installs the latest release.
     Upgrade(NodeId),
-    /// Stops a node and replaces its files with those of an older copy.
-    Restore {
-        node: NodeId,
-        copy: Box<SimulatedDisk>,
-        /// Whether the node will be told that its disk is out of date.
-        is_flagged: bool,
-    },
     Disk(NodeId, DiskFault),
     Clock(NodeId, ClockFault),
     /// Starts a network fault, in place of any with the same id.
@@ -89,11 +83,6 @@ impl Cluster {
             Fault::Restart(node) => return self.start_again(node),
             Fault::Wipe(node) => self.wipe(node),
             Fault::Upgrade(node) => self.upgrade(node),
-            Fault::Restore {
-                node,
-                copy,
-                is_flagged,
-            } => self.restore(node, &copy, is_flagged),
             Fault::Disk(node, fault) => self.change_disk(node, fault),
             Fault::Clock(node, fault) => self.set_clock(node, |clock| match fault {
                 ClockFault::Jump(micros) => clock.jump(now, micros),

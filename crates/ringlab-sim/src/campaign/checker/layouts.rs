@@ -28,6 +28,7 @@ struct ActiveChange {
     leader: NodeId,
     /// Whether the leader has announced the change.
     is_announced: bool,
+    was_leader_wiped: bool,
 }
 
 impl Layouts {
@@ -38,18 +39,22 @@ impl Layouts {
         context: &CheckContext<'_>,
         violations: &mut Violations,
     ) {
-        // Disregard a change that no other node knows if its leader is down or lost it from disk.
+        // Disregard a change that no other member knows if its leader is down or lost it from disk.
+        // Nodes that it was to add are not polled, and learn later that they were never added.
         let knows = |node: &Node, before: &ActiveChange| {
             let change = node.layout().and_then(Layout::change);
             let is_same = |change: &Arc<Change>| {
                 (change.version, change.leader) == (before.version, before.leader)
+                    && change.before.ring.node(node.id()).is_some()
             };
             let is_live_peer = node.id() != leader && context.cluster.is_up(node.id());
             is_live_peer && change.is_some_and(is_same)
         };
         let is_forgotten = |before: &mut ActiveChange| {
             let mut nodes = context.cluster.nodes();
-            let may_be_lost = context.lost_by.is_some() || !context.cluster.is_up(before.leader);
+            let may_be_lost = context.lost_by.is_some()
+                || before.was_leader_wiped
+                || !context.cluster.is_up(before.leader);
             may_be_lost && !nodes.any(|node| knows(node, before))
         };
         if let Some(change) = self.active.take_if(is_forgotten) {
@@ -90,6 +95,7 @@ impl Layouts {
             version,
             leader,
             is_announced: false,
+            was_leader_wiped: false,
         });
     }
 
@@ -171,6 +177,7 @@ impl Checker for Layouts {
                     other.id() != *node && change.is_some_and(|change| change.leader == *node)
                 };
                 let is_forgotten = |change: &mut ActiveChange| {
+                    change.was_leader_wiped |= change.leader == *node;
                     change.leader == *node && !context.cluster.nodes().any(knows)
                 };
                 if let Some(change) = self.active.take_if(is_forgotten) {

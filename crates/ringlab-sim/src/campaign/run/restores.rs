@@ -54,11 +54,7 @@ impl Run<'_> {
         if may_resurrect && is_safe || self.choose_victim(NodeIndex(0)).is_none() {
             return;
         }
-        self.cluster.inject(Fault::Restore {
-            node,
-            copy,
-            is_flagged: is_flagged || is_safe,
-        });
+        self.cluster.restore(node, &copy, is_flagged || is_safe);
         self.restart_after(step, node, downtime);
     }
 
