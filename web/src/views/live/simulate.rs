@@ -77,7 +77,10 @@ async fn settings(api: &Api, cluster: &Cluster) -> Result<Settings, Error> {
         let setting = Setting::from_name(&entry.name)?;
         Ok((setting, setting.parse(&entry.value)?))
     };
-    let values: Result<Vec<_>, SettingError> = settings.iter().map(parse).collect();
+    // The simulated cluster has only the settings of protocol level 1.
+    let is_simulated = |entry: &&SettingEntry| Setting::from_name(&entry.name).is_ok();
+    let simulated = settings.iter().filter(is_simulated);
+    let values: Result<Vec<_>, SettingError> = simulated.map(parse).collect();
     let defaults = Settings {
         virtual_nodes,
         ..Settings::default()
