@@ -189,12 +189,13 @@ pub(crate) const STEPS: &[Step] = &[
 const TOOLS_CRATE: &str = "crates/xtask/tools/Cargo.toml";
 const BENCH_CRATE: &str = "crates/ringlab-bench/Cargo.toml";
 
-/// Name filters for the tests that `native` leaves to `native-slow`.
-const SLOW_TESTS: [&str; 6] = [
+/// Name filters for the tests that `native` leaves to `native-slow`. Only that step installs Valkey.
+const SLOW_TESTS: [&str; 7] = [
     "crash::",
     "exhaustion::",
     "peers::",
     "real_services::",
+    "reshard::",
     "model_checker::",
     "seeds_are_deterministic",
 ];
