@@ -2,6 +2,7 @@
 //! others call a server's HTTP API.
 
 mod serve;
+mod init;
 mod keys;
 mod status;
 mod node;
@@ -30,6 +31,8 @@ use crate::output::Output;
 enum Command {
     /// Run a server
     Serve(Box<serve::Serve>),
+    /// Create the secret for a new cluster of processes
+    Init(init::Init),
     /// Print a key's value
     Get(Remote<keys::Get>),
     /// Store a value
@@ -80,6 +83,7 @@ impl<C: ClientCommand> Remote<C> {
 fn main() -> ExitCode {
     match Command::parse() {
         Command::Serve(command) => Output::default().finish(command.run()),
+        Command::Init(command) => command.output.finish(command.run()),
         Command::Get(command) => command.run(),
         Command::Put(command) => command.run(),
         Command::Delete(command) => command.run(),

@@ -128,12 +128,17 @@ impl ChangeOptions {
             .query("force", self.force.then_some(true))
             .query("wait", Some(0))
             .fetch()?;
-        if document["state"] == "running" && !self.no_wait {
+        let mut warnings = Vec::new();
+        if document["state"] != "preview" && !self.no_wait {
             let status = status::wait_for_change(client, output)?;
-            status::check_applied(&status, Plan::deserialize(&document)?.layout)?;
+            if document["state"] == "running" {
+                status::check_applied(&status, Plan::deserialize(&document)?.layout)?;
+            }
+            warnings.extend(status::warnings(&status));
             document["state"] = "done".into();
         }
-        output.print(&document, &lines(&Plan::deserialize(&document)?))
+        let lines = [lines(&Plan::deserialize(&document)?), warnings].concat();
+        output.print(&document, &lines)
     }
 }
 

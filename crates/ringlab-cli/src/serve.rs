@@ -3,6 +3,7 @@
 use std::io::{self, Write};
 use std::net::{Ipv4Addr, SocketAddr, ToSocketAddrs};
 use std::path::PathBuf;
+use std::pin::pin;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
@@ -55,11 +56,15 @@ struct Peers {
     #[arg(long, env = "RINGLAB_JOIN", value_name = "HOST:PORT")]
     #[arg(value_delimiter = ',')]
     join: Vec<String>,
+    /// Form a new cluster once this many processes run, all of which --join lists
+    #[arg(long, env = "RINGLAB_EXPECT", value_name = "COUNT")]
+    #[arg(requires = "join", requires = "peer_listen")]
+    expect: Option<u32>,
     /// Address that peers dial, if it is not the one listened on
     #[arg(long, env = "RINGLAB_ADVERTISE", value_name = "HOST:PORT")]
     #[arg(requires = "peer_listen")]
     advertise: Option<String>,
-    /// File that authenticates peers; the founder creates it, and the others need a copy
+    /// File that authenticates peers; `ringlab init` or the founder creates it
     #[arg(long, env = "RINGLAB_CLUSTER_SECRET", value_name = "FILE")]
     #[arg(default_value = Peering::DEFAULT_SECRET, requires = "peering")]
     cluster_secret: PathBuf,
@@ -112,7 +117,12 @@ struct Limits {
     #[arg(default_value_t = Config::default().idle_timeout.as_secs())]
     #[arg(value_parser = value_parser!(u64).range(1..=86_400))]
     idle_timeout: u64,
-    /// Time that requests get to finish after SIGINT or SIGTERM
+    /// Time to keep serving after SIGINT or SIGTERM, while readiness checks fail
+    #[arg(long, env = "RINGLAB_SHUTDOWN_DELAY", value_name = "SECONDS")]
+    #[arg(default_value_t = Config::default().shutdown_delay.as_secs())]
+    #[arg(value_parser = value_parser!(u64).range(0..=86_400))]
+    shutdown_delay: u64,
+    /// Time that requests then get to finish
     #[arg(long, env = "RINGLAB_SHUTDOWN_TIMEOUT", value_name = "SECONDS")]
     #[arg(default_value_t = Config::default().shutdown_timeout.as_secs())]
     #[arg(value_parser = value_parser!(u64).range(0..=86_400))]
@@ -154,6 +164,7 @@ impl Serve {
         config.buffer_bytes_max = limits.max_buffer_bytes;
         config.client_timeout = Duration::from_secs(limits.client_timeout);
         config.idle_timeout = Duration::from_secs(limits.idle_timeout);
+        config.shutdown_delay = Duration::from_secs(limits.shutdown_delay);
         config.shutdown_timeout = Duration::from_secs(limits.shutdown_timeout);
         Ok(config)
     }
@@ -174,6 +185,7 @@ impl Peers {
             }
         });
         peering.join = self.join;
+        peering.expect = self.expect;
         peering.advertise = self.advertise;
         peering.secret = self.cluster_secret;
         peering.standby = self.standby;
@@ -185,12 +197,13 @@ async fn serve(config: Config) -> Result<()> {
     // With a handler, exceeding `ulimit -f` fails the write instead of killing the process.
     let _file_size = signal(SignalKind::from_raw(Signal::XFSZ.as_raw()))?;
     let hangups = signal(SignalKind::hangup())?;
-    // The error's message already includes its sources.
-    let server = Server::start(config)
-        .await
-        .map_err(|error| anyhow!("{error}"))?;
+    let (mut graceful, forced) = (pin!(stop_signals(1)?), stop_signals(2)?);
+    let server = tokio::select! {
+        // The error's message already includes its sources.
+        server = Server::start(config) => server.map_err(|error| anyhow!("{error}"))?,
+        () = &mut graceful => return Ok(()),
+    };
     tokio::spawn(reload_on(hangups, server.certificate()));
-    let (graceful, forced) = (stop_signals(1)?, stop_signals(2)?);
     // Scripts read this line to learn the port. The server runs even if nobody does.
     writeln!(io::stdout(), "listening on {}", server.url()).ok();
     tokio::select! {

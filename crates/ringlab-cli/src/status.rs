@@ -73,6 +73,7 @@ fn lines(status: &Status) -> Vec<String> {
                 .map(|problem| format!("node {}: {problem}", node.id)),
         );
     }
+    lines.extend(warnings(status));
     if let Some(change) = &status.change {
         lines.push(format!(
             "changing to layout {}: {}; copied {} of about {} keys",
@@ -84,6 +85,11 @@ fn lines(status: &Status) -> Vec<String> {
         lines.extend(change.remedy.clone());
     }
     lines
+}
+
+pub(crate) fn warnings(status: &Status) -> impl Iterator<Item = String> {
+    let warnings = status.warnings.iter();
+    warnings.map(|warning| format!("warning: {warning}"))
 }
 
 fn row(node: &NodeStatus) -> [String; 10] {
@@ -113,14 +119,19 @@ fn activity(change: &ChangeStatus) -> String {
     }
 }
 
-/// Shows the current change's progress until it ends, and fails if it stays blocked.
+/// Shows the current change's progress until it ends and any removed node is done. Fails if it stays
+/// blocked.
 pub(crate) fn wait_for_change(client: &Client, output: Output) -> Result<Status> {
     let bar = output.progress();
     let mut last_unblocked = Instant::now();
     loop {
         let status = Status::deserialize(fetch(client)?)?;
         let Some(change) = &status.change else {
-            return Ok(status);
+            if status.departing.is_empty() || last_unblocked.elapsed() > BLOCKED_MAX {
+                return Ok(status);
+            }
+            thread::sleep(POLL_INTERVAL);
+            continue;
         };
         set_total(&bar, change.keys_estimated.max(change.keys_copied));
         bar.set_position(change.keys_copied);

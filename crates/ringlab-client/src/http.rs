@@ -112,9 +112,10 @@ impl Client {
             ureq::Error::Io(error) if error.kind() == ErrorKind::ConnectionRefused => {
                 ("start it with `ringlab serve`, or set --url", false)
             }
-            ureq::Error::Io(error) if error.kind() == ErrorKind::InvalidData => {
-                ("check --ca-cert and the scheme of --url", true)
-            }
+            ureq::Error::Io(error) if error.kind() == ErrorKind::InvalidData => (
+                "check --ca-cert, the scheme of --url and this machine's clock",
+                true,
+            ),
             ureq::Error::Timeout(_) => ("check the server's log, or raise --timeout", true),
             _ => ("check --url and the server's log", true),
         };

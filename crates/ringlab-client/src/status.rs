@@ -44,6 +44,12 @@ pub struct Status {
     pub local_node: Option<u32>,
     /// The addresses of the processes that wait to be added.
     pub standby: Vec<String>,
+    /// Former members that still have hints to deliver, or a directory to move aside.
+    #[serde(default)]
+    pub departing: Vec<u32>,
+    /// Problems that belong to no member, each with its remedy.
+    #[serde(default)]
+    pub warnings: Vec<String>,
 }
 
 /// One member of a cluster.

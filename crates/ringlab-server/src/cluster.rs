@@ -19,7 +19,9 @@ mod settings;
 mod status;
 mod peers;
 mod calls;
+mod enrolment;
 mod joining;
+mod warnings;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -37,6 +39,7 @@ pub(crate) use self::membership::ChangeOptions;
 use self::peers::Peers;
 pub(crate) use self::plan::Edit;
 pub(crate) use self::settings::{explain_setting, parse_setting};
+pub(crate) use self::startup::PeerPort;
 use self::view::View;
 use crate::api_error::{ApiResult, Code};
 use crate::driver::{Job, NodeHandle};

@@ -53,7 +53,10 @@ pub struct Config {
     /// How long a connection stays open between requests, and at least `client_timeout`. It should
     /// exceed a load balancer's, so that no request is sent on a closing connection.
     pub idle_timeout: Duration,
-    /// How long a shutdown waits for requests in flight.
+    /// How long a shutdown keeps serving while the readiness routes answer 503, so that load
+    /// balancers can notice.
+    pub shutdown_delay: Duration,
+    /// How long a shutdown then waits for requests in flight.
     pub shutdown_timeout: Duration,
 }
 
@@ -95,6 +98,7 @@ impl Default for Config {
             buffer_bytes_max: 128 << 20,
             client_timeout: Duration::from_secs(10),
             idle_timeout: Duration::from_secs(75),
+            shutdown_delay: Duration::ZERO,
             shutdown_timeout: Duration::from_secs(10),
         }
     }
@@ -123,7 +127,8 @@ impl Config {
         } else if self.peering.is_some() && self.backend.is_some() {
             "a gateway has no peers; use either --backend, or --peer-listen and --join".to_owned()
         } else if self.peering.is_some() && self.nodes.is_some_and(|nodes| nodes != 1) {
-            "a process with peers runs one node; omit --nodes, and join more processes".to_owned()
+            "a process with peers runs one node; omit --nodes, and use --join and --expect"
+                .to_owned()
         } else if let Some(problem) = self.peering.as_ref().and_then(Peering::problem) {
             problem
         } else if self.connections_max == 0 {

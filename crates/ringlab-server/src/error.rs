@@ -60,6 +60,10 @@ impl Error {
         }
     }
 
+    pub(crate) fn listen(address: SocketAddr, source: io::Error) -> Self {
+        Self::Listen { address, source }
+    }
+
     /// Reports a failure to open a directory, without blaming its lock file.
     pub(crate) fn directory(path: &Path, error: DiskError) -> Self {
         match error {

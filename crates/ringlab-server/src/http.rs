@@ -1,5 +1,6 @@
 //! The HTTP API. The router and the OpenAPI document are built from the same list of handlers.
 
+mod gate;
 mod access;
 mod keys;
 mod classic;
@@ -28,6 +29,7 @@ use utoipa_axum::router::OpenApiRouter;
 
 use self::access::Access;
 use self::body::Buffers;
+pub(crate) use self::gate::Gate;
 use self::metrics::RequestMetrics;
 use crate::Config;
 use crate::api_error::Code;

@@ -9,7 +9,6 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::Router;
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
@@ -18,6 +17,7 @@ use self::connection::Connection;
 pub(crate) use self::timeouts::Download;
 use self::timeouts::Timeouts;
 pub use self::tls::Certificate;
+use crate::http::Gate;
 use crate::{Config, Error};
 
 /// Maximum number of connections that wait in the kernel to be accepted.
@@ -31,6 +31,11 @@ pub(crate) struct Listener {
     socket: TcpListener,
     address: SocketAddr,
     tls: Option<Certificate>,
+    gate: Gate,
+    connections: JoinSet<()>,
+    slots: Arc<Semaphore>,
+    /// Dropped at shutdown.
+    stop: watch::Sender<()>,
     connections_max: usize,
     refusals_max: usize,
     client_timeout: Duration,
@@ -39,15 +44,12 @@ pub(crate) struct Listener {
 }
 
 impl Listener {
-    pub(crate) fn bind(config: &Config) -> Result<Self, Error> {
+    pub(crate) fn bind(config: &Config, gate: Gate) -> Result<Self, Error> {
         let tls = config.tls.as_ref().map(Certificate::load).transpose()?;
         if tls.is_none() && !config.is_loopback() {
             tracing::warn!("TLS is off, so tokens and values cross the network unencrypted");
         }
-        let error = |source| Error::Listen {
-            address: config.listen,
-            source,
-        };
+        let error = |error| Error::listen(config.listen, error);
         let socket = listen(config.listen).map_err(error)?;
         // Clients must not take the descriptors that the nodes need for their files.
         let files_max = raise_file_limit().unwrap_or(Semaphore::MAX_PERMITS);
@@ -55,11 +57,16 @@ impl Listener {
         if connections_max < config.connections_max {
             tracing::warn!("accepting only {connections_max} connections; raise `ulimit -n`");
         }
+        let connections_max = connections_max.min(Semaphore::MAX_PERMITS);
         Ok(Self {
             address: socket.local_addr().map_err(error)?,
             socket,
             tls,
-            connections_max: connections_max.min(Semaphore::MAX_PERMITS),
+            gate,
+            connections: JoinSet::new(),
+            slots: Arc::new(Semaphore::new(connections_max)),
+            stop: watch::Sender::new(()),
+            connections_max,
             refusals_max: (files_max / 16).clamp(1, REFUSALS_MAX),
             client_timeout: config.client_timeout,
             idle_timeout: config.idle_timeout,
@@ -75,28 +82,26 @@ impl Listener {
         self.tls.clone()
     }
 
-    pub(crate) async fn serve(self, router: Router, shutdown: impl Future<Output = ()>) {
-        let slots = Arc::new(Semaphore::new(self.connections_max));
-        let (stop, stopping) = watch::channel(());
-        let mut tasks = JoinSet::new();
-        let mut shutdown = pin!(shutdown);
+    /// Accepts connections while `task` runs. They stay open afterwards.
+    pub(crate) async fn serve_while<T>(&mut self, task: impl Future<Output = T>) -> T {
+        let mut task = pin!(task);
         loop {
-            let has_room = tasks.len() < self.connections_max + self.refusals_max;
+            let has_room = self.connections.len() < self.connections_max + self.refusals_max;
             let accepted = tokio::select! {
-                () = &mut shutdown => break,
-                Some(_) = tasks.join_next() => continue,
+                result = &mut task => return result,
+                Some(_) = self.connections.join_next() => continue,
                 accepted = self.socket.accept(), if has_room => accepted,
             };
             match accepted {
                 Ok((stream, _)) => {
                     let connection = Connection {
-                        router: router.clone(),
-                        slot: slots.clone().try_acquire_owned().ok(),
+                        gate: self.gate.clone(),
+                        slot: self.slots.clone().try_acquire_owned().ok(),
                         timeouts: Timeouts::new(self.client_timeout, self.idle_timeout),
-                        stopping: stopping.clone(),
+                        stopping: self.stop.subscribe(),
                     };
                     let tls = self.tls.as_ref().map(Certificate::acceptor);
-                    tasks.spawn(connection.run(stream, tls));
+                    self.connections.spawn(connection.run(stream, tls));
                 }
                 Err(error) => {
                     tracing::warn!(%error, "cannot accept a connection");
@@ -104,7 +109,12 @@ impl Listener {
                 }
             }
         }
-        drop((self.socket, stop));
+    }
+
+    /// Stops listening, and waits for the requests in flight.
+    pub(crate) async fn close(self) {
+        let mut tasks = self.connections;
+        drop((self.socket, self.stop));
         let drain = async { while tasks.join_next().await.is_some() {} };
         if tokio::time::timeout(self.shutdown_timeout, drain)
             .await

@@ -10,14 +10,16 @@
 //! | `outbound` | dialling, and matching responses to requests |
 //! | `inbound` | accepting, and passing on what arrives |
 //! | `link` | staying connected to one peer, and polling its report |
+//! | `strangers` | noticing that members of another cluster dial this process |
 
 mod secret;
 mod connection;
 mod outbound;
 mod inbound;
 mod link;
+mod strangers;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use ringlab::ring::NodeId;
@@ -28,10 +30,11 @@ use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot, watch};
 
-pub(crate) use self::link::Link;
+pub(crate) use self::link::{Link, unix_seconds};
 pub(crate) use self::outbound::unexpected_response;
 use self::secret::Credentials;
 pub(crate) use self::secret::Secret;
+use self::strangers::Strangers;
 use crate::api_error::ApiResult;
 use crate::driver::{Job, Mailbox};
 use crate::transport::Transport;
@@ -41,13 +44,18 @@ const CALLS_MAX: usize = 64;
 
 /// The requests of other processes, each with the channel for its response.
 pub(crate) type Calls = mpsc::Receiver<Call>;
-type Call = (Request, oneshot::Sender<ApiResult<Response>>);
+pub(crate) type Call = (Request, oneshot::Sender<ApiResult<Response>>);
 
 pub(crate) struct Network {
+    /// A random number, by which this process recognizes itself behind an address.
+    pub(crate) process: u64,
     cluster: ClusterId,
     credentials: Credentials,
     /// Unset until this process runs a node.
     local: OnceLock<Contact>,
+    /// The addresses of the members that dialled before that.
+    callers: Mutex<BTreeSet<String>>,
+    strangers: Mutex<Strangers>,
     mailbox: Mutex<Option<Mailbox>>,
     links: Mutex<BTreeMap<NodeId, (Arc<Link>, Tasks)>>,
     calls: mpsc::Sender<Call>,
@@ -64,9 +72,12 @@ impl Network {
         let (calls, receiver) = mpsc::channel(CALLS_MAX);
         let (stop, stopping) = watch::channel(());
         let network = Arc::new(Self {
+            process: getrandom::u64().expect("the operating system provides random numbers"),
             cluster: secret.cluster,
             credentials: secret.credentials(),
             local: OnceLock::new(),
+            callers: Mutex::default(),
+            strangers: Mutex::default(),
             mailbox: Mutex::default(),
             links: Mutex::default(),
             calls,
@@ -150,6 +161,14 @@ impl Network {
     pub(crate) fn links(&self) -> Vec<Arc<Link>> {
         let links = lock(&self.links);
         links.values().map(|(link, _)| link.clone()).collect()
+    }
+
+    pub(crate) fn callers(&self) -> BTreeSet<String> {
+        lock(&self.callers).clone()
+    }
+
+    pub(crate) fn stranger_warning(&self) -> Option<String> {
+        lock(&self.strangers).warning()
     }
 
     /// Returns the contacts of all known nodes, including the local one.

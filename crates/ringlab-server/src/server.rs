@@ -2,23 +2,34 @@
 
 use std::fmt;
 use std::net::SocketAddr;
+use std::time::Duration;
 
+use tokio::time::sleep;
+
+use crate::cluster::PeerPort;
+use crate::http::Gate;
 use crate::listener::{Certificate, Listener};
 use crate::store::Store;
 use crate::{Config, Error, http};
+
+/// The pause before a running server tries again to open its store.
+const REOPEN_INTERVAL: Duration = Duration::from_secs(3);
 
 /// A server with a bound socket and running nodes.
 pub struct Server {
     config: Config,
     listener: Listener,
+    gate: Gate,
+    port: Option<PeerPort>,
     store: Store,
 }
 
 impl Server {
-    /// Binds the address and opens or creates the cluster. Connections queue until
+    /// Binds the address and opens or creates the cluster. Requests other than `/healthz` queue until
     /// [`run`](Self::run) is called. Also raises the process's soft limit on open files.
     ///
-    /// A process that joins a cluster waits here, without a deadline, until it is added.
+    /// A process that joins a cluster waits here, without a deadline, until it is added. It answers
+    /// those requests with 503 meanwhile.
     ///
     /// # Errors
     ///
@@ -26,11 +37,19 @@ impl Server {
     /// if a directory is in use, has a newer format or belongs to another node or cluster.
     pub async fn start(config: Config) -> Result<Self, Error> {
         config.check()?;
-        let listener = Listener::bind(&config)?;
-        let store = Store::open(&config).await?;
+        let gate = Gate::new(&config);
+        let mut listener = Listener::bind(&config, gate.clone())?;
+        let port = config.peering.as_ref().map(PeerPort::bind).transpose()?;
+        if port.is_some() {
+            tracing::info!("listening for clients on {}", listener.address());
+        }
+        let opening = Store::open(&config, port.as_ref(), &gate);
+        let store = listener.serve_while(opening).await?;
         Ok(Self {
             config,
             listener,
+            gate,
+            port,
             store,
         })
     }
@@ -61,21 +80,57 @@ impl Server {
     /// Serves until `shutdown` completes, then finishes the requests in flight and stops the nodes.
     ///
     /// Dropping the future stops the server without waiting, and loses no acknowledged write.
-    pub async fn run(self, shutdown: impl Future<Output = ()>) {
-        let router = http::router(&self.config, self.store.clone());
-        let shutdown = async {
+    pub async fn run(mut self, shutdown: impl Future<Output = ()>) {
+        let (config, gate) = (&self.config, &self.gate);
+        gate.open(http::router(config, self.store.clone()));
+        let mut store = Some(self.store);
+        let running = async {
+            let shutdown = async {
+                shutdown.await;
+                tracing::info!("shutting down");
+                gate.drain();
+                sleep(config.shutdown_delay).await;
+            };
             tokio::select! {
                 () = shutdown => {}
-                () = self.store.supervise() => {}
-            }
-            tracing::info!("shutting down");
-            if let Store::Ringlab(cluster) = &self.store {
-                cluster.end_waits();
+                () = supervise(&mut store, config, self.port.as_ref(), gate) => {}
             }
         };
-        self.listener.serve(router, shutdown).await;
-        if let Store::Ringlab(cluster) = &self.store {
-            cluster.stop().await;
+        self.listener.serve_while(running).await;
+        let Some(Store::Ringlab(cluster)) = store else {
+            gate.drain();
+            return self.listener.close().await;
+        };
+        cluster.end_waits();
+        self.listener.close().await;
+        cluster.stop().await;
+    }
+}
+
+/// Runs the store's background work forever, and joins again whenever a join is rolled back. There
+/// is no store meanwhile.
+async fn supervise(
+    store: &mut Option<Store>,
+    config: &Config,
+    port: Option<&PeerPort>,
+    gate: &Gate,
+) {
+    loop {
+        if let Some(store) = &store {
+            store.supervise().await;
+        }
+        let reopened = async {
+            if let Some(Store::Ringlab(cluster)) = store.take() {
+                cluster.start_over(gate).await?;
+            }
+            Store::open(config, port, gate).await
+        };
+        match reopened.await {
+            Ok(opened) => gate.open(http::router(config, store.insert(opened).clone())),
+            Err(error) => {
+                gate.refuse(error.to_string());
+                sleep(REOPEN_INTERVAL).await;
+            }
         }
     }
 }

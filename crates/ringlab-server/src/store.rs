@@ -6,7 +6,8 @@ use ringlab_client::StoreStatus;
 
 use crate::api_error::{ApiResult, Code};
 use crate::backend::Backend;
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, PeerPort};
+use crate::http::Gate;
 use crate::valkey::Gateway;
 use crate::{Config, Error};
 
@@ -17,11 +18,15 @@ pub(crate) enum Store {
 }
 
 impl Store {
-    pub(crate) async fn open(config: &Config) -> Result<Self, Error> {
+    pub(crate) async fn open(
+        config: &Config,
+        port: Option<&PeerPort>,
+        gate: &Gate,
+    ) -> Result<Self, Error> {
         if let Some(options) = &config.backend {
             return Ok(Self::Valkey(Arc::new(Gateway::connect(options).await?)));
         }
-        Cluster::start(config).await.map(Self::Ringlab)
+        Cluster::start(config, port, gate).await.map(Self::Ringlab)
     }
 
     pub(crate) fn backend(&self) -> Arc<dyn Backend> {
@@ -49,7 +54,7 @@ impl Store {
         }
     }
 
-    /// Runs the store's background work.
+    /// Runs the store's background work. Returns only if this process's join is rolled back.
     pub(crate) async fn supervise(&self) {
         match self {
             Self::Ringlab(cluster) => cluster.supervise().await,

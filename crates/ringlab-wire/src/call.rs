@@ -33,6 +33,11 @@ pub enum Request {
     Assign(NodeId, Vec<Contact>),
     /// An operator's request, which the receiver carries out itself.
     Admin(AdminRequest),
+    /// Level 2: asks which process this is, and what it knows of the cluster.
+    Discover,
+    /// Level 2: asks the receiver to send no more messages to this run of a node. It answers once the
+    /// earlier ones have arrived.
+    Stopping(Contact),
 }
 
 /// An operator's request.
@@ -84,6 +89,20 @@ pub enum Response {
     Cancelling(Arc<Change>),
     /// Level 2: a report, and the details that belong in it.
     DetailedReport(Box<PeerReport>, #[serde(with = "json")] Details),
+    /// Level 2: the answer to [`Request::Discover`].
+    Discovery(#[serde(with = "json")] Discovery),
+}
+
+/// What a process tells one that has no node yet.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Discovery {
+    /// A random number that identifies the process.
+    pub process: u64,
+    /// The sorted addresses with which it would form a new cluster. `None` if it has data.
+    pub founders: Option<Vec<String>>,
+    /// The members, if it runs one.
+    pub members: Vec<Contact>,
 }
 
 impl Request {
@@ -95,6 +114,7 @@ impl Request {
                 let levels = values.iter().map(|(parameter, _)| parameter.level());
                 levels.fold(Level::V1, Level::max)
             }
+            Self::Discover | Self::Stopping(_) => Level::V2,
             _ => Level::V1,
         }
     }
@@ -188,6 +208,8 @@ pub struct NodeReport {
 pub struct Details {
     /// The node's protocol level, or 0 if it sent no details.
     pub level: u8,
+    /// The process's clock, in seconds since the Unix epoch.
+    pub unix_seconds: Option<u64>,
 }
 
 /// Totals since a node started.

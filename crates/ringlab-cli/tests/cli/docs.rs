@@ -6,6 +6,7 @@ use std::path::Path;
 use crate::support::{Server, files};
 
 const PAGE: &str = include_str!("../../../../docs/server.md");
+pub(crate) const OPERATIONS: &str = include_str!("../../../../docs/operations.md");
 const SEPARATOR: &str = "--- next example ---";
 
 #[test]
@@ -20,6 +21,33 @@ fn planning_examples_print_what_the_page_shows() {
         fs::copy(&file, workspace.path("").join(file.file_name().unwrap())).unwrap();
     }
     check_examples(include_str!("../../../../docs/planning.md"), &workspace);
+}
+
+#[test]
+fn operations_examples_print_what_the_page_shows() {
+    check_examples(OPERATIONS, &Server::start(&[]));
+}
+
+#[test]
+fn every_alert_names_metrics_that_exist() {
+    let server = Server::start(&[]);
+    server.ok(&["put", "key", "value"]);
+    let (_, metrics) = server.http().send("GET", "/metrics", "").unwrap();
+    let words = block(OPERATIONS, "- alert:").split(|c: char| !c.is_alphanumeric() && c != '_');
+    let names: Vec<_> = words.filter(|word| word.starts_with("ringlab_")).collect();
+    assert!(!names.is_empty());
+    for name in names {
+        let mut series = metrics
+            .lines()
+            .filter_map(|line| line.split_once([' ', '{']));
+        assert!(series.any(|(found, _)| found == name), "{name}");
+    }
+}
+
+/// Returns the code block that contains `text`.
+pub(crate) fn block<'a>(page: &'a str, text: &str) -> &'a str {
+    let mut blocks = page.split("```").skip(1).step_by(2);
+    blocks.find(|block| block.contains(text)).expect(text)
 }
 
 fn check_examples(page: &str, server: &Server) {

@@ -4,8 +4,12 @@ mod proxy;
 mod processes;
 mod client;
 mod chaos;
+mod formation;
+mod restarts;
+mod remedies;
 
 use std::fs;
+use std::net::SocketAddr;
 
 use serde_json::json;
 
@@ -18,6 +22,28 @@ fn await_keys_per_node(server: &Server, keys: u64) {
     wait_until("every node has every key", || {
         server.settle().iter().all(|node| node["keys"] == keys)
     });
+}
+
+#[track_caller]
+fn await_log(server: &Server, text: &str) {
+    wait_until(text, || server.log().contains(text));
+}
+
+/// Returns the address that the process has logged for `whom`.
+fn logged_address(server: &Server, whom: &str) -> SocketAddr {
+    let (prefix, mut address) = (format!("listening for {whom} on "), None);
+    wait_until("the port is open", || {
+        let log = server.log();
+        let rest = log.split_once(&prefix).map(|(_, rest)| rest);
+        address = rest.and_then(|rest| rest.split_once([' ', '\n'])?.0.parse().ok());
+        address.is_some()
+    });
+    address.unwrap()
+}
+
+/// Learns the URL of a process that may still be waiting to join.
+fn read_early_url(server: &mut Server) {
+    server.url = format!("http://{}", logged_address(server, "clients"));
 }
 
 #[test]
@@ -161,7 +187,6 @@ fn an_embedded_cluster_takes_peers_once_it_has_one_node() {
     server.fails(&["serve", PEER_LISTEN], 1, "several nodes");
     server.restart();
     server.ok(&["node", "remove", "1"]);
-    wait_until("the node is retired", || server.log().contains("retired"));
     server.args = vec![PEER_LISTEN.into()];
     server.restart();
     let address = server.settle()[0]["address"].take();
@@ -188,7 +213,12 @@ fn mistakes_in_the_options_are_explained_and_change_nothing() {
     let http_port = cluster[1].url.replace("http://", "--join=");
     let new = Server::new(&[]);
     for (flags, message) in [
-        (&[join][..], "secret is missing"),
+        (&[PEER_LISTEN, join, "--expect=3"][..], "list every node"),
+        (&[PEER_LISTEN, join, "--expect=0"], "from 1 to 64"),
+        (
+            &[PEER_LISTEN, join, "--expect=1", "--standby"],
+            "omit --standby",
+        ),
         (&[join, &other.secret_flag()], "this cluster's secret"),
         (&[&http_port, secret], "not a peer port"),
         (&[PEER_LISTEN, secret], "add --join"),

@@ -113,17 +113,22 @@ impl Cluster {
         }
     }
 
-    /// Waits up to `wait` for the change to layout `version` to end.
+    /// Waits up to `wait` for the change to layout `version` to end, and for the nodes that it
+    /// removed to be done.
     pub(super) async fn await_change(&self, version: u64, wait: Duration) -> Progress {
         let started = Instant::now();
-        while !self.view().has_ended(version) {
-            if started.elapsed() >= wait || self.is_stopping.load(Ordering::Relaxed) {
+        loop {
+            let view = self.view();
+            let is_late = started.elapsed() >= wait || self.is_stopping.load(Ordering::Relaxed);
+            if view.has_ended(version) && (is_late || self.departing(&view).is_empty()) {
+                return Progress::Done;
+            }
+            if is_late {
                 return Progress::Running;
             }
             tokio::time::sleep(self.poll_interval()).await;
             self.refresh().await;
         }
-        Progress::Done
     }
 
     fn poll_interval(&self) -> Duration {
@@ -191,8 +196,8 @@ pub(super) fn check_settled(view: &View) -> ApiResult<()> {
 pub(super) fn blocked_by(NodeId(id): NodeId) -> ApiError {
     Code::ChangeBlocked.error(format!(
         "waiting for node {id}, which is down; start it, repair its directory, move that away so \
-         that the node refills itself, or remove the node (DELETE /v1/admin/nodes/{id}, with \
-         force if several are down)"
+         that the node refills itself, or run `ringlab node remove {id}` \
+         (DELETE /v1/admin/nodes/{id}), with --force if several are down"
     ))
 }
 

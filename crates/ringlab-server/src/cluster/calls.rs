@@ -3,12 +3,12 @@
 use std::sync::{Arc, Weak};
 
 use ringlab::store::protocol::layout::{Lead, Stage};
-use ringlab_wire::{AdminRequest, Contact, NodeReport, PeerReport, Request, Response};
+use ringlab_wire::{AdminRequest, Contact, Discovery, NodeReport, PeerReport, Request, Response};
 
 use super::view::no_node;
 use super::{ChangeOptions, Cluster, Edit, NewNode, Peers, View};
 use crate::api_error::{ApiResult, Code};
-use crate::peer::Calls;
+use crate::peer::{Calls, unix_seconds};
 
 pub(super) async fn serve(cluster: Weak<Cluster>, mut calls: Calls) {
     while let Some((request, mut reply)) = calls.recv().await
@@ -30,7 +30,8 @@ impl Cluster {
         match request {
             Request::Report(known) => {
                 let report = self.peer_report(peers, known)?;
-                let details = report.node.details.clone();
+                let mut details = report.node.details.clone();
+                details.unix_seconds = Some(unix_seconds());
                 Ok(Response::DetailedReport(report.into(), details))
             }
             Request::Slice(slice) => Ok(Response::Slice(
@@ -50,6 +51,17 @@ impl Cluster {
                 Err(Code::Conflict.error(format!("{address} is already node {}", id.0)))
             }
             Request::Admin(request) => self.administer_here(request).await,
+            Request::Discover => Ok(Response::Discovery(Discovery {
+                process: peers.network.process,
+                founders: None,
+                members: member_contacts(peers, &self.view()),
+            })),
+            Request::Stopping(contact) => {
+                if let Some(link) = self.link(contact.id).filter(|link| link.contact == contact) {
+                    link.close().await;
+                }
+                Ok(Response::Done)
+            }
         }
     }
 

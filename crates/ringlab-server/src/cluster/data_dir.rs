@@ -30,6 +30,8 @@ pub(super) struct DataDir {
     path: PathBuf,
     manifest: Manifest,
     stamped: Instant,
+    /// Whether the manifest of a node with peers was missing.
+    has_lost_contacts: bool,
     _lock: Directory,
 }
 
@@ -37,22 +39,29 @@ impl DataDir {
     /// Locks the directory, and founds a cluster if it is empty and there is none `to_join`.
     pub(super) fn open(config: &Config, to_join: Option<ClusterId>) -> Result<Self, Error> {
         let path = &config.data;
-        let settings = super::settings::apply(super::settings::DEFAULT.into(), &config.settings)
-            .map_err(|error| Error::Config(super::explain_setting(&error)))?;
+        let settings = founding_settings(config)?;
         // Refuse a foreign directory before creating the lock file in it.
         if Manifest::read(path)?.is_none() {
-            founding::existing_nodes(path)?;
+            founding::check_usable(path, config.peering.as_ref())?;
         }
         let lock = Directory::open(path).map_err(|error| Error::directory(path, error))?;
+        let mut has_lost_contacts = false;
         let manifest = match (Manifest::read(path)?, to_join) {
             (Some(manifest), _) => manifest,
-            (None, _) if config.peering.is_none() => founding::begin(path, config.nodes, settings)?,
             (None, _) if !founding::existing_nodes(path)?.is_empty() => {
-                let problem = "cluster.json is missing; restore it, or replace this node";
-                return Err(Error::data(path, problem));
+                let manifest = founding::adopt(path)?;
+                match config.peering {
+                    // Until it has the contacts, a manifest would pass for that of a lone node.
+                    Some(_) => has_lost_contacts = founding::has_peers(path, &manifest)?,
+                    None => manifest.write(path)?,
+                }
+                manifest
             }
             (None, Some(cluster)) => Manifest::new(cluster),
-            (None, None) => founding::begin(path, Some(1), settings)?,
+            (None, None) => {
+                let nodes = config.peering.as_ref().map_or(config.nodes, |_| Some(1));
+                founding::begin(path, ClusterId(random()), nodes, settings)?
+            }
         };
         check_mode(config, &manifest).map_err(|problem| Error::data(path, problem))?;
         founding::finish(path).map_err(|error| Error::data(path, error))?;
@@ -60,8 +69,30 @@ impl DataDir {
             path: path.clone(),
             manifest,
             stamped: Instant::now(),
+            has_lost_contacts,
             _lock: lock,
         })
+    }
+
+    /// Creates the first node of the cluster that this directory was opened to join.
+    pub(super) fn found(&mut self, config: &Config) -> Result<NodeId, Error> {
+        let settings = founding_settings(config)?;
+        self.manifest = founding::begin(&self.path, self.cluster(), Some(1), settings)?;
+        founding::finish(&self.path).map_err(|error| Error::data(&self.path, error))?;
+        Ok(NodeId(1))
+    }
+
+    pub(super) fn has_lost_contacts(&self) -> bool {
+        self.has_lost_contacts
+    }
+
+    /// Returns whether the local node has yet to be seen in a settled layout.
+    pub(super) fn is_joining(&self) -> bool {
+        self.manifest.joining
+    }
+
+    pub(super) fn record_admission(&mut self) -> Result<(), Error> {
+        self.update(|manifest| manifest.joining = false)
     }
 
     pub(super) fn cluster(&self) -> ClusterId {
@@ -89,6 +120,8 @@ impl DataDir {
     }
 
     /// Records that node `id` now runs here at `address`, among `contacts`. Returns its own contact.
+    ///
+    /// A node that is new to this directory is joining or, if `contacts` lists it, has lost its disk.
     pub(super) fn begin_run(
         &mut self,
         id: NodeId,
@@ -98,6 +131,7 @@ impl DataDir {
         let last = contacts.extract_if(.., |contact| contact.id == id).next();
         // The clock covers a restored manifest, and the counter a clock that was set back.
         let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64;
+        let is_listed = last.is_some();
         let local = Contact {
             id,
             instance: last.as_ref().map_or_else(random, |last| last.instance),
@@ -106,6 +140,11 @@ impl DataDir {
         };
         contacts.insert(0, local.clone());
         self.update(|manifest| {
+            if !manifest.stamps.contains_key(&id.0) {
+                manifest.joining = true;
+                // An empty directory has stamp 0, so this makes it stale.
+                manifest.stamps.insert(id.0, is_listed.into());
+            }
             manifest.register(id);
             manifest.set_peers(contacts);
         })?;
@@ -204,6 +243,11 @@ impl DataDir {
         }
         Ok(())
     }
+}
+
+fn founding_settings(config: &Config) -> Result<ringlab::store::Config, Error> {
+    super::settings::apply(super::settings::DEFAULT.into(), &config.settings)
+        .map_err(|error| Error::Config(super::explain_setting(&error)))
 }
 
 fn check_mode(config: &Config, manifest: &Manifest) -> Result<(), &'static str> {

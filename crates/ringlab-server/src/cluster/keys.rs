@@ -174,9 +174,13 @@ impl Cluster {
 
     fn no_coordinator(&self) -> ApiError {
         match self.local_node() {
-            Some(id) if self.view().layout.reads().node(id).is_none() => Code::Unavailable.error(
-                format!("node {} has left the cluster; use another node", id.0),
-            ),
+            Some(id) if self.view().layout.reads().node(id).is_none() => {
+                Code::Unavailable.error(format!(
+                    "node {} has left the cluster; use another node, or start this process with \
+                     --join and an empty directory",
+                    id.0
+                ))
+            }
             _ => no_node(),
         }
     }

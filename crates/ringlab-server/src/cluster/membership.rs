@@ -225,7 +225,7 @@ fn check_redundant(view: &View, placement: &Placement, lost: &[NodeId]) -> ApiRe
         .collect();
     Err(Code::ChangeBlocked.error(format!(
         "the node is down and may hold the only copy of writes to {:.1}% of the ring{refilling}; \
-         start it or repair its directory, or use force to accept the loss",
+         start it or repair its directory, or use --force to accept the loss",
         share(&at_risk) * 100.0
     )))
 }

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
 use ringlab::ring::NodeId;
-use ringlab_wire::Contact;
+use ringlab_wire::{Contact, Request};
 use tokio::time::timeout;
 
 use super::Cluster;
@@ -16,6 +16,8 @@ use crate::peer::{Link, Network, Tasks, lock};
 
 /// How long to wait for current reports before making do with older ones.
 const REFRESH_TIME_MAX: Duration = Duration::from_secs(1);
+/// How long a stopping node waits for its peers to stop sending to it.
+const ANNOUNCEMENT_TIME_MAX: Duration = Duration::from_secs(3);
 /// How long a standby process is remembered after its last offer.
 const STANDBY_LIFETIME: Duration = Duration::from_secs(5);
 
@@ -112,6 +114,19 @@ impl Cluster {
                     .map(|link| timeout(REFRESH_TIME_MAX, link.poll())),
             )
             .await;
+        }
+    }
+
+    /// Has the peers stop sending to this node, and waits for what they have sent. Their requests
+    /// then turn to other replicas, instead of waiting for an answer that never comes.
+    pub(super) async fn announce_stop(&self) {
+        if let Some(peers) = &self.peers {
+            let links = peers.network.links();
+            let announcements = links.iter().map(|link| {
+                let request = Request::Stopping(peers.local.clone());
+                timeout(ANNOUNCEMENT_TIME_MAX, link.call(request))
+            });
+            join_all(announcements).await;
         }
     }
 

@@ -72,7 +72,10 @@ impl Cluster {
         }
         let decider = view.decider(&[])?;
         if view.down().contains(&decider) {
-            return Err(blocked_by(decider));
+            let mut error = blocked_by(decider);
+            let cause = "settings are decided by the node with the lowest id";
+            error.message = format!("{cause}; {}", error.message);
+            return Err(error);
         }
         check_unblocked(&view, &view.down())?;
         let version = view.layout.stage().version + u64::from(changes_layout);

@@ -1,5 +1,6 @@
 //! Starts the nodes of an embedded cluster, or this process's node of a larger one.
 
+use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -7,22 +8,65 @@ use futures_util::future::join_all;
 use ringlab::ring::NodeId;
 use tokio::time::sleep;
 
-use super::{Cluster, DataDir, Peers, calls, joining, settings};
+use super::enrolment::Enrolment;
+use super::{Cluster, DataDir, Peers, calls, settings};
 use crate::driver::Report;
+use crate::http::Gate;
 use crate::peer::{Network, Secret};
 use crate::{Config, Error, Peering, listener};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// How long a new node waits for the change that adds it. It outlasts that request's deadline.
 const ADMISSION_TIME_MAX: Duration = Duration::from_secs(45);
+/// How long requests wait for that change before they are refused.
+const HOLD_TIME_MAX: Duration = Duration::from_secs(5);
+/// The pause after a failed join, in which an operator can stop the process or start another change.
+const REJOIN_DELAY: Duration = Duration::from_secs(3);
 /// How long a starting node waits for its peers to notice it before it takes requests.
 const WARM_UP_MAX: Duration = Duration::from_secs(10);
 const SEED_INTERVAL: Duration = Duration::from_secs(2);
 
+/// The socket that peers dial. It stays bound between attempts to join.
+pub(crate) struct PeerPort {
+    options: Peering,
+    socket: TcpListener,
+    bound: SocketAddr,
+}
+
+impl PeerPort {
+    pub(crate) fn bind(options: &Peering) -> Result<Self, Error> {
+        let (bound, socket) = listener::listen(options.listen)
+            .and_then(|socket| Ok((socket.local_addr()?, socket.into_std()?)))
+            .map_err(|error| Error::listen(options.listen, error))?;
+        let advertised = options
+            .advertise
+            .as_ref()
+            .unwrap_or(&bound.to_string())
+            .clone();
+        tracing::info!(advertised, "listening for peers on {bound}");
+        Ok(Self {
+            options: options.clone(),
+            socket,
+            bound,
+        })
+    }
+
+    fn share(&self) -> Result<tokio::net::TcpListener, Error> {
+        self.socket
+            .try_clone()
+            .and_then(tokio::net::TcpListener::from_std)
+            .map_err(|error| Error::listen(self.bound, error))
+    }
+}
+
 impl Cluster {
-    pub(crate) async fn start(config: &Config) -> Result<Arc<Self>, Error> {
-        let cluster = match &config.peering {
-            Some(options) => start_peer(config, options).await?,
+    pub(crate) async fn start(
+        config: &Config,
+        port: Option<&PeerPort>,
+        gate: &Gate,
+    ) -> Result<Arc<Self>, Error> {
+        let cluster = match port {
+            Some(port) => start_peer(config, port, gate).await?,
             None => {
                 let open = |config: &Config| Self::open(config, DataDir::open(config, None)?, None);
                 Arc::new(blocking(config, open).await?)
@@ -42,9 +86,27 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Waits until a node with an empty directory has learned the layout. If the cluster does not
-    /// list it, it gives up its id so that the next start can join afresh.
-    async fn await_admission(self: &Arc<Self>, id: NodeId) -> Result<(), Error> {
+    /// Stops a node that the cluster did not add, and gives its id up so that the process can join
+    /// afresh. Returns once the directory is free.
+    pub(crate) async fn start_over(self: Arc<Self>, gate: &Gate) -> Result<(), Error> {
+        gate.refuse("this node was not added to the cluster; trying again".to_owned());
+        self.stop().await;
+        if let Some(id) = self.local_node() {
+            self.data_dir.lock().await.retire(id)?;
+        }
+        // Requests in flight keep the directory locked.
+        let data_dir = Arc::downgrade(&self.data_dir);
+        drop(self);
+        sleep(REJOIN_DELAY).await;
+        while data_dir.strong_count() > 0 {
+            sleep(POLL_INTERVAL).await;
+        }
+        Ok(())
+    }
+
+    /// Waits until a node with an empty directory has learned the layout. Returns `false` if the
+    /// cluster does not list it.
+    async fn await_admission(&self, id: NodeId, gate: &Gate) -> bool {
         let started = Instant::now();
         loop {
             let view = self.view();
@@ -53,19 +115,38 @@ impl Cluster {
                 .get(&id)
                 .is_some_and(|report| report.layout.is_some())
             {
-                return Ok(());
+                return true;
             }
             if started.elapsed() > ADMISSION_TIME_MAX && view.serving().next().is_some() {
-                if view.members().contains_key(&id) {
-                    return Ok(());
-                }
-                self.stop().await;
-                self.data_dir.lock().await.retire(id)?;
-                let problem = "this node was not added; check that it and every member can reach \
-                               each other, then start it again";
-                return Err(Error::Join(problem.to_owned()));
+                return view.members().contains_key(&id);
+            }
+            if started.elapsed() > HOLD_TIME_MAX {
+                gate.refuse(format!(
+                    "node {} is waiting for the members; check that they run, and that it and \
+                     they can reach each other",
+                    id.0
+                ));
             }
             sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    /// Waits until a new cluster has had `expected` members, so that no write is acknowledged with
+    /// fewer copies than intended. Returns `false` if this node's join is rolled back.
+    async fn await_formation(self: &Arc<Self>, expected: u32, gate: &Gate) -> bool {
+        let is_formed = || {
+            let layout = self.view().layout;
+            layout.last_settled().1.ring.len() >= expected as usize
+        };
+        let formation = async {
+            while !is_formed() {
+                gate.refuse(format!("waiting until {expected} nodes have joined"));
+                sleep(POLL_INTERVAL).await;
+            }
+        };
+        tokio::select! {
+            () = formation => true,
+            () = self.supervise() => false,
         }
     }
 
@@ -91,36 +172,60 @@ impl Cluster {
     }
 }
 
-async fn start_peer(config: &Config, options: &Peering) -> Result<Arc<Cluster>, Error> {
-    let error = |source| Error::Listen {
-        address: options.listen,
-        source,
-    };
-    let socket = listener::listen(options.listen).map_err(error)?;
-    let bound = socket.local_addr().map_err(error)?;
-    let address = options
-        .advertise
-        .clone()
-        .unwrap_or_else(|| bound.to_string());
-    let owned = options.clone();
-    let (mut data_dir, secret) = blocking(config, move |config| open_files(config, &owned)).await?;
-    let (network, mut requests, tasks) = Network::start(socket, &secret);
-    tracing::info!(advertised = address, "listening for peers on {bound}");
+async fn start_peer(config: &Config, port: &PeerPort, gate: &Gate) -> Result<Arc<Cluster>, Error> {
+    let options = &port.options;
+    loop {
+        await_secret(options, gate).await;
+        let owned = options.clone();
+        let (mut data_dir, secret) =
+            blocking(config, move |config| open_files(config, &owned)).await?;
+        let (network, mut requests, tasks) = Network::start(port.share()?, &secret);
+        let is_new = data_dir.nodes().is_empty();
+        let enrolment = Enrolment {
+            network: &network,
+            options,
+            gate,
+        };
+        let local = enrolment
+            .run(config, port.bound, &mut requests, &mut data_dir)
+            .await?;
+        gate.hold();
+        let (id, contacts) = (local.id, data_dir.contacts());
+        // Ids are never reused, so a higher one joins a cluster that has already formed.
+        let is_founding = |size: &u32| is_new && id.0 <= *size && !data_dir.is_stale(id);
+        let expected = options.expect.filter(is_founding).unwrap_or(0);
 
-    let local = match data_dir.nodes().first() {
-        Some(&id) => data_dir.begin_run(id, &address, data_dir.contacts())?,
-        None => joining::enrol(&network, &mut requests, options, &address, &mut data_dir).await?,
+        let peers = Peers::new(local.clone(), network.clone(), tasks);
+        let open = |config: &Config| Cluster::open(config, data_dir, Some(peers));
+        let cluster = Arc::new(blocking(config, open).await?);
+        network.spawn(calls::serve(Arc::downgrade(&cluster), requests));
+        network.connect(local, &contacts);
+        network.spawn(greet_seeds(network.clone(), options.join.clone()));
+        if cluster.await_admission(id, gate).await
+            && (expected == 0 || cluster.await_formation(expected, gate).await)
+        {
+            gate.hold();
+            cluster.warm_up(id).await;
+            return Ok(cluster);
+        }
+        cluster.start_over(gate).await?;
+    }
+}
+
+/// Waits for a joining process's secret, which another process may be about to create or copy.
+async fn await_secret(options: &Peering, gate: &Gate) {
+    let is_missing = || match options.secret.metadata() {
+        Ok(file) => file.is_file() && file.len() == 0,
+        Err(error) => error.kind() == std::io::ErrorKind::NotFound,
     };
-    let (id, contacts) = (local.id, data_dir.contacts());
-    let peers = Peers::new(local.clone(), network.clone(), tasks);
-    let open = |config: &Config| Cluster::open(config, data_dir, Some(peers));
-    let cluster = Arc::new(blocking(config, open).await?);
-    network.spawn(calls::serve(Arc::downgrade(&cluster), requests));
-    network.connect(local, &contacts);
-    network.spawn(greet_seeds(network.clone(), options.join.clone()));
-    cluster.await_admission(id).await?;
-    cluster.warm_up(id).await;
-    Ok(cluster)
+    while !options.join.is_empty() && is_missing() {
+        gate.refuse(format!(
+            "waiting for the cluster secret {}; copy it from another node or, for a new cluster, \
+             run `ringlab init` once and give every node that file",
+            options.secret.display()
+        ));
+        sleep(POLL_INTERVAL).await;
+    }
 }
 
 /// Opens the data directory and the cluster secret, and creates both for a new cluster.
@@ -137,13 +242,11 @@ fn open_files(config: &Config, options: &Peering) -> Result<(DataDir, Secret), E
             return Err(missing());
         }
         let data_dir = DataDir::open(config, None)?;
-        if data_dir.contacts().len() > 1 {
+        if data_dir.contacts().len() > 1 || data_dir.has_lost_contacts() {
             return Err(missing());
         }
         let secret = Secret::generate(data_dir.cluster());
-        secret
-            .create(path)
-            .map_err(|error| Error::data(path, error))?;
+        secret.create(path)?;
         tracing::info!(
             ?path,
             "created the cluster secret; copy it to each node that joins"
@@ -161,8 +264,9 @@ fn open_files(config: &Config, options: &Peering) -> Result<(DataDir, Secret), E
     } else if data_dir.nodes().is_empty() && options.join.is_empty() {
         // A founder that lost its disk must not come back as a second, empty cluster.
         format!(
-            "it holds no node, but {} belongs to an existing cluster; add --join, or move the \
-             secret away to found a new cluster",
+            "it holds no node, but the secret {} exists; add --join with a member's address, or \
+             with every address and --expect COUNT to form a new cluster, or move the secret away \
+             to found one alone",
             path.display()
         )
     } else {

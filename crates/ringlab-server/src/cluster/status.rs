@@ -42,6 +42,8 @@ impl Cluster {
                 .max(),
             local_node: self.local_node().map(|id| id.0),
             standby: self.peers.iter().flat_map(Peers::standby).collect(),
+            departing: self.departing(&view).iter().map(|id| id.0).collect(),
+            warnings: self.warnings(&view),
             change: view.change().map(|change| change_status(&view, change)),
         }
     }
@@ -102,7 +104,7 @@ pub(super) fn problem(NodeId(id): NodeId, report: &Report) -> Option<String> {
     } else if !report.unrecoverable.is_empty() {
         &format!(
             "damaged data has no intact replica; restore the node's directory, or give that data \
-             up (POST /v1/admin/nodes/{id}/accept-loss)"
+             up with `ringlab node accept-loss {id}`"
         )
     } else if !report.incomplete.is_empty() {
         "restoring damaged or missing data, which needs all other replicas to be up"

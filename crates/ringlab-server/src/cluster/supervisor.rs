@@ -2,6 +2,7 @@
 //! retires those that have left. It acts on current state only, so it also cleans up after a crash.
 
 use std::collections::BTreeMap;
+use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 use std::{panic, thread};
@@ -90,22 +91,57 @@ fn start(
 }
 
 impl Cluster {
-    /// Supervises the nodes until the future is dropped.
+    /// Supervises the nodes. Returns only if this process's join is rolled back.
     pub(crate) async fn supervise(self: &Arc<Self>) {
         loop {
-            if let Err(error) = self
-                .exclusively(|cluster, data_dir| Ok(cluster.reconcile(data_dir)?))
-                .await
-            {
-                tracing::warn!(error.message, "cannot start or retire nodes");
-                tokio::time::sleep(RESTART_PAUSE).await;
+            let round = self.exclusively(|cluster, data_dir| {
+                cluster.reconcile(data_dir)?;
+                Ok(cluster.follow_join(data_dir)?)
+            });
+            match round.await {
+                Ok(ControlFlow::Break(())) => return,
+                Ok(ControlFlow::Continue(())) => {}
+                Err(error) => {
+                    tracing::warn!(error.message, "cannot start or retire nodes");
+                    tokio::time::sleep(RESTART_PAUSE).await;
+                }
             }
             tokio::time::sleep(INTERVAL).await;
         }
     }
 
+    /// Records the end of this process's join. Breaks if it was rolled back.
+    fn follow_join(&self, data_dir: &mut DataDir) -> Result<ControlFlow<()>, Error> {
+        let Some(id) = self.local_node().filter(|_| data_dir.is_joining()) else {
+            return Ok(ControlFlow::Continue(()));
+        };
+        let view = self.view();
+        let is_spent = |report: &Report| report.layout.is_some() && report.hints == 0;
+        if view.layout.last_settled().1.ring.node(id).is_some() {
+            data_dir.record_admission()?;
+        } else if view.layout.change().is_none() && view.reports.get(&id).is_some_and(is_spent) {
+            return Ok(ControlFlow::Break(()));
+        }
+        Ok(ControlFlow::Continue(()))
+    }
+
+    /// Returns the former members that still have hints to deliver, or a directory to move aside.
+    pub(super) fn departing(&self, view: &View) -> Vec<NodeId> {
+        let members = view.members();
+        let is_departing = |report: &Report| match self.peers {
+            Some(_) => report.is_running() && report.hints > 0,
+            None => !report.is_running() || report.layout.is_some(),
+        };
+        let reports = view.reports.iter();
+        reports
+            .filter(|(id, report)| !members.contains_key(id) && is_departing(report))
+            .map(|(&id, _)| id)
+            .collect()
+    }
+
     /// Stops all nodes and waits for them to close their directories.
     pub(crate) async fn stop(self: &Arc<Self>) {
+        self.announce_stop().await;
         let stopped = self.exclusively(|cluster, data_dir| {
             let running = cluster.current_nodes(data_dir);
             cluster.state().nodes.values().for_each(NodeHandle::stop);
@@ -118,6 +154,8 @@ impl Cluster {
         if let Err(error) = stopped.await {
             tracing::warn!(error.message, "the shutdown is incomplete");
         }
+        // A peer answers only after it has read the node's last replies.
+        self.refresh().await;
     }
 
     /// Returns the local nodes that are serving from an up-to-date directory.

@@ -1,7 +1,14 @@
 //! The options of a process that runs one node of a larger cluster.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+
+use ringlab::store::model::version::ClusterId;
+
+use super::NODES_MAX;
+use crate::Error;
+use crate::peer::Secret;
 
 /// How a process reaches the others of its cluster.
 #[derive(Clone, Debug)]
@@ -9,14 +16,19 @@ use std::path::PathBuf;
 pub struct Peering {
     /// The address to accept peers on.
     pub listen: SocketAddr,
-    /// The `HOST:PORT` that peers dial. Defaults to the bound address.
+    /// The `HOST:PORT` that peers dial. Defaults to the bound address or, if that is a wildcard
+    /// and `expect` is set, to the address in `join` that leads to this process.
     pub advertise: Option<String>,
     /// The peer addresses of some members. Without any, an empty data directory founds a cluster.
     /// A node that has joined uses them only to find peers that have moved.
     pub join: Vec<String>,
+    /// The number of addresses in `join`, if they are those of all processes, this one included.
+    /// The processes then form a cluster once all are running and none has data.
+    pub expect: Option<u32>,
     /// Whether a new process waits for an operator to add it, instead of joining at once.
     pub standby: bool,
-    /// The cluster secret. The founder creates this file, and every other node needs a copy.
+    /// The cluster secret. A founder or [`create_secret`](Self::create_secret) creates this file,
+    /// and every node needs a copy. A process with `join` waits for it.
     pub secret: PathBuf,
 }
 
@@ -31,9 +43,26 @@ impl Peering {
             listen,
             advertise: None,
             join: Vec::new(),
+            expect: None,
             standby: false,
             secret: Self::DEFAULT_SECRET.into(),
         }
+    }
+
+    /// Creates the secret of a new cluster, readable only by its owner.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the file exists or cannot be written.
+    pub fn create_secret(path: &Path) -> Result<(), Error> {
+        let id = getrandom::u64().map_err(|error| Error::data(path, error))?;
+        Secret::generate(ClusterId(id)).create(path)
+    }
+
+    /// Returns the sorted addresses of the processes that may form a new cluster.
+    pub(crate) fn founders(&self) -> Option<Vec<String>> {
+        let addresses = BTreeSet::from_iter(self.join.iter().cloned());
+        self.expect.map(|_| addresses.into_iter().collect())
     }
 
     pub(super) fn problem(&self) -> Option<String> {
@@ -42,7 +71,25 @@ impl Peering {
             Some(format!(
                 "cannot dial {address:?}; expected an address such as 10.0.0.1:7000"
             ))
-        } else if self.listen.ip().is_unspecified() && self.advertise.is_none() {
+        } else if self
+            .expect
+            .is_some_and(|size| !(1..=NODES_MAX).contains(&size))
+        {
+            Some(format!("--expect must be from 1 to {NODES_MAX}"))
+        } else if let Some((size, listed)) = self.expect.zip(self.founders())
+            && listed.len() != size as usize
+        {
+            Some(format!(
+                "--expect is {size}, but --join has {} different addresses; list every node once, \
+                 this one included",
+                listed.len()
+            ))
+        } else if self.standby && self.expect.is_some() {
+            Some("a standby does not form a cluster; omit --standby or --expect".to_owned())
+        } else if self.listen.ip().is_unspecified()
+            && self.advertise.is_none()
+            && self.expect.is_none()
+        {
             Some(format!(
                 "peers cannot dial {}; add --advertise HOST:PORT",
                 self.listen

@@ -59,7 +59,7 @@ impl Access {
         let host = text(header::HOST);
         if self.token.is_none() && host.is_some_and(|host| !self.allows_host(host)) {
             let message = "the Host header names another site; use localhost, or add the name to \
-                           the server's allowed hosts";
+                           the server's --allow-host";
             return Err(Code::Forbidden.error(message));
         }
         let is_own = |origin: &str| match (origin.split_once("://"), host) {

@@ -178,6 +178,11 @@ fn register_cluster(registry: &mut Registry, cluster: &Cluster) {
             "Whether the membership is changing",
             status.change.is_some().into(),
         ),
+        (
+            "warnings",
+            "Warnings in this process's status",
+            status.warnings.len() as i64,
+        ),
     ] {
         registry.register(name, help, ConstGauge::<i64>::new(value));
     }

@@ -4,7 +4,6 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::Router;
 use futures_util::TryFutureExt;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
@@ -15,10 +14,10 @@ use tokio::net::TcpStream;
 use tokio::sync::{OwnedSemaphorePermit, watch};
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
-use tower_service::Service;
 
 use super::timeouts::{HeadTimer, Socket, Timeouts};
 use crate::api_error::{ApiError, Code};
+use crate::http::Gate;
 
 /// Maximum size of a request line and its headers. The longest key fits when fully escaped.
 const HEAD_BYTES_MAX: usize = 64 << 10;
@@ -27,7 +26,7 @@ const HEAD_BYTES_MAX: usize = 64 << 10;
 const LINGER: Duration = Duration::from_millis(250);
 
 pub(super) struct Connection {
-    pub(super) router: Router,
+    pub(super) gate: Gate,
     /// `None` if the connection is over the limit.
     pub(super) slot: Option<OwnedSemaphorePermit>,
     pub(super) timeouts: Arc<Timeouts>,
@@ -68,11 +67,10 @@ impl Connection {
     }
 
     async fn serve(&mut self, stream: Box<dyn Stream>) -> io::Result<Box<dyn Stream>> {
-        let (router, timeouts) = (self.router.clone(), self.timeouts.clone());
+        let (gate, timeouts) = (self.gate.clone(), self.timeouts.clone());
         let service = service_fn(move |request: hyper::Request<Incoming>| {
             let timeouts = timeouts.clone();
-            router
-                .clone()
+            gate.clone()
                 .call(request)
                 .inspect_ok(move |response| timeouts.on_response(response))
         });

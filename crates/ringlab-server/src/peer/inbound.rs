@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::io;
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,10 +12,13 @@ use ringlab_wire::{Contact, Frame, Hello, Request, Response};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::oneshot;
 use tokio::task::{AbortHandle, JoinSet};
+use tokio_rustls::LazyConfigAcceptor;
+use tokio_rustls::rustls::server::Acceptor;
 
 use super::connection::{Connection, Reader, SendQueue, invalid, promptly, unexpected_frame};
 use super::{CALLS_MAX, Network, lock};
 use crate::api_error::{ApiResult, Code};
+use crate::config::NODES_MAX;
 use crate::driver::Job;
 
 /// Maximum number of unauthenticated connections. A further one displaces the oldest, so that idle
@@ -22,6 +26,7 @@ use crate::driver::Job;
 const HANDSHAKES_MAX: usize = 128;
 /// Maximum number of authenticated connections.
 const CONNECTIONS_MAX: usize = 512;
+const DIAL_POLL: Duration = Duration::from_millis(5);
 const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 
 impl Network {
@@ -31,7 +36,7 @@ impl Network {
         loop {
             tokio::select! {
                 accepted = socket.accept() => {
-                    let Ok((stream, _)) = accepted else {
+                    let Ok((stream, from)) = accepted else {
                         tokio::time::sleep(ACCEPT_RETRY).await;
                         continue;
                     };
@@ -39,7 +44,8 @@ impl Network {
                     if by_age.len() >= HANDSHAKES_MAX && let Some(oldest) = by_age.pop_front() {
                         oldest.abort();
                     }
-                    by_age.push_back(handshakes.spawn(promptly(self.clone().handshake(stream))));
+                    let handshake = self.clone().handshake(stream, from.ip());
+                    by_age.push_back(handshakes.spawn(promptly(handshake)));
                 }
                 Some(finished) = handshakes.join_next() => match finished {
                     Ok(Ok((connection, from))) if connections.len() < CONNECTIONS_MAX => {
@@ -57,8 +63,14 @@ impl Network {
     async fn handshake(
         self: Arc<Self>,
         socket: TcpStream,
+        from: IpAddr,
     ) -> io::Result<(Connection, Option<Contact>)> {
-        let stream = self.credentials.acceptor.accept(socket).await?;
+        let start = LazyConfigAcceptor::new(Acceptor::default(), socket).await?;
+        let name = start.client_hello().server_name().map(str::to_owned);
+        let stream = start.into_stream(self.credentials.server.clone()).await;
+        let stream = stream.inspect_err(|error| {
+            lock(&self.strangers).observe(&name.unwrap_or_default(), from, error);
+        })?;
         let mut connection = Connection::open(stream.into()).await?;
         let Frame::Hello(hello) = connection.reader.next().await? else {
             return Err(unexpected_frame());
@@ -81,7 +93,13 @@ impl Network {
             return Err(format!("it belongs to cluster {:016x}", self.cluster.0));
         }
         match (hello.to, self.local.get()) {
-            (Some(_), None) => Err("it is starting, or waiting to join".to_owned()),
+            (Some(_), None) => {
+                let mut callers = lock(&self.callers);
+                if callers.len() < NODES_MAX as usize {
+                    callers.extend(hello.from.iter().map(|from| from.address.clone()));
+                }
+                Err("it is starting, or waiting to join".to_owned())
+            }
             (Some(to), Some(local)) if to != local.id => {
                 Err(format!("it is node {}, not node {}", local.id.0, to.0))
             }
@@ -109,6 +127,11 @@ impl Network {
         from: Option<Contact>,
         queue: &Arc<SendQueue>,
     ) -> io::Result<Infallible> {
+        // Replies travel on this side's connection, and would be dropped until that is open.
+        let link = || self.link(from.as_ref()?.id);
+        while link().is_some_and(|link| link.is_dialling()) {
+            tokio::time::sleep(DIAL_POLL).await;
+        }
         let mut calls = JoinSet::new();
         loop {
             while calls.try_join_next().is_some() {}
@@ -121,6 +144,8 @@ impl Network {
                         respond(queue, number, None);
                     }
                     Frame::Request(number, request) => {
+                        // A response shows that the node has all earlier messages.
+                        self.deliver(from.as_ref(), std::mem::take(&mut messages))?;
                         let (network, queue) = (self.clone(), queue.clone());
                         calls.spawn(async move {
                             respond(&queue, number, network.dispatch(*request).await);
@@ -129,15 +154,20 @@ impl Network {
                     _ => return Err(unexpected_frame()),
                 }
             }
-            if let Some(from) = &from {
-                self.deliver(from, messages)?;
-            }
+            self.deliver(from.as_ref(), messages)?;
             reader.fill().await?;
         }
     }
 
     /// Fails once a later run of the sender has connected.
-    fn deliver(self: &Arc<Self>, from: &Contact, messages: Vec<PeerMessage>) -> io::Result<()> {
+    fn deliver(
+        self: &Arc<Self>,
+        from: Option<&Contact>,
+        messages: Vec<PeerMessage>,
+    ) -> io::Result<()> {
+        let Some(from) = from else {
+            return Ok(());
+        };
         self.learn(from).map_err(invalid)?;
         if !messages.is_empty()
             && let Some(mailbox) = &*lock(&self.mailbox)

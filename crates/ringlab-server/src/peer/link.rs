@@ -1,7 +1,7 @@
 //! The connections to one run of a peer, and its latest report.
 
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use ringlab::store::{Level, PeerMessage};
 use ringlab_wire::{Contact, Frame, PeerReport, Request, Response};
@@ -16,6 +16,8 @@ const REDIAL_MIN: Duration = Duration::from_millis(50);
 const REDIAL_MAX: Duration = Duration::from_secs(1);
 /// How long a node that is not a member is dialled in any case. It may be about to become one.
 const LIFETIME_MIN: Duration = Duration::from_secs(60);
+/// How many seconds two clocks may differ by without a warning.
+const SKEW_MAX: u64 = 30;
 
 pub(crate) struct Link {
     pub(crate) contact: Contact,
@@ -25,6 +27,10 @@ pub(crate) struct Link {
     /// Carries transfers and listings, which would delay them.
     bulk: Lane,
     report: Mutex<Option<Arc<PeerReport>>>,
+    /// Whether the peer is stopping. Held while messages are queued, so that none follows `close`.
+    is_closed: Mutex<bool>,
+    /// The least number of seconds by which the two clocks differed at the last poll.
+    skew: Mutex<u64>,
     /// Held during a poll, so that an older report never replaces a newer one.
     polling: tokio::sync::Mutex<()>,
 }
@@ -46,6 +52,8 @@ impl Link {
             urgent: Lane::default(),
             bulk: Lane::default(),
             report: Mutex::default(),
+            is_closed: Mutex::default(),
+            skew: Mutex::default(),
             polling: tokio::sync::Mutex::default(),
         }
     }
@@ -84,6 +92,7 @@ impl Link {
         let known = layout
             .as_ref()
             .map(|layout| (layout.stage(), layout.lead().cloned()));
+        let asked = unix_seconds();
         let mut report = match self.call(Request::Report(known)).await.ok()? {
             Response::Report(report) => report,
             Response::DetailedReport(mut report, details) => {
@@ -92,10 +101,37 @@ impl Link {
             }
             _ => return None,
         };
+        if let Some(time) = report.node.details.unix_seconds {
+            let (behind, ahead) = (
+                asked.saturating_sub(time),
+                time.saturating_sub(unix_seconds()),
+            );
+            let previous = std::mem::replace(&mut *lock(&self.skew), behind.max(ahead));
+            if let Some(warning) = self.clock_warning().filter(|_| previous <= SKEW_MAX) {
+                tracing::warn!("{warning}");
+            }
+        }
         if report.is_layout_unchanged {
             report.node.layout = layout;
         }
         Some(lock(&self.report).insert(report.into()).clone())
+    }
+
+    /// Sends no more messages, and waits until the peer has all earlier ones.
+    pub(crate) async fn close(&self) {
+        *lock(&self.is_closed) = true;
+        self.poll().await;
+    }
+
+    pub(crate) fn clock_warning(&self) -> Option<String> {
+        let skew = *lock(&self.skew);
+        (skew > SKEW_MAX && self.is_connected()).then(|| {
+            format!(
+                "the clocks of node {} and this node differ by {skew} s, which can make \
+                 last-writer-wins keep the older value; synchronize them",
+                self.contact.id.0
+            )
+        })
     }
 
     pub(crate) fn report(&self) -> Option<Arc<PeerReport>> {
@@ -111,11 +147,17 @@ impl Link {
         self.urgent.session().is_some() && self.bulk.session().is_some()
     }
 
+    /// Returns whether the first attempt to connect is still under way.
+    pub(super) fn is_dialling(&self) -> bool {
+        !self.is_connected() && self.error().is_none()
+    }
+
     /// Returns why the peer is unreachable, once that is known.
     pub(crate) fn error(&self) -> Option<String> {
         [&self.urgent, &self.bulk]
             .into_iter()
             .find_map(|lane| lock(&lane.error).clone())
+            .or_else(|| lock(&self.is_closed).then(|| "it is shutting down".to_owned()))
     }
 
     pub(super) fn is_gone(&self) -> bool {
@@ -138,8 +180,15 @@ impl Link {
         let bulk = messages
             .extract_if(.., |message| message.is_bulk())
             .collect();
-        self.urgent.send(messages) | self.bulk.send(bulk)
+        let is_closed = lock(&self.is_closed);
+        // Bulk data that went alone would hide the loss of the requests beside it.
+        let is_open = !*is_closed && self.urgent.session().is_some();
+        is_open && (self.urgent.send(messages) | self.bulk.send(bulk))
     }
+}
+
+pub(crate) fn unix_seconds() -> u64 {
+    UNIX_EPOCH.elapsed().unwrap_or_default().as_secs()
 }
 
 impl Lane {

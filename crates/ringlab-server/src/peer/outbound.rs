@@ -16,7 +16,7 @@ use tokio::time::timeout;
 use tokio_rustls::rustls;
 
 use super::connection::{Connection, Reader, SendQueue, invalid, promptly, unexpected_frame};
-use super::secret::DOMAIN;
+use super::secret::server_name;
 use super::{Network, lock};
 use crate::api_error::{ApiError, ApiResult, Code};
 
@@ -43,11 +43,7 @@ impl Network {
         to: Option<NodeId>,
     ) -> io::Result<Connection> {
         let from = self.local.get().cloned();
-        // The name is unencrypted, so proxies and packet captures can tell who is dialling.
-        let name = format!(
-            "from-{}.{DOMAIN}",
-            from.as_ref().map_or(0, |from| from.id.0)
-        );
+        let name = server_name(from.as_ref().map(|from| from.id));
         let name = name.try_into().map_err(invalid)?;
         let hello = Frame::Hello(Hello {
             cluster: self.cluster.0,
@@ -173,7 +169,8 @@ pub(crate) fn unexpected_response() -> ApiError {
 fn explain_tls(error: io::Error) -> io::Error {
     match error.get_ref().and_then(|cause| cause.downcast_ref()) {
         Some(rustls::Error::InvalidCertificate(_)) => invalid(
-            "it does not have this cluster's secret; check the address and --cluster-secret",
+            "it does not have this cluster's secret; check the address, and that --cluster-secret \
+             is the same file on both sides",
         ),
         Some(rustls::Error::InvalidMessage(_)) => {
             invalid("it is not a peer port; use the address from --peer-listen, not --listen")

@@ -7,23 +7,26 @@ use std::fs::File;
 use std::io::{self, Read, Write};
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
+use ringlab::ring::NodeId;
 use ringlab::store::Level;
 use ringlab::store::model::version::ClusterId;
 use ringlab_wire::protocol_name;
-use tokio_rustls::rustls::pki_types::PrivateKeyDer;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::pki_types::{PrivateKeyDer, UnixTime};
 use tokio_rustls::rustls::server::WebPkiClientVerifier;
+use tokio_rustls::rustls::time_provider::TimeProvider;
 use tokio_rustls::rustls::version::TLS13;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore, ServerConfig, crypto};
-use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use crate::Error;
 
 /// Every certificate is valid for the names in this domain, whatever its host's address.
-pub(super) const DOMAIN: &str = "ringlab.invalid";
+const DOMAIN: &str = "ringlab.invalid";
 const PREFIX: &str = "ringlab-secret-v1:";
 const FILE_BYTES_MAX: u64 = 1024;
 
@@ -33,8 +36,19 @@ pub(crate) struct Secret {
 }
 
 pub(super) struct Credentials {
-    pub(super) acceptor: TlsAcceptor,
+    pub(super) server: Arc<ServerConfig>,
     pub(super) connector: TlsConnector,
+}
+
+/// The time at which certificates are checked. They are not meant to expire, so a machine with a
+/// wrong clock has no reason to reject them.
+#[derive(Debug)]
+struct FixedTime;
+
+impl TimeProvider for FixedTime {
+    fn current_time(&self) -> Option<UnixTime> {
+        Some(UnixTime::since_unix_epoch(Duration::from_secs(1 << 30)))
+    }
 }
 
 impl Secret {
@@ -62,7 +76,7 @@ impl Secret {
                 "every user can read the cluster secret; run chmod 600 on it"
             );
         }
-        let problem = "it is not a cluster secret; copy the file that the first node created";
+        let problem = "it is not a cluster secret; copy the file that `ringlab init` or the first node created";
         let secret = Self::parse(&String::from_utf8_lossy(&bytes));
         secret.map(Some).ok_or_else(|| Error::data(path, problem))
     }
@@ -77,7 +91,18 @@ impl Secret {
     }
 
     /// Creates the file atomically and durably, readable only by its owner.
-    pub(crate) fn create(&self, path: &Path) -> io::Result<()> {
+    pub(crate) fn create(&self, path: &Path) -> Result<(), Error> {
+        self.write(path).map_err(|error| match error.kind() {
+            io::ErrorKind::AlreadyExists => Error::data(
+                path,
+                "it exists, and a cluster may depend on it; use it, or choose another path",
+            ),
+            io::ErrorKind::NotFound => Error::data(path, "its directory is missing; create it"),
+            _ => Error::data(path, error),
+        })
+    }
+
+    fn write(&self, path: &Path) -> io::Result<()> {
         let mut directory = std::path::absolute(path)?;
         directory.pop();
         let mut file = tempfile::NamedTempFile::new_in(&directory)?;
@@ -108,29 +133,44 @@ impl Secret {
         roots.add(authority.der().clone())?;
 
         let key = generate_key();
-        let certificate =
-            CertificateParams::new([format!("*.{DOMAIN}")])?.signed_by(&key, &authority)?;
+        let mut params = CertificateParams::new([format!("*.{DOMAIN}")])?;
+        // Older releases go by their clock, which may have been reset.
+        params.not_before = rcgen::date_time_ymd(1970, 1, 1);
+        let certificate = params.signed_by(&key, &authority)?;
         let chain = vec![certificate.der().clone()];
         let key = PrivateKeyDer::Pkcs8(key.serialize_der().into());
 
         let (roots, provider) = (Arc::new(roots), Arc::new(crypto::ring::default_provider()));
         let verifier = WebPkiClientVerifier::builder_with_provider(roots.clone(), provider.clone());
-        let mut server = ServerConfig::builder_with_provider(provider.clone())
+        let mut server = ServerConfig::builder_with_details(provider.clone(), Arc::new(FixedTime))
             .with_protocol_versions(&[&TLS13])?
             .with_client_cert_verifier(verifier.build()?)
             .with_single_cert(chain.clone(), key.clone_key())?;
         server.send_tls13_tickets = 0;
-        let mut client = ClientConfig::builder_with_provider(provider)
+        let mut client = ClientConfig::builder_with_details(provider, Arc::new(FixedTime))
             .with_protocol_versions(&[&TLS13])?
             .with_root_certificates(roots)
             .with_client_auth_cert(chain, key)?;
         server.alpn_protocols = Level::supported().map(protocol_name).collect();
         client.alpn_protocols.clone_from(&server.alpn_protocols);
         Ok(Credentials {
-            acceptor: Arc::new(server).into(),
+            server: Arc::new(server),
             connector: Arc::new(client).into(),
         })
     }
+}
+
+/// Returns the name that a process asks for. It is not encrypted, so proxies and packet captures can
+/// tell who is dialling.
+pub(super) fn server_name(from: Option<NodeId>) -> String {
+    format!("from-{}.{DOMAIN}", from.map_or(0, |id| id.0))
+}
+
+/// Inverts [`server_name`].
+pub(super) fn dialling_node(name: &str) -> Option<NodeId> {
+    let id = name.strip_prefix("from-")?.strip_suffix(DOMAIN)?;
+    let id = id.strip_suffix('.')?.parse().ok()?;
+    (id != 0).then_some(NodeId(id))
 }
 
 fn generate_key() -> KeyPair {

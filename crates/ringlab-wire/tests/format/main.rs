@@ -54,6 +54,9 @@ fn a_level_1_peer_is_sent_no_later_setting_and_no_details() {
     };
     assert!(request().for_level(Level::V1).is_none());
     assert!(request().for_level(Level::V2).is_some());
+    for request in [Request::Discover, Request::Stopping(samples::contact())] {
+        assert_eq!(request.level(), Level::V2);
+    }
 
     let plain = PeerReport {
         node: samples::node_report(),
@@ -69,7 +72,10 @@ fn a_level_1_peer_is_sent_no_later_setting_and_no_details() {
     let detailed = || {
         frame(Response::DetailedReport(
             later.clone().into(),
-            Details { level: 2 },
+            Details {
+                level: 2,
+                ..Details::default()
+            },
         ))
     };
     assert_eq!(

@@ -235,7 +235,7 @@ pub(crate) fn node_report() -> NodeReport {
     }
 }
 
-fn contact() -> Contact {
+pub(crate) fn contact() -> Contact {
     Contact {
         id: NODE,
         instance: 2,

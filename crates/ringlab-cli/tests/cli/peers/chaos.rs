@@ -218,7 +218,7 @@ impl Chaos {
 
     fn roll(&mut self, moved: u32) {
         for id in self.cluster.ids() {
-            self.cluster.take_down(id).stop();
+            self.cluster.stop(id);
             if id == moved {
                 self.cluster.change_address(id);
             }

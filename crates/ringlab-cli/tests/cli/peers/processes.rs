@@ -1,6 +1,7 @@
 //! A cluster of server processes, each advertising a proxy's address.
 
 use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
 use std::ops::Index;
 use std::sync::{Arc, Mutex};
 
@@ -75,31 +76,41 @@ impl Processes {
         self.await_start(id);
     }
 
-    fn spawn(&mut self, id: u32, flags: &[&str]) {
-        let secret = self.secret_flag();
+    pub(super) fn spawn(&mut self, id: u32, flags: &[&str]) {
+        self.spawn_with_secret(id, &self.secret_flag(), flags);
+    }
+
+    pub(super) fn spawn_with_secret(&mut self, id: u32, secret_flag: &str, flags: &[&str]) {
         let (server, proxy) = self.nodes.get_mut(&id).unwrap();
         let advertise = format!("--advertise={}", proxy.address);
-        server.args = vec!["--peer-listen=127.0.0.1:0".into(), advertise, secret];
-        server.args.extend(flags.iter().map(ToString::to_string));
-        // Connections wait for this lock until the port is known.
-        let mut route = proxy.route.lock().unwrap();
-        server.spawn();
-        wait_until("the peer port is open", || {
-            let log = server.log();
-            let rest = log.split_once("listening for peers on ");
-            route.target = rest.and_then(|(_, rest)| rest.split_once(' ')?.0.parse().ok());
-            route.target.is_some()
-        });
+        let flags = [&[super::PEER_LISTEN, &advertise, secret_flag], flags].concat();
+        server.args = flags.iter().map(ToString::to_string).collect();
+        spawn_behind(server, proxy);
     }
 
     pub(super) fn await_start(&mut self, id: u32) {
+        self.take_url(id);
+        assert_eq!(self[id].http().cluster()["local_node"], id);
+        self.urls.lock().unwrap().insert(id, self[id].url.clone());
+    }
+
+    /// Waits until a process serves, whichever node it runs.
+    pub(super) fn take_url(&mut self, id: u32) {
         let (server, _) = self.nodes.get_mut(&id).unwrap();
-        wait_until("the node starts", || {
-            server.log().contains("opened the cluster")
-        });
+        super::await_log(server, "opened the cluster");
         server.read_url();
-        assert_eq!(server.http().cluster()["local_node"], id);
-        self.urls.lock().unwrap().insert(id, server.url.clone());
+    }
+
+    /// Stops a process gracefully, while its peers can still reach it.
+    pub(super) fn stop(&mut self, id: u32) {
+        self.urls.lock().unwrap().remove(&id);
+        self.nodes.get_mut(&id).unwrap().0.stop();
+        self.take_down(id);
+    }
+
+    /// Stalls each connection to a process once it has carried `bytes`.
+    pub(super) fn limit_connections(&self, id: u32, bytes: Option<usize>) {
+        self.nodes[&id].1.route.lock().unwrap().bytes_max = bytes;
     }
 
     /// Sends no more connections to a process, and returns it to be stopped or killed.
@@ -145,6 +156,15 @@ impl Processes {
             nodes.any(|node| node["id"] == id && node["state"] == "down")
         });
     }
+}
+
+/// Starts the process, and points the proxy at its peer port.
+pub(super) fn spawn_behind(server: &mut Server, proxy: &Proxy) {
+    // Connections wait for this lock until the port is known.
+    let mut route = proxy.route.lock().unwrap();
+    server.spawn();
+    let port = super::logged_address(server, "peers").port();
+    route.target = Some((Ipv4Addr::LOCALHOST, port).into());
 }
 
 impl Index<u32> for Processes {

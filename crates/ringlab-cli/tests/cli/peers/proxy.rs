@@ -17,7 +17,15 @@ pub(super) struct Route {
     pub(super) target: Option<SocketAddr>,
     /// The nodes whose connections stall. As with TCP, their bytes arrive once the network heals.
     pub(super) blocked: BTreeSet<u32>,
+    /// The number of bytes, in either direction, after which a connection stalls.
+    pub(super) bytes_max: Option<usize>,
     is_closed: bool,
+}
+
+impl Route {
+    fn stalls(&self, caller: u32, bytes: usize) -> bool {
+        self.blocked.contains(&caller) || self.bytes_max.is_some_and(|limit| bytes > limit)
+    }
 }
 
 impl Proxy {
@@ -60,10 +68,11 @@ fn forward(client: &TcpStream, route: &Mutex<Route>) -> io::Result<()> {
     let server = &TcpStream::connect(target.ok_or(io::ErrorKind::NotConnected)?)?;
     let copy = |mut from: &TcpStream, mut to: &TcpStream| {
         to.set_nodelay(true)?;
-        let mut buffer = [0; 16 << 10];
+        let (mut buffer, mut total) = ([0; 16 << 10], 0);
         loop {
             let length = from.read(&mut buffer).unwrap_or(0);
-            while route.lock().unwrap().blocked.contains(&caller) {
+            total += length;
+            while route.lock().unwrap().stalls(caller, total) {
                 thread::sleep(Duration::from_millis(50));
             }
             if length == 0 || to.write_all(&buffer[..length]).is_err() {

@@ -12,21 +12,26 @@ use ringlab::store::model::version::ClusterId;
 use ringlab::store::protocol::layout::Layout;
 
 use super::{Manifest, REMOVED, sync_directory};
-use crate::Error;
 use crate::cluster::node_dir::{NodeDir, random};
 use crate::cluster::plan::default_spec;
+use crate::{Error, Peering};
 
 const STAGING: &str = ".founding";
 const NODES: u32 = 3;
 const VIRTUAL_NODES: u32 = 160;
 
-pub(super) fn begin(path: &Path, nodes: Option<u32>, settings: Config) -> Result<Manifest, Error> {
-    let existing = existing_nodes(path)?;
-    let manifest = if existing.is_empty() {
-        create(&path.join(STAGING), nodes.unwrap_or(NODES), settings)?
-    } else {
-        adopt(path, &existing)?
-    };
+pub(super) fn begin(
+    path: &Path,
+    cluster: ClusterId,
+    nodes: Option<u32>,
+    settings: Config,
+) -> Result<Manifest, Error> {
+    let manifest = create(
+        &path.join(STAGING),
+        cluster,
+        nodes.unwrap_or(NODES),
+        settings,
+    )?;
     manifest.write(path)?;
     Ok(manifest)
 }
@@ -43,24 +48,46 @@ pub(super) fn finish(path: &Path) -> io::Result<()> {
     fs::remove_dir(staging)
 }
 
-/// Lists the node directories in `path`. Fails if it has none but holds other files.
 pub(super) fn existing_nodes(path: &Path) -> Result<Vec<NodeId>, Error> {
     let names = names(path).map_err(|error| Error::data(path, error))?;
-    let nodes: Vec<_> = names
-        .iter()
-        .filter_map(|name| NodeDir::parse_name(name))
-        .collect();
-    let is_foreign = |name: &&String| !name.starts_with('.') && *name != "lost+found";
+    let ids = names.iter().filter_map(|name| NodeDir::parse_name(name));
+    Ok(ids.collect())
+}
+
+/// Fails if a directory without a manifest has no node, but holds files other than the secret.
+pub(super) fn check_usable(path: &Path, peering: Option<&Peering>) -> Result<(), Error> {
+    let names = names(path).map_err(|error| Error::data(path, error))?;
+    let secret = peering.and_then(|peering| peering.secret.canonicalize().ok());
+    let is_secret = |name| secret.is_some() && path.join(name).canonicalize().ok() == secret;
+    let is_foreign = |name: &&String| {
+        !name.starts_with('.') && *name != "lost+found" && !is_secret((*name).clone())
+    };
     match names.iter().find(is_foreign) {
-        Some(name) if nodes.is_empty() => {
+        Some(name) if existing_nodes(path)?.is_empty() => {
             let problem = format!("it holds {name:?} but no cluster; choose an empty directory");
             Err(Error::data(path, problem))
         }
-        _ => Ok(nodes),
+        _ => Ok(()),
     }
 }
 
-fn create(staging: &Path, nodes: u32, settings: Config) -> Result<Manifest, Error> {
+/// Returns whether the only node of a rebuilt manifest belongs to a larger cluster.
+pub(super) fn has_peers(path: &Path, manifest: &Manifest) -> Result<bool, Error> {
+    let [&id] = Vec::from_iter(manifest.stamps.keys())[..] else {
+        return Ok(false);
+    };
+    let node = NodeDir::new(path, manifest.cluster, NodeId(id)).recover(Vec::new(), false)?;
+    Ok(node.layout().is_none_or(|layout| {
+        layout.change().is_some() || layout.reads().nodes().any(|member| member.id.0 != id)
+    }))
+}
+
+fn create(
+    staging: &Path,
+    cluster: ClusterId,
+    nodes: u32,
+    settings: Config,
+) -> Result<Manifest, Error> {
     if staging.exists() {
         fs::remove_dir_all(staging).map_err(|error| Error::data(staging, error))?;
     }
@@ -68,7 +95,7 @@ fn create(staging: &Path, nodes: u32, settings: Config) -> Result<Manifest, Erro
     let ring = Ring::with_nodes(VIRTUAL_NODES, ids.clone().map(default_spec))
         .map_err(|error| Error::Config(error.to_string()))?;
     let layout = Layout::settled(1, ring.into(), settings.settings().quorum_config());
-    let mut manifest = Manifest::new(ClusterId(random()));
+    let mut manifest = Manifest::new(cluster);
     for id in ids {
         NodeDir::new(staging, manifest.cluster, id).create(settings, layout.clone())?;
         manifest.register(id);
@@ -76,12 +103,14 @@ fn create(staging: &Path, nodes: u32, settings: Config) -> Result<Manifest, Erro
     Ok(manifest)
 }
 
-fn adopt(path: &Path, nodes: &[NodeId]) -> Result<Manifest, Error> {
+/// Rebuilds a manifest from the node directories, without writing it.
+pub(super) fn adopt(path: &Path) -> Result<Manifest, Error> {
+    let nodes = existing_nodes(path)?;
     let recorded = nodes
         .iter()
         .find_map(|&id| NodeDir::new(path, ClusterId::default(), id).recorded_cluster());
     let mut manifest = Manifest::new(recorded.unwrap_or_else(|| ClusterId(random())));
-    for &id in nodes {
+    for id in nodes {
         NodeDir::new(path, manifest.cluster, id).check()?;
         manifest.register(id);
     }

@@ -31,6 +31,9 @@ pub(super) struct Manifest {
     /// Where each node last ran, including the local one. Empty for an embedded cluster.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) peers: Vec<Contact>,
+    /// Tells a node whose join was rolled back from one that an operator removed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) joining: bool,
 }
 
 /// The part of the manifest that every format has.
@@ -48,6 +51,7 @@ impl Manifest {
             layout: 0,
             stamps: BTreeMap::new(),
             peers: Vec::new(),
+            joining: false,
         }
     }
 

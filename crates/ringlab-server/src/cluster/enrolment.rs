@@ -1,0 +1,302 @@
+//! Decides which node a starting process runs.
+//!
+//! | Its directory | The process |
+//! |---|---|
+//! | has a node | runs it, and asks a member for the addresses if the manifest was lost |
+//! | is empty, and a member has its address | has lost its disk, so it runs that node and refills |
+//! | is empty, like that of every expected process | founds the cluster if its address sorts first |
+//! | has no node otherwise | offers itself until a member assigns it an id |
+//!
+//! Founding takes the word of every expected process, and all must have the same list. So only one
+//! of them can found, and it cannot while any other has a node or is unreachable.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
+use std::io::{self, ErrorKind};
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use futures_util::StreamExt;
+use futures_util::future::join_all;
+use futures_util::stream::FuturesUnordered;
+use ringlab::ring::NodeId;
+use ringlab_wire::{Contact, Discovery, Request, Response};
+use tokio::time::sleep;
+
+use super::DataDir;
+use crate::api_error::{ApiResult, Code};
+use crate::http::Gate;
+use crate::peer::{Call, Calls, Network, unexpected_response};
+use crate::{Config, Error, Peering};
+
+const RETRY_INTERVAL: Duration = Duration::from_millis(500);
+/// How long a process listens before it founds. Members that its list omits dial it meanwhile.
+const FOUNDING_DELAY: Duration = Duration::from_secs(2);
+
+pub(super) struct Enrolment<'a> {
+    pub(super) network: &'a Arc<Network>,
+    pub(super) options: &'a Peering,
+    pub(super) gate: &'a Gate,
+}
+
+/// What each address answered. The outer error is that of the connection.
+type Survey = BTreeMap<String, io::Result<ApiResult<Discovery>>>;
+
+enum Role {
+    Founder,
+    /// A member that lost its disk, with the contacts of all members.
+    Wiped(NodeId, Vec<Contact>),
+}
+
+impl Enrolment<'_> {
+    /// Waits until this process has a node, and records the start of its run.
+    pub(super) async fn run(
+        &self,
+        config: &Config,
+        bound: SocketAddr,
+        calls: &mut Calls,
+        data_dir: &mut DataDir,
+    ) -> Result<Contact, Error> {
+        let is_empty = data_dir.known_nodes().is_empty();
+        let discovery = Discovery {
+            process: self.network.process,
+            founders: self.options.founders().filter(|_| is_empty),
+            members: Vec::new(),
+        };
+        let address = tokio::select! {
+            address = self.own_address(bound) => address,
+            never = decline_all(calls, &discovery) => match never {},
+        };
+        if let Some(&id) = data_dir.nodes().first() {
+            let mut contacts = data_dir.contacts();
+            if data_dir.has_lost_contacts() {
+                contacts = tokio::select! {
+                    contacts = self.fetch_contacts() => contacts,
+                    never = decline_all(calls, &discovery) => match never {},
+                };
+            }
+            return data_dir.begin_run(id, &address, contacts);
+        }
+        let mut seeking = std::pin::pin!(self.seek(&address, data_dir.contacts()));
+        loop {
+            let call = tokio::select! {
+                Some(call) = calls.recv() => call,
+                role = &mut seeking => return match role? {
+                    Role::Founder => {
+                        let id = data_dir.found(config)?;
+                        tracing::info!("founded the cluster");
+                        data_dir.begin_run(id, &address, Vec::new())
+                    }
+                    Role::Wiped(id, contacts) => {
+                        tracing::warn!(node = id.0, "the data directory is empty; refilling");
+                        data_dir.begin_run(id, &address, contacts)
+                    }
+                },
+            };
+            match call {
+                (Request::Assign(id, contacts), reply) if !reply.is_closed() => {
+                    let local = data_dir.begin_run(id, &address, contacts)?;
+                    // The member may report the node as added before it takes requests.
+                    self.gate.hold();
+                    // If the member has gone, this node is not added and gives its id up.
+                    let _ = reply.send(Ok(Response::Assigned(local.clone())));
+                    return Ok(local);
+                }
+                call => decline(call, &discovery),
+            }
+        }
+    }
+
+    /// Returns the address that peers dial. On a wildcard, that is the listed one that leads here.
+    async fn own_address(&self, bound: SocketAddr) -> String {
+        match &self.options.advertise {
+            Some(address) => return address.clone(),
+            None if !bound.ip().is_unspecified() => return bound.to_string(),
+            None => {}
+        }
+        loop {
+            let seeds = self.options.join.iter();
+            let mut probes: FuturesUnordered<_> = seeds
+                .map(|seed| async move { self.leads_here(seed).await.then_some(seed) })
+                .collect();
+            while let Some(found) = probes.next().await {
+                if let Some(address) = found {
+                    tracing::info!(address, "found this process in --join");
+                    return address.clone();
+                }
+            }
+            let reason = "no address in --join leads to this process; list it, or add --advertise";
+            self.pause(reason.to_owned()).await;
+        }
+    }
+
+    /// Asks a member for the contacts that were lost with the manifest.
+    async fn fetch_contacts(&self) -> Vec<Contact> {
+        loop {
+            if let Some(members) = member_lists(&self.survey().await).next() {
+                tracing::info!("rebuilt cluster.json");
+                return members.clone();
+            }
+            let reason = "waiting for a member to help rebuild cluster.json; if none knows this \
+                          address, add --join";
+            self.pause(reason.to_owned()).await;
+        }
+    }
+
+    /// Looks for a role, and offers the process to the members meanwhile. `known` holds the contacts
+    /// of an earlier attempt to join.
+    async fn seek(&self, address: &str, known: Vec<Contact>) -> Result<Role, Error> {
+        let (started, may_choose) = (Instant::now(), known.is_empty() && !self.options.standby);
+        let mut members = known.into_iter().map(|member| member.address).collect();
+        loop {
+            if may_choose {
+                let survey = self.survey().await;
+                if let Some(role) = self.former_place(address, &survey).await {
+                    return Ok(role);
+                }
+                let may_be_member = |answer: &ApiResult<Discovery>| {
+                    !answer.as_ref().is_ok_and(|found| found.members.is_empty())
+                };
+                if let Some(founders) = self.options.founders()
+                    && !survey.values().flatten().any(may_be_member)
+                {
+                    match check_founders(self.network.process, &founders, &survey) {
+                        Ok(()) if started.elapsed() >= FOUNDING_DELAY => return Ok(Role::Founder),
+                        Ok(()) => sleep(RETRY_INTERVAL).await,
+                        Err(problem) => self.pause(format!("waiting for peers: {problem}")).await,
+                    }
+                    continue;
+                }
+            }
+            self.pause(self.offer(address, &mut members).await?).await;
+        }
+    }
+
+    /// Finds the member whose address now leads to this process, and so to no other.
+    async fn former_place(&self, address: &str, survey: &Survey) -> Option<Role> {
+        let places = member_lists(survey).flat_map(|members| {
+            let here = members.iter().filter(|member| member.address == address);
+            here.map(move |member| (member, members))
+        });
+        let (member, members) = places.max_by_key(|(member, _)| (member.id, member.generation))?;
+        let is_own = self.leads_here(address).await;
+        is_own.then(|| Role::Wiped(member.id, members.clone()))
+    }
+
+    /// Asks the members in turn to add this process, and returns what it now waits for. Fails if a
+    /// mistake in the options makes that pointless.
+    async fn offer(&self, address: &str, members: &mut Vec<String>) -> Result<String, Error> {
+        let request = if self.options.standby {
+            Request::Standby(address.to_owned())
+        } else {
+            Request::Join(address.to_owned())
+        };
+        // With a shared command line, the mistake may be another machine's.
+        let is_strict = self.options.expect.is_none();
+        let mut problems = BTreeSet::new();
+        for seed in [&self.options.join[..], members].concat() {
+            let fatal = |cause: &str| Error::Join(format!("{seed}: {cause}"));
+            let problem = match self.network.call_once(&seed, request.clone()).await {
+                Ok(Ok(Response::Members(contacts))) => {
+                    *members = contacts.into_iter().map(|member| member.address).collect();
+                    let reason = "standing by for `ringlab node add` or `ringlab node replace`";
+                    return Ok(reason.to_owned());
+                }
+                Ok(Ok(_)) => return Ok("waiting to be added".to_owned()),
+                Ok(Err(error)) if is_strict && error.code == Code::BadRequest => {
+                    return Err(fatal(&error.message));
+                }
+                Err(error)
+                    if is_strict
+                        && error.kind() == ErrorKind::InvalidData
+                        && members.is_empty() =>
+                {
+                    return Err(fatal(&error.to_string()));
+                }
+                Ok(Err(error)) => error.message,
+                Err(error) => error.to_string(),
+            };
+            if seed != address || self.options.join.len() == 1 {
+                problems.insert(format!("{seed}: {problem}"));
+            }
+        }
+        let problems = Vec::from_iter(problems).join("; ");
+        Ok(format!("cannot join yet: {problems}"))
+    }
+
+    /// Asks the listed processes, and the members that have dialled this one, what they are.
+    async fn survey(&self) -> Survey {
+        let mut addresses = self.network.callers();
+        addresses.extend(self.options.join.iter().cloned());
+        let answers = join_all(addresses.iter().map(|address| self.discover(address))).await;
+        addresses.into_iter().zip(answers).collect()
+    }
+
+    async fn leads_here(&self, address: &str) -> bool {
+        let answer = self.discover(address).await;
+        matches!(answer, Ok(Ok(found)) if found.process == self.network.process)
+    }
+
+    async fn discover(&self, address: &str) -> io::Result<ApiResult<Discovery>> {
+        let response = self.network.call_once(address, Request::Discover).await?;
+        Ok(response.and_then(|response| match response {
+            Response::Discovery(discovery) => Ok(discovery),
+            _ => Err(unexpected_response()),
+        }))
+    }
+
+    async fn pause(&self, reason: String) {
+        self.gate.refuse(reason);
+        sleep(RETRY_INTERVAL).await;
+    }
+}
+
+fn member_lists(survey: &Survey) -> impl Iterator<Item = &Vec<Contact>> {
+    let answers = survey.values().flatten().flatten();
+    let lists = answers.map(|found| &found.members);
+    lists.filter(|members| !members.is_empty())
+}
+
+/// Fails, with the reasons, unless `process` is the one to found the cluster now.
+fn check_founders(process: u64, founders: &[String], survey: &Survey) -> Result<(), String> {
+    let (mut processes, mut problems) = (BTreeMap::new(), Vec::new());
+    for (address, answer) in survey {
+        let problem = match answer {
+            Err(error) => error.to_string(),
+            Ok(Err(error)) => error.message.clone(),
+            Ok(Ok(found)) => match (processes.insert(found.process, address), &found.founders) {
+                (Some(other), _) => format!("it is the same process as {other}; list each once"),
+                (_, None) => "it has data or lacks --expect, but knows no member yet".to_owned(),
+                (_, Some(list)) if list != founders => {
+                    format!("its --join is {}; give all the same", list.join(","))
+                }
+                _ => continue,
+            },
+        };
+        problems.push(format!("{address}: {problem}"));
+    }
+    match founders.first() {
+        _ if !problems.is_empty() => Err(problems.join("; ")),
+        Some(first) if processes.get(&process) != Some(&first) => {
+            Err(format!("{first} is about to found the cluster"))
+        }
+        _ => Ok(()),
+    }
+}
+
+async fn decline_all(calls: &mut Calls, discovery: &Discovery) -> Infallible {
+    while let Some(call) = calls.recv().await {
+        decline(call, discovery);
+    }
+    std::future::pending().await
+}
+
+/// Answers a call to a process that runs no node yet.
+fn decline((request, reply): Call, discovery: &Discovery) {
+    // The caller may have given up.
+    let _ = reply.send(match request {
+        Request::Discover => Ok(Response::Discovery(discovery.clone())),
+        _ => Err(Code::Unavailable.error("it has not joined a cluster")),
+    });
+}

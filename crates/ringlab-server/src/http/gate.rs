@@ -1,0 +1,100 @@
+//! Answers requests while the store starts or stops, and otherwise passes them to the router.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use axum::Router;
+use axum::http::{HeaderValue, Request, header};
+use axum::response::{IntoResponse, Response};
+use hyper::body::Incoming;
+use tokio::sync::watch;
+use tower_service::Service;
+
+use super::access::Access;
+use crate::Config;
+use crate::api_error::Code;
+
+const STOPPING: &str = "this process is shutting down; use another node";
+
+#[derive(Clone)]
+pub(crate) struct Gate {
+    phase: watch::Sender<Phase>,
+    access: Arc<Access>,
+}
+
+#[derive(Clone)]
+enum Phase {
+    /// The store is about to open, so requests wait for it.
+    Starting,
+    /// The process waits for this, which may take any time.
+    Waiting(String),
+    Open(Router),
+    /// Requests are served, but load balancers are told to send no more.
+    Draining(Router),
+}
+
+impl Gate {
+    pub(crate) fn new(config: &Config) -> Self {
+        Self {
+            phase: watch::Sender::new(Phase::Starting),
+            access: Arc::new(Access::new(config)),
+        }
+    }
+
+    /// Makes requests wait for the next phase.
+    pub(crate) fn hold(&self) {
+        self.phase.send_replace(Phase::Starting);
+    }
+
+    /// Refuses requests with `reason`, and logs it if it is new.
+    pub(crate) fn refuse(&self, reason: String) {
+        let previous = self.phase.send_replace(Phase::Waiting(reason.clone()));
+        if !matches!(previous, Phase::Waiting(logged) if logged == reason) {
+            tracing::warn!("{reason}");
+        }
+    }
+
+    pub(crate) fn open(&self, router: Router) {
+        self.phase.send_replace(Phase::Open(router));
+    }
+
+    pub(crate) fn drain(&self) {
+        self.phase.send_modify(|phase| {
+            *phase = match phase {
+                Phase::Open(router) | Phase::Draining(router) => Phase::Draining(router.clone()),
+                _ => Phase::Waiting(STOPPING.to_owned()),
+            };
+        });
+    }
+
+    pub(crate) async fn call(self, request: Request<Incoming>) -> Result<Response, Infallible> {
+        let path = request.uri().path();
+        let is_readiness = matches!(path, "/readyz" | "/readyz/node");
+        let mut phase = self.phase.borrow().clone();
+        if matches!(phase, Phase::Starting) && path != "/healthz" {
+            let mut phases = self.phase.subscribe();
+            let next = phases.wait_for(|phase| !matches!(phase, Phase::Starting));
+            phase = next.await.map_or(Phase::Starting, |next| next.clone());
+        }
+        let reason = match &mut phase {
+            Phase::Open(router) => return router.call(request).await,
+            Phase::Draining(router) if !is_readiness => {
+                let mut response = router.call(request).await?;
+                let close = HeaderValue::from_static("close");
+                response.headers_mut().insert(header::CONNECTION, close);
+                return Ok(response);
+            }
+            Phase::Draining(_) => STOPPING,
+            // The reason names addresses and files, and the readiness routes need no token.
+            Phase::Waiting(reason) if !is_readiness => reason,
+            _ => "this process has not joined its cluster yet; see its log",
+        };
+        Ok(
+            match self.access.check(request.method(), path, request.headers()) {
+                Err(error) => error.into_response(),
+                Ok(()) if path == "/healthz" => "ok".into_response(),
+                Ok(()) => Code::Unavailable.error(reason).into_response(),
+            },
+        )
+    }
+}
