@@ -49,6 +49,16 @@ def python(requirement):
     return binary
 
 
+def conda(requirement):
+    """The folder that holds a package from conda-forge, without its dependencies."""
+    place = PLACE / requirement.replace("=", "-")
+    if not (place / "done").exists():
+        shutil.rmtree(place, ignore_errors=True)
+        run(["micromamba", "create", "-y", "-q", "-p", place, "-c", "conda-forge", "--no-deps", requirement])
+        (place / "done").touch()
+    return place
+
+
 def npm(requirement):
     """The folder whose `node_modules` hold the requirement."""
     place = PLACE / requirement.replace("@", "-")

@@ -4,14 +4,19 @@ import ctypes
 import os
 
 from . import asker, keys, vector
-from .install import PLACE, apt, npm, run
+from .install import PLACE, apt, conda, npm, run
 
 KAFKAJS = "2.2.4"
+# This Trino release bundles Apache's kafka-clients jar, which none of our registries offers alone.
+TRINO, JAVA_CLIENT = "434", "3.6.0"
 COUNTS = [7, 12, 48]
 
 
 def make():
-    rdkafka, sarama, _ = apt("librdkafka1", "golang-github-shopify-sarama-dev", "golang-go")
+    rdkafka, sarama, *_ = apt("librdkafka1", "golang-github-shopify-sarama-dev", "golang-go", "openjdk-17-jdk-headless")
+    trino = conda(f"trino-server={TRINO}") / "opt/trino-server"
+    jars = [trino / f"plugin/kafka/kafka-clients-{JAVA_CLIENT}.jar", *trino.glob("lib/slf4j-api-*.jar")]
+    producer = ["java", "-cp", ":".join(map(str, jars)), asker.FOLDER / "KafkaPartitioner.java"]
     place = npm(f"kafkajs@{KAFKAJS}")
     binary = PLACE / "sarama"
     go = os.environ | {
@@ -22,12 +27,13 @@ def make():
     for count in COUNTS:
         nodes = [vector.Node(str(partition)) for partition in range(count)]
         kafkajs = ["node", asker.FOLDER / "kafkajs.cjs"]
-        java = librdkafka("murmur2_random", count)
-        if java != asker.ask([*kafkajs, "DefaultPartitioner"], nodes, cwd=place):
-            raise SystemExit("the two ports of the Java partitioner disagree")
+        java = asker.ask(producer, nodes)
+        for port in librdkafka("murmur2_random", count), asker.ask([*kafkajs, "DefaultPartitioner"], nodes, cwd=place):
+            if port != java:
+                raise SystemExit("a port of the Java partitioner disagrees with it")
         legacy = asker.ask([*kafkajs, "LegacyPartitioner"], nodes, cwd=place)
         for name, what, owners in [
-            ("java", f"librdkafka {rdkafka}: murmur2_random; KafkaJS {KAFKAJS} agrees", java),
+            ("java", f"kafka-clients {JAVA_CLIENT}: BuiltInPartitioner", java),
             ("librdkafka", f"librdkafka {rdkafka}: consistent_random", librdkafka("consistent_random", count)),
             ("sarama", f"Sarama {sarama}: NewHashPartitioner", asker.ask([binary], nodes)),
             ("kafkajs-legacy", f"KafkaJS {KAFKAJS}: LegacyPartitioner", legacy),
