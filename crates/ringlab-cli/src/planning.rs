@@ -43,7 +43,7 @@ pub(crate) enum Command {
     /// Propose weights or slot moves that relieve the busiest node
     #[command(after_help = "Example: ringlab balance --topology haproxy.cfg --keys access.log")]
     Balance(Box<Invocation<Balance>>),
-    /// Show what losing each node, pair of nodes or zone costs
+    /// Show what losing each node or Kafka broker, pair or zone costs
     #[command(after_help = "Example: ringlab failures --topology ring.txt --replicas east=3")]
     Failures(Box<Invocation<Failures>>),
     /// Compare placement algorithms and virtual-node counts on the same keys
@@ -165,9 +165,11 @@ impl Question for Plan {
         let change = self.change.resolve(&mut cluster)?;
         let analysis = plan::plan(&cluster.topology, &change, &options)?;
         let files = self.artifacts.prepare(&mut cluster)?;
-        // Redis slots are planned exactly, even without keys.
-        let uses_slots = cluster.topology.slots().is_some()
-            && !matches!(&change, plan::Change::To(after) if after.slots().is_none());
+        // Moves of Redis slots are planned exactly, even without keys.
+        let uses_slots = match &change {
+            plan::Change::To(after) => cluster.topology.slots().and(after.slots()).is_some(),
+            edits => edits.needs_slot_moves(&cluster.topology),
+        };
         let mut plan = if uses_slots {
             cluster.keys.analyze_given(analysis)?
         } else {
@@ -212,10 +214,10 @@ impl Question for Balance {
 
 #[derive(Args)]
 pub(crate) struct Failures {
-    /// Copies that a read needs [default: a majority, or 1 for Redis]
+    /// Copies that a read needs [default: a majority, or 1 for Redis, Graphite and Kafka]
     #[arg(short, long, value_name = "COUNT")]
     read_quorum: Option<usize>,
-    /// Copies that a write needs [default: a majority, or 1 for Redis]
+    /// Copies that a write needs [default: a majority, 1 for Redis and Graphite, or Kafka's min.insync.replicas]
     #[arg(short, long, value_name = "COUNT")]
     write_quorum: Option<usize>,
     /// Count only the copies in the client's datacenter, as Cassandra's LOCAL_QUORUM does

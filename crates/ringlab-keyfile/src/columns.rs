@@ -193,12 +193,14 @@ impl<'a> Columns<'a> {
                 .find(|name| CLIENT.contains(&name.to_lowercase().as_str()))
                 .cloned()),
             (None, Some(hashed))
-                if hashed.field == LogField::Missing && syntax == Syntax::AccessLog =>
+                if syntax == Syntax::TcpLog
+                    || hashed.field == LogField::Missing && syntax == Syntax::AccessLog =>
             {
                 Err(needs(
                     "keyColumn",
                     format!(
-                        "the topology hashes {}, which this log does not have: give a file of those values, or choose a column that holds them",
+                        "the topology hashes {}, which this log does not have: give a file of \
+                         those values, or choose a column that holds them",
                         hashed.description
                     ),
                 ))

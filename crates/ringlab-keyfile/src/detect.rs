@@ -6,7 +6,7 @@ use serde::de::IgnoredAny;
 
 use super::number::is_number;
 use super::options::needs;
-use super::split::{json, redis, text};
+use super::split::{json, logs, redis, text};
 use super::{Options, ReadError, Report, Role, Syntax, noise};
 
 const SAMPLE_LINES: usize = 200;
@@ -255,8 +255,10 @@ fn tool_syntax(head: &[u8], lines: &[&str]) -> Result<Option<Syntax>, ReadError>
             } else {
                 Syntax::Table
             }
-        } else if mostly(lines, |line| text::request(line.as_bytes()).is_some()) {
+        } else if mostly(lines, |line| logs::request(line.as_bytes()).is_some()) {
             Syntax::AccessLog
+        } else if mostly(lines, |line| logs::connection(line.as_bytes()).is_some()) {
+            Syntax::TcpLog
         } else if mostly(lines, is_counted) && lines.iter().any(|line| line.starts_with(' ')) {
             Syntax::Uniq
         } else {

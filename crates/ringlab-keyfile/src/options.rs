@@ -70,6 +70,8 @@ pub enum Syntax {
     AccessLog,
     /// The output of memcached's `lru_crawler metadump`.
     Metadump,
+    /// A log of TCP connections, as from HAProxy or nginx's `stream` module.
+    TcpLog,
 }
 
 /// The reason that a key file cannot be read.
@@ -121,6 +123,7 @@ impl Syntax {
         Self::RedisCli,
         Self::AccessLog,
         Self::Metadump,
+        Self::TcpLog,
     ];
 
     /// Returns the name that [`FromStr`] accepts.
@@ -140,6 +143,7 @@ impl Syntax {
             Self::RedisCli => "redis-cli",
             Self::AccessLog => "access-log",
             Self::Metadump => "metadump",
+            Self::TcpLog => "tcp-log",
         }
     }
 

@@ -4,6 +4,7 @@ mod delimited;
 pub(super) mod json;
 mod json_document;
 mod lines;
+pub(super) mod logs;
 pub(super) mod redis;
 pub(super) mod text;
 
@@ -186,7 +187,8 @@ impl Parser {
             Syntax::Uniq => &["count", "key"],
             Syntax::RedisCli if self.redis == redis::Output::HotKeys => &["key", "counter"],
             Syntax::RedisCli => &["key"],
-            Syntax::AccessLog => &text::LOG_COLUMNS,
+            Syntax::AccessLog => &logs::REQUEST_COLUMNS,
+            Syntax::TcpLog => &["client"],
             Syntax::Metadump => &["key", "size"],
             _ => return None,
         };
@@ -216,7 +218,10 @@ impl Parser {
             Syntax::Metadump => text::item(line)
                 .map(|fields| buffer.fill(fields))
                 .ok_or(BadRowReason::NoKey),
-            Syntax::AccessLog => text::request(line)
+            Syntax::TcpLog => logs::connection(line)
+                .map(|client| buffer.fill([client]))
+                .ok_or(BadRowReason::NoKey),
+            Syntax::AccessLog => logs::request(line)
                 .map(|fields| buffer.fill(fields))
                 .ok_or(BadRowReason::NoKey),
             Syntax::RedisCli => match self.redis.records(line) {

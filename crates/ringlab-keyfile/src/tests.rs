@@ -259,3 +259,16 @@ fn reports_columns_and_everything_left_out() {
         ]
     );
 }
+
+#[test]
+fn reads_the_clients_of_tcp_logs() {
+    assert_all_read_as(
+        "192.0.2.7=1 2001:db8::1=1",
+        &[
+            "Feb  6 12:12:56 lb haproxy[143]: 192.0.2.7:33313 [06/Feb/2026:12:12:51.443] in db/s1 0/0/5007 212 -- 1/1/0/0/0 0/0\n\
+             2001:db8::1:40000 [06/Feb/2026:12:12:52.001] in~ db/<NOSRV> -1/-1/0 0 SC 1/1/0/0/0 0/0\n",
+            "Connect from 192.0.2.7:33312 to 192.0.2.1:5432 (in/TCP)\nConnect from 2001:db8::1:9 to ::1:5432 (in/TCP)\n",
+            "192.0.2.7 [06/Feb/2026:12:12:51 +0000] TCP 200 5 9 0.001\n2001:db8::1 [06/Feb/2026:12:12:52 +0000] UDP 200 5 9 0.001\n",
+        ],
+    );
+}

@@ -83,10 +83,10 @@ impl ClusterArgs {
         let mut options = self.options()?;
         let text = match (&self.topology, &self.nodes, self.partitions, &live) {
             (Some(path), ..) => Text::read(path)?,
-            (_, Some(nodes), ..) => Text::new("--nodes", node_list(nodes)),
+            (_, Some(nodes), ..) => Text::node_list("--nodes", node_list(nodes)),
             (_, _, Some(count), _) => {
                 options.placement = Some(self.partitioner.map_or_else(|| partitioner("java"), Ok)?);
-                Text::new(
+                Text::node_list(
                     "--partitions",
                     (0..count.get())
                         .map(|number| format!("{number}\n"))
@@ -144,6 +144,8 @@ impl ClusterArgs {
 struct Text {
     origin: String,
     bytes: Vec<u8>,
+    /// The system, if the flag implies it.
+    system: Option<Source>,
 }
 
 impl Text {
@@ -151,6 +153,14 @@ impl Text {
         Self {
             origin: origin.to_owned(),
             bytes: text.into_bytes(),
+            system: None,
+        }
+    }
+
+    fn node_list(origin: &str, text: String) -> Self {
+        Self {
+            system: Some(Source::Nodes),
+            ..Self::new(origin, text)
         }
     }
 
@@ -164,12 +174,14 @@ impl Text {
         Ok(Self {
             origin: path.display().to_string(),
             bytes,
+            system: None,
         })
     }
 
     /// Leaves out the options that apply only to the `other` side of a change.
     fn parse(&self, mut options: ParseOptions, other: Option<&Self>) -> Result<Topology> {
-        let inspect = |text: &Self| Topology::inspect(&text.bytes, options.system).ok();
+        let inspect =
+            |text: &Self| Topology::inspect(&text.bytes, text.system.or(options.system)).ok();
         if let Some(other) = other.and_then(inspect)
             && let Some(own) = inspect(self)
         {
@@ -189,6 +201,7 @@ impl Text {
                 (options.key_type, options.datacenters) = (None, Vec::new());
             }
         }
+        options.system = self.system.or(options.system);
         match Topology::parse(&self.bytes, &options) {
             Err(TopologyError::Placement(PlacementError::Name(
                 error @ RingError::VirtualNodes { .. },

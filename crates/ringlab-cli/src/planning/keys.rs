@@ -5,6 +5,7 @@ use std::fs::File;
 use std::io::{self, IsTerminal, Read};
 use std::num::NonZeroU32;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::Args;
@@ -31,7 +32,7 @@ pub(super) struct KeyArgs {
     #[arg(long, value_name = "FILE")]
     pub(super) keys: Option<PathBuf>,
     /// Format of the key file: lines, csv, tsv, semicolon-csv, pipes, spaces, uniq, table, json,
-    /// json-lines, redis-cli, access-log or metadump
+    /// json-lines, redis-cli, access-log, tcp-log or metadump
     #[arg(long, value_name = "NAME")]
     format: Option<Syntax>,
     /// Character encoding, such as windows-1251; utf-8 takes the bytes as they are
@@ -122,6 +123,8 @@ impl Keys {
         })?;
         self.spool = spool;
         let bar = ProgressBar::new(1_000).with_style(style("{bar:24} analyzing, {elapsed}"));
+        // One step can take seconds, such as building a ring of millions of points.
+        bar.enable_steady_tick(Duration::from_millis(250));
         loop {
             match analysis.step()? {
                 Step::Working(done) => bar.set_position((1e3 * done) as u64),
@@ -152,7 +155,11 @@ impl Keys {
             Ok(())
         })?;
         live.read(&mut |key, _, bytes| sink(key, requested.remove(key).unwrap_or(0), bytes))?;
-        self.notes.push(format!("Keys and sizes are from the cluster, and only the requests from the file. Left out {} that the file has and the cluster does not.", plural(requested.len() as u64, "key")));
+        self.notes.push(format!(
+            "Keys and sizes are from the cluster, and only the requests from the file. \
+             Left out {} that the file has and the cluster does not.",
+            plural(requested.len() as u64, "key")
+        ));
         Ok(())
     }
 

@@ -76,10 +76,8 @@ impl Presentation {
             document.tables.retain(|table| table.id == *name);
         }
         let text = if self.csv {
-            // The summary carries the warnings that could invalidate the tables.
-            if document.summary.starts_with("Warning: ") {
-                writeln!(io::stderr(), "{}", escape(&document.summary))?;
-            }
+            // The summary carries the caveats that could invalidate the tables.
+            writeln!(io::stderr(), "{}", escape(&document.summary))?;
             for note in &document.notes {
                 writeln!(io::stderr(), "Note: {}", escape(note))?;
             }

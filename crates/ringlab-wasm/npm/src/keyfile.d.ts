@@ -5,7 +5,7 @@ export type FileContents = ByteStream | Uint8Array | Blob;
 
 export type KeyFileFormat =
   | 'lines' | 'csv' | 'tsv' | 'semicolon-csv' | 'pipes' | 'spaces' | 'uniq' | 'table' | 'json' | 'json-lines'
-  | 'redis-cli' | 'access-log' | 'metadump';
+  | 'redis-cli' | 'access-log' | 'metadump' | 'tcp-log';
 
 /** Overrides what is otherwise detected. A column is a name or a number from 1; `'none'` leaves it out. */
 export interface KeyFileOptions {

@@ -100,9 +100,9 @@ export type Keys = KeyFile | Keyspace | Iterable<Key | KeyRow>;
 export interface InputOptions {
   /** The size of a key for which the input gives none. */
   readonly defaultBytes?: number;
-  /** The number of distinct keys whose repeats are recognized. Defaults to 12,000,000. */
+  /** The number of distinct keys whose repeats are recognized. Defaults to 14,000,000. */
   readonly trackedKeys?: number;
-  /** Analyses that place each key many times sample larger inputs. Defaults to 1,000,000. */
+  /** Analyses that place each key many times sample larger inputs. Defaults to 500,000. */
   readonly sampleKeys?: number;
 }
 
@@ -122,10 +122,12 @@ export interface BalanceOptions extends InputOptions, Pick<PlanOptions, 'hotKeys
   readonly budget?: number;
   /** Aims for loads in proportion to today's weights, instead of equal loads. */
   readonly weightsAreCapacity?: boolean;
+  /** The ring points that the search may build, over all the weights that it tries. Defaults to 24,000,000. */
+  readonly searchPoints?: number;
 }
 
 export interface FailureOptions extends InputOptions {
-  /** Both quorums default to a majority of the copies, or for Redis to 1. */
+  /** Both default to a majority, or for Redis, Graphite and Kafka to 1. Kafka's writes need `min.insync.replicas`. */
   readonly readQuorum?: number;
   readonly writeQuorum?: number;
   /** Counts only the copies in the client's datacenter, as Cassandra's `LOCAL_QUORUM` does. */

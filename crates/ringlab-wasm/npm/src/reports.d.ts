@@ -86,6 +86,8 @@ export interface Plan extends Analysis {
   readonly peakAfter: number;
   /** The keys that get at least one new copy. */
   readonly moved: Load;
+  /** Whether the change takes a Redis Cluster's majority of masters away. */
+  readonly stopsCluster: boolean;
   /** The keys that lose their only server. */
   readonly stranded: Load;
   /** The keys that keep fewer copies. */
@@ -189,6 +191,8 @@ export interface Failures extends Analysis {
   readonly writeQuorum: number;
   /** The nodes that are down today. */
   readonly alreadyDown: string[];
+  /** Whether the nodes are a Kafka topic's brokers. */
+  readonly hasBrokers: boolean;
   readonly nodes: Outage[];
   readonly pairs: Outage[];
   /** Every zone and datacenter. */

@@ -12,13 +12,14 @@ mod parse;
 pub(super) mod router;
 
 use std::fmt;
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 pub use self::edit::Edit;
 pub use self::hashed::{Hashed, LogField, Unhashed};
 pub use self::key_type::KeyType;
 pub use self::layout::{Layout, LayoutKind, OwnedRange};
-pub use self::node::{Node, Role, WeightRange};
+pub use self::node::{Brokers, Node, Role, WeightRange};
 pub use self::parse::{Contents, ParseOptions, TopologyError};
 pub use super::import::Source;
 
@@ -197,6 +198,21 @@ impl Topology {
         self.router.assumes_text().then(|| KeyType::guess(key))?
     }
 
+    /// Returns a key of the kind that the system hashes, different for each value of `random`.
+    pub(crate) fn random_key(&self, random: u64) -> String {
+        if let Some(key_type) = self.router.key_type() {
+            return key_type.random_key(random);
+        }
+        let text = format!("k{random:x}");
+        if self.unhashed(text.as_bytes()).is_none() {
+            text
+        } else if self.unhashed(b"0").is_none() {
+            (random as i32).to_string()
+        } else {
+            Ipv4Addr::from(random as u32).to_string()
+        }
+    }
+
     /// Returns whether nodes that are down still get requests, as in Envoy's panic mode.
     pub(crate) fn ignores_health(&self) -> bool {
         self.router.ignores_health()
@@ -212,6 +228,22 @@ impl Topology {
     #[must_use]
     pub fn is_kafka(&self) -> bool {
         self.family() == Some(Family::Kafka)
+    }
+
+    /// Returns Cassandra's replication factor in one datacenter, or else in all. It sets the size of
+    /// a quorum even if there are too few nodes for that many copies.
+    pub(crate) fn replication_factor(&self, datacenter: Option<&str>) -> Option<usize> {
+        self.router.replication_factor(datacenter)
+    }
+
+    /// Returns this Kafka topic with its brokers as the nodes, and in-sync replicas as the copies.
+    /// A partition whose brokers are unknown has no copy.
+    pub(crate) fn by_broker(&self) -> Result<Self, PlacementError> {
+        let (brokers, router) = router::by_broker(self.router.clone(), &self.nodes);
+        Ok(Self {
+            warnings: self.warnings.clone(),
+            ..Self::build(brokers, |_| Ok(router))?
+        })
     }
 
     pub(crate) fn family(&self) -> Option<Family> {

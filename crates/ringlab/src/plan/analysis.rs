@@ -2,6 +2,7 @@
 
 mod batch;
 mod caveats;
+mod context;
 mod distinct;
 mod heavy;
 mod sample;
@@ -12,12 +13,13 @@ use std::sync::Arc;
 
 use self::batch::Batch;
 pub(super) use self::caveats::Caveats;
+pub(super) use self::context::Context;
 pub(super) use self::distinct::{Distinct, Seen};
 use self::heavy::HeavyKeys;
 use self::sample::Sampler;
 pub(super) use self::table::Row;
 use super::options::invalid;
-use super::{Location, Measure, Options, PlanError, format};
+use super::{Measure, Options, PlanError};
 use crate::keyspace::{KEY_BYTES_MAX, KeyError, Keyspace, LOAD_MAX, Load};
 use crate::placement::topology::{Node, Topology};
 use crate::ring::hash::token;
@@ -100,18 +102,6 @@ pub(super) trait Task<R>: Send {
     fn step(&mut self, context: &Context) -> Result<Step<R>, PlanError>;
 }
 
-/// Everything that a task knows once the input has ended.
-pub(super) struct Context {
-    pub(super) topology: Topology,
-    pub(super) options: Options,
-    pub(super) input: Input,
-    /// Heaviest first: by bytes if that is the measure, and otherwise by requests.
-    pub(super) hot_keys: Vec<HotKey>,
-    /// All keys, or a sample whose loads are scaled up to stand for them, in random order.
-    pub(super) sample: Vec<Row>,
-    pub(super) caveats: Caveats,
-}
-
 struct Collectors {
     batch: Batch,
     distinct: Distinct,
@@ -165,18 +155,14 @@ impl<R> Analysis<R> {
     /// Answers in shares of the hash space, by placing random keys instead of given ones.
     #[must_use]
     pub fn with_hash_space(mut self) -> Self {
-        let forms: [fn(u64) -> String; 4] = [
-            |random| format!("k{random:x}"),
-            |random| std::net::Ipv4Addr::from(random as u32).to_string(),
-            |random| (random as i32).to_string(),
-            |random| format!("{:08x}-0000-4000-8000-{:012x}", random >> 32, random as u32),
-        ];
-        let is_hashed =
-            |form: &fn(u64) -> String| self.context.topology.unhashed(form(1).as_bytes()).is_none();
-        let form = forms.into_iter().find(is_hashed).unwrap_or(forms[0]);
-        self.context.input.is_hash_space = true;
+        let Context { input, options, .. } = &mut self.context;
+        input.is_hash_space = true;
+        if options.by == Some(Measure::Requests) {
+            options.by = Some(Measure::Keys);
+        }
         for number in 0..HASH_SPACE_KEYS {
-            let key = form(token(&number.to_le_bytes()).0);
+            let random = token(&number.to_le_bytes()).0;
+            let key = self.context.topology.random_key(random);
             self.push(key.as_bytes(), 1, Some(0))
                 .expect("the keys are within every limit");
         }
@@ -326,99 +312,6 @@ impl<R> fmt::Debug for Analysis<R> {
         f.debug_tuple("Analysis")
             .field(&self.context.input)
             .finish()
-    }
-}
-
-impl Context {
-    fn complete(&mut self, Collectors { heavy, sampler, .. }: Collectors) {
-        let heavy = heavy.finish(self.input.total);
-        let describe = |row: &Row| {
-            let Location { key, owners, .. } = Location::new(&self.topology, &row.key);
-            HotKey {
-                key,
-                owner: owners.into_iter().next(),
-                load: row.load,
-                is_exact: row.missed == 0,
-            }
-        };
-        self.hot_keys = heavy
-            .iter()
-            .take(if self.input.is_hash_space {
-                0
-            } else {
-                self.options.hot_keys
-            })
-            .map(describe)
-            .collect();
-        if let Some(sampler) = sampler {
-            let is_complete = sampler.is_complete();
-            self.sample = sampler.finish(heavy);
-            self.input.sampled_keys = (!is_complete).then_some(self.sample.len() as u64);
-        }
-    }
-
-    pub(super) fn require_keys(&self) -> Result<(), PlanError> {
-        if self.input.rows == 0 {
-            Err(PlanError::NoKeys)
-        } else if self.input.unhashed == self.input.total {
-            Err(PlanError::NotHashed(
-                self.headline(String::new())
-                    .trim_end_matches('.')
-                    .to_owned(),
-            ))
-        } else {
-            Ok(())
-        }
-    }
-
-    /// Puts whatever could invalidate `summary` in front of it.
-    pub(super) fn headline(&self, summary: String) -> String {
-        self.caveats.before(&self.topology, summary)
-    }
-
-    /// Returns the caveats of the input and of `topologies`.
-    pub(super) fn notes(&self, topologies: &[&Topology]) -> Vec<String> {
-        let Input {
-            rows,
-            total,
-            unchecked_rows,
-            sampled_keys,
-            is_hash_space,
-            ..
-        } = self.input;
-        let mut notes = Vec::new();
-        if is_hash_space {
-            notes.push(format!("No keys were given, so these are shares of the hash space, estimated from {} random keys.", format::count(HASH_SPACE_KEYS)));
-        }
-        for warning in topologies.iter().flat_map(|topology| topology.warnings()) {
-            if !notes.contains(warning) {
-                notes.push(warning.clone());
-            }
-        }
-        if topologies.iter().any(|topology| topology.ignores_health()) {
-            notes.push(super::locate::PANIC_NOTE.to_owned());
-        }
-        if rows > total.keys && !is_hash_space {
-            notes.push(format!(
-                "{} repeated a key. Each key counts once, with its requests and bytes summed.",
-                format::plural(rows - total.keys, "row")
-            ));
-        }
-        if unchecked_rows > 0 {
-            notes.push(format!(
-                "Repeats are recognized for the first {} keys. After those, {} counted as new keys \
-                 unchecked; if they contain repeats, key counts are too high.",
-                format::count(self.options.tracked_keys as u64),
-                format::plural(unchecked_rows, "row")
-            ));
-        }
-        notes.extend(sampled_keys.map(|keys| {
-            format!(
-                "Loads are estimated from {} keys, including the hottest.",
-                format::count(keys)
-            )
-        }));
-        notes
     }
 }
 

@@ -6,14 +6,18 @@ mod weights;
 pub use self::report::{Balance, WeightChange};
 use self::weights::Search;
 use super::analysis::{Context, Task};
-use super::diff::{Tally, peak};
+use super::shares::peak;
 use super::slots::SlotLoads;
+use super::tally::Tally;
 use super::{Analysis, Change, Measure, NodeLoad, Options, PlanError, SlotMove, Step, format};
 use crate::keyspace::Load;
 use crate::placement::Topology;
 
 /// Bisection steps in the search for the tightest balance that the budget allows.
 const BISECTIONS: u32 = 24;
+
+const STOPPED_EARLY: &str = "The search stopped early, because this ring has so many points. \
+                             Smaller weights or a smaller ring allow a full search.";
 
 /// Looks for a better balance. The search is a heuristic, but its result is counted like any plan.
 ///
@@ -55,21 +59,15 @@ impl Task<Balance> for Balancing {
             Self::Slots(slots) => balance_slots(context, slots).map(Step::Done),
             Self::Weights(search) => {
                 let search = search.get_or_insert_with(|| Box::new(Search::new(context)));
-                Ok(match search.step(context) {
-                    Some(done) => Step::Working(done),
-                    None => {
-                        let mut balance = report(
-                            context,
-                            &search.best,
-                            Vec::new(),
-                            search.is_limited_by_budget(),
-                        );
-                        if search.is_exhausted() {
-                            balance.notes.push("The search stopped early, because this ring has so many points. Smaller weights or a smaller ring allow a full search.".to_owned());
-                        }
-                        Step::Done(balance)
-                    }
-                })
+                if let Some(done) = search.step(context) {
+                    return Ok(Step::Working(done));
+                }
+                let is_limited = search.is_limited_by_budget();
+                let mut balance = report(context, &search.best, Vec::new(), is_limited);
+                balance
+                    .notes
+                    .extend(search.is_exhausted().then(|| STOPPED_EARLY.to_owned()));
+                Ok(Step::Done(balance))
             }
         }
     }
@@ -148,7 +146,9 @@ fn report(
         .iter()
         .filter(|node| node.weight_after != node.weight_before);
     let mut notes = context.notes(&[topology]);
-    if topology.weights().is_none() && topology.slots().is_none() {
+    if topology.is_kafka() {
+        notes.push("Partitions have no weights; plan more partitions instead.".to_owned());
+    } else if topology.weights().is_none() && topology.slots().is_none() {
         notes.push(format!(
             "{} has no weights to adjust; plan a change of nodes or tokens instead.",
             topology.name()

@@ -8,10 +8,10 @@ use self::curve::Curve;
 pub use self::report::{Comparison, Contender, CurvePoint};
 use self::trial::{Trial, members};
 use super::analysis::{Context, Task};
-use super::diff::Tally;
 use super::options::invalid;
 use super::slots::SlotLoads;
-use super::{Analysis, Change, Options, PlanError, Step, diff};
+use super::tally::Tally;
+use super::{Analysis, Change, Options, PlanError, Step, shares};
 use crate::keyspace::Load;
 use crate::placement::registry::{self, Descriptor, Family};
 use crate::placement::topology::{Edit, Node, Topology};
@@ -188,7 +188,7 @@ impl Comparing {
             input: context.input.clone(),
             notes,
             by: context.options.measure(),
-            ideal_share: diff::ideal_share(
+            ideal_share: shares::ideal_share(
                 nodes
                     .iter()
                     .map(|node| (node.share_before, node.share_after)),
@@ -196,7 +196,7 @@ impl Comparing {
             contenders: self.contenders.clone(),
             curve,
         };
-        comparison.summary = context.headline(comparison.summarize());
+        comparison.summary = context.headline(comparison.summarize(self.is_example));
         comparison
     }
 }

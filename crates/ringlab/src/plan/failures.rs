@@ -1,6 +1,8 @@
 //! Counts the keys that an outage of each node, pair and zone would affect.
 
 mod groups;
+mod headline;
+mod kafka;
 mod quorums;
 mod report;
 
@@ -8,11 +10,11 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
 use self::groups::{Groups, Losses};
-use self::quorums::{Masters, Quorums};
+use self::kafka::Topic;
+use self::quorums::Quorums;
 pub use self::report::{Failures, Heir, Outage};
 use super::analysis::{Context, Task};
-use crate::placement::PlacementError;
-
+use super::majority::Masters;
 use super::{Analysis, Options, PlanError, Step};
 use crate::keyspace::Load;
 use crate::placement::topology::{Failover, Topology};
@@ -24,20 +26,28 @@ type Severity = (bool, Losses);
 const HEIRS_MAX: usize = 10;
 
 /// Evaluates every node, pair of nodes and zone. Nodes that are down or have failed stay down.
+/// For Kafka, the nodes are the topic's brokers, and the copies its in-sync replicas.
 ///
 /// # Errors
 ///
-/// Fails if an option is invalid, such as a quorum above the number of copies.
+/// Fails if an option is invalid, such as a quorum above the number of copies, or if a Kafka topic
+/// does not name its brokers.
 pub fn failures(topology: &Topology, options: &Options) -> Result<Analysis<Failures>, PlanError> {
     if topology.is_kafka() {
-        let (algorithm, what) = (
-            "the analysis of failures",
-            "be run on Kafka, whose brokers and leader elections are not modelled",
-        );
-        return Err(PlacementError::Unable { algorithm, what }.into());
+        let topic = Topic::new(topology)?;
+        outages(&topology.by_broker()?, &topic.quorums(options), Some(topic))
+    } else {
+        outages(topology, options, None)
     }
+}
+
+fn outages(
+    topology: &Topology,
+    options: &Options,
+    topic: Option<Topic>,
+) -> Result<Analysis<Failures>, PlanError> {
     let down: Vec<_> = (0..topology.nodes().len())
-        .filter(|&node| topology.nodes()[node].is_down || topology.nodes()[node].has_failed)
+        .filter(|&node| !topology.nodes()[node].is_live())
         .collect();
     let topology = &topology.with_down(&down)?;
     let quorums = Quorums::new(topology, options)?;
@@ -47,6 +57,7 @@ pub fn failures(topology: &Topology, options: &Options) -> Result<Analysis<Failu
     let task = Outages {
         groups: quorums.groups(topology),
         masters: Masters::new(topology),
+        topic,
         reroutes: matches!(topology.failover(), Failover::NextNode | Failover::Rehash),
         rows_by_owner: Vec::new(),
         zones: zones(topology, &live),
@@ -98,9 +109,11 @@ fn worst(losses: impl Iterator<Item = Losses>) -> Losses {
 }
 
 struct Outages {
-    /// All copies, then those of each datacenter whose local quorum counts.
+    /// See [`Quorums::groups`].
     groups: Vec<Groups>,
     masters: Masters,
+    /// The Kafka topic, if the nodes are its brokers.
+    topic: Option<Topic>,
     /// Whether a failed node's keys go to nodes that have no copy, as in a cache.
     reroutes: bool,
     /// Indices into the sample.
@@ -144,14 +157,29 @@ impl Task<Failures> for Outages {
                 ..self.outage(context, &nodes)?
             });
         } else {
-            let today = self.outage(context, &[])?;
-            return Ok(Step::Done(self.report.clone().complete(context, &today)));
+            return self.finish(context).map(Step::Done);
         }
         Ok(Step::Working(done as f64 / (self.live.len() + 1) as f64))
     }
 }
 
 impl Outages {
+    fn finish(&self, context: &Context) -> Result<Failures, PlanError> {
+        let (mut report, topic) = (self.report.clone(), self.topic.as_ref());
+        report.sort();
+        let today = self.outage(context, &[])?;
+        let mut notes = context.notes(&[&context.topology]);
+        notes.push(headline::model(&context.topology, topic).to_owned());
+        Ok(Failures {
+            summary: context.headline(headline::summary(context, &report, &today, topic)),
+            placement: context.topology.description(),
+            input: context.input.clone(),
+            notes,
+            has_brokers: topic.is_some(),
+            ..report
+        })
+    }
+
     fn index(&mut self, context: &Context) {
         self.groups.iter_mut().for_each(Groups::index);
         self.rows_by_owner = vec![Vec::new(); context.topology.nodes().len()];
@@ -194,7 +222,7 @@ impl Outages {
         } else if self.reroutes {
             self.rerouted(context, down)?
         } else {
-            self.groups[0].heirs(down)
+            self.groups[0].heirs(context.topology.nodes(), down)
         };
         let mut heirs = Vec::from_iter(inherited);
         heirs.sort_by_key(|(_, load)| Reverse((load.requests, load.keys)));

@@ -7,8 +7,10 @@ pub use self::kafka::BrokerLoad;
 pub use self::report::Plan;
 pub(super) use self::report::{hot_key_table, node_table, slot_table};
 use super::analysis::{Context, Task};
-use super::diff::{Tally, ideal_share, peak};
+use super::majority::Masters;
+use super::shares::{ideal_share, peak};
 use super::slots::SlotLoads;
+use super::tally::Tally;
 use super::{Analysis, Change, NodeLoad, Options, PlanError, SlotMove, Step, format};
 use crate::keyspace::Load;
 use crate::placement::Topology;
@@ -105,6 +107,7 @@ impl Planning {
                 "The new system hashes {hashed}, so it has no fixed owner for {keys}."
             ));
         }
+        let is_stopped = |topology| Masters::new(topology).lack_majority(&[]);
         let mut plan = Plan {
             summary: String::new(),
             placement: context.topology.description(),
@@ -122,6 +125,7 @@ impl Planning {
                     .map(|node| (by.of(node.after), node.share_after)),
             ),
             moved: tally.moved,
+            stops_cluster: !is_stopped(&context.topology) && is_stopped(&tally.diff.after),
             stranded: tally.stranded,
             degraded: tally.degraded,
             records_stay: false,

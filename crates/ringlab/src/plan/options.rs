@@ -39,9 +39,9 @@ pub struct Options {
     pub budget: f64,
     /// Whether `balance` aims for loads in proportion to today's weights, instead of equal loads.
     pub weights_are_capacity: bool,
-    /// The copies that a read needs. Defaults to a majority, or for Redis to 1.
+    /// The copies that a read needs. Defaults to a majority, or for Redis, Graphite and Kafka to 1.
     pub read_quorum: Option<usize>,
-    /// The copies that a write needs, with the same default.
+    /// The copies that a write needs, with the same default, except Kafka's `min.insync.replicas`.
     pub write_quorum: Option<usize>,
     /// Whether quorums count only the copies in the client's datacenter, as `LOCAL_QUORUM` does.
     pub local_quorum: bool,
@@ -55,6 +55,8 @@ pub struct Options {
     pub tracked_keys: usize,
     /// The number of keys kept for analyses that place them many times. Larger inputs are sampled.
     pub sample_keys: usize,
+    /// The ring points or buckets that `balance` may build, over all the weights that it tries.
+    pub search_points: usize,
 }
 
 /// The reason that an analysis cannot run.
@@ -147,6 +149,7 @@ impl Default for Options {
             algorithms: Vec::new(),
             tracked_keys: 14_000_000,
             sample_keys: 500_000,
+            search_points: 24_000_000,
         }
     }
 }

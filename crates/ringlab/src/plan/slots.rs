@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::Measure;
-use super::diff::serving_weight;
+use super::shares::serving_weight;
 use crate::keyspace::Load;
 use crate::placement::redis_slot;
 use crate::placement::topology::{Edit, Topology};

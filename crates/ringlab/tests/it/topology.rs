@@ -2,6 +2,8 @@
 
 mod headlines;
 mod keys;
+mod limits;
+mod outages;
 mod recorded;
 mod settings;
 

@@ -12,6 +12,10 @@ fn cli() -> Server {
         ("keys", &lines(|n| format!("user:{n}\n"), 2_000)),
         ("uris", &lines(|n| format!("/p/{}\n", n - 1), 300)),
         (
+            "tcp.log",
+            "192.0.2.7:33313 [06/Feb/2026:12:12:51.443] in db/s1 0/0/5007 212 -- 1/1/0/0/0 0/0\n",
+        ),
+        (
             "envoy.log",
             "[2026-01-01T10:00:00.000Z] \"GET /p/1 HTTP/1.1\" 200 - 0 5 3 2 \"10.0.0.1, 203.0.113.47\" \"curl\" \"id\" \"shop\" \"10.0.0.9:80\"\n",
         ),
@@ -69,6 +73,19 @@ fn headlines_say_what_matters_first() {
         (
             "locate --topology ring.txt --replicas east=3 42",
             "Warning: these keys look like int or bigint",
+        ),
+        ("plan --topology cluster-nodes.txt", "% of the hash space"),
+        (
+            "plan --topology cluster-nodes-failed-replica.txt --keys keys --disable 192.0.2.2:6379",
+            "(33.9%) without a server",
+        ),
+        (
+            "plan --topology haproxy-by-client.cfg --keys tcp.log --by requests",
+            "with 100.0% of the requests",
+        ),
+        (
+            "failures --topology ring.txt --replicas 3 --keys keys",
+            "Replicas follow SimpleStrategy",
         ),
         (
             "failures --topology cluster-nodes.txt --keys keys",

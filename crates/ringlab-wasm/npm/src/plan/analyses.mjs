@@ -17,7 +17,7 @@ import { CHANGE_OPTIONS, Topology, rawChange } from './topology.mjs';
 const INPUT_OPTIONS = ['defaultBytes', 'trackedKeys', 'sampleKeys'];
 const OPTIONS = {
   plan: [...CHANGE_OPTIONS, 'by', 'bandwidth', 'hotKeys', ...INPUT_OPTIONS],
-  balance: ['by', 'budget', 'weightsAreCapacity', 'hotKeys', ...INPUT_OPTIONS],
+  balance: ['by', 'budget', 'weightsAreCapacity', 'searchPoints', 'hotKeys', ...INPUT_OPTIONS],
   failures: ['readQuorum', 'writeQuorum', 'localQuorum', 'datacenter', 'pairs', ...INPUT_OPTIONS],
   compare: [...CHANGE_OPTIONS, 'by', 'algorithms', ...INPUT_OPTIONS],
 };

@@ -147,7 +147,7 @@ impl<'a> RingParser<'a> {
         }
         if status.text == "Down" {
             self.warnings.insert(format!(
-                "{} has failed; only the analysis of failures counts it as down",
+                "{} has failed; it keeps its keys, but does not count as a live copy",
                 address.text
             ));
         } else if (status.text, state.text) != ("Up", "Normal") {

@@ -2,6 +2,7 @@
 
 mod hosts;
 mod message;
+mod rewrites;
 mod routes;
 
 use std::collections::BTreeMap;
@@ -14,6 +15,8 @@ use super::{ImportError, Position};
 use crate::placement::TableSize;
 use crate::placement::system::envoy::RING_MAX;
 use crate::placement::topology::router::{Envoy, EnvoyPolicy, Proxy};
+
+const HASHING: &str = "consistent_hashing_lb_config";
 
 /// Fields that make owners depend on more than the key and the hosts.
 const UNSUPPORTED: [&str; 3] = [
@@ -58,6 +61,8 @@ struct Resources<'a> {
     /// The endpoints that EDS supplies, by service name.
     assignments: BTreeMap<&'a str, Message<'a>>,
     routes: Routes<'a>,
+    /// The runtime's panic threshold, which overrides that of every cluster.
+    panic_threshold: Option<&'a Yaml>,
 }
 
 impl<'a> Resources<'a> {
@@ -70,6 +75,12 @@ impl<'a> Resources<'a> {
             self.clusters.push((name, Message::new(value)));
         } else if let (Some(name), Some(_)) = (field("cluster_name"), field("endpoints")) {
             self.assignments.insert(name.text(), Message::new(value));
+        } else if let Some(layer) = field("static_layer") {
+            let nested = || layer.get("upstream")?.get("healthy_panic_threshold");
+            let threshold = layer
+                .get("upstream.healthy_panic_threshold")
+                .or_else(nested);
+            self.panic_threshold = threshold.or(self.panic_threshold);
         } else if !self.routes.visit(value) {
             // A warming cluster is not in use yet.
             let warming = field("dynamic_warming_clusters");
@@ -88,7 +99,10 @@ impl<'a> Resources<'a> {
         }
         let service = cluster.child("eds_cluster_config")?.text("service_name")?;
         let missing = || {
-            cluster.start().error("this cluster lists no endpoints: for EDS, save /config_dump?include_eds, or else put them in its load_assignment")
+            cluster.start().error(
+                "this cluster lists no endpoints: for EDS, save /config_dump?include_eds, or \
+                 else put them in its load_assignment",
+            )
         };
         self.assignments
             .get(service.unwrap_or(name))
@@ -137,18 +151,11 @@ fn config<'a>(
     is_ring: bool,
     settings: Message<'a>,
 ) -> Result<Config, ImportError> {
-    const HASHING: &str = "consistent_hashing_lb_config";
     cluster.only_with_prefix("ring", "ring_hash_lb_config")?;
     cluster.only_with_prefix("maglev", "maglev_lb_config")?;
-    let common = cluster.child("common_lb_config")?;
+    let (common, hashing) = (cluster.child("common_lb_config")?, settings.child(HASHING)?);
     let mut by_hostname = false;
-    for message in [
-        cluster,
-        common,
-        common.child(HASHING)?,
-        settings,
-        settings.child(HASHING)?,
-    ] {
+    for message in [cluster, common, common.child(HASHING)?, settings, hashing] {
         for name in UNSUPPORTED {
             if let Some(value) = message.word(name)? {
                 return Err(value.error(format!(
@@ -156,33 +163,32 @@ fn config<'a>(
                 )));
             }
         }
-        if let Some(flag) = message.word("use_hostname_for_hashing")? {
-            by_hostname = flag.number("true or false")?;
-        }
+        by_hostname |= message.flag("use_hostname_for_hashing")?.is_some();
     }
     let mut proxy = Envoy::new(if is_ring {
         ring(settings)?
     } else {
         maglev(settings)?
     });
-    if common.word("healthy_panic_threshold")?.is_some() {
+    if let Some(threshold) = resources.panic_threshold {
+        proxy.panic_threshold = threshold
+            .word()
+            .number::<u32>("a whole percentage")?
+            .min(100)
+            .into();
+    } else if common.word("healthy_panic_threshold")?.is_some() {
         proxy.panic_threshold = common
             .child("healthy_panic_threshold")?
             .number("value", 0.0)?;
     }
     let assignment = resources.assignment(name, cluster)?;
-    let policy = assignment.child("policy")?;
-    proxy.overprovisioning = policy.number("overprovisioning_factor", proxy.overprovisioning)?;
-    if let Some(flag) = policy
-        .word("weighted_priority_health")?
-        .filter(|flag| flag.text == "true")
-    {
-        return Err(flag.error("weighted_priority_health is not supported: remove it to count healthy hosts instead of their weights"));
-    }
-    let (nodes, mut warnings) = hosts::read(cluster, assignment, by_hostname, &mut proxy.draining)?;
+    let (nodes, mut warnings) = hosts::read(cluster, assignment, by_hostname, &mut proxy)?;
+    let protocol = cluster
+        .child("typed_extension_protocol_options")?
+        .child("envoy.extensions.upstreams.http.v3.HttpProtocolOptions")?;
     let hashed = resources
         .routes
-        .key(name, settings.child(HASHING)?, &mut proxy, &mut warnings)?;
+        .key(name, [hashing, protocol], &mut proxy, &mut warnings)?;
     Ok(Config {
         settings: Settings::Proxy(Proxy::Envoy(proxy)),
         hashed: Some(hashed),

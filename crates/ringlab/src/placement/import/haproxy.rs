@@ -1,12 +1,15 @@
 //! Parser for the HAProxy `backend` and `listen` sections.
 
 mod balance;
+mod rewrites;
 mod section;
 mod servers;
 mod tokens;
+mod tracking;
 
 use std::collections::BTreeMap;
 
+use self::rewrites::Rewrites;
 use self::section::{Section, Settings};
 use super::config::{NamedConfig, consistent_pools};
 use super::words::{Word, whole_lines};
@@ -90,13 +93,15 @@ pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
         }
     }
     sections.finish_section();
-    if sections.pools.is_empty() {
+    if sections.backends.is_empty() {
         return Err(ImportError::new(
             Position::START,
             "the input has no \"backend\" or \"listen\" section",
         ));
     }
-    Ok(sections.pools)
+    tracking::disable_trackers(&mut sections.backends);
+    let finish = |backend: Section<'_>| backend.finish(&sections.shared_rewrites);
+    Ok(sections.backends.into_iter().map(finish).collect())
 }
 
 /// Parser state across sections.
@@ -105,9 +110,11 @@ struct Sections<'a> {
     defaults: BTreeMap<&'a str, Settings<'a>>,
     latest_defaults: &'a str,
     current: Option<Section<'a>>,
-    /// A rule in a frontend that changes the URI, possibly for every backend.
-    rewrite: Option<Word<'a>>,
-    pools: Vec<NamedConfig>,
+    /// Whether the current section is a `backend`, whose rules affect no other.
+    is_in_backend: bool,
+    /// The rules of all other sections, which may apply to any backend.
+    shared_rewrites: Rewrites<'a>,
+    backends: Vec<Section<'a>>,
     server_count: usize,
 }
 
@@ -121,12 +128,14 @@ impl<'a> Sections<'a> {
         if SECTIONS.contains(&line[0].text) {
             self.finish_section();
             self.start_section(line)?;
+            self.is_in_backend = line[0].text == "backend";
+        }
+        if !self.is_in_backend {
+            self.shared_rewrites.note(line);
         }
         let Some(section) = &mut self.current else {
-            self.rewrite = self.rewrite.or_else(|| rewrite(line));
             return line[0].check_spelling(&["backend", "defaults"]);
         };
-        section.rewrite = rewrite(line).or(section.rewrite);
         let error = section.parse_line(line).err();
         if let Some(error) = condition.cloned().or(error) {
             section.settings.error.get_or_insert(error);
@@ -156,7 +165,7 @@ impl<'a> Sections<'a> {
         };
         let name = words.get(1).copied().unwrap_or(words[0].with_text(""));
         let section = Section::new(name, is_defaults, inherited.cloned().unwrap_or_default());
-        self.current.insert(section).frontend_rewrite = self.rewrite;
+        self.current = Some(section);
         Ok(())
     }
 
@@ -170,14 +179,7 @@ impl<'a> Sections<'a> {
             self.latest_defaults = section.name.text;
             self.defaults.insert(section.name.text, section.settings);
         } else {
-            self.pools.push(section.finish());
+            self.backends.push(section);
         }
     }
-}
-
-/// Returns the action if the line changes the URI, as `set-path` and `replace-uri` do.
-fn rewrite<'a>(line: &[Word<'a>]) -> Option<Word<'a>> {
-    let action = line.get(1).filter(|_| line[0].text == "http-request")?;
-    let (_, target) = action.text.split_once('-')?;
-    matches!(target, "path" | "pathq" | "query" | "uri").then_some(*action)
 }

@@ -59,22 +59,10 @@ pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
         pools.push(upstream(*name, &body[..end]));
         rest = &body[end..];
     }
-    let changes_uri = |pair: &&[Word<'_>]| {
-        matches!(
-            (pair[0].text, pair[1].text),
-            ("rewrite", _) | ("merge_slashes", "off") | ("set", "$args")
-        )
-    };
-    if let Some([directive, _]) = words.windows(2).find(changes_uri) {
-        let is_affected = |config: &&mut Config| matches!(&config.settings, Settings::Proxy(Proxy::Nginx(nginx)) if key::follows_rewrites(&nginx.key));
-        for config in pools
-            .iter_mut()
-            .flat_map(|pool| &mut pool.config)
-            .filter(is_affected)
-        {
-            config.warnings.push(directive.warning(
-                "this can change the hashed part of the URI, and is not applied to the keys",
-            ));
+    let changers = key::Changers::find(&words);
+    for config in pools.iter_mut().flat_map(|pool| &mut pool.config) {
+        if let Settings::Proxy(Proxy::Nginx(nginx)) = &config.settings {
+            config.warnings.extend(changers.warning(&nginx.key));
         }
     }
     if pools.is_empty() {
@@ -118,6 +106,7 @@ struct Upstream<'a> {
     hashes: bool,
     hashed: Option<Hashed>,
     servers: Vec<(Word<'a>, Node)>,
+    connection_limit: Option<Word<'a>>,
     warnings: Vec<String>,
 }
 
@@ -175,14 +164,30 @@ impl<'a> Upstream<'a> {
         let mut node = Node::new(address.text);
         for option in options {
             match option.text.split_inclusive('=').next().unwrap_or_default() {
-name @ "weight=" => node.weight = option.slice_from(name.len()).weight()?.into(),
-"down" | "drain" => node.is_down = true,
-"backup" if self.hashes => return Err(option.error("nginx rejects \"backup\" after a hash method: move the method below the servers")),
-"backup" => node.role = Role::Backup,
-"service=" => return Err(option.error("these servers come from DNS SRV records: list them explicitly")),
-"max_fails=" | "fail_timeout=" | "max_conns=" | "slow_start=" | "route=" | "sid=" | "resolve" => {}
-name => return Err(option.with_text(name).unknown(&["weight=", "down", "backup"])),
-}
+                name @ "weight=" => node.weight = option.slice_from(name.len()).weight()?.into(),
+                "down" | "drain" => node.is_down = true,
+                "backup" if self.hashes => {
+                    return Err(option.error(
+                        "nginx rejects \"backup\" after a hash method: move the method below the \
+                         servers",
+                    ));
+                }
+                "backup" => node.role = Role::Backup,
+                "service=" => {
+                    let message = "these servers come from DNS SRV records: list them explicitly";
+                    return Err(option.error(message));
+                }
+                "max_conns=" if option.text != "max_conns=0" => {
+                    self.connection_limit.get_or_insert(*option);
+                }
+                "max_fails=" | "fail_timeout=" | "max_conns=" | "slow_start=" | "route="
+                | "sid=" | "resolve" => {}
+                name => {
+                    return Err(option
+                        .with_text(name)
+                        .unknown(&["weight=", "down", "backup"]));
+                }
+            }
         }
         self.servers.push((address, node));
         Ok(())
@@ -195,8 +200,12 @@ name => return Err(option.with_text(name).unknown(&["weight=", "down", "backup"]
             servers,
             mut warnings,
             hashed,
+            connection_limit,
             ..
         } = self;
+        warnings.extend(connection_limit.map(|option| {
+            option.warning("a server at its max_conns is passed over; keys are placed as when idle")
+        }));
         let is_consistent = settings.method == NginxMethod::Consistent;
         if let Some((address, _)) = servers
             .iter()

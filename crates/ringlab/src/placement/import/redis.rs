@@ -41,6 +41,9 @@ struct Entry<'a> {
     master: Option<&'a str>,
     slots: Vec<RangeInclusive<u16>>,
     has_failed: bool,
+    /// Whether the node that was asked cannot reach it, which the others have not confirmed.
+    is_suspected: bool,
+    no_failover: bool,
 }
 
 impl<'a> Entry<'a> {
@@ -52,6 +55,8 @@ impl<'a> Entry<'a> {
             master: None,
             slots: Vec::new(),
             has_failed: false,
+            is_suspected: false,
+            no_failover: false,
         }
     }
 
@@ -59,8 +64,22 @@ impl<'a> Entry<'a> {
         Node {
             id: Some(self.id.to_owned()).filter(|id| !id.is_empty()),
             has_failed: self.has_failed,
+            no_failover: self.no_failover,
             ..Node::new(&self.name)
         }
+    }
+
+    fn warning(&self) -> Option<String> {
+        let state = if self.has_failed {
+            "has failed; it keeps its keys, but does not count as a live copy"
+        } else if self.is_suspected {
+            "is flagged \"fail?\", but counts as up until the other masters agree"
+        } else if self.no_failover {
+            "is flagged \"nofailover\", so it keeps a copy but does not take over from its master"
+        } else {
+            return None;
+        };
+        Some(format!("{} {state}", self.name))
     }
 }
 
@@ -150,16 +169,12 @@ fn assemble(entries: &[Entry<'_>]) -> Result<SlotMap, ImportError> {
                 replica.source,
             )?);
         }
-        let failed = [master]
-            .into_iter()
-            .chain(replicas)
-            .filter(|entry| entry.has_failed);
-        warnings.extend(failed.map(|entry| {
-            format!(
-                "{} has failed; only the analysis of failures counts it as down",
-                entry.name
-            )
-        }));
+        warnings.extend(
+            [master]
+                .into_iter()
+                .chain(replicas)
+                .filter_map(Entry::warning),
+        );
         shards.push(Shard {
             nodes,
             slots: master.slots.clone(),

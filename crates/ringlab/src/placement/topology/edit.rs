@@ -41,16 +41,7 @@ impl Topology {
     ///
     /// Fails if an attribute is unknown or malformed.
     pub fn new_node(&self, description: &str) -> Result<Node, PlacementError> {
-        // In `a,b` the second word would pass for the first one's name or address.
-        if let Some((first, rest)) = description.split_once(',')
-            && !first.contains('=')
-            && let Some(second) = rest.split([',', ' ']).find(|word| !word.is_empty())
-            && !second.contains('=')
-            && second.parse::<f64>().is_err()
-            && first.parse::<f64>().is_err()
-            && !first.trim().contains(' ')
-            && !matches!(second, "backup" | "down" | "disabled")
-        {
+        if lists_several_nodes(description) {
             return Err(invalid(format!(
                 "{description:?} lists several nodes: give one at a time"
             )));
@@ -177,6 +168,20 @@ impl Topology {
             )
         })
     }
+}
+
+/// Recognizes `a;b` and `a,b`, in which the second word would pass for a part of the first node.
+fn lists_several_nodes(description: &str) -> bool {
+    let is_name = |word: &str| {
+        !word.contains(['=', ' '])
+            && word.parse::<f64>().is_err()
+            && !matches!(word, "backup" | "down" | "disabled")
+    };
+    let starts_with_two_names = description.split_once(',').is_some_and(|(first, rest)| {
+        let second = rest.split([',', ' ']).find(|word| !word.is_empty());
+        is_name(first.trim()) && second.is_some_and(is_name)
+    });
+    starts_with_two_names || description.trim_end_matches([';', ' ']).contains(';')
 }
 
 fn resolve<'a>(nodes: &'a mut [Node], name: &mut String) -> Result<&'a mut Node, PlacementError> {

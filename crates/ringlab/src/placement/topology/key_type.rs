@@ -2,11 +2,14 @@
 
 use std::borrow::Cow;
 use std::fmt;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::str::FromStr;
 
 use super::invalid;
 use crate::placement::PlacementError;
+
+/// The most columns of a composite key.
+const COLUMNS_MAX: usize = 64;
 
 type Encode = fn(&str) -> Option<Vec<u8>>;
 
@@ -97,6 +100,30 @@ impl KeyType {
         Some(stored.into())
     }
 
+    /// Returns a key of this type whose values follow from `random`.
+    pub(super) fn random_key(&self, random: u64) -> String {
+        let value = |(position, &column): (u32, &usize)| {
+            let bits = random.rotate_right(16 * position);
+            match TYPES[column].0 {
+                "uuid" | "timeuuid" => {
+                    format!("{:08x}-0000-4000-8000-{:012x}", bits >> 32, bits as u32)
+                }
+                "tinyint" => (bits as i8).to_string(),
+                "smallint" => (bits as i16).to_string(),
+                "boolean" => bits.is_multiple_of(2).to_string(),
+                "blob" => format!("{bits:016x}"),
+                "inet" => Ipv4Addr::from(bits as u32).to_string(),
+                "date" => {
+                    let (year, month, day) = (bits % 9_000, (bits >> 32) % 12, (bits >> 48) % 28);
+                    format!("{}-{:02}-{:02}", year + 1_000, month + 1, day + 1)
+                }
+                _ => (bits as i32).to_string(),
+            }
+        };
+        let values: Vec<_> = (0..).zip(&self.columns).map(value).collect();
+        values.join(":")
+    }
+
     /// Names the types that a key seems to have, unless it looks like text.
     pub(crate) fn guess(key: &[u8]) -> Option<&'static str> {
         let key = str::from_utf8(key).ok()?;
@@ -128,6 +155,11 @@ impl FromStr for KeyType {
             })
         };
         let names = text.trim().trim_matches(['(', ')']).split(',');
+        if names.clone().count() > COLUMNS_MAX {
+            return Err(invalid(format!(
+                "a key type can have at most {COLUMNS_MAX} columns"
+            )));
+        }
         Ok(Self {
             columns: names.map(find).collect::<Result<_, _>>()?,
         })

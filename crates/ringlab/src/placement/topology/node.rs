@@ -26,15 +26,28 @@ pub struct Node {
     pub role: Role,
     /// Whether the node is configured but out of service.
     pub is_down: bool,
-    /// Whether the cluster reported the node as failed. It keeps its keys, and only a failure
-    /// analysis counts it as down.
+    /// Whether the cluster reported the node as failed. It keeps its keys, but is not a live copy.
     pub has_failed: bool,
+    /// Whether this is a Redis replica that never takes over from its master by itself.
+    pub no_failover: bool,
     /// An explicit HAProxy server id, or a Redis node id.
     pub id: Option<String>,
     /// The Cassandra tokens.
     pub tokens: Vec<i128>,
-    /// The brokers that hold a Kafka partition, the leader first. Empty if it has no known leader.
-    pub brokers: Vec<String>,
+    /// The brokers of a Kafka partition, if they are known.
+    pub brokers: Option<Box<Brokers>>,
+}
+
+/// The brokers of a Kafka partition, by id.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Brokers {
+    /// Those that are assigned a replica.
+    pub replicas: Vec<String>,
+    /// The in-sync replicas, the leader first. Empty if the partition has no leader.
+    pub in_sync: Vec<String>,
+    /// The in-sync replicas that a write with `acks=all` needs.
+    pub min_in_sync: usize,
 }
 
 /// When a [`Node`] serves keys.
@@ -90,9 +103,10 @@ impl Node {
             role: Role::Active,
             is_down: false,
             has_failed: false,
+            no_failover: false,
             id: None,
             tokens: Vec::new(),
-            brokers: Vec::new(),
+            brokers: None,
         }
     }
 
@@ -113,6 +127,11 @@ impl Node {
     #[must_use]
     pub fn is_serving(&self) -> bool {
         self.role == Role::Active && !self.is_down && self.weight > 0.0
+    }
+
+    /// Returns whether the node is neither out of service nor reported as failed.
+    pub(crate) const fn is_live(&self) -> bool {
+        !self.is_down && !self.has_failed
     }
 
     /// Returns whether the node is a backup that could take over.
@@ -175,12 +194,14 @@ impl Node {
                 (Some(pair), _) => pair,
                 _ if matches!(word, "weight" | "id") => (word, words.next().unwrap_or_default()),
                 _ if matches!(word, "backup" | "down" | "disabled") => ("state", word),
-                (_, "token" | "tokens") => ("tokens", word),
+                (_, "tokens") => ("tokens", word),
                 (_, "" | "address") if word.parse::<f64>().is_ok() => ("weight", word),
-                (_, "") if is_address(&node.name) && is_address(word) && word != node.name => {
+                (_, "" | "weight")
+                    if is_address(node.endpoint()) && is_address(word) && word != node.name =>
+                {
                     return Err(format!(
                         "{:?} and {word:?} are both addresses: give one node at a time",
-                        node.name
+                        node.endpoint()
                     ));
                 }
                 (_, "") if word.contains(':') => ("address", word),
@@ -193,7 +214,8 @@ impl Node {
                     ));
                 }
             };
-            if seen.contains(&attribute) && !matches!(attribute, "token" | "tokens" | "state") {
+            let attribute = Self::canonical(attribute);
+            if seen.contains(&attribute) && !matches!(attribute, "tokens" | "state") {
                 return Err(format!("{attribute} is given twice: keep one"));
             }
             seen.push(attribute);
@@ -225,23 +247,34 @@ impl Node {
         "state",
     ];
 
+    fn canonical(attribute: &str) -> &str {
+        match attribute {
+            "node" => "name",
+            "host" | "hostname" | "server" | "ip" => "address",
+            "rack" | "az" => "zone",
+            "dc" => "datacenter",
+            "token" => "tokens",
+            other => other,
+        }
+    }
+
     /// Sets an attribute by name.
     pub(crate) fn set(&mut self, attribute: &str, value: &str) -> Result<(), String> {
         let text = Some(value.to_owned()).filter(|text| !text.is_empty());
         let expected = |what: &str| format!("expected {what} for {attribute}, found {value:?}");
-        match attribute {
-            "name" | "node" => {
+        match Self::canonical(attribute) {
+            "name" => {
                 let address = std::mem::replace(&mut self.name, value.to_owned());
                 if !address.is_empty() {
                     self.address.get_or_insert(address);
                 }
             }
-            "address" | "host" | "hostname" | "server" | "ip" => self.address = text,
+            "address" => self.address = text,
             "weight" => self.weight = value.parse().map_err(|_| expected("a number"))?,
-            "zone" | "rack" | "az" => self.zone = text,
-            "datacenter" | "dc" => self.datacenter = text,
+            "zone" => self.zone = text,
+            "datacenter" => self.datacenter = text,
             "id" => self.id = text,
-            "token" | "tokens" => self
+            "tokens" => self
                 .tokens
                 .push(value.parse().map_err(|_| expected("an integer"))?),
             "replica-of" => {

@@ -20,13 +20,14 @@ pub(crate) use self::cassandra::TokenRouter;
 pub(crate) use self::envoy::{Envoy, EnvoyPolicy};
 pub(crate) use self::graphite::Graphite;
 pub(crate) use self::haproxy::{Haproxy, HaproxyHash};
+pub(super) use self::kafka::by_broker;
 pub(crate) use self::key::{Case, Dialect, KeyPart, Piece};
 pub(crate) use self::nginx::{Nginx, NginxMethod};
 pub(crate) use self::redis::SlotRouter;
 pub(crate) use self::ring::RingRouter;
 pub(crate) use self::twemproxy::Twemproxy;
 
-use super::{Edit, Failover, Hashed, Layout, Node, Unhashed, WeightRange, invalid};
+use super::{Edit, Failover, Hashed, KeyType, Layout, Node, Unhashed, WeightRange, invalid};
 use crate::placement::algorithm::VIRTUAL_NODES;
 use crate::placement::registry::{Descriptor, Family};
 use crate::placement::system::{Recipe, ketama, proxies};
@@ -72,6 +73,15 @@ pub(crate) trait Router: Send + Sync {
     }
 
     fn unhashed(&self, _key: &[u8]) -> Option<Unhashed> {
+        None
+    }
+
+    /// Returns the type of Cassandra's partition key, if one was given.
+    fn key_type(&self) -> Option<&KeyType> {
+        None
+    }
+
+    fn replication_factor(&self, _datacenter: Option<&str>) -> Option<usize> {
         None
     }
 

@@ -39,7 +39,10 @@ impl Caveats {
         if let Some((kind, keys)) = self.suspected
             && 2 * keys > self.total.keys.min(GUESSES_MAX)
         {
-            sentences.push(format!("Warning: these keys look like {kind} values, but are hashed as text; the owners are wrong unless the column is text, so set the key type."));
+            sentences.push(format!(
+                "Warning: these keys look like {kind} values, but are hashed as text; the owners \
+                 are wrong unless the column is text, so set the key type."
+            ));
         }
         if self.mismatched.keys > 0 {
             let remedy = if hashed.field == LogField::Client {
@@ -47,10 +50,22 @@ impl Caveats {
             } else {
                 ""
             };
-            sentences.push(format!("No owner is known for {} of {}, because the system hashes {}, which they do not give{remedy}.", count(self.mismatched.keys), plural(self.total.keys, "key"), hashed.description));
+            sentences.push(format!(
+                "No owner is known for {} of {}, because the system hashes {}, which they \
+                 do not give{remedy}.",
+                count(self.mismatched.keys),
+                plural(self.total.keys, "key"),
+                hashed.description
+            ));
         }
         if self.absent.keys > 0 {
-            sentences.push(format!("{} of {} lack {}, so the proxy sends them to its servers in turn or at random; they count for no node.", count(self.absent.requests), plural(self.total.requests, "request"), hashed.description));
+            sentences.push(format!(
+                "{} of {} lack {}, so the proxy sends them to its servers in turn or at \
+                 random; they count for no node.",
+                count(self.absent.requests),
+                plural(self.total.requests, "request"),
+                hashed.description
+            ));
         }
         sentences.extend((!summary.is_empty()).then_some(summary));
         sentences.join(" ")

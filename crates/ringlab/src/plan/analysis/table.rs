@@ -42,6 +42,10 @@ impl KeyTable {
         };
     }
 
+    pub(super) fn contains(&self, hash: u64) -> bool {
+        self.rows.find(hash, |row| row.hash == hash).is_some()
+    }
+
     /// Returns whether there are more than `limit` keys, or they are too long to keep.
     pub(super) fn exceeds(&self, limit: usize) -> bool {
         self.rows.len() > limit || self.key_bytes > KEY_BYTES_MAX

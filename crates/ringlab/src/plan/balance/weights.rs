@@ -7,11 +7,10 @@ use super::capacity;
 use crate::placement::Topology;
 use crate::placement::topology::{Edit, WeightRange};
 use crate::plan::analysis::Context;
-use crate::plan::diff::{Tally, relative_loads};
+use crate::plan::shares::relative_loads;
+use crate::plan::tally::Tally;
 
 const TRIALS: usize = 72;
-/// The most points or buckets to build over all candidates.
-const POINTS_MAX: usize = 24_000_000;
 /// A peak this close to a fair share is not worth moving data for.
 const GOOD_ENOUGH: f64 = 1.005;
 /// Weights are scaled up, if the budget allows, until the average one has this many steps.
@@ -32,6 +31,7 @@ pub(super) struct Search {
     gains: [f64; 3],
     trial: usize,
     points_built: usize,
+    points_max: usize,
 }
 
 struct Candidate {
@@ -55,6 +55,7 @@ impl Search {
             gains: [1.0; 3],
             trial: 0,
             points_built: 0,
+            points_max: context.options.search_points,
         }
     }
 
@@ -63,7 +64,7 @@ impl Search {
     }
 
     pub(super) fn is_exhausted(&self) -> bool {
-        self.points_built >= POINTS_MAX
+        self.points_built >= self.points_max
     }
 
     /// Tries one candidate and returns the progress, or `None` at the end.
@@ -81,7 +82,7 @@ impl Search {
         self.trial += 1;
         Some(
             (self.trial as f64 / TRIALS as f64)
-                .max(self.points_built as f64 / POINTS_MAX as f64)
+                .max(self.points_built as f64 / self.points_max as f64)
                 .min(1.0),
         )
     }
@@ -152,7 +153,7 @@ impl Candidate {
         let serving = self.weights.iter().filter(|&&weight| weight > 0.0).count() as f64;
         let step = context.topology.weights().map_or(0.0, |range| range.step);
         while self.weights.iter().sum::<f64>() / serving < RESOLUTION * step
-            && context.topology.size() < POINTS_MAX / TRIALS
+            && context.topology.size() < context.options.search_points / TRIALS
         {
             let scaled: Vec<_> = self.weights.iter().map(|weight| weight * 10.0).collect();
             match evaluate(context, &scaled) {

@@ -4,7 +4,7 @@
 use super::CurvePoint;
 use crate::placement::topology::{Node, Topology};
 use crate::plan::analysis::Context;
-use crate::plan::diff::peak;
+use crate::plan::shares::peak;
 use crate::plan::{PlanError, Step};
 
 /// With 41 rings, the 5th, 50th and 95th percentiles need no interpolation.

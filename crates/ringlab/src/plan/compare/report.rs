@@ -84,7 +84,8 @@ impl Contender {
 }
 
 impl Comparison {
-    pub(super) fn summarize(&self) -> String {
+    /// `is_example` means that the change is the default one, of adding a node.
+    pub(super) fn summarize(&self, is_example: bool) -> String {
         let moved = self
             .contenders
             .first()
@@ -107,8 +108,17 @@ impl Comparison {
                 verdicts.join("; ")
             );
         }
+        let has_only_rivals = verdicts.len() + 1 >= self.contenders.len().max(2);
+        if is_example && has_only_rivals {
+            return summary.trim_end().to_owned();
+        }
+        let subject = if is_example {
+            "If one node is added, the"
+        } else {
+            "The"
+        };
         summary += &format!(
-            "The current placement moves {} of the keys; an ideal one moves {}.",
+            "{subject} current placement moves {} of the keys; an ideal one moves {}.",
             percent(moved.unwrap_or_default()),
             percent(self.ideal_share)
         );
@@ -118,7 +128,7 @@ impl Comparison {
             .filter_map(|row| Some((row.peak_after?, row.moved_share?, row)))
             .filter(|&(_, share, _)| share <= SIMILAR_MOVEMENT * moved.unwrap_or(1.0));
         if let Some((peak, moved, row)) = peaks.min_by(|a, b| a.0.total_cmp(&b.0))
-            && verdicts.len() + 1 < self.contenders.len().max(2)
+            && !has_only_rivals
         {
             summary += &format!(
                 " The most even without much more movement is {}, which peaks at {} a fair share and moves {}.",

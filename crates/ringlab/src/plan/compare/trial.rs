@@ -7,7 +7,8 @@ use crate::placement::topology::{Node, Topology};
 use crate::placement::{Algorithm, Placement, PlacementError, WeightedNode};
 use crate::plan::Measure;
 use crate::plan::analysis::{Context, STEP_KEYS};
-use crate::plan::diff::{fair_shares, match_nodes, peak, serving_weight};
+use crate::plan::diff::match_nodes;
+use crate::plan::shares::{fair_shares, peak, serving_weight};
 
 /// The largest factor used to turn relative weights into whole numbers.
 const SCALE_MAX: u32 = 10;

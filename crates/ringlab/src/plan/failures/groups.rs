@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use hashbrown::HashTable;
 
 use crate::keyspace::Load;
-use crate::placement::Topology;
+use crate::placement::topology::{Node, Topology};
 
 /// The keys with no copy, no write quorum and no read quorum. Worse outages compare greater.
 pub(super) type Losses = [i64; 3];
@@ -34,7 +34,7 @@ impl Groups {
     pub(super) fn new(
         topology: &Topology,
         needed: [usize; 3],
-        datacenter: Option<&String>,
+        counts: impl Fn(&Node) -> bool,
     ) -> Self {
         let nodes = topology.nodes().len();
         Self {
@@ -42,10 +42,7 @@ impl Groups {
             is_counted: topology
                 .nodes()
                 .iter()
-                .map(|node| {
-                    !node.is_down
-                        && (datacenter.is_none() || datacenter == node.datacenter.as_ref())
-                })
+                .map(|node| !node.is_down && counts(node))
                 .collect(),
             groups: Vec::new(),
             by_owners: HashTable::new(),
@@ -128,16 +125,14 @@ impl Groups {
         losses
     }
 
-    /// Gives the keys that the `down` nodes served to their first surviving copies.
-    pub(super) fn heirs(&self, down: &[usize]) -> BTreeMap<usize, Load> {
+    /// Gives the keys that the `down` nodes served to the first surviving copies that can take over.
+    pub(super) fn heirs(&self, nodes: &[Node], down: &[usize]) -> BTreeMap<usize, Load> {
         let mut heirs = BTreeMap::<_, Load>::new();
         for &node in down {
             for group in self.of(node).filter(|group| group.owners[0] == node) {
-                if let Some(&heir) = group
-                    .owners
-                    .iter()
-                    .find(|owner| down.binary_search(owner).is_err())
-                {
+                if let Some(&heir) = group.owners.iter().find(|&&owner| {
+                    down.binary_search(&owner).is_err() && !nodes[owner].no_failover
+                }) {
                     *heirs.entry(heir).or_default() += group.load;
                 }
             }

@@ -1,8 +1,8 @@
-//! How many nodes a request needs: a quorum of copies, and in Redis a majority of masters.
+//! How many copies a request needs.
 
 use super::groups::Groups;
-use crate::placement::Topology;
 use crate::placement::registry::Family;
+use crate::placement::topology::{Node, Topology};
 use crate::plan::options::invalid;
 use crate::plan::{Options, PlanError};
 
@@ -18,7 +18,10 @@ pub(super) struct Quorums {
 impl Quorums {
     pub(super) fn new(topology: &Topology, options: &Options) -> Result<Self, PlanError> {
         let needs_one = topology.slots().is_some() || topology.family() == Some(Family::Graphite);
-        let sizes = |copies: usize| {
+        let sizes = |copies: usize, datacenter: Option<&str>| {
+            let copies = topology
+                .replication_factor(datacenter)
+                .map_or(copies, |factor| factor.max(copies));
             let default = if needs_one { 1 } else { copies / 2 + 1 };
             let size = |option, given: Option<usize>| match given.unwrap_or(default) {
                 quorum if (1..=copies).contains(&quorum) => Ok(quorum),
@@ -32,38 +35,41 @@ impl Quorums {
         };
         let datacenters = local_datacenters(topology, options)?;
         let all = topology.replicas().min(topology.nodes().len()).max(1);
-        let copies = datacenters
-            .iter()
-            .map(|(_, copies)| *copies)
-            .max()
-            .unwrap_or(all);
-        let [write, read] = sizes(copies)?;
-        let local = datacenters
-            .into_iter()
-            .map(|(name, copies)| Ok((name, sizes(copies)?)));
+        let mut largest = None;
+        let mut local = Vec::new();
+        for (name, copies) in datacenters {
+            let quorums = sizes(copies, Some(&name))?;
+            largest = largest.max(Some((copies, quorums)));
+            local.push((name, quorums));
+        }
+        let (copies, [write, read]) = match largest {
+            Some(largest) => largest,
+            None => (all, sizes(all, None)?),
+        };
         Ok(Self {
             copies,
             read,
             write,
-            local: local.collect::<Result<_, PlanError>>()?,
+            local,
         })
     }
 
-    /// Returns the groups of all copies, then those of each datacenter whose quorum counts.
+    /// Returns the groups of all copies. If only some count towards a quorum, theirs follow.
     pub(super) fn groups(&self, topology: &Topology) -> Vec<Groups> {
-        let needed = if self.local.is_empty() {
-            [1, self.write, self.read]
-        } else {
-            [1, 0, 0]
-        };
-        let local = self
-            .local
-            .iter()
-            .map(|(name, [write, read])| Groups::new(topology, [0, *write, *read], Some(name)));
-        [Groups::new(topology, needed, None)]
-            .into_iter()
-            .chain(local)
-            .collect()
+        let all = |needed| Groups::new(topology, needed, |_| true);
+        let can_serve = |node: &Node| !node.no_failover;
+        if self.local.is_empty() && topology.nodes().iter().all(can_serve) {
+            return vec![all([1, self.write, self.read])];
+        }
+        let mut groups = vec![all([1, 0, 0])];
+        if self.local.is_empty() {
+            groups.push(Groups::new(topology, [0, self.write, self.read], can_serve));
+        }
+        for (name, [write, read]) in &self.local {
+            let is_local = |node: &Node| node.datacenter.as_ref() == Some(name);
+            groups.push(Groups::new(topology, [0, *write, *read], is_local));
+        }
+        groups
     }
 }
 
@@ -93,37 +99,4 @@ fn local_datacenters(
         ));
     }
     Ok(chosen)
-}
-
-/// The Redis masters that have slots, and so a vote. Other systems have none.
-pub(super) struct Masters {
-    has_vote: Vec<bool>,
-    live: usize,
-    majority: usize,
-}
-
-impl Masters {
-    pub(super) fn new(topology: &Topology) -> Self {
-        let mut has_vote = vec![false; topology.nodes().len()];
-        for &master in topology.slots().unwrap_or_default().iter().flatten() {
-            has_vote[usize::from(master)] = true;
-        }
-        let voters = || {
-            topology
-                .nodes()
-                .iter()
-                .zip(&has_vote)
-                .filter(|(_, votes)| **votes)
-        };
-        Self {
-            live: voters().filter(|(node, _)| !node.is_down).count(),
-            majority: topology.slots().map_or(0, |_| voters().count() / 2 + 1),
-            has_vote,
-        }
-    }
-
-    /// Returns whether the cluster stops when these live nodes fail together.
-    pub(super) fn lack_majority(&self, down: &[usize]) -> bool {
-        self.live - down.iter().filter(|&&node| self.has_vote[node]).count() < self.majority
-    }
 }

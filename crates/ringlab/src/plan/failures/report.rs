@@ -3,9 +3,7 @@
 use std::cmp::Ordering;
 
 use crate::keyspace::Load;
-use crate::placement::topology::Failover;
-use crate::plan::analysis::Context;
-use crate::plan::format::{count, percent};
+use crate::plan::format::count;
 use crate::plan::{Cell, Document, Input, Measure, Report, Table};
 
 /// The effects of outages. Each list has the worst first.
@@ -31,6 +29,9 @@ pub struct Failures {
     /// The nodes that are down today, and stay down in every outage.
     #[cfg_attr(feature = "serde", serde(default))]
     pub already_down: Vec<String>,
+    /// Whether the nodes are a Kafka topic's brokers.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub has_brokers: bool,
     /// Every other node.
     pub nodes: Vec<Outage>,
     /// The worst pairs.
@@ -92,109 +93,18 @@ impl Outage {
             [self.no_copy, self.no_write_quorum, self.no_read_quorum],
         )
     }
-
-    /// Completes a sentence about the outage, unless it is harmless.
-    fn effect(&self) -> Option<String> {
-        if self.stops_cluster {
-            return Some(
-                "stops the whole cluster, which needs a majority of its masters".to_owned(),
-            );
-        }
-        let (mut most, mut losses) = (0.0, Vec::new());
-        for (share, what) in
-            self.severity()
-                .1
-                .into_iter()
-                .zip(["a copy", "a write quorum", "a read quorum"])
-        {
-            if share > most {
-                losses.push(format!("{} of the keys without {what}", percent(share)));
-                most = share;
-            }
-        }
-        (most > 0.0).then(|| format!("leaves {}", losses.join(", and ")))
-    }
-
-    fn describe(&self, kind: &str) -> String {
-        match self.effect() {
-            Some(effect) => format!("Losing the worst {kind}, {}, {effect}.", self.name),
-            None => format!("Every key keeps its quorums if any one {kind} fails."),
-        }
-    }
 }
 
 impl Failures {
-    /// `today` is the outage of no further node.
-    pub(super) fn complete(mut self, context: &Context, today: &Outage) -> Self {
-        let (topology, options, mut sentences) = (&context.topology, &context.options, Vec::new());
-        match &options.datacenter {
-            Some(name) => sentences.push(format!("Quorums are local to {name}.")),
-            None if options.local_quorum => sentences.push(
-                "Quorums are local, and each figure is for the datacenter that suffers most."
-                    .to_owned(),
-            ),
-            None if topology.datacenters().len() > 1 => {
-                sentences.push("Quorums span all datacenters, unlike LOCAL_QUORUM.".to_owned())
-            }
-            None => {}
-        }
-        let subject = match &self.already_down[..] {
-            [] => None,
-            [only] => Some(format!("{only} is already down")),
-            all => Some(format!("{} nodes are already down", all.len())),
-        };
-        sentences.extend(match (subject, today.effect()) {
-            (Some(subject), Some(effect)) => Some(format!("{subject}, which {effect}.")),
-            (Some(subject), None) => Some(format!("{subject}.")),
-            (None, effect) => {
-                effect.map(|effect| format!("Even with every node up, the cluster {effect}."))
-            }
-        });
-        let has_racks = topology
-            .nodes()
-            .iter()
-            .any(|node| node.datacenter.is_some());
-        for (kind, outages) in [
-            ("node", &mut self.nodes),
-            ("pair", &mut self.pairs),
-            (if has_racks { "rack" } else { "zone" }, &mut self.zones),
-        ] {
+    /// Puts the worst outage of each kind first.
+    pub(super) fn sort(&mut self) {
+        for outages in [&mut self.nodes, &mut self.pairs, &mut self.zones] {
             outages.sort_by(|a, b| {
                 b.severity()
                     .partial_cmp(&a.severity())
                     .unwrap_or(Ordering::Equal)
                     .then(a.name.cmp(&b.name))
             });
-            for (kind, is_datacenter) in [(kind, false), ("datacenter", true)] {
-                let worst = outages
-                    .iter()
-                    .find(|outage| outage.is_datacenter == is_datacenter);
-                sentences.extend(worst.map(|worst| worst.describe(kind)));
-            }
-        }
-        let model = match topology.failover() {
-            _ if topology.slots().is_some() => {
-                "Unless cluster-require-full-coverage is off, Redis refuses every request while any slot has no copy."
-            }
-            Failover::Replicas => {
-                "Quorums are strict, and a key's first surviving copy takes over its requests."
-            }
-            Failover::Unavailable => {
-                "This configuration does not reroute, so requests for a failed node's keys fail."
-            }
-            Failover::NextNode => "A failed node's keys go to nodes that have no copy of them.",
-            Failover::Rehash => {
-                "The table is rebuilt without a failed node, which can move other nodes' keys too; plan its removal to count those."
-            }
-        };
-        let mut notes = context.notes(&[topology]);
-        notes.push(model.to_owned());
-        Self {
-            summary: context.headline(sentences.join(" ")),
-            placement: topology.description(),
-            input: context.input.clone(),
-            notes,
-            ..self
         }
     }
 
@@ -220,9 +130,10 @@ impl Failures {
 
 impl Report for Failures {
     fn document(&self) -> Document {
+        let node = if self.has_brokers { "broker" } else { "node" };
         let tables = [
-            self.table("nodes", "One node", &self.nodes),
-            self.table("pairs", "Two nodes", &self.pairs),
+            self.table("nodes", &format!("One {node}"), &self.nodes),
+            self.table("pairs", &format!("Two {node}s"), &self.pairs),
             self.table("zones", "One zone", &self.zones),
         ];
         let details = vec![

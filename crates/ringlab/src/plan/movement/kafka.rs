@@ -26,12 +26,11 @@ pub(super) fn adapt(plan: &mut Plan, before: &Topology, after: &Topology) {
     (plan.seconds, plan.peak_extra_bytes) = (None, None);
     let leader = |topology: &Topology, partition: &str| {
         let node = &topology.nodes()[topology.find(partition).ok()?];
-        Some(
-            node.brokers
-                .first()
-                .map_or("unassigned", String::as_str)
-                .to_owned(),
-        )
+        let leader = node
+            .brokers
+            .iter()
+            .find_map(|brokers| brokers.in_sync.first());
+        Some(leader.map_or("unassigned", String::as_str).to_owned())
     };
     let mut brokers = BTreeMap::<String, BrokerLoad>::new();
     for partition in &mut plan.nodes {
@@ -43,7 +42,7 @@ pub(super) fn adapt(plan: &mut Plan, before: &Topology, after: &Topology) {
             brokers.entry(name).or_default().after += partition.after;
         }
     }
-    if before.nodes().iter().any(|node| !node.brokers.is_empty()) {
+    if before.nodes().iter().any(|node| node.brokers.is_some()) {
         plan.brokers = brokers
             .into_iter()
             .map(|(name, load)| BrokerLoad { name, ..load })

@@ -31,6 +31,9 @@ pub struct Plan {
     pub peak_after: f64,
     /// The keys that get at least one new copy.
     pub moved: Load,
+    /// Whether the change takes a Redis Cluster's majority of masters away.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub stops_cluster: bool,
     /// The keys that have a server before the change, and none after.
     #[cfg_attr(feature = "serde", serde(default))]
     pub stranded: Load,
@@ -67,14 +70,10 @@ pub struct Plan {
 
 impl Plan {
     pub(super) fn summarize(&self) -> String {
-        let (total, by) = (self.input.total, self.by);
+        let total = self.input.total;
         if total.keys == 0 {
-            return match self
-                .slot_moves
-                .iter()
-                .map(|slots| u64::from(slots.slots))
-                .sum()
-            {
+            let slots = self.slot_moves.iter().map(|slots| u64::from(slots.slots));
+            return match slots.sum() {
                 0 => "There are no keys to place.".to_owned(),
                 slots => format!("The change moves {}.", plural(slots, "slot")),
             };
@@ -83,75 +82,90 @@ impl Plan {
             // The caveats in front of the summary say why.
             return String::new();
         }
-        if self
-            .nodes
-            .iter()
-            .all(|node| node.before.keys + node.after.keys == 0)
-        {
+        let is_empty = |node: &NodeLoad| node.before.keys + node.after.keys == 0;
+        if self.nodes.iter().all(is_empty) {
             return "None of these keys has an owner; check that they are what this placement hashes.".to_owned();
         }
-        let copies: u64 = self.nodes.iter().map(|node| node.before.keys).sum();
-        let caveat = if copies > total.keys {
-            " Replicas are included."
+        let mut sentences = if self.has_change {
+            [self.losses(), self.movement()].concat()
         } else {
-            ""
+            Vec::from_iter(self.busiest())
         };
-        let busiest = self.nodes.iter().max_by_key(|node| by.of(node.before));
-        if let Some(node) = busiest.filter(|_| !self.has_change) {
-            let nodes = plural(
-                self.nodes.len() as u64,
-                if self.records_stay {
-                    "partition"
-                } else {
-                    "node"
-                },
-            );
-            let measure = if self.input.is_hash_space {
-                "hash space".to_owned()
-            } else {
-                by.to_string()
-            };
-            return format!(
-                "The busiest of {nodes} is {}, with {} of the {measure}.{caveat}",
-                node.name,
-                percent(by.share(node.before, total))
-            );
+        if self.nodes.iter().map(|node| node.before.keys).sum::<u64>() > total.keys {
+            sentences.push("Replicas are included.".to_owned());
         }
-        let share = |measure: Measure| percent(measure.share(self.moved, total));
-        let amount = |load: Load| {
-            let share = percent(Measure::Keys.share(load, total));
-            if self.input.is_hash_space {
-                format!("{share} of the hash space")
-            } else {
-                format!(
-                    "{} of {} ({share})",
-                    count(load.keys),
-                    plural(total.keys, "key")
-                )
-            }
+        sentences.join(" ")
+    }
+
+    fn busiest(&self) -> Option<String> {
+        let by = self.by;
+        let busiest = self.nodes.iter().max_by_key(|node| by.of(node.before))?;
+        let noun = if self.records_stay {
+            "partition"
+        } else {
+            "node"
         };
-        let mut summary = String::new();
+        let whole = if self.input.is_hash_space {
+            "hash space".to_owned()
+        } else {
+            by.to_string()
+        };
+        Some(format!(
+            "The busiest of {} is {}, with {} of the {whole}.",
+            plural(self.nodes.len() as u64, noun),
+            busiest.name,
+            percent(by.share(busiest.before, self.input.total))
+        ))
+    }
+
+    fn losses(&self) -> Vec<String> {
+        let outage = "The change stops the whole cluster, which needs a majority of its masters, \
+                      unless you fail them over first.";
+        let mut sentences = Vec::from_iter(self.stops_cluster.then(|| outage.to_owned()));
         for (load, loss) in [
             (self.stranded, "without a server"),
             (self.degraded, "with fewer copies than today"),
         ] {
             if load.keys > 0 {
-                summary += &format!("The change leaves {} {loss}. ", amount(load));
+                sentences.push(format!("The change leaves {} {loss}.", self.amount(load)));
             }
         }
+        sentences
+    }
+
+    fn movement(&self) -> Vec<String> {
+        let total = self.input.total;
         let verb = if self.records_stay {
             "gives another partition to"
         } else {
             "moves"
         };
-        summary += &format!("The change {verb} {}", amount(self.moved));
+        let mut sentence = format!("The change {verb} {}", self.amount(self.moved));
         if total.requests != total.keys && !self.input.is_hash_space {
-            summary += &format!(", which get {} of the requests", share(Measure::Requests));
+            let share = percent(Measure::Requests.share(self.moved, total));
+            sentence += &format!(", which get {share} of the requests");
         }
+        let mut sentences = vec![sentence + "."];
         if self.records_stay && self.moved.keys > 0 {
-            summary += ". Their old records stay where they are, so those keys lose their order across the change";
+            let order = "Their old records stay where they are, so those keys lose their order \
+                         across the change.";
+            sentences.push(order.to_owned());
         }
-        summary + "." + caveat
+        sentences
+    }
+
+    fn amount(&self, load: Load) -> String {
+        let total = self.input.total;
+        let share = percent(Measure::Keys.share(load, total));
+        if self.input.is_hash_space {
+            format!("{share} of the hash space")
+        } else {
+            format!(
+                "{} of {} ({share})",
+                count(load.keys),
+                plural(total.keys, "key")
+            )
+        }
     }
 
     fn details(&self) -> Vec<String> {

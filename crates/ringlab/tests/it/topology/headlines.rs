@@ -7,15 +7,26 @@ use ringlab::plan::{self, Analysis, Change, Location, Options};
 
 use super::*;
 
-const KEYS: u64 = 60;
+pub(super) const KEYS: u64 = 60;
 
-fn keys() -> impl Iterator<Item = String> {
+pub(super) fn keys() -> impl Iterator<Item = String> {
     (0..KEYS).map(|number| format!("{:x}", number.wrapping_mul(0x9e37_79b9_7f4a_7c15)))
 }
 
-fn run<R>(mut analysis: Analysis<R>) -> R {
+pub(super) fn run<R>(mut analysis: Analysis<R>) -> R {
     keys().for_each(|key| analysis.push(key.as_bytes(), 1, None).unwrap());
     analysis.finish().unwrap()
+}
+
+pub(super) fn runner() -> TestRunner {
+    let config = Config {
+        failure_persistence: None,
+        ..Config::with_cases(60)
+    };
+    TestRunner::new_with_rng(
+        config.clone(),
+        TestRng::deterministic_rng(config.rng_algorithm),
+    )
 }
 
 #[test]
@@ -23,14 +34,6 @@ fn headlines_follow_from_the_owners() {
     let algorithms =
         prop::sample::select(&["ring", "twemproxy", "nginx", "carbon_ch", "dalli"][..]);
     let changes = prop::collection::vec(0_u8..6, 3..7);
-    let config = Config {
-        failure_persistence: None,
-        ..Config::with_cases(60)
-    };
-    let mut runner = TestRunner::new_with_rng(
-        config.clone(),
-        TestRng::deterministic_rng(config.rng_algorithm),
-    );
     let property = |(algorithm, replicas, steps): (&str, usize, Vec<u8>)| {
         let names: Vec<_> = (0..steps.len()).map(|node| format!("n{node}")).collect();
         let before = parse(&format!(
@@ -111,7 +114,7 @@ fn headlines_follow_from_the_owners() {
         );
         Ok(())
     };
-    runner
+    runner()
         .run(&(algorithms, 1_usize..4, changes), property)
         .unwrap();
 }

@@ -23,6 +23,16 @@ static_resources:
           health_status: DRAINING
 ";
 
+const BY_PATH: &str = "header: { header_name: ':path' }";
+
+/// Adds a route to [`ENVOY`], with further settings for the connection manager and the route.
+fn envoy(manager: &str, route: &str, policy: &str) -> String {
+    let action = format!("{{ {route} cluster: cache, hash_policy: [{{ {policy} }}] }}");
+    format!(
+        "{ENVOY}  listeners:\n  - {{ '@type': v3.HttpConnectionManager, {manager} routes: [{{ match: {{}}, route: {action} }}] }}\n"
+    )
+}
+
 #[test]
 fn envoy_clusters_match_their_algorithms() {
     let typed = "load_balancing_policy: { policies: [{ typed_extension_config: { typed_config: { '@type': v3.Maglev, table_size: 251 } } }] }";
@@ -92,11 +102,17 @@ fn refusals_name_their_cause() {
             "cannot be reproduced",
         ),
         (haproxy("balance hash rand"), "no owners"),
+        (haproxy("disabled"), "stops the whole backend"),
+        (haproxy("hash-type consistent\n hash-preserve-affinity maxconn"), "depend on load"),
+        (nginx("hash request_uri;"), "is a $ missing?"),
+        (envoy("", "prefix_rewrite: /v2,", BY_PATH), "prefix_rewrite changes"),
+        (ENVOY.replace("connect_timeout: *timeout", "cluster_type: { name: envoy.clusters.aggregate }"), "finds its hosts elsewhere"),
+        (ENVOY.replace("- lb_endpoints:", "- leds_cluster_locality_config: {}\n        lb_endpoints:"), "leds_cluster_locality_config"),
         (nginx("hash $request_id;"), "no owners"),
         ("name,wieght\na,2\n".into(), "did you mean \"weight\""),
         ("name;weight\na;1,500\n".into(), "decimals or thousands"),
         (
-            "Topic: a\tPartitionCount: 2\n\tTopic: a\tPartition: 0\tLeader: 1\tReplicas: 1\n"
+            "Topic: a\tPartitionCount: 2\n\tTopic: a\tPartition: 0\tLeader: 1\tReplicas: 1\tIsr: 1\n"
                 .into(),
             "provide all",
         ),
@@ -130,6 +146,112 @@ fn refusals_name_their_cause() {
     ] {
         let error = parse(&text).unwrap_err().to_string();
         assert!(error.contains(cause), "{text}: {error}");
+    }
+}
+
+#[test]
+fn settings_that_may_change_owners_are_named() {
+    let haproxy = |method, rest| format!("backend a\n balance {method}\n server a h:1\n {rest}\n");
+    let nginx = |key, rest| format!("upstream a {{ hash {key}; server 192.0.2.1:1; }} {rest}");
+    let by_header = "header: { header_name: X-User }";
+    let add_header = "request_headers_to_add: [{ header: { key: x-user } }],";
+    let rewrite = "frontend b\n http-request set-path /x";
+    for (text, warning) in [
+        (haproxy("hash path", rewrite), "after this rewrite"),
+        (
+            haproxy("hash path", "backend b\n http-request set-path /x"),
+            "",
+        ),
+        (haproxy("source", rewrite), ""),
+        (
+            haproxy("source", "tcp-request content set-src dst"),
+            "changes the hashed value",
+        ),
+        (
+            haproxy("hdr(X-User)", "http-request set-header x-user a"),
+            "changes the hashed value",
+        ),
+        (
+            haproxy("hdr(X-User)", "http-request set-header x-other a"),
+            "",
+        ),
+        (
+            haproxy("hash req.hdr(x-forwarded-for)", "option forwardfor"),
+            "changes the hashed value",
+        ),
+        (haproxy("source", "persist rdp-cookie"), "bypass the hash"),
+        (haproxy("source", "server b h:2 agent-check"), "agent-check"),
+        (
+            haproxy("source", "server b h:2 init-addr last,none"),
+            "init-addr none",
+        ),
+        (nginx("$uri", "try_files $uri /index.php;"), "try_files"),
+        (nginx("$request_uri", "try_files $uri /index.php;"), ""),
+        (nginx("$arg_id", "set $arg_id 1;"), "\"set\" can change"),
+        (
+            nginx("$remote_addr", "set_real_ip_from 10.0.0.0/8;"),
+            "set_real_ip_from",
+        ),
+        (nginx("$x; server 192.0.2.2:1 max_conns=9", ""), "max_conns"),
+        (envoy("merge_slashes: true,", "", BY_PATH), "merge_slashes"),
+        (envoy("merge_slashes: false,", "", BY_PATH), ""),
+        (
+            envoy("merge_slashes: true,", "prefix_rewrite: /,", by_header),
+            "",
+        ),
+        (
+            envoy(add_header, "", by_header),
+            "adding or removing this header",
+        ),
+        (
+            envoy(
+                "xff_num_trusted_hops: 1,",
+                "",
+                "connection_properties: { source_ip: True }",
+            ),
+            "xff_num_trusted_hops",
+        ),
+        (
+            envoy("filter: { '@type': v3.StatefulSession },", "", BY_PATH),
+            "stateful session",
+        ),
+        (
+            "RELAY_METHOD = consistent-hashing\nDESTINATIONS = h:1\nTAG_RELAY_NORMALIZED = True"
+                .into(),
+            "TAG_RELAY_NORMALIZED",
+        ),
+        (
+            "07c3 127.0.0.1:1@2 master,fail? - 0 0 1 connected 0-16383".into(),
+            "fail?",
+        ),
+    ] {
+        let topology = parse(&text).unwrap_or_else(|error| panic!("{text}: {error}"));
+        let warnings = topology.warnings().join("\n");
+        assert_eq!(
+            warnings.is_empty(),
+            warning.is_empty(),
+            "{text}: {warnings}"
+        );
+        assert!(warnings.contains(warning), "{text}: {warnings}");
+    }
+}
+
+#[test]
+fn no_part_of_a_new_node_is_dropped() {
+    let topology = parse("a\nb\n").unwrap();
+    for description in [
+        "c,d",
+        "c;d",
+        "c:1 d:1",
+        "c:1 weight=2,d:1",
+        "c:1,2,d:1",
+        "c zone=x rack=y",
+    ] {
+        assert!(topology.new_node(description).is_err(), "{description}");
+    }
+    for description in ["c,2,x", "c 2 x", "c weight=2 rack=x"] {
+        let expected = Node::new("c").with_weight(2.0).with_zone("x");
+        assert_eq!(topology.new_node(description), Ok(expected));
     }
 }
 

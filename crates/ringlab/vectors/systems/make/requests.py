@@ -94,13 +94,23 @@ def haproxy_cases():
     ]:
         servers = "".join(f"  server s{node.port} {node.name}\n" for node in NODES)
         backend = f"backend pool\n  balance {method}\n  hash-type consistent\n{servers}"
-        timeouts = "".join(f"  timeout {side} 30s\n" for side in ["client", "server", "connect"])
-        head = f"global\n  nbthread 1\n  maxconn 100\ndefaults\n  mode http\n{timeouts}"
-        with process.folder() as place:
-            frontend = f"frontend in\n  bind 127.0.0.1:{PORT}\n  default_backend pool\n"
-            (place / "conf").write_text(head + frontend + backend)
-            with process.running(["/usr/sbin/haproxy", "-db", "-f", place / "conf"], PORT, place):
-                yield record(f"haproxy {method}", backend, asked, ask)
+        yield run_haproxy(method, backend, asked, ask)
+    options = ["track probes/off", "track probes/on", f"track s{NODES[0].port}", "slowstart 100s"] + [""] * 4
+    servers = "".join(f"  server s{node.port} {node.name} {option}\n" for node, option in zip(NODES, options))
+    ignored = f"  option prefer-last-server\n  dispatch {NODES[0].name}\n"
+    probes = f"backend probes\n  server off {NODES[0].name} check disabled\n  server on {NODES[1].name} check\n"
+    backend = f"backend pool\n  balance hdr(x-key)\n  hash-type consistent\n{ignored}{servers}{probes}"
+    yield run_haproxy("track", backend, NAMES, in_header("x-key"))
+
+
+def run_haproxy(name, backend, asked, ask):
+    timeouts = "".join(f"  timeout {side} 30s\n" for side in ["client", "server", "connect"])
+    head = f"global\n  nbthread 1\n  maxconn 100\ndefaults\n  mode http\n{timeouts}"
+    with process.folder() as place:
+        frontend = f"frontend in\n  bind 127.0.0.1:{PORT}\n  default_backend pool\n"
+        (place / "conf").write_text(head + frontend + backend)
+        with process.running(["/usr/sbin/haproxy", "-db", "-f", place / "conf"], PORT, place):
+            return record(f"haproxy {name}", backend, asked, ask)
 
 
 def address(port):
@@ -185,6 +195,18 @@ def envoy_cases():
         ("source", {"connection_properties": {"source_ip": True}}, ADDRESSES, from_address),
     ]:
         yield run_envoy(name, http_proxy(cluster(), policy), asked, ask)
+    for name, layer in [("nested", {"upstream": {"healthy_panic_threshold": 0}}), ("flat", {"upstream.healthy_panic_threshold": 30})]:
+        runtime = {"layered_runtime": {"layers": [{"name": "static", "static_layer": layer}]}}
+        config = http_proxy(cluster(status(*down * 5)), header) | runtime
+        yield run_envoy(f"{name} runtime threshold", config, NAMES, in_header("x-key"))
+    kind = "envoy.extensions.upstreams.http.v3.HttpProtocolOptions"
+    protocol = {
+        "@type": f"type.googleapis.com/{kind}",
+        "explicit_http_config": {"http_protocol_options": {}},
+        "hash_policy": [{"query_parameter": {"name": "id"}}],
+    }
+    pool = cluster(typed_extension_protocol_options={kind: protocol})
+    yield run_envoy("cluster's policy", http_proxy(pool, header), paths, get)
     pool = cluster(lambda number: status("DRAINING", *down)(number) | {"load_balancing_weight": 1 + number % 3})
     endpoints = pool.pop("load_assignment") | {"@type": "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment", "cluster_name": "service"}
     source = {"service_name": "service", "eds_config": {"path_config_source": {"path": "./eds.json"}}}

@@ -5,21 +5,38 @@ use std::num::NonZeroU32;
 
 use super::super::words::Names;
 use super::{ImportError, Message};
+use crate::placement::topology::router::Envoy;
 use crate::placement::topology::{Node, Role};
 
-/// Returns the nodes and any warnings, and adds the names of draining hosts to `draining`.
+/// Returns the nodes and any warnings, and sets what `proxy` needs to judge their health.
 pub(super) fn read(
     cluster: Message<'_>,
     assignment: Message<'_>,
     by_hostname: bool,
-    draining: &mut Vec<String>,
+    proxy: &mut Envoy,
 ) -> Result<(Vec<Node>, Vec<String>), ImportError> {
-    let uses_dns = cluster
-        .text("type")?
-        .is_some_and(|kind| kind.to_ascii_uppercase().ends_with("_DNS"));
+    let uses_dns = uses_dns(cluster)?;
     let (mut nodes, mut names, mut warnings) = (Vec::new(), Names::default(), Vec::new());
+    let policy = assignment.child("policy")?;
+    proxy.overprovisioning = policy.number("overprovisioning_factor", proxy.overprovisioning)?;
+    if let Some(flag) = policy.flag("weighted_priority_health")? {
+        return Err(flag.error(
+            "weighted_priority_health is not supported: remove it to count healthy hosts instead \
+             of their weights",
+        ));
+    }
+    warnings.extend(policy.word("drop_overloads")?.map(|drops| {
+        drops.warning("the requests that drop_overloads rejects are counted as if they were served")
+    }));
     let groups = assignment.list("endpoints")?;
     for group in &groups {
+        for name in ["leds_cluster_locality_config", "load_balancer_endpoints"] {
+            if let Some(value) = group.word(name)? {
+                return Err(value.error(format!(
+                    "{name} is not supported: list these hosts in lb_endpoints"
+                )));
+            }
+        }
         if let Some(weight) = group
             .word("load_balancing_weight")?
             .filter(|_| groups.len() > 1)
@@ -40,7 +57,7 @@ pub(super) fn read(
                 ..host(entry, by_hostname, uses_dns)?.with_zone(zone)
             };
             if entry.text("health_status")? == Some("DRAINING") {
-                draining.push(node.name.clone());
+                proxy.draining.push(node.name.clone());
             }
             nodes.push(names.admit(node, entry.start())?);
         }
@@ -51,15 +68,39 @@ pub(super) fn read(
             .error("this cluster lists no endpoints: put them in its load_assignment"));
     }
     if nodes.iter().any(|node| node.role == Role::Backup) {
-        if nodes.iter().any(|node| node.is_down) {
-            return Err(cluster.start().error("spillover from unhealthy hosts to a lower priority cannot be reproduced: keep one priority"));
+        if nodes.iter().any(|node| node.is_down) || proxy.overprovisioning < 100 {
+            return Err(cluster.start().error(
+                "spillover to a lower priority, from unhealthy hosts or an overprovisioning_factor \
+                 below 100, cannot be reproduced: keep one priority",
+            ));
         }
         warnings.push(
             "only priority 0 is placed; spillover to lower priorities in an outage is not modelled"
                 .to_owned(),
         );
     }
+    let is_unresolved =
+        |node: &Node| node.address.is_none() && node.name.parse::<SocketAddr>().is_err();
+    if uses_dns && nodes.iter().any(is_unresolved) {
+        warnings.push("each host name is assumed to resolve to one address".to_owned());
+    }
     Ok((nodes, warnings))
+}
+
+/// Fails if the cluster's hosts are not those that it lists.
+fn uses_dns(cluster: Message<'_>) -> Result<bool, ImportError> {
+    let custom = cluster.child("cluster_type")?.word("name")?;
+    let Some(kind) = custom.or(cluster.word("type")?) else {
+        return Ok(false);
+    };
+    match kind.text.to_ascii_lowercase().rsplit('.').next() {
+        Some("static" | "eds") => Ok(false),
+        Some("dns" | "strict_dns" | "logical_dns") => Ok(true),
+        _ => Err(kind.error(format!(
+            "a cluster of type {} finds its hosts elsewhere: list them in a STATIC cluster",
+            kind.text
+        ))),
+    }
 }
 
 fn host(entry: Message<'_>, by_hostname: bool, uses_dns: bool) -> Result<Node, ImportError> {

@@ -116,6 +116,18 @@ impl<'a> Message<'a> {
         Ok(text.filter(|text| !text.is_empty()))
     }
 
+    /// Returns a boolean field if it is true, in any of the spellings that Envoy's YAML reader takes.
+    pub(super) fn flag(self, name: &str) -> Result<Option<Word<'a>>, ImportError> {
+        let Some(word) = self.word(name)? else {
+            return Ok(None);
+        };
+        match word.text.to_ascii_lowercase().as_str() {
+            "true" | "yes" | "y" | "on" => Ok(Some(word)),
+            "false" | "no" | "n" | "off" => Ok(None),
+            _ => Err(word.expected("true or false")),
+        }
+    }
+
     /// Like [`Self::text`], for untyped metadata, in which an unquoted integer or boolean is not text.
     pub(super) fn string(self, name: &str) -> Result<Option<&'a str>, ImportError> {
         match self.get(name)?.filter(|value| value.is_verbatim) {

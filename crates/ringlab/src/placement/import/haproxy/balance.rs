@@ -118,7 +118,10 @@ fn uri(
         }
     }
     if !path_only {
-        warnings.push(method.warning("over HTTP/2, \"balance uri\" hashes the absolute URI, so give such requests as https://host/path; \"path-only\" hashes the path under every protocol"));
+        warnings.push(method.warning(
+            "over HTTP/2, \"balance uri\" hashes the absolute URI, so give such requests as \
+             https://host/path; \"path-only\" hashes the path under every protocol",
+        ));
     }
     let mut description = format!("the URI{}", if path_only { "'s path" } else { "" });
     description += if with_query {
@@ -152,7 +155,10 @@ fn sample(
         .and_then(|rest| rest.split_once(')'))
         .unwrap_or(("", rest));
     let unsupported = |name: &str| {
-        expression.error(format!("{name:?} cannot be reproduced: if it yields text, use that text as the keys, with \"balance hdr(key)\""))
+        expression.error(format!(
+            "{name:?} cannot be reproduced: if it yields text, use that text as the keys, with \
+             \"balance hdr(key)\""
+        ))
     };
     proxy.key =
         match fetch {

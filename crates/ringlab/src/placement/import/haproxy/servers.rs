@@ -20,7 +20,7 @@ const PLACEMENT_OPTIONS: [&str; 7] = [
 /// Other options without a hyphen that take no value.
 const FLAGS: [&str; 5] = ["check", "renegotiate", "ssl", "stick", "tfo"];
 /// Other options that take a value: those without a hyphen, and those whose value is free text.
-const VALUED: [&str; 40] = [
+const VALUED: [&str; 39] = [
     "addr",
     "agent-send",
     "alpn",
@@ -56,7 +56,6 @@ const VALUED: [&str; 40] = [
     "sni",
     "socks4",
     "source",
-    "track",
     "usesrc",
     "verify",
     "verifyhost",
@@ -70,6 +69,11 @@ pub(super) struct Options<'a> {
     id: Option<Word<'a>>,
     is_backup: bool,
     is_disabled: bool,
+    /// The server whose state this one follows.
+    track: Option<Word<'a>>,
+    agent_check: Option<Word<'a>>,
+    /// An `init-addr` that lets HAProxy start without this server's address.
+    optional_address: Option<Word<'a>>,
 }
 
 impl<'a> Options<'a> {
@@ -85,6 +89,13 @@ impl<'a> Options<'a> {
                 "id" => self.id = Some(value("a number")?),
                 "backup" | "no-backup" => self.is_backup = option.text == "backup",
                 "disabled" | "enabled" => self.is_disabled = option.text == "disabled",
+                "track" => self.track = Some(value("a server")?),
+                "agent-check" => self.agent_check = Some(option),
+                "no-agent-check" => self.agent_check = None,
+                "init-addr" => {
+                    let mut methods = value("a method")?.text.split(',');
+                    self.optional_address = methods.any(|name| name == "none").then_some(option);
+                }
                 "hash-key" => {
                     if value("a value")?.text != "id" {
                         return Err(option.error("only \"hash-key id\" is supported"));
@@ -114,14 +125,19 @@ fn weight(word: Word<'_>) -> Result<u32, ImportError> {
 
 /// The servers of one section.
 #[derive(Default)]
-pub(super) struct Servers {
+pub(super) struct Servers<'a> {
     pub(super) nodes: Vec<Node>,
+    /// The index of each server that tracks another, and the other's name.
+    pub(super) tracked: Vec<(usize, &'a str)>,
+    /// The first use of the [`Options`] with these names.
+    pub(super) agent_check: Option<Word<'a>>,
+    pub(super) optional_address: Option<Word<'a>>,
     names: Names,
     ids: BTreeSet<u32>,
 }
 
-impl Servers {
-    pub(super) fn server<'a>(
+impl<'a> Servers<'a> {
+    pub(super) fn server(
         &mut self,
         line: &[Word<'a>],
         defaults: Options<'a>,
@@ -132,7 +148,7 @@ impl Servers {
         self.push(*name, *address, defaults.with(options)?)
     }
 
-    pub(super) fn template<'a>(
+    pub(super) fn template(
         &mut self,
         line: &[Word<'a>],
         defaults: Options<'a>,
@@ -157,7 +173,7 @@ impl Servers {
         &mut self,
         name: Word<'_>,
         address: Word<'_>,
-        options: Options<'_>,
+        options: Options<'a>,
     ) -> Result<(), ImportError> {
         if address.text.starts_with('_') {
             return Err(address.error(
@@ -183,6 +199,13 @@ impl Servers {
             id: options.id.map(|id| self.claim_id(id)).transpose()?,
             ..Node::new(name.text)
         };
+        self.tracked
+            .extend(options.track.map(|target| (self.nodes.len(), target.text)));
+        self.agent_check = self.agent_check.or(options.agent_check);
+        let host = address.text.split(':').next().unwrap_or_default();
+        if host.contains(char::is_alphabetic) {
+            self.optional_address = self.optional_address.or(options.optional_address);
+        }
         self.nodes.push(self.names.admit(node, name)?);
         Ok(())
     }

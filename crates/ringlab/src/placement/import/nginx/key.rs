@@ -5,7 +5,13 @@ use crate::placement::topology::router::{KeyPart, Piece};
 use crate::placement::topology::{Hashed, LogField};
 
 /// Variables whose values have nothing to do with what was requested.
-const TRANSIENT: [&str; 8] = [
+const TRANSIENT: [&str; 14] = [
+    "connection_time",
+    "request_time",
+    "date_gmt",
+    "date_local",
+    "realip_remote_port",
+    "proxy_protocol_port",
     "request_id",
     "msec",
     "connection",
@@ -17,6 +23,12 @@ const TRANSIENT: [&str; 8] = [
 ];
 
 pub(super) fn read(key: Word<'_>) -> Result<(KeyPart, Hashed), ImportError> {
+    if !key.text.contains('$') {
+        return Err(key.error(format!(
+            "{:?} has no variable, so nginx sends every request to one server: is a $ missing?",
+            key.text
+        )));
+    }
     let mut parts = key.text.split('$');
     let mut pieces = vec![Some(Piece::Text(
         parts.next().unwrap_or_default().to_owned(),
@@ -81,13 +93,54 @@ fn piece(variable: &str) -> Option<Piece> {
     })
 }
 
-/// Returns whether a rewrite changes the part, as it does `$uri` but not `$request_uri`.
-pub(super) fn follows_rewrites(part: &KeyPart) -> bool {
-    let is_rewritten = |piece: &Piece| {
-        matches!(
-            piece,
-            Piece::NormalPath | Piece::Query | Piece::Parameter(_)
-        )
-    };
-    matches!(part, KeyPart::Template(pieces) if pieces.iter().any(is_rewritten))
+/// The first directives in a file that change what an upstream may hash.
+pub(super) struct Changers<'a> {
+    path: Option<Word<'a>>,
+    query: Option<Word<'a>>,
+    address: Option<Word<'a>>,
+}
+
+impl<'a> Changers<'a> {
+    pub(super) fn find(words: &[Word<'a>]) -> Self {
+        let first = |test: fn(&str, &str) -> bool| {
+            let mut pairs = words.windows(2);
+            pairs.find_map(|pair| test(pair[0].text, pair[1].text).then_some(pair[0]))
+        };
+        Self {
+            path: first(|name, argument| {
+                matches!(
+                    (name, argument),
+                    ("rewrite" | "try_files", _) | ("merge_slashes", "off")
+                )
+            }),
+            query: first(|name, argument| {
+                matches!(name, "rewrite" | "try_files")
+                    || name == "set" && (argument == "$args" || argument.starts_with("$arg_"))
+            }),
+            address: first(|name, _| name == "set_real_ip_from"),
+        }
+    }
+
+    /// Warns if `part` is affected, as `$uri` is by a rewrite, but `$request_uri` is not.
+    pub(super) fn warning(&self, part: &KeyPart) -> Option<String> {
+        let (directive, effect) = match part {
+            KeyPart::Template(pieces) => {
+                let directive = pieces.iter().find_map(|piece| match piece {
+                    Piece::NormalPath => self.path,
+                    Piece::Query | Piece::Parameter(_) => self.query,
+                    _ => None,
+                });
+                (
+                    directive?,
+                    "can change the hashed part of the URI, and is not applied to the keys",
+                )
+            }
+            KeyPart::Address | KeyPart::AddressText => (
+                self.address?,
+                "replaces the client's address, so keys must be as nginx logs them",
+            ),
+            _ => return None,
+        };
+        Some(directive.warning(&format!("{:?} {effect}", directive.text)))
+    }
 }

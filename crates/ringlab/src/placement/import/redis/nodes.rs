@@ -50,6 +50,8 @@ pub(super) fn read(text: &str) -> Result<Vec<Entry<'_>>, ImportError> {
             true => continue,
         };
         entry.has_failed = has_flag("fail");
+        entry.is_suspected = has_flag("fail?");
+        entry.no_failover = !is_master && has_flag("nofailover");
         entry.master = (!is_master).then_some(fields[3].text);
         for &word in slots
             .iter()

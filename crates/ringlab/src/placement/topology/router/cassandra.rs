@@ -257,6 +257,23 @@ impl Router for TokenRouter {
             .then_some(Unhashed::Mismatched)
     }
 
+    fn key_type(&self) -> Option<&KeyType> {
+        self.key_type.as_ref()
+    }
+
+    fn replication_factor(&self, datacenter: Option<&str>) -> Option<usize> {
+        match &self.strategy {
+            CassandraStrategy::Simple(factor) => Some(*factor),
+            CassandraStrategy::NetworkTopology(factors) => {
+                let counted = factors
+                    .iter()
+                    .filter(|(name, _)| datacenter.is_none_or(|wanted| wanted == name.as_str()));
+                Some(counted.fold(0, |sum, (_, factor)| factor.saturating_add(sum)))
+            }
+            CassandraStrategy::Listed(_) => None,
+        }
+    }
+
     fn assumes_text(&self) -> bool {
         self.key_type.is_none()
     }
