@@ -7,6 +7,7 @@ mod keys;
 mod status;
 mod node;
 mod settings;
+mod compact;
 mod backup;
 mod planning;
 mod valkey;
@@ -47,6 +48,8 @@ enum Command {
     Node(Remote<node::Node>),
     /// Show or change the cluster's settings
     Settings(Remote<settings::Settings>),
+    /// Reclaim the disk space of overwritten and deleted values
+    Compact(Remote<compact::Compact>),
     /// Write a backup
     Export(Remote<backup::Export>),
     /// Restore a backup, replacing keys that already exist
@@ -91,6 +94,7 @@ fn main() -> ExitCode {
         Command::Status(command) => command.run(),
         Command::Node(command) => command.run(),
         Command::Settings(command) => command.run(),
+        Command::Compact(command) => command.run(),
         Command::Export(command) => command.run(),
         Command::Import(command) => command.run(),
         Command::Planning(command) => command.run(),

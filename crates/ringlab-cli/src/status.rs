@@ -16,7 +16,7 @@ use serde_json::Value;
 use crate::ClientCommand;
 use crate::output::{Output, escape, node_list, percent, set_total, table};
 
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long a change may stay blocked before a command stops waiting for it.
 const BLOCKED_MAX: Duration = Duration::from_secs(10);
 
@@ -57,7 +57,7 @@ fn lines(status: &Status) -> Vec<String> {
     let has_addresses = status.nodes.iter().any(|node| node.address.is_some());
     let address = if has_addresses { "ADDRESS" } else { "" };
     let header = [
-        "ID", "NAME", "STATE", "WEIGHT", "ZONE", "SHARE", "KEYS", "HINTS", "SIZE", address,
+        "ID", "NAME", "STATE", "WEIGHT", "ZONE", "SHARE", "KEYS", "HINTS", "SIZE", "DISK", address,
     ];
     lines.extend(table(header, status.nodes.iter().map(row)));
     lines.extend(
@@ -92,7 +92,7 @@ pub(crate) fn warnings(status: &Status) -> impl Iterator<Item = String> {
     warnings.map(|warning| format!("warning: {warning}"))
 }
 
-fn row(node: &NodeStatus) -> [String; 10] {
+fn row(node: &NodeStatus) -> [String; 11] {
     let zone = if node.zone.is_empty() {
         "-"
     } else {
@@ -108,6 +108,7 @@ fn row(node: &NodeStatus) -> [String; 10] {
         node.keys.to_string(),
         node.hints.to_string(),
         HumanBytes(node.bytes).to_string(),
+        HumanBytes(node.disk_bytes).to_string(),
         node.address.clone().unwrap_or_default(),
     ]
 }
@@ -148,6 +149,6 @@ pub(crate) fn wait_for_change(client: &Client, output: Output) -> Result<Status>
     }
 }
 
-fn fetch(client: &Client) -> Result<Value> {
+pub(crate) fn fetch(client: &Client) -> Result<Value> {
     Ok(client.request(Method::GET, "/v1/admin/status").fetch()?)
 }

@@ -72,6 +72,20 @@ pub struct NodeStatus {
     pub keys: u64,
     /// The size of the keys and values.
     pub bytes: u64,
+    /// The size of the current records, with their version vectors and tombstones.
+    #[serde(default)]
+    pub live_bytes: u64,
+    /// The size of the node's files, which also hold overwritten and deleted records.
+    #[serde(default)]
+    pub disk_bytes: u64,
+    /// The free space of the node's file system, or null if it is unknown.
+    pub available_bytes: Option<u64>,
+    /// Whether the node refuses puts for lack of space.
+    #[serde(default)]
+    pub low_on_space: bool,
+    /// Whether a requested compaction is running.
+    #[serde(default)]
+    pub compacting: bool,
     /// Writes held for other nodes.
     pub hints: u64,
     /// The path on the node's machine, or empty if that has not been reached.

@@ -16,6 +16,9 @@ const LOCKED: &str =
 
 /// A [`Disk`] that stores its files in one directory, which it locks until it is dropped.
 ///
+/// On Unix, the directories and files that it creates are private to their owner, and it reports
+/// the free space of its file system.
+///
 /// Running out of file descriptors is reported as [`DiskError::Full`], so a node retries.
 ///
 /// Only Unix can sync a directory. Elsewhere a power failure may undo a create, rename or delete,
@@ -54,8 +57,8 @@ impl Directory {
             }
         };
         make_directory(&path).map_err(lock_error)?;
-        let mut options = OpenOptions::new();
-        options.create(true).truncate(false).write(true);
+        let mut options = private_file();
+        options.create(true).truncate(false);
         let lock = options.open(path.join(LOCK_FILE)).map_err(lock_error)?;
         lock.try_lock().map_err(|error| match error {
             TryLockError::WouldBlock => lock_error(io::Error::other(LOCKED)),
@@ -113,8 +116,8 @@ impl Directory {
 
 impl Disk for Directory {
     fn create(&mut self, name: &str) -> Result<(), DiskError> {
-        let mut options = OpenOptions::new();
-        options.create_new(true).read(true).write(true);
+        let mut options = private_file();
+        options.create_new(true).read(true);
         let created = options.open(self.path.join(name));
         let file = created.map_err(|error| to_disk_error(Operation::Name, name, &error))?;
         let open = OpenFile { file, length: 0 };
@@ -188,15 +191,35 @@ impl Disk for Directory {
         names.sort();
         Ok(names)
     }
+
+    #[cfg(unix)]
+    fn available_bytes(&self) -> Option<u64> {
+        let stats = rustix::fs::fstatvfs(self.handle.as_ref()?).ok()?;
+        // Some virtual file systems report no size at all.
+        (stats.f_blocks > 0).then(|| stats.f_bavail.saturating_mul(stats.f_frsize))
+    }
 }
 
-/// Durably creates `path` and any missing ancestors.
+/// Returns options for writing, with which a new file is private to its owner.
+fn private_file() -> OpenOptions {
+    let mut options = OpenOptions::new();
+    options.write(true);
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    options
+}
+
+/// Durably creates `path` and any missing ancestors, private to their owner.
 fn make_directory(path: &Path) -> io::Result<()> {
     if path.exists() && !path.is_dir() {
         return Err(ErrorKind::NotADirectory.into());
     }
     let missing: Vec<&Path> = path.ancestors().take_while(|path| !path.exists()).collect();
-    fs::create_dir_all(path)?;
+    let mut builder = fs::DirBuilder::new();
+    builder.recursive(true);
+    #[cfg(unix)]
+    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
+    builder.create(path)?;
     if missing.is_empty() {
         // The directory may have just been created without a sync. This is best effort, because the
         // parent may not be readable.

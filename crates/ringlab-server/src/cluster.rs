@@ -13,6 +13,7 @@ mod keys;
 mod scan;
 mod overview;
 mod admin;
+mod compaction;
 mod membership;
 mod plan;
 mod settings;

@@ -176,7 +176,10 @@ impl Driver {
         for effect in self.effects.drain(..) {
             match effect {
                 Effect::Send { to, message } => self.outgoing.entry(to).or_default().push(message),
-                Effect::Reply { id, outcome } => self.requests.queue_outcome(id, outcome),
+                Effect::Reply { id, outcome } => {
+                    self.reporter.count_outcome(&outcome);
+                    self.requests.queue_outcome(id, outcome);
+                }
                 Effect::AdminReply { id, result } => self.requests.queue_result(id, result),
                 Effect::SetTimer { id, at } => self.timers.set(id, at),
                 Effect::CancelTimer(id) => self.timers.cancel(id),

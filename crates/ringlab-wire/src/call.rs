@@ -51,6 +51,8 @@ pub enum AdminRequest {
     Settings(ConfigChange),
     /// Gives up a node's unrecoverable data.
     AcceptLoss(NodeId),
+    /// Level 2: starts reclaiming a node's dead space.
+    Compact(NodeId),
 }
 
 /// A request for a membership change.
@@ -115,6 +117,7 @@ impl Request {
                 levels.fold(Level::V1, Level::max)
             }
             Self::Discover | Self::Stopping(_) => Level::V2,
+            Self::Admin(AdminRequest::Compact(_)) => Level::V2,
             _ => Level::V1,
         }
     }
@@ -210,6 +213,18 @@ pub struct Details {
     pub level: u8,
     /// The process's clock, in seconds since the Unix epoch.
     pub unix_seconds: Option<u64>,
+    /// The size of its current records.
+    pub live_bytes: u64,
+    /// The size of its files.
+    pub disk_bytes: u64,
+    /// The free space of its file system, if known.
+    pub available_bytes: Option<u64>,
+    /// Whether it refuses puts to keep room for deletes.
+    pub is_low_on_space: bool,
+    /// Whether a compaction that an operator requested is running.
+    pub is_compacting: bool,
+    /// The writes that it coordinated and `sibling-bytes-max` refused, since it started.
+    pub sibling_bytes_refusals: u64,
 }
 
 /// Totals since a node started.

@@ -235,3 +235,24 @@ fn mistakes_in_the_options_are_explained_and_change_nothing() {
     other[1].fails(&["serve"], 1, "add --peer-listen");
     other[1].fails(&["serve", PEER_LISTEN, secret], 1, "check both paths");
 }
+
+#[test]
+fn any_process_compacts_all_and_starts_without_writing_its_manifest() {
+    let mut cluster = Processes::start(3);
+    let value = "x".repeat(50_000);
+    let contents = cluster[1].fill(0..40, &value);
+    cluster[1].fill(0..4, &value);
+    cluster[1].ok(&["settings", "w=3"]);
+    for node in cluster[2].json(&["compact"])["nodes"].as_array().unwrap() {
+        let [live, disk] = ["live_bytes", "disk_bytes"].map(|name| node[name].as_u64().unwrap());
+        // The ballast takes an eighth.
+        assert!(live > 0 && disk < live + live / 8 + 100_000, "{node}");
+    }
+
+    // Like a full disk, this keeps the manifest from being replaced.
+    cluster.take_down(3).stop();
+    fs::create_dir(cluster[3].path("ringlab-data/.cluster.json.new")).unwrap();
+    cluster.restart(3, &[]);
+    cluster.settle();
+    assert_eq!(cluster[3].contents(), contents);
+}

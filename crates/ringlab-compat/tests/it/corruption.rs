@@ -110,7 +110,7 @@ fn corrupt_block_affects_only_its_range() {
 fn corrupt_last_write_is_not_mistaken_for_a_torn_one() {
     let mut dirs = Directories::create(1, &[]);
     dirs.put(1, "cart", &value());
-    let damage = Damage::new(&dirs, 1, "log", |bytes| bytes.len() / 2);
+    let damage = Damage::new(&dirs, 1, "wal", |bytes| bytes.len() / 2);
     dirs.restart(1);
     dirs.settle();
     assert_eq!(dirs.get(1, "cart"), None);

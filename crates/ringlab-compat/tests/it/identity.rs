@@ -43,7 +43,7 @@ fn other_node_or_cluster_is_refused() {
 fn newer_format_or_corrupt_identity_is_refused() {
     let mut dirs = Directories::create(1, &[]);
     for (text, expected) in [
-        ("ringlab-format 3\nunknown", StartError::NewerFormat(3)),
+        ("ringlab-format 4\nunknown", StartError::NewerFormat(4)),
         ("ringlab-format 2\nnode 1\nclu", StartError::InvalidIdentity),
         ("", StartError::InvalidIdentity),
     ] {
@@ -95,12 +95,13 @@ fn v1_directories_are_adopted_only_by_their_owners() {
 }
 
 #[test]
-fn new_and_v2_directories_keep_data_and_founding_settings() {
+fn directories_of_each_format_keep_data_and_founding_settings() {
     let mut dirs = Directories::create(1, &[(Setting::SiblingsMax, 17)]);
     dirs.put(1, "cart", "tea");
     dirs.restart(1);
     dirs.put(1, "cart", "coffee");
-    for copy in [files(dirs.path(1)), fixture("directory-v2/node-1")] {
+    let [v2, v3] = ["directory-v2/node-1", "directory-v3/node-1"].map(fixture);
+    for copy in [files(dirs.path(1)), v2, v3] {
         dirs.restore(1, &copy);
         dirs.restart(1);
         assert_eq!(dirs.node(1).settings().siblings_max, 17);

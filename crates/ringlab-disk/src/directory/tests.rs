@@ -112,3 +112,20 @@ fn plain_file_is_not_a_directory() {
     let error = Directory::open(file.path()).unwrap_err();
     assert!(error.to_string().contains("not a directory"), "{error}");
 }
+
+#[cfg(unix)]
+#[test]
+fn new_directories_and_files_are_private() {
+    use std::os::unix::fs::PermissionsExt;
+
+    let folder = TempDir::new().unwrap();
+    let mut disk = Directory::open(folder.path().join("data/node")).unwrap();
+    disk.create("file").unwrap();
+    for name in ["data", "data/node", "data/node/file", "data/node/.lock"] {
+        let permissions = fs::metadata(folder.path().join(name))
+            .unwrap()
+            .permissions();
+        assert_eq!(permissions.mode() & 0o077, 0, "{name}");
+    }
+    assert!(disk.available_bytes() > Some(0));
+}

@@ -28,7 +28,7 @@ impl Cluster {
     pub(super) async fn administer(self: &Arc<Self>, request: AdminRequest) -> ApiResult<Response> {
         self.refresh().await;
         let responsible = match request {
-            AdminRequest::AcceptLoss(id) => Some(id),
+            AdminRequest::AcceptLoss(id) | AdminRequest::Compact(id) => Some(id),
             _ => self.view().serving().next().map(|(id, _)| id),
         };
         let Some(link) = responsible.and_then(|id| self.link(id)) else {
@@ -60,6 +60,7 @@ impl Cluster {
                     None => Response::Done,
                 }),
                 AdminRequest::AcceptLoss(id) => cluster.submit_loss(id).map(|()| Response::Done),
+                AdminRequest::Compact(id) => cluster.submit_compaction(id).map(|()| Response::Done),
             }
         })
         .await
@@ -131,7 +132,7 @@ impl Cluster {
         }
     }
 
-    fn poll_interval(&self) -> Duration {
+    pub(super) fn poll_interval(&self) -> Duration {
         match self.peers {
             Some(_) => REMOTE_POLL_INTERVAL,
             None => POLL_INTERVAL,

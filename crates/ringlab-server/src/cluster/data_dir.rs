@@ -10,8 +10,9 @@
 mod founding;
 mod manifest;
 
-use std::fs::{self, File};
+use std::fs::{self, DirBuilder, File};
 use std::io::{self, Write};
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
@@ -129,6 +130,7 @@ impl DataDir {
         mut contacts: Vec<Contact>,
     ) -> Result<Contact, Error> {
         let last = contacts.extract_if(.., |contact| contact.id == id).next();
+        let is_restart = self.manifest.stamps.contains_key(&id.0);
         // The clock covers a restored manifest, and the counter a clock that was set back.
         let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64;
         let is_listed = last.is_some();
@@ -139,15 +141,23 @@ impl DataDir {
             address: address.to_owned(),
         };
         contacts.insert(0, local.clone());
-        self.update(|manifest| {
+        let edit = |manifest: &mut Manifest| {
             if !manifest.stamps.contains_key(&id.0) {
                 manifest.joining = true;
                 // An empty directory has stamp 0, so this makes it stale.
                 manifest.stamps.insert(id.0, is_listed.into());
             }
             manifest.register(id);
-            manifest.set_peers(contacts);
-        })?;
+            manifest.set_peers(contacts.clone());
+        };
+        match self.update(edit) {
+            // A full disk must not keep the node from serving reads. The next stamp saves this.
+            Err(error) if is_restart => {
+                tracing::warn!(%error, "cannot record this start");
+                edit(&mut self.manifest);
+            }
+            updated => updated?,
+        }
         Ok(local)
     }
 
@@ -217,7 +227,10 @@ impl DataDir {
             while target.exists() {
                 target.add_extension("again");
             }
-            fs::create_dir_all(&removed)
+            DirBuilder::new()
+                .recursive(true)
+                .mode(0o700)
+                .create(&removed)
                 .and_then(|()| fs::rename(node.path(), target))
                 .and_then(|()| sync_directory(&removed))
                 .unwrap_or_else(|error| {
@@ -263,10 +276,15 @@ fn check_mode(config: &Config, manifest: &Manifest) -> Result<(), &'static str> 
     }
 }
 
-/// Replaces a file atomically and durably.
+/// Atomically and durably replaces a file with one that is private to its owner.
 pub(super) fn replace_file(directory: &Path, name: &str, text: &str) -> Result<(), Error> {
     let (temporary, path) = (directory.join(format!(".{name}.new")), directory.join(name));
-    File::create(&temporary)
+    File::options()
+        .write(true)
+        .create(true)
+        .truncate(true)
+        .mode(0o600)
+        .open(&temporary)
         .and_then(|mut file| {
             file.write_all(text.as_bytes())?;
             file.sync_all()?;

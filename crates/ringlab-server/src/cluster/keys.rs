@@ -112,7 +112,8 @@ impl Cluster {
     async fn execute(&self, request: Request) -> ApiResult<Siblings> {
         let _slot = acquire(&self.request_slots).await?;
         let token = request.command().key().token();
-        let is_write = request.command().kind() != RequestKind::Get;
+        let kind = request.command().kind();
+        let is_write = kind != RequestKind::Get;
         let mut departed = Vec::new();
         loop {
             let (coordinator, deadline) = self
@@ -136,8 +137,7 @@ impl Cluster {
                     ..
                 } => {
                     let message = format!("{answered} of the {needed} required replicas answered");
-                    let error =
-                        self.explain(Code::QuorumUnreachable.error(message), token, is_write);
+                    let error = self.explain(Code::QuorumUnreachable.error(message), token, kind);
                     return Err(error.uncertain_if(may_be_stored));
                 }
                 _ => {
@@ -186,7 +186,7 @@ impl Cluster {
     }
 
     /// Adds what is known to be wrong with the replicas of `token`.
-    fn explain(&self, mut error: ApiError, token: Token, is_write: bool) -> ApiError {
+    fn explain(&self, mut error: ApiError, token: Token, kind: RequestKind) -> ApiError {
         let view = self.view();
         for &id in view.layout.placement().replicas(token).iter() {
             let Some(report) = view.reports.get(&id).filter(|report| report.is_running()) else {
@@ -196,7 +196,12 @@ impl Cluster {
             if let Some(problem) = problem(id, report) {
                 error.message += &format!("; node {}: {problem}", id.0);
             }
-            if is_write && report.is_disk_full {
+            let lacks_space = match kind {
+                RequestKind::Get => false,
+                RequestKind::Put => report.refuses_puts(),
+                RequestKind::Delete => report.is_disk_full,
+            };
+            if lacks_space {
                 error.code = Code::DiskFull;
             }
         }

@@ -6,7 +6,7 @@ use ringlab::ring::{NodeId, NodeSpec};
 use ringlab::store::protocol::NodeState;
 use ringlab::store::protocol::layout::{Change, Layout, Step};
 use ringlab_client::{ChangeStatus, NodeCondition, NodeStatus, Status};
-use ringlab_wire::Counters;
+use ringlab_wire::{Counters, Details};
 
 use super::admin::check_unblocked;
 use super::node_dir::NodeDir;
@@ -48,12 +48,13 @@ impl Cluster {
         }
     }
 
-    /// Returns a node's counters, which are zero if it has not been reached.
-    pub(crate) fn counters(&self) -> impl Fn(u32) -> Counters + use<> {
+    /// Returns a node's counters and details, which are zero if it has not been reached.
+    pub(crate) fn counters(&self) -> impl Fn(u32) -> (Counters, Details) + use<> {
         let reports = self.view().reports;
         move |id| {
             let report = reports.get(&NodeId(id));
-            report.map(|report| report.counters).unwrap_or_default()
+            let counters = report.map(|report| (report.counters, report.details.clone()));
+            counters.unwrap_or_default()
         }
     }
 
@@ -69,6 +70,8 @@ impl Cluster {
     }
 
     fn node_status(&self, spec: &NodeSpec, report: Option<&Report>, share: f64) -> NodeStatus {
+        let details = report.map(|report| report.details.clone());
+        let details = details.unwrap_or_default();
         NodeStatus {
             id: spec.id.0,
             name: spec.name.to_string(),
@@ -78,6 +81,11 @@ impl Cluster {
             share,
             keys: report.map_or(0, |report| report.load.keys),
             bytes: report.map_or(0, |report| report.load.bytes),
+            live_bytes: details.live_bytes,
+            disk_bytes: details.disk_bytes,
+            available_bytes: details.available_bytes,
+            low_on_space: report.is_some_and(Report::refuses_puts),
+            compacting: report.is_some_and(Report::is_compacting),
             hints: report.map_or(0, |report| report.hints as u64),
             directory: self.directory(spec.id),
             address: self.peers.as_ref().and_then(|peers| peers.address(spec.id)),
@@ -106,12 +114,22 @@ pub(super) fn problem(NodeId(id): NodeId, report: &Report) -> Option<String> {
             "damaged data has no intact replica; restore the node's directory, or give that data \
              up with `ringlab node accept-loss {id}`"
         )
+    } else if report.details.is_low_on_space {
+        "low on disk space, so it refuses puts; delete keys or enlarge the disk"
     } else if !report.incomplete.is_empty() {
         "restoring damaged or missing data, which needs all other replicas to be up"
     } else {
         return None;
     };
     Some(problem.to_owned())
+}
+
+fn gains_ranges(view: &View, change: &Change, id: NodeId) -> bool {
+    let [before, after] = [view.layout.last_settled().1, &change.after].map(|placement| {
+        let ranges = owners(placement).find(|(owner, _)| *owner == id);
+        ranges.map(|(_, ranges)| ranges).unwrap_or_default()
+    });
+    !after.difference(&before).is_empty()
 }
 
 fn change_status(view: &View, change: &Change) -> ChangeStatus {
@@ -123,9 +141,15 @@ fn change_status(view: &View, change: &Change) -> ChangeStatus {
             && report.incomplete.is_empty()
             && has_reached(report)
     };
+    let lacks_space = |id: NodeId| {
+        let is_low = |report: &Report| report.details.is_low_on_space;
+        stage.step == Step::Announced
+            && view.reports.get(&id).is_some_and(is_low)
+            && gains_ranges(view, change, id)
+    };
     let participants = change.nodes.iter().filter(|&&id| !view.layout.has_lost(id));
     let waiting: Vec<_> = participants
-        .filter(|id| !view.reports.get(id).is_some_and(keeps_up))
+        .filter(|id| !view.reports.get(id).is_some_and(keeps_up) || lacks_space(**id))
         .collect();
     let damage = waiting.iter().find_map(|&&id| {
         Some(format!(

@@ -9,6 +9,7 @@ use ringlab::store::model::health::Health;
 use ringlab::store::protocol::layout::{Layout, Step};
 use ringlab::store::protocol::{Event, NodeState};
 use ringlab::store::storage::RangeSet;
+use ringlab::store::{Outcome, Refusal};
 use ringlab_wire::{Counters, Details, NodeReport};
 use tokio::sync::watch;
 
@@ -16,6 +17,8 @@ use super::Node;
 
 /// How long a turn may take before the node counts as down.
 const STALL_MAX: Duration = Duration::from_secs(30);
+/// The time between measurements of a node's files, which list its directory.
+const MEASUREMENT_INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Clone)]
 pub(crate) struct Report {
@@ -53,6 +56,7 @@ pub(crate) struct Report {
 pub(super) struct Reporter {
     draft: Report,
     sender: watch::Sender<Report>,
+    next_measurement: Instant,
 }
 
 impl Report {
@@ -92,6 +96,16 @@ impl Report {
     /// Returns whether the node runs and considers itself a member.
     pub(crate) fn is_serving(&self) -> bool {
         self.is_running() && self.layout.is_some() && self.state != NodeState::Removed
+    }
+
+    /// Returns whether the node lacks the space for new values.
+    pub(crate) fn refuses_puts(&self) -> bool {
+        self.is_disk_full || self.details.is_low_on_space
+    }
+
+    /// Returns whether the node is working on a compaction that an operator requested.
+    pub(crate) fn is_compacting(&self) -> bool {
+        self.is_running() && self.details.is_compacting
     }
 
     /// Returns whether the node lost its directory and has yet to learn the layout.
@@ -154,7 +168,11 @@ impl Reporter {
         draft.settled_keys = node.load().keys;
         draft.details.level = node.level().get();
         let (sender, receiver) = watch::channel(draft.clone());
-        let mut reporter = Self { draft, sender };
+        let mut reporter = Self {
+            draft,
+            sender,
+            next_measurement: Instant::now(),
+        };
         reporter.publish(node, true);
         (reporter, receiver)
     }
@@ -167,7 +185,14 @@ impl Reporter {
         self.draft.counters.syncs += 1;
     }
 
+    pub(super) fn count_outcome(&mut self, outcome: &Outcome) {
+        if let Outcome::Refused(Refusal::SiblingsTooLarge { .. }) = outcome {
+            self.draft.details.sibling_bytes_refusals += 1;
+        }
+    }
+
     pub(super) fn publish(&mut self, node: &Node, is_synced: bool) {
+        self.measure_disk(node);
         let draft = &mut self.draft;
         // Operators are answered and directories retired based on these, so a crash must not undo
         // them.
@@ -198,6 +223,28 @@ impl Reporter {
             .collect();
         draft.published = Instant::now();
         self.sender.send_replace(draft.clone());
+    }
+
+    fn measure_disk(&mut self, node: &Node) {
+        let details = &mut self.draft.details;
+        let was_low = std::mem::replace(&mut details.is_low_on_space, node.is_low_on_space());
+        match (was_low, details.is_low_on_space) {
+            (false, true) => tracing::warn!("low on disk space; refusing puts"),
+            (true, false) => tracing::info!("accepting puts again"),
+            _ => {}
+        }
+        let was_compacting = std::mem::replace(&mut details.is_compacting, node.is_compacting());
+        let now = Instant::now();
+        if now < self.next_measurement && was_compacting == details.is_compacting {
+            return;
+        }
+        self.next_measurement = now + MEASUREMENT_INTERVAL;
+        // Without a free file descriptor, the last figures stand.
+        if let Ok(usage) = node.disk_usage() {
+            details.live_bytes = usage.live_bytes;
+            details.disk_bytes = usage.disk_bytes;
+            details.available_bytes = usage.available_bytes;
+        }
     }
 
     pub(super) fn observe(&mut self, event: Event) {

@@ -33,6 +33,7 @@ pub(super) fn routes() -> Routes {
         .routes(routes!(replace_node))
         .routes(routes!(accept_loss))
         .routes(routes!(cancel_change))
+        .routes(routes!(compact))
         .routes(routes!(get_settings, change_settings))
 }
 
@@ -122,6 +123,26 @@ async fn cancel_change(State(app): AppState, uri: Uri) -> Reply<Status> {
         .cancel(wait(&Query::parse(&uri, &["wait"])?)?)
         .await?;
     Ok((status_code(progress), Json(app.store.cluster()?.status())))
+}
+
+/// Reclaim the space of overwritten and deleted values
+///
+/// Nodes do this by themselves, but tolerate some dead space. Without `node`, those that are down or
+/// out of space are skipped.
+#[utoipa::path(
+    post, path = "/v1/admin/compact", tag = "admin",
+    params(
+        ("node" = Option<u32>, Query, description = "The only node to compact"),
+        ("wait" = Option<u32>, Query, description = "Seconds to wait for the compaction"),
+    ),
+    responses((status = "2XX", description = "202 while running, otherwise 200", body = Status)),
+)]
+async fn compact(State(app): AppState, uri: Uri) -> Reply<Status> {
+    let query = Query::parse(&uri, &["node", "wait"])?;
+    let node = query.number("node", 0..=u32::MAX)?.map(NodeId);
+    let cluster = app.store.cluster()?;
+    let progress = cluster.compact(node, wait(&query)?).await?;
+    Ok((status_code(progress), Json(cluster.status())))
 }
 
 /// Show every setting

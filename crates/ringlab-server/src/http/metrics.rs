@@ -12,7 +12,7 @@ use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 use ringlab_client::{NodeCondition, NodeStatus, Traffic};
-use ringlab_wire::Counters;
+use ringlab_wire::{Counters, Details};
 use utoipa_axum::routes;
 
 use super::{AppState, Routes};
@@ -26,7 +26,7 @@ const METHODS: [&str; 6] = ["GET", "HEAD", "PUT", "POST", "PATCH", "DELETE"];
 /// A metric's name, help text and source.
 type NodeMetric<T> = (&'static str, &'static str, fn(&T) -> u64);
 
-const NODE_GAUGES: [NodeMetric<NodeStatus>; 5] = [
+const NODE_GAUGES: [NodeMetric<NodeStatus>; 8] = [
     ("node_up", "Whether the node is running", |node| {
         (node.state != NodeCondition::Down).into()
     }),
@@ -37,24 +37,42 @@ const NODE_GAUGES: [NodeMetric<NodeStatus>; 5] = [
     ),
     ("node_keys", "Keys stored", |node| node.keys),
     ("node_bytes", "Size of the data stored", |node| node.bytes),
+    ("node_live_bytes", "Size of the current records", |node| {
+        node.live_bytes
+    }),
+    ("node_disk_bytes", "Size of the node's files", |node| {
+        node.disk_bytes
+    }),
+    (
+        "node_low_on_space",
+        "Whether the node refuses puts for lack of space",
+        |node| node.low_on_space.into(),
+    ),
     ("node_hints", "Writes held for other nodes", |node| {
         node.hints
     }),
 ];
-const NODE_COUNTERS: [NodeMetric<Counters>; 4] = [
-    ("node_syncs", "Group commits", |node| node.syncs),
-    ("node_writes", "Writes committed as a replica", |node| {
-        node.writes
-    }),
+const NODE_COUNTERS: [NodeMetric<(Counters, Details)>; 5] = [
+    ("node_syncs", "Group commits", |(node, _)| node.syncs),
+    (
+        "node_writes",
+        "Writes committed as a replica",
+        |(node, _)| node.writes,
+    ),
     (
         "node_read_repairs",
         "Reads that found a stale replica",
-        |node| node.read_repairs,
+        |(node, _)| node.read_repairs,
     ),
     (
         "node_anti_entropy_records",
         "Records exchanged by anti-entropy",
-        |node| node.anti_entropy_records,
+        |(node, _)| node.anti_entropy_records,
+    ),
+    (
+        "node_sibling_bytes_refusals",
+        "Coordinated writes that sibling-bytes-max refused",
+        |(_, node)| node.sibling_bytes_refusals,
     ),
 ];
 
@@ -195,6 +213,18 @@ fn register_cluster(registry: &mut Registry, cluster: &Cluster) {
         }
         registry.register(name, help, family);
     }
+    let available = Family::<NodeLabels, Gauge>::default();
+    for node in &status.nodes {
+        if let Some(bytes) = node.available_bytes {
+            let labels = NodeLabels { node: node.id };
+            available.get_or_create(&labels).set(bytes as i64);
+        }
+    }
+    registry.register(
+        "node_available_bytes",
+        "Free space of the node's file system",
+        available,
+    );
     for (name, help, value) in NODE_COUNTERS {
         let family = Family::<NodeLabels, Counter>::default();
         for node in &status.nodes {

@@ -11,6 +11,7 @@ mod classic;
 mod admin;
 mod backup;
 mod recovery;
+mod storage;
 mod formats;
 mod access;
 mod limits;

@@ -3,6 +3,7 @@
 //! As in TigerBeetle's `vopr`, a run has two phases. The safety phase injects faults while users
 //! issue requests. The liveness phase ends all faults and requires the cluster to converge.
 
+mod disks;
 mod fault_limits;
 mod liveness;
 mod operator;
@@ -266,6 +267,12 @@ impl<'a> Run<'a> {
                 downtime,
                 is_flagged,
             } => self.restore(index, is_flagged, downtime),
+            TrialAction::LoseLog(node, loss, downtime) => {
+                self.lose_log(index, node, loss, downtime);
+            }
+            TrialAction::FillDisk(node, free, duration) => {
+                self.fill_disk(index, node, free, duration);
+            }
             TrialAction::Rezone(node, zone) => {
                 self.layout_changes = true;
                 self.operator.request_rezone(node, zone, &mut self.cluster);

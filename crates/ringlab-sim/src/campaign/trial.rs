@@ -14,12 +14,15 @@ use crate::campaign::fault::NodeIndex;
 use crate::campaign::script::{Action, Script, Setup};
 use crate::campaign::workload::{HUGE_BYTES, Operation};
 use crate::world::cluster::Startup;
+use crate::world::disk::LogLoss;
 use crate::world::random::SimRng;
 
 /// Keeps a trial's random numbers independent of its script's.
 const SALT: u64 = 0x0074_7269_616c;
 /// A downtime within which requests from before the crash are still in flight.
 const SHORT_DOWNTIME: Duration = Duration::from_millis(20);
+/// The most that a filling disk has left: twice what a node with a small memtable reserves.
+const FREE_BYTES_MAX: u32 = 128 << 10;
 
 /// A limit on the size of siblings that only two huge values exceed.
 pub(super) const SIBLING_BYTES_LIMIT: u64 = HUGE_BYTES as u64 * 3 / 2;
@@ -66,6 +69,10 @@ pub(super) enum TrialAction {
     },
     /// Moves a node to the zone with this number.
     Rezone(NodeIndex, u32),
+    /// Stops a node, damages one of its logs, and restarts it after the downtime.
+    LoseLog(NodeIndex, LogLoss, Duration),
+    /// Leaves only this many bytes free on a node's disk, for a time.
+    FillDisk(NodeIndex, u32, Duration),
 }
 
 impl Trial {
@@ -79,6 +86,8 @@ impl Trial {
         trial.add_restores(&mut rng);
         trial.add_replacing_writes(&mut rng);
         trial.add_upgrades(&mut rng);
+        trial.add_lost_logs(&mut rng);
+        trial.add_filling_disks(&mut rng);
         trial.steps.sort_by_key(|(at, _)| *at);
         trial
     }
@@ -171,6 +180,25 @@ impl Trial {
         }
     }
 
+    fn add_lost_logs(&mut self, rng: &mut SimRng) {
+        for _ in 0..rng.up_to(5).saturating_sub(3) {
+            let loss = LogLoss {
+                suffix: [".wal", ".wal", ".journal"][rng.up_to(2) as usize],
+                kept_quarters: rng.up_to(4).checked_sub(1),
+            };
+            let lose = TrialAction::LoseLog(draw_node(rng), loss, self.draw_downtime(rng));
+            self.steps.push((self.draw_time(rng), lose));
+        }
+    }
+
+    fn add_filling_disks(&mut self, rng: &mut SimRng) {
+        for _ in 0..rng.up_to(6).saturating_sub(3) {
+            let free = rng.up_to(FREE_BYTES_MAX) >> rng.up_to(4);
+            let fill = TrialAction::FillDisk(draw_node(rng), free, self.draw_time(rng));
+            self.steps.push((self.draw_time(rng), fill));
+        }
+    }
+
     fn draw_time(&self, rng: &mut SimRng) -> Duration {
         Duration::from_micros(rng.micros_up_to(self.setup.span).into())
     }
@@ -235,6 +263,12 @@ impl fmt::Display for TrialAction {
                 write!(f, "restore the backup, restart after {downtime:?}")
             }
             Self::Rezone(node, zone) => write!(f, "operator: move {node} to zone {zone}"),
+            Self::LoseLog(node, loss, downtime) => {
+                write!(f, "{loss} of {node}, restart after {downtime:?}")
+            }
+            Self::FillDisk(node, free, duration) => {
+                write!(f, "leave {free} bytes free on {node} for {duration:?}")
+            }
         }
     }
 }

@@ -8,8 +8,8 @@ use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::message::Record;
 
-pub(crate) use simulated::IDENTITY_FILE;
 pub use simulated::{DiskFaultCounts, DiskFaults, MILLION, SimulatedDisk};
+pub(crate) use simulated::{IDENTITY_FILE, LogLoss};
 
 /// Latency and throughput of a healthy disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

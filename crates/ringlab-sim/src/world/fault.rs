@@ -9,7 +9,7 @@ use ringlab::store::node::StartError;
 
 use crate::world::clock::Strobe;
 use crate::world::cluster::Cluster;
-use crate::world::disk::DiskFaults;
+use crate::world::disk::{DiskFaults, LogLoss};
 use crate::world::network::{Degradation, NetworkFault};
 
 /// A change to the environment of the nodes. They are not told, and must cope by themselves.
@@ -24,6 +24,8 @@ pub(crate) enum Fault {
     Restart(NodeId),
     /// Stops a node and erases its disk.
     Wipe(NodeId),
+    /// Stops a node's process, and deletes or truncates its logs.
+    LoseLog(NodeId, LogLoss),
     /// Stops a node and installs the latest release.
     Upgrade(NodeId),
     Disk(NodeId, DiskFault),
@@ -47,6 +49,8 @@ pub(crate) enum DiskFault {
     Slow(u32),
     /// Limits the total size of the files.
     Capacity(u64),
+    /// Limits it to their present size and this many bytes.
+    FreeBytes(u64),
     /// Cuts the power after this many mutating operations.
     PowerCut(u32),
     RestorePower,
@@ -82,6 +86,7 @@ impl Cluster {
             Fault::Crash(node) => self.crash(node),
             Fault::Restart(node) => return self.start_again(node),
             Fault::Wipe(node) => self.wipe(node),
+            Fault::LoseLog(node, loss) => self.lose_log(node, loss),
             Fault::Upgrade(node) => self.upgrade(node),
             Fault::Disk(node, fault) => self.change_disk(node, fault),
             Fault::Clock(node, fault) => self.set_clock(node, |clock| match fault {
@@ -103,6 +108,14 @@ impl Cluster {
         let _ = self.apply(fault);
     }
 
+    fn lose_log(&mut self, node: NodeId, loss: LogLoss) {
+        if let Some(disk) = self.disk(node) {
+            let mut copy = disk.borrow().clone();
+            copy.lose_log(loss);
+            self.restore(node, &copy, false);
+        }
+    }
+
     fn change_disk(&mut self, node: NodeId, fault: DiskFault) {
         let Some(disk) = self.disk(node).cloned() else {
             return;
@@ -112,6 +125,7 @@ impl Cluster {
         match fault {
             DiskFault::Slow(factor) => self.slow_disk(node, factor),
             DiskFault::Capacity(bytes) => faults.capacity_bytes = bytes,
+            DiskFault::FreeBytes(bytes) => faults.capacity_bytes = disk.used_bytes() + bytes,
             DiskFault::PowerCut(after) => disk.cut_power_after(after.into()),
             DiskFault::RestorePower => disk.restore_power(),
             DiskFault::WriteErrors(ppm) => (faults.write_error, faults.sync_error) = (ppm, ppm),

@@ -8,6 +8,7 @@
 mod abort;
 mod anti_entropy;
 mod detection;
+mod disk_space;
 mod durability;
 mod handoff;
 mod harness;

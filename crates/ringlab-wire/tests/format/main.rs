@@ -58,6 +58,9 @@ fn a_level_1_peer_is_sent_no_later_setting_and_no_details() {
         assert_eq!(request.level(), Level::V2);
     }
 
+    let compact = Request::Admin(AdminRequest::Compact(ringlab::ring::NodeId(1)));
+    assert_eq!(compact.level(), Level::V2);
+
     let plain = PeerReport {
         node: samples::node_report(),
         is_layout_unchanged: false,

@@ -15,6 +15,7 @@ mod replication;
 mod requests;
 mod resync;
 mod settings;
+mod space;
 mod startup;
 mod status;
 mod tombstone_gc;
@@ -46,6 +47,7 @@ use self::downtime::Downtime;
 pub use self::identity::Identity;
 pub use self::options::{StartError, StartOptions};
 use self::resync::Resync;
+pub use self::space::DiskUsage;
 pub use self::startup::{NodeResources, OpenError, format};
 pub use crate::store::membership::ownership::held_ranges;
 
@@ -106,6 +108,8 @@ pub struct Node<D = MemoryDisk> {
     started_at: Instant,
     /// Present while hints from before the restart may remain.
     downtime: Option<Downtime>,
+    /// The first loss of data that recovery found, until it is reported.
+    recovery_loss: Option<String>,
 }
 
 impl<D: Disk> Node<D> {
@@ -137,6 +141,7 @@ impl<D: Disk> Node<D> {
             options: None,
             started_at: Instant::ZERO,
             downtime: None,
+            recovery_loss: None,
         }
     }
 
@@ -200,6 +205,7 @@ impl<D: Disk> Node<D> {
         }
         self.replica.handle_storage_errors(out);
         self.advance_command(out);
+        self.replica.run_upkeep(out);
     }
 
     /// Returns the highest level that both this node and `peer` use.

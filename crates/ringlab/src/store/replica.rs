@@ -11,6 +11,8 @@ pub mod journal;
 mod dedup;
 mod durability;
 pub(super) mod hint_storage;
+mod upkeep;
+mod watermarks;
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -43,6 +45,8 @@ pub use self::durability::{
     DISK_FULL_RETRY_INTERVAL, RESYNC_RETRY_INTERVAL, WORK_BYTES, WORK_INTERVAL,
 };
 pub(crate) use self::durability::{SLICE_INTERVAL, lsm_settings, millionths, single_token};
+use self::upkeep::Upkeep;
+pub(crate) use self::watermarks::Watermarks;
 
 /// Maximum number of replies waiting for a sync. At the limit, the replica declines writes.
 pub const APPENDS_WAITING_MAX: usize = 65_536;
@@ -97,6 +101,7 @@ pub(crate) struct Replica<D> {
     /// Tokens of malformed records to erase once the corruption is journaled.
     to_erase: SortedSet<Token>,
     work_scheduled: bool,
+    upkeep: Option<Upkeep>,
 }
 
 impl<D: Disk> Replica<D> {
@@ -135,6 +140,7 @@ impl<D: Disk> Replica<D> {
             salvage_paused: false,
             to_erase: SortedSet::new(),
             work_scheduled: false,
+            upkeep: None,
         }
     }
 
@@ -244,6 +250,11 @@ impl<D: Disk> Replica<D> {
         write: &NewVersion,
         out: &mut Outbox<'_>,
     ) {
+        if let Some(value) = &write.value
+            && !self.admits_value(value.bytes().len() as u64)
+        {
+            return out.send(from, Message::Declined { request });
+        }
         let existing = match intended {
             None => self.get(key).map(|cell| (cell, self.actor)),
             Some(intended) => Some(self.hints.record_and_actor(key, intended)),
@@ -359,7 +370,7 @@ impl<D: Disk> Replica<D> {
             self.journal.write(&Entry::Received(held.clone()));
         }
         for (key, siblings) in &batch.cells {
-            if self.join(key, siblings).is_none() {
+            if !self.admits(key, siblings) || self.join(key, siblings).is_none() {
                 return;
             }
         }
@@ -371,20 +382,28 @@ impl<D: Disk> Replica<D> {
     }
 
     /// Merges records from another replica and sends `ack` after the next sync. Returns `false`
-    /// after a storage error.
+    /// after a storage error, or if there is no space for some of them.
     pub(crate) fn repair(
         &mut self,
         records: Arc<[(Key, Siblings)]>,
         ack: Option<(NodeId, Message)>,
         out: &mut Outbox<'_>,
     ) -> bool {
+        let mut is_complete = true;
         for (key, siblings) in &*records {
-            if self.join(key, siblings).is_none() {
+            if !self.admits(key, siblings) {
+                // The tombstones among the other records are what frees space.
+                is_complete = false;
+            } else if self.join(key, siblings).is_none() {
                 return false;
             }
         }
-        self.append(Record::Cells(records), ack, out);
-        true
+        if is_complete {
+            self.append(Record::Cells(records), ack, out);
+        } else {
+            self.request_sync(out);
+        }
+        is_complete
     }
 
     /// Returns the Merkle tree for `peer`, or `None` after a storage error or if one more slice did
@@ -507,7 +526,7 @@ impl<D: Disk> Replica<D> {
     }
 
     /// Merges `siblings` into the local record or hint. Returns the log record, or `None` after a
-    /// storage error.
+    /// storage error or for lack of space.
     fn store(
         &mut self,
         key: &Key,
@@ -528,6 +547,8 @@ impl<D: Disk> Replica<D> {
         out: &mut Outbox<'_>,
     ) -> Option<Record> {
         match intended {
+            None if !self.admits(key, siblings) => None,
+            Some(_) if !self.admits_hint(siblings) => None,
             None => {
                 self.join(key, siblings)?;
                 Some(Record::Cell(key.clone(), siblings.clone()))

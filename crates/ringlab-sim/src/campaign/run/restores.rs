@@ -58,7 +58,7 @@ impl Run<'_> {
         self.restart_after(step, node, downtime);
     }
 
-    fn restart_after(&mut self, step: usize, node: NodeId, downtime: Duration) {
+    pub(super) fn restart_after(&mut self, step: usize, node: NodeId, downtime: Duration) {
         let restart = self.cluster.now() + downtime;
         self.ongoing
             .insert((restart, step), ActiveFault::Down(node));

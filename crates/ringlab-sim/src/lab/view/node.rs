@@ -71,7 +71,7 @@ fn storage(engine: &Engine, node: &Node) -> StorageDetails {
     let logs = disk
         .iter()
         .flat_map(|disk| disk.files())
-        .filter(|(name, _)| name.ends_with(".log"));
+        .filter(|(name, _)| name.ends_with(".log") || name.ends_with(".wal"));
     let tables = lsm.table_stats().map(|(number, stats)| TableDetails {
         number,
         records: stats.cells,

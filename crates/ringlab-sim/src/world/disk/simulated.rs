@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
+use std::fmt;
 use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
@@ -14,7 +15,7 @@ use crate::world::random::SimRng;
 
 /// Suffixes of files whose readers tolerate a torn tail. All other files are synced once and
 /// verified as a whole.
-const LOG_SUFFIXES: [&str; 2] = [".log", ".journal"];
+const LOG_SUFFIXES: [&str; 3] = [".log", ".wal", ".journal"];
 /// The suffix of table files, whose unreadable parts a node resyncs from other replicas.
 const TABLE_SUFFIX: &str = ".table";
 /// The file that names a disk's owner. Scenario output predates it, and leaves out it and its reads.
@@ -86,6 +87,24 @@ pub struct DiskFaultCounts {
     pub slow: u64,
     /// Appends rejected because the disk was full.
     pub full: u64,
+}
+
+/// What a log cleaner or a careless operator does to a node's files.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct LogLoss {
+    /// The suffix of the affected files.
+    pub(crate) suffix: &'static str,
+    /// How much of each file is left, or `None` if it is deleted.
+    pub(crate) kept_quarters: Option<u32>,
+}
+
+impl fmt::Display for LogLoss {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.kept_quarters {
+            Some(quarters) => write!(f, "keep {quarters}/4 of *{}", self.suffix),
+            None => write!(f, "delete *{}", self.suffix),
+        }
+    }
 }
 
 /// An in-memory [`Disk`] that injects the configured [`DiskFaults`].
@@ -164,6 +183,27 @@ impl SimulatedDisk {
     pub(crate) fn restore_files(&mut self, copy: &Self) {
         self.files.clone_from(&copy.files);
         self.crash();
+    }
+
+    /// Persists all that was written, as the operating system does after a process has stopped, and
+    /// then applies `loss`.
+    pub(crate) fn lose_log(&mut self, loss: LogLoss) {
+        self.files.retain(|name, file| {
+            if name.ends_with(loss.suffix) {
+                let Some(quarters) = loss.kept_quarters else {
+                    return false;
+                };
+                let length = file.bytes.len() * quarters as usize / 4;
+                Rc::make_mut(&mut file.bytes).truncate(length);
+            }
+            (file.synced, file.reported_synced) = (file.bytes.len(), file.bytes.len());
+            true
+        });
+    }
+
+    /// Returns the total size of the files.
+    pub(crate) fn used_bytes(&self) -> u64 {
+        self.files().map(|(_, length)| length as u64).sum()
     }
 
     /// Samples the time needed to make `bytes` bytes durable.
@@ -389,14 +429,9 @@ impl Disk for SimulatedDisk {
 
     fn append(&mut self, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
         self.spend_power(Operation::Append, name)?;
-        let used_bytes = || {
-            self.files
-                .values()
-                .map(|file| file.bytes.len())
-                .sum::<usize>()
-        };
-        if self.faults.capacity_bytes < u64::MAX
-            && (used_bytes() + bytes.len()) as u64 > self.faults.capacity_bytes
+        if self
+            .available_bytes()
+            .is_some_and(|available| bytes.len() as u64 > available)
         {
             self.counts.get_mut().full += 1;
             return Err(DiskError::Full);
@@ -466,6 +501,11 @@ impl Disk for SimulatedDisk {
 
     fn list(&self) -> Result<Vec<String>, DiskError> {
         Ok(self.files.keys().cloned().collect())
+    }
+
+    fn available_bytes(&self) -> Option<u64> {
+        let capacity = Some(self.faults.capacity_bytes).filter(|&bytes| bytes < u64::MAX)?;
+        Some(capacity.saturating_sub(self.used_bytes()))
     }
 }
 

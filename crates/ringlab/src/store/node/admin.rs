@@ -161,6 +161,7 @@ impl<D: Disk> Node<D> {
             AdminCommand::AcceptDataLoss => {
                 self.accept_loss(out);
             }
+            AdminCommand::Compact => self.replica.request_compaction(out),
         }
     }
 
@@ -180,6 +181,7 @@ impl<D: Disk> Node<D> {
                 config.with(values) == Ok(config)
             }
             AdminCommand::AcceptDataLoss => self.unrecoverable_ranges().is_empty(),
+            AdminCommand::Compact => true,
         }
     }
 }

@@ -4,7 +4,7 @@
 //! not own and treats unknown formats as corruption. It is text, so that an operator can read it:
 //!
 //! ```text
-//! ringlab-format 2
+//! ringlab-format 3
 //! node 1
 //! cluster 00000000000004d2
 //! ```
@@ -15,14 +15,16 @@ use crate::ring::NodeId;
 use crate::store::membership::ownership::allowed_ranges;
 use crate::store::model::version::ClusterId;
 use crate::store::replica::journal::Journal;
-use crate::store::storage::disk::{Disk, DiskError, Operation, replace_file};
+use crate::store::storage::disk::{Disk, DiskError, Operation, ignore_full, replace_file};
 use crate::store::storage::{Lsm, LsmError, RangeSet, StorageEngine, is_engine_file};
 
 use super::{OpenError, StartError};
 
 /// The version of all files on a disk. Raise it whenever one of them gains content that earlier
-/// releases cannot read. Version 1 had no identity file.
-pub(super) const FORMAT_VERSION: u32 = 2;
+/// releases cannot read. Version 1 had no identity file, and version 3 renamed the write-ahead log.
+pub(super) const FORMAT_VERSION: u32 = 3;
+/// The version of a disk that was never started with [`StartOptions`](super::StartOptions).
+const FORMAT_WITHOUT_CLUSTER: u32 = 2;
 const FILE: &str = "identity";
 
 /// The owner of a disk.
@@ -60,8 +62,8 @@ impl Identity {
             node: NodeId(node),
             cluster: cluster.map(ClusterId),
         });
-        match identity {
-            Some(identity) if identity.encode() == text => Ok(Some(identity)),
+        match identity.zip(format) {
+            Some((identity, format @ 2..)) if identity.encode(format) == text => Ok(Some(identity)),
             _ => Err(StartError::InvalidIdentity),
         }
     }
@@ -91,22 +93,38 @@ impl Identity {
     pub(super) fn claim<D: Disk>(self, mut disk: D) -> Result<D, StartError> {
         if let Some(found) = Self::read(&disk)? {
             self.check(found)?;
-            if found.cluster.is_some() || self.cluster.is_none() {
+            if self.cluster.is_none() || self.has_latest_format(&disk)? {
                 return Ok(disk);
             }
         } else {
             disk = check_contents(self.node, disk)?;
         }
-        self.write(&mut disk)?;
+        let written = self.write(&mut disk);
+        match self.cluster {
+            // The node runs on the disk's old format, until a later start finds space.
+            Some(_) => ignore_full(written)?,
+            None => written?,
+        }
         Ok(disk)
     }
 
-    pub(super) fn write(self, disk: &mut impl Disk) -> Result<(), DiskError> {
-        replace_file(disk, FILE, self.encode().as_bytes())
+    /// Returns whether `disk` records this identity in the latest format.
+    pub(super) fn has_latest_format(self, disk: &impl Disk) -> Result<bool, DiskError> {
+        match disk.read_all(FILE) {
+            Err(DiskError::Missing { .. }) => Ok(false),
+            read => Ok(read? == self.encode(FORMAT_VERSION).as_bytes()),
+        }
     }
 
-    fn encode(self) -> String {
-        let mut text = format!("ringlab-format {FORMAT_VERSION}\nnode {}\n", self.node.0);
+    pub(super) fn write(self, disk: &mut impl Disk) -> Result<(), DiskError> {
+        let format = self
+            .cluster
+            .map_or(FORMAT_WITHOUT_CLUSTER, |_| FORMAT_VERSION);
+        replace_file(disk, FILE, self.encode(format).as_bytes())
+    }
+
+    fn encode(self, format: u32) -> String {
+        let mut text = format!("ringlab-format {format}\nnode {}\n", self.node.0);
         if let Some(ClusterId(cluster)) = self.cluster {
             text += &format!("cluster {cluster:016x}\n");
         }

@@ -221,10 +221,6 @@ impl<D: Disk> Node<D> {
         let Some(replies) = self.replica.sync(out) else {
             return;
         };
-        if self.options.is_some() {
-            let confirmed = self.replica.storage_mut().engine_mut().confirm_sync();
-            self.replica.ok_or_queue_error(confirmed);
-        }
         for (to, message) in replies {
             match &message {
                 Message::Written { request, .. } | Message::Replicated { request } => {
@@ -237,7 +233,7 @@ impl<D: Disk> Node<D> {
             }
             out.send(to, message);
         }
-        if self.replica.journal_needs_compaction(out.now) {
+        if self.replica.take_journal_request() || self.replica.journal_needs_compaction(out.now) {
             let is_versioned = self.epoch > Epoch::default();
             let settings = is_versioned.then(|| Entry::Settings(self.versioned_config()));
             let mut entries = self.replica.journal_entries(out.now);

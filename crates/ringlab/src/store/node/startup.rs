@@ -15,9 +15,14 @@ use crate::store::protocol::layout::{ChangeError, Layout};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Event, TimerId};
 use crate::store::replica::journal::{Entry, Journal, JournalError, RecoveredState};
-use crate::store::replica::{Replica, actor_epoch, lsm_settings, millionths, single_token};
+use crate::store::replica::{
+    Replica, Watermarks, actor_epoch, lsm_settings, millionths, single_token,
+};
 use crate::store::storage::disk::{Disk, DiskError, MemoryDisk};
-use crate::store::storage::{Lsm, LsmError, LsmSettings, RangeSet, Storage, StorageEngine};
+use crate::store::storage::{
+    Corruption, Lsm, LsmError, LsmSettings, Part, RangeSet, Safeguards, Storage, StorageEngine,
+    ballast,
+};
 use crate::store::tombstone_gc::Collector;
 
 use super::identity::{Identity, check_unused, to_open_error};
@@ -154,6 +159,7 @@ impl<D: Disk> Node<D> {
         format_with(&mut resources.disk, &layout, Some(settings))?;
         let mut node = Self::found(options.identity(), settings, layout, resources)?;
         node.replica.randomize_actors(options.entropy);
+        node.replica.start_upkeep();
         node.set_options(options);
         Ok(node)
     }
@@ -166,7 +172,8 @@ impl<D: Disk> Node<D> {
     /// - A wiped member refills itself from its peers.
     /// - A node that was removed while down does not deliver expired hints.
     /// - Last-writer-wins orders concurrent writes by time.
-    /// - Corruption is detected in the last records of the log too, and reported at startup.
+    /// - A log that was deleted, truncated or corrupted at its end is detected and reported.
+    /// - The node starts on a full disk, refuses puts before it fills, and reclaims dead space.
     ///
     /// # Errors
     ///
@@ -224,7 +231,11 @@ impl<D: Disk> Node<D> {
         identity.write(&mut disk).map_err(JournalError::from)?;
         let journal = Journal::create(&mut disk)?;
         let store = lsm_settings(resources.store, settings.config.settings());
-        let engine = Lsm::open(disk, store)?;
+        let safeguards = identity.cluster.map(|_| Safeguards {
+            watermark: None,
+            may_upgrade: true,
+        });
+        let engine = Lsm::recover(disk, store, safeguards, |_, _| Ok(()))?;
         let version = layout.stage().version;
         let storage = Storage::new(engine)?;
         let actor = Actor {
@@ -310,7 +321,21 @@ impl<D: Disk> Node<D> {
         options: Option<&StartOptions>,
     ) -> Result<Self, OpenError> {
         let mut disk = resources.disk;
-        let (mut journal, mut recovered) = match Journal::open(&mut disk)? {
+        let mut safeguards = None;
+        let existing = match options {
+            None => Journal::open(&mut disk)?,
+            Some(options) => {
+                let watermarks = Watermarks::read(&disk).map_err(JournalError::from)?;
+                let may_upgrade = options.identity().has_latest_format(&disk);
+                safeguards = Some(Safeguards {
+                    watermark: watermarks.map(|marks| marks.wal),
+                    may_upgrade: may_upgrade.map_err(JournalError::from)?,
+                });
+                ballast::release_if_needed(&mut disk, &resources.store);
+                Journal::recover(&mut disk, watermarks.map(|marks| marks.journal))?
+            }
+        };
+        let (mut journal, mut recovered) = match existing {
             Some(existing) => existing,
             None => {
                 Journal::format(&mut disk, &[Entry::Generation(0)])?;
@@ -330,13 +355,16 @@ impl<D: Disk> Node<D> {
             let everything = RangeSet::default().complement();
             record_corruption(everything, &mut disk).map_err(JournalError::from)?;
         }
-        let engine = Lsm::salvage(disk, store, |corrupt, disk| {
+        let incomplete_log = recovered.incomplete_log.take();
+        let mut loss = incomplete_log.map(|file| format!("{file} is missing or truncated"));
+        let engine = Lsm::recover(disk, store, safeguards, |corrupt, disk| {
+            loss = describe_loss(corrupt, disk);
             record_corruption(
                 corrupt.iter().map(|corruption| corruption.range).collect(),
                 disk,
             )
         })?;
-        let mut storage = count_records(engine, record_corruption)?;
+        let mut storage = count_records(engine, options.is_some(), record_corruption)?;
         let layout = recovered.layout()?;
         let held = preloaded_ranges(id, &recovered, layout.as_ref());
         let is_over = |layout: &&Layout| recovered.unowned_version <= Some(layout.stage().version);
@@ -364,6 +392,8 @@ impl<D: Disk> Node<D> {
         replica.hints_mut().restore(recovered.hints);
         let mut node = Self::new(id, settings, membership, replica);
         if let Some(options) = options {
+            node.replica.start_upkeep();
+            node.recovery_loss = loss;
             node.measure_downtime(recovered.heartbeat, options.unix_time);
             node.set_options(options);
         }
@@ -400,14 +430,12 @@ impl<D: Disk> Node<D> {
     }
 
     /// Schedules the resync of the ranges that recovery found to be incomplete.
-    fn resume_resync(&self, out: &mut Outbox<'_>) {
+    fn resume_resync(&mut self, out: &mut Outbox<'_>) {
         if self.options.is_none() {
             return schedule_resync(out);
         }
-        let what = match self.storage().engine().recovery().damaged.first() {
-            Some(corruption) => corruption.to_string(),
-            None => "some ranges are corrupt or incomplete".into(),
-        };
+        let what = self.recovery_loss.take();
+        let what = what.unwrap_or_else(|| "some ranges are corrupt or incomplete".into());
         let millionths = millionths(self.corrupt_ranges());
         out.observe(Event::DataLost {
             cause: what,
@@ -417,16 +445,44 @@ impl<D: Disk> Node<D> {
     }
 }
 
+/// Describes the first of the losses that the engine found, before it changes the disk.
+fn describe_loss(corrupt: &[Corruption], disk: &impl Disk) -> Option<String> {
+    let first = corrupt.first()?;
+    let file = &first.file;
+    let ends_early = |length| {
+        let is_at_end = |other: &Corruption| other.file == *file && other.offset == length;
+        first.part == Part::Record && corrupt.iter().any(is_at_end)
+    };
+    Some(match disk.length(file) {
+        Err(DiskError::Missing { .. }) => format!("{file} is missing"),
+        Ok(length) if ends_early(length) => format!("{file} is truncated at byte {length}"),
+        _ => first.to_string(),
+    })
+}
+
 /// Scans the engine to count its records. Corrupt ranges are passed to `record_corruption` before
-/// they are removed.
+/// they are removed. If there is no space for that, `may_defer` leaves it to the running node.
 fn count_records<D: Disk>(
     engine: Lsm<D>,
-    mut record_corruption: impl FnMut(RangeSet, &mut D) -> Result<(), DiskError>,
+    may_defer: bool,
+    record_corruption: impl FnMut(RangeSet, &mut D) -> Result<(), DiskError>,
 ) -> Result<Storage<Lsm<D>>, LsmError> {
-    let (mut storage, mut lost) = (Storage::uncounted(engine), RangeSet::default());
+    let mut storage = Storage::uncounted(engine);
+    match count_and_salvage(&mut storage, record_corruption) {
+        Err(LsmError::Disk(DiskError::Full)) if may_defer => storage.start_recount(),
+        counted => counted?,
+    }
+    Ok(storage)
+}
+
+fn count_and_salvage<D: Disk>(
+    storage: &mut Storage<Lsm<D>>,
+    mut record_corruption: impl FnMut(RangeSet, &mut D) -> Result<(), DiskError>,
+) -> Result<(), LsmError> {
+    let mut lost = RangeSet::default();
     loop {
-        match storage.recount() {
-            Ok(()) => return Ok(storage),
+        match storage.count_at_startup() {
+            Ok(()) => return Ok(()),
             Err(LsmError::Damaged(corruption)) => {
                 let mut result = Err(LsmError::Damaged(corruption));
                 // The same file may contain more corrupt blocks.

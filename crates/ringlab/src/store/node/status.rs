@@ -101,10 +101,13 @@ impl<D: Disk> Node<D> {
         self.replica.hints().len()
     }
 
-    /// Returns `false` if the disk is full or has failed, or if any range is waiting for a resync.
+    /// Returns `false` if the disk is low on space, is full or has failed, or if any range is waiting
+    /// for a resync.
     #[must_use]
     pub fn is_storage_healthy(&self) -> bool {
-        self.replica.is_storage_healthy() && self.replica.corrupt_ranges().is_empty()
+        self.replica.is_storage_healthy()
+            && !self.is_low_on_space()
+            && self.replica.corrupt_ranges().is_empty()
     }
 
     /// Returns the number of requests that this node is coordinating.

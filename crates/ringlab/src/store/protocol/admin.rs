@@ -26,6 +26,11 @@ pub enum AdminCommand {
     /// Serves this node's [unrecoverable ranges](crate::store::Node::unrecoverable_ranges) again,
     /// although keys in them may be missing or outdated.
     AcceptDataLoss,
+    /// Reclaims the space of this node's overwritten and deleted records, except in tables that
+    /// there is no space to rewrite. Succeeds once the work has begun, which
+    /// [`Node::is_compacting`](crate::store::Node::is_compacting) then reports. It has no effect
+    /// unless the node was started by `Node::create` or `Node::recover`.
+    Compact,
 }
 
 /// The reason that an [`AdminCommand`] failed.

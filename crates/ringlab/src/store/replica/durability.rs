@@ -130,6 +130,7 @@ impl<D: Disk> Replica<D> {
     /// Runs a slice of background storage work, or retries the sync if the disk was full.
     pub(crate) fn run_background_work(&mut self, out: &mut Outbox<'_>) {
         self.work_scheduled = false;
+        self.clear_upkeep_timer();
         match self.state {
             DiskState::Failed => {}
             DiskState::Full => {
@@ -322,7 +323,8 @@ impl<D: Disk> Replica<D> {
     fn commit(&mut self) -> Result<(), LsmError> {
         let engine = self.storage.engine_mut();
         engine.sync()?;
-        Ok(self.journal.sync(engine.disk_mut())?)
+        self.journal.sync(engine.disk_mut())?;
+        Ok(self.write_watermarks()?)
     }
 
     /// Schedules background work if the engine has deferred any.

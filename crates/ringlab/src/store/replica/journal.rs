@@ -15,8 +15,9 @@ use crate::codec::{Malformed, Reader, write_bytes, write_varint};
 use crate::store::model::settings::{DecodeError, SettingError};
 use crate::store::storage::disk::checksum::{Address, seal, unseal};
 use crate::store::storage::disk::log::segment::Segment;
-use crate::store::storage::disk::log::{Log, LogFormat};
-use crate::store::storage::disk::{Disk, DiskError, exists, replace_file};
+use crate::store::storage::disk::log::{Log, LogFormat, LogPosition};
+use crate::store::storage::disk::{Disk, DiskError, exists, ignore_full, replace_file};
+use crate::store::storage::{RangeSet, is_engine_file};
 
 pub(crate) use self::entry::{Announced, Entry, StoredHint};
 pub(crate) use self::state::RecoveredState;
@@ -54,6 +55,10 @@ pub(crate) struct Journal {
     log: Log,
     /// The size of the current snapshot.
     snapshot_bytes: u64,
+    /// The snapshot that names this log, until there is space to write it.
+    unwritten_snapshot: Option<Vec<Entry>>,
+    /// Where the last entry ends, not counting heartbeats. Losing those only makes hints look older.
+    entries_end: u64,
 }
 
 /// An error from opening or compacting the journal.
@@ -96,6 +101,64 @@ impl Journal {
         Ok(Some((journal, state)))
     }
 
+    /// Recovers like [`Self::open`], but also on a full disk: the first sync that finds space then
+    /// completes the recovery. If the log ends before `watermark`, every range is marked as corrupt,
+    /// since the lost entries may have said so.
+    pub(crate) fn recover(
+        disk: &mut impl Disk,
+        watermark: Option<LogPosition>,
+    ) -> Result<Option<(Self, RecoveredState)>, JournalError> {
+        let Some((number, mut state)) = Self::read(disk)? else {
+            return Ok(None);
+        };
+        let names = disk.list()?;
+        let file = LOGS.file_name(number);
+        let is_complete = match watermark {
+            Some(mark) if mark.segment != number => mark.segment < number,
+            Some(LogPosition { offset: 0, .. }) => true,
+            Some(LogPosition { offset, .. }) => {
+                names.contains(&file) && Segment::read(disk, LOGS, number)?.intact_len() >= offset
+            }
+            // The first log is created before the engine's files.
+            None => names.contains(&file) || !names.iter().any(|name| is_engine_file(name)),
+        };
+        if !is_complete {
+            state.corrupt_ranges = RangeSet::default().complement();
+            state.incomplete_log = Some(file);
+        }
+        // A run that had no space for its snapshot left only an empty log, which takes none.
+        let logs = names.iter().filter_map(|name| LOGS.number_of(name));
+        let unnamed_logs = logs.clone().filter(|&log| log > number).count() as u64;
+        state.generation =
+            (state.generation / GENERATIONS_PER_OPEN + unnamed_logs + 1) * GENERATIONS_PER_OPEN;
+        let number = logs.fold(number, u64::max) + 1;
+        let mut journal = Self {
+            number,
+            log: Log::deferred(LOGS, number, 0),
+            snapshot_bytes: 0,
+            unwritten_snapshot: Some(state.entries()),
+            entries_end: 0,
+        };
+        ignore_full(journal.complete_recovery(disk))?;
+        Ok(Some((journal, state)))
+    }
+
+    /// Writes the snapshot of a recovery, unless that is done, and deletes the earlier logs.
+    fn complete_recovery(&mut self, disk: &mut impl Disk) -> Result<(), DiskError> {
+        let Some(entries) = &self.unwritten_snapshot else {
+            return Ok(());
+        };
+        self.log.create_file(disk)?;
+        self.snapshot_bytes = write_snapshot(disk, self.number, entries)?;
+        self.unwritten_snapshot = None;
+        for name in disk.list()? {
+            if LOGS.number_of(&name).is_some_and(|log| log < self.number) {
+                disk.delete(&name)?;
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the number of the active log and the recorded state, without writing.
     pub(crate) fn read(disk: &impl Disk) -> Result<Option<(u64, RecoveredState)>, JournalError> {
         let names = disk.list()?;
@@ -128,7 +191,7 @@ impl Journal {
 
     /// Writes the initial snapshot to an empty disk.
     pub(crate) fn format(disk: &mut impl Disk, entries: &[Entry]) -> Result<(), JournalError> {
-        write_snapshot(disk, FIRST_LOG, entries).map(drop)
+        Ok(write_snapshot(disk, FIRST_LOG, entries).map(drop)?)
     }
 
     /// Creates the first log on a disk prepared by [`Self::format`].
@@ -139,11 +202,33 @@ impl Journal {
     /// Buffers an entry until the next sync.
     pub(crate) fn write(&mut self, entry: &Entry) {
         self.log.append(|out| entry.encode(out));
+        if !matches!(entry, Entry::Heartbeat(_)) {
+            self.entries_end = self.log.bytes();
+        }
     }
 
     /// Makes all buffered entries durable.
     pub(crate) fn sync(&mut self, disk: &mut impl Disk) -> Result<(), DiskError> {
+        self.complete_recovery(disk)?;
         self.log.sync(disk)
+    }
+
+    /// Returns how far the log must reach to hold every entry, including the buffered ones.
+    pub(crate) const fn watermark(&self) -> LogPosition {
+        LogPosition {
+            segment: self.number,
+            offset: self.entries_end,
+        }
+    }
+
+    /// Returns whether the log holds anything that the snapshot lacks.
+    pub(crate) const fn has_entries(&self) -> bool {
+        self.entries_end > 0
+    }
+
+    /// Returns how much the next sync will write.
+    pub(crate) const fn buffered_bytes(&self) -> u64 {
+        self.log.buffered_bytes()
     }
 
     /// Returns whether the log is long enough to compact. The threshold ensures that compaction
@@ -175,7 +260,11 @@ impl Journal {
             snapshot_bytes,
             ..next
         };
-        Ok(disk.delete(&old_log)?)
+        match disk.delete(&old_log) {
+            // Someone else deleted it while it was in use, which no longer matters.
+            Err(DiskError::Missing { .. }) => Ok(()),
+            deleted => Ok(deleted?),
+        }
     }
 
     fn start_log(
@@ -188,16 +277,14 @@ impl Journal {
             number,
             log,
             snapshot_bytes,
+            unwritten_snapshot: None,
+            entries_end: 0,
         })
     }
 }
 
 /// Atomically writes a snapshot of `entries` that points to log `number`. Returns its size.
-fn write_snapshot(
-    disk: &mut impl Disk,
-    number: u64,
-    entries: &[Entry],
-) -> Result<u64, JournalError> {
+fn write_snapshot(disk: &mut impl Disk, number: u64, entries: &[Entry]) -> Result<u64, DiskError> {
     let mut bytes = Vec::new();
     write_varint(&mut bytes, FORMAT_VERSION);
     write_varint(&mut bytes, number);

@@ -104,6 +104,12 @@ pub trait Disk {
     /// Fails if the files cannot be listed, usually with [`DiskError::Failed`].
     fn list(&self) -> Result<Vec<String>, DiskError>;
 
+    /// Returns how many more bytes the disk can hold, or `None` if that is unknown, which is the
+    /// default. A node uses it to refuse puts before the disk is full.
+    fn available_bytes(&self) -> Option<u64> {
+        None
+    }
+
     /// Reads a whole file.
     ///
     /// # Errors
@@ -125,6 +131,14 @@ pub(crate) fn exists(disk: &impl Disk, name: &str) -> Result<bool, DiskError> {
     match disk.length(name) {
         Err(DiskError::Missing { .. }) => Ok(false),
         length => length.map(|_| true),
+    }
+}
+
+/// Treats a full disk as success, for a write that is optional or will be retried.
+pub(crate) fn ignore_full(result: Result<(), DiskError>) -> Result<(), DiskError> {
+    match result {
+        Err(DiskError::Full) => Ok(()),
+        result => result,
     }
 }
 
@@ -176,6 +190,10 @@ impl<D: Disk> Disk for Rc<RefCell<D>> {
 
     fn list(&self) -> Result<Vec<String>, DiskError> {
         self.borrow().list()
+    }
+
+    fn available_bytes(&self) -> Option<u64> {
+        self.borrow().available_bytes()
     }
 }
 

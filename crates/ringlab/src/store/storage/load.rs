@@ -8,8 +8,9 @@ use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 
+use super::disk::Disk;
 use super::preloaded::PreloadedRow;
-use super::{RangeSet, Storage, StorageEngine, Work};
+use super::{Lsm, LsmError, RangeSet, Storage, StorageEngine, Work};
 
 /// A running total of the load, which can be recounted while writes continue.
 #[derive(Clone, Debug, Default)]
@@ -178,6 +179,17 @@ impl<C: StorageEngine> Storage<C> {
         let index = usize::try_from(keys - 1).unwrap_or(usize::MAX);
         let row_limit = self.preloaded.nth_token(range, index);
         Ok(record_limit.into_iter().chain(row_limit).min())
+    }
+}
+
+impl<D: Disk> Storage<Lsm<D>> {
+    /// Counts the load and the engine's dead bytes in one scan, before any preloaded rows are held.
+    pub(crate) fn count_at_startup(&mut self) -> Result<(), LsmError> {
+        let mut total = Load::default();
+        self.engine
+            .count_dead_bytes(|key, record| total += load_of(key, None, Some(record)))?;
+        self.load.total = total;
+        Ok(())
     }
 }
 

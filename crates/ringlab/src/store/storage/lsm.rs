@@ -6,6 +6,9 @@
 //!
 //! Removing a key writes a *deletion marker*: an empty entry that hides older ones. This differs
 //! from a tombstone, which is a replicated version that the engine stores like any other.
+//!
+//! The engine of a node that `Node::create` or `Node::recover` started also *manages space*: it
+//! counts `dead_bytes`, rewrites tables to `reclaim` them, and keeps free `space` for doing so.
 
 mod settings;
 mod error;
@@ -15,7 +18,12 @@ mod sstable;
 mod cache;
 mod merge;
 mod manifest;
+mod neighbours;
 mod compaction;
+mod dead_bytes;
+mod reclaim;
+mod space;
+pub(crate) mod ballast;
 mod garbage;
 mod pacing;
 mod work;
@@ -35,22 +43,25 @@ use crate::ring::hash::Token;
 use crate::sorted::SortedSet;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
-use crate::store::storage::disk::log::{self, Log};
+use crate::store::storage::disk::log::{self, Log, LogPosition};
 use crate::store::storage::disk::{Disk, DiskError, checksum};
 
 use super::engine::{ENTRY_COST_BYTES, SequenceNumber, Stats, StorageEngine, Work, spans};
 use super::memory::keys_of;
 use cache::Cache;
 use compaction::Job;
+use dead_bytes::DeadBytes;
 use garbage::Garbage;
 use memtable::{Entry, Memtable};
 use merge::{Merge, Source, Stored};
-use sstable::Table;
+use reclaim::Reclaim;
+use space::Space;
 use sstable::cursor::Cursor;
+use sstable::{BlockValue, Table};
 
 pub use error::{Corruption, LsmError, Part};
-pub(crate) use recovery::is_engine_file;
 pub use recovery::{Recovery, TornTail};
+pub(crate) use recovery::{Safeguards, is_engine_file};
 pub use settings::{
     BLOCK_BYTES, CACHE_BYTES, FILTER_ONE_IN, LOG_SEGMENT_BYTES, LsmSettings, MEMTABLE_BYTES,
     MERGE_WIDTH, OutOfBounds,
@@ -59,10 +70,15 @@ pub use settings::{
 /// The format of the write-ahead log. Segments and tables are numbered independently, so checksums
 /// use even file numbers for segments and odd ones for tables.
 const WAL: log::LogFormat = log::LogFormat {
-    suffix: ".log",
+    suffix: ".wal",
     checksum_tag: 0,
     // Lost records can be restored from other replicas.
     duplicate_records: false,
+};
+/// The log of manifest format 1, whose suffix invites log cleaners to delete it.
+const WAL_V1: log::LogFormat = log::LogFormat {
+    suffix: ".log",
+    ..WAL
 };
 /// The first payload byte of a log record that holds a write.
 const KIND_WRITE: u8 = 1;
@@ -106,7 +122,12 @@ pub struct Lsm<D> {
     memtable: Memtable,
     /// A full memtable that is waiting for its flush to finish.
     frozen: Option<Memtable>,
+    log_format: log::LogFormat,
     log: Log,
+    /// Where the last write ends in the log.
+    written_end: LogPosition,
+    /// Where the last synced write ends.
+    synced_end: LogPosition,
     /// The oldest segment with writes that have not been flushed to a table.
     first_log: u64,
     /// The oldest segment with writes in `memtable`.
@@ -125,6 +146,11 @@ pub struct Lsm<D> {
     /// The rewrite of a corrupt table, which runs alongside the other jobs.
     salvage_job: Option<Job>,
     garbage: Garbage,
+    /// If this is not set, the next three fields keep their defaults.
+    manages_space: bool,
+    dead: DeadBytes,
+    reclaim: Reclaim,
+    space: Space,
     cache: RefCell<Cache>,
     written: u64,
     durable: u64,
@@ -173,6 +199,7 @@ impl<D: Disk> Lsm<D> {
     /// Returns whether the memtable or its log is large enough to require a flush.
     const fn is_full(&self) -> bool {
         self.fill_bytes() >= self.settings.memtable_bytes
+            || self.memtable.stored_bytes() >= self.space.table_bytes_max
     }
 
     /// Returns how much of the memtable's size limit is used, by the memtable or by its log.
@@ -228,6 +255,10 @@ impl<D: Disk> Lsm<D> {
             .collect()
     }
 
+    pub(crate) const fn disk(&self) -> &D {
+        &self.disk
+    }
+
     /// Returns the underlying disk.
     pub const fn disk_mut(&mut self) -> &mut D {
         &mut self.disk
@@ -239,11 +270,9 @@ impl<D: Disk> Lsm<D> {
         self.disk
     }
 
-    /// Records in the log that the last sync completed. See [`Log::confirm_sync`].
-    pub(crate) fn confirm_sync(&mut self) -> Result<(), LsmError> {
-        self.ensure_running()?;
-        let written = self.log.confirm_sync(&mut self.disk);
-        self.stop_on_error(written.map_err(LsmError::from))
+    /// Returns how far the log must reach to hold every synced write.
+    pub(crate) const fn watermark(&self) -> LogPosition {
+        self.synced_end
     }
 
     fn find(&self, key: &Key) -> Result<Option<Cow<'_, Siblings>>, LsmError> {
@@ -252,20 +281,38 @@ impl<D: Disk> Lsm<D> {
         if let Some(record) = memory {
             return Ok((!record.is_empty()).then_some(Cow::Borrowed(record)));
         }
+        match self.find_in_tables(key)? {
+            Some((_, found)) if !found.bytes().is_empty() => {
+                Ok(Some(Cow::Owned(decode(key.token(), found.bytes())?)))
+            }
+            _ => Ok(None),
+        }
+    }
+
+    /// Returns the newest flushed entry of `key`, with the number of its table.
+    fn find_in_tables(&self, key: &Key) -> Result<Option<(u64, BlockValue)>, LsmError> {
         for table in self.tables.iter().rev() {
             let block = |index| {
                 let bytes_max = self.settings.cache_bytes;
                 let mut cache = self.cache.borrow_mut();
                 cache.block(&self.disk, table, index, bytes_max)
             };
-            if let Some(found) = table.find(key, block)? {
-                return match found.bytes() {
-                    [] => Ok(None),
-                    bytes => Ok(Some(Cow::Owned(decode(key.token(), bytes)?))),
-                };
+            if let Some(found) = table.find(key.token(), key.bytes(), block)? {
+                return Ok(Some((table.number(), found)));
             }
         }
         Ok(None)
+    }
+
+    /// Merges the memtables and tables, newest first, over the tokens `from` to at least `to`.
+    fn merged(&self, from: Token, to: Token) -> Result<Merge<'_>, LsmError> {
+        let memory = [Some(&self.memtable), self.frozen.as_ref()];
+        let memory = memory.into_iter().flatten();
+        let memory = memory.map(|table| table.range(keys_of(from, to)).peekable());
+        let tables = self.tables.iter().rev();
+        let tables = tables.map(|table| Cursor::new(table.clone(), from));
+        let sources = memory.map(Source::Memory).chain(tables.map(Source::Table));
+        Merge::new(&self.disk, sources.collect(), from)
     }
 
     /// Calls `visitor` on the newest entry of each key in `range`, skipping deletion markers.
@@ -278,13 +325,7 @@ impl<D: Disk> Lsm<D> {
     ) -> Result<Option<Token>, LsmError> {
         let mut last = None;
         for (from, to) in spans(range) {
-            let memory = [Some(&self.memtable), self.frozen.as_ref()];
-            let memory = memory.into_iter().flatten();
-            let memory = memory.map(|table| table.range(keys_of(from, to)).peekable());
-            let tables = self.tables.iter().rev();
-            let tables = tables.map(|table| Cursor::new(table.clone(), from));
-            let sources = memory.map(Source::Memory).chain(tables.map(Source::Table));
-            let mut merge = Merge::new(&self.disk, sources.collect(), from)?;
+            let mut merge = self.merged(from, to)?;
             while let Some((newest, (token, key, stored))) = merge.first() {
                 if token > to {
                     break;
@@ -307,7 +348,7 @@ impl<D: Disk> Lsm<D> {
 
     /// Makes room for a write in the memtable and the log, stalling on background work if needed.
     fn make_room(&mut self) -> Result<(), LsmError> {
-        if self.is_full() {
+        if self.is_full() && self.has_space_to_flush(&self.memtable) {
             while self.frozen.is_some() || self.tables.len() >= TABLES_MAX {
                 if self.work(STALL_BUDGET)? == Work::Idle {
                     break;
@@ -332,13 +373,30 @@ impl<D: Disk> Lsm<D> {
         self.frozen = Some(std::mem::take(&mut self.memtable));
         self.memtable_log = self.log.number();
         self.logged = 0;
+        self.dead.freeze();
         Ok(())
+    }
+
+    /// Undoes a freeze, so that deletes can shrink a memtable for whose flush there is no space.
+    fn thaw(&mut self) {
+        let Some(frozen) = self.frozen.take() else {
+            return;
+        };
+        let newer = std::mem::replace(&mut self.memtable, frozen);
+        for (key, entry) in newer.after(None) {
+            self.memtable.insert(key, entry.clone());
+        }
+        let length = |number| self.disk.length(&self.log_format.file_name(number));
+        let segments = (self.first_log..self.memtable_log).flat_map(length);
+        self.logged += segments.sum::<u64>();
+        self.memtable_log = self.first_log;
+        self.dead.thaw();
     }
 
     fn rotate_log(&mut self) -> Result<(), LsmError> {
         self.sync()?;
         let (next, previous) = (self.log.number() + 1, self.log.bytes());
-        let log = Log::create(&mut self.disk, WAL, next, previous);
+        let log = Log::create(&mut self.disk, self.log_format, next, previous);
         self.log = self.stop_on_error(log.map_err(LsmError::from))?;
         self.logged += previous;
         Ok(())
@@ -389,12 +447,17 @@ impl<D: Disk> StorageEngine for Lsm<D> {
         encode(siblings, &mut self.encoded);
         self.throttle((key.bytes().len() + self.encoded.len()) as u64)?;
         self.make_room()?;
+        if self.manages_space {
+            self.count_overwrite(key);
+        }
         let encoded = &self.encoded;
         self.log.append(|out| {
             out.push(KIND_WRITE);
             write_bytes(out, key.bytes());
             out.extend_from_slice(encoded);
         });
+        self.written_end = self.log.end();
+        self.reclaim.count_write(key.bytes().len() + encoded.len());
         let entry = Entry {
             record: siblings.clone(),
             bytes: self.encoded.len() as u64,
@@ -419,12 +482,8 @@ impl<D: Disk> StorageEngine for Lsm<D> {
         budget: &mut u64,
         visitor: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
     ) -> Result<Option<Token>, LsmError> {
-        self.entries(range, budget, &mut |token, key, stored| match stored {
-            Stored::Memory(key, record) => Ok(visitor(key, record)),
-            Stored::Table(bytes) => {
-                let key = Key::new(key).map_err(|_| LsmError::Malformed(token))?;
-                Ok(visitor(&key, &decode(token, bytes)?))
-            }
+        self.entries(range, budget, &mut |token, key, stored| {
+            stored.with_record(token, key, &mut *visitor)
         })
     }
 
@@ -432,7 +491,7 @@ impl<D: Disk> StorageEngine for Lsm<D> {
         self.ensure_running()?;
         let synced = self.log.sync(&mut self.disk);
         self.stop_on_error(synced.map_err(LsmError::from))?;
-        self.durable = self.written;
+        (self.durable, self.synced_end) = (self.written, self.written_end);
         Ok(self.durable())
     }
 

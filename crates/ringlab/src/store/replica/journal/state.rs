@@ -40,6 +40,8 @@ pub(crate) struct RecoveredState {
     pub(crate) corrupt_ranges: RangeSet,
     /// The highest layout version for which the node accepted records it does not own yet.
     pub(crate) unowned_version: Option<u64>,
+    /// The log that has lost synced entries, if any.
+    pub(crate) incomplete_log: Option<String>,
 }
 
 impl RecoveredState {

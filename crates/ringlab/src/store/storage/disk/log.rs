@@ -6,7 +6,7 @@
 //!
 //! These lengths let recovery distinguish a tail torn by a crash from corruption of synced data.
 //! They cannot do so for the last records, so a log whose contents are not replicated elsewhere
-//! writes every record twice.
+//! writes every record twice. Only a [`LogPosition`] kept outside the log shows that its end is gone.
 
 pub(crate) mod segment;
 
@@ -18,7 +18,8 @@ pub(crate) const HEADER_BYTES: usize = CHECKSUM_BYTES + 8;
 /// Buffer size at which records should be written to the disk without waiting for a sync.
 pub(crate) const PENDING_BYTES_MAX: usize = 1 << 18;
 
-/// The first payload byte of the log's own records: a segment's first record and sync confirmations.
+/// The first payload byte of the log's own records: a segment's first record, and the sync
+/// confirmations of directory format 2.
 const KIND_BEGIN: u8 = 0;
 
 /// The file naming and format of one kind of log.
@@ -32,6 +33,13 @@ pub(crate) struct LogFormat {
     pub(crate) duplicate_records: bool,
 }
 
+/// A byte offset in one of a log's segments.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct LogPosition {
+    pub(crate) segment: u64,
+    pub(crate) offset: u64,
+}
+
 /// The writer of a log's active segment.
 #[derive(Clone, Debug)]
 pub(crate) struct Log {
@@ -42,8 +50,7 @@ pub(crate) struct Log {
     written: u64,
     /// Number of bytes known to be durable.
     synced: u64,
-    /// The end of the last record written by [`Self::confirm_sync`].
-    confirmed: u64,
+    has_file: bool,
     /// Buffered records that have not been appended to the file.
     pending: Vec<u8>,
 }
@@ -57,22 +64,41 @@ impl Log {
         number: u64,
         previous: u64,
     ) -> Result<Self, DiskError> {
-        let name = format.file_name(number);
-        disk.create(&name)?;
+        let mut log = Self::deferred(format, number, previous);
+        log.create_file(disk)?;
+        Ok(log)
+    }
+
+    /// Starts a segment like [`Self::create`], but leaves creating its file to the first write.
+    pub(crate) fn deferred(format: LogFormat, number: u64, previous: u64) -> Self {
         let mut log = Self {
             format,
             number,
-            name,
+            name: format.file_name(number),
             written: 0,
             synced: 0,
-            confirmed: 0,
+            has_file: false,
             pending: Vec::new(),
         };
         log.append(|out| {
             out.push(KIND_BEGIN);
             out.extend_from_slice(&previous.to_le_bytes());
         });
-        Ok(log)
+        log
+    }
+
+    /// Creates the segment's file unless that has been done.
+    pub(crate) fn create_file(&mut self, disk: &mut impl Disk) -> Result<(), DiskError> {
+        if !self.has_file {
+            disk.create(&self.name)?;
+            self.has_file = true;
+        }
+        Ok(())
+    }
+
+    /// Returns the size of the records that have not been written out.
+    pub(crate) const fn buffered_bytes(&self) -> u64 {
+        self.pending.len() as u64
     }
 
     /// Returns whether the buffer is large enough to be written out.
@@ -83,6 +109,7 @@ impl Log {
     /// Appends the buffered records to the file without syncing.
     pub(crate) fn write_out(&mut self, disk: &mut impl Disk) -> Result<(), DiskError> {
         if !self.pending.is_empty() {
+            self.create_file(disk)?;
             disk.append(&self.name, &self.pending)?;
             self.written += self.pending.len() as u64;
             self.pending.clear();
@@ -100,17 +127,6 @@ impl Log {
         Ok(())
     }
 
-    /// Writes a record that carries only the synced length, so that recovery cannot mistake
-    /// corruption of the last synced records for a torn tail. The record itself is not synced.
-    pub(crate) fn confirm_sync(&mut self, disk: &mut impl Disk) -> Result<(), DiskError> {
-        if self.synced <= self.confirmed {
-            return Ok(());
-        }
-        self.append(|out| out.push(KIND_BEGIN));
-        self.confirmed = self.bytes();
-        self.write_out(disk)
-    }
-
     pub(crate) const fn number(&self) -> u64 {
         self.number
     }
@@ -123,6 +139,14 @@ impl Log {
     /// Returns the length of the segment, including buffered records.
     pub(crate) const fn bytes(&self) -> u64 {
         self.written + self.pending.len() as u64
+    }
+
+    /// Returns the end of the last record, which may be buffered.
+    pub(crate) const fn end(&self) -> LogPosition {
+        LogPosition {
+            segment: self.number,
+            offset: self.bytes(),
+        }
     }
 
     /// Buffers a record. `encode` must append a non-empty payload that does not start with 0.

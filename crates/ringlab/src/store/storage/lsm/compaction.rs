@@ -9,10 +9,12 @@ use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
 use crate::store::storage::disk::Disk;
 
+use super::dead_bytes::Amount;
 use super::encode;
 use super::error::LsmError;
 use super::memtable::Memtable;
 use super::merge::{Merge, Source};
+use super::neighbours::Neighbours;
 use super::settings::LsmSettings;
 use super::sstable::Table;
 use super::sstable::cursor::Cursor;
@@ -36,6 +38,8 @@ pub(super) enum JobInput {
         inputs: Vec<u64>,
         /// Whether the inputs include the oldest table, so that deletion markers can be dropped.
         includes_oldest: bool,
+        /// What was known to be dead in the inputs when the job started.
+        dead: Amount,
     },
 }
 
@@ -66,6 +70,7 @@ impl Job {
         cursors: Vec<(u64, Cursor)>,
         entries_max: u64,
         includes_oldest: bool,
+        dead: Amount,
         settings: &LsmSettings,
     ) -> Result<Self, LsmError> {
         let inputs = cursors.iter().map(|(number, _)| *number).collect();
@@ -78,6 +83,7 @@ impl Job {
                 merge,
                 inputs,
                 includes_oldest,
+                dead,
             },
         })
     }
@@ -96,10 +102,13 @@ impl Job {
     }
 
     /// Processes about `budget` bytes. Returns `true` once the input is exhausted.
+    ///
+    /// Given the `neighbours` of its inputs, a compaction also drops what they make obsolete.
     pub(super) fn step(
         &mut self,
         disk: &mut impl Disk,
         frozen: Option<&Memtable>,
+        mut neighbours: Option<Neighbours<'_>>,
         budget: u64,
     ) -> Result<bool, LsmError> {
         let mut remaining = budget.max(1);
@@ -132,7 +141,11 @@ impl Job {
                         return Ok(false);
                     }
                     let value = stored.bytes();
-                    if !(*includes_oldest && value.is_empty()) {
+                    let is_obsolete = match &mut neighbours {
+                        Some(others) => others.make_obsolete(disk, token, key, value.is_empty()),
+                        None => *includes_oldest && value.is_empty(),
+                    };
+                    if !is_obsolete {
                         self.writer.add(disk, token, key, &value)?;
                     }
                     remaining = remaining.saturating_sub(merge.advance(disk, newest)?);

@@ -4,15 +4,17 @@
 use crate::codec::{Malformed, Reader, write_varint};
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
+use crate::store::storage::disk::log::LogFormat;
 use crate::store::storage::disk::{Disk, replace_file};
 
 use super::checksum::{Address, seal, unseal};
 use super::error::{Corruption, LsmError, Part};
+use super::{WAL, WAL_V1};
 
 /// Name of the manifest file.
 pub(super) const MANIFEST: &str = "manifest";
-/// The format version.
-const FORMAT: u64 = 1;
+/// The format versions, which differ only in how log segments are named.
+const FORMATS: [(u64, LogFormat); 2] = [(1, WAL_V1), (2, WAL)];
 /// The checksum address, with a file number that no segment or table uses.
 const ADDRESS: Address = Address {
     file: u64::MAX,
@@ -20,8 +22,9 @@ const ADDRESS: Address = Address {
 };
 
 /// The set of live files.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Manifest {
+    pub(super) log_format: LogFormat,
     /// The oldest live log segment. All later segments are live too.
     pub(super) first_log: u64,
     /// A number higher than that of any table ever committed.
@@ -47,8 +50,9 @@ impl Manifest {
     }
 
     fn encode(&self, out: &mut Vec<u8>) {
+        let format = FORMATS.iter().find(|(_, log)| *log == self.log_format);
         let head = [
-            FORMAT,
+            format.expect("the engine uses no other log format").0,
             self.first_log,
             self.next_table,
             self.tables.len() as u64,
@@ -60,9 +64,9 @@ impl Manifest {
 
     fn decode(bytes: &[u8]) -> Result<Self, Malformed> {
         let mut reader = Reader::new(bytes);
-        if reader.varint()? != FORMAT {
-            return Err(Malformed);
-        }
+        let version = reader.varint()?;
+        let format = FORMATS.iter().find(|(known, _)| *known == version);
+        let log_format = format.ok_or(Malformed)?.1;
         let (first_log, next_table) = (reader.varint()?, reader.varint()?);
         let count = reader.varint()?;
         let tables = (0..count)
@@ -70,6 +74,7 @@ impl Manifest {
             .collect::<Result<_, _>>()?;
         reader.end()?;
         Ok(Self {
+            log_format,
             first_log,
             next_table,
             tables,

@@ -6,6 +6,8 @@ use std::ops::{Bound, RangeBounds};
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 
+use super::dead_bytes::Amount;
+
 /// Estimated memory overhead per entry: the map slot and two allocations. Records are kept decoded,
 /// so one with many versions or context entries takes several times its encoded size.
 const ENTRY_OVERHEAD_BYTES: u64 = 80;
@@ -18,6 +20,8 @@ pub(super) struct Memtable {
     entries: BTreeMap<Key, Entry>,
     bytes: u64,
     stored_bytes: u64,
+    /// The deletion markers among the entries.
+    markers: Amount,
 }
 
 /// A record and its encoded size.
@@ -34,6 +38,9 @@ impl Memtable {
         let added = key_bytes + entry.bytes;
         self.bytes += added + ENTRY_OVERHEAD_BYTES;
         self.stored_bytes += added;
+        if entry.record.is_empty() {
+            self.markers += Amount::one(key_bytes);
+        }
         let Some(existing) = self.entries.get_mut(key) else {
             self.entries.insert(key.clone(), entry);
             return;
@@ -41,6 +48,9 @@ impl Memtable {
         let freed = key_bytes + existing.bytes;
         self.bytes -= freed + ENTRY_OVERHEAD_BYTES;
         self.stored_bytes -= freed;
+        if existing.record.is_empty() {
+            self.markers -= Amount::one(key_bytes);
+        }
         *existing = entry;
     }
 
@@ -59,6 +69,15 @@ impl Memtable {
     /// Returns the record of `key`, which may be a deletion marker.
     pub(super) fn get(&self, key: &Key) -> Option<&Siblings> {
         self.entries.get(key).map(|entry| &entry.record)
+    }
+
+    /// Returns the encoded size of the record of `key`, which is 0 for a deletion marker.
+    pub(super) fn record_bytes(&self, key: &Key) -> Option<u64> {
+        self.entries.get(key).map(|entry| entry.bytes)
+    }
+
+    pub(super) const fn markers(&self) -> Amount {
+        self.markers
     }
 
     /// Returns the entries in `keys`, in order.

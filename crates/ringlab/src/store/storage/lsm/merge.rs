@@ -13,7 +13,7 @@ use crate::store::storage::disk::Disk;
 
 use super::error::LsmError;
 use super::sstable::cursor::Cursor;
-use super::{encode, memtable};
+use super::{decode, encode, memtable};
 
 /// A stream of entries in ring order.
 #[derive(Clone)]
@@ -51,6 +51,22 @@ impl<'a> Stored<'a> {
         match self {
             Self::Memory(_, record) => record.bytes(),
             Self::Table(bytes) => bytes.len() as u64,
+        }
+    }
+
+    /// Decodes the entry of `key` if necessary, and passes it to `visitor`.
+    pub(super) fn with_record<T>(
+        self,
+        token: Token,
+        key: &[u8],
+        visitor: impl FnOnce(&Key, &Siblings) -> T,
+    ) -> Result<T, LsmError> {
+        match self {
+            Self::Memory(key, record) => Ok(visitor(key, record)),
+            Self::Table(bytes) => {
+                let key = Key::new(key).map_err(|_| LsmError::Malformed(token))?;
+                Ok(visitor(&key, &decode(token, bytes)?))
+            }
         }
     }
 
@@ -122,21 +138,34 @@ impl<'a> Merge<'a> {
     /// Moves all sources past the current key. `newest` must be the index returned by `first`.
     /// Returns the size of the entries passed, including the older ones.
     pub(super) fn advance(&mut self, disk: &impl Disk, newest: usize) -> Result<u64, LsmError> {
+        let mut bytes = 0;
+        self.advance_with(disk, newest, |_, key, stored| {
+            bytes += key.len() as u64 + stored.size();
+        })?;
+        Ok(bytes)
+    }
+
+    /// Advances, and calls `passed` with the source index, key and record of each entry passed,
+    /// newest first.
+    pub(super) fn advance_with(
+        &mut self,
+        disk: &impl Disk,
+        newest: usize,
+        mut passed: impl FnMut(usize, &[u8], Stored<'_>),
+    ) -> Result<(), LsmError> {
         let (newer, older) = self.sources.split_at_mut(newest + 1);
         let first = &mut newer[newest];
-        let mut bytes = 0;
         if let Some((token, key, stored)) = first.entry() {
-            bytes += key.len() as u64 + stored.size();
-            for source in older {
+            passed(newest, key, stored);
+            for (index, source) in (newest + 1..).zip(older) {
                 if let Some((other_token, other_key, hidden)) = source.entry()
                     && (other_token, other_key) == (token, key)
                 {
-                    bytes += key.len() as u64 + hidden.size();
+                    passed(index, key, hidden);
                     source.advance(disk)?;
                 }
             }
         }
-        first.advance(disk)?;
-        Ok(bytes)
+        first.advance(disk)
     }
 }

@@ -30,7 +30,11 @@ pub(super) fn mark(disk: &mut impl Disk, name: &str) -> Result<(), DiskError> {
 pub(super) fn discard(disk: &mut impl Disk, name: &str) -> Result<(), DiskError> {
     let mut target = format!("{name}{SUFFIX}");
     if !exists(disk, &target)? {
-        return disk.delete(name);
+        return match disk.delete(name) {
+            // Someone else deleted it while it was in use, which no longer matters.
+            Err(DiskError::Missing { .. }) => Ok(()),
+            deleted => deleted,
+        };
     }
     // Restoring a backup into the directory makes file numbers repeat.
     let mut copy = 1;

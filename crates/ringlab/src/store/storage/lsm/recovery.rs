@@ -1,5 +1,5 @@
-//! Opening and crash recovery. The log is replayed and flushed to a table, so the engine always
-//! starts with an empty log.
+//! Opening and crash recovery. The log is replayed and flushed to a table, so the engine starts
+//! with an empty log unless the disk is full.
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -10,9 +10,9 @@ use crate::ring::hash::Token;
 use crate::sorted::SortedSet;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
-use crate::store::storage::disk::log::Log;
 use crate::store::storage::disk::log::segment::Segment;
-use crate::store::storage::disk::{Disk, DiskError, MemoryDisk};
+use crate::store::storage::disk::log::{Log, LogFormat, LogPosition};
+use crate::store::storage::disk::{Disk, DiskError, ignore_full};
 
 use super::compaction::Job;
 use super::error::{Corruption, LsmError, Part};
@@ -20,8 +20,9 @@ use super::garbage::Garbage;
 use super::manifest::{MANIFEST, Manifest, corruption};
 use super::memtable::{Entry, Memtable};
 use super::settings::LsmSettings;
+use super::space::{flush_bytes, has_space_for};
 use super::sstable::{self, Table};
-use super::{Cache, KIND_WRITE, Lsm, WAL, quarantine};
+use super::{Cache, DeadBytes, KIND_WRITE, Lsm, Reclaim, Space, WAL, WAL_V1, quarantine};
 
 /// A report of the recovery that ran when the engine was opened.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -45,6 +46,15 @@ pub struct TornTail {
     pub offset: u64,
 }
 
+/// What a node knows about its store from its other files.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Safeguards {
+    /// An earlier value of [`Lsm::watermark`], if one was kept.
+    pub(crate) watermark: Option<LogPosition>,
+    /// Whether earlier releases refuse the disk, so that the engine may use its latest format.
+    pub(crate) may_upgrade: bool,
+}
+
 impl<D: Disk> Lsm<D> {
     /// Opens the store on `disk`, or creates one if there is none.
     ///
@@ -55,10 +65,15 @@ impl<D: Disk> Lsm<D> {
     ///   succeed.
     /// - [`LsmError::Disk`] if a disk operation fails.
     pub fn open(disk: D, settings: LsmSettings) -> Result<Self, LsmError> {
-        open(disk, settings, &mut |damaged, _| match damaged.first() {
-            Some(corruption) => Err(corruption.clone().into()),
-            None => Ok(()),
-        })
+        open(
+            disk,
+            settings,
+            None,
+            &mut |damaged, _| match damaged.first() {
+                Some(corruption) => Err(corruption.clone().into()),
+                None => Ok(()),
+            },
+        )
     }
 
     /// Opens the store, discarding unreadable data and reporting it in
@@ -81,10 +96,22 @@ impl<D: Disk> Lsm<D> {
         settings: LsmSettings,
         on_corruption: impl FnOnce(&[Corruption], &mut D) -> Result<(), DiskError>,
     ) -> Result<Self, LsmError> {
+        Self::recover(disk, settings, None, on_corruption)
+    }
+
+    /// Opens the store like [`salvage`](Self::salvage). With `safeguards`, it also notices that the
+    /// end of the log is gone, opens on a full disk unless there is corruption, and manages space.
+    pub(crate) fn recover(
+        disk: D,
+        settings: LsmSettings,
+        safeguards: Option<Safeguards>,
+        on_corruption: impl FnOnce(&[Corruption], &mut D) -> Result<(), DiskError>,
+    ) -> Result<Self, LsmError> {
         let mut on_corruption = Some(on_corruption);
         open(
             disk,
             settings,
+            safeguards,
             &mut |damaged, disk| match on_corruption.take() {
                 Some(on_corruption) => Ok(on_corruption(damaged, disk)?),
                 None => Ok(()),
@@ -94,18 +121,12 @@ impl<D: Disk> Lsm<D> {
 
     /// Opens the readable part of the store without changing the disk. The engine rejects writes.
     pub(crate) fn inspect(disk: D) -> Result<Self, LsmError> {
-        let names = disk.list()?;
-        let manifest = read_manifest(&disk, &names)?;
-        let mut recovery = Recovery::default();
-        let tables = open_tables(&disk, &manifest, &mut recovery)?;
-        let logs = live_segments(&names, &manifest, &mut recovery);
-        let memtable = replay(&disk, &logs, &mut recovery)?;
-        let unused_log = Log::create(&mut MemoryDisk::default(), WAL, 0, 0)?;
+        let found = Contents::read(&disk, None)?;
         Ok(Self {
-            memtable,
-            tables,
+            memtable: found.memtable,
+            tables: found.tables,
             stopped: true,
-            ..empty(disk, LsmSettings::SMALL, unused_log)
+            ..empty(disk, LsmSettings::SMALL, WAL, Log::deferred(WAL, 0, 0))
         })
     }
 }
@@ -116,58 +137,229 @@ type CorruptionHandler<'a, D> = dyn FnMut(&[Corruption], &mut D) -> Result<(), L
 fn open<D: Disk>(
     mut disk: D,
     settings: LsmSettings,
+    safeguards: Option<Safeguards>,
     on_corruption: &mut CorruptionHandler<'_, D>,
 ) -> Result<Lsm<D>, LsmError> {
     settings.check()?;
-    let names = disk.list()?;
-    let manifest = read_manifest(&disk, &names)?;
-    let mut recovery = Recovery::default();
-    let mut tables = open_tables(&disk, &manifest, &mut recovery)?;
-    let logs = live_segments(&names, &manifest, &mut recovery);
-    let memtable = replay(&disk, &logs, &mut recovery)?;
-    if !recovery.damaged.is_empty() {
-        on_corruption(&recovery.damaged, &mut disk)?;
+    let found = Contents::read(&disk, safeguards)?;
+    let damaged = &found.recovery.damaged;
+    if !damaged.is_empty() {
+        on_corruption(damaged, &mut disk)?;
     }
-    for corruption in &recovery.damaged {
+    for corruption in damaged {
         quarantine::mark(&mut disk, &corruption.file)?;
     }
-    delete_obsolete_files(&mut disk, &manifest)?;
-    let highest = names
-        .iter()
-        .filter_map(|name| sstable::number_of(name))
-        .max();
-    let mut next_table = manifest
-        .next_table
-        .max(highest.map_or(0, |highest| highest + 1));
-    if memtable.len() > 0 {
-        let mut job = Job::flush(&mut disk, next_table, &memtable, &settings)?;
-        job.step(&mut disk, Some(&memtable), u64::MAX)?;
-        tables.push(Arc::new(job.writer.finish(&mut disk)?));
-        next_table += 1;
+    if safeguards.is_none() || !found.logs.is_empty() {
+        delete_obsolete_files(&mut disk, &found.manifest)?;
     }
-    let first_log = logs.last().map_or(manifest.first_log, |last| last + 1);
-    let manifest = Manifest {
-        first_log,
-        next_table,
-        tables: tables.iter().map(|table| table.number()).collect(),
+    let log_format = match safeguards {
+        Some(safeguards) if safeguards.may_upgrade => WAL,
+        _ => found.manifest.log_format,
     };
-    // Commit before creating a segment, or the torn one would appear to have been fully synced.
-    manifest.write(&mut disk)?;
-    delete_obsolete_files(&mut disk, &manifest)?;
-    let log = Log::create(&mut disk, WAL, first_log, 0)?;
-    Ok(Lsm {
-        tables,
-        next_table,
-        recovery,
-        ..empty(disk, settings, log)
-    })
+    let may_keep_log = safeguards.is_some() && damaged.is_empty() && !found.is_new;
+    let has_space = has_space_for(
+        disk.available_bytes(),
+        flush_bytes(&found.memtable),
+        &settings,
+    );
+    let flushed = if may_keep_log && !has_space {
+        Err(DiskError::Full.into())
+    } else {
+        found.flush(&mut disk, log_format, &settings)
+    };
+    let engine = match flushed {
+        Ok((manifest, tables)) => {
+            let mut log = Log::deferred(log_format, manifest.first_log, 0);
+            if safeguards.is_some() {
+                // A crash must not leave the disk without a segment, which would look like a loss.
+                ignore_full(log.create_file(&mut disk))?;
+            }
+            delete_obsolete_files(&mut disk, &manifest)?;
+            Lsm {
+                tables,
+                next_table: manifest.next_table,
+                recovery: found.recovery,
+                ..empty(disk, settings, log_format, log)
+            }
+        }
+        Err(LsmError::Disk(DiskError::Full)) if may_keep_log => found.keep_log(disk, settings)?,
+        Err(error) => return Err(error),
+    };
+    let mut engine = Lsm {
+        manages_space: safeguards.is_some(),
+        ..engine
+    };
+    match engine.log.create_file(&mut engine.disk) {
+        Err(DiskError::Full) if engine.manages_space => {}
+        created => created?,
+    }
+    Ok(engine)
+}
+
+/// What recovery finds on a disk.
+struct Contents {
+    /// Whether the disk has no store yet, so that `manifest` is made up.
+    is_new: bool,
+    manifest: Manifest,
+    tables: Vec<Arc<Table>>,
+    /// A number that no table file has.
+    next_table: u64,
+    /// The live segments that exist.
+    logs: Vec<u64>,
+    /// The length of the last of them without its torn tail.
+    last_log_bytes: u64,
+    /// The writes in the log.
+    memtable: Memtable,
+    recovery: Recovery,
+}
+
+impl Contents {
+    fn read(disk: &impl Disk, safeguards: Option<Safeguards>) -> Result<Self, LsmError> {
+        let names = disk.list()?;
+        let manifest = read_manifest(disk, &names)?;
+        let mut recovery = Recovery::default();
+        let highest = names.iter().filter_map(|name| sstable::number_of(name));
+        let next_table = highest.max().map_or(0, |highest| highest + 1);
+        let mut found = Self {
+            is_new: !names.iter().any(|name| name == MANIFEST),
+            tables: open_tables(disk, &manifest, &mut recovery)?,
+            next_table: next_table.max(manifest.next_table),
+            logs: live_segments(&names, &manifest, &mut recovery),
+            last_log_bytes: 0,
+            memtable: Memtable::default(),
+            manifest,
+            recovery,
+        };
+        if let Some(safeguards) = safeguards {
+            found.check_last_segment(&names, safeguards.watermark);
+        }
+        found.replay(disk, safeguards)?;
+        Ok(found)
+    }
+
+    /// Returns the number that follows the live segments.
+    fn next_log(&self) -> u64 {
+        let last = self.logs.last();
+        last.map_or(self.manifest.first_log, |last| last + 1)
+    }
+
+    /// Reports corruption if segments are missing from the end of the log.
+    fn check_last_segment(&mut self, names: &[String], watermark: Option<LogPosition>) {
+        let next_log = self.next_log();
+        let is_complete = match watermark {
+            Some(LogPosition { segment, offset: 0 }) => segment <= next_log,
+            Some(LogPosition { segment, .. }) => segment < next_log,
+            None => self.is_new || names.iter().any(|name| is_segment(name)),
+        };
+        if !is_complete {
+            let file = self.manifest.log_format.file_name(next_log);
+            let missing = whole_ring_corruption(file, 0, Part::Record);
+            self.recovery.damaged.push(missing);
+        }
+    }
+
+    fn replay(&mut self, disk: &impl Disk, safeguards: Option<Safeguards>) -> Result<(), LsmError> {
+        let format = self.manifest.log_format;
+        let watermark = safeguards.and_then(|safeguards| safeguards.watermark);
+        let may_follow_torn = safeguards.is_some() || format == WAL;
+        let read = |log: Option<&u64>| log.map(|&log| Segment::read(disk, format, log)).transpose();
+        let recovery = &mut self.recovery;
+        let mut next = read(self.logs.first())?;
+        for (index, &number) in self.logs.iter().enumerate() {
+            let Some(segment) = next else { break };
+            next = read(self.logs.get(index + 1))?;
+            let synced = synced_length(&segment, next.as_ref(), may_follow_torn);
+            let watermark = watermark.filter(|watermark| watermark.segment == number);
+            let scan = segment.scan(synced.max(watermark.unwrap_or_default().offset));
+            let corruption = |offset| whole_ring_corruption(segment.file(), offset, Part::Record);
+            recovery
+                .damaged
+                .extend(scan.corrupt.into_iter().map(corruption));
+            recovery.torn = scan.torn.map(|offset| TornTail {
+                file: segment.file(),
+                offset,
+            });
+            self.last_log_bytes = scan.torn.unwrap_or(segment.len());
+            for record in segment.payloads(scan.records).map(decode_write) {
+                match record {
+                    Ok((key, entry)) => self.memtable.insert(&key, entry),
+                    Err(Malformed) => recovery.damaged.push(corruption(0)),
+                }
+                recovery.replayed += 1;
+            }
+        }
+        Ok(())
+    }
+
+    /// Flushes the replayed writes, and commits a manifest in which the log is empty. Only then may
+    /// a segment be created, or the torn one would appear to have been fully synced.
+    fn flush(
+        &self,
+        disk: &mut impl Disk,
+        log_format: LogFormat,
+        settings: &LsmSettings,
+    ) -> Result<(Manifest, Vec<Arc<Table>>), LsmError> {
+        let (mut tables, mut next_table) = (self.tables.clone(), self.next_table);
+        if self.memtable.len() > 0 {
+            let mut job = Job::flush(disk, next_table, &self.memtable, settings)?;
+            job.step(disk, Some(&self.memtable), None, u64::MAX)?;
+            tables.push(Arc::new(job.writer.finish(disk)?));
+            next_table += 1;
+        }
+        let manifest = Manifest {
+            log_format,
+            first_log: self.next_log(),
+            next_table,
+            tables: tables.iter().map(|table| table.number()).collect(),
+        };
+        manifest.write(disk)?;
+        Ok((manifest, tables))
+    }
+
+    /// Builds an engine that continues the log, which takes no space. The last segment may be torn,
+    /// so a new one follows it and records where its valid part ends.
+    fn keep_log<D: Disk>(self, mut disk: D, settings: LsmSettings) -> Result<Lsm<D>, LsmError> {
+        delete_obsolete_files(&mut disk, &self.manifest)?;
+        let format = self.manifest.log_format;
+        let mut logged = 0;
+        for name in self.logs.iter().map(|&log| format.file_name(log)) {
+            // Reads will return the replayed writes, although a killed process may not have synced.
+            disk.sync(&name)?;
+            logged += disk.length(&name)?;
+        }
+        let log = Log::deferred(format, self.next_log(), self.last_log_bytes);
+        let first_log = self.manifest.first_log;
+        let end = LogPosition {
+            segment: self.logs.last().copied().unwrap_or(first_log),
+            offset: self.last_log_bytes,
+        };
+        Ok(Lsm {
+            memtable: self.memtable,
+            written_end: end,
+            synced_end: end,
+            first_log,
+            memtable_log: first_log,
+            logged,
+            tables: self.tables,
+            next_table: self.next_table,
+            recovery: self.recovery,
+            ..empty(disk, settings, format, log)
+        })
+    }
 }
 
 /// Builds an engine without any data that appends to `log`.
-fn empty<D>(disk: D, settings: LsmSettings, log: Log) -> Lsm<D> {
+fn empty<D>(disk: D, settings: LsmSettings, log_format: LogFormat, log: Log) -> Lsm<D> {
     let first_log = log.number();
+    let start = LogPosition {
+        segment: first_log,
+        offset: 0,
+    };
     Lsm {
+        log_format,
         log,
+        written_end: start,
+        synced_end: start,
         disk,
         settings,
         memtable: Memtable::default(),
@@ -182,6 +374,10 @@ fn empty<D>(disk: D, settings: LsmSettings, log: Log) -> Lsm<D> {
         paused_jobs: Vec::new(),
         salvage_job: None,
         garbage: Garbage::default(),
+        manages_space: false,
+        dead: DeadBytes::default(),
+        reclaim: Reclaim::default(),
+        space: Space::UNLIMITED,
         cache: RefCell::new(Cache::default()),
         written: 0,
         durable: 0,
@@ -193,7 +389,11 @@ fn empty<D>(disk: D, settings: LsmSettings, log: Log) -> Lsm<D> {
 
 /// Returns whether `name` is the manifest, a log segment or a table.
 pub(crate) fn is_engine_file(name: &str) -> bool {
-    name == MANIFEST || WAL.number_of(name).or(sstable::number_of(name)).is_some()
+    name == MANIFEST || is_segment(name) || sstable::number_of(name).is_some()
+}
+
+fn is_segment(name: &str) -> bool {
+    WAL.number_of(name).or(WAL_V1.number_of(name)).is_some()
 }
 
 fn read_manifest(disk: &impl Disk, names: &[String]) -> Result<Manifest, LsmError> {
@@ -204,6 +404,7 @@ fn read_manifest(disk: &impl Disk, names: &[String]) -> Result<Manifest, LsmErro
         return Err(corruption().into());
     }
     Ok(Manifest {
+        log_format: WAL_V1,
         first_log: 1,
         next_table: 1,
         tables: Vec::new(),
@@ -233,57 +434,31 @@ fn open_tables(
 
 /// Returns the numbers of the live segments, and reports gaps among them as corruption.
 fn live_segments(names: &[String], manifest: &Manifest, recovery: &mut Recovery) -> Vec<u64> {
-    let numbers = names.iter().filter_map(|name| WAL.number_of(name));
+    let format = manifest.log_format;
+    let numbers = names.iter().filter_map(|name| format.number_of(name));
     let logs: SortedSet<u64> = numbers.filter(|&log| log >= manifest.first_log).collect();
     for log in manifest.first_log..logs.last().copied().unwrap_or(0) {
         if !logs.contains(&log) {
-            let missing = whole_ring_corruption(WAL.file_name(log), 0, Part::Record);
+            let missing = whole_ring_corruption(format.file_name(log), 0, Part::Record);
             recovery.damaged.push(missing);
         }
     }
     logs.into_iter().collect()
 }
 
-fn replay(disk: &impl Disk, logs: &[u64], recovery: &mut Recovery) -> Result<Memtable, LsmError> {
-    let mut memtable = Memtable::default();
-    let mut next = logs
-        .first()
-        .map(|&log| Segment::read(disk, WAL, log))
-        .transpose()?;
-    let mut rest = logs.iter().skip(1);
-    while let Some(segment) = next {
-        let successor = rest
-            .next()
-            .map(|&log| Segment::read(disk, WAL, log))
-            .transpose()?;
-        let synced = successor.as_ref().map_or_else(
-            || segment.synced(),
-            // A segment with a successor was fully synced, even if its recorded length is lost.
-            |next| next.previous().unwrap_or(segment.len()),
-        );
-        let scan = segment.scan(synced);
-        for offset in scan.corrupt {
-            let corruption = whole_ring_corruption(segment.file(), offset, Part::Record);
-            recovery.damaged.push(corruption);
-        }
-        recovery.torn = scan.torn.map(|offset| TornTail {
-            file: segment.file(),
-            offset,
-        });
-        for record in segment.payloads(scan.records).map(decode_write) {
-            match record {
-                Ok((key, entry)) => memtable.insert(&key, entry),
-                Err(Malformed) => {
-                    recovery
-                        .damaged
-                        .push(whole_ring_corruption(segment.file(), 0, Part::Record))
-                }
-            }
-            recovery.replayed += 1;
-        }
-        next = successor;
+/// Returns how much of `segment` is known to have been synced. Its successor `may_follow_torn` data
+/// if a recovery on a full disk may have continued the log.
+pub(super) fn synced_length(
+    segment: &Segment,
+    next: Option<&Segment>,
+    may_follow_torn: bool,
+) -> u64 {
+    match next.map(Segment::previous) {
+        Some(Some(length)) => length,
+        // A segment with a successor was fully synced, even if its recorded length is lost.
+        Some(None) if !may_follow_torn => segment.len(),
+        _ => segment.synced(),
     }
-    Ok(memtable)
 }
 
 fn decode_write(payload: &[u8]) -> Result<(Key, Entry), Malformed> {
@@ -314,9 +489,8 @@ pub(super) fn whole_ring_corruption(file: String, offset: u64, part: Part) -> Co
 /// space that recovery needs.
 fn delete_obsolete_files(disk: &mut impl Disk, manifest: &Manifest) -> Result<(), LsmError> {
     for name in disk.list()? {
-        let log = WAL
-            .number_of(&name)
-            .is_some_and(|log| log < manifest.first_log);
+        let number = manifest.log_format.number_of(&name);
+        let log = is_segment(&name) && number.is_none_or(|log| log < manifest.first_log);
         let table = sstable::number_of(&name);
         if log || table.is_some_and(|table| !manifest.tables.contains(&table)) {
             quarantine::discard(disk, &name)?;

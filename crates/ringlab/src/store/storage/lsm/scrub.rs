@@ -3,11 +3,11 @@
 use crate::store::storage::disk::Disk;
 use crate::store::storage::disk::log::segment::Segment;
 
+use super::Lsm;
 use super::error::{Corruption, LsmError, Part};
 use super::manifest::Manifest;
-use super::recovery::whole_ring_corruption;
+use super::recovery::{synced_length, whole_ring_corruption};
 use super::sstable::Table;
-use super::{Lsm, WAL};
 
 impl<D: Disk> Lsm<D> {
     /// Verifies the manifest, the log and all tables, and returns the corruption found. O(bytes).
@@ -19,12 +19,13 @@ impl<D: Disk> Lsm<D> {
         let mut found = Vec::new();
         collect_corruption(&mut found, Manifest::read(&self.disk))?;
         for number in self.first_log..=self.log.number() {
-            let segment = Segment::read(&self.disk, WAL, number)?;
+            let segment = Segment::read(&self.disk, self.log_format, number)?;
             let is_active = number == self.log.number();
             let synced = if is_active {
                 self.log.synced()
             } else {
-                segment.len()
+                let next = Segment::read(&self.disk, self.log_format, number + 1)?;
+                synced_length(&segment, Some(&next), self.manages_space)
             };
             let damaged = segment.scan(synced).corrupt.into_iter();
             found.extend(

@@ -12,7 +12,6 @@ use std::sync::Arc;
 use crate::codec::{Malformed, Reader, write_varint};
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
-use crate::store::model::pair::Key;
 use crate::store::storage::disk::{Disk, DiskError};
 
 use super::bloom::Bloom;
@@ -103,13 +102,13 @@ impl Table {
         })
     }
 
-    /// Looks up the encoded record of `key`, using `block` to fetch blocks by index.
+    /// Looks up the encoded record of `key` at `token`, using `block` to fetch blocks by index.
     pub(super) fn find(
         &self,
-        key: &Key,
+        token: Token,
+        key: &[u8],
         mut block: impl FnMut(usize) -> Result<Arc<[u8]>, LsmError>,
     ) -> Result<Option<BlockValue>, LsmError> {
-        let token = key.token();
         let mut index = self.block_of(token);
         // Keys that share a token may span several blocks.
         while self
@@ -121,7 +120,7 @@ impl Table {
                 return Ok(None);
             }
             let block = block(index)?;
-            let value = find_in(&block, key.bytes()).map_err(|_| self.corruption(index))?;
+            let value = find_in(&block, key).map_err(|_| self.corruption(index))?;
             if let Some(value) = value {
                 return Ok(Some(BlockValue { block, value }));
             }

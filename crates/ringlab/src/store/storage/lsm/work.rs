@@ -2,7 +2,7 @@
 //!
 //! The set of live tables changes in one atomic manifest update, after the new table is synced.
 
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
 
 use crate::ring::TokenRange;
@@ -13,12 +13,14 @@ use crate::store::storage::disk::{Disk, DiskError};
 use super::super::RangeSet;
 use super::super::engine::{StorageEngine, Work};
 use super::compaction::{Job, JobInput, choose, cursors};
+use super::dead_bytes::Amount;
 use super::error::{LsmError, Part};
 use super::manifest::Manifest;
 use super::merge::Stored;
+use super::neighbours::Neighbours;
 use super::pacing::SMALL_JOB_BYTES;
 use super::sstable::cursor::Cursor;
-use super::{Lsm, TABLES_MAX, Table, WAL, quarantine, sstable};
+use super::{Lsm, TABLES_MAX, Table, quarantine, sstable};
 use crate::ring::hash::Token;
 
 /// A full compaction starts when at least one entry in this many is a deletion marker.
@@ -63,7 +65,7 @@ impl<D: Disk> Lsm<D> {
             Some(job) => job,
             None => self.start_salvage(table.clone(), lost)?,
         };
-        let stepped = job.step(&mut self.disk, None, budget);
+        let stepped = job.step(&mut self.disk, None, None, budget);
         if matches!(stepped, Ok(true)) {
             return self.finish(job).map(|()| Work::Idle);
         }
@@ -92,6 +94,7 @@ impl<D: Disk> Lsm<D> {
             cursors,
             entries,
             false,
+            Amount::default(),
             &self.settings,
         )
     }
@@ -149,13 +152,22 @@ impl<D: Disk> Lsm<D> {
 
     /// Advances the current or next job by about `budget` bytes.
     pub(super) fn work_step(&mut self, budget: u64) -> Result<Work, LsmError> {
+        self.measure_space();
+        if self.job.as_ref().is_some_and(|job| self.is_crowding(job)) {
+            self.reclaim.back_off();
+            self.abort_jobs();
+            self.measure_space();
+        }
         if self.job.is_none() {
             self.job = self.next_job()?;
         }
         let Some(job) = &mut self.job else {
             return Ok(Work::Idle);
         };
-        let stepped = job.step(&mut self.disk, self.frozen.as_ref(), budget);
+        let neighbours = self
+            .manages_space
+            .then(|| Neighbours::of(job.inputs(), &self.tables));
+        let stepped = job.step(&mut self.disk, self.frozen.as_ref(), neighbours, budget);
         let is_done = stepped.map_err(|error| self.fail_job(error))?;
         if let Some(job) = self.job.take_if(|_| is_done) {
             self.finish(job)?;
@@ -164,7 +176,18 @@ impl<D: Disk> Lsm<D> {
     }
 
     fn next_job(&mut self) -> Result<Option<Job>, LsmError> {
-        if self.frozen.is_none() && self.is_full() && self.tables.len() < TABLES_MAX {
+        if self
+            .frozen
+            .as_ref()
+            .is_some_and(|frozen| !self.has_space_to_flush(frozen))
+        {
+            self.thaw();
+        }
+        if self.frozen.is_none()
+            && (self.is_full() || self.is_flush_worthwhile())
+            && self.tables.len() < TABLES_MAX
+            && self.has_space_to_flush(&self.memtable)
+        {
             self.freeze()?;
         }
         if self.frozen.is_some() {
@@ -174,25 +197,20 @@ impl<D: Disk> Lsm<D> {
                 frozen.map(|memtable| Job::flush(&mut self.disk, number, memtable, &self.settings));
             return job.transpose();
         }
-        let newer = self.first_table_after_paused();
-        let bytes = |table: &Arc<Table>| {
-            let is_intact = !self.corrupt_tables.contains(&table.number());
-            is_intact.then(|| table.bytes())
-        };
-        let bytes: Vec<_> = self.tables[newer..].iter().map(bytes).collect();
-        let chosen = choose(&bytes, &self.settings);
-        let chosen = chosen.map(|indices| newer + indices.start..newer + indices.end);
+        let chosen = self.choose_tier();
         if chosen.is_none()
             && let Some(merge) = self.paused_jobs.pop()
         {
             return Ok(Some(merge));
         }
-        let Some(chosen) = chosen.or_else(|| self.choose_full_compaction()) else {
+        let chosen = chosen.or_else(|| self.choose_full_compaction());
+        let Some(chosen) = chosen.or_else(|| self.choose_rewrite()) else {
             return Ok(None);
         };
         let number = self.allocate_table_number();
         let inputs = &self.tables[chosen.clone()];
-        let entries = inputs.iter().map(|table| table.entries()).sum();
+        let dead = self.dead.in_tables(inputs);
+        let entries = self.output_entries_max(chosen.clone());
         let includes_oldest = chosen.start == 0;
         let job = Job::merge(
             &mut self.disk,
@@ -200,9 +218,25 @@ impl<D: Disk> Lsm<D> {
             cursors(inputs),
             entries,
             includes_oldest,
+            dead,
             &self.settings,
         );
         job.map(Some).map_err(|error| self.fail_job(error))
+    }
+
+    /// Selects a run of similar-sized tables, shortened until there is space to merge it.
+    fn choose_tier(&self) -> Option<Range<usize>> {
+        let newer = self.first_table_after_paused();
+        let bytes = |table: &Arc<Table>| {
+            let is_intact = !self.corrupt_tables.contains(&table.number());
+            let may_grow = self.rewritten_bytes(table) <= self.space.table_bytes_max / 2;
+            (is_intact && may_grow).then(|| table.bytes())
+        };
+        let bytes: Vec<_> = self.tables[newer..].iter().map(bytes).collect();
+        let run = choose(&bytes, &self.settings)?;
+        let ends = (run.start + 2..=run.end).rev();
+        ends.map(|end| newer + run.start..newer + end)
+            .find(|run| self.may_compact(run.clone()))
     }
 
     /// Returns the index of the first table newer than the inputs of all paused compactions.
@@ -221,17 +255,19 @@ impl<D: Disk> Lsm<D> {
 
     /// Selects all tables if there are enough deletion markers to justify a full compaction. This
     /// reclaims space after bulk removals, such as when ranges move to another node.
-    fn choose_full_compaction(&self) -> Option<std::ops::Range<usize>> {
+    fn choose_full_compaction(&self) -> Option<Range<usize>> {
         let sum =
             |count: fn(&Table) -> u64| self.tables.iter().map(|table| count(table)).sum::<u64>();
         let (deletions, entries) = (sum(Table::deletions), sum(Table::entries));
         let is_worthwhile = deletions > 0 && deletions.saturating_mul(DELETIONS_ONE_IN) >= entries;
-        (is_worthwhile && self.corrupt_tables.is_empty()).then_some(0..self.tables.len())
+        let all = 0..self.tables.len();
+        (is_worthwhile && self.corrupt_tables.is_empty() && self.may_compact(all.clone()))
+            .then_some(all)
     }
 
     /// Commits a job's table to the manifest and disposes of the job's inputs.
     fn finish(&mut self, Job { writer, from }: Job) -> Result<(), LsmError> {
-        let name = writer.name().to_owned();
+        let (name, markers) = (writer.name().to_owned(), writer.markers());
         let table = match writer.finish(&mut self.disk) {
             Ok(table) => Arc::new(table),
             Err(error) => {
@@ -241,7 +277,7 @@ impl<D: Disk> Lsm<D> {
             }
         };
         let is_empty = table.entries() == 0;
-        let (tables, inputs) = self.tables_with(table, &from);
+        let (tables, inputs) = self.tables_with(table.clone(), &from);
         let flushed = matches!(from, JobInput::Memtable(_));
         let first_log = if flushed {
             self.memtable_log
@@ -249,6 +285,7 @@ impl<D: Disk> Lsm<D> {
             self.first_log
         };
         let manifest = Manifest {
+            log_format: self.log_format,
             first_log,
             next_table: self.next_table,
             tables: tables.iter().map(|table| table.number()).collect(),
@@ -258,10 +295,14 @@ impl<D: Disk> Lsm<D> {
             // The old manifest is still valid. Free the space used by this table and by paused
             // jobs.
             let _ = self.disk.delete(&name);
-            self.abort_jobs();
+            self.fail_job(DiskError::Full.into());
         }
         self.stop_on_error(written)?;
         let input_bytes = self.table_bytes(&inputs);
+        if self.manages_space {
+            self.count_output(&table, markers, &from);
+            self.reclaim.count_success();
+        }
         self.tables = tables;
         let logs = std::mem::replace(&mut self.first_log, first_log)..first_log;
         if flushed {
@@ -272,7 +313,7 @@ impl<D: Disk> Lsm<D> {
             self.cache.get_mut().evict_table(*number);
         }
         let inputs = inputs.into_iter().map(sstable::file_name);
-        let files = logs.map(|log| WAL.file_name(log)).chain(inputs);
+        let files = logs.map(|log| self.log_format.file_name(log)).chain(inputs);
         self.garbage
             .files
             .extend(files.chain(is_empty.then_some(name)));
@@ -300,6 +341,9 @@ impl<D: Disk> Lsm<D> {
 
     /// Aborts all jobs after `error`, and excludes a corrupt table from future compactions.
     fn fail_job(&mut self, error: LsmError) -> LsmError {
+        if self.manages_space && error == LsmError::Disk(DiskError::Full) {
+            self.reclaim.back_off();
+        }
         self.abort_jobs();
         if let LsmError::Damaged(corruption) = &error
             && corruption.part == Part::Block

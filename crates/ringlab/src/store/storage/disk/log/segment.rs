@@ -94,6 +94,11 @@ impl Segment {
         self.bytes.len() as u64
     }
 
+    /// Returns the length up to the first unreadable region.
+    pub(crate) fn intact_len(&self) -> u64 {
+        self.gaps.first().copied().unwrap_or(self.len())
+    }
+
     /// Classifies unreadable regions as corrupt or torn, given that `synced` bytes were durable.
     pub(crate) fn scan(&self, synced: u64) -> SegmentScan {
         let torn = self.gaps.iter().copied().find(|&gap| gap >= synced);

@@ -6,6 +6,7 @@ use crate::store::storage::disk::Disk;
 
 use super::super::bloom::Bloom;
 use super::super::checksum::{Address, seal};
+use super::super::dead_bytes::Amount;
 use super::super::error::LsmError;
 use super::super::settings::LsmSettings;
 use super::{Block, Footer, Table, encode_index, file_name, file_number};
@@ -24,7 +25,7 @@ pub(crate) struct TableWriter {
     filter: Bloom,
     blocks: Vec<Block>,
     entries: u64,
-    deletions: u64,
+    markers: Amount,
     stored_bytes: u64,
     /// Buffered output: finished blocks, followed by the current block.
     out: Vec<u8>,
@@ -53,7 +54,7 @@ impl TableWriter {
             filter: Bloom::new(entries_max, settings.filter_one_in),
             blocks: Vec::new(),
             entries: 0,
-            deletions: 0,
+            markers: Amount::default(),
             stored_bytes: 0,
             out: Vec::new(),
             written: 0,
@@ -74,7 +75,9 @@ impl TableWriter {
         write_bytes(&mut self.out, value);
         self.filter.insert(token);
         self.entries += 1;
-        self.deletions += u64::from(value.is_empty());
+        if value.is_empty() {
+            self.markers += Amount::one(key.len() as u64);
+        }
         self.stored_bytes += (key.len() + value.len()) as u64;
         let first = self.tokens.map_or(token, |tokens| tokens.0);
         self.tokens = Some((first, token));
@@ -101,7 +104,7 @@ impl TableWriter {
                 index_bytes,
                 filter_bytes,
                 entries: writer.entries,
-                deletions: writer.deletions,
+                deletions: writer.markers.entries,
                 stored_bytes: writer.stored_bytes,
             };
             footer.encode(out);
@@ -113,11 +116,21 @@ impl TableWriter {
             name: self.name,
             bytes: self.written,
             entries: self.entries,
-            deletions: self.deletions,
+            deletions: self.markers.entries,
             stored_bytes: self.stored_bytes,
             blocks: self.blocks,
             filter: self.filter,
         })
+    }
+
+    /// Returns the deletion markers among the entries.
+    pub(crate) const fn markers(&self) -> Amount {
+        self.markers
+    }
+
+    /// Returns the current length of the file.
+    pub(crate) const fn file_bytes(&self) -> u64 {
+        self.written
     }
 
     /// Returns the file name.

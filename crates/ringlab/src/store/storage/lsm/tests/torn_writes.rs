@@ -115,7 +115,7 @@ fn detects_missing_and_truncated_segments() {
         let file = short.file_mut(name).unwrap();
         // Truncate at a record boundary, which leaves no torn record to detect.
         let segment =
-            log::segment::Segment::read(&disk, WAL, WAL.number_of(name).unwrap()).unwrap();
+            log::segment::Segment::read(&disk, WAL_V1, WAL_V1.number_of(name).unwrap()).unwrap();
         file.truncate(*segment.offsets().last().unwrap());
         for disk in [missing, short] {
             let error = Lsm::open(disk, settings).unwrap_err();

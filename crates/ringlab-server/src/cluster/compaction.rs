@@ -1,0 +1,75 @@
+//! Compactions that an operator requests.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+use ringlab::ring::{NodeId, RingError};
+use ringlab::store::AdminCommand;
+use ringlab_wire::AdminRequest;
+
+use super::status::problem;
+use super::{Cluster, Progress, View};
+use crate::api_error::{ApiResult, Code};
+use crate::driver::Report;
+
+impl Cluster {
+    /// Compacts `node`, or else every node that can, and waits up to `wait` for them to finish.
+    pub(crate) async fn compact(
+        self: &Arc<Self>,
+        node: Option<NodeId>,
+        wait: Duration,
+    ) -> ApiResult<Progress> {
+        self.refresh().await;
+        let nodes = choose(&self.view(), node)?;
+        for &id in &nodes {
+            self.administer(AdminRequest::Compact(id)).await?;
+        }
+        let is_done = |view: &View| {
+            let mut reports = nodes.iter().filter_map(|id| view.reports.get(id));
+            !reports.any(Report::is_compacting)
+        };
+        let started = Instant::now();
+        while !is_done(&self.view()) {
+            if started.elapsed() >= wait || self.is_stopping.load(Ordering::Relaxed) {
+                return Ok(Progress::Running);
+            }
+            tokio::time::sleep(self.poll_interval()).await;
+            self.refresh().await;
+        }
+        Ok(Progress::Done)
+    }
+
+    pub(super) fn submit_compaction(&self, id: NodeId) -> ApiResult<()> {
+        if self.local_node().is_some_and(|local| local != id) {
+            return Err(Code::Unavailable.error(format!("node {} is unreachable", id.0)));
+        }
+        self.submit(id, AdminCommand::Compact)
+    }
+}
+
+/// Returns the members that can compact, or only `node`. Fails if there is none.
+fn choose(view: &View, node: Option<NodeId>) -> ApiResult<Vec<NodeId>> {
+    let mut nodes: Vec<_> = view.members().into_keys().collect();
+    if let Some(id) = node {
+        if !nodes.contains(&id) {
+            return Err(RingError::UnknownNode(id).into());
+        }
+        nodes = vec![id];
+    }
+    let first = nodes.first().copied().ok_or_else(super::view::no_node)?;
+    let can_compact = |report: &Report| report.is_serving() && !report.is_disk_full;
+    nodes.retain(|id| view.reports.get(id).is_some_and(can_compact));
+    if nodes.is_empty() {
+        let reason = view
+            .reports
+            .get(&first)
+            .and_then(|report| problem(first, report));
+        return Err(Code::Unavailable.error(format!(
+            "node {} cannot compact: {}",
+            first.0,
+            reason.as_deref().unwrap_or("it is down or has yet to join")
+        )));
+    }
+    Ok(nodes)
+}

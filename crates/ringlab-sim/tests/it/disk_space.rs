@@ -1,0 +1,232 @@
+//! Tests of nodes started as a server starts them, whose disks fill up or lose log files.
+
+#[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+use wasm_bindgen_test::wasm_bindgen_test as test;
+
+use std::time::Duration;
+
+use ringlab::ring::NodeId;
+use ringlab::store::client::ClientRequest;
+use ringlab::store::model::pair::Value;
+use ringlab::store::model::settings::{AntiEntropy, Setting, Strictness};
+use ringlab::store::protocol::message::{Event, Outcome};
+use ringlab::store::storage::disk::Disk;
+use ringlab_sim::world::disk::{DiskFaults, MILLION, SimulatedDisk};
+
+use crate::harness::{PRELOADED, RARE_LOSS, Setup, TestCluster, for_each_seed, key};
+
+const SEEDS: u64 = 4;
+const VALUE_BYTES: usize = 4_000;
+const CAPACITY_BYTES: u64 = 400_000;
+const IDLE_TIME: Duration = Duration::from_secs(10);
+
+fn recovered_cluster(seed: u64, nodes: usize, edit: impl FnOnce(&mut Setup)) -> TestCluster {
+    let mut setup = Setup::new(seed, nodes);
+    setup.loss = RARE_LOSS;
+    setup.overrides = vec![(Setting::MemtableBytes, 64 << 10)];
+    edit(&mut setup);
+    let mut cluster = TestCluster::new(setup);
+    recover_all(&mut cluster);
+    cluster
+}
+
+fn ids(cluster: &TestCluster) -> Vec<NodeId> {
+    cluster.node_ids().collect()
+}
+
+fn recover_all(cluster: &mut TestCluster) {
+    for node in ids(cluster) {
+        cluster.crash(node);
+        cluster.recover(node).unwrap();
+    }
+    cluster.run_for(IDLE_TIME);
+}
+
+fn set_capacity(disk: &mut SimulatedDisk, capacity_bytes: u64) {
+    disk.set_faults(DiskFaults {
+        capacity_bytes,
+        ..disk.faults()
+    });
+}
+
+fn request(cluster: &mut TestCluster, request: ClientRequest) -> Outcome {
+    let number = cluster.submit(0, request);
+    while !cluster.outcomes.contains_key(&number) {
+        cluster.step();
+    }
+    cluster.outcomes[&number].clone()
+}
+
+/// Writes a key outside the preloaded dataset, and returns whether that succeeded.
+fn put(cluster: &mut TestCluster, number: u64) -> bool {
+    let value = Value::new(&[number as u8; VALUE_BYTES]).unwrap();
+    let put = ClientRequest::Put(key(PRELOADED + number), value);
+    matches!(request(cluster, put), Outcome::Stored(_))
+}
+
+fn delete(cluster: &mut TestCluster, number: u64) -> bool {
+    let delete = ClientRequest::Delete(key(PRELOADED + number));
+    matches!(request(cluster, delete), Outcome::Stored(_))
+}
+
+fn is_readable(cluster: &mut TestCluster, number: u64) -> bool {
+    let outcome = request(cluster, ClientRequest::Get(key(PRELOADED + number)));
+    matches!(outcome, Outcome::Values(read) if read.siblings.bytes() == VALUE_BYTES as u64)
+}
+
+#[test]
+fn full_store_refuses_puts_and_recovers_through_deletes() {
+    for_each_seed(SEEDS, |seed| {
+        let mut cluster = recovered_cluster(seed, 3, |_| {});
+        for node in ids(&cluster) {
+            set_capacity(&mut cluster.disk(node), CAPACITY_BYTES);
+        }
+        let stored = (0..).find(|&number| !put(&mut cluster, number)).unwrap();
+        assert!(stored * VALUE_BYTES as u64 > CAPACITY_BYTES / 2, "{stored}");
+        recover_all(&mut cluster);
+        for number in 0..stored {
+            assert!(is_readable(&mut cluster, number));
+            assert!(number % 2 == 1 || delete(&mut cluster, number));
+        }
+        cluster.run_for(IDLE_TIME);
+        assert!((0..stored / 4).all(|number| put(&mut cluster, 2 * number)));
+        for node in ids(&cluster) {
+            assert_eq!(cluster.disk(node).fault_counts().full, 0);
+        }
+        cluster
+    });
+}
+
+#[test]
+fn nodes_start_and_serve_reads_without_a_free_byte() {
+    for_each_seed(SEEDS, |seed| {
+        let mut cluster = recovered_cluster(seed, 3, |_| {});
+        assert!((0..30).all(|number| put(&mut cluster, number)));
+        for node in ids(&cluster) {
+            set_capacity(&mut cluster.disk(node), 0);
+        }
+        for _ in 0..2 {
+            recover_all(&mut cluster);
+            assert!((0..30).all(|number| is_readable(&mut cluster, number)));
+            assert!(!put(&mut cluster, 30));
+        }
+        for node in ids(&cluster) {
+            set_capacity(&mut cluster.disk(node), u64::MAX);
+        }
+        cluster.run_for(IDLE_TIME);
+        assert!(put(&mut cluster, 30));
+        recover_all(&mut cluster);
+        assert!((0..=30).all(|number| is_readable(&mut cluster, number)));
+        assert!(cluster.nodes().all(|node| node.is_storage_healthy()));
+        cluster
+    });
+}
+
+#[test]
+fn idle_nodes_reclaim_overwritten_and_deleted_values() {
+    for_each_seed(SEEDS, |seed| {
+        let mut cluster = recovered_cluster(seed, 3, |_| {});
+        assert!((0..200).all(|number| put(&mut cluster, number % 50)));
+        for values in [50, 0] {
+            assert!((values..50).all(|number| delete(&mut cluster, number)));
+            cluster.run_for(IDLE_TIME);
+            for node in cluster.nodes() {
+                let usage = node.disk_usage().unwrap();
+                assert_eq!(
+                    usage.live_bytes / 20_000,
+                    values * VALUE_BYTES as u64 / 20_000
+                );
+                assert!(
+                    usage.disk_bytes < usage.live_bytes * 5 / 4 + 20_000,
+                    "{usage:?}"
+                );
+            }
+        }
+        cluster
+    });
+}
+
+/// Cuts every file with this suffix to `quarters` of its length, or deletes it for `None`.
+fn damage(disk: &mut SimulatedDisk, suffix: &str, quarters: Option<usize>) {
+    for name in disk.list().unwrap() {
+        if name.ends_with(suffix) {
+            let bytes = disk.read_all(&name).unwrap();
+            disk.delete(&name).unwrap();
+            if let Some(quarters) = quarters {
+                disk.create(&name).unwrap();
+                disk.append(&name, &bytes[..bytes.len() * quarters / 4])
+                    .unwrap();
+                disk.sync(&name).unwrap();
+            }
+        }
+    }
+}
+
+#[test]
+fn node_that_lost_a_log_refills() {
+    for suffix in [".wal", ".journal"] {
+        for quarters in [None, Some(0), Some(2)] {
+            for_each_seed(1, |seed| {
+                let mut cluster = recovered_cluster(seed, 4, |setup| {
+                    setup.strictness = Strictness::Sloppy;
+                });
+                // The hints for the isolated node give the journals something to lose.
+                cluster.isolate(&[NodeId(3)]);
+                // Until it counts as down, a write may be sent to it for a dot, and time out.
+                cluster.run_for(3 * IDLE_TIME);
+                assert!((0..24).all(|number| put(&mut cluster, number)));
+                cluster.run_for(Duration::from_millis(500));
+                let holder = cluster.nodes().max_by_key(|node| node.hints()).unwrap();
+                let (node, keys) = (holder.id(), holder.load().keys);
+                // Stopping a process, unlike a power failure, loses nothing that was written.
+                let mut copy = cluster.disk(node).clone();
+                copy.sync("watermarks").unwrap();
+                damage(&mut copy, suffix, quarters);
+                cluster.roll_back(node, copy);
+                cluster.recover(node).unwrap();
+                assert!(!cluster.node(node).is_storage_healthy());
+                let names_file = |(_, event): &(NodeId, Event)| matches!(event, Event::Damaged { what, .. } if what.contains(suffix));
+                assert!(cluster.events.iter().any(names_file));
+                cluster.heal();
+                cluster.run_for(6 * IDLE_TIME);
+                assert!(cluster.node(node).is_storage_healthy());
+                assert_eq!(cluster.node(node).load().keys, keys);
+                cluster
+            });
+        }
+    }
+}
+
+#[test]
+fn crashes_on_filling_disks_lose_nothing_and_report_no_loss() {
+    for_each_seed(3 * SEEDS, |seed| {
+        let mut cluster = recovered_cluster(seed, 4, |setup| setup.overrides.clear());
+        // A write fails, and is stored nowhere, if the node that assigns its dot crashes before a sync.
+        cluster.checks.allow_unacknowledged_loss = true;
+        for _ in 0..12 {
+            let node = NodeId(cluster.random_below(4) as u32);
+            let used = cluster.node(node).disk_usage().unwrap().disk_bytes;
+            let free = [0, 200, 10_000, 100_000][cluster.random_below(4) as usize];
+            cluster.disk(node).set_faults(DiskFaults {
+                capacity_bytes: used + free,
+                lost_sector: MILLION / 2,
+                ..DiskFaults::NONE
+            });
+            for _ in 0..2 {
+                (0..10).for_each(|_| cluster.submit_random());
+                let pause = Duration::from_millis(cluster.random_below(200));
+                cluster.run_for(pause);
+                cluster.crash(node);
+                cluster.recover(node).unwrap();
+            }
+            set_capacity(&mut cluster.disk(node), u64::MAX);
+            cluster.run_requests(10);
+        }
+        let is_loss = |(_, event): &(NodeId, Event)| matches!(event, Event::Damaged { .. });
+        assert!(!cluster.events.iter().any(is_loss));
+        let anti_entropy = AntiEntropy::new(Duration::from_millis(500), 16).unwrap();
+        cluster.repair(anti_entropy, 40);
+        cluster.check_final_state();
+        cluster
+    });
+}

@@ -1,0 +1,137 @@
+//! A replica's care of its disk: refusing values when space is low, reclaiming space and keeping
+//! watermarks. Only nodes that `Node::create` or `Node::recover` started do any of this.
+
+use std::time::Duration;
+
+use crate::store::model::pair::Key;
+use crate::store::model::version::{Siblings, Version};
+use crate::store::protocol::TimerId;
+use crate::store::protocol::outbox::Outbox;
+use crate::store::storage::disk::{Disk, DiskError, ignore_full};
+use crate::time::Instant;
+
+use super::Replica;
+use super::durability::DiskState;
+use super::watermarks::{WatermarkWriter, Watermarks};
+
+/// The time between two looks at the free space, the write rate and the dead bytes.
+const TICK_INTERVAL: Duration = Duration::from_secs(1);
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Upkeep {
+    watermarks: WatermarkWriter,
+    next_tick: Instant,
+    /// Whether the disk timer is set, at the latest for the next tick.
+    is_timer_set: bool,
+    /// Whether to compact the journal after the next sync, however short it is.
+    is_journal_due: bool,
+}
+
+impl<D: Disk> Replica<D> {
+    pub(crate) fn start_upkeep(&mut self) {
+        self.upkeep = Some(Upkeep::default());
+    }
+
+    /// Runs the tick if it is due, and sets a timer for the next one unless all is quiet. Any input
+    /// drives this, so an idle node needs no timer.
+    pub(crate) fn run_upkeep(&mut self, out: &mut Outbox<'_>) {
+        let is_usable = self.state != DiskState::Failed;
+        let Some(upkeep) = self.upkeep.as_mut().filter(|_| is_usable) else {
+            return;
+        };
+        if out.now >= upkeep.next_tick {
+            upkeep.next_tick = out.now + TICK_INTERVAL;
+            self.tick(out);
+        }
+        if let Some(upkeep) = &mut self.upkeep
+            && !upkeep.is_timer_set
+            && !self.work_scheduled
+            && self.storage.engine().needs_tick()
+        {
+            upkeep.is_timer_set = true;
+            out.set_timer(TimerId::Disk, upkeep.next_tick);
+        }
+    }
+
+    /// Records that the disk timer has expired.
+    pub(super) const fn clear_upkeep_timer(&mut self) {
+        if let Some(upkeep) = &mut self.upkeep {
+            upkeep.is_timer_set = false;
+        }
+    }
+
+    /// Starts reclaiming all dead bytes.
+    pub(crate) fn request_compaction(&mut self, out: &mut Outbox<'_>) {
+        self.storage.engine_mut().request_compaction();
+        self.shrink_metadata(true, out);
+        self.schedule_work(out);
+    }
+
+    /// Returns whether there is space to merge `siblings` into the record of `key`. There always is
+    /// if that adds no value, as with a delete.
+    pub(super) fn admits(&mut self, key: &Key, siblings: &Siblings) -> bool {
+        let is_admitted = siblings.values().next().is_none()
+            || self.admits_value(key.bytes().len() as u64 + siblings.bytes());
+        is_admitted
+            || self.get(key).is_some_and(|stored| {
+                let is_new = |new: &Version| new.value.is_some() && !stored.knows(new.dot);
+                !siblings.versions().iter().any(is_new)
+            })
+    }
+
+    /// Returns whether there is space to hold `siblings` as a hint, which the journal stores twice.
+    pub(super) fn admits_hint(&mut self, siblings: &Siblings) -> bool {
+        siblings.values().next().is_none()
+            || self.admits_value(self.journal.buffered_bytes() + 2 * siblings.bytes())
+    }
+
+    pub(super) fn admits_value(&mut self, bytes: u64) -> bool {
+        self.storage.engine_mut().admit(bytes)
+    }
+
+    /// Records the ends of both logs, which must have just been synced.
+    pub(super) fn write_watermarks(&mut self) -> Result<(), DiskError> {
+        let Some(upkeep) = &mut self.upkeep else {
+            return Ok(());
+        };
+        let engine = self.storage.engine_mut();
+        let (wal, journal) = (engine.watermark(), self.journal.watermark());
+        let marks = Watermarks { wal, journal };
+        ignore_full(upkeep.watermarks.write(engine.disk_mut(), marks))
+    }
+
+    /// Returns whether the journal is to be compacted early, and withdraws that request.
+    pub(crate) fn take_journal_request(&mut self) -> bool {
+        let upkeep = self.upkeep.as_mut();
+        upkeep.is_some_and(|upkeep| std::mem::take(&mut upkeep.is_journal_due))
+    }
+
+    fn tick(&mut self, out: &mut Outbox<'_>) {
+        let engine = self.storage.engine_mut();
+        let was_active = engine.needs_tick();
+        engine.tick();
+        let (is_active, is_busy) = (was_active || engine.needs_tick(), engine.is_busy());
+        if self.state != DiskState::Healthy {
+            return;
+        }
+        if is_active {
+            self.schedule_work(out);
+        }
+        if !is_busy {
+            // With hints, the snapshot could be much larger than the log that it replaces.
+            self.shrink_metadata(self.hints.len() == 0, out);
+        }
+    }
+
+    /// Rewrites the watermarks, and perhaps the journal, after the next sync.
+    fn shrink_metadata(&mut self, includes_journal: bool, out: &mut Outbox<'_>) {
+        let Some(upkeep) = &mut self.upkeep else {
+            return;
+        };
+        let has_space = !self.storage.engine().is_low_on_space() || self.hints.len() == 0;
+        upkeep.is_journal_due |= includes_journal && has_space && self.journal.has_entries();
+        if upkeep.watermarks.shrink() || upkeep.is_journal_due {
+            self.request_sync(out);
+        }
+    }
+}
