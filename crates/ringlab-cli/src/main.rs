@@ -7,6 +7,7 @@ mod keys;
 mod status;
 mod node;
 mod settings;
+mod repair;
 mod compact;
 mod backup;
 mod planning;
@@ -48,6 +49,8 @@ enum Command {
     Node(Remote<node::Node>),
     /// Show or change the cluster's settings
     Settings(Remote<settings::Settings>),
+    /// Compare the replicas of every key, and reconcile those that differ
+    Repair(Remote<repair::Repair>),
     /// Reclaim the disk space of overwritten and deleted values
     Compact(Remote<compact::Compact>),
     /// Write a backup
@@ -94,6 +97,7 @@ fn main() -> ExitCode {
         Command::Status(command) => command.run(),
         Command::Node(command) => command.run(),
         Command::Settings(command) => command.run(),
+        Command::Repair(command) => command.run(),
         Command::Compact(command) => command.run(),
         Command::Export(command) => command.run(),
         Command::Import(command) => command.run(),

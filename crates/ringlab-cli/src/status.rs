@@ -13,12 +13,12 @@ use ringlab_client::{ApiError, ChangeStatus, NodeStatus, Status, StoreStatus};
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::ClientCommand;
 use crate::output::{Output, escape, node_list, percent, set_total, table};
+use crate::{ClientCommand, repair};
 
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long a change may stay blocked before a command stops waiting for it.
-const BLOCKED_MAX: Duration = Duration::from_secs(10);
+pub(crate) const BLOCKED_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Args)]
 pub(crate) struct Show;
@@ -57,7 +57,8 @@ fn lines(status: &Status) -> Vec<String> {
     let has_addresses = status.nodes.iter().any(|node| node.address.is_some());
     let address = if has_addresses { "ADDRESS" } else { "" };
     let header = [
-        "ID", "NAME", "STATE", "WEIGHT", "ZONE", "SHARE", "KEYS", "HINTS", "SIZE", "DISK", address,
+        "ID", "NAME", "STATE", "WEIGHT", "ZONE", "SHARE", "KEYS", "HINTS", "SIZE", "DISK",
+        "REPAIRED", address,
     ];
     lines.extend(table(header, status.nodes.iter().map(row)));
     lines.extend(
@@ -92,7 +93,7 @@ pub(crate) fn warnings(status: &Status) -> impl Iterator<Item = String> {
     warnings.map(|warning| format!("warning: {warning}"))
 }
 
-fn row(node: &NodeStatus) -> [String; 11] {
+fn row(node: &NodeStatus) -> [String; 12] {
     let zone = if node.zone.is_empty() {
         "-"
     } else {
@@ -109,6 +110,7 @@ fn row(node: &NodeStatus) -> [String; 11] {
         node.hints.to_string(),
         HumanBytes(node.bytes).to_string(),
         HumanBytes(node.disk_bytes).to_string(),
+        repair::summary(node),
         node.address.clone().unwrap_or_default(),
     ]
 }

@@ -22,5 +22,6 @@ pub use overview::{
 };
 pub use settings::{SettingEntry, SettingList};
 pub use status::{
-    ChangeStatus, NodeCondition, NodeStatus, Status, StoreStatus, ValkeyNode, ValkeyStatus,
+    ChangeStatus, NodeCondition, NodeStatus, RepairStatus, Status, StoreStatus, ValkeyNode,
+    ValkeyStatus,
 };

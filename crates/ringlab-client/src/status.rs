@@ -86,6 +86,8 @@ pub struct NodeStatus {
     /// Whether a requested compaction is running.
     #[serde(default)]
     pub compacting: bool,
+    /// Its repairs, or null if it has not been reached or runs an older release.
+    pub repair: Option<RepairStatus>,
     /// Writes held for other nodes.
     pub hints: u64,
     /// The path on the node's machine, or empty if that has not been reached.
@@ -94,6 +96,21 @@ pub struct NodeStatus {
     pub address: Option<String>,
     /// What is wrong with the node, and the remedy.
     pub problem: Option<String>,
+}
+
+/// The progress of a node's repairs. Times are milliseconds since the Unix epoch, on its clock.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+pub struct RepairStatus {
+    /// When the current or last repair was requested.
+    pub requested_at_ms: Option<u64>,
+    /// The node has compared its data with every peer since this time. Null until it has done so
+    /// after starting.
+    pub completed_at_ms: Option<u64>,
+    /// The number of peers that share keys with the node.
+    pub peers: u64,
+    /// The peers that the current repair has yet to finish with.
+    pub remaining: Vec<u32>,
 }
 
 /// The state of a node. More states may be added.

@@ -14,6 +14,7 @@ mod scan;
 mod overview;
 mod admin;
 mod compaction;
+mod repair;
 mod membership;
 mod plan;
 mod settings;

@@ -134,11 +134,15 @@ impl Network {
         Ok(())
     }
 
-    /// Tells the local node which level a peer has.
-    fn report_level(&self, peer: NodeId, level: Level) {
+    /// Tells the local node which level a peer has, or that it has not been reached.
+    fn report_level(&self, peer: NodeId, level: Option<Level>) {
+        let input = level.map_or(Input::PeerUnreached(peer), |level| Input::PeerLevel {
+            peer,
+            level,
+        });
         if let Some(mailbox) = &*lock(&self.mailbox) {
             // If the node has stopped, its successor is told when it is attached.
-            let _ = mailbox.send(Job::Input(Input::PeerLevel { peer, level }));
+            let _ = mailbox.send(Job::Input(input));
         }
     }
 

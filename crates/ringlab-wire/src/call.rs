@@ -53,6 +53,8 @@ pub enum AdminRequest {
     AcceptLoss(NodeId),
     /// Level 2: starts reclaiming a node's dead space.
     Compact(NodeId),
+    /// Level 2: starts a repair on a node.
+    Repair(NodeId),
 }
 
 /// A request for a membership change.
@@ -116,8 +118,9 @@ impl Request {
                 let levels = values.iter().map(|(parameter, _)| parameter.level());
                 levels.fold(Level::V1, Level::max)
             }
-            Self::Discover | Self::Stopping(_) => Level::V2,
-            Self::Admin(AdminRequest::Compact(_)) => Level::V2,
+            Self::Discover
+            | Self::Stopping(_)
+            | Self::Admin(AdminRequest::Compact(_) | AdminRequest::Repair(_)) => Level::V2,
             _ => Level::V1,
         }
     }
@@ -225,6 +228,24 @@ pub struct Details {
     pub is_compacting: bool,
     /// The writes that it coordinated and `sibling-bytes-max` refused, since it started.
     pub sibling_bytes_refusals: u64,
+    /// Whether it has restarted, and waits for its peers to confirm that its data is current.
+    pub is_verifying: bool,
+    /// The progress of its repairs.
+    pub repair: Option<RepairDetails>,
+}
+
+/// A node's [`RepairStatus`](ringlab::store::node::RepairStatus), with times in milliseconds.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct RepairDetails {
+    /// When the current or last repair was requested.
+    pub requested_at_ms: Option<u64>,
+    /// The time since which it has compared its data with every peer.
+    pub completed_at_ms: Option<u64>,
+    /// The number of peers that share a range with it.
+    pub peers: u64,
+    /// The peers that the current repair has yet to finish with.
+    pub remaining: Vec<u32>,
 }
 
 /// Totals since a node started.

@@ -15,8 +15,8 @@ use ringlab::store::{Level, PeerMessage};
 use serde::{Deserialize, Serialize};
 
 pub use self::call::{
-    AdminRequest, ChangeRequest, Counters, Details, Discovery, NodeReport, PeerReport, Request,
-    Response, Slice, SliceRequest,
+    AdminRequest, ChangeRequest, Counters, Details, Discovery, NodeReport, PeerReport,
+    RepairDetails, Request, Response, Slice, SliceRequest,
 };
 
 /// The version of the format.

@@ -7,6 +7,7 @@ mod chaos;
 mod formation;
 mod restarts;
 mod remedies;
+mod repair;
 
 use std::fs;
 use std::net::SocketAddr;

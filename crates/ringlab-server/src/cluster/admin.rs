@@ -28,7 +28,9 @@ impl Cluster {
     pub(super) async fn administer(self: &Arc<Self>, request: AdminRequest) -> ApiResult<Response> {
         self.refresh().await;
         let responsible = match request {
-            AdminRequest::AcceptLoss(id) | AdminRequest::Compact(id) => Some(id),
+            AdminRequest::AcceptLoss(id) | AdminRequest::Compact(id) | AdminRequest::Repair(id) => {
+                Some(id)
+            }
             _ => self.view().serving().next().map(|(id, _)| id),
         };
         let Some(link) = responsible.and_then(|id| self.link(id)) else {
@@ -60,6 +62,7 @@ impl Cluster {
                     None => Response::Done,
                 }),
                 AdminRequest::AcceptLoss(id) => cluster.submit_loss(id).map(|()| Response::Done),
+                AdminRequest::Repair(id) => cluster.submit_repair(id).map(|()| Response::Done),
                 AdminRequest::Compact(id) => cluster.submit_compaction(id).map(|()| Response::Done),
             }
         })
@@ -132,7 +135,24 @@ impl Cluster {
         }
     }
 
-    pub(super) fn poll_interval(&self) -> Duration {
+    /// Waits up to `wait` for the nodes' reports to satisfy `is_done`.
+    pub(super) async fn await_done(
+        &self,
+        wait: Duration,
+        is_done: impl Fn(&View) -> bool,
+    ) -> Progress {
+        let started = Instant::now();
+        while !is_done(&self.view()) {
+            if started.elapsed() >= wait || self.is_stopping.load(Ordering::Relaxed) {
+                return Progress::Running;
+            }
+            tokio::time::sleep(self.poll_interval()).await;
+            self.refresh().await;
+        }
+        Progress::Done
+    }
+
+    fn poll_interval(&self) -> Duration {
         match self.peers {
             Some(_) => REMOTE_POLL_INTERVAL,
             None => POLL_INTERVAL,

@@ -1,8 +1,7 @@
 //! Compactions that an operator requests.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use ringlab::ring::{NodeId, RingError};
 use ringlab::store::AdminCommand;
@@ -29,15 +28,7 @@ impl Cluster {
             let mut reports = nodes.iter().filter_map(|id| view.reports.get(id));
             !reports.any(Report::is_compacting)
         };
-        let started = Instant::now();
-        while !is_done(&self.view()) {
-            if started.elapsed() >= wait || self.is_stopping.load(Ordering::Relaxed) {
-                return Ok(Progress::Running);
-            }
-            tokio::time::sleep(self.poll_interval()).await;
-            self.refresh().await;
-        }
-        Ok(Progress::Done)
+        Ok(self.await_done(wait, is_done).await)
     }
 
     pub(super) fn submit_compaction(&self, id: NodeId) -> ApiResult<()> {

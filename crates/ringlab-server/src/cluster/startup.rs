@@ -24,6 +24,7 @@ const HOLD_TIME_MAX: Duration = Duration::from_secs(5);
 const REJOIN_DELAY: Duration = Duration::from_secs(3);
 /// How long a starting node waits for its peers to notice it before it takes requests.
 const WARM_UP_MAX: Duration = Duration::from_secs(10);
+const VERIFICATION_POLL_INTERVAL: Duration = Duration::from_millis(5);
 const SEED_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The socket that peers dial. It stays bound between attempts to join.
@@ -72,6 +73,9 @@ impl Cluster {
                 Arc::new(blocking(config, open).await?)
             }
         };
+        while cluster.is_verifying() {
+            sleep(VERIFICATION_POLL_INTERVAL).await;
+        }
         let view = cluster.view();
         let nodes = view.members().len();
         if config.nodes.is_some_and(|wanted| wanted as usize != nodes) {
@@ -84,6 +88,15 @@ impl Cluster {
         }
         tracing::info!(data = ?config.data, nodes, "opened the cluster");
         Ok(cluster)
+    }
+
+    /// Returns whether a local node is still asking its peers if its data is current.
+    fn is_verifying(&self) -> bool {
+        let is_verifying = |report: &Report| report.is_running() && report.details.is_verifying;
+        self.state()
+            .nodes
+            .values()
+            .any(|node| is_verifying(&node.report()))
     }
 
     /// Stops a node that the cluster did not add, and gives its id up so that the process can join

@@ -11,7 +11,7 @@ use ringlab_wire::{Counters, Details};
 use super::admin::check_unblocked;
 use super::node_dir::NodeDir;
 use super::view::{owners, share};
-use super::{Cluster, Peers, View, plan};
+use super::{Cluster, Peers, View, plan, repair};
 use crate::driver::Report;
 
 impl Cluster {
@@ -86,6 +86,9 @@ impl Cluster {
             available_bytes: details.available_bytes,
             low_on_space: report.is_some_and(Report::refuses_puts),
             compacting: report.is_some_and(Report::is_compacting),
+            repair: report
+                .and_then(|report| report.details.repair.as_ref())
+                .map(repair::status),
             hints: report.map_or(0, |report| report.hints as u64),
             directory: self.directory(spec.id),
             address: self.peers.as_ref().and_then(|peers| peers.address(spec.id)),
@@ -109,6 +112,8 @@ pub(super) fn problem(NodeId(id): NodeId, report: &Report) -> Option<String> {
         outage
     } else if report.is_disk_full {
         "out of disk space or file descriptors; writes resume once some are free"
+    } else if report.details.is_verifying {
+        "asking its peers whether its data is current, for two seconds at most"
     } else if !report.unrecoverable.is_empty() {
         &format!(
             "damaged data has no intact replica; restore the node's directory, or give that data \

@@ -10,7 +10,7 @@ use ringlab::store::protocol::layout::{Layout, Step};
 use ringlab::store::protocol::{Event, NodeState};
 use ringlab::store::storage::RangeSet;
 use ringlab::store::{Outcome, Refusal};
-use ringlab_wire::{Counters, Details, NodeReport};
+use ringlab_wire::{Counters, Details, NodeReport, RepairDetails};
 use tokio::sync::watch;
 
 use super::Node;
@@ -57,6 +57,8 @@ pub(super) struct Reporter {
     draft: Report,
     sender: watch::Sender<Report>,
     next_measurement: Instant,
+    /// Whether the node has had its first input, with which it begins to verify its data.
+    has_started: bool,
 }
 
 impl Report {
@@ -172,8 +174,10 @@ impl Reporter {
             draft,
             sender,
             next_measurement: Instant::now(),
+            has_started: false,
         };
         reporter.publish(node, true);
+        reporter.has_started = true;
         (reporter, receiver)
     }
 
@@ -212,6 +216,12 @@ impl Reporter {
         draft.load = node.load();
         draft.hints = node.hints();
         draft.incomplete.clone_from(node.corrupt_ranges());
+        draft.details.is_verifying =
+            node.is_verifying() || !self.has_started && node.layout().is_some();
+        if draft.details.is_verifying {
+            draft.incomplete = RangeSet::default().complement();
+        }
+        draft.details.repair = Some(repair_details(node));
         draft.unrecoverable.clone_from(node.unrecoverable_ranges());
         let members = node
             .layout()
@@ -278,6 +288,17 @@ impl Drop for Reporter {
                 .failure
                 .get_or_insert_with(|| "the node has stopped".to_owned());
         });
+    }
+}
+
+fn repair_details(node: &Node) -> RepairDetails {
+    let status = node.repair_status();
+    let millis = |time: Duration| time.as_millis() as u64;
+    RepairDetails {
+        requested_at_ms: status.requested_at.map(millis),
+        completed_at_ms: status.completed_through.map(millis),
+        peers: status.peers as u64,
+        remaining: status.remaining.iter().map(|peer| peer.0).collect(),
     }
 }
 

@@ -33,6 +33,7 @@ pub(super) fn routes() -> Routes {
         .routes(routes!(replace_node))
         .routes(routes!(accept_loss))
         .routes(routes!(cancel_change))
+        .routes(routes!(repair))
         .routes(routes!(compact))
         .routes(routes!(get_settings, change_settings))
 }
@@ -123,6 +124,26 @@ async fn cancel_change(State(app): AppState, uri: Uri) -> Reply<Status> {
         .cancel(wait(&Query::parse(&uri, &["wait"])?)?)
         .await?;
     Ok((status_code(progress), Json(app.store.cluster()?.status())))
+}
+
+/// Compare the replicas of every key, and reconcile those that differ
+///
+/// A node does this by itself when it starts or has missed a write. A repair finishes only once all
+/// nodes that share its keys are up.
+#[utoipa::path(
+    post, path = "/v1/admin/repair", tag = "admin",
+    params(
+        ("node" = Option<u32>, Query, description = "The only node to repair"),
+        ("wait" = Option<u32>, Query, description = "Seconds to wait for the repair"),
+    ),
+    responses((status = "2XX", description = "202 while running, otherwise 200", body = Status)),
+)]
+async fn repair(State(app): AppState, uri: Uri) -> Reply<Status> {
+    let query = Query::parse(&uri, &["node", "wait"])?;
+    let node = query.number("node", 0..=u32::MAX)?.map(NodeId);
+    let cluster = app.store.cluster()?;
+    let progress = cluster.repair(node, wait(&query)?).await?;
+    Ok((status_code(progress), Json(cluster.status())))
 }
 
 /// Reclaim the space of overwritten and deleted values

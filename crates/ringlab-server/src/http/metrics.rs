@@ -24,7 +24,7 @@ const CONTENT_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset
 const METHODS: [&str; 6] = ["GET", "HEAD", "PUT", "POST", "PATCH", "DELETE"];
 
 /// A metric's name, help text and source.
-type NodeMetric<T> = (&'static str, &'static str, fn(&T) -> u64);
+type NodeMetric<T, V = u64> = (&'static str, &'static str, fn(&T) -> V);
 
 const NODE_GAUGES: [NodeMetric<NodeStatus>; 8] = [
     ("node_up", "Whether the node is running", |node| {
@@ -51,6 +51,24 @@ const NODE_GAUGES: [NodeMetric<NodeStatus>; 8] = [
     ("node_hints", "Writes held for other nodes", |node| {
         node.hints
     }),
+];
+/// Gauges that are left out for a node whose value is unknown.
+const OPTIONAL_NODE_GAUGES: [NodeMetric<NodeStatus, Option<u64>>; 3] = [
+    (
+        "node_available_bytes",
+        "Free space of the node's file system",
+        |node| node.available_bytes,
+    ),
+    (
+        "node_last_repair_timestamp_seconds",
+        "The time since which the node has compared its data with every peer",
+        |node| Some(node.repair.as_ref()?.completed_at_ms? / 1000),
+    ),
+    (
+        "node_repair_peers_remaining",
+        "Peers that the current repair has yet to finish with",
+        |node| Some(node.repair.as_ref()?.remaining.len() as u64),
+    ),
 ];
 const NODE_COUNTERS: [NodeMetric<(Counters, Details)>; 5] = [
     ("node_syncs", "Group commits", |(node, _)| node.syncs),
@@ -213,18 +231,16 @@ fn register_cluster(registry: &mut Registry, cluster: &Cluster) {
         }
         registry.register(name, help, family);
     }
-    let available = Family::<NodeLabels, Gauge>::default();
-    for node in &status.nodes {
-        if let Some(bytes) = node.available_bytes {
-            let labels = NodeLabels { node: node.id };
-            available.get_or_create(&labels).set(bytes as i64);
+    for (name, help, value) in OPTIONAL_NODE_GAUGES {
+        let family = Family::<NodeLabels, Gauge>::default();
+        for node in &status.nodes {
+            if let Some(value) = value(node) {
+                let labels = NodeLabels { node: node.id };
+                family.get_or_create(&labels).set(value as i64);
+            }
         }
+        registry.register(name, help, family);
     }
-    registry.register(
-        "node_available_bytes",
-        "Free space of the node's file system",
-        available,
-    );
     for (name, help, value) in NODE_COUNTERS {
         let family = Family::<NodeLabels, Counter>::default();
         for node in &status.nodes {

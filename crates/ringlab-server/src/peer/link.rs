@@ -138,9 +138,9 @@ impl Link {
         lock(&self.report).clone()
     }
 
-    /// Returns the level agreed with the peer, or the lowest if it has not been reached.
-    pub(super) fn level(&self) -> Level {
-        lock(&self.urgent.level).unwrap_or(Level::V1)
+    /// Returns the level agreed with the peer, once it has been reached.
+    pub(super) fn level(&self) -> Option<Level> {
+        *lock(&self.urgent.level)
     }
 
     pub(crate) fn is_connected(&self) -> bool {
@@ -201,7 +201,7 @@ impl Lane {
                     *lock(&self.session) = Some(session.clone());
                     *lock(&self.error) = None;
                     *lock(&self.level) = Some(connection.level);
-                    network.report_level(peer.id, connection.level);
+                    network.report_level(peer.id, Some(connection.level));
                     pause = REDIAL_MIN;
                     session.run(connection).await
                 }

@@ -41,7 +41,7 @@ pub struct Trial {
     pub(super) startup: Startup,
     /// The number of zones that the nodes are spread over, or 0 for none.
     pub(super) zones: u32,
-    /// Whether restores may be unflagged, or older than the tombstone grace period.
+    /// Whether restores may be unflagged even if peers cannot notice them.
     pub(super) has_unsafe_restores: bool,
     /// In chronological order.
     pub(super) steps: Vec<(Duration, TrialAction)>,
@@ -64,7 +64,7 @@ pub(super) enum TrialAction {
     /// Restarts a node from the latest copy of its disk.
     Restore {
         downtime: Duration,
-        /// Whether the node is told that the copy is old. It always is without unsafe restores.
+        /// Whether the node is told that the copy is old. It also is if its peers might not notice.
         is_flagged: bool,
     },
     /// Moves a node to the zone with this number.
@@ -92,8 +92,8 @@ impl Trial {
         trial
     }
 
-    /// Also restores copies that the node is not told about, like a snapshot of a whole machine,
-    /// and copies older than the tombstone grace period. The store does not survive either.
+    /// Also restores copies that neither the node nor its peers may notice, because they are recent,
+    /// the peers are unreachable or the release is old. The store does not always survive those.
     #[must_use]
     pub const fn with_unsafe_restores(mut self) -> Self {
         self.has_unsafe_restores = true;

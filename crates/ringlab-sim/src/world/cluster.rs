@@ -335,9 +335,7 @@ impl Cluster {
     #[must_use]
     pub fn has_messages_in_flight(&self) -> bool {
         self.schedule.events().any(|(_, event)| match event {
-            ScheduledEvent::Input(_, Input::Message { message, .. }) => {
-                !messages::is_periodic(message)
-            }
+            ScheduledEvent::Input(_, Input::Message { message, .. }) => !message.is_periodic(),
             ScheduledEvent::Input(_, Input::Request { .. }) => true,
             _ => false,
         })

@@ -34,6 +34,7 @@ use crate::store::protocol::{
 use crate::store::replica::Replica;
 use crate::store::storage::disk::Disk;
 use crate::store::storage::{RangeSet, Storage, StorageEngine};
+use crate::time::Instant;
 
 use self::initiator::Exchange;
 
@@ -48,6 +49,9 @@ pub(crate) const BYTES_MAX: u64 = 4 << 20;
 pub(crate) const RANGES_MAX: usize = 4_096;
 /// How long the initiator waits for each response.
 pub(crate) const EXCHANGE_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long it waits for the first response in a repair, so that an unreachable peer does not hold
+/// up the others.
+const FIRST_RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A node's anti-entropy state.
 #[derive(Clone, Debug, Default)]
@@ -59,6 +63,10 @@ pub(crate) struct AntiEntropyState {
     next_request: u64,
     /// Exchanges that wait for a tree, at most [`TREES_MAX`]. The first one's tree is being built.
     waiting: VecDeque<Waiting>,
+    /// Whether the next exchange to begin is part of a repair.
+    is_urgent: bool,
+    /// The peer and the start of the last exchange, if it completed.
+    completed: Option<(NodeId, Instant)>,
 }
 
 /// An exchange that waits for the local tree.
@@ -106,10 +114,10 @@ impl AntiEntropyState {
             return;
         };
         out.set_timer_with_jitter(TimerId::AntiEntropy, settings.interval());
-        let is_starting = self.waiting.iter().any(|waiting| waiting.request.is_none());
-        if self.exchange.is_some() || is_starting {
+        if self.is_busy() {
             return;
         }
+        self.is_urgent = false;
         if let Some(peer) = context.random_peer(out) {
             self.run_or_queue(
                 Waiting {
@@ -120,6 +128,28 @@ impl AntiEntropyState {
                 out,
             );
         }
+    }
+
+    /// Starts an exchange for a repair. No other may be in progress.
+    pub(crate) fn start_exchange_with<D: Disk>(
+        &mut self,
+        peer: NodeId,
+        context: RepairContext<'_, D>,
+        out: &mut Outbox<'_>,
+    ) {
+        self.is_urgent = true;
+        let request = None;
+        self.run_or_queue(Waiting { peer, request }, context, out);
+    }
+
+    /// Returns whether an exchange that this node initiated is running or waiting for its tree.
+    pub(crate) fn is_busy(&self) -> bool {
+        self.exchange.is_some() || self.waiting.iter().any(|waiting| waiting.request.is_none())
+    }
+
+    /// Returns the peer and the start time of an exchange that has completed since the last call.
+    pub(crate) const fn take_completed(&mut self) -> Option<(NodeId, Instant)> {
+        self.completed.take()
     }
 
     /// Builds a slice of the first awaited tree, and continues its exchange if that completes it.
@@ -195,9 +225,12 @@ impl AntiEntropyState {
             return;
         };
         let number = self.next_request;
-        self.exchange = Some(Exchange::begin(number, peer, tree));
+        self.exchange = Some(Exchange::begin(number, peer, tree, out.now));
         out.observe(Event::ExchangeBegan { number, with: peer });
         self.proceed(context, out);
+        if self.is_urgent && self.exchange.is_some() {
+            out.set_timer(TimerId::Exchange, out.now + FIRST_RESPONSE_TIMEOUT);
+        }
     }
 
     /// Ends the current exchange after a response timed out.
@@ -261,13 +294,15 @@ impl AntiEntropyState {
     fn end(&mut self, end: ExchangeEnd, out: &mut Outbox<'_>) {
         if let Some(exchange) = self.exchange.take() {
             out.cancel_timer(TimerId::Exchange);
+            self.completed =
+                (end == ExchangeEnd::Done).then(|| (exchange.peer(), exchange.began()));
             out.observe(exchange.end_event(end));
         }
     }
 }
 
 pub(crate) use self::keys::up_to;
-pub(crate) use self::shared::ranges as shared_ranges;
+pub(crate) use self::shared::{peers as sharing_peers, ranges as shared_ranges};
 
 /// Records and the last token they cover, or `None` on the final page.
 type RecordPage = (Arc<[(Key, Siblings)]>, Option<Token>);

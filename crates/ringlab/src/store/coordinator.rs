@@ -460,8 +460,10 @@ impl Coordinator {
             request: id,
             behind: stale.clone(),
         });
-        if let Operation::Get(get) = &in_flight.operation {
-            get.repair(id, in_flight.stage, stale, out);
+        match &in_flight.operation {
+            Operation::Get(get) => get.repair(id, in_flight.stage, stale, out),
+            Operation::Put(put) if put.has_dot() => out.queue_stale_replicas(stale),
+            Operation::Put(_) => {}
         }
     }
 }

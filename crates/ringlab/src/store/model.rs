@@ -3,6 +3,7 @@
 pub mod config;
 pub mod health;
 pub mod level;
+pub(crate) mod checkpoint;
 pub mod pair;
 pub mod quorum;
 pub mod settings;

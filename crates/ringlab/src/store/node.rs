@@ -4,6 +4,7 @@
 
 mod admin;
 mod anti_entropy;
+mod checkpoints;
 mod downtime;
 mod fork;
 mod gossip;
@@ -11,9 +12,11 @@ mod hints;
 mod identity;
 mod options;
 mod rejoin;
+mod repair;
 mod replication;
 mod requests;
 mod resync;
+mod rollback;
 mod settings;
 mod space;
 mod startup;
@@ -43,10 +46,14 @@ use crate::store::tombstone_gc::Collector;
 use crate::time::Instant;
 
 use self::admin::PendingCommand;
+use self::checkpoints::Checkpoints;
 use self::downtime::Downtime;
 pub use self::identity::Identity;
 pub use self::options::{StartError, StartOptions};
+use self::repair::Repair;
+pub use self::repair::RepairStatus;
 use self::resync::Resync;
+use self::rollback::Verification;
 pub use self::space::DiskUsage;
 pub use self::startup::{NodeResources, OpenError, format};
 pub use crate::store::membership::ownership::held_ranges;
@@ -90,8 +97,8 @@ pub struct Node<D = MemoryDisk> {
     epoch: Epoch,
     /// The highest protocol level that this node uses.
     level: Level,
-    /// The levels that the driver has agreed with peers.
-    peer_levels: BTreeMap<NodeId, Level>,
+    /// The levels that the driver has agreed with peers, or `None` for one that it has not reached.
+    peer_levels: BTreeMap<NodeId, Option<Level>>,
     /// The operator's command that awaits its reply.
     pending_command: Option<PendingCommand>,
     membership: MembershipState,
@@ -102,6 +109,10 @@ pub struct Node<D = MemoryDisk> {
     anti_entropy: AntiEntropyState,
     tombstone_gc: Collector,
     resync: Resync,
+    repair: Repair,
+    checkpoints: Checkpoints,
+    /// Present while a restarted member waits for its witnesses.
+    verification: Option<Verification>,
     /// Present if the node was started by [`Node::create`] or [`Node::recover`].
     options: Option<StartOptions>,
     /// When [`Input::Start`] was handled.
@@ -138,6 +149,9 @@ impl<D: Disk> Node<D> {
             anti_entropy: AntiEntropyState::default(),
             tombstone_gc: Collector::default(),
             resync: Resync::default(),
+            repair: Repair::default(),
+            checkpoints: Checkpoints::default(),
+            verification: None,
             options: None,
             started_at: Instant::ZERO,
             downtime: None,
@@ -184,8 +198,12 @@ impl<D: Disk> Node<D> {
         out: &mut Vec<Effect>,
     ) {
         let out = &mut Outbox::new(self.id, now, rng, out);
-        self.dispatch(input, out);
-        self.finish_input(out);
+        if let Some(input) = self.hold_while_verifying(input, out) {
+            self.dispatch(input, out);
+        }
+        if !self.is_verifying() {
+            self.finish_input(out);
+        }
     }
 
     /// Handles the loopback messages, acknowledgements and storage errors that an input caused.
@@ -204,15 +222,23 @@ impl<D: Disk> Node<D> {
             }
         }
         self.replica.handle_storage_errors(out);
+        self.note_missed_writes(out);
+        self.schedule_checkpoint(out);
         self.advance_command(out);
         self.replica.run_upkeep(out);
     }
 
-    /// Returns the highest level that both this node and `peer` use.
+    /// Returns the highest level that both this node and `peer` are known to use.
     fn peer_level(&self, peer: NodeId) -> Level {
-        self.peer_levels
-            .get(&peer)
-            .map_or(self.level, |&level| level.min(self.level))
+        self.peer_levels.get(&peer).map_or(self.level, |level| {
+            level.unwrap_or(Level::V1).min(self.level)
+        })
+    }
+
+    /// Returns whether this node uses `level`, and `peer` is not known to have a lower one.
+    fn may_share_level(&self, peer: NodeId, level: Level) -> bool {
+        let known = self.peer_levels.get(&peer).copied().flatten();
+        self.level >= level && known.is_none_or(|known| known >= level)
     }
 
     /// Converts `now` to the time since the Unix epoch, if the driver supplied that at startup.
@@ -243,11 +269,13 @@ impl<D: Disk> Node<D> {
             Input::Request { id, request } => self.coordinate(id, id, request, out),
             Input::Sync => self.sync(out),
             Input::Timer(timer) => self.handle_timeout(timer.0, out),
-            Input::Start => self.start(out),
+            Input::Start => self.verify_and_start(out),
             Input::Admin { id, command } => self.administer(id, command, out),
             Input::PeerLevel { peer, level } => {
-                self.peer_levels.insert(peer, level);
+                self.peer_levels.insert(peer, Some(level));
+                self.requery_witness(peer, out);
             }
+            Input::PeerUnreached(peer) => drop(self.peer_levels.insert(peer, None)),
         }
     }
 
@@ -276,7 +304,9 @@ impl<D: Disk> Node<D> {
             }
             TimerId::Gossip | TimerId::Probe => self.handle_gossip_timeout(timer, out),
             TimerId::AntiEntropy => self.start_exchange(out),
-            TimerId::Exchange => self.anti_entropy.handle_timeout(out),
+            TimerId::Exchange => self.handle_exchange_timeout(out),
+            TimerId::Repair => self.handle_repair_timeout(out),
+            TimerId::Checkpoint => self.handle_checkpoint_timeout(out),
             TimerId::TombstoneGc => self.run_tombstone_gc(out),
             TimerId::Settings => self.handle_broadcast_timeout(out),
             TimerId::Poll => {
@@ -347,6 +377,10 @@ impl<D: Disk> Node<D> {
             | Message::Gossip { .. }
             | Message::Settings(_)
             | Message::AntiEntropy(_)
+            | Message::Checkpoint { .. }
+            | Message::CheckpointReply { .. }
+            | Message::MissedWrites { .. }
+            | Message::MissedWritesAck { .. }
             | Message::TombstoneGc(_) => self.receive_background(from, message, out),
         }
     }
@@ -377,6 +411,12 @@ impl<D: Disk> Node<D> {
             Message::Settings(message) => self.receive_settings(from, message, out),
             Message::AntiEntropy(message) => self.receive_anti_entropy(from, message, out),
             Message::TombstoneGc(message) => self.receive_tombstone_gc(from, message, out),
+            Message::Checkpoint { run, latest } => self.witness(from, run, latest, out),
+            Message::CheckpointReply { run, remembered } => {
+                self.handle_checkpoint_reply(from, run, remembered, out)
+            }
+            Message::MissedWrites { number } => self.handle_missed_writes(from, number, out),
+            Message::MissedWritesAck { number } => self.handle_missed_writes_ack(from, number),
             // `receive` handles the request messages.
             _ => {}
         }

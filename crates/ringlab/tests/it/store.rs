@@ -2,4 +2,6 @@
 
 mod admin;
 mod cluster;
+mod repair;
 mod requests;
+mod rollback;

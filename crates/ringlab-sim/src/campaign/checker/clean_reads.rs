@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use ringlab::ring::NodeId;
 use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::message::{Event, Message, RequestId, RequestKind};
 use ringlab::time::Instant;
@@ -15,8 +16,8 @@ pub(super) struct CleanReads {
     /// no message is sent.
     replies: BTreeMap<RequestId, Vec<Siblings>>,
     exempt: BTreeSet<RequestId>,
-    /// The last read whose coordinator answered itself, and when.
-    last_local: Option<(RequestId, Instant)>,
+    /// The latest reads whose coordinators answered themselves, and when they began.
+    local_reads: Vec<(NodeId, RequestId, Instant)>,
 }
 
 impl Checker for CleanReads {
@@ -42,17 +43,17 @@ impl Checker for CleanReads {
                 {
                     let local = coordinator.cell(&read.key).unwrap_or_default();
                     self.replies.entry(*request).or_default().push(local);
-                    self.last_local = Some((*request, context.now()));
+                    self.local_reads.retain(|&(_, _, at)| at == context.now());
+                    self.local_reads.push((*node, *request, context.now()));
                 }
             }
-            // If a replacing write begins in the same step as its read, the local record that was
-            // taken for the coordinator's reply already includes the write.
-            Observation::Asked(_, write, _) => {
-                if let Some(read) = context.oracle.read_before(*write)
-                    && self.last_local == Some((read, context.now()))
-                {
-                    self.exempt.insert(read);
-                }
+            // The local record is read after the step, so it includes the writes that followed the
+            // read in that step: that of a replacing request, or inputs held during startup.
+            Observation::Appended(node, ..) => {
+                let reads = self.local_reads.iter();
+                let reads =
+                    reads.filter(|&&(reader, _, at)| (reader, at) == (*node, context.now()));
+                self.exempt.extend(reads.map(|&(_, read, _)| read));
             }
             Observation::Sent(_, _, Message::ReadReply { request, siblings }) => {
                 let replies = self.replies.entry(*request).or_default();

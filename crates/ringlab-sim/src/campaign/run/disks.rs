@@ -16,9 +16,11 @@ impl Run<'_> {
         loss: LogLoss,
         downtime: Duration,
     ) {
-        // Like an old copy of the disk, a lost log can bring back a key whose tombstone was purged.
+        // At level 1, a lost log can bring back a key whose tombstone was purged.
         let grace = self.trial.setup.settings.tombstone_grace;
-        if self.cluster.now().since(START_TIME) >= grace && !self.trial.has_unsafe_restores {
+        let may_resurrect =
+            self.cluster.now().since(START_TIME) >= grace && !self.cluster.is_upgraded();
+        if may_resurrect && !self.trial.has_unsafe_restores {
             return;
         }
         let Some(node) = self.choose_victim(index) else {

@@ -15,6 +15,8 @@ use crate::world::fault::Fault;
 
 /// How often the server checks whether a change is stuck.
 const SUPERVISION_INTERVAL: Duration = Duration::from_millis(250);
+/// The age of a copy by which peers have heard of the writes that it lacks.
+const UNNOTICED_AGE_MAX: Duration = Duration::from_millis(500);
 
 /// A copy of the victim's disk.
 pub(super) struct Backup {
@@ -48,13 +50,22 @@ impl Run<'_> {
             return;
         };
         let (node, copy) = (*node, Box::new(disk.clone()));
-        let may_resurrect =
-            self.cluster.now().since(*taken) >= self.trial.setup.settings.tombstone_grace;
-        let is_safe = !self.trial.has_unsafe_restores;
-        if may_resurrect && is_safe || self.choose_victim(NodeIndex(0)).is_none() {
+        let age = self.cluster.now().since(*taken);
+        let is_unsafe = self.trial.has_unsafe_restores;
+        let is_upgraded = self.cluster.is_upgraded();
+        let may_resurrect = age >= self.trial.setup.settings.tombstone_grace && !is_upgraded;
+        if may_resurrect && !is_unsafe || self.choose_victim(NodeIndex(0)).is_none() {
             return;
         }
-        self.cluster.restore(node, &copy, is_flagged || is_safe);
+        // Peers must have heard of a later checkpoint, and be reachable when the node starts.
+        let is_noticed = is_upgraded && age >= UNNOTICED_AGE_MAX && self.ongoing.is_empty();
+        let is_flagged = is_flagged || !(is_noticed || is_unsafe);
+        self.cluster.restore(node, &copy, is_flagged);
+        let downtime = if is_flagged || is_unsafe {
+            downtime
+        } else {
+            Duration::ZERO
+        };
         self.restart_after(step, node, downtime);
     }
 

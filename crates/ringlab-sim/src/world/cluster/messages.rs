@@ -4,7 +4,7 @@
 //! not see those that have none.
 
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::{AppendId, Message};
+use ringlab::store::protocol::message::AppendId;
 use ringlab::store::{Input, PeerMessage};
 
 use super::{Cluster, Node, Observation, ScheduledEvent, Tampered};
@@ -70,12 +70,4 @@ impl Cluster {
         let sender: &Node = self.node(from).filter(|_| is_disconnected)?;
         sender.rejection_of(message)
     }
-}
-
-/// Returns whether a message belongs to the background traffic that never ends.
-pub(super) fn is_periodic(message: &PeerMessage) -> bool {
-    matches!(
-        message.clone().into_v1(),
-        Some(Message::Gossip { .. } | Message::AntiEntropy(_) | Message::Collection(_))
-    )
 }

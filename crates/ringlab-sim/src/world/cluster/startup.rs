@@ -18,7 +18,7 @@ use super::hosts::Host;
 use super::{Cluster, Node, NodeDisk};
 use crate::world::disk::{DiskFaults, SimulatedDisk};
 
-/// The Unix time at the start of simulated time, so that timestamps have their real size.
+/// The Unix time at the start of simulated time, so that timestamps are as large as in production.
 const SERVER_EPOCH: Duration = Duration::from_secs(1_800_000_000);
 
 /// What the server passes to `Node::recover`, whatever the settings of the cluster.
@@ -139,6 +139,13 @@ impl Cluster {
 
     pub(super) const fn is_server(&self) -> bool {
         matches!(self.startup, Startup::Server { .. })
+    }
+
+    /// Returns whether every node is a server with the latest release.
+    pub(crate) fn is_upgraded(&self) -> bool {
+        self.hosts
+            .keys()
+            .all(|&id| self.level_of(id) == Level::LATEST)
     }
 
     /// Returns the protocol level of the release on a node.

@@ -15,6 +15,7 @@ use crate::store::protocol::{
 use crate::store::replica::Replica;
 use crate::store::storage::RangeSet;
 use crate::store::storage::disk::Disk;
+use crate::time::Instant;
 
 use super::{DIGESTS_MAX, RepairContext, Response, keys};
 
@@ -22,6 +23,7 @@ use super::{DIGESTS_MAX, RepairContext, Response, keys};
 pub(super) struct Exchange {
     exchange: u64,
     peer: NodeId,
+    began: Instant,
     scope: Scope,
     /// The sequence number of the outstanding request.
     pending_request: u64,
@@ -52,10 +54,11 @@ enum Phase {
 
 impl Exchange {
     /// Starts at the root. `exchange` is also the sequence number of the first request.
-    pub(super) fn begin(exchange: u64, peer: NodeId, tree: &Tree) -> Self {
+    pub(super) fn begin(exchange: u64, peer: NodeId, tree: &Tree, began: Instant) -> Self {
         Self {
             exchange,
             peer,
+            began,
             scope: tree.scope(),
             pending_request: exchange,
             phase: Phase::Digests {
@@ -77,6 +80,10 @@ impl Exchange {
 
     pub(super) const fn peer(&self) -> NodeId {
         self.peer
+    }
+
+    pub(super) const fn began(&self) -> Instant {
+        self.began
     }
 
     pub(super) const fn end_event(&self, end: ExchangeEnd) -> Event {

@@ -8,6 +8,7 @@
 
 use crate::ring::hash::{Token, virtual_token};
 use crate::ring::{NodeId, TokenRange};
+use crate::sorted::SortedSet;
 use crate::store::protocol::layout::Placement;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::RangeSet;
@@ -34,11 +35,31 @@ pub(super) fn random_peer(placement: &Placement, out: &mut Outbox<'_>) -> Option
 
 /// Returns the tokens that both nodes replicate. O(N x ranges held by `one`).
 pub(crate) fn ranges(placement: &Placement, one: NodeId, other: NodeId) -> RangeSet {
+    let mut ranges = Vec::new();
+    visit_ranges(placement, one, |range, replicas| {
+        if replicas.contains(&other) {
+            ranges.push(range);
+        }
+    });
+    ranges.into_iter().collect()
+}
+
+/// Returns the nodes that share a range with `node`.
+pub(crate) fn peers(placement: &Placement, node: NodeId) -> SortedSet<NodeId> {
+    let mut peers = SortedSet::new();
+    visit_ranges(placement, node, |_, replicas| {
+        peers.extend(replicas.iter().copied())
+    });
+    peers.remove(&node);
+    peers
+}
+
+/// Calls `visit` with each range that `one` replicates, and that range's replicas.
+fn visit_ranges(placement: &Placement, one: NodeId, mut visit: impl FnMut(TokenRange, &[NodeId])) {
     let ring = &placement.ring;
     let Some(node) = ring.node(one) else {
-        return RangeSet::default();
+        return;
     };
-    let mut ranges = Vec::new();
     for index in 0..ring.virtual_nodes_of(one) {
         let from = virtual_token(node.name.as_str().as_bytes(), index);
         let mut token = from;
@@ -50,14 +71,11 @@ pub(crate) fn ranges(placement: &Placement, one: NodeId, other: NodeId) -> Range
             if !list.contains(&one) || owner == one && token != from {
                 break;
             }
-            if list.contains(&other) {
-                ranges.push(TokenRange { after, to: token });
-            }
+            visit(TokenRange { after, to: token }, &list);
             token = after;
             if token == from {
                 break;
             }
         }
     }
-    ranges.into_iter().collect()
 }

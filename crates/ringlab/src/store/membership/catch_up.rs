@@ -186,6 +186,8 @@ impl MembershipState {
         };
         if version > layout.stage().version {
             layout.skip_to_version(version, placement.clone());
+            // The leader of the last aborted change may still be waiting for this node.
+            self.acknowledged = Some(layout.stage());
             cx.replica
                 .write_journal(&Entry::Layout(version, placement), out);
             self.delete_unowned(cx.replica);

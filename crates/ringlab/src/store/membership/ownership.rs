@@ -155,7 +155,7 @@ pub(crate) fn hold_preloaded(replica: &mut Replica<impl Disk>, ranges: &RangeSet
 }
 
 /// Deletes every record outside `ranges`. Returns `false` on a storage error.
-pub(super) fn retain_ranges(replica: &mut Replica<impl Disk>, ranges: &RangeSet) -> bool {
+pub(crate) fn retain_ranges(replica: &mut Replica<impl Disk>, ranges: &RangeSet) -> bool {
     replica.clear_merkle_trees();
     let result = replica.storage_mut().try_release(&ranges.complement());
     replica.ok_or_queue_error(result).is_some()

@@ -157,7 +157,7 @@ impl VersionedConfig {
         }
     }
 
-    /// Returns what a peer at `level` can be told.
+    /// Returns the settings that a peer at `level` supports.
     #[must_use]
     pub fn for_level(mut self, level: Level) -> Self {
         self.config = self.config.for_level(level);

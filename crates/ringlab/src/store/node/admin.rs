@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use crate::store::model::config::Parameter;
+use crate::store::model::level::Level;
 use crate::store::model::quorum::QuorumConfig;
 use crate::store::protocol::layout::{ChangeError, Layout, Step};
 use crate::store::protocol::outbox::Outbox;
@@ -48,11 +49,18 @@ impl<D: Disk> Node<D> {
     ) {
         let checked = self.check_command(&command);
         let Some(id) = id else {
-            if !matches!(checked, Err(AdminError::Unsupported { .. })) {
+            if !matches!(
+                checked,
+                Err(AdminError::Unsupported { .. } | AdminError::RepairDisabled)
+            ) {
                 self.submit(command, out);
             }
             return;
         };
+        if checked.is_ok() && matches!(command, AdminCommand::Repair) {
+            self.submit(command, out);
+            return out.reply_to_operator(id, checked);
+        }
         if self.pending_command.is_some() {
             return out.reply_to_operator(id, Err(AdminError::Busy));
         }
@@ -118,6 +126,9 @@ impl<D: Disk> Node<D> {
             AdminCommand::AcceptDataLoss if self.unrecoverable_ranges().is_empty() => {
                 return Err(AdminError::NoDataLoss);
             }
+            AdminCommand::Repair if !self.config.settings().compares || self.level < Level::V2 => {
+                return Err(AdminError::RepairDisabled);
+            }
             _ => {}
         }
         Ok(())
@@ -162,6 +173,7 @@ impl<D: Disk> Node<D> {
                 self.accept_loss(out);
             }
             AdminCommand::Compact => self.replica.request_compaction(out),
+            AdminCommand::Repair => self.request_repair(out),
         }
     }
 
@@ -181,7 +193,7 @@ impl<D: Disk> Node<D> {
                 config.with(values) == Ok(config)
             }
             AdminCommand::AcceptDataLoss => self.unrecoverable_ranges().is_empty(),
-            AdminCommand::Compact => true,
+            AdminCommand::Compact | AdminCommand::Repair => true,
         }
     }
 }

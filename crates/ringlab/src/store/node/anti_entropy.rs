@@ -14,9 +14,15 @@ impl<D: Disk> Node<D> {
         anti_entropy.start_exchange(context, out);
     }
 
+    pub(super) fn handle_exchange_timeout(&mut self, out: &mut Outbox<'_>) {
+        self.anti_entropy.handle_timeout(out);
+        self.continue_repair(out);
+    }
+
     pub(super) fn resume_exchanges(&mut self, out: &mut Outbox<'_>) {
         let (anti_entropy, context) = self.repair_context();
         anti_entropy.resume(context, out);
+        self.continue_repair(out);
     }
 
     pub(super) fn receive_anti_entropy(
@@ -36,10 +42,12 @@ impl<D: Disk> Node<D> {
         }
         let (anti_entropy, context) = self.repair_context();
         anti_entropy.receive(from, message, context, out);
+        self.continue_repair(out);
     }
 
-    fn repair_context(&mut self) -> (&mut AntiEntropyState, RepairContext<'_, D>) {
-        let layout = self.membership.stable_layout();
+    pub(super) fn repair_context(&mut self) -> (&mut AntiEntropyState, RepairContext<'_, D>) {
+        let may_exchange = !self.checkpoints.journaled.may_resurrect;
+        let layout = self.membership.stable_layout().filter(|_| may_exchange);
         let context = RepairContext {
             layout,
             replica: &mut self.replica,

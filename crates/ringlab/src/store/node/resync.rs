@@ -6,6 +6,9 @@
 //!
 //! An older copy of a disk may predate a layout, and then names the wrong ranges and the wrong
 //! replicas. A restored node therefore fetches only from peers that know no later layout.
+//!
+//! Such a copy may also hold values whose tombstones have been purged since. The node then resyncs
+//! twice, and between the passes deletes the ranges that the first found intact on all other replicas.
 
 use std::collections::VecDeque;
 
@@ -13,12 +16,15 @@ use crate::ring::NodeId;
 use crate::ring::hash::Token;
 use crate::sorted::SortedMap;
 use crate::store::anti_entropy;
-use crate::store::membership::ownership::{held_ranges, hold_preloaded, owned_ranges};
+use crate::store::membership::ownership::{
+    held_ranges, hold_preloaded, owned_ranges, retain_ranges,
+};
 use crate::store::membership::recovery::schedule_resync;
 use crate::store::protocol::layout::{Layout, Placement, Stage, Step};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{AntiEntropyMessage, MembershipMessage, Message, NodeState, TimerId};
 use crate::store::replica::SLICE_INTERVAL;
+use crate::store::replica::journal::CheckpointEntry;
 use crate::store::storage::disk::{Disk, DiskError};
 use crate::store::storage::{RangeSet, Work};
 
@@ -39,6 +45,8 @@ pub(super) struct Resync {
     number: u64,
     /// Owned, corrupt ranges of which no intact copy has been received.
     missing: RangeSet,
+    /// Owned, corrupt ranges that no source has reported as incomplete.
+    undamaged: RangeSet,
     /// What remained of `missing` after all sources had replied.
     unrecoverable: RangeSet,
     /// Ranges whose loss an operator has accepted.
@@ -128,6 +136,7 @@ impl<D: Disk> Node<D> {
             let sources = shared.filter(|source| !source.tokens.is_empty());
             self.resync.sources = sources.collect();
             self.resync.scope = scope;
+            self.resync.undamaged = missing.clone();
             self.resync.missing = missing;
             self.resync.unrecoverable = RangeSet::default();
         }
@@ -209,6 +218,8 @@ impl<D: Disk> Node<D> {
         if is_intact {
             let restored = received.intersection(&source.complete);
             self.resync.missing = self.resync.missing.difference(&restored);
+        } else {
+            self.resync.undamaged = self.resync.undamaged.difference(&received);
         }
         self.resync
             .sources
@@ -236,6 +247,9 @@ impl<D: Disk> Node<D> {
             if self.replica.storage().engine().is_salvaging() {
                 // The rewrite is about to drop blocks, which is safe only in corrupt ranges.
                 return schedule_resync(out);
+            }
+            if self.checkpoints.journaled.may_resurrect {
+                return self.discard_replaceable_ranges(out);
             }
             if self.membership.sweep_unowned(&mut self.replica, out) == Some(Work::More) {
                 return out.set_timer(TimerId::Resync, out.now + SLICE_INTERVAL);
@@ -275,6 +289,20 @@ impl<D: Disk> Node<D> {
         };
         out.send(source.node, Message::AntiEntropy(fetch));
         schedule_resync(out);
+    }
+
+    /// Deletes a slice of the ranges that the other replicas have intact, then starts the second pass.
+    fn discard_replaceable_ranges(&mut self, out: &mut Outbox<'_>) {
+        let ranges = self.resync.undamaged.difference(&self.resync.missing);
+        match self.replica.sweep(&ranges, out) {
+            Some(Work::More) => out.set_timer(TimerId::Resync, out.now + SLICE_INTERVAL),
+            Some(Work::Idle) if retain_ranges(&mut self.replica, &ranges.complement()) => {
+                self.journal_checkpoint_entry(CheckpointEntry::MayResurrect(false), out);
+                self.resync.scope = None;
+                self.handle_resync_timeout(out);
+            }
+            _ => schedule_resync(out),
+        }
     }
 }
 

@@ -25,6 +25,7 @@ use crate::store::storage::{
 };
 use crate::store::tombstone_gc::Collector;
 
+use super::checkpoints::Checkpoints;
 use super::identity::{Identity, check_unused, to_open_error};
 use super::{Node, StartError, StartOptions};
 
@@ -391,6 +392,7 @@ impl<D: Disk> Node<D> {
         replica.randomize_actors(options.map_or(0, |options| options.entropy));
         replica.hints_mut().restore(recovered.hints);
         let mut node = Self::new(id, settings, membership, replica);
+        node.checkpoints = Checkpoints::recover(recovered.checkpoints);
         if let Some(options) = options {
             node.replica.start_upkeep();
             node.recovery_loss = loss;
@@ -407,7 +409,6 @@ impl<D: Disk> Node<D> {
 
     /// Starts the background protocols and resumes work that a restart interrupted.
     pub(super) fn start(&mut self, out: &mut Outbox<'_>) {
-        self.started_at = out.now;
         if self.options.is_some() && self.replica.corrupt_ranges().complement().is_empty() {
             self.replica.mark_restored(out);
         }

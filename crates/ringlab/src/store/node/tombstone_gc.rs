@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::ring::NodeId;
+use crate::store::model::level::Level;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Stage};
@@ -79,6 +80,7 @@ impl<D: Disk> Node<D> {
             }
         }
         if !indices.is_empty() {
+            self.checkpoints.gc_checks += u64::from(self.level >= Level::V2);
             let reply = TombstoneGcMessage::Confirm { number, indices };
             let reply = Message::TombstoneGc(reply);
             self.replica.send_after_sync(from, reply, out);

@@ -31,6 +31,10 @@ pub enum AdminCommand {
     /// [`Node::is_compacting`](crate::store::Node::is_compacting) then reports. It has no effect
     /// unless the node was started by `Node::create` or `Node::recover`.
     Compact,
+    /// Makes this node compare its data with every peer that shares a range, and reconcile the
+    /// differences. Succeeds at once; [`Node::repair_status`](crate::store::Node::repair_status)
+    /// shows the progress.
+    Repair,
 }
 
 /// The reason that an [`AdminCommand`] failed.
@@ -58,6 +62,9 @@ pub enum AdminError {
     /// The node has no unrecoverable ranges.
     #[error("the node has no unrecoverable data")]
     NoDataLoss,
+    /// A repair was requested while anti-entropy is off.
+    #[error("repair needs anti-entropy; turn the setting `anti-entropy` on first")]
+    RepairDisabled,
     /// The node has yet to reply to an earlier command.
     #[error("another command is in progress; try again")]
     Busy,

@@ -44,6 +44,8 @@ pub enum Input {
         /// The highest level that both sides support.
         level: Level,
     },
+    /// Reports a peer that has not been reached, and so may have any level.
+    PeerUnreached(NodeId),
 }
 
 /// A random number source, seeded by the driver. Implemented for every `FnMut() -> u64`.

@@ -16,6 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::ring::NodeId;
+use crate::store::model::checkpoint::Checkpoint;
 use crate::store::model::health::GossipUpdate;
 use crate::store::model::level::Level;
 use crate::store::model::pair::{Key, Value};
@@ -54,6 +55,21 @@ impl PeerMessage {
     #[must_use]
     pub fn bytes(&self) -> u64 {
         self.0.bytes()
+    }
+
+    /// Returns whether the message belongs to a background protocol that can run indefinitely.
+    #[must_use]
+    pub const fn is_periodic(&self) -> bool {
+        matches!(
+            self.0,
+            Message::Gossip { .. }
+                | Message::AntiEntropy(_)
+                | Message::TombstoneGc(_)
+                | Message::Checkpoint { .. }
+                | Message::CheckpointReply { .. }
+                | Message::MissedWrites { .. }
+                | Message::MissedWritesAck { .. }
+        )
     }
 
     /// Returns whether the message belongs to a background transfer, which should not delay
@@ -216,6 +232,30 @@ pub(crate) enum Message {
         /// The maximum total size.
         limit: u64,
     },
+    /// Asks a witness for the latest checkpoint of the sender that it remembers.
+    Checkpoint {
+        /// The ID of the sender's run, echoed in the reply.
+        run: u64,
+        /// A checkpoint for the witness to remember.
+        latest: Option<Checkpoint>,
+    },
+    /// A witness's response to `Checkpoint`.
+    CheckpointReply {
+        /// The run that asked.
+        run: u64,
+        /// The checkpoint with the highest number that the witness has received.
+        remembered: Option<Checkpoint>,
+    },
+    /// Tells a replica that it did not acknowledge some writes, and should repair.
+    MissedWrites {
+        /// The sender's sequence number of the latest such write.
+        number: u64,
+    },
+    /// Acknowledges `MissedWrites`.
+    MissedWritesAck {
+        /// The number that was reported.
+        number: u64,
+    },
 }
 
 /// A write that has not been assigned a dot yet.
@@ -263,6 +303,14 @@ impl Message {
                 siblings,
                 limit: siblings.saturating_sub(1),
             }),
+            Self::Checkpoint { .. }
+            | Self::CheckpointReply { .. }
+            | Self::MissedWrites { .. }
+            | Self::MissedWritesAck { .. }
+                if level < Level::V2 =>
+            {
+                None
+            }
             message => Some(message),
         }
     }
@@ -296,6 +344,10 @@ impl Message {
             | Self::WrongGeneration { .. }
             | Self::TooManySiblings { .. }
             | Self::SiblingsTooLarge { .. }
+            | Self::Checkpoint { .. }
+            | Self::CheckpointReply { .. }
+            | Self::MissedWrites { .. }
+            | Self::MissedWritesAck { .. }
             | Self::HintStored { .. } => 0,
             Self::Membership(MembershipMessage::Batch(batch)) => batch.load.bytes,
             Self::Membership(_) | Self::Settings(_) => 0,

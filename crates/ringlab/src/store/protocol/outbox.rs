@@ -25,6 +25,8 @@ pub(crate) struct Outbox<'a> {
     loopback: VecDeque<Message>,
     /// Writes whose reads have finished, started before the effects are returned.
     ready_writes: VecDeque<ReadyWrite>,
+    /// Replicas that did not acknowledge a write which has just ended.
+    stale_replicas: Vec<NodeId>,
     /// The position in `effects` of this input's first effect.
     start: usize,
 }
@@ -52,6 +54,7 @@ impl<'a> Outbox<'a> {
             effects,
             ready_writes: VecDeque::new(),
             loopback: VecDeque::new(),
+            stale_replicas: Vec::new(),
         }
     }
 
@@ -77,6 +80,14 @@ impl<'a> Outbox<'a> {
 
     pub(crate) fn next_write(&mut self) -> Option<ReadyWrite> {
         self.ready_writes.pop_front()
+    }
+
+    pub(crate) fn queue_stale_replicas(&mut self, replicas: Vec<NodeId>) {
+        self.stale_replicas.extend(replicas);
+    }
+
+    pub(crate) fn next_stale_replica(&mut self) -> Option<NodeId> {
+        self.stale_replicas.pop()
     }
 
     /// Returns the last refusal of an operator's command that this input has caused.

@@ -52,4 +52,8 @@ pub(crate) enum TimerId {
     Poll,
     /// The retry or the deadline of an operator's command.
     Admin,
+    /// The next checkpoint, or a retransmission to witnesses.
+    Checkpoint,
+    /// The next attempt to repair, or to report missed writes.
+    Repair,
 }

@@ -177,6 +177,11 @@ impl<D: Disk> Replica<D> {
         AppendId(self.appends - 1)
     }
 
+    /// Returns the number of appends since the node started.
+    pub(crate) const fn appends(&self) -> u64 {
+        self.appends
+    }
+
     /// Returns whether `append` has been synced.
     pub(crate) const fn is_durable(&self, append: AppendId) -> bool {
         append.0 < self.durable_appends
@@ -232,6 +237,19 @@ impl<D: Disk> Replica<D> {
     pub(crate) fn mark_restored(&mut self, out: &mut Outbox<'_>) {
         self.is_restored = true;
         self.skip_generations(out);
+    }
+
+    /// Marks every range for resync, before the node starts.
+    pub(crate) fn distrust_all_ranges(&mut self, out: &mut Outbox<'_>) {
+        self.corrupt_ranges = RangeSet::default().complement();
+        self.write_journal(&Entry::Corrupt(self.corrupt_ranges.clone()), out);
+    }
+
+    /// Resyncs every range of a running node, whose disk has turned out to be an older copy.
+    pub(crate) fn restart_as_restored(&mut self, reason: &str, out: &mut Outbox<'_>) {
+        self.mark_restored(out);
+        self.mark_corrupt(&RangeSet::default().complement(), reason.into(), out);
+        out.set_timer(TimerId::Resync, out.now + WORK_INTERVAL);
     }
 
     /// Returns whether the node started from an older copy of its disk and has yet to resync.

@@ -167,6 +167,12 @@ impl Hints {
         }
     }
 
+    /// Removes all hints as expired, and returns their keys.
+    pub(crate) fn expire_all(&mut self, out: &mut Outbox<'_>) -> Vec<HintKey> {
+        self.age_by(self.limits.lifetime);
+        self.expire(out)
+    }
+
     /// Sets new limits. Hints in excess of the count and size limits are not evicted.
     pub(crate) const fn set_limits(&mut self, limits: HintSettings, tombstone_grace: Duration) {
         self.limits = limits;

@@ -65,6 +65,13 @@ impl<D: Disk> Replica<D> {
         }
     }
 
+    /// Drops all hints undelivered.
+    pub(crate) fn drop_hints(&mut self, out: &mut Outbox<'_>) {
+        for hint_key in self.hints.expire_all(out) {
+            self.journal_hint_removal(hint_key, out);
+        }
+    }
+
     /// Handles the acknowledgement of a hint by a replica or successor.
     pub(crate) fn handle_hint_ack(
         &mut self,

@@ -6,6 +6,7 @@
 //! Recovery tolerates a torn tail in the log, but fails if an entry known to be synced is
 //! unreadable.
 
+mod checkpoints;
 mod entry;
 mod state;
 
@@ -19,6 +20,7 @@ use crate::store::storage::disk::log::{Log, LogFormat, LogPosition};
 use crate::store::storage::disk::{Disk, DiskError, exists, ignore_full, replace_file};
 use crate::store::storage::{RangeSet, is_engine_file};
 
+pub(crate) use self::checkpoints::{CheckpointEntry, CheckpointState};
 pub(crate) use self::entry::{Announced, Entry, StoredHint};
 pub(crate) use self::state::RecoveredState;
 

@@ -14,7 +14,7 @@ use ringlab::store::node::{NodeResources, StartOptions};
 use ringlab::store::protocol::layout::Layout;
 use ringlab::store::storage::disk::MemoryDisk;
 use ringlab::store::{
-    AdminCommand, AdminError, Effect, Input, Level, Node, Outcome, Request, RequestId, Timer,
+    AdminCommand, AdminError, Effect, Event, Input, Level, Node, Outcome, Request, RequestId, Timer,
 };
 use ringlab::time::Instant;
 
@@ -31,6 +31,8 @@ pub(super) struct Cluster {
     disks: Vec<SharedDisk>,
     /// Nodes whose messages are dropped, in both directions.
     pub(super) isolated: BTreeSet<u32>,
+    /// The node of each resync so far.
+    pub(super) resyncs: Vec<u32>,
     now: Instant,
     random: u64,
     inputs: VecDeque<(u32, Input)>,
@@ -69,6 +71,7 @@ impl Cluster {
             nodes: Vec::new(),
             disks: ids.clone().map(|_| SharedDisk::default()).collect(),
             isolated: BTreeSet::new(),
+            resyncs: Vec::new(),
             now: Instant::ZERO,
             random: 0,
             inputs: VecDeque::new(),
@@ -100,6 +103,22 @@ impl Cluster {
         self.timers.retain(|&(node, _), _| node != id);
         self.inputs.retain(|&(node, _)| node != id);
         self.start(id);
+    }
+
+    /// Copies a node's disk while it runs.
+    pub(super) fn snapshot(&self, id: u32) -> MemoryDisk {
+        self.disks[id as usize].borrow().clone()
+    }
+
+    /// Restarts a node from `snapshot`, without telling it so.
+    pub(super) fn restore(&mut self, id: u32, snapshot: &MemoryDisk) {
+        self.disks[id as usize].replace(snapshot.clone());
+        self.restart(id, Level::LATEST);
+    }
+
+    /// Returns the number of values of a key on one node.
+    pub(super) fn copies(&self, id: u32, name: &str) -> usize {
+        self.node(id).cell(&key(name)).unwrap().values().count()
     }
 
     pub(super) fn request(&mut self, coordinator: u32, request: Request) -> Outcome {
@@ -168,9 +187,14 @@ impl Cluster {
         self.step(id, Input::Start);
         for other in (0..self.nodes.len() as u32).filter(|&other| other != id) {
             for (node, peer) in [(id, other), (other, id)] {
+                let is_reached = !self.isolated.contains(&id) && !self.isolated.contains(&other);
                 let (level, peer) = (self.node(peer).level(), NodeId(peer));
-                self.inputs
-                    .push_back((node, Input::PeerLevel { peer, level }));
+                let input = if is_reached {
+                    Input::PeerLevel { peer, level }
+                } else {
+                    Input::PeerUnreached(peer)
+                };
+                self.inputs.push_back((node, input));
             }
         }
     }
@@ -227,6 +251,7 @@ impl Cluster {
                 }
                 Effect::SetTimer { id: timer, at } => drop(self.timers.insert((id, timer), at)),
                 Effect::CancelTimer(timer) => drop(self.timers.remove(&(id, timer))),
+                Effect::Observe(Event::DataLost { .. }) => self.resyncs.push(id),
                 Effect::Sync => self.inputs.push_back((id, Input::Sync)),
                 _ => {}
             }

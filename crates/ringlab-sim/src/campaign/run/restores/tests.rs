@@ -121,6 +121,35 @@ fn change_survives_a_restore_at_any_step() {
 }
 
 #[test]
+fn aborted_change_ends_although_a_follower_skips_it() {
+    let restore = TrialAction::Restore {
+        downtime: Duration::from_secs(1),
+        is_flagged: true,
+    };
+    let steps = [
+        (1_000_000, STALL),
+        (
+            1_000_000,
+            change(MembershipAction::Reweigh(NodeIndex(1), 2_000)),
+        ),
+        (1_200_000, change(MembershipAction::Withdraw)),
+        (1_500_000, restore),
+    ];
+    check(4, true, &steps);
+}
+
+#[test]
+fn peers_notice_a_restore_that_the_node_is_not_told_about() {
+    let restore = TrialAction::Restore {
+        downtime: Duration::ZERO,
+        is_flagged: false,
+    };
+    for victim in [LEADER, 1, 2, 4] {
+        check(victim, false, &[(200_000, LEAVE), (1_000_000, restore)]);
+    }
+}
+
+#[test]
 fn two_restores_of_one_copy_use_different_epochs() {
     let steps = [
         (200_000, RESTORE),

@@ -15,6 +15,8 @@ use crate::store::protocol::layout::{Lead, MembershipChange, Placement, Step};
 use crate::store::storage::RangeSet;
 use crate::time::micros;
 
+use super::CheckpointEntry;
+
 const GENERATION: u8 = 1;
 const LAYOUT: u8 = 2;
 const ANNOUNCED: u8 = 3;
@@ -29,6 +31,7 @@ const LEAD: u8 = 11;
 const ENDED_BY: u8 = 12;
 const UNOWNED_RECORDS: u8 = 13;
 const HEARTBEAT: u8 = 14;
+const CHECKPOINT: u8 = 15;
 
 /// A durable update to a node's metadata.
 #[derive(Clone, Debug, PartialEq)]
@@ -62,6 +65,8 @@ pub(crate) enum Entry {
     UnownedRecords(u64),
     /// The Unix time up to which the ages of the journaled hints have been counted.
     Heartbeat(Duration),
+    /// An update to the state that detects a rollback of the disk.
+    Checkpoint(CheckpointEntry),
 }
 
 /// The durable form of a hint.
@@ -138,6 +143,10 @@ impl Entry {
                 out.push(HEARTBEAT);
                 write_varint(out, micros(*time));
             }
+            Self::Checkpoint(entry) => {
+                out.push(CHECKPOINT);
+                entry.encode(out);
+            }
             Self::UnownedRecords(version) => {
                 out.push(UNOWNED_RECORDS);
                 write_varint(out, *version);
@@ -169,6 +178,7 @@ impl Entry {
             SETTINGS => Self::Settings(VersionedConfig::decode(reader.take(reader.rest().len())?)?),
             HEARTBEAT => Self::Heartbeat(Duration::from_micros(reader.varint()?)),
             UNOWNED_RECORDS => Self::UnownedRecords(reader.varint()?),
+            CHECKPOINT => Self::Checkpoint(CheckpointEntry::decode(reader)?),
             _ => return Err(DecodeError::Malformed),
         };
         reader.end()?;
@@ -207,7 +217,7 @@ fn read_hint_key(reader: &mut Reader<'_>) -> Result<(Key, NodeId), Malformed> {
     Ok((key, read_node(reader)?))
 }
 
-fn read_node(reader: &mut Reader<'_>) -> Result<NodeId, Malformed> {
+pub(super) fn read_node(reader: &mut Reader<'_>) -> Result<NodeId, Malformed> {
     let id = u32::try_from(reader.varint()?).map_err(|_| Malformed)?;
     Ok(NodeId(id))
 }

@@ -10,7 +10,7 @@ use crate::store::model::pair::Key;
 use crate::store::protocol::layout::{Change, ChangeError, Layout, Lead, Placement, Step};
 use crate::store::storage::RangeSet;
 
-use super::{Announced, Entry, StoredHint};
+use super::{Announced, CheckpointState, Entry, StoredHint};
 
 /// The accumulated effect of a sequence of journal entries.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -34,6 +34,7 @@ pub(crate) struct RecoveredState {
     pub(crate) hints: BTreeMap<(Key, NodeId), StoredHint>,
     /// The Unix time up to which the ages of the hints have been counted.
     pub(crate) heartbeat: Option<Duration>,
+    pub(crate) checkpoints: CheckpointState,
     /// The latest journaled settings, if any.
     pub(crate) settings: Option<VersionedConfig>,
     /// Ranges in which records may have been lost.
@@ -78,6 +79,7 @@ impl RecoveredState {
             }
             Entry::Corrupt(ranges) => self.corrupt_ranges = self.corrupt_ranges.union(&ranges),
             Entry::Heartbeat(time) => self.heartbeat = Some(time),
+            Entry::Checkpoint(entry) => self.checkpoints.apply(entry),
             Entry::Resynced => self.corrupt_ranges = RangeSet::default(),
             Entry::Settings(settings) => self.settings = Some(settings),
             Entry::UnownedRecords(version) => {
@@ -111,6 +113,7 @@ impl RecoveredState {
         entries.extend(self.settings.map(Entry::Settings));
         entries.extend(self.unowned_version.map(Entry::UnownedRecords));
         entries.extend(self.heartbeat.map(Entry::Heartbeat));
+        entries.extend(self.checkpoints.entries());
         entries
     }
 

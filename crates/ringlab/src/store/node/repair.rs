@@ -1,0 +1,226 @@
+//! Repair: an anti-entropy exchange with every peer that shares a range, without waiting for the
+//! periodic ones.
+//!
+//! A node repairs when it starts, at an operator's request, and when a coordinator reports that it
+//! has missed a write. The coordinator repeats that report until it arrives, so a node catches up
+//! as soon as a partition heals, however short it was.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use crate::ring::NodeId;
+use crate::sorted::{SortedMap, SortedSet};
+use crate::store::anti_entropy::sharing_peers;
+use crate::store::model::health::Health;
+use crate::store::model::level::Level;
+use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Message, NodeState, TimerId};
+use crate::store::storage::disk::Disk;
+use crate::time::Instant;
+
+use super::Node;
+
+/// The time between reports of missed writes, and between attempts to repair with a peer.
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The progress of a node's repairs. Times count from the Unix epoch, on the node's clock.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RepairStatus {
+    /// When the current or last repair was requested.
+    pub requested_at: Option<Duration>,
+    /// The node has compared its data with every peer since this time. `None` until it has done so
+    /// in this run.
+    pub completed_through: Option<Duration>,
+    /// The number of peers that share a range with the node.
+    pub peers: usize,
+    /// The peers that the current repair has yet to finish with.
+    pub remaining: Vec<NodeId>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Repair {
+    /// The layout version that `peers` was computed for.
+    version: Option<u64>,
+    /// The start of the last completed exchange with each peer that shares a range.
+    peers: SortedMap<NodeId, Option<Instant>>,
+    completed_through: Option<Instant>,
+    requested_at: Option<Instant>,
+    /// Whether a request waits for the next timer, or for the node to be able to repair.
+    is_requested: bool,
+    /// The peers that need an exchange which has not started yet.
+    due: SortedSet<NodeId>,
+    /// Those of them to try before the next timer.
+    queue: VecDeque<NodeId>,
+    /// The peer of the exchange that this repair is running.
+    current: Option<NodeId>,
+    /// The replicas that have missed writes of this coordinator, with the number of the latest.
+    stale_replicas: SortedMap<NodeId, u64>,
+    missed_writes: u64,
+    is_timer_set: bool,
+}
+
+impl Repair {
+    fn is_complete(&self) -> bool {
+        self.completed_through >= self.requested_at
+    }
+
+    fn record_exchange(&mut self, peer: NodeId, began: Instant) {
+        if let Some(last) = self.peers.get_mut(&peer) {
+            *last = Some(began);
+            let oldest = self.peers.values().copied().min().flatten();
+            self.completed_through = self.completed_through.max(oldest);
+        }
+    }
+
+    fn set_timer(&mut self, delay: Duration, out: &mut Outbox<'_>) {
+        if !std::mem::replace(&mut self.is_timer_set, true) {
+            out.set_timer(TimerId::Repair, out.now + delay);
+        }
+    }
+}
+
+impl<D: Disk> Node<D> {
+    /// Returns the progress of repair. Only a node above level 1 repairs.
+    #[must_use]
+    pub fn repair_status(&self) -> RepairStatus {
+        let repair = &self.repair;
+        let peers = repair.peers.iter();
+        let remaining =
+            peers.filter(|&(_, &last)| last < repair.requested_at && !repair.is_complete());
+        RepairStatus {
+            requested_at: repair.requested_at.and_then(|at| self.unix_time(at)),
+            completed_through: repair.completed_through.and_then(|at| self.unix_time(at)),
+            peers: repair.peers.len(),
+            remaining: remaining.map(|(&peer, _)| peer).collect(),
+        }
+    }
+
+    /// Starts a repair, whose progress replaces that of any earlier one.
+    pub(super) fn request_repair(&mut self, out: &mut Outbox<'_>) {
+        self.repair.requested_at = Some(out.now);
+        self.repair.is_requested = true;
+        self.handle_repair_timeout(out);
+    }
+
+    /// Notes the replicas that did not acknowledge writes which this node coordinated.
+    pub(super) fn note_missed_writes(&mut self, out: &mut Outbox<'_>) {
+        while let Some(replica) = out.next_stale_replica() {
+            if self.may_share_level(replica, Level::V2) && self.config.settings().compares {
+                self.repair.missed_writes += 1;
+                let number = self.repair.missed_writes;
+                self.repair.stale_replicas.insert(replica, number);
+                self.repair.set_timer(RETRY_INTERVAL, out);
+            }
+        }
+    }
+
+    pub(super) fn handle_missed_writes(&mut self, from: NodeId, number: u64, out: &mut Outbox<'_>) {
+        out.send(from, Message::MissedWritesAck { number });
+        if self.repair.is_complete() {
+            self.repair.requested_at = Some(out.now);
+        }
+        self.repair.is_requested = true;
+        self.repair.set_timer(Duration::ZERO, out);
+    }
+
+    pub(super) fn handle_missed_writes_ack(&mut self, from: NodeId, number: u64) {
+        if self.repair.stale_replicas.get(&from) == Some(&number) {
+            self.repair.stale_replicas.remove(&from);
+        }
+    }
+
+    pub(super) fn handle_repair_timeout(&mut self, out: &mut Outbox<'_>) {
+        self.repair.is_timer_set = false;
+        if self.state() == NodeState::Removed {
+            return;
+        }
+        self.report_missed_writes(out);
+        if self.can_repair() {
+            self.update_repair_peers();
+            let repair = &mut self.repair;
+            if std::mem::take(&mut repair.is_requested) {
+                repair.due.extend(repair.peers.keys().copied());
+                if repair.peers.is_empty() {
+                    repair.completed_through = Some(out.now);
+                }
+            }
+            // Peers that have waited longest go first, unless they are likely to time out.
+            let health = |peer: &NodeId| self.gossip.health(*peer);
+            let mut queue: Vec<_> = repair.due.iter().copied().collect();
+            queue.retain(|peer| health(peer) != Health::Down);
+            queue.sort_by_key(|peer| (health(peer) != Health::Up, repair.peers.get(peer).copied()));
+            repair.queue = queue.into();
+            self.continue_repair(out);
+        }
+        let repair = &mut self.repair;
+        let is_running = repair.is_requested || repair.current.is_some() || !repair.due.is_empty();
+        if is_running || !repair.stale_replicas.is_empty() {
+            repair.set_timer(RETRY_INTERVAL, out);
+        }
+    }
+
+    /// Records the end of an exchange, and starts the next one that is due.
+    pub(super) fn continue_repair(&mut self, out: &mut Outbox<'_>) {
+        while self.level >= Level::V2 && !self.anti_entropy.is_busy() {
+            // A node that is low on space drops the values that it receives.
+            let completed = self
+                .anti_entropy
+                .take_completed()
+                .filter(|_| !self.is_low_on_space());
+            if let Some((peer, began)) = completed {
+                self.update_repair_peers();
+                self.repair.record_exchange(peer, began);
+            }
+            if let Some(peer) = self.repair.current.take()
+                && completed.is_none()
+                && self.repair.peers.contains_key(&peer)
+            {
+                self.repair.due.insert(peer);
+            }
+            let Some(peer) = self.repair.queue.pop_front() else {
+                return;
+            };
+            if self.can_repair() && self.repair.due.remove(&peer) {
+                self.repair.current = Some(peer);
+                let (anti_entropy, context) = self.repair_context();
+                anti_entropy.start_exchange_with(peer, context, out);
+            }
+        }
+    }
+
+    fn report_missed_writes(&mut self, out: &mut Outbox<'_>) {
+        let mut stale = std::mem::take(&mut self.repair.stale_replicas);
+        stale.retain(|&replica, _| {
+            !self.membership.is_non_member(replica) && self.may_share_level(replica, Level::V2)
+        });
+        for (&replica, &number) in &stale {
+            out.send(replica, Message::MissedWrites { number });
+        }
+        self.repair.stale_replicas = stale;
+    }
+
+    /// Returns whether exchanges can run, and would not repeat the work of a resync.
+    fn can_repair(&self) -> bool {
+        self.config.settings().compares
+            && self.membership.stable_layout().is_some()
+            && self.replica.is_storage_healthy()
+            && !self.is_low_on_space()
+            && self.corrupt_ranges() == self.unrecoverable_ranges()
+    }
+
+    fn update_repair_peers(&mut self) {
+        let Some(layout) = self.membership.stable_layout() else {
+            return;
+        };
+        let (repair, version) = (&mut self.repair, Some(layout.stage().version));
+        if std::mem::replace(&mut repair.version, version) == version {
+            return;
+        }
+        let peers = sharing_peers(layout.placement(), self.id).into_iter();
+        let peers = peers.map(|peer| (peer, repair.peers.get(&peer).copied().flatten()));
+        repair.peers = peers.collect();
+        repair.due.retain(|peer| repair.peers.contains_key(peer));
+        repair.is_requested |= !repair.is_complete();
+    }
+}

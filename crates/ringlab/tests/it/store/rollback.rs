@@ -1,0 +1,175 @@
+//! A node that restarts from an older copy of its disk, which only its peers can notice.
+
+use std::time::Duration;
+
+use ringlab::store::protocol::Options;
+use ringlab::store::{AdminCommand, Level, Outcome, Parameter, Request};
+
+use super::cluster::{Cluster, key, put};
+
+const SECOND: Duration = Duration::from_secs(1);
+
+fn write(cluster: &mut Cluster, coordinator: u32, request: Request) {
+    let outcome = cluster.request(coordinator, request.replacing());
+    assert!(matches!(outcome, Outcome::Stored(_)), "{outcome:?}");
+}
+
+fn shorten_grace(cluster: &mut Cluster) {
+    let values = [
+        (Parameter::HINT_LIFETIME, 1_000),
+        (Parameter::TOMBSTONE_GRACE, 2_000),
+    ];
+    cluster
+        .admin(0, AdminCommand::Configure(values.into()))
+        .unwrap();
+}
+
+#[test]
+fn reads_miss_no_write_and_return_no_deleted_key() {
+    let mut cluster = Cluster::new(3);
+    write(&mut cluster, 0, put("deleted", "old"));
+    cluster.run_for(SECOND);
+    let snapshot = cluster.snapshot(2);
+    cluster.isolated.insert(1);
+    write(&mut cluster, 0, put("written", "new"));
+    write(&mut cluster, 0, Request::delete(key("deleted")));
+    cluster.run_for(SECOND / 2);
+
+    // Nodes 1 and 2 are now both stale, and the first to reply to each other.
+    cluster.isolated.clear();
+    cluster.restore(2, &snapshot);
+    assert_eq!(cluster.values(2, "written"), ["new"]);
+    assert_eq!(cluster.values(2, "deleted"), [""; 0]);
+    cluster.run_for(SECOND);
+    assert_eq!(cluster.resyncs, [2]);
+    assert!(cluster.node(2).is_storage_healthy());
+    assert_eq!(cluster.copies(2, "written"), 1);
+}
+
+#[test]
+fn values_whose_tombstones_were_purged_stay_deleted() {
+    let mut cluster = Cluster::new(5);
+    let names: Vec<_> = (0..40).map(|index| format!("key-{index}")).collect();
+    let (deleted, kept) = names.split_at(20);
+    for name in &names {
+        write(&mut cluster, 0, put(name, "old"));
+    }
+    let snapshot = cluster.snapshot(2);
+    // The copy does not know that the grace period is short.
+    shorten_grace(&mut cluster);
+    for name in deleted {
+        write(&mut cluster, 0, Request::delete(key(name)));
+    }
+    cluster.run_for(90 * SECOND);
+    let has_record = |name: &String| !cluster.node(2).cell(&key(name)).unwrap().is_empty();
+    assert!(!deleted.iter().any(has_record), "the tombstones are purged");
+    write(&mut cluster, 0, put(&deleted[0], "new"));
+
+    cluster.restore(2, &snapshot);
+    cluster.run_for(10 * SECOND);
+    let copies = |name: &String| (0..5).map(|id| cluster.copies(id, name)).sum::<usize>();
+    assert!(deleted[1..].iter().all(|name| copies(name) == 0));
+    assert!(
+        kept.iter()
+            .chain(&deleted[..1])
+            .all(|name| copies(name) == 3)
+    );
+    assert!(cluster.node(2).is_storage_healthy());
+}
+
+#[test]
+fn keeps_its_only_copy_of_a_write_if_nothing_was_purged() {
+    let mut cluster = Cluster::new(3);
+    cluster.isolated.insert(2);
+    let w = Some(1);
+    let request = put("lonely", "v").with_options(Options {
+        w,
+        ..Options::default()
+    });
+    assert!(matches!(cluster.request(2, request), Outcome::Stored(_)));
+    let snapshot = cluster.snapshot(2);
+    cluster.isolated.clear();
+    write(&mut cluster, 0, put("later", "v"));
+    cluster.run_for(SECOND / 2);
+    assert_eq!(cluster.copies(0, "lonely") + cluster.copies(1, "lonely"), 0);
+
+    cluster.restore(2, &snapshot);
+    cluster.run_for(5 * SECOND);
+    assert_eq!(cluster.resyncs, [2]);
+    assert!((0..3).all(|id| cluster.copies(id, "lonely") == 1));
+}
+
+#[test]
+fn is_noticed_once_a_witness_returns_however_far_the_node_has_got() {
+    let mut cluster = Cluster::new(3);
+    let snapshot = cluster.snapshot(2);
+    cluster.isolated.insert(1);
+    write(&mut cluster, 0, put("forgotten", "v"));
+    cluster.run_for(SECOND / 2);
+    cluster.isolated = [0].into();
+    cluster.restore(2, &snapshot);
+    for _ in 0..3 {
+        write(&mut cluster, 2, put("later", "v"));
+        cluster.run_for(SECOND);
+        cluster.restart(2, Level::LATEST);
+    }
+    cluster.run_for(3 * SECOND);
+    assert_eq!(cluster.resyncs, [0_u32; 0], "only node 0 knows");
+
+    // Witnesses remember across restarts.
+    cluster.isolated.clear();
+    cluster.restart(0, Level::LATEST);
+    cluster.run_for(SECOND);
+    assert_eq!(cluster.resyncs, [2]);
+    assert_eq!(cluster.copies(2, "forgotten"), 1);
+}
+
+#[test]
+fn each_restore_of_one_copy_causes_one_resync() {
+    let mut cluster = Cluster::new(5);
+    let snapshot = cluster.snapshot(0);
+    for round in 1..=3 {
+        for index in 0..10 {
+            write(&mut cluster, 1, put(&format!("key-{index}"), "v"));
+        }
+        cluster.run_for(SECOND);
+        cluster.restore(0, &snapshot);
+        cluster.run_for(SECOND);
+        cluster.restart(0, Level::LATEST);
+        cluster.run_for(SECOND);
+        assert_eq!(cluster.resyncs, vec![0; round]);
+    }
+}
+
+#[test]
+fn ordinary_restarts_cause_no_resync() {
+    let mut cluster = Cluster::new(3);
+    write(&mut cluster, 0, put("key", "v"));
+    cluster.run_for(SECOND);
+    // Node 1 misses more runs than node 2 remembers.
+    cluster.isolated.insert(1);
+    for _ in 0..40 {
+        cluster.restart(2, Level::LATEST);
+        write(&mut cluster, 2, put("key", "v"));
+        cluster.run_for(SECOND);
+    }
+    cluster.isolated.clear();
+    cluster.run_for(3 * SECOND);
+    assert_eq!(cluster.resyncs, [0_u32; 0]);
+}
+
+#[test]
+fn waits_only_for_witnesses_that_can_answer() {
+    let mut cluster = Cluster::with_levels(&[Level::V1, Level::LATEST, Level::LATEST]);
+    cluster.restart(2, Level::LATEST);
+    assert!(cluster.node(2).is_verifying());
+    cluster.run_for(Duration::ZERO);
+    assert!(!cluster.node(2).is_verifying());
+
+    cluster.isolated.insert(1);
+    cluster.restart(2, Level::LATEST);
+    cluster.run_for(SECOND);
+    assert!(cluster.node(2).is_verifying());
+    cluster.run_for(SECOND);
+    assert!(!cluster.node(2).is_verifying());
+}
