@@ -8,18 +8,22 @@ use rustix::process::{Signal, kill_process};
 
 use crate::support::{Server, files, wait_until};
 
-type Snapshot = BTreeMap<PathBuf, Vec<u8>>;
+pub(crate) type Snapshot = BTreeMap<PathBuf, Vec<u8>>;
 
-fn snapshot(directory: &Path) -> Snapshot {
+pub(crate) fn snapshot(directory: &Path) -> Snapshot {
     files(directory)
         .iter()
         .map(|path| (path.clone(), fs::read(path).unwrap()))
         .collect()
 }
 
-fn restore(directory: &Path, snapshot: &Snapshot) {
-    fs::remove_dir_all(directory).unwrap();
-    fs::create_dir(directory).unwrap();
+/// Puts the files back in place, and deletes any others.
+pub(crate) fn restore(directory: &Path, snapshot: &Snapshot) {
+    for path in files(directory) {
+        if !snapshot.contains_key(&path) {
+            fs::remove_file(path).unwrap();
+        }
+    }
     for (path, bytes) in snapshot {
         fs::write(path, bytes).unwrap();
     }

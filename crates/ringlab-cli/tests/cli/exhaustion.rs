@@ -7,7 +7,12 @@ use rustix::process::{Resource, Rlimit, getrlimit, prlimit};
 use crate::support::{Http, Server, wait_until};
 
 /// Sets the server's soft limit while `action` runs.
-fn with_limit<T>(server: &Server, resource: Resource, limit: u64, action: impl FnOnce() -> T) -> T {
+pub(crate) fn with_limit<T>(
+    server: &Server,
+    resource: Resource,
+    limit: u64,
+    action: impl FnOnce() -> T,
+) -> T {
     let lowered = Rlimit {
         current: Some(limit),
         ..getrlimit(resource)

@@ -4,6 +4,7 @@
 //! that time is up. `RINGLAB_CHAOS_SEED` chooses their order and victims.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -13,11 +14,13 @@ use fastrand::Rng;
 use ringlab_sim::campaign::history_checker::check_history;
 use ringlab_sim::campaign::operation_history::OperationHistory;
 use ringlab_sim::campaign::workload::{OperationData, OperationRecord, OperationStatus};
-use rustix::process::{Signal, kill_process};
+use rustix::process::{Signal, WaitOptions, kill_process, waitpid};
+use serde_json::Value;
 
 use super::client::Client;
 use super::processes::Processes;
-use crate::support::wait_until;
+use crate::directories::{restore, snapshot};
+use crate::support::{files, wait_until};
 
 const CLIENTS: usize = 8;
 const CLIENT_PAUSE: Duration = Duration::from_millis(200);
@@ -25,10 +28,12 @@ const CLIENT_PAUSE: Duration = Duration::from_millis(200);
 const WRITES_PER_FAULT: u64 = 5;
 /// Long enough for connections to time out and for gossip to declare a node down.
 const LONG_FAULT_MS: u64 = 12_000;
+/// How long after a write the peers certainly know that its node has moved on.
+const CHECKPOINT_TIME: Duration = Duration::from_secs(3);
 
 type Fault = fn(&mut Chaos, u32, u32);
 
-const FAULTS: [(&str, Fault); 9] = [
+const FAULTS: [(&str, Fault); 13] = [
     ("kill", |chaos, a, _| chaos.kill(&[a])),
     ("kill two", |chaos, a, b| chaos.kill(&[a, b])),
     ("pause", |chaos, a, _| chaos.pause(a)),
@@ -42,6 +47,15 @@ const FAULTS: [(&str, Fault); 9] = [
     ("lose the lowest id", |chaos, _, _| chaos.lose_lowest()),
     ("rolling restart", |chaos, a, _| chaos.roll(a)),
     ("kill all", |chaos, _, _| chaos.kill_all()),
+    ("restore a node's directory", |chaos, a, _| {
+        chaos.restore(a, &chaos.cluster[a].node_directory(a.into()))
+    }),
+    // The manifest goes back too, so only the peers can notice.
+    ("restore a machine", |chaos, a, _| {
+        chaos.restore(a, &chaos.cluster[a].path("ringlab-data"))
+    }),
+    ("lose logs", Chaos::lose_logs),
+    ("full disk", |chaos, a, _| chaos.fill_disk(a)),
 ];
 
 struct Chaos {
@@ -190,6 +204,76 @@ impl Chaos {
         kill_process(self.cluster[id].pid(), Signal::STOP).unwrap();
         self.endure();
         kill_process(self.cluster[id].pid(), Signal::CONT).unwrap();
+    }
+
+    /// Takes `directory` back to a copy from before some acknowledged writes.
+    fn restore(&mut self, id: u32, directory: &Path) {
+        let pid = self.cluster[id].pid();
+        kill_process(pid, Signal::STOP).unwrap();
+        waitpid(Some(pid), WaitOptions::UNTRACED).unwrap();
+        let copy = snapshot(directory);
+        kill_process(pid, Signal::CONT).unwrap();
+        self.await_stored(id);
+        thread::sleep(CHECKPOINT_TIME);
+        self.endure();
+        self.cluster.take_down(id).kill();
+        restore(directory, &copy);
+        self.cluster.restart(id, &[]);
+        super::await_log(&self.cluster[id], "resync finished");
+    }
+
+    /// Deletes the write-ahead log or cuts it short, depending on `other`.
+    fn lose_logs(&mut self, id: u32, other: u32) {
+        self.await_stored(id);
+        self.cluster.take_down(id).kill();
+        let mut logs = files(&self.cluster[id].node_directory(id.into()));
+        logs.retain(|path| path.extension() == Some("wal".as_ref()));
+        assert!(!logs.is_empty());
+        for log in logs {
+            let bytes = fs::read(&log).unwrap();
+            if other < id {
+                fs::remove_file(log).unwrap();
+            } else {
+                fs::write(log, &bytes[..bytes.len() / 2]).unwrap();
+            }
+        }
+        self.endure();
+        self.cluster.restart(id, &[]);
+    }
+
+    /// Lets no file grow, which needs no privileges.
+    #[cfg(target_os = "linux")]
+    fn fill_disk(&self, id: u32) {
+        use rustix::process::Resource;
+
+        let await_problem = |is_wanted: bool| {
+            wait_until("the node reports its disk", || {
+                self.node_status(id)["problem"].is_string() == is_wanted
+            });
+        };
+        crate::exhaustion::with_limit(&self.cluster[id], Resource::Fsize, 0, || {
+            await_problem(true);
+            self.endure();
+        });
+        await_problem(false);
+    }
+
+    #[cfg(not(target_os = "linux"))]
+    fn fill_disk(&self, _id: u32) {
+        println!("skipped: only Linux can limit the files of another process");
+    }
+
+    /// Waits until node `id` has stored another key.
+    fn await_stored(&self, id: u32) {
+        let keys = || self.node_status(id)["keys"].as_u64().unwrap();
+        let before = keys();
+        wait_until("the node stores a key", || keys() > before);
+    }
+
+    fn node_status(&self, id: u32) -> Value {
+        let status = self.cluster[id].http().cluster();
+        let mut nodes = status["nodes"].as_array().unwrap().iter();
+        nodes.find(|node| node["id"] == id).unwrap().clone()
     }
 
     fn cut(&self, is_cut: impl Fn(u32, u32) -> bool) {

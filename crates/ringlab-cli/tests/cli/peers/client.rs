@@ -110,7 +110,7 @@ impl Client {
         let (head, mut body) = response.ok()?.into_parts();
         let body = body.read_to_string().ok()?;
         // A paused server may find that the client took too long.
-        let expected = [200, 204, 300, 404, 408, 503, 504];
+        let expected = [200, 204, 300, 404, 408, 503, 504, 507];
         assert!(expected.contains(&head.status.as_u16()), "{head:?} {body}");
         Some(Response::from_parts(head, body))
     }

@@ -64,7 +64,9 @@ pub(super) fn check_usable(path: &Path, peering: Option<&Peering>) -> Result<(),
     };
     match names.iter().find(is_foreign) {
         Some(name) if existing_nodes(path)?.is_empty() => {
-            let problem = format!("it holds {name:?} but no cluster; choose an empty directory");
+            let problem = format!(
+                "it holds {name:?} but no cluster; move that out, or choose an empty directory"
+            );
             Err(Error::data(path, problem))
         }
         _ => Ok(()),
