@@ -1,9 +1,11 @@
 use std::net::Ipv4Addr;
+use std::time::Duration;
 
 use ringlab_wire::{FRAME_BYTES_MAX, Frame};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-use tokio_rustls::rustls::pki_types::ServerName;
+use tokio_rustls::rustls::pki_types::{ServerName, UnixTime};
+use tokio_rustls::rustls::time_provider::TimeProvider;
 
 use super::connection::{QUEUE_BYTES_MAX, SendQueue};
 use super::*;
@@ -103,6 +105,24 @@ async fn a_client_with_a_certificate_from_another_secret_receives_nothing() {
         node.exchange(&Arc::new(config).into(), b"\x01\0\0\0").await,
         b""
     );
+}
+
+#[tokio::test]
+async fn certificates_are_valid_by_a_clock_that_was_reset() {
+    #[derive(Debug)]
+    struct Reset;
+
+    impl TimeProvider for Reset {
+        fn current_time(&self) -> Option<UnixTime> {
+            Some(UnixTime::since_unix_epoch(Duration::ZERO))
+        }
+    }
+
+    let node = Process::start(&Secret::generate(ClusterId(7)), 1, 10, 1);
+    let mut config = (**node.network.credentials.connector.config()).clone();
+    config.time_provider = Arc::new(Reset);
+    let reply = node.exchange(&Arc::new(config).into(), b"\x02\0\0\0").await;
+    assert_eq!(reply, 1_u32.to_le_bytes());
 }
 
 #[tokio::test]
