@@ -1,9 +1,9 @@
-// Times the planning commands as whole processes. Needs Linux, for their peak memory.
+// Times the planning commands as whole processes. Needs Linux, for their CPU time and peak memory.
 // Usage: node plan.mjs RINGLAB_BINARY SCRATCH_FOLDER
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -29,6 +29,12 @@ function growTo(total) {
   }
 }
 
+/** Returns the CPU time of all finished child processes, which Linux counts in hundredths of a second. */
+function childSeconds() {
+  const fields = readFileSync('/proc/self/stat', 'utf8').replace(/^.*\) /s, '').split(' ');
+  return (Number(fields[13]) + Number(fields[14])) / 100;
+}
+
 /**
  * Runs a command that prints JSON, and prints a table row for it.
  * @param {string} label
@@ -36,7 +42,7 @@ function growTo(total) {
  * @param {string[]} args
  */
 async function measure(label, program, args) {
-  const start = performance.now();
+  const start = childSeconds();
   const running = promisify(execFile)(program, args, { maxBuffer: Infinity });
   let peak = 0;
   const watch = setInterval(async () => {
@@ -44,10 +50,10 @@ async function measure(label, program, args) {
     peak = Math.max(peak, Number(/VmHWM:\s*(\d+)/.exec(status)?.[1] ?? 0) * 1024);
   }, 20);
   const { stdout } = await running.finally(() => clearInterval(watch));
-  const seconds = (performance.now() - start) / 1e3;
+  const seconds = childSeconds() - start;
   const cells = [label, rows.toLocaleString('en'), seconds.toFixed(2), (peak / 1e6).toFixed(0)];
   console.log(`| ${cells.join(' | ')} |`);
-  return { seconds, result: JSON.parse(stdout) };
+  return { seconds, peak, result: JSON.parse(stdout) };
 }
 
 /** @type {(label: string, command: string) => ReturnType<typeof measure>} */
@@ -55,11 +61,34 @@ const ringlab = (label, command) =>
   measure(label, binary, [...command.split(' '), '--keys', file, '--json']);
 const join = `plan --nodes ${NODES.join()} --add ${ADDED}`;
 
-console.log('| Job | Rows | Seconds | Peak MB |\n|---|--:|--:|--:|');
+console.log('| Job | Rows | CPU seconds | Peak MB |\n|---|--:|--:|--:|');
 growTo(1e6);
 const load = await ringlab('`plan` with no change, 1,000 nodes', 'plan --nodes 1000 --replicas 3');
 const pairs = await ringlab('`failures`, 1,000 nodes', 'failures --nodes 1000 --replicas 3');
 assert.equal(pairs.result.pairsEvaluated, 499_500);
+
+/** @type {(label: string, config: string) => ReturnType<typeof measure>} */
+function balance(label, config) {
+  writeFileSync(`${folder}/topology`, config);
+  return ringlab(label, `balance --topology ${folder}/topology`);
+}
+const heavy = await balance(
+  '`balance`, nginx with a weight of 50,000',
+  'upstream a { hash $uri consistent; server a:80 weight=50000; server b:80; server c:80; }',
+);
+const hosts = NODES.map((node, index) => ({
+  endpoint: { address: { socket_address: { address: node.split(':')[0], port_value: 80 } } },
+  load_balancing_weight: 100 + index,
+}));
+const ring = await balance(
+  '`balance`, an Envoy ring of 8 million points',
+  JSON.stringify({
+    name: 'a',
+    lb_policy: 'RING_HASH',
+    ring_hash_lb_config: { minimum_ring_size: 8_000_000 },
+    load_assignment: { endpoints: [{ lb_endpoints: hosts }] },
+  }),
+);
 
 growTo(5e6);
 const script = fileURLToPath(new URL('plan-hashring.mjs', import.meta.url));
@@ -72,9 +101,11 @@ growTo(50e6);
 const large = await ringlab("`plan`, on Ringlab's ring", join);
 
 console.log(`
-| Ratio | Target | Result |
+| Measurement | Target | Result |
 |---|---|--:|
 | speedup over \`hashring\`, with its placement | ≥ 20 | ${(theirs.seconds / same.seconds).toFixed(1)} |
 | speedup over \`hashring\`, on Ringlab's ring | ≥ 20 | ${(theirs.seconds / small.seconds).toFixed(1)} |
-| time for ten times the rows | about 10 | ${(large.seconds / small.seconds).toFixed(1)} |
+| time for ten times the rows | ≤ 12 | ${(large.seconds / small.seconds).toFixed(1)} |
+| MB for 50,000,000 rows | < 500 | ${(large.peak / 1e6).toFixed(0)} |
+| seconds of the slower \`balance\` | < 25 | ${Math.max(heavy.seconds, ring.seconds).toFixed(1)} |
 | \`failures\` relative to loading the keys | about 1 | ${(pairs.seconds / load.seconds).toFixed(1)} |`);
