@@ -18,6 +18,7 @@ mod stepping;
 mod contents;
 mod faults;
 mod inspect;
+mod loss;
 mod membership;
 mod modulo;
 mod picture;

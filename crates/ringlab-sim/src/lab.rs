@@ -106,7 +106,9 @@ impl Lab {
 
         let mut frame = self.view.frame(&mut self.timeline, poll.seen, &poll.watch);
         frame.snapshot.number = poll.number;
-        frame.seeking = self.goal.map(|goal| goal.progress(&frame.snapshot));
+        frame.seeking = self
+            .goal
+            .map(|goal| goal.progress(&self.timeline, &frame.snapshot));
         if self.crosses_load(&Command::Undo) {
             frame.snapshot.undo = Some(UndoAction::Load);
         } else if self.crosses_load(&Command::Redo) {

@@ -73,6 +73,18 @@ pub enum KeySource {
     },
 }
 
+impl KeySource {
+    /// Returns the source for the first 5,000 keys of the sample, which the dashboard starts with.
+    /// Links name it like a user's file, but it is bundled.
+    #[must_use]
+    pub fn small_sample() -> Self {
+        Self::Own {
+            label: "npm-downloads-5k.csv".to_owned(),
+            keys: 5_000,
+        }
+    }
+}
+
 /// Parameters of a generated dataset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DatasetSpec {

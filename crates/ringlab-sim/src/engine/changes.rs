@@ -40,9 +40,10 @@ impl Engine {
                 .extend(change.remove.extract_if(.., |id| lost.contains(id)));
             self.begin(plan);
         }
-        for node in lost {
+        for &node in &lost {
             self.destroy(node);
         }
+        self.check_for_loss(&lost);
         self.drive_takeover();
         Ok(())
     }

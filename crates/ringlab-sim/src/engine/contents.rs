@@ -9,11 +9,13 @@ use ringlab::ring::TokenRange;
 use ringlab::ring::hash::{Token, token};
 use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::version::{Dot, Siblings, VersionVector};
+use ringlab::store::storage::RangeSet;
 
+use super::loss::Losses;
 use super::records::Records;
 use crate::spec::Write;
 
-/// A preloaded dataset with an overlay of acknowledged client writes.
+/// A preloaded dataset, less the rows that were lost, with an overlay of acknowledged client writes.
 #[derive(Clone, Debug)]
 pub(super) struct Contents {
     keyspace: Arc<Keyspace>,
@@ -22,6 +24,9 @@ pub(super) struct Contents {
     writes: usize,
     deletes: usize,
     total: Load,
+    /// The ranges whose preloaded keys have no copy left.
+    lost: RangeSet,
+    pub(super) losses: Losses,
 }
 
 /// What clients have been told about a written key.
@@ -46,6 +51,8 @@ impl Contents {
             written: BTreeMap::new(),
             writes: 0,
             deletes: 0,
+            lost: RangeSet::default(),
+            losses: Losses::default(),
         };
         let mut context = VersionVector::default();
         context.include(Dot::PRELOADED);
@@ -90,13 +97,18 @@ impl Contents {
         {
             record.join(old);
         }
+        self.entry_of(key, value, record)
+    }
+
+    /// Returns the entry of a key whose acknowledged versions are exactly `record`.
+    pub(super) fn entry_of(&self, key: &Key, value: Option<Value>, record: Siblings) -> Written {
         // A delete leaves concurrently written values in place.
         let value = value.or_else(|| record.values().next().cloned());
         let row = self.keyspace.find(key.bytes());
-        let shadowed = row.map_or(Load::default(), |row| self.keyspace.load_of(row));
+        let row = row.map_or(Load::default(), |row| self.keyspace.load_of(row));
         let added = value.as_ref().map_or(Load::default(), |value| Load {
             keys: 1,
-            requests: shadowed.requests,
+            requests: row.requests,
             bytes: (key.bytes().len() + value.bytes().len()) as u64,
         });
         Written {
@@ -104,8 +116,46 @@ impl Contents {
             value,
             record,
             added,
-            shadowed,
+            shadowed: self.row_load(key),
         }
+    }
+
+    /// Returns the load of the preloaded row of `key`, unless there is none or it was lost.
+    fn row_load(&self, key: &Key) -> Load {
+        let row = self.keyspace.find(key.bytes());
+        let row = row.filter(|_| !self.is_lost(key.token()));
+        row.map_or(Load::default(), |row| self.keyspace.load_of(row))
+    }
+
+    /// Returns the ranges whose preloaded keys have no copy left.
+    pub(super) const fn lost(&self) -> &RangeSet {
+        &self.lost
+    }
+
+    /// Returns whether the preloaded key at `token`, if there is one, has no copy left.
+    pub(super) fn is_lost(&self, token: Token) -> bool {
+        self.lost.contains(token)
+    }
+
+    /// Replaces the lost ranges. O(lost ranges x log keys + written keys).
+    pub(super) fn set_lost(&mut self, lost: RangeSet) {
+        self.lost = lost;
+        self.total = self.keyspace.total() - self.lost_load(TokenRange::whole(Token(0)));
+        let mut written = std::mem::take(&mut self.written);
+        for entry in written.values_mut().flatten() {
+            entry.shadowed = self.row_load(&entry.key);
+            self.total = Written::apply(self.total, entry);
+        }
+        self.written = written;
+    }
+
+    /// Returns the load of the lost rows in `range`.
+    pub(super) fn lost_load(&self, range: TokenRange) -> Load {
+        if self.lost.is_empty() {
+            return Load::default();
+        }
+        let lost = self.lost.within(range);
+        lost.ranges().map(|range| self.keyspace.load(range)).sum()
     }
 
     /// Sets or removes the entry of `key`, and returns the previous one. O(log written keys).
@@ -121,7 +171,9 @@ impl Contents {
             self.writes -= 1;
             self.deletes -= usize::from(previous.value.is_none());
         }
-        if let Some(entry) = entry {
+        if let Some(mut entry) = entry {
+            // An entry that undo restores may be older than the loss of its row.
+            entry.shadowed = self.row_load(key);
             self.total = Written::apply(self.total, &entry);
             self.writes += 1;
             self.deletes += usize::from(entry.value.is_none());
@@ -184,7 +236,7 @@ impl Contents {
 
     /// Returns the load of the keys in `range`, in O(log keys + written keys in the range).
     pub(super) fn load(&self, range: TokenRange) -> Load {
-        let preloaded = self.keyspace.load(range);
+        let preloaded = self.keyspace.load(range) - self.lost_load(range);
         let apply = |load, bounds| {
             let keys = self.written.range(bounds);
             keys.flat_map(|(_, keys)| keys).fold(load, Written::apply)
@@ -205,7 +257,7 @@ impl Contents {
         }
     }
 
-    fn entry(&self, key: &[u8]) -> Option<&Written> {
+    pub(super) fn entry(&self, key: &[u8]) -> Option<&Written> {
         let mut entries = self.written.get(&token(key))?.iter();
         entries.find(|entry| entry.key.bytes() == key)
     }

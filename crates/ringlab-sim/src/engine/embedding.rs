@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use ringlab::keyspace::Load;
 use ringlab::ring::{NodeId, Ring, TokenRange};
+use ringlab::store::model::pair::Key;
+use ringlab::store::model::version::Siblings;
 
 use super::{COORDINATOR_NAME, Engine, inspect, modulo};
 use crate::engine::protocol::{KeyLoad, Revisions};
@@ -43,13 +45,19 @@ impl Engine {
         self.contents.load(range)
     }
 
+    /// Returns the versions of `key` that users have had acknowledged, if they have written it.
+    pub(crate) fn acknowledged(&self, key: &Key) -> Option<&Siblings> {
+        Some(&self.contents.entry(key.bytes())?.record)
+    }
+
     /// Returns up to `limit` keys in `range`: the hottest loaded ones, then those that users added.
     pub(crate) fn keys_in(&self, range: TokenRange, limit: usize) -> Vec<KeyLoad> {
         let mut keys = inspect::hottest_in_ranges(&self.contents, [range], limit);
         let added = self.contents.records().filter_map(|(key, record)| {
             let value = record.values().next()?;
-            let is_added =
-                range.contains(key.token()) && self.keyspace().find(key.bytes()).is_none();
+            let has_row =
+                self.keyspace().find(key.bytes()).is_some() && !self.contents.is_lost(key.token());
+            let is_added = range.contains(key.token()) && !has_row;
             is_added.then(|| KeyLoad {
                 key: key.bytes().to_vec(),
                 token: key.token(),
@@ -96,6 +104,7 @@ impl Engine {
             self.revisions.ring = ring;
         }
         if Arc::ptr_eq(&self.spec, &previous.spec)
+            && self.contents.lost() == previous.contents.lost()
             && self.contents.records().eq(previous.contents.records())
         {
             self.revisions.situation = situation;

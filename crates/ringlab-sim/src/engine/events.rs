@@ -35,9 +35,12 @@ impl Engine {
         }
         match &observed.event {
             Event::ChangeRefused { .. } => self.cluster.shut_down_non_members(),
+            Event::HintsExpired { .. } => {
+                self.check_for_loss(&[]);
+                self.revisions.nodes += 1;
+            }
             Event::HintKept { .. }
             | Event::HintGone { .. }
-            | Event::HintsExpired { .. }
             | Event::Suspected { .. }
             | Event::Cleared { .. }
             | Event::Down { .. } => self.revisions.nodes += 1,
@@ -81,6 +84,7 @@ impl Engine {
             Event::State(_) | Event::Released { .. } => self.revisions.nodes += 1,
             Event::ChangeEnded { version } if progress.targets_version(*version) => {
                 self.progress = None;
+                self.check_for_loss(&[]);
                 if let Some(change) = &mut self.change {
                     change.ended = Some(observed.at);
                 }

@@ -1,5 +1,6 @@
 //! User-injected faults. They act on the simulated environment, so nodes must detect them.
 
+use ringlab::keyspace::Load;
 use ringlab::ring::NodeId;
 use ringlab::sorted::{SortedMap, SortedSet};
 use ringlab::store::model::health::Health;
@@ -32,6 +33,8 @@ pub(super) struct Faults {
     returned: SortedSet<NodeId>,
     /// Number of differing buckets in each node's latest anti-entropy exchange.
     differing: SortedMap<NodeId, u64>,
+    /// Whether any disk has been wiped or declared lost. Until then, no data can be lost.
+    has_erased: bool,
 }
 
 impl Faults {
@@ -41,6 +44,10 @@ impl Faults {
 
     pub(super) fn is_lost(&self, node: NodeId) -> bool {
         self.lost.contains(&node)
+    }
+
+    pub(super) const fn has_erased(&self) -> bool {
+        self.has_erased
     }
 
     pub(super) fn record_refill(&mut self, node: NodeId) {
@@ -91,6 +98,7 @@ impl Engine {
             Fault::Wipe(node) => self.wipe(self.check_target(node)?),
             Fault::Heal => self.heal()?,
         }
+        self.check_for_loss(&[]);
         self.revisions.nodes += 1;
         self.revisions.settings += 1;
         Ok(())
@@ -117,6 +125,19 @@ impl Engine {
         } else {
             Condition::Well
         }
+    }
+
+    /// Returns whether `node` exists and has its data. A wiped node has none until it has refilled.
+    pub(super) fn has_data(&self, node: NodeId) -> bool {
+        self.cluster.node(node).is_some_and(|in_cluster| {
+            !self.faults.is_wiped(node) || self.cluster.is_up(node) && is_complete(in_cluster)
+        })
+    }
+
+    /// Returns the load of all replicas on `node`. A stopped node reports its last state.
+    pub(crate) fn held_by(&self, node: NodeId) -> Load {
+        let holder = self.cluster.node(node).filter(|_| self.has_data(node));
+        holder.map_or(Load::default(), Node::load)
     }
 
     /// Returns whether `node` is partitioned from the coordinator.
@@ -162,26 +183,33 @@ impl Engine {
     pub(super) fn destroy(&mut self, node: NodeId) {
         self.cluster.destroy(node);
         self.faults.lost.insert(node);
+        self.faults.has_erased = true;
         self.revisions.nodes += 1;
     }
 
     /// Injects the current faults into a rebuilt cluster.
     ///
-    /// A wiped node is only crashed. The new ring may assign a key to wiped nodes alone, so erasing
-    /// their disks again could lose it.
+    /// The new ring may assign a key to wiped nodes alone. The last of them then keeps its data and
+    /// is only crashed, because a rebuild must lose nothing.
     pub(super) fn reapply_faults(&mut self) {
         let faults = &mut self.faults;
+        let mut wiped = Vec::new();
         faults.returned.clear();
         faults.differing.clear();
         for node in self.spec.nodes.iter().map(|node| node.id) {
             faults.lost.remove(&node);
+            let was_wiped = faults.wiped.contains(&node);
+            faults.wiped.remove(&node);
             if faults.crashed.contains(&node) {
                 self.cluster.inject(WorldFault::Crash(node));
-                continue;
-            }
-            faults.wiped.remove(&node);
-            if faults.paused.contains(&node) {
+                wiped.extend(was_wiped.then_some(node));
+            } else if faults.paused.contains(&node) {
                 self.cluster.inject(WorldFault::Pause(node));
+            }
+        }
+        for node in wiped {
+            if !self.holds_last_copy(&[node]) {
+                self.wipe(node);
             }
         }
         self.apply_partition();
@@ -265,6 +293,7 @@ impl Engine {
         // No disk accounts for the node's dots any more, so nodes need random actors from now on.
         self.cluster.set_startup(Startup::Recover);
         self.faults.wiped.insert(node);
+        self.faults.has_erased = true;
         self.faults.differing.remove(&node);
     }
 

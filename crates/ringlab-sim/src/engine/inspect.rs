@@ -3,6 +3,7 @@
 use ringlab::keyspace::Keyspace;
 use ringlab::ring::hash::Token;
 use ringlab::ring::{NodeId, Replication, Ring, TokenRange};
+use ringlab::store::storage::RangeSet;
 
 use super::contents::Contents;
 use crate::engine::protocol::{Inspect, Inspection, KEYS_SHOWN_MAX, KeyLoad, TOKENS_SHOWN_MAX};
@@ -67,14 +68,15 @@ fn inspect_node(node: NodeId, ring: &Ring, contents: &Contents) -> Inspection {
     }
 }
 
-/// Returns the most requested preloaded keys in `ranges`, skipping deleted keys.
+/// Returns the most requested preloaded keys in `ranges`, skipping deleted and lost keys.
 pub(super) fn hottest_in_ranges(
     contents: &Contents,
     ranges: impl IntoIterator<Item = TokenRange>,
     limit: usize,
 ) -> Vec<KeyLoad> {
     let keyspace = contents.keyspace();
-    let rows = keyspace.hottest(ranges, limit + contents.deletes_len());
+    let ranges = RangeSet::from_iter(ranges).difference(contents.lost());
+    let rows = keyspace.hottest(ranges.ranges(), limit + contents.deletes_len());
     let alive = |key: &KeyLoad| !contents.is_deleted(&key.key);
     let keys = rows.into_iter().map(|row| key_load(keyspace, row));
     let mut keys: Vec<_> = keys.filter(alive).collect();

@@ -34,7 +34,7 @@ impl ModuloCounter {
     /// Counts up to `rows` more rows. After the last row, returns the total including client
     /// writes.
     ///
-    /// Takes O(rows), plus O(written keys) on the final call.
+    /// Takes O(rows), plus O(written and lost keys) on the final call.
     pub(super) fn count(&mut self, contents: &Contents, rows: u32) -> Option<Load> {
         let keyspace = contents.keyspace();
         let end = self.next_row.saturating_add(rows).min(keyspace.len());
@@ -44,6 +44,10 @@ impl ModuloCounter {
             return None;
         }
         let mut moved = self.moved;
+        let lost = contents.lost().ranges();
+        for rows in lost.flat_map(|range| keyspace.rows(range).runs()) {
+            moved -= moved_by_modulo(keyspace, rows, self.before, self.after);
+        }
         contents.for_each_write(&mut |token, added, shadowed| {
             if self.moves(token) {
                 moved = moved + added - shadowed;

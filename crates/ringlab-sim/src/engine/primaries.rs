@@ -14,7 +14,7 @@ use crate::engine::protocol::Hottest;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Primaries {
     preloaded: Census,
-    /// The load that client writes add and shadow on each node.
+    /// The load that client writes add on each node, and the preloaded load that is shadowed or lost.
     written: SortedMap<NodeId, (Load, Load)>,
     widths: SortedMap<NodeId, u128>,
 }
@@ -69,9 +69,14 @@ impl Primaries {
         }
     }
 
-    /// Recounts the client writes, in O(written keys).
-    fn count_written(&mut self, ring: &Ring, contents: &Contents) {
+    /// Recounts the client writes in O(written keys), and any lost rows in O(virtual nodes).
+    pub(super) fn count_written(&mut self, ring: &Ring, contents: &Contents) {
         self.written.clear();
+        if !contents.lost().is_empty() {
+            for (range, primary) in ring.ranges() {
+                self.written.entry(primary).or_default().1 += contents.lost_load(range);
+            }
+        }
         contents.for_each_write(&mut |token, added, shadowed| {
             if let Some(primary) = ring.primary(token) {
                 let (total_added, total_shadowed) = self.written.entry(primary).or_default();

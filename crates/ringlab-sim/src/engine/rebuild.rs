@@ -120,7 +120,8 @@ impl Engine {
         let history = self.cluster.history();
         let mut records = self.collect_records();
         if spec.nodes.iter().any(|node| self.faults.is_lost(node.id)) {
-            // Undoing the loss of a node brings back the writes that only it held.
+            // Undoing the loss of a node brings back the data that only it held.
+            self.revert_losses_of(&spec.nodes);
             for (key, acknowledged) in self.contents.records() {
                 records.entry(key.clone()).or_default().join(acknowledged);
             }
@@ -130,7 +131,8 @@ impl Engine {
         self.rebuilds += 1;
         let seed = spec.seed ^ u64::from(self.rebuilds) << u32::BITS;
         let origin = initial_state(spec, ring, &self.contents, records);
-        let successor = self.cluster.successor(origin, seed);
+        let mut successor = self.cluster.successor(origin, seed);
+        successor.destroy_rows(&self.contents.losses.destroyed_rows());
         let mut clients = std::mem::replace(&mut self.cluster, successor).into_clients();
         if matches!(inverse, Data::All(_)) {
             self.data_generation += 1;

@@ -16,13 +16,19 @@ impl Engine {
     /// Merges the records and hints on all disks. This restarts crashed nodes to read their disks,
     /// so the cluster must be discarded afterwards. O(records x replicas x log records).
     pub(super) fn collect_records(&mut self) -> Records {
+        // Where the rows were destroyed, a hint or a message may hold a key's only copy.
+        let destroyed = self.contents.losses.destroyed_rows();
+        let mut records = self.stray_records();
+        records.retain(|key, _| destroyed.contains(key.token()));
+
         let mut readable: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
         readable.retain(|&id| self.cluster.restart(id).is_ok());
         let nodes = || readable.iter().filter_map(|&id| self.cluster.node(id));
 
-        // A key may exist only in hints, which can be looked up but not listed.
-        let keys = self.contents.records().map(|(key, _)| key.clone());
-        let mut records: Records = keys.map(|key| (key, Siblings::default())).collect();
+        // A user's key may exist only in hints.
+        for (key, _) in self.contents.records() {
+            records.entry(key.clone()).or_default();
+        }
         for (key, record) in nodes()
             .flat_map(|node| node.storage().try_records())
             .flatten()

@@ -80,6 +80,8 @@ pub(super) fn report(
     let sent = sent(copies, contents);
     let (links, links_left_out) = links(&sent);
     let lost = sum(movement.lost());
+    let lost_earlier = movement.lost().iter();
+    let lost_earlier: Load = lost_earlier.map(|range| contents.lost_load(*range)).sum();
     let gained = movement.gains().iter();
     let gained: Load = gained.map(|gained| contents.load(gained.range)).sum();
     // Every new owner gains the lost ranges, but no source can send them.
@@ -99,7 +101,7 @@ pub(super) fn report(
         to_copy,
         sent_again: saturating_sub(received(copies, contents), to_copy),
         sent: sent.iter().map(|(_, load)| *load).sum(),
-        lost,
+        lost: lost + lost_earlier,
         share_moved: TokenRange::share_of(movement.moved_width()),
         balance: balance(before.ring, after.ring, contents.total()),
         modulo: None,

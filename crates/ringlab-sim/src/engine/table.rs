@@ -1,6 +1,5 @@
 //! Builds the node table of a snapshot.
 
-use ringlab::keyspace::Load;
 use ringlab::ring::NodeSpec;
 
 use super::Engine;
@@ -59,6 +58,6 @@ fn row(engine: &Engine, node: &NodeSpec, total_weight: u64) -> NodeRow {
         health: engine.detected_health(node.id),
         hints: on_disk.map_or(0, |node| node.hints() as u64),
         differing: engine.faults.differing(node.id),
-        held: on_disk.map_or(Load::default(), |node| node.load()),
+        held: engine.held_by(node.id),
     }
 }

@@ -54,7 +54,7 @@ impl Goal {
         }
     }
 
-    pub(super) fn progress(self, snapshot: &Snapshot) -> Seeking {
+    pub(super) fn progress(self, timeline: &Timeline, snapshot: &Snapshot) -> Seeking {
         let (target, done, total) = match (self, &snapshot.transfer) {
             (Self::Seek { from, target }, _) => {
                 (Some(target), snapshot.now.0 - from.0, target.0 - from.0)
@@ -62,8 +62,10 @@ impl Goal {
             (_, Some(transfer)) => (None, transfer.copied.keys, transfer.planned.keys),
             (_, None) => (None, 1, 1),
         };
+        let mut times = timeline.branch().actions().iter().map(|action| action.at);
         Seeking {
             target,
+            last_action: times.rfind(|&at| Some(at) <= target).unwrap_or_default(),
             fraction: done as f64 / total.max(1) as f64,
         }
     }

@@ -10,6 +10,7 @@ mod metrics;
 mod node;
 mod poll;
 mod request;
+mod wrong_read;
 
 pub use self::action::{
     ACTIONS_MAX, Action, DELAY_MS_MAX, LabError, RATE_MAX, Skew, TimedAction, Workload,
@@ -28,3 +29,4 @@ pub use self::request::{
     Delivery, KeyReplicas, KeyVersion, Party, ReplicaVersions, Sequence, SequenceMessage,
     VectorEntry,
 };
+pub use self::wrong_read::{MissedWrite, WrongRead, WrongReadCause};

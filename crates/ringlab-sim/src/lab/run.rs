@@ -6,10 +6,13 @@ mod key_chooser;
 mod labels;
 mod metrics;
 mod node_log;
+mod read_checker;
 mod tracer;
 mod traffic;
 
-use ringlab::store::protocol::message::Event;
+use std::rc::Rc;
+
+use ringlab::store::protocol::message::{Event, Outcome, RequestId};
 use ringlab::time::Instant;
 
 use self::activity::Activity;
@@ -18,13 +21,14 @@ use self::metrics::Metrics;
 pub(super) use self::metrics::Recording;
 pub(super) use self::node_log::Append;
 use self::node_log::NodeLogs;
+use self::read_checker::ReadChecker;
 use self::tracer::Tracer;
 pub(super) use self::tracer::versions;
 use self::traffic::Traffic;
-use super::protocol::{Action, LabError, Marker, Workload};
+use super::protocol::{Action, LabError, Marker, Workload, WrongRead};
 use crate::engine::Engine;
 use crate::engine::protocol::{Command, CommandError, Fault, Refusal, Subject};
-use crate::world::cluster::tap::{Packet, Payload, Tapped};
+use crate::world::cluster::tap::{Payload, Tapped};
 use crate::world::fault::Fault as WorldFault;
 use crate::world::network::{Degradation, Endpoint};
 
@@ -39,6 +43,9 @@ pub(super) struct Run {
     pub(super) activity: Activity,
     pub(super) logs: NodeLogs,
     pub(super) tracer: Tracer,
+    reads: ReadChecker,
+    /// The latest background read that was stale or missing.
+    pub(super) wrong_read: Option<Rc<WrongRead>>,
     /// A reusable buffer.
     tapped: Vec<Tapped>,
 }
@@ -60,6 +67,8 @@ impl Run {
             activity: Activity::default(),
             logs: NodeLogs::default(),
             tracer: Tracer::default(),
+            reads: ReadChecker::default(),
+            wrong_read: None,
             tapped: Vec::new(),
         };
         run.observe();
@@ -77,7 +86,7 @@ impl Run {
 
     /// Estimates the memory that dropping this copy would free.
     pub(super) fn memory_bytes(&self) -> u64 {
-        self.engine.cluster().memory_bytes() + self.logs.memory_bytes()
+        self.engine.cluster().memory_bytes() + self.logs.memory_bytes() + self.reads.memory_bytes()
     }
 
     /// Processes the next event and returns `true`. If none is due by `until`, advances the clock
@@ -89,7 +98,9 @@ impl Run {
                 self.metrics.close_interval(&self.engine);
                 self.engine.refresh_nodes();
             } else if self.now() == request_at {
-                self.traffic.send_next(self.engine.cluster_mut());
+                if let Some((number, key)) = self.traffic.send_next(self.engine.cluster_mut()) {
+                    self.reads.begin_read(number, key, &self.engine);
+                }
             } else {
                 return false;
             }
@@ -137,6 +148,10 @@ impl Run {
             }
             Action::PacketLoss(percent) => self.degradation.loss_percent = percent,
             Action::Delay(ms) => self.degradation.delay_ms = ms,
+            Action::AcceptLoss => {
+                self.engine.accept_loss();
+                self.reads.forget_lost_writes(&self.engine);
+            }
             Action::Slow(node, ms) => {
                 let refusal = |reason| Refusal {
                     subject: Subject::Fault,
@@ -155,7 +170,8 @@ impl Run {
         self.engine.execute(command.clone())?;
         if self.engine.rebuilds() != rebuilds {
             self.traffic.abandon_requests();
-            (self.logs, self.tracer) = Default::default();
+            // The rebuild gave every replica all that remained, so no earlier write can be missed.
+            (self.logs, self.tracer, self.reads) = Default::default();
             // A later node may reuse the id of one that the rebuild removed.
             let cluster = self.engine.cluster();
             self.degradation
@@ -178,27 +194,19 @@ impl Run {
         let now = self.now();
         self.engine.cluster_mut().take_tapped(&mut self.tapped);
         self.tracer.observe(&self.tapped, &self.engine);
-        for tapped in self.tapped.drain(..) {
+        let mut buffer = std::mem::take(&mut self.tapped);
+        for tapped in buffer.drain(..) {
             match tapped {
-                Tapped::Sent(Packet {
-                    from: Endpoint::Node(from),
-                    to: Endpoint::Node(to),
-                    payload: Payload::Message(message),
-                    ..
-                }) => {
-                    self.metrics.count_message(&message);
-                    self.activity.record_message(from, to, &message);
-                }
-                Tapped::Sent(_) => {}
-                Tapped::Completed(id, outcome) => {
-                    if let Some((request, latency)) =
-                        self.traffic
-                            .handle_reply(id, outcome, self.engine.cluster_mut())
+                Tapped::Sent(packet) => {
+                    if let (Endpoint::Node(from), Endpoint::Node(to), Payload::Message(message)) =
+                        (packet.from, packet.to, &packet.payload)
                     {
-                        self.metrics.count_request(request.ok, latency);
-                        self.activity.record_request(request);
+                        self.metrics.count_message(message);
+                        self.activity.record_message(from, to, message);
                     }
+                    self.reads.record_packet(now, packet);
                 }
+                Tapped::Completed(id, outcome) => self.handle_reply(id, outcome),
                 Tapped::Appended(node, record) => self.logs.record_append(node, now, record),
                 Tapped::Event(_, Event::BatchConfirmed { load, .. }) => {
                     self.metrics.count_moved(load.bytes)
@@ -209,6 +217,27 @@ impl Run {
                 }
                 Tapped::Event(node, event) => self.logs.record_event(node, now, event),
             }
+        }
+        self.tapped = buffer;
+    }
+
+    fn handle_reply(&mut self, id: RequestId, outcome: Outcome) {
+        let wrong = self.reads.end_read(id, &outcome, &self.engine);
+        match (&outcome, self.traffic.key_of(id)) {
+            (Outcome::Values(_), Some(_)) => self.metrics.count_read(wrong.as_ref()),
+            (Outcome::Stored(answer), Some(key)) => {
+                self.reads.record_write(key, answer, self.engine.now());
+                self.engine.recover_key(key);
+            }
+            _ => {}
+        }
+        if let Some(wrong) = wrong {
+            self.wrong_read = Some(Rc::new(wrong));
+        }
+        let cluster = self.engine.cluster_mut();
+        if let Some((request, latency)) = self.traffic.handle_reply(id, outcome, cluster) {
+            self.metrics.count_request(request.ok, latency);
+            self.activity.record_request(request);
         }
     }
 }

@@ -4,6 +4,8 @@ mod determinism;
 mod faults;
 mod inspection;
 mod links;
+mod loss;
+mod reads;
 mod timeline;
 
 use ringlab::keyspace::KeyspaceBuilder;

@@ -84,6 +84,7 @@ impl View {
                 .and_then(|key| key::replicas(engine, key)),
             window: watch.window.map(|range| self.window(engine, range)),
             errors: Vec::new(),
+            wrong_read: run.wrong_read.as_deref().cloned(),
             snapshot,
         }
     }

@@ -2,6 +2,7 @@
 //! in simulated time.
 
 mod clients;
+mod copies;
 mod hosts;
 mod faults;
 mod interceptor;
@@ -33,7 +34,7 @@ use ringlab::store::model::version::{Dot, Siblings};
 use ringlab::store::node::{format, held_ranges};
 use ringlab::store::protocol::layout::Layout;
 use ringlab::store::protocol::message::{self, AppendId, Command, Outcome, RequestId, TimerId};
-use ringlab::store::storage::LsmSettings;
+use ringlab::store::storage::{LsmSettings, RangeSet};
 use ringlab::store::{AdminCommand, Effect, Event, Input, Level, Timer};
 use ringlab::time::Instant;
 
@@ -103,6 +104,8 @@ pub struct Cluster {
     /// Whether nodes keep running after their removal, so that tests can inspect them.
     keeps_removed_nodes: bool,
     keyspace: Arc<Keyspace>,
+    /// The ranges of the dataset that no node may restore.
+    destroyed_rows: RangeSet,
     seed: u64,
     network: Network,
     clocks: SortedMap<NodeId, Clock>,
@@ -230,6 +233,7 @@ impl Cluster {
             hosts: SortedMap::new(),
             keeps_removed_nodes: false,
             keyspace,
+            destroyed_rows: RangeSet::default(),
             seed,
             network: Network::new(world.network),
             clocks: SortedMap::new(),

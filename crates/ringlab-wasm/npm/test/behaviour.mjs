@@ -381,6 +381,15 @@ function cluster({ Cluster, Keyspace }) {
     cluster.undo();
     assert.equal(cluster.snapshot().nodes.length, 4);
   });
+  check('wiping every disk destroys preloaded keys', () => {
+    const keys = numbered(100);
+    const cluster = new Cluster({ nodes: 3, keys: Keyspace.from(keys) });
+    const [key] = keys;
+    assert.equal(cluster.get(key).texts.length, 1);
+    cluster.wipe('node-1', 'node-2', 'node-3').heal().settle();
+    assert.deepEqual(cluster.get(key).texts, []);
+    assert.deepEqual(cluster.snapshot().nodes.map(({ held }) => held.keys), [0, 0, 0]);
+  });
   check('a node that leaves keeps its name', () => {
     const cluster = new Cluster({ nodes: 4, keys: Keyspace.from(numbered(1000)) });
     cluster.remove('node-3').crash('node-3').settle();

@@ -12,6 +12,8 @@ use ringlab_sim::lab::Lab;
 use ringlab_sim::lab::protocol::{Link, Watch, format_digest};
 use ringlab_sim::spec::KeySource;
 
+const SMALL_SAMPLE: &[u8] = include_bytes!("../../../data/npm-downloads-5k.csv");
+
 /// Replays `url`, which may be just the fragment.
 pub(crate) fn replay(url: &str, key_file: Option<&str>) -> io::Result<()> {
     let fragment = url.split_once('#').map_or(url, |(_, fragment)| fragment);
@@ -45,6 +47,7 @@ pub(crate) fn replay(url: &str, key_file: Option<&str>) -> io::Result<()> {
 fn load_keys(source: &KeySource, key_file: Option<&str>) -> io::Result<Arc<Keyspace>> {
     match (source, key_file) {
         (KeySource::Sample, None) => read_keys("sample.csv", SAMPLE),
+        (_, None) if *source == KeySource::small_sample() => read_keys("sample.csv", SMALL_SAMPLE),
         (KeySource::Generated(dataset), None) => Ok(Loader::generate(*dataset)
             .map_err(Error::other)?
             .finish()

@@ -20,6 +20,7 @@ pub enum Fault {
     /// Restarts a crashed node from its disk.
     Restart(NodeId),
     /// Stops a node and erases its disk. After a restart it refills itself from the other replicas.
+    /// Keys that have no other copy are lost, whether they were preloaded or written.
     Wipe(NodeId),
     /// Ends the partition, resumes paused nodes and restarts crashed ones.
     Heal,

@@ -31,6 +31,8 @@ pub enum Action {
     PacketLoss(u32),
     /// Delays every message between nodes by this many milliseconds.
     Delay(u32),
+    /// Accepts the data lost so far, so that it is no longer reported or expected by reads.
+    AcceptLoss,
 }
 
 /// An action and when it was taken.
@@ -139,7 +141,7 @@ impl Action {
     /// Checks the limits that do not depend on the state of the cluster.
     pub(crate) fn check(&self) -> Result<(), LabError> {
         match *self {
-            Self::Command(_) => Ok(()),
+            Self::Command(_) | Self::AcceptLoss => Ok(()),
             Self::Workload(workload) => workload.check(),
             Self::PacketLoss(percent) => check_range("the packet loss in percent", percent, 0, 100),
             Self::Slow(_, ms) | Self::Delay(ms) => {

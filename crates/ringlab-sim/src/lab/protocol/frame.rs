@@ -5,7 +5,7 @@ use ringlab::ring::{NodeId, TokenRange};
 use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 
-use super::{Action, KeyReplicas, LabError, NodeDetails, Sequence, Series, Workload};
+use super::{Action, KeyReplicas, LabError, NodeDetails, Sequence, Series, Workload, WrongRead};
 use crate::engine::protocol::{Condition, KeyLoad, Snapshot};
 
 /// The number of a branch, starting at 1.
@@ -58,6 +58,8 @@ pub struct Frame {
     pub window: Option<KeyWindow>,
     /// Controls rejected since the previous frame.
     pub errors: Vec<LabError>,
+    /// The latest background read that was stale or missing.
+    pub wrong_read: Option<WrongRead>,
 }
 
 /// One line of history.
@@ -82,6 +84,8 @@ pub struct Seeking {
     pub target: Option<Instant>,
     /// The part that is done, from 0 to 1.
     pub fraction: f64,
+    /// The time of the last action before `target`, or time zero if there is none.
+    pub last_action: Instant,
 }
 
 /// Packet loss and delays between nodes.
@@ -124,6 +128,14 @@ pub struct ClusterHealth {
     pub recent_requests: u64,
     /// The number of those that failed.
     pub recent_errors: u64,
+    /// Background reads answered in the same seconds, including those that begin a write.
+    pub recent_reads: u64,
+    /// The number of those that were stale or missing.
+    pub recent_wrong_reads: u64,
+    /// Keys whose last copy was destroyed since the last [`Action::AcceptLoss`]. `keys` excludes them.
+    pub lost_keys: u64,
+    /// Keys that went back to an earlier value since then, because a user's write lost its last copy.
+    pub lost_writes: u64,
 }
 
 /// A node that a membership change is waiting for.

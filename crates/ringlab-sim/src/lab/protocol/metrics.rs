@@ -50,6 +50,12 @@ pub struct Sample {
     pub keys_max: u64,
     /// The keys held by each node. Empty if there are more than 12 nodes.
     pub keys: Vec<(NodeId, u64)>,
+    /// Background reads that were answered, including those that begin a write.
+    pub reads: u64,
+    /// Reads that returned an older version than one acknowledged before they began.
+    pub stale_reads: u64,
+    /// Reads that found nothing, although a value had been loaded or acknowledged.
+    pub missing_reads: u64,
 }
 
 /// An action on the time axis.

@@ -25,6 +25,7 @@ pub(crate) fn describe(action: &Action, engine: &Engine) -> (String, Option<Mark
         Action::PacketLoss(percent) => (format!("Drop {percent}% of packets"), Fault),
         Action::Delay(0) => ("End network delay".to_owned(), Recovery),
         Action::Delay(ms) => (format!("Delay packets by {ms} ms"), Fault),
+        Action::AcceptLoss => ("Accept the data loss".to_owned(), Recovery),
     };
     (label, Some(kind))
 }

@@ -11,7 +11,7 @@ use ringlab::time::Instant;
 use super::histogram::Histogram;
 use crate::engine::protocol::Condition;
 use crate::engine::{COORDINATOR, Engine};
-use crate::lab::protocol::{BranchId, Marker, Sample, Series};
+use crate::lab::protocol::{BranchId, Marker, Sample, Series, WrongRead};
 
 const INTERVAL: Duration = Duration::from_secs(1);
 const INTERVALS_MAX: usize = 600;
@@ -54,6 +54,15 @@ impl Metrics {
         self.open.sample.ok += u64::from(ok);
         self.open.sample.errors += u64::from(!ok);
         self.open.latencies.record(latency);
+    }
+
+    pub(super) fn count_read(&mut self, wrong: Option<&WrongRead>) {
+        self.open.sample.reads += 1;
+        match wrong {
+            Some(read) if read.is_missing => self.open.sample.missing_reads += 1,
+            Some(_) => self.open.sample.stale_reads += 1,
+            None => {}
+        }
     }
 
     pub(super) const fn count_moved(&mut self, bytes: u64) {
@@ -136,6 +145,9 @@ impl Interval {
         self.sample.length += earlier.sample.length;
         self.sample.ok += earlier.sample.ok;
         self.sample.errors += earlier.sample.errors;
+        self.sample.reads += earlier.sample.reads;
+        self.sample.stale_reads += earlier.sample.stale_reads;
+        self.sample.missing_reads += earlier.sample.missing_reads;
         self.sample.bytes_moved += earlier.sample.bytes_moved;
         self.sample.bytes_repaired += earlier.sample.bytes_repaired;
         self.latencies.merge(&earlier.latencies);
@@ -156,10 +168,8 @@ fn read_gauges(engine: &Engine, sample: &mut Sample) {
         .nodes()
         .filter(|node| node.id() != COORDINATOR)
     {
-        if engine.condition(node.id()) == Condition::Wiped {
-            keys.push((node.id(), 0));
-        } else {
-            keys.push((node.id(), node.load().keys));
+        keys.push((node.id(), engine.held_by(node.id()).keys));
+        if engine.condition(node.id()) != Condition::Wiped {
             sample.hints += node.hints() as u64;
         }
     }

@@ -82,7 +82,7 @@ pub(crate) fn versions(record: &Siblings) -> Vec<KeyVersion> {
     record.versions().iter().map(convert).collect()
 }
 
-fn delivery(to: Party, arrives: Instant, engine: &Engine) -> Delivery {
+pub(super) fn delivery(to: Party, arrives: Instant, engine: &Engine) -> Delivery {
     match to {
         _ if engine.now() < arrives => Delivery::InFlight,
         Party::Node(node) if !engine.cluster().is_up(node) => Delivery::Lost,
@@ -115,7 +115,7 @@ fn request_of(payload: &Payload, tapped: &[Tapped]) -> Option<RequestId> {
     }
 }
 
-fn to_message(packet: &Packet, engine: &Engine) -> SequenceMessage {
+pub(super) fn to_message(packet: &Packet, engine: &Engine) -> SequenceMessage {
     let party = |endpoint| match endpoint {
         Endpoint::Node(node) => Party::Node(node),
         Endpoint::Clients => Party::Client,

@@ -72,12 +72,11 @@ impl Traffic {
         self.next_at
     }
 
-    pub(super) fn send_next(&mut self, cluster: &mut Cluster) {
+    /// Sends the read that begins a request, and returns its number and key.
+    pub(super) fn send_next(&mut self, cluster: &mut Cluster) -> Option<(u64, Key)> {
         self.sent += 1;
         self.schedule();
-        let Some(key) = self.keys.choose(self.workload.skew, &mut self.rng) else {
-            return;
-        };
+        let key = self.keys.choose(self.workload.skew, &mut self.rng)?;
         let is_write = self.rng.up_to(99) < self.workload.write_percent;
         let id = RequestId {
             number: self.next_number,
@@ -88,11 +87,17 @@ impl Traffic {
         self.pending.insert(
             id.number,
             Pending {
-                key,
+                key: key.clone(),
                 began: cluster.now(),
                 is_write,
             },
         );
+        Some((id.number, key))
+    }
+
+    /// Returns the key of an unfinished request.
+    pub(super) fn key_of(&self, id: RequestId) -> Option<&Key> {
+        Some(&self.pending.get(&id.number)?.key)
     }
 
     /// Continues a request, or returns its result and latency if it is complete.

@@ -65,7 +65,7 @@ impl Branch {
         }
     }
 
-    pub(super) fn actions(&self) -> &[Rc<TimedAction>] {
+    pub(crate) fn actions(&self) -> &[Rc<TimedAction>] {
         &self.actions
     }
 

@@ -9,8 +9,12 @@ use crate::lab::run::Run;
 
 /// Simulated microseconds between checkpoints, before thinning.
 const INTERVAL: u64 = 10_000_000;
+const CHECKPOINTS_MIN: u64 = 8;
 const CHECKPOINTS_MAX: usize = 64;
-/// The budget for the estimated size of all checkpoints.
+/// The budget for the estimated size of all checkpoints, per node. A larger cluster needs more,
+/// because it is slower to replay and each copy is larger.
+const BYTES_PER_NODE: u64 = 4 << 20;
+const BYTES_MIN: u64 = 32 << 20;
 const BYTES_MAX: u64 = 384 << 20;
 /// How much more densely the current branch keeps checkpoints than the others.
 const CURRENT_BRANCH_WEIGHT: u64 = 4;
@@ -47,7 +51,11 @@ impl Checkpoints {
         {
             return;
         }
-        let Some(room) = BYTES_MAX.checked_sub(run.memory_bytes()) else {
+        let nodes = run.engine.nodes().count() as u64;
+        let budget = (nodes * BYTES_PER_NODE).clamp(BYTES_MIN, BYTES_MAX);
+        // A small cluster with much data still gets a few checkpoints.
+        let budget = (run.memory_bytes() * CHECKPOINTS_MIN).clamp(budget, BYTES_MAX);
+        let Some(room) = budget.checked_sub(run.memory_bytes()) else {
             return;
         };
         while (self.0.len() >= CHECKPOINTS_MAX || self.memory_bytes() > room)

@@ -26,7 +26,14 @@ impl HealthCache {
         let recent = || run.metrics.recording().samples().rev().take(RECENT_SECONDS);
         let conditions = members(engine).map(|node| (node, engine.condition(node)));
         let coordinator = engine.cluster().node(COORDINATOR);
+        let (lost_keys, lost_writes) = engine.unaccepted_loss();
         ClusterHealth {
+            lost_keys,
+            lost_writes,
+            recent_reads: recent().map(|sample| sample.reads).sum(),
+            recent_wrong_reads: recent()
+                .map(|sample| sample.stale_reads + sample.missing_reads)
+                .sum(),
             nodes: members(engine).count() as u32,
             down: conditions
                 .filter(|&(_, condition)| condition != Condition::Well)

@@ -99,9 +99,7 @@ impl Cluster {
             Node::recover(&options, self.recovery_settings(), resources)
         };
         let host = Host::new(node.expect("a new disk has no faults"), disk);
-        self.hosts.insert(id, Box::new(host));
-        self.handle(id, Input::Start);
-        self.connect(id);
+        self.start_host(id, host);
     }
 
     /// Creates a founding member. `image` is a disk formatted for `layout`.
@@ -191,10 +189,15 @@ impl Cluster {
                 return Err(error);
             }
         };
-        self.hosts.insert(id, Box::new(Host::new(node, disk)));
+        self.start_host(id, Host::new(node, disk));
+        Ok(())
+    }
+
+    fn start_host(&mut self, id: NodeId, mut host: Host) {
+        host.destroy_rows(&self.destroyed_rows);
+        self.hosts.insert(id, Box::new(host));
         self.handle(id, Input::Start);
         self.connect(id);
-        Ok(())
     }
 
     fn start_options(&mut self, id: NodeId) -> StartOptions {

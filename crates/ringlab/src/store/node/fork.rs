@@ -1,8 +1,24 @@
-//! Copies a running node, so that a simulator can return to an earlier state.
+//! What a simulator needs beyond inputs: copying a running node, and destroying shared rows.
 
 use crate::store::storage::disk::Disk;
+use crate::store::storage::{LsmError, RangeSet};
 
 use super::Node;
+
+impl<D: Disk> Node<D> {
+    /// Removes the preloaded rows in `ranges`, and keeps a resync or transfer from restoring them.
+    ///
+    /// The dataset is shared rather than stored on the disks, so it outlives them. A driver that
+    /// erases the last replica of a range must call this on every node, and again after each restart.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the records in `ranges` cannot be read. The rows are removed anyway, but
+    /// [`load`](Self::load) may still count them.
+    pub fn destroy_preloaded(&mut self, ranges: &RangeSet) -> Result<(), LsmError> {
+        self.replica.storage_mut().destroy_preloaded(ranges)
+    }
+}
 
 impl<D: Disk + Clone> Node<D> {
     /// Returns a copy of this node that runs on `disk`, which must be an exact copy of its own.

@@ -15,13 +15,26 @@ use crate::ring::hash::Token;
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::version::{Dot, Siblings};
 
-use super::RangeSet;
+use super::{RangeSet, Storage, StorageEngine};
 
 /// The part of the shared dataset that one replica holds.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PreloadedRows {
     keyspace: Option<Arc<Keyspace>>,
     held: RangeSet,
+    /// Ranges whose rows no longer exist anywhere. Holding them yields nothing.
+    destroyed: RangeSet,
+}
+
+impl<C: StorageEngine> Storage<C> {
+    /// Removes the rows in `ranges` for good. Written records stay. O(ranges + records in them).
+    pub(crate) fn destroy_preloaded(&mut self, ranges: &RangeSet) -> Result<(), C::Error> {
+        let before = self.load_within(ranges);
+        self.preloaded.destroyed = self.preloaded.destroyed.union(ranges);
+        let after = self.load_within(ranges)?;
+        self.load.replace_ranges(before?, after);
+        Ok(())
+    }
 }
 
 impl PreloadedRows {
@@ -52,7 +65,7 @@ impl PreloadedRows {
     /// Returns the row of `key`, if it exists and is held.
     pub(super) fn row(&self, key: &Key) -> Option<PreloadedRow<'_>> {
         let keyspace = self.non_empty_keyspace()?;
-        if !self.held.contains(key.token()) {
+        if !self.held.contains(key.token()) || self.destroyed.contains(key.token()) {
             return None;
         }
         let index = keyspace.row_at(key.token(), key.bytes())?;
@@ -76,18 +89,26 @@ impl PreloadedRows {
         let Some(keyspace) = &self.keyspace else {
             return Load::default();
         };
-        let held = self.held.within(range);
+        let held = self.intact_within(range);
         held.ranges().map(|range| keyspace.load(range)).sum()
     }
 
     /// Returns the token of the `n`th held row in `range`, counting from 0.
     pub(super) fn nth_token(&self, range: TokenRange, n: usize) -> Option<Token> {
         let keyspace = self.keyspace.as_ref()?;
-        let held = self.held.within(range);
+        let held = self.intact_within(range);
         let runs = held.ranges().flat_map(|range| keyspace.rows(range).runs());
         // `nth` skips whole runs rather than stepping through their rows.
         let index = runs.flatten().nth(n)?;
         Some(keyspace.token(index))
+    }
+
+    fn intact_within(&self, range: TokenRange) -> RangeSet {
+        let held = self.held.within(range);
+        if self.destroyed.is_empty() {
+            return held;
+        }
+        held.difference(&self.destroyed.within(range))
     }
 
     fn non_empty_keyspace(&self) -> Option<&Keyspace> {

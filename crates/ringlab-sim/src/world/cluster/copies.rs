@@ -1,0 +1,55 @@
+//! Finds the copies that outlive an erased disk, and destroys the preloaded rows that have none.
+
+use ringlab::store::Input;
+use ringlab::store::model::pair::Key;
+use ringlab::store::model::version::Siblings;
+use ringlab::store::protocol::message::Message;
+use ringlab::store::storage::RangeSet;
+
+use super::hosts::Host;
+use super::{Cluster, Node, ScheduledEvent};
+
+impl Cluster {
+    /// Removes the preloaded rows in `ranges` from all present and future nodes.
+    pub(crate) fn destroy_rows(&mut self, ranges: &RangeSet) {
+        self.destroyed_rows = self.destroyed_rows.union(ranges);
+        for host in self.hosts.values_mut().filter(|host| !host.is_stale) {
+            host.destroy_rows(ranges);
+        }
+    }
+
+    /// Iterates over the nodes whose state matches their disk: all but the wiped and not restarted.
+    pub(crate) fn nodes_with_disks(&self) -> impl Iterator<Item = &Node> {
+        let hosts = self.hosts.values().filter(|host| !host.is_stale);
+        hosts.map(|host| &host.node)
+    }
+
+    /// Iterates over the records that are on their way to a running or paused node.
+    pub(crate) fn records_in_flight(&self) -> impl Iterator<Item = (Key, Siblings)> {
+        let sent = self.schedule.events().filter_map(|(_, event)| match event {
+            ScheduledEvent::Input(to, input) if self.is_up(*to) => Some(input),
+            _ => None,
+        });
+        let queued = self.paused.values().flat_map(|(_, inputs)| inputs);
+        sent.chain(queued).filter_map(|input| {
+            let Input::Message { message, .. } = input else {
+                return None;
+            };
+            match message.clone().into_v1()? {
+                Message::Replicate { key, siblings, .. }
+                | Message::Repair { key, siblings, .. }
+                | Message::HandOver { key, siblings, .. } => Some((key, siblings)),
+                _ => None,
+            }
+        })
+    }
+}
+
+impl Host {
+    pub(super) fn destroy_rows(&mut self, ranges: &RangeSet) {
+        if !ranges.is_empty() {
+            // A failed read leaves only the node's key count too high, until it restarts.
+            let _ = self.node.destroy_preloaded(ranges);
+        }
+    }
+}
