@@ -25,6 +25,7 @@ test('each format gives the same keys, and nothing is uploaded', async ({ page, 
     await expect(plan.keys).toContainText(/Using 2 keys.* 42 requests/);
   }
   await expect(plan.keys).toContainText('Merged 40 duplicates');
+  await plan.choose('Example', 'nginx');
   await expect(plan.field('Bytes per key')).toBeVisible();
   expect(requests).toEqual([]);
 });

@@ -1,6 +1,8 @@
 //! The root component. It owns the engine state and the view state and passes both to the views.
 
+mod file_drop;
 mod header;
+mod history;
 mod keyboard;
 mod link;
 mod navigation;
@@ -11,6 +13,7 @@ use std::rc::Rc;
 
 use yew::prelude::*;
 
+use self::file_drop::FileDrop;
 use self::header::Header;
 use self::keyboard::use_shortcuts;
 use self::link::AddressBar;
@@ -20,10 +23,11 @@ use self::stopped::Stopped;
 use crate::engine::EngineHandle;
 use crate::engine::pace::Playback;
 use crate::engine::state::{CommandCount, EngineState, EngineUpdate};
-use crate::hooks::{Dispatch, Shared, use_dropped_file, use_focus_recovery, use_preferences};
+use crate::hooks::{Dispatch, Shared, use_focus_recovery, use_preferences};
 use crate::ui::dom::focus;
 use crate::ui::route::{Route, View};
-use crate::ui::state::{Action, Panel, ViewState};
+use crate::ui::state::ViewState;
+use crate::ui::swatch::Tags;
 use crate::views::cluster::{ClusterView, FrameProps, PANEL_ID};
 use crate::views::compare::CompareView;
 use crate::views::learn::LearnView;
@@ -71,12 +75,9 @@ fn Dashboard(Props { engine, state }: &Props) -> Html {
     use_preferences(&view);
     use_focus_recovery();
     use_shortcuts(engine, &view);
-    let is_dragging = use_dropped_file({
-        let (engine, dispatch) = (engine.clone(), view.dispatcher());
-        Callback::from(move |file| {
-            dispatch.dispatch(Action::Panel(Panel::Keys));
-            engine.load_file(&file);
-        })
+    let tags = use_memo(state.spec.clone(), |spec| {
+        let nodes = spec.get().into_iter().flat_map(|spec| &spec.nodes);
+        Tags::new(nodes.map(|node| node.name.as_str()))
     });
     let playback = Playback {
         paused: view.playback.paused || view.route.view != View::Cluster,
@@ -93,14 +94,11 @@ fn Dashboard(Props { engine, state }: &Props) -> Html {
         <ContextProvider<EngineHandle> context={engine.clone()}>
             <ContextProvider<Dispatch> context={view.dispatcher()}>
                 <ContextProvider<CommandCount> context={state.sent}>
-                    <ContextProvider<Rc<Shared>> context={shared(state, &view)}>
-                        <PlannerProvider><Page ..props /></PlannerProvider>
+                    <ContextProvider<Rc<Shared>> context={shared(state, &view, tags)}>
+                        <PlannerProvider><Page ..props /><FileDrop /></PlannerProvider>
                     </ContextProvider<Rc<Shared>>>
                 </ContextProvider<CommandCount>>
                 <Shortcuts is_open={view.shortcuts_open} letters_off={view.letters_off} />
-                if is_dragging {
-                    <div class="drop-target" aria-hidden="true">{ "Drop to load these keys" }</div>
-                }
             </ContextProvider<Dispatch>>
         </ContextProvider<EngineHandle>>
     }
@@ -135,16 +133,17 @@ fn Page(props: &FrameProps) -> Html {
 /// Returns the route in the URL fragment. If the fragment is a saved simulation instead, its route
 /// is applied later, once the worker has decoded it.
 fn initial_route() -> Route {
-    match link::fragment().as_str() {
+    match history::fragment().as_str() {
         "" => Route::new(View::available()[0], ""),
         fragment => Route::parse(fragment).unwrap_or_default(),
     }
 }
 
-fn shared(state: &EngineState, view: &ViewState) -> Rc<Shared> {
+fn shared(state: &EngineState, view: &ViewState, tags: Rc<Tags>) -> Rc<Shared> {
     Rc::new(Shared {
         route: view.route.clone(),
         spec: state.spec.get().cloned(),
+        tags,
         key_count: state.nodes.get().map(|table| table.total.keys),
         loading: state.loading.clone(),
         report: state.report.clone(),

@@ -16,8 +16,9 @@ use gloo::render::{AnimationFrame, request_animation_frame};
 use js_sys::{Array, Uint8Array};
 use ringlab_sim::engine::protocol::{ClusterSpec, KeySource, Subject};
 use ringlab_sim::lab::protocol::{BranchId, Control, Watch};
+use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen::{JsCast, JsValue};
-use web_sys::{ErrorEvent, File, MessageEvent, MouseEvent, Worker, WorkerOptions, WorkerType};
+use web_sys::{ErrorEvent, File, MessageEvent, MouseEvent, Worker};
 use yew::Callback;
 
 use self::pace::Playback;
@@ -26,8 +27,12 @@ use self::state::EngineUpdate;
 use crate::ui::click::on_single_click;
 use crate::wire::{Envelope, FromWorker, ToWorker, decode, encode};
 
-/// The worker script, relative to the page so that it can be hosted under any path.
-const WORKER_URL: &str = "./worker_loader.js";
+#[wasm_bindgen]
+extern "C" {
+    /// Returns the worker that `index.html` has started.
+    #[wasm_bindgen(catch, js_name = takeRinglabWorker)]
+    fn take_worker() -> Result<Worker, JsValue>;
+}
 
 /// A handle for sending commands to the engine.
 ///
@@ -51,16 +56,14 @@ struct Connection {
 }
 
 impl EngineHandle {
-    /// Starts the worker and forwards its messages to `on_update`. Commands
+    /// Connects to the worker and forwards its messages to `on_update`. Commands
     /// stay queued until a cluster is open.
     ///
     /// # Errors
     ///
     /// Fails if the browser does not support workers or blocks this one.
     pub fn start(on_update: Callback<EngineUpdate>) -> Result<Self, JsValue> {
-        let options = WorkerOptions::new();
-        options.set_type(WorkerType::Module);
-        let worker = Worker::new_with_options(WORKER_URL, &options)?;
+        let worker = take_worker()?;
         let connection = Rc::new(RefCell::new(Connection {
             subscribers: Vec::new(),
             worker: worker.clone(),
@@ -204,6 +207,10 @@ impl EngineHandle {
             }
             FromWorker::Frame(frame) => {
                 let refresh = self.0.borrow_mut().poller.receive(&frame);
+                let speed = self.0.borrow_mut().poller.measure_speed(&frame);
+                if let Some(speed) = speed {
+                    self.emit(EngineUpdate::SpeedReached(speed));
+                }
                 EngineUpdate::Frame { frame, refresh }
             }
             FromWorker::Loading(loading) => EngineUpdate::Loading(loading),

@@ -7,7 +7,8 @@
 //! - [`ui`] and [`hooks`] hold the controls and browser integration that the views share.
 //! - [`engine`] polls the worker and stores its latest state.
 //! - [`wire`] defines the messages between the two threads.
-//! - [`worker`] runs the simulation, loads keys and does each view's long work.
+//! - [`worker`] runs the simulation, loads keys and does each view's long work. It starts a second
+//!   worker for the planner.
 
 pub mod app;
 pub mod charts;

@@ -7,6 +7,7 @@ pub mod field;
 pub mod numbers;
 pub mod palette;
 pub mod route;
+pub(crate) mod session;
 pub mod settings;
 pub mod state;
 pub mod swatch;

@@ -8,6 +8,7 @@ mod learn;
 mod link;
 mod live;
 mod plan;
+mod planner;
 mod scope;
 mod service;
 
@@ -25,16 +26,15 @@ use crate::wire::{FromWorker, decode};
 /// Installs the panic hook and the message listener, then notifies the dashboard. Call it once,
 /// from a dedicated worker.
 pub fn start() {
-    std::panic::set_hook(Box::new(|panic| {
-        scope::post(&FromWorker::Panicked(panic.to_string()))
-    }));
+    report_panics();
     let worker = Rc::new(WorkerState::default());
     let services = Services::default()
         .with::<link::Links>()
         .with::<learn::Lessons>()
         .with::<live::Rehearsals>()
         .with::<loading::KeyFiles>()
-        .with::<plan::Planner>();
+        .with::<planner::DroppedFiles>()
+        .with::<planner::Planner>();
     let listener = EventListener::new(&scope::scope(), "message", move |event| {
         let Some(event) = event.dyn_ref::<MessageEvent>() else {
             return;
@@ -52,4 +52,26 @@ pub fn start() {
     // Keep the listener for the lifetime of the worker.
     listener.forget();
     scope::post(&FromWorker::Started);
+}
+
+/// Starts the planner. Call it once, from the worker that the simulation's worker starts for it.
+pub fn start_planner() {
+    report_panics();
+    let mut server = plan::Server::default();
+    let listener = EventListener::new(&scope::scope(), "message", move |event| {
+        if let Some(event) = event.dyn_ref::<MessageEvent>()
+            && let Some(bytes) = event.data().dyn_ref::<Uint8Array>()
+            && let Some(message) = decode(&bytes.to_vec())
+        {
+            server.handle(message);
+        }
+    });
+    listener.forget();
+    scope::post(&FromWorker::Started);
+}
+
+fn report_panics() {
+    std::panic::set_hook(Box::new(|panic| {
+        scope::post(&FromWorker::Panicked(panic.to_string()))
+    }));
 }

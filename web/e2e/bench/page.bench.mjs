@@ -12,6 +12,7 @@ import { ADDRESS, BASE } from '../support/address.mjs';
 import { expect, test } from '../support/cluster.mjs';
 import { runLink } from '../support/run-link.mjs';
 import { framesDuring } from './frames.mjs';
+import { serveSlowly } from './network.mjs';
 import { close, median, note } from './report.mjs';
 
 const CLUSTER = { nodes: 100, keys: 100_000, rate: 1_000 };
@@ -28,7 +29,7 @@ test.use({ trace: 'off', screenshot: 'off', viewport });
 test.afterAll(() => close('browser', { ...CLUSTER, seconds: SECONDS }));
 
 const verdict = (target, isMet) => `${target}: ${isMet ? 'met' : 'missed'}`;
-const clockOf = async (cluster) => Number.parseFloat(await cluster.clock.textContent());
+const clockOf = async (cluster) => Number.parseFloat((await cluster.clock.textContent()).replaceAll(',', ''));
 
 test('frames under load', async ({ page, cluster }) => {
   await cluster.open({ ...CLUSTER, paused: false });
@@ -83,6 +84,35 @@ test('time to the first ring', async ({ browser }) => {
   note('First ring / baseline', current / before, '×', verdict('1.25× or less', current / before <= 1.25));
 });
 
+test('a first visit at 1.6 Mbit/s', async ({ page }) => {
+  const server = await serveSlowly(process.env.RINGLAB_DIST ?? 'dist');
+  try {
+    await page.addInitScript(recordFirstMatch, { ring: RING });
+    await page.goto(server.url, { waitUntil: 'commit' });
+    await page.waitForFunction(() => window.firstMatch);
+    const ring = (await page.evaluate(() => window.firstMatch.ring)) / 1_000;
+    const paint = (await page.evaluate(() => performance.getEntriesByName('first-contentful-paint')[0].startTime)) / 1_000;
+    note('First paint at 1.6 Mbit/s', paint, 's', verdict('1 s or less', paint <= 1));
+    note('First ring at 1.6 Mbit/s', ring, 's', verdict('7.2 s or less', ring <= 7.2));
+    note('Downloaded by then, gzipped', server.sent() / 1_000, 'kB', verdict('1,500 kB or less', server.sent() <= 1.5e6));
+  } finally {
+    server.close();
+  }
+});
+
+test('memory at 60×', async ({ page, cluster }) => {
+  await cluster.open({ keys: 'sample', rate: 50, paused: false });
+  await cluster.choose('Speed', '60×');
+  const sizes = [];
+  for (let half = 0; half < 2; half += 1) {
+    await page.waitForTimeout(SECONDS * 250);
+    sizes.push(await page.workers()[0].evaluate(workerMegabytes));
+    note(`Simulator's memory after ${Math.round(await clockOf(cluster))} simulated seconds`, sizes[half], 'MB');
+  }
+  const growth = sizes[1] / sizes[0];
+  note('Growth over the second half', growth, '×', verdict('1.1× or less', growth <= 1.1));
+});
+
 /** Returns the milliseconds from navigation to the first ring, with an empty cache. */
 async function firstRing(browser, url) {
   const page = await browser.newPage({ viewport });
@@ -117,6 +147,11 @@ function recordFirstMatch(selectors) {
     return performance.now();
   };
   window.firstMatch = Object.fromEntries(Object.entries(selectors).map(([name, selector]) => [name, timeOf(selector)]));
+}
+
+async function workerMegabytes() {
+  const { default: init } = await import(new URL('worker.js', self.location.href).href);
+  return (await init()).memory.buffer.byteLength / 1e6;
 }
 
 async function frameRate(milliseconds) {

@@ -57,8 +57,11 @@ test('a blocked change names the node and offers the remedy', async ({ cluster }
   await cluster.click('Crash node-3');
   await cluster.click('Add node');
   await cluster.playUntil(cluster.summary, 'The change is waiting for node-3.');
+  await expect(cluster.summary).toContainText('node-3 is down.');
+  expect((await cluster.rows()).at(-1)).toMatchObject({ Node: 'node-9', Keys: '0', Planned: expect.stringMatching(/^\+1\d\d$/) });
+  await expect(cluster.report).toContainText('Copies to transfer');
   await cluster.click('Restart node-3', cluster.summary);
-  await cluster.playUntil(cluster.summary, 'All 9 nodes are up. Adding node-9 moved');
+  await cluster.playUntil(cluster.summary, 'All 9 nodes are up. Adding node-9 changed the primary');
 });
 
 test('replacement refills a wiped node, and reports possible loss', async ({ cluster }) => {
@@ -66,7 +69,7 @@ test('replacement refills a wiped node, and reports possible loss', async ({ clu
   await cluster.select('node-3');
   await cluster.click('Wipe disk');
   await cluster.click('Restart');
-  await expect(cluster.summary).toContainText('node-3 has lost its data.');
+  await expect(cluster.summary).toContainText('node-3 is refilling.');
   await cluster.click('Replace');
   await cluster.finish();
   await expect(cluster.summary).toContainText('No data was lost.');
@@ -86,6 +89,9 @@ test('the workload and network controls change what clients see', async ({ clust
   await cluster.click('Hot key');
   await cluster.slide("Hot key's share", 'End');
   await cluster.playUntil(cluster.summary, /busiest replica, with 33\./);
+  await cluster.tab('Nodes');
+  expect((await cluster.rows()).filter((row) => row.Requests !== '0.0%' && row.Requests !== '0%')).toHaveLength(3);
+  await cluster.tab('Traffic');
   await cluster.slide('Extra delay', 'ArrowRight');
   await expect(cluster.summary).toContainText('messages take 1 ms longer');
   await cluster.slide('Packet loss', 'End');

@@ -27,8 +27,8 @@ test('keys, copies and moves match an independent count', async ({ cluster }) =>
   const weights = { ...equalNodes(8), big: 2.5 };
   const after = await expectCounts(cluster, weights);
   const moved = countKeys(after, ([primary], index) => primary !== before[index].replicas[0]);
-  await expect(cluster.summary).toContainText(`Adding big moved ${moved} keys`);
-  await expect(cluster.report).toContainText(`New copies${countKeys(after, (nodes) => nodes.includes('big'))}`);
+  await expect(cluster.summary).toContainText(`Adding big changed the primary of ${moved} keys`);
+  await expect(cluster.report).toContainText(`Copies transferred${countKeys(after, (nodes) => nodes.includes('big'))}`);
   await expect(cluster.report).toContainText(/With hash mod n8[89]\./);
   expect(await cluster.total('Change')).toBe(0);
 
@@ -51,7 +51,7 @@ test('changes queue, finish in order, and can be undone and redone', async ({ cl
   await expect(cluster.summary).toContainText('2 changes queued');
   await expect(cluster.selected.getByTitle('Queued behind')).toHaveCount(2);
   await cluster.finish();
-  await expect(cluster.summary).toContainText('Changing the zone of node-2 moved no keys');
+  await expect(cluster.summary).toContainText('Changing the zone of node-2 transferred no copies');
   await cluster.click('All nodes');
   await cluster.click('Layout');
   expect((await cluster.rows())[1]).toMatchObject({ Zone: 'east', Weight: '2', 'Virtual nodes': '512' });

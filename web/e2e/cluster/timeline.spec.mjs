@@ -1,6 +1,7 @@
 // Playback, rewinding and branches.
 
 import { expect, test } from '../support/cluster.mjs';
+import { expectTruthful } from '../support/truth.mjs';
 
 test('a first visit has traffic running and offers a tour', async ({ cluster, page }) => {
   await cluster.open('');
@@ -54,7 +55,7 @@ test('typing and dragging are not disturbed while time runs', async ({ cluster, 
   await cluster.open({ rate: 5, seconds: 2, paused: false });
   await cluster.click('Options');
   await cluster.field('Name').pressSequentially('spare\n', { delay: 100 });
-  await expect(cluster.summary).toContainText('Adding spare moved');
+  await expect(cluster.summary).toContainText('Adding spare changed the primary');
   await cluster.tab('Traffic');
   await drag('Request rate', 0);
   await expect(cluster.summary).toContainText('Requests/s0');
@@ -98,6 +99,7 @@ test('seeded random clicks leave a run that its link reproduces', async ({ clust
     seed = (seed * 48_271) % 2_147_483_647;
     await buttons.evaluateAll((all, pick) => all[pick % all.length].click(), seed);
     await cluster.idle();
+    await expectTruthful(cluster);
     if (click % 20 === 0) await cluster.slide('Time', 'PageDown');
     if (click % 10 === 0) await cluster.tab('Nodes');
   }

@@ -59,7 +59,7 @@ for (const [config, ...names] of [
     await plan.use(file('keys.txt', vector('keys')));
     await plan.text.fill(config(before.nodes));
     await plan.click(`Remove ${before.nodes.find(({ node }) => !after.owners.includes(node)).node}`);
-    await expect(plan.results).toContainText(`moves ${moves.length.toLocaleString('en')} of`);
+    await expect(plan.results).toContainText(`changes the primary of ${moves.length.toLocaleString('en')} of`);
     const listed = await plan.download('Keys to migrate (JSON Lines)');
     expect(listed.trimEnd().split('\n').sort()).toEqual(moves.sort());
   });

@@ -16,7 +16,7 @@ test('every example is drawn, and takes two suggested nodes', async ({ plan }) =
       await plan.addNode();
       await plan.answered();
       await expect(plan.field('Added node')).toHaveCount(2);
-      await expect(plan.results).toContainText(/moves [1-9]\d\d of 1,000 keys/);
+      await expect(plan.results).toContainText(/changes the primary of [1-9]\d+ of 1,000 keys/);
       await expect(plan.role('figure', 'Ownership after')).toBeVisible();
     });
   }

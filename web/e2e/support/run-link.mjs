@@ -22,14 +22,14 @@ export function runLink(options = {}) {
     paused,
     spec: {
       seed: 42,
-      settings: { virtual_nodes: virtualNodes, chosen: SETTINGS },
+      settings: { virtual_nodes: virtualNodes, chosen: { ...SETTINGS, ...options.settings } },
       keys: keys === 'sample' ? 'Sample' : { Generated: { shape: 'Uniform', keys, seed: 1 } },
       nodes: Array.from({ length: nodes }, node),
       next_id: nodes + 1,
       writes: [],
     },
     workload: { rate, write_percent: 20, skew: 'Dataset' },
-    actions: [],
+    actions: options.actions ?? [],
     at: seconds * 1e6,
   };
   return `#v3.${deflateSync(JSON.stringify(link)).toString('base64url')}`;

@@ -2,24 +2,28 @@
 
 use gloo::events::EventListener;
 use gloo::timers::callback::Timeout;
-use gloo::utils::{history, window};
+use gloo::utils::window;
+use ringlab::time::Instant;
 use ringlab_sim::engine::protocol::KeySource;
-use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use yew::prelude::*;
 
+use super::history::{Entry, fragment, set_fragment, url_for};
 use crate::engine::state::Throttled;
 use crate::hooks::{Dispatch, Sender, use_channel, use_dispatch};
-use crate::ui::route::Route;
+use crate::ui::route::{Route, View};
+use crate::ui::session;
 use crate::ui::state::Action;
 use crate::ui::text::{plural, reason as sentence};
 use crate::ui::widgets::{Notice, Tone};
-use crate::wire::link::{LinkChannel, LinkReply, LinkRequest};
+use crate::views::plan::{Draft, DraftAction, use_draft};
+use crate::wire::link::{LinkChannel, LinkReply, LinkRequest, SharedPlan};
 
 /// The delay between a change and the URL update, which browsers rate-limit.
 const WRITE_DELAY_MS: u32 = 250;
 /// How long the button shows the result of copying.
 const COPIED_SHOWN_MS: u32 = 2_000;
+const TIME_KEY: &str = "ringlab-time";
 
 #[derive(Clone, PartialEq, Properties)]
 pub(super) struct Props {
@@ -28,21 +32,12 @@ pub(super) struct Props {
     pub paused: bool,
 }
 
-impl Props {
-    fn encode(&self, to_copy: bool) -> LinkRequest {
-        LinkRequest::Encode {
-            view: self.route.to_string(),
-            paused: self.paused,
-            to_copy,
-        }
-    }
-}
-
 #[derive(PartialEq)]
 enum Problem {
     Rejected { reason: String, kept: bool },
     KeysMissing { label: String, keys: u64 },
     TooLarge(String),
+    NotShared(String),
 }
 
 impl Problem {
@@ -60,6 +55,7 @@ impl Problem {
                 "This link uses {} from {label}. Showing the sample until you load that file.",
                 plural(*keys, "key", "keys")
             ),
+            Self::NotShared(reason) => format!("No link was copied. {}", sentence(reason)),
             Self::TooLarge(reason) => {
                 format!(
                     "The address no longer saves this run. {} Settings > Clear history shortens it.",
@@ -73,17 +69,23 @@ impl Problem {
 /// Opens the URL's link, rewrites the URL after each action, and reports problems with either.
 #[component]
 pub(super) fn AddressBar(props: &Props) -> Html {
-    let dispatch = use_dispatch();
+    let (dispatch, draft) = (use_dispatch(), use_draft().dispatcher());
     let problem = use_state_eq(|| None);
     let links = use_channel::<LinkChannel>({
         let problem = problem.clone();
-        move |reply| on_reply(reply, &problem, &dispatch)
+        move |reply| on_reply(reply, &problem, &dispatch, &draft)
     });
-    let navigations = use_navigation(&links);
+    let navigations = use_navigation(&links, &props.route);
     let state = &props.state;
     let is_idle = !state.is_busy() && state.loading.is_none();
-    let run = (state.generation, state.sent, state.load_count);
-    let request = props.encode(false);
+    // Playing through the past repeats actions that the URL does not have yet.
+    let is_latest = state.now >= state.frame.end;
+    use_saved_time((is_idle && is_latest).then_some(state.now));
+    let run = (state.generation, state.sent, state.load_count, is_latest);
+    let request = LinkRequest::Encode {
+        view: props.route.to_string(),
+        paused: props.paused,
+    };
     use_effect_with(
         (run, navigations, is_idle, props.route.clone(), props.paused),
         move |_| {
@@ -108,12 +110,28 @@ pub(super) fn AddressBar(props: &Props) -> Html {
     }
 }
 
-fn on_reply(reply: LinkReply, problem: &UseStateHandle<Option<Problem>>, dispatch: &Dispatch) {
+fn on_reply(
+    reply: LinkReply,
+    problem: &UseStateHandle<Option<Problem>>,
+    dispatch: &Dispatch,
+    draft: &UseReducerDispatcher<Draft>,
+) {
     match reply {
-        LinkReply::Accepted { view, paused } => {
+        LinkReply::Accepted { view, paused, plan } => {
             problem.set(None);
-            dispatch.dispatch(Action::Navigate(Route::parse(&view).unwrap_or_default()));
+            let route = Route::parse(&view).unwrap_or_default();
+            if let Some(entry) = Entry::current() {
+                Entry {
+                    route: route.clone(),
+                    ..entry
+                }
+                .replace();
+            }
+            dispatch.dispatch(Action::Navigate(route));
             dispatch.dispatch(Action::Pause(paused));
+            if let Some(plan) = plan {
+                draft.dispatch(DraftAction::Adopt(Box::new(plan.inputs), plan.tab));
+            }
         }
         LinkReply::KeysMissing { label, keys } => {
             problem.set(Some(Problem::KeysMissing { label, keys }))
@@ -121,79 +139,127 @@ fn on_reply(reply: LinkReply, problem: &UseStateHandle<Option<Problem>>, dispatc
         LinkReply::Rejected { reason, kept } => {
             problem.set(Some(Problem::Rejected { reason, kept }))
         }
-        LinkReply::Encoded {
-            fragment: Err(reason),
-            ..
-        } => problem.set(Some(Problem::TooLarge(reason))),
-        LinkReply::Encoded {
-            fragment: Ok(fragment),
-            ..
-        } => {
+        LinkReply::Encoded(Err(reason)) => problem.set(Some(Problem::TooLarge(reason))),
+        LinkReply::Encoded(Ok(fragment)) => {
             if matches!(**problem, Some(Problem::TooLarge(_))) {
                 problem.set(None);
             }
-            // No history entry is added, since the dashboard has its own undo. If the browser
-            // refuses the call, the next update corrects the URL.
-            let _ = history().replace_state_with_url(&JsValue::NULL, "", Some(&url_for(&fragment)));
+            set_fragment(&fragment);
         }
+        LinkReply::Shared(Err(reason)) => problem.set(Some(Problem::NotShared(reason))),
+        LinkReply::Shared(Ok(_)) => {}
     }
 }
 
-/// Opens the URL's fragment, now and whenever the user changes it. Returns the number of changes.
+/// Opens the URL's fragment, follows Back, Forward and pasted links, and adds a history entry for
+/// each view that the user visits. Returns the number of times that the user has changed the URL.
 #[hook]
-fn use_navigation(links: &Sender<LinkChannel>) -> u32 {
+fn use_navigation(links: &Sender<LinkChannel>, route: &Route) -> u32 {
     let dispatch = use_dispatch();
     let navigations = use_state(|| 0);
-    let (links, setter) = (links.clone(), navigations.setter());
+    let (links, setter, first_route) = (links.clone(), navigations.setter(), route.clone());
     use_effect_with((), move |()| {
+        let is_return = Entry::current().is_some();
+        let mut current = Entry::current().unwrap_or_else(|| Entry::start(first_route.clone()));
+        current.route = first_route;
+        current.replace();
         let link = Some(fragment()).filter(|fragment| Route::parse(fragment).is_none());
-        links.send(&LinkRequest::Open(link.unwrap_or_default()));
+        let left = session::load::<(String, Instant)>(TIME_KEY).filter(|_| is_return);
+        let at = left
+            .filter(|(saved, _)| Some(saved) == link.as_ref())
+            .map(|(_, at)| at);
+        links.send(&LinkRequest::Open {
+            fragment: link.unwrap_or_default(),
+            at,
+        });
         let mut count = 0;
-        let listener = EventListener::new(&window(), "hashchange", move |event| {
-            // The address itself may have been rewritten since the user changed it.
-            let url = js_sys::Reflect::get(event, &"newURL".into())
-                .ok()
-                .and_then(|url| url.as_string())
-                .unwrap_or_default();
-            let (_, fragment) = url.split_once('#').unwrap_or_default();
-            match Route::parse(fragment) {
-                Some(route) => dispatch.dispatch(Action::Navigate(route)),
-                None => links.send(&LinkRequest::Open(fragment.to_owned())),
+        let listener = EventListener::new(&window(), "popstate", move |_| {
+            let (entry, fragment) = (Entry::current(), fragment());
+            let within_run = entry.clone().filter(|entry| entry.run == current.run);
+            if let Some(route) = within_run
+                .map(|entry| entry.route)
+                .or_else(|| Route::parse(&fragment))
+            {
+                current.route = route.clone();
+                current.replace();
+                dispatch.dispatch(Action::Navigate(route));
+            } else {
+                current = entry.unwrap_or_else(|| Entry::start(current.route.clone()));
+                current.replace();
+                links.send(&LinkRequest::Open { fragment, at: None });
             }
             count += 1;
             setter.set(count);
         });
         move || drop(listener)
     });
+    use_effect_with(route.clone(), |route| {
+        if let Some(entry) = Entry::current().filter(|entry| entry.route != *route) {
+            Entry {
+                route: route.clone(),
+                ..entry
+            }
+            .push();
+        }
+    });
     *navigations
 }
 
-/// Renders the button that copies a link to this moment of the run.
+/// Saves the time when the page is left, because the URL follows the actions and not the clock.
+#[hook]
+fn use_saved_time(now: Option<Instant>) {
+    let latest = use_mut_ref(|| None);
+    latest.replace(now);
+    use_effect_with((), move |()| {
+        let listener = EventListener::new(&window(), "pagehide", move |_| {
+            let now = *latest.borrow();
+            session::save(TIME_KEY, &now.map(|now| (fragment(), now)));
+        });
+        move || drop(listener)
+    });
+}
+
+/// Renders the button that copies a link to this moment of the run, and to the plan if one is shown.
 #[component]
 pub(super) fn CopyLink(props: &Props) -> Html {
     let outcome = use_state_eq(|| None);
     let setter = outcome.setter();
     let links = use_channel::<LinkChannel>(move |reply| {
-        let LinkReply::Encoded {
-            fragment,
-            to_copy: true,
-        } = reply
-        else {
+        let LinkReply::Shared(fragment) = reply else {
             return;
         };
         let setter = setter.clone();
         spawn_local(async move {
             setter.set(Some(match fragment {
                 Ok(fragment) if copy(&url_for(&fragment)).await => "Link copied",
-                Ok(_) => "Copy it from the address bar",
-                Err(_) => "Too large for a link",
+                Ok(fragment) => {
+                    set_fragment(&fragment);
+                    "Copy it from the address bar"
+                }
+                Err(_) => "Not copied",
             }));
             Timeout::new(COPIED_SHOWN_MS, move || setter.set(None)).forget();
         });
     });
-    let request = props.encode(true);
+    let (draft, route, paused) = (use_draft(), props.route.clone(), props.paused);
+    let has_plan = matches!(route.view, View::Plan | View::Compare);
+    let onclick = move |_| {
+        let plan = has_plan.then(|| {
+            Box::new(SharedPlan {
+                inputs: (*draft.inputs).clone(),
+                tab: draft.tab,
+            })
+        });
+        links.send(&LinkRequest::Share {
+            view: route.to_string(),
+            paused,
+            plan,
+        })
+    };
+    let title = has_plan
+        .then_some("Includes the nodes, hash settings and changes, but not the text you pasted");
     html! {
-        <button class="button" onclick={move |_| links.send(&request)} aria-live="polite">
+        <button class="button" {onclick} {title} aria-live="polite">
             { outcome.unwrap_or("Copy link") }
         </button>
     }
@@ -203,14 +269,4 @@ async fn copy(text: &str) -> bool {
     let clipboard = window().navigator().clipboard();
     // The clipboard API is unavailable over plain HTTP.
     !clipboard.is_undefined() && JsFuture::from(clipboard.write_text(text)).await.is_ok()
-}
-
-fn url_for(fragment: &str) -> String {
-    let href = window().location().href().unwrap_or_default();
-    format!("{}#{fragment}", href.split('#').next().unwrap_or_default())
-}
-
-pub(super) fn fragment() -> String {
-    let hash = window().location().hash().unwrap_or_default();
-    hash.trim_start_matches('#').to_owned()
 }

@@ -5,6 +5,8 @@
 
 use std::time::Duration;
 
+use ringlab::time::Instant;
+
 #[cfg(test)]
 mod tests;
 
@@ -12,6 +14,11 @@ mod tests;
 const CHANGE_MS: f64 = 3_000.0;
 /// The cap on a frame's duration, so that a late frame does not make the simulation jump.
 const FRAME_MS_MAX: f64 = 100.0;
+
+/// The wall-clock time over which the actual speed is averaged.
+const SPEED_WINDOW_MS: f64 = 1_500.0;
+/// The fraction of the chosen speed below which the user is told.
+const SPEED_TOLERANCE: f64 = 0.8;
 
 /// Whether simulated time runs, and how fast.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -61,5 +68,30 @@ impl Pacer {
             self.slow_motion_left_ms -= frame_ms;
         }
         Duration::from_micros((frame_ms.clamp(0.0, FRAME_MS_MAX) * speed * 1e3).round() as u64)
+    }
+}
+
+/// Measures the speed that the simulation reaches.
+#[derive(Debug, Default)]
+pub(super) struct Speedometer {
+    /// The wall-clock and simulated time at which the current window began.
+    start: Option<(f64, Instant)>,
+    shortfall: Option<f64>,
+}
+
+impl Speedometer {
+    /// Records that simulated time was `now` at `wall_ms`. Returns the speed over the last window,
+    /// if that fell short of `speed`.
+    pub(super) fn observe(&mut self, wall_ms: f64, now: Instant, speed: f64) -> Option<f64> {
+        let (start_ms, start) = *self.start.get_or_insert((wall_ms, now));
+        let elapsed_ms = wall_ms - start_ms;
+        if elapsed_ms >= SPEED_WINDOW_MS {
+            let reached = now.since(start).as_secs_f64() * 1e3 / elapsed_ms;
+            // A much longer window means that the tab was hidden.
+            let is_valid = elapsed_ms < 3.0 * SPEED_WINDOW_MS;
+            self.shortfall = (is_valid && reached < speed * SPEED_TOLERANCE).then_some(reached);
+            self.start = Some((wall_ms, now));
+        }
+        self.shortfall
     }
 }

@@ -3,7 +3,7 @@
 use ringlab_sim::engine::protocol::{Command, Revisions};
 use ringlab_sim::lab::protocol::{Action, Control, Frame, Poll, Watch};
 
-use super::pace::{Pacer, Playback};
+use super::pace::{Pacer, Playback, Speedometer};
 
 /// How often text and tables follow a running simulation. Faster updates would be unreadable.
 const REFRESH_MS: f64 = 200.0;
@@ -21,6 +21,8 @@ pub(super) struct Poller {
     refresh_due: bool,
     playback: Playback,
     pacer: Pacer,
+    speedometer: Speedometer,
+    speed_reached: Option<f64>,
     last_poll_ms: Option<f64>,
     last_refresh_ms: f64,
 }
@@ -30,6 +32,10 @@ impl Poller {
     pub(super) fn push(&mut self, control: Control) -> u64 {
         if is_inspection(&control) {
             self.next.controls.retain(|queued| !is_inspection(queued));
+        }
+        if !matches!(control, Control::Act(_)) {
+            // The clock may jump.
+            self.speedometer = Speedometer::default();
         }
         self.next.controls.push(control);
         self.is_dirty = true;
@@ -43,6 +49,7 @@ impl Poller {
 
     pub(super) fn set_playback(&mut self, playback: Playback) {
         self.playback = playback;
+        self.speedometer = Speedometer::default();
         self.last_poll_ms = None;
         self.is_dirty = true;
     }
@@ -55,6 +62,7 @@ impl Poller {
     /// Starts over with a new cluster, which ignores any poll in flight.
     pub(super) fn reset(&mut self) {
         self.next.seen = Revisions::default();
+        self.speed_reached = None;
         self.in_flight = false;
         self.set_playback(self.playback);
     }
@@ -95,6 +103,23 @@ impl Poller {
             .observe(transfer.map(|transfer| (transfer.version, transfer.remaining)));
         let was_working = std::mem::replace(&mut self.is_working, frame.seeking.is_some());
         self.refresh_due || was_working != self.is_working
+    }
+
+    /// Returns the speed that the simulation reaches, if that is news. It is `None` unless it falls
+    /// short of the chosen one.
+    pub(super) fn measure_speed(&mut self, frame: &Frame) -> Option<Option<f64>> {
+        let Playback { paused, speed } = self.playback;
+        let is_slow_motion = frame.snapshot.transfer.is_some() && speed <= 1.0;
+        let reached = match self.last_poll_ms {
+            Some(wall_ms) if !(paused || is_slow_motion || frame.seeking.is_some()) => {
+                self.speedometer.observe(wall_ms, frame.snapshot.now, speed)
+            }
+            _ => {
+                self.speedometer = Speedometer::default();
+                None
+            }
+        };
+        (std::mem::replace(&mut self.speed_reached, reached) != reached).then_some(reached)
     }
 }
 

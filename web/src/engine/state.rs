@@ -85,6 +85,8 @@ pub struct EngineState {
     overlay_branch: Option<BranchId>,
     /// The time that the user asked for, until it is reached.
     pub seek_target: Option<Instant>,
+    /// The speed that the simulation reaches, if that falls short of the chosen one.
+    pub speed_reached: Option<f64>,
     /// The reason the latest control was rejected.
     pub error: Option<AttrValue>,
     // The number of the poll that carries the latest control.
@@ -136,6 +138,8 @@ pub enum EngineUpdate {
     Loading(LoadingState),
     /// A key load ended.
     Loaded(LoadOutcome),
+    /// The simulation fell short of the chosen speed, or no longer does.
+    SpeedReached(Option<f64>),
     /// The worker failed.
     Stopped(String),
 }
@@ -249,6 +253,7 @@ impl Reducible for EngineState {
             EngineUpdate::Overlay(branch) => {
                 (state.overlay_branch, state.overlay) = (branch, Section::default())
             }
+            EngineUpdate::SpeedReached(speed) => state.speed_reached = speed,
             EngineUpdate::Sent(control, number) => state.record_sent(&control, number),
             EngineUpdate::Edited(subject) => state.refusals = state.refusals.without(&subject),
             EngineUpdate::Loading(loading) => {

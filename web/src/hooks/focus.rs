@@ -17,10 +17,9 @@ use yew::{hook, use_effect_with};
 pub const NODE_TABLE_ID: &str = "node-table";
 
 /// Selects the containers that can take over the focus from a removed descendant.
-const CONTAINERS: &str = "section, header, main";
+const CONTAINERS: &str = "#node-table, section, header, main";
 /// Selects the containers that were made focusable only for as long as they hold the focus.
-const TEMPORARILY_FOCUSABLE: &str =
-    "section[tabindex='-1'], header[tabindex='-1'], main[tabindex='-1']";
+const TEMPORARILY_FOCUSABLE: &str = ":is(#node-table, section, header, main)[tabindex='-1']";
 
 /// The focused element followed by its ancestors, innermost first.
 type Chain = Rc<RefCell<Vec<HtmlElement>>>;
@@ -107,15 +106,8 @@ fn has_focus() -> bool {
     active.is_some_and(|active: Element| active.tag_name() != "BODY")
 }
 
-/// Focuses the innermost container that is still in the document. Does nothing for the node table,
-/// whose rows are also removed by scrolling: the next Tab continues from there.
+/// Focuses the innermost container that is still in the document.
 fn restore(ancestors: &[HtmlElement]) {
-    if ancestors
-        .iter()
-        .any(|element| element.id() == NODE_TABLE_ID)
-    {
-        return;
-    }
     let is_container = |element: &&HtmlElement| matches!(element.matches(CONTAINERS), Ok(true));
     let mut connected = ancestors.iter().filter(|element| element.is_connected());
     let Some(container) = connected.find(is_container) else {

@@ -8,6 +8,7 @@ use yew::{hook, use_context};
 
 use crate::ui::palette::ColourScheme;
 use crate::ui::route::Route;
+use crate::ui::swatch::Tags;
 use crate::wire::{LoadOutcome, LoadingState};
 
 /// The cluster, the key set and the display preferences. Nothing here changes on every frame.
@@ -17,6 +18,8 @@ pub struct Shared {
     pub route: Route,
     /// The current nodes, settings and key source, once a cluster is open.
     pub spec: Option<Arc<ClusterSpec>>,
+    /// The short labels of the nodes.
+    pub tags: Rc<Tags>,
     /// The number of keys, once a cluster is open.
     pub key_count: Option<u64>,
     /// The progress of the running key load.

@@ -42,7 +42,15 @@ const OTHERS: [Metric; 5] = [
     Metric {
         title: "Errors/s",
         unit: Unit::Count,
-        lines: &[("Failed", Colour::Bad, |sample| rate(sample.errors, sample))],
+        lines: &[
+            ("Failed", Colour::Bad, |sample| rate(sample.errors, sample)),
+            ("Stale reads", Colour::Warn, |sample| {
+                rate(sample.stale_reads, sample)
+            }),
+            ("Missing reads", Colour::Series(3), |sample| {
+                rate(sample.missing_reads, sample)
+            }),
+        ],
     },
     Metric {
         title: "p50, p99",
@@ -60,10 +68,10 @@ const OTHERS: [Metric; 5] = [
         lines: &[("Held", Colour::Warn, |sample| sample.hints as f64)],
     },
     Metric {
-        title: "Bytes moved/s",
+        title: "Transferred/s",
         unit: Unit::Bytes,
         lines: &[
-            ("Transfers", Colour::Accent, |sample| {
+            ("Membership changes", Colour::Accent, |sample| {
                 rate(sample.bytes_moved, sample)
             }),
             ("Hints and repair", Colour::Warn, |sample| {

@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
+use ringlab_sim::lab::protocol::WrongRead;
 use yew::Reducible;
 
 use super::palette::ColourScheme;
@@ -97,6 +98,8 @@ pub struct ViewState {
     pub route: Route,
     /// Whether the system prefers reduced motion.
     pub reduced_motion: bool,
+    /// The wrong read that the Request tab explains, in place of the user's own request.
+    pub explained: Option<Rc<WrongRead>>,
 }
 
 /// An update to [`ViewState`].
@@ -116,6 +119,8 @@ pub enum Action {
     Focus(Focus),
     /// Clears any selection that would hide a request for this token.
     Request(Token),
+    /// Opens the explanation of a wrong read, or closes it.
+    Explain(Option<Rc<WrongRead>>),
     /// Opens a tab of the side panel.
     Panel(Panel),
     /// Shows a step of the tour, or ends it.
@@ -170,7 +175,8 @@ impl ViewState {
             }
             Action::Focus(focus) => self.focus = focus,
             Action::Request(token) if self.focus.shows(token) => {}
-            Action::Panel(panel) => self.panel = panel,
+            Action::Explain(read) => (self.explained, self.panel) = (read, Panel::Request),
+            Action::Panel(panel) => (self.explained, self.panel) = (None, panel),
             Action::Tour(step) => self.tour = step,
             Action::ToggleShortcuts => self.shortcuts_open = !self.shortcuts_open,
             Action::ToggleLetters => self.letters_off = !self.letters_off,

@@ -1,9 +1,12 @@
 //! A node's colour swatch. It includes a text tag so that colour is never the only cue.
 
+use std::collections::BTreeMap;
+
 use ringlab::ring::NodeId;
 use yew::{AttrValue, Html, Properties, component, html};
 
 use super::palette::{ColourScheme, node_colour};
+use crate::hooks::use_shared;
 
 /// The maximum length of a node's tag, in characters.
 const TAG_CHARACTERS: usize = 4;
@@ -24,7 +27,62 @@ pub struct Props {
 pub fn Swatch(props: &Props) -> Html {
     let colour = node_colour(props.node, props.scheme);
     let style = format!("--node: {colour}; --node-ink: {}", colour.text_colour());
-    html! { <span class="swatch" {style} aria-hidden="true">{ tag(&props.name) }</span> }
+    let tag = use_shared().tags.of(&props.name);
+    html! { <span class="swatch" {style} aria-hidden="true">{ tag }</span> }
+}
+
+/// Distinct tags for the nodes of a cluster. Holds only those whose plain [`tag`] is ambiguous.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Tags(BTreeMap<String, String>);
+
+impl Tags {
+    /// Extends each ambiguous tag with the character at which the names first differ, or else with
+    /// a count.
+    #[must_use]
+    pub fn new<'a>(names: impl IntoIterator<Item = &'a str>) -> Self {
+        let mut groups = BTreeMap::<_, Vec<_>>::new();
+        for name in names {
+            groups.entry(tag(name)).or_default().push(name);
+        }
+        let mut tags = BTreeMap::new();
+        for (plain, names) in groups.iter().filter(|(_, names)| names.len() > 1) {
+            let common = |name: &&str| {
+                name.chars()
+                    .zip(names[0].chars())
+                    .take_while(|(a, b)| a == b)
+                    .count()
+            };
+            let index = names.iter().map(common).min().unwrap_or(0);
+            for &name in names {
+                let mark = name
+                    .chars()
+                    .nth(index)
+                    .map(String::from)
+                    .unwrap_or_default();
+                let tag = match (plain.parse::<u32>(), mark.parse::<u32>()) {
+                    (Ok(_), Ok(_)) => format!("{mark}.{plain}"),
+                    (Ok(_), Err(_)) => format!("{mark}{plain}"),
+                    (Err(_), _) => format!("{plain}{mark}"),
+                };
+                tags.insert(name.to_owned(), tag);
+            }
+        }
+        let mut uses = BTreeMap::<String, u32>::new();
+        for tag in tags.values_mut() {
+            let count = uses.entry(tag.clone()).or_default();
+            *count += 1;
+            if *count > 1 {
+                *tag = format!("{tag}·{count}");
+            }
+        }
+        Self(tags)
+    }
+
+    /// Returns the tag of the node with this name.
+    #[must_use]
+    pub fn of(&self, name: &str) -> String {
+        self.0.get(name).cloned().unwrap_or_else(|| tag(name))
+    }
 }
 
 /// Returns a tag of up to four characters: the number that `name` ends with, or else its first

@@ -47,7 +47,7 @@ pub fn KeyPicker(Props { id }: &Props) -> Html {
             <div><Segments<Tab> label="Source" {options} value={*tab} on_change={move |tab| setter.set(tab)} /></div>
             <div hidden={*tab != Tab::Own}><OwnKeys /></div>
             <div class="stack" hidden={*tab != Tab::Sample}>
-                <p class="muted">{ "50,000 npm packages, with their monthly downloads as requests. From the download-counts package (MIT)." }</p>
+                <p class="muted">{ "50,000 npm packages, with their monthly downloads as requests. A first visit has the top 5,000. From the download-counts package (MIT)." }</p>
                 <div><button class="button" onclick={move |_| engine.load(KeySource::Sample)}>{ "Load sample" }</button></div>
             </div>
             <div hidden={*tab != Tab::Generated}><Generator {id} current={generated} /></div>

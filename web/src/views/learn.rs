@@ -9,19 +9,26 @@ mod tree;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+use serde::{Deserialize, Serialize};
 use yew::prelude::*;
 
 use self::catalogue::{entry, from_slug};
 use self::guide::Guide;
 use crate::hooks::{use_channel, use_dispatch, use_shared};
 use crate::ui::route::{Route, View};
+use crate::ui::session;
 use crate::ui::state::Action;
 use crate::wire::learn::{Attempt, LearnChannel, Lesson, Step};
 
-#[derive(Clone, Default)]
+const SESSION_KEY: &str = "ringlab-lessons";
+
+#[derive(Clone, Default, Serialize, Deserialize)]
 struct Progress {
-    steps: BTreeMap<Lesson, Rc<Step>>,
+    /// The choices so far, from which the steps are replayed after a reload.
+    choices: BTreeMap<Lesson, Vec<usize>>,
     completed: BTreeSet<Lesson>,
+    #[serde(skip)]
+    steps: BTreeMap<Lesson, Rc<Step>>,
 }
 
 impl Reducible for Progress {
@@ -32,6 +39,9 @@ impl Reducible for Progress {
         if step.prompt.is_none() {
             progress.completed.insert(step.attempt.lesson);
         }
+        progress
+            .choices
+            .insert(step.attempt.lesson, step.attempt.choices.clone());
         progress.steps.insert(step.attempt.lesson, Rc::new(step));
         self
     }
@@ -41,7 +51,7 @@ impl Reducible for Progress {
 #[component]
 pub fn LearnView() -> Html {
     let (shared, dispatch) = (use_shared(), use_dispatch());
-    let progress = use_reducer(Progress::default);
+    let progress = use_reducer(|| session::load::<Progress>(SESSION_KEY).unwrap_or_default());
     let record = progress.dispatcher();
     let worker = use_channel::<LearnChannel>(move |step| record.dispatch(step));
     let lesson = from_slug(&shared.route.detail);
@@ -49,11 +59,15 @@ pub fn LearnView() -> Html {
     let on_choices = Callback::from(move |choices| worker.send(&Attempt { lesson, choices }));
     let on_navigate = Callback::from(move |route| dispatch.dispatch(Action::Navigate(route)));
 
-    let start = on_choices.clone();
+    let (start, saved) = (on_choices.clone(), progress.clone());
+    let choices = progress.choices.get(&lesson).cloned().unwrap_or_default();
+    use_effect_with(progress.choices.clone(), move |_| {
+        session::save(SESSION_KEY, &*saved)
+    });
     let is_new = shared.route.view == View::Learn && step.is_none();
     use_effect_with((lesson, is_new), move |_| {
         if is_new {
-            start.emit(Vec::new());
+            start.emit(choices);
         }
     });
 

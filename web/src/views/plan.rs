@@ -15,9 +15,10 @@ use yew::prelude::*;
 
 use self::answer::AnswerPanel;
 use self::changes::ChangesCard;
-pub(crate) use self::draft::{DraftAction, use_draft};
+pub(crate) use self::draft::{Draft, DraftAction, use_draft};
 pub(crate) use self::planner::PlannerProvider;
 use self::topology::TopologyCard;
+pub(crate) use self::topology::read_text;
 use super::keys::KeyPicker;
 use crate::ui::widgets::{Card, Tabs};
 use crate::wire::plan::Question;

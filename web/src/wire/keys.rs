@@ -1,4 +1,4 @@
-//! The key picker's messages about the user's latest file.
+//! Messages about the user's files.
 
 use ringlab_sim::dataset::reader::{Options, Report};
 use serde::{Deserialize, Serialize};
@@ -11,6 +11,16 @@ impl Channel for KeysChannel {
     const NAME: &str = "keys";
     type Request = KeysRequest;
     type Reply = Option<Reading>;
+}
+
+/// Asks whether the text of a dropped file is a topology.
+pub(crate) struct DropChannel;
+
+impl Channel for DropChannel {
+    const NAME: &str = "drop";
+    type Request = String;
+    /// The same text, if it is a topology.
+    type Reply = Option<String>;
 }
 
 #[derive(Serialize, Deserialize)]

@@ -1,8 +1,10 @@
 //! Messages that open and create links. The worker does both, because it holds the action log.
 
+use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::Channel;
+use super::plan::{Inputs, Question};
 
 pub(crate) struct LinkChannel;
 
@@ -14,27 +16,42 @@ impl Channel for LinkChannel {
 
 #[derive(Serialize, Deserialize)]
 pub(crate) enum LinkRequest {
-    /// Opens a URL fragment, or the default cluster if it is empty.
-    Open(String),
-    /// Encodes the run so far.
-    Encode {
+    /// Opens a URL fragment, or the default cluster if it is empty. The run continues to `at`.
+    Open {
+        fragment: String,
+        at: Option<Instant>,
+    },
+    /// Encodes the run so far, for the address bar.
+    Encode { view: String, paused: bool },
+    /// Encodes the run and the plan, for the clipboard.
+    Share {
         view: String,
         paused: bool,
-        to_copy: bool,
+        plan: Option<Box<SharedPlan>>,
     },
 }
 
 #[derive(Serialize, Deserialize)]
 pub(crate) enum LinkReply {
     /// The link is valid, and its keys are loading.
-    Accepted { view: String, paused: bool },
+    Accepted {
+        view: String,
+        paused: bool,
+        plan: Option<Box<SharedPlan>>,
+    },
     /// The link needs a key file that is not loaded, so the sample stands in for it.
     KeysMissing { label: String, keys: u64 },
     /// The link is invalid. `kept` says whether a cluster was already open.
     Rejected { reason: String, kept: bool },
-    /// The fragment, or why the run does not fit in one.
-    Encoded {
-        fragment: Result<String, String>,
-        to_copy: bool,
-    },
+    /// The fragment for the address bar, or why the run does not fit in one.
+    Encoded(Result<String, String>),
+    /// The fragment for the clipboard, or why there is none.
+    Shared(Result<String, String>),
+}
+
+/// The plan in a link. Links store it by field and variant name, so a rename breaks them.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct SharedPlan {
+    pub inputs: Inputs,
+    pub tab: Question,
 }

@@ -54,6 +54,7 @@ pub(crate) enum ListFormat {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
 pub(crate) struct Inputs {
     pub config: Config,
     pub changes: Vec<Staged>,
@@ -62,6 +63,7 @@ pub(crate) struct Inputs {
 
 /// A topology's text, and what the text may leave open.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
 pub(crate) struct Config {
     pub text: String,
     pub system: Option<String>,
@@ -98,6 +100,7 @@ pub(crate) enum Staged {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
 pub(crate) struct Assumptions {
     pub by: Measure,
     pub megabytes_per_second: u64,

@@ -4,13 +4,15 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use ringlab_sim::engine::protocol::{Command, KeySource};
-use ringlab_sim::lab::protocol::{Action, Link};
+use ringlab_sim::lab::protocol::{Action, Link, LinkError};
 use ringlab_sim::spec::Write;
 use web_sys::File;
 
+use super::plan;
+use super::planner::ToPlanner;
 use super::service::Service;
 use super::state::WorkerState;
-use crate::wire::link::{LinkChannel, LinkReply, LinkRequest};
+use crate::wire::link::{LinkChannel, LinkReply, LinkRequest, SharedPlan};
 
 /// The seed used when the URL has no fragment.
 const DEFAULT_SEED: u64 = 42;
@@ -22,35 +24,59 @@ impl Service for Links {
     type Channel = LinkChannel;
 
     fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, request: LinkRequest, _: Option<File>) {
+        let run = |view, paused| {
+            let mut link = worker.link()?;
+            (link.view, link.paused) = (view, paused);
+            Some(link.to_fragment().map_err(|error| error.to_string()))
+        };
         match request {
-            LinkRequest::Open(fragment) if fragment.is_empty() => {
-                worker.load_and_open(Link::fresh(DEFAULT_SEED), None);
+            LinkRequest::Open { fragment, .. } if fragment.is_empty() => {
+                worker.load_and_open(first_visit(), None);
             }
-            LinkRequest::Open(fragment) => match Link::from_fragment(&fragment) {
-                Ok(link) => open(worker, link),
+            LinkRequest::Open { fragment, at } => match decode(&fragment) {
+                Ok((mut link, plan)) => {
+                    link.at = link.at.max(at.unwrap_or_default());
+                    open(worker, link, plan);
+                }
                 Err(error) => reject(worker, error.to_string()),
             },
-            LinkRequest::Encode {
-                view,
-                paused,
-                to_copy,
-            } => {
-                if let Some(mut link) = worker.link() {
-                    (link.view, link.paused) = (view, paused);
-                    let fragment = link.to_fragment().map_err(|error| error.to_string());
-                    Self::reply(&LinkReply::Encoded { fragment, to_copy });
+            LinkRequest::Encode { view, paused } => {
+                if let Some(fragment) = run(view, paused) {
+                    Self::reply(&LinkReply::Encoded(fragment));
+                }
+            }
+            LinkRequest::Share { view, paused, plan } => {
+                match (run(view, paused), plan.zip(worker.spec())) {
+                    (Some(Ok(run)), Some((plan, spec))) => worker
+                        .planner
+                        .send(ToPlanner::Share { plan, spec, run }, None),
+                    (Some(fragment), _) => Self::reply(&LinkReply::Shared(fragment)),
+                    (None, _) => {}
                 }
             }
         }
     }
 }
 
-fn open(worker: &Rc<WorkerState>, mut link: Link) {
+fn first_visit() -> Link {
+    let mut link = Link::fresh(DEFAULT_SEED);
+    link.spec.keys = KeySource::small_sample();
+    link
+}
+
+fn decode(fragment: &str) -> Result<(Link, Option<SharedPlan>), LinkError> {
+    let (plan, run) = plan::link::decode(fragment)?;
+    Ok((Link::from_fragment(run)?, plan))
+}
+
+fn open(worker: &Rc<WorkerState>, mut link: Link, plan: Option<SharedPlan>) {
     Links::reply(&LinkReply::Accepted {
         view: link.view.clone(),
         paused: link.paused,
+        plan: plan.map(Box::new),
     });
     let missing = match link.spec.keys.clone() {
+        small if small == KeySource::small_sample() => None,
         KeySource::Own { label, keys } if worker.cached_keys(&link.spec.keys).is_none() => {
             Links::reply(&LinkReply::KeysMissing { label, keys });
             Some(MissingKeys::take_from(&mut link))
@@ -65,7 +91,7 @@ pub(super) fn reject(worker: &Rc<WorkerState>, reason: String) {
     let kept = worker.keys().is_some();
     Links::reply(&LinkReply::Rejected { reason, kept });
     if !kept {
-        worker.load_and_open(Link::fresh(DEFAULT_SEED), None);
+        worker.load_and_open(first_visit(), None);
     }
 }
 

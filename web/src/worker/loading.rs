@@ -20,8 +20,8 @@ use crate::wire::{FromWorker, LoadOutcome, LoadingState, SAMPLE_NAME};
 
 /// The length of a time slice, which bounds how long a poll waits.
 pub(super) const SLICE_MS: f64 = 20.0;
-/// The sample's URL, relative to the page.
-const SAMPLE_URL: &str = "./keys/npm-downloads-50k.csv";
+/// The folder of the samples, relative to the page.
+const SAMPLES_URL: &str = "./keys/";
 
 /// The reason a load produced no keys.
 enum LoadError {
@@ -110,6 +110,7 @@ pub(super) fn load_source(worker: &Rc<WorkerState>, source: KeySource, purpose: 
     spawn_local(async move {
         let loaded = match &source {
             KeySource::Sample => task.fetch().await,
+            small if *small == KeySource::small_sample() => task.fetch().await,
             KeySource::Generated(dataset) => match Loader::generate(*dataset) {
                 Ok(loader) => task.run(loader).await,
                 Err(error) => Err(LoadError::Failed(error.to_string())),
@@ -136,7 +137,9 @@ impl Task {
 
     async fn fetch(&mut self) -> Result<Loaded, LoadError> {
         let failed = |_| LoadError::Failed("it could not be downloaded".to_owned());
-        let response = JsFuture::from(scope::scope().fetch_with_str(SAMPLE_URL)).await;
+        let response =
+            JsFuture::from(scope::scope().fetch_with_str(&format!("{SAMPLES_URL}{}", self.label)))
+                .await;
         let response: Response = response.and_then(JsCast::dyn_into).map_err(failed)?;
         let body = response.body().filter(|_| response.ok());
         let body = body.ok_or(JsValue::NULL).map_err(failed)?;

@@ -1,24 +1,31 @@
-//! Runs the planner for the Plan and Compare views.
+//! The planner's worker, which serves the Plan and Compare views.
 
+pub(super) mod link;
+mod rewrite;
 mod run;
 mod topology;
 mod outline;
 
-use std::rc::Rc;
+use std::sync::Arc;
 
+use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
 use ringlab::plan::PlanError;
 use wasm_bindgen_futures::spawn_local;
-use web_sys::File;
 
 use self::run::Run;
 use super::job::{Cancelled, Jobs};
+use super::link::Links;
+use super::planner::{DroppedFiles, Planner, ToPlanner};
 use super::service::Service;
-use super::state::WorkerState;
-use crate::wire::plan::{PlanChannel, Problem, Reply, Request};
+use crate::wire::link::LinkReply;
+use crate::wire::plan::{Problem, Reply, Request};
 
 #[derive(Default)]
-pub(super) struct Planner {
+pub(super) struct Server {
     jobs: Jobs,
+    keys: Arc<Keyspace>,
+    /// The keys that are being received.
+    incoming: Option<KeyspaceBuilder>,
 }
 
 /// The reason that a task has no result.
@@ -48,22 +55,42 @@ impl From<PlanError> for Stop {
     }
 }
 
-impl Service for Planner {
-    type Channel = PlanChannel;
-
-    fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, request: Request, _: Option<File>) {
-        let (Request::Run { id, inputs, task }, Some(spec), Some(keys)) =
-            (request, worker.spec(), worker.keys())
-        else {
-            return self.jobs.cancel();
-        };
-        let run = Run::new(id, self.jobs.start(), *inputs, spec, keys);
-        spawn_local(async move {
-            match run.perform(task).await {
-                Ok(reply) => Self::reply(&(id, reply)),
-                Err(Stop::Failed(problem)) => Self::reply(&(id, Reply::Failed(problem))),
-                Err(Stop::Cancelled) => {}
+impl Server {
+    pub(super) fn handle(&mut self, message: ToPlanner) {
+        match message {
+            ToPlanner::Keys { rows, is_last } => self.add_keys(rows, is_last),
+            ToPlanner::Plan(Request::Cancel, _) => self.jobs.cancel(),
+            ToPlanner::Plan(Request::Run { id, inputs, task }, spec) => {
+                let run = Run::new(id, self.jobs.start(), *inputs, spec, self.keys.clone());
+                spawn_local(async move {
+                    match run.perform(task).await {
+                        Ok(reply) => Planner::reply(&(id, reply)),
+                        Err(Stop::Failed(problem)) => Planner::reply(&(id, Reply::Failed(problem))),
+                        Err(Stop::Cancelled) => {}
+                    }
+                });
             }
-        });
+            ToPlanner::Share { plan, spec, run } => {
+                Links::reply(&LinkReply::Shared(link::encode(*plan, &spec, &run)))
+            }
+            ToPlanner::Identify(text) => {
+                DroppedFiles::reply(&Some(text).filter(|text| topology::is_topology(text)))
+            }
+        }
+    }
+
+    fn add_keys(&mut self, rows: Vec<(Vec<u8>, u64, u64)>, is_last: bool) {
+        self.keys = Arc::default();
+        let builder = self
+            .incoming
+            .get_or_insert_with(|| KeyspaceBuilder::new(u64::MAX));
+        for (key, requests, bytes) in rows {
+            builder
+                .push(&key, requests, Some(bytes))
+                .expect("the rows come from a keyspace");
+        }
+        if let Some(builder) = self.incoming.take_if(|_| is_last) {
+            self.keys = Arc::new(builder.finish());
+        }
     }
 }

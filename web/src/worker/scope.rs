@@ -14,9 +14,13 @@ pub(super) fn scope() -> DedicatedWorkerGlobalScope {
 
 /// Sends a message to the dashboard.
 pub(super) fn post(message: &FromWorker) {
-    let bytes = Uint8Array::from(encode(message).as_slice());
+    post_bytes(&Uint8Array::from(encode(message).as_slice()));
+}
+
+/// Sends an encoded message.
+pub(super) fn post_bytes(bytes: &Uint8Array) {
     // Transferring the buffer avoids a copy. It fails only for a non-transferable object.
-    let _ = scope().post_message_with_transfer(&bytes, &js_sys::Array::of1(&bytes.buffer()));
+    let _ = scope().post_message_with_transfer(bytes, &js_sys::Array::of1(&bytes.buffer()));
 }
 
 /// Returns the wall-clock time in milliseconds. Used only for time slicing, never for results.

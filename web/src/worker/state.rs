@@ -11,6 +11,7 @@ use ringlab_sim::lab::protocol::{Link, Poll};
 use web_sys::File;
 
 use super::link::{self, MissingKeys};
+use super::planner::PlannerHandle;
 use super::service::Services;
 use super::{loading, scope};
 use crate::wire::keys::Reading;
@@ -33,6 +34,7 @@ pub(super) struct WorkerState {
     // Incremented whenever a load starts or stops. A load whose id is older stops itself.
     task_id: Cell<u64>,
     is_loading: Cell<bool>,
+    pub(super) planner: PlannerHandle,
 }
 
 /// The reason for a key load.

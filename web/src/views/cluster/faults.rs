@@ -17,7 +17,7 @@ pub(super) fn status(row: &NodeRow, is_slow: bool) -> (&'static str, Tone) {
         (Condition::Paused, _) => ("paused", Tone::Warn),
         (Condition::Crashed, _) => ("crashed", Tone::Bad),
         (Condition::Wiped, _) => ("wiped", Tone::Bad),
-        (Condition::Blank, _) => ("empty", Tone::Bad),
+        (Condition::Blank, _) => ("refilling", Tone::Bad),
         (_, NodeState::Joining) => ("joining", Tone::Neutral),
         _ if is_leaving(row) => ("leaving", Tone::Neutral),
         _ if is_slow => ("slow", Tone::Warn),
@@ -32,8 +32,10 @@ pub(super) const fn advice(condition: Condition) -> &'static str {
         Condition::Apart => "It can reach only other partitioned nodes. Reconnect it to catch up.",
         Condition::Paused => "Its messages are queued until you resume it.",
         Condition::Crashed => "Restart it from its disk, or replace it with a new node.",
-        Condition::Wiped => "Its data is gone. Replace it to copy the data from other replicas.",
-        Condition::Blank => "It serves nothing until you replace it or change the membership.",
+        Condition::Wiped => {
+            "Its disk is empty. Restart or replace it to copy what other replicas have."
+        }
+        Condition::Blank => "It serves no reads until every other replica has sent it their data.",
     }
 }
 

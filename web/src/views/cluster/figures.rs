@@ -114,7 +114,7 @@ fn pin(state: &EngineState, view: &ViewState) -> Option<Pin> {
     })
 }
 
-fn names(state: &EngineState) -> Rc<Vec<(NodeId, String)>> {
+pub(super) fn names(state: &EngineState) -> Rc<Vec<(NodeId, String)>> {
     let rows = state.nodes.get().into_iter().flat_map(|table| &table.rows);
     Rc::new(rows.map(|row| (row.id, row.name.to_string())).collect())
 }

@@ -1,36 +1,42 @@
 //! The top of the view: health first, then balance, beside live figures or the running change.
 
+use std::rc::Rc;
+
 use ringlab_sim::engine::protocol::{
     Command, Condition, Fault, NodeTable, Phase, Subject, TransferProgress,
 };
-use ringlab_sim::lab::protocol::{Impairments, Skew};
+use ringlab_sim::lab::protocol::{Action as LabAction, Impairments, Skew};
 use yew::prelude::*;
 
 use super::PanelProps;
 use super::nodes::model::name_of;
+use super::playback::{Replay, long_replay};
 use super::summary::{balance, change, health};
 use crate::engine::EngineHandle;
 use crate::engine::state::EngineState;
-use crate::hooks::use_engine;
+use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
 use crate::ui::numbers::{count, duration, percent_of, ratio};
+use crate::ui::state::Action;
 use crate::ui::text::plural;
 use crate::ui::widgets::{Notice, Progress, Stat, Tone};
 
 #[component]
 pub(super) fn Headline(PanelProps { state, .. }: &PanelProps) -> Html {
-    let engine = use_engine();
+    let (engine, dispatch) = (use_engine(), use_dispatch());
     let refusal = [Subject::Fault, Subject::Situation]
         .iter()
         .find_map(|subject| state.refusals.reason(subject));
     html! {
         <section class="cluster-summary" aria-label="Summary">
             if let Some(table) = state.nodes.get() {
-                { sentences(state, table) }
+                { sentences(state, table, &engine, &dispatch) }
             } else {
                 <h2 class="headline muted">{ "Starting the cluster…" }</h2>
             }
             if let Some(error) = state.error.clone().or(refusal) {
                 <Notice tone={Tone::Bad}>{ error }</Notice>
+            } else if let Some(seeking) = long_replay(state) {
+                <Replay {seeking} now={state.now} />
             } else {
                 { activity(state, &engine) }
             }
@@ -38,7 +44,12 @@ pub(super) fn Headline(PanelProps { state, .. }: &PanelProps) -> Html {
     }
 }
 
-fn sentences(state: &EngineState, table: &NodeTable) -> Html {
+fn sentences(
+    state: &EngineState,
+    table: &NodeTable,
+    engine: &EngineHandle,
+    dispatch: &Dispatch,
+) -> Html {
     let (frame, change) = (&state.frame, state.change.get());
     let tone = health::tone(&frame.health, &frame.impairments);
     let second = match change {
@@ -56,6 +67,7 @@ fn sentences(state: &EngineState, table: &NodeTable) -> Html {
             _ => balance::busiest_measured(table, &frame.served),
         });
     }
+    let wrong_read = frame.wrong_read.clone().map(Rc::new);
     // Only the status is announced: the figures after it change too often.
     html! {
         <div class={classes!("summary-text", tone.class())}>
@@ -64,7 +76,18 @@ fn sentences(state: &EngineState, table: &NodeTable) -> Html {
                 { " " }
                 <span class="summary-second">{ second }</span>
             </h2>
-            <p class="muted">{ details.join(" ") }</p>
+            <p class="muted">
+                // The buttons come first, so that the changing figures do not move them.
+                if health::has_loss(&frame.health) {
+                    <button class="link" onclick={engine.on_click(LabAction::AcceptLoss)}>{ "Dismiss the loss" }</button>
+                    { " · " }
+                }
+                if let Some(read) = wrong_read {
+                    <button class="link" onclick={action(dispatch, Action::Explain(Some(read)))}>{ "Explain the last wrong read" }</button>
+                    if !details.is_empty() { { " · " } }
+                }
+                { details.join(" ") }
+            </p>
         </div>
     }
 }
@@ -108,7 +131,7 @@ fn activity(state: &EngineState, engine: &EngineHandle) -> Html {
 fn progress(transfer: &TransferProgress, queued: u32, engine: &EngineHandle) -> Html {
     let phase = match transfer.phase {
         Phase::Announce => "Announcing the change",
-        Phase::Transfer => "Copying keys",
+        Phase::Transfer => "Transferring copies",
         Phase::Commit => "Switching reads",
         Phase::Retire => "Deleting old copies",
     };
@@ -143,7 +166,9 @@ fn vitals(state: &EngineState, engine: &EngineHandle) -> Html {
     let failed = (health.recent_requests > 0)
         .then(|| percent_of(health.recent_errors, health.recent_requests));
     let tone = |count: u64, tone| if count > 0 { tone } else { Tone::Neutral };
-    // Healing does not refill a node that restarted with an empty disk.
+    let wrong = (health.recent_reads > 0)
+        .then(|| percent_of(health.recent_wrong_reads, health.recent_reads));
+    // A node that is refilling needs no help.
     let can_heal = frame.impairments != Impairments::default()
         || health
             .down
@@ -154,6 +179,7 @@ fn vitals(state: &EngineState, engine: &EngineHandle) -> Html {
             <dl class="stats vitals">
                 <Stat label="Requests/s" value={count(frame.workload.rate.into())} />
                 <Stat label="Failed" value={failed.unwrap_or_else(unknown)} tone={tone(health.recent_errors, Tone::Bad)} />
+                <Stat label="Wrong reads" value={wrong.unwrap_or_else(unknown)} tone={tone(health.recent_wrong_reads, Tone::Bad)} />
                 <Stat label="p99 latency" value={latest.and_then(|sample| sample.p99).map_or_else(unknown, duration)} />
                 <Stat label="Hints" value={count(health.hints)} tone={tone(health.hints, Tone::Warn)} />
             </dl>

@@ -15,6 +15,7 @@ use super::faults::{
     advice, crash_or_restart, delay_of, is_leaving, is_stopped, partition_with, replaced_with,
     status,
 };
+use super::nodes::current::{is_planned, keys_now};
 use super::nodes::model::row_of;
 use super::traffic::{DELAYS, milliseconds};
 use crate::engine::EngineHandle;
@@ -22,7 +23,7 @@ use crate::engine::state::EngineState;
 use crate::hooks::{action, use_dispatch, use_engine};
 use crate::ui::click::on_single_click;
 use crate::ui::field::Field;
-use crate::ui::numbers::percent;
+use crate::ui::numbers::{count, percent};
 use crate::ui::state::{Action, Focus};
 use crate::ui::swatch::Swatch;
 use crate::ui::text::{plural, reason};
@@ -46,15 +47,19 @@ pub(super) fn NodePanel(props: &PanelProps) -> Html {
     };
     let delay = delay_of(&state.frame.impairments, node);
     let (label, tone) = status(row, delay > 0);
+    let keys = plural(keys_now(row, is_planned(state)), "key", "keys");
+    let load = if is_planned(state) {
+        format!("{keys} · {} planned", count(row.primary.keys))
+    } else {
+        format!("{keys} · {} of the ring", percent(row.share))
+    };
     html! {
         <section class="stack" aria-label="Selected node">
             <div class="row">
                 <Swatch {node} name={row.name.to_string()} scheme={view.scheme()} />
                 <h3>{ row.name.as_str() }</h3>
                 <span class={classes!("badge", tone.class())}>{ label }</span>
-                <span class="muted small">
-                    { format!("{} · {} of the ring", plural(row.primary.keys, "key", "keys"), percent(row.share)) }
-                </span>
+                <span class="muted small">{ load }</span>
                 <button id={BACK_ID} class="button push" onclick={action(&dispatch, Action::Focus(Focus::Ring))}>
                     <span aria-hidden="true">{ "‹\u{a0}" }</span>{ "All nodes" }
                 </button>
@@ -135,7 +140,7 @@ fn membership(
             { replace_button(row, table, engine) }
             <button
                 class="button danger"
-                title="Move its keys to the other nodes"
+                title="Transfer its copies to the other nodes"
                 disabled={state.pending.get(&Subject::Removal(vec![node])).is_some()}
                 onclick={engine.on_click(Command::Remove(vec![node]))}
             >

@@ -1,16 +1,20 @@
 //! The Nodes tab: the table of all nodes, or the details of the selected one.
 
 mod add;
+pub(super) mod current;
 pub mod model;
 mod report;
 mod row;
 mod table;
+
+use std::rc::Rc;
 
 use ringlab_sim::engine::protocol::{NodeState, WAITING_MAX};
 use ringlab_sim::spec::NODES_MAX;
 use yew::prelude::*;
 
 use self::add::AddNode;
+use self::current::{is_measured, is_planned, with_actual_requests};
 use self::model::{present, row_of};
 use self::table::{Columns, NodeList};
 use super::PanelProps;
@@ -27,6 +31,7 @@ pub(super) fn Nodes(props: &PanelProps) -> Html {
     let Some(table) = state.nodes.get() else {
         return Html::default();
     };
+    let table = &Rc::new(with_actual_requests(table, state));
     let options = vec![
         (Columns::Load, "Load".into()),
         (Columns::Layout, "Layout".into()),
@@ -50,12 +55,14 @@ pub(super) fn Nodes(props: &PanelProps) -> Html {
                     />
                 </AddNode>
                 <NodeList
-                    nodes={state.nodes.clone()}
+                    table={table.clone()}
+                    is_planned={is_planned(state)}
+                    is_measured={is_measured(state)}
                     impairments={state.frame.impairments.clone()}
                     columns={*columns}
                     scheme={view.scheme()}
                 />
-                { report::report(table, state.change.get()) }
+                { report::report(table, state.change.get(), is_measured(state)) }
             </div>
             if let Some(node) = view.selected() {
                 <NodePanel key={node.0} ..props.clone() />

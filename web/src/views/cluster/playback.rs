@@ -1,14 +1,17 @@
 //! The playback bar: play, step, speed, the timeline, branches and undo.
 
+use std::time::Duration;
+
 use ringlab::time::Instant;
 use ringlab_sim::engine::protocol::{Command, UndoAction};
-use ringlab_sim::lab::protocol::{BranchId, BranchInfo, Control, Marker, MarkerKind};
+use ringlab_sim::lab::protocol::{BranchId, BranchInfo, Control, Marker, MarkerKind, Seeking};
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use super::summary::change::describe;
 use super::{FrameProps, PanelProps};
 use crate::engine::EngineHandle;
+use crate::engine::state::EngineState;
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
 use crate::ui::numbers::{clock, ratio};
 use crate::ui::state::Action;
@@ -17,6 +20,8 @@ use crate::ui::widgets::{Progress, Select, Tone};
 const SPEEDS: [f64; 7] = [0.001, 0.01, 0.1, 1.0, 4.0, 15.0, 60.0];
 /// The number of steps along the timeline.
 const TICKS: u64 = 1_000;
+/// The simulated time after its last action from which a replay offers to stop there.
+const LONG_REPLAY: Duration = Duration::from_secs(30);
 
 /// Returns a callback that pauses and moves to a time.
 pub(super) fn seek(engine: &EngineHandle, dispatch: &Dispatch) -> Callback<Instant> {
@@ -68,6 +73,11 @@ fn Transport(props: &PanelProps) -> Html {
                 value={playback.speed}
                 on_change={move |speed| dispatch.dispatch(Action::Speed(speed))}
             />
+            if let Some(speed) = props.state.speed_reached {
+                <span class="badge warn speed-reached" title="This machine cannot simulate the cluster and its traffic any faster">
+                    { format!("reaching {speed:.*}×", if speed < 1.0 { 2 } else { usize::from(speed < 10.0) }) }
+                </span>
+            }
         </>
     }
 }
@@ -117,6 +127,48 @@ fn Scrubber(PanelProps { state, .. }: &PanelProps) -> Html {
                     <button class="link" onclick={engine.on_click(Control::Seek(end))}>{ "Go to latest" }</button>
                 </p>
             }
+        </div>
+    }
+}
+
+/// Returns the seek in progress if it opens a link that runs on long after its last action.
+pub(super) fn long_replay(state: &EngineState) -> Option<Seeking> {
+    let is_long = |seeking: &Seeking| {
+        seeking
+            .target
+            .is_some_and(|target| target.since(seeking.last_action) > LONG_REPLAY)
+    };
+    state
+        .frame
+        .seeking
+        .filter(is_long)
+        .filter(|_| state.seek_target.is_none())
+}
+
+#[derive(PartialEq, Properties)]
+pub(super) struct ReplayProps {
+    pub seeking: Seeking,
+    pub now: Instant,
+}
+
+/// Renders the progress of a long replay, and the offer to cut it short.
+#[component]
+pub(super) fn Replay(&ReplayProps { seeking, now }: &ReplayProps) -> Html {
+    let (engine, dispatch) = (use_engine(), use_dispatch());
+    let onclick = seek(&engine, &dispatch).reform(move |_| seeking.last_action);
+    let label = if seeking.last_action == Instant::ZERO {
+        "Go to the start"
+    } else {
+        "Stop at the last action"
+    };
+    html! {
+        <div class="transfer">
+            <p>
+                <strong>{ "Replaying" }</strong>{ " " }
+                <span class="muted small">{ format!("{} of {}", time(now), time(seeking.target.unwrap_or(now))) }</span>
+            </p>
+            <progress class="progress" max="1" value={format!("{:.3}", seeking.fraction)} aria-label="Replaying the link" />
+            <button class="button" {onclick}>{ label }</button>
         </div>
     }
 }

@@ -4,12 +4,14 @@ pub mod model;
 mod siblings;
 mod text;
 mod trace;
+mod wrong_read;
 
 use ringlab::ring::hash::token;
 use ringlab_sim::engine::protocol::{Command, Request as ClientRequest, Subject, User};
 use yew::prelude::*;
 
 use self::trace::TraceView;
+use self::wrong_read::Explanation;
 use super::PanelProps;
 use crate::hooks::{use_dispatch, use_engine};
 use crate::ui::field::event_value;
@@ -69,6 +71,9 @@ pub(super) fn Request(props: &PanelProps) -> Html {
     let users = [User::Ada, User::Ben]
         .map(|user| (user, text::user(user).into()))
         .to_vec();
+    if let Some(read) = props.view.explained.clone() {
+        return html! { <Explanation {read} state={props.state.clone()} /> };
+    }
     html! {
         <>
             <div class="row">

@@ -53,7 +53,7 @@ pub(super) fn Settings(PanelProps { state, .. }: &PanelProps) -> Html {
                 <button class="button danger" onclick={engine.on_click(Control::ClearHistory)}>
                     { "Clear history" }
                 </button>
-                <span class="muted small">{ "Restarts the clock with the current nodes, keys and settings." }</span>
+                <span class="muted small">{ "Restarts the clock with the current nodes and settings, and reloads the keys." }</span>
             </div>
         </>
     }

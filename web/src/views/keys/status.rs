@@ -18,6 +18,7 @@ pub(crate) fn current(shared: &Shared) -> String {
     };
     let source = match &spec.keys {
         KeySource::Sample => "the sample of npm package names",
+        small if *small == KeySource::small_sample() => "the sample of npm package names",
         KeySource::Generated(_) => "the generator",
         KeySource::Own { label, .. } => label,
     };

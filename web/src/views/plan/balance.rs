@@ -21,7 +21,7 @@ pub(super) fn view(balance: &Balance) -> Html {
             if has_change {
                 <dl class="stats">
                     { peak(balance.peak_before, balance.peak_after, balance.by) }
-                    <Stat label="Keys moved" value={percent(balance.moved_share)} />
+                    <Stat label="Keys to transfer" value={percent(balance.moved_share)} />
                 </dl>
             }
             if !changes.is_empty() { <div><StageButton {changes} /></div> }

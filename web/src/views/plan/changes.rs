@@ -32,7 +32,8 @@ pub(super) fn ChangesCard(IdProps { id }: &IdProps) -> Html {
         typed.trim()
     }
     .to_owned();
-    let setter = typed.setter();
+    // There is no node to suggest until the planner has been downloaded and has answered.
+    let (setter, disabled) = (typed.setter(), node.is_empty());
     let onsubmit = on(&draft, move |event: SubmitEvent| {
         event.prevent_default();
         setter.set(String::new());
@@ -48,7 +49,7 @@ pub(super) fn ChangesCard(IdProps { id }: &IdProps) -> Html {
             <form class="plan-add" {onsubmit}>
                 <input class="input" aria-label="Node to add" spellcheck="false" placeholder={results.outline.next_node.clone()}
                     value={(*typed).clone()} oninput={store(&typed)} />
-                <button class="button primary">{ "Add node" }</button>
+                <button class="button primary" {disabled}>{ "Add node" }</button>
             </form>
             if !changes.is_empty() {
                 <ul class="plan-staged" aria-label="Staged changes">

@@ -4,7 +4,10 @@ use std::rc::Rc;
 
 use yew::prelude::*;
 
+use crate::ui::session;
 use crate::wire::plan::{Assumptions, Config, Inputs, Question, Staged};
+
+const SESSION_KEY: &str = "ringlab-plan";
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Draft {
@@ -15,11 +18,33 @@ pub(crate) struct Draft {
     pub replaced: Option<Rc<Inputs>>,
 }
 
+impl Draft {
+    /// Returns the draft that this tab had before it was reloaded, or an empty one.
+    pub(super) fn load() -> Self {
+        let (inputs, tab, replaced): (Inputs, _, Option<Inputs>) =
+            session::load(SESSION_KEY).unwrap_or_default();
+        Self {
+            inputs: Rc::new(inputs),
+            tab,
+            replaced: replaced.map(Rc::new),
+        }
+    }
+
+    pub(super) fn save(&self) {
+        session::save(
+            SESSION_KEY,
+            &(&*self.inputs, self.tab, self.replaced.as_deref()),
+        );
+    }
+}
+
 #[derive(Clone)]
 pub(crate) enum DraftAction {
     /// Starts over with this topology text. An empty one stands for the simulated cluster.
     Open(String),
-    /// Brings back the inputs that `Open` replaced.
+    /// Opens the plan of a link.
+    Adopt(Box<Inputs>, Question),
+    /// Brings back the inputs that `Open` or `Adopt` replaced.
     Restore,
     Configure(Config),
     Stage(Vec<Staged>),
@@ -46,6 +71,12 @@ impl Reducible for Draft {
                     ..Config::default()
                 };
                 inputs.changes.clear();
+            }
+            DraftAction::Adopt(shared, tab) => {
+                if *inputs != Inputs::default() && *inputs != *shared {
+                    draft.replaced = Some(self.inputs.clone());
+                }
+                (*inputs, draft.tab) = (*shared, tab);
             }
             DraftAction::Restore => draft.inputs = draft.replaced.take().unwrap_or(draft.inputs),
             DraftAction::Configure(config) => inputs.config = config,

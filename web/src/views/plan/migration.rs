@@ -33,7 +33,7 @@ pub(super) fn view(plan: &Plan, layouts: Option<&Layouts>, assumed_bytes: Option
 
 fn costs(plan: &Plan, assumed_bytes: Option<u64>) -> Html {
     let size = assumed_bytes.map_or_else(
-        || "from your sizes".to_owned(),
+        || "from the keys’ sizes".to_owned(),
         |size| format!("assuming {} a key", bytes(size)),
     );
     let tone = if plan.copied.keys * 10 > plan.minimum_copies * 15 {
@@ -44,8 +44,8 @@ fn costs(plan: &Plan, assumed_bytes: Option<u64>) -> Html {
     html! {
         <dl class="stats">
             if !plan.records_stay {
-                <Stat label="Copies to make" value={count(plan.copied.keys)} note={format!("minimum {}", count(plan.minimum_copies))} {tone} />
-            <Stat label="Data to copy" value={bytes(plan.copied.bytes)} note={size} />
+                <Stat label="Copies to transfer" value={count(plan.copied.keys)} note={format!("minimum {}", count(plan.minimum_copies))} {tone} />
+            <Stat label="Data to transfer" value={bytes(plan.copied.bytes)} note={size} />
             }
             if let (Some(seconds), Some(extra)) = (plan.seconds, plan.peak_extra_bytes) {
                 <Stat label="Duration" value={duration(seconds)} note={format!("at {}/s per node", bytes(plan.bandwidth as u64))} />
@@ -107,7 +107,7 @@ fn hash_space(plan: &Plan, layouts: &Layouts) -> Html {
     if layouts.is_comparable {
         changed = changed_spans(&layouts.before, &layouts.after);
         centre[1] = format!(
-            "{} changes owner",
+            "{} changes primary",
             percent(changed.iter().fold(0.0, |sum, span| sum + span.width()))
         );
     }

@@ -95,9 +95,10 @@ pub(super) fn use_planner() -> Planner {
 pub(crate) fn PlannerProvider(props: &ChildrenProps) -> Html {
     let (shared, draft, results) = (
         use_shared(),
-        use_reducer(Draft::default),
+        use_reducer(Draft::load),
         use_reducer_eq(Results::default),
     );
+    use_effect_with(Draft::clone(&draft), Draft::save);
     let revisions = use_mut_ref(|| 0);
     let revision = *use_memo(
         (draft.inputs.clone(), shared.spec.clone(), shared.load_count),

@@ -240,7 +240,8 @@ fn open_file(open: Callback<String>, error: UseStateSetter<Option<String>>) -> C
     })
 }
 
-async fn read_text(file: &File) -> Result<String, String> {
+/// Reads a file that is small enough to be a topology.
+pub(crate) async fn read_text(file: &File) -> Result<String, String> {
     if file.size() > IMPORT_BYTES_MAX as f64 {
         return Err(format!(
             "a topology can have at most {} MiB",

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use ringlab::keyspace::Keyspace;
 use ringlab::placement::Topology;
 use ringlab::plan::{
-    self, Analysis, Change, Migration, MoveFormat, Options, PlanError, Step, format,
+    self, Analysis, Change, Migration, MoveFormat, Options, Plan, PlanError, Step, format,
 };
 use ringlab_sim::engine::protocol::ClusterSpec;
 
@@ -37,7 +37,9 @@ impl Run {
         let (assumed, mut options) = (inputs.assumptions, Options::default());
         options.by = Some(assumed.by);
         options.bandwidth = assumed.megabytes_per_second as f64 * 1e6;
-        options.default_bytes = (!has_sizes(&keys)).then_some(assumed.key_bytes);
+        // The simulated cluster stores real values, whose sizes the Cluster view reports too.
+        let needs_sizes = !inputs.config.is_simulated() && !has_sizes(&keys);
+        options.default_bytes = needs_sizes.then_some(assumed.key_bytes);
         options.budget = assumed.budget_percent as f64 / 100.0;
         options.weights_are_capacity = assumed.weights_are_capacity;
         Self {
@@ -111,6 +113,9 @@ impl Run {
                     .has_change
                     .then(|| change.apply(before, &plan.slot_moves))
                     .transpose()?;
+                if let Some(after) = after.as_ref().filter(|_| !self.keys.is_empty()) {
+                    self.distinguish_primaries(&mut plan, before, after).await?;
+                }
                 let layouts = outline::layouts(before, after.as_ref(), &plan.nodes);
                 Finding::Migration(plan, layouts)
             }
@@ -142,6 +147,42 @@ impl Run {
                     .await?,
             ),
         })
+    }
+
+    /// Rewords the summary in the dashboard's terms. The planner says that a key moves if any of its
+    /// replicas changes, which with three replicas is about three times as often as its primary.
+    async fn distinguish_primaries(
+        &mut self,
+        plan: &mut Plan,
+        before: &Topology,
+        after: &Topology,
+    ) -> Result<(), Cancelled> {
+        let mut changed = plan.moved.keys;
+        if before.replicas().max(after.replicas()) > 1 {
+            changed = 0;
+            for row in 0..self.keys.len() {
+                let [old, new] = [before, after].map(|topology| {
+                    let primary = topology.owner(self.keys.key(row))?;
+                    Some(&topology.nodes()[primary].name)
+                });
+                changed += u64::from(new.is_some() && new != old);
+                if row % BATCH == 0 {
+                    self.checkpoint(1.0).await?;
+                }
+            }
+        }
+        let mut lead = "This changes the primary of ".to_owned();
+        if changed != plan.moved.keys {
+            let total = plan.input.total.keys;
+            lead += &format!(
+                "{} of {} ({}), and transfers copies of ",
+                format::count(changed),
+                format::plural(total, "key"),
+                format::percent(changed as f64 / total as f64)
+            );
+        }
+        plan.summary = plan.summary.replacen("The change moves ", &lead, 1);
+        Ok(())
     }
 
     /// Returns the changed topology. For Redis, that depends on the keys.

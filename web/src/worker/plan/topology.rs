@@ -10,7 +10,7 @@ use ringlab_sim::engine::protocol::ClusterSpec;
 
 use crate::wire::plan::{Choices, Config, Staged, WHOLE_CLUSTER};
 
-fn system(config: &Config) -> Option<Source> {
+pub(super) fn system(config: &Config) -> Option<Source> {
     config.system.as_ref()?.parse().ok()
 }
 
@@ -82,6 +82,20 @@ pub(super) fn open(
         None => {}
     }
     Ok(Topology::parse(config.text.as_bytes(), &options)?)
+}
+
+/// Returns whether a file is a topology rather than keys. Any list of keys would pass for a list of
+/// nodes, so that needs zones.
+pub(super) fn is_topology(text: &str) -> bool {
+    match Topology::inspect(text.as_bytes(), None).map(|contents| contents.system) {
+        Ok(Source::Nodes) => {
+            let has_zones =
+                |topology: Topology| topology.nodes().iter().all(|node| node.zone.is_some());
+            text.to_ascii_lowercase().contains("zone")
+                && Topology::parse(text.as_bytes(), &ParseOptions::default()).is_ok_and(has_zones)
+        }
+        system => system.is_ok(),
+    }
 }
 
 pub(super) fn change(topology: &Topology, changes: &[Staged]) -> Result<Change, PlanError> {

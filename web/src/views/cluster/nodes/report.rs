@@ -13,7 +13,7 @@ use crate::views::cluster::summary::change::{baselines, describe, extra_traffic}
 /// With more nodes than this, the report starts collapsed to leave room for the table.
 const EXPANDED_NODES_MAX: usize = 12;
 
-pub(super) fn report(table: &NodeTable, change: Option<&ChangeReport>) -> Html {
+pub(super) fn report(table: &NodeTable, change: Option<&ChangeReport>, is_measured: bool) -> Html {
     let nodes = present(table).count();
     let virtual_nodes = present(table).map(|row| u64::from(row.virtual_nodes)).sum();
     let totals = [
@@ -24,9 +24,10 @@ pub(super) fn report(table: &NodeTable, change: Option<&ChangeReport>) -> Html {
         <details class="node-report" open={nodes <= EXPANDED_NODES_MAX}>
             <summary>
                 <strong>{ change.map_or_else(|| "Balance".to_owned(), |change| describe(&change.deed)) }</strong>
+                if change.is_some_and(|change| change.ended.is_none()) { { " " }<small class="badge neutral">{ "planned" }</small> }
                 <span>{ totals.join(" · ") }</span>
             </summary>
-            { change.map_or_else(|| balance(table), cost) }
+            { change.map_or_else(|| balance(table), |change| cost(change, is_measured.then_some(&table.requests))) }
         </details>
     }
 }
@@ -43,16 +44,20 @@ fn balance(table: &NodeTable) -> Html {
     }
 }
 
-fn cost(change: &ChangeReport) -> Html {
+/// `measured` is the imbalance of the actual traffic, if that ignores the key set's request counts.
+fn cost(change: &ChangeReport, measured: Option<&Imbalance>) -> Html {
     let peak = |label: &'static str, (before, after): &(Imbalance, Imbalance)| {
         html! {
             <Stat {label} value={format!("{:.2}×", after.max_over_mean)} note={format!("was {:.2}×", before.max_over_mean)} />
         }
     };
-    let traffic = format!(
-        "{} of requests",
-        percent_of(change.moved.requests, change.total.requests)
-    );
+    let traffic = match measured {
+        Some(_) => "keys".to_owned(),
+        None => format!(
+            "keys, {} of requests",
+            percent_of(change.moved.requests, change.total.requests)
+        ),
+    };
     html! {
         <>
             <div class="baselines">
@@ -63,14 +68,18 @@ fn cost(change: &ChangeReport) -> Html {
                 }
             </div>
             <dl class="stats">
-                <Stat label="Data moved" value={bytes(change.moved.bytes)} note={traffic} />
-                <Stat label="New copies" value={count(change.to_copy.keys)} note={bytes(change.to_copy.bytes)} />
+                <Stat label="Change primary" value={count(change.moved.keys)} note={traffic} />
+                <Stat label={if change.ended.is_some() { "Copies transferred" } else { "Copies to transfer" }} value={count(change.to_copy.keys)} note={bytes(change.to_copy.bytes)} />
                 <Stat label="Rerouted" value={count(change.rerouted.keys)} note="had a copy" />
                 if change.lost.keys > 0 {
                     <Stat label="Lost" value={count(change.lost.keys)} note="no copy left" tone={Tone::Bad} />
                 }
                 { peak("Peak keys", &change.keys) }
-                { peak("Peak requests", &change.requests) }
+                if let Some(measured) = measured {
+                    <Stat label="Peak requests" value={format!("{:.2}×", measured.max_over_mean)} note="measured" />
+                } else {
+                    { peak("Peak requests", &change.requests) }
+                }
             </dl>
             if let Some(note) = extra_traffic(change) {
                 <p class="muted small">{ note }</p>

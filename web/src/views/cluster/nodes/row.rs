@@ -4,6 +4,7 @@ use ringlab::ring::NodeId;
 use ringlab_sim::engine::protocol::{Command, NodeRow, NodeState};
 use yew::prelude::*;
 
+use super::current::keys_now;
 use super::model::{Column, Scale, fair_keys};
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
 use crate::ui::numbers::{bytes, count, percent, percent_of, ratio, signed};
@@ -20,6 +21,7 @@ pub(super) struct Props {
     pub columns: &'static [Column],
     pub scale: Scale,
     pub is_slow: bool,
+    pub is_planned: bool,
     pub scheme: ColourScheme,
 }
 
@@ -34,6 +36,7 @@ pub(super) fn Row(props: &Props) -> Html {
     let row = &props.row;
     let (label, fault) = crash_or_restart(row);
     let remove = format!("Remove {}", row.name);
+    // The buttons use `aria-disabled`, because a natively disabled button would lose the focus.
     html! {
         <tr
             class="node-row"
@@ -50,8 +53,8 @@ pub(super) fn Row(props: &Props) -> Html {
                         class="button small quiet"
                         aria-label={remove.clone()}
                         title={remove}
-                        disabled={is_leaving(row)}
-                        onclick={engine.on_click(Command::Remove(vec![row.id]))}
+                        aria-disabled={is_leaving(row).to_string()}
+                        onclick={(!is_leaving(row)).then(|| engine.on_click(Command::Remove(vec![row.id])))}
                     >
                         { "×" }
                     </button>
@@ -63,6 +66,7 @@ pub(super) fn Row(props: &Props) -> Html {
 
 fn cell(column: Column, props: &Props, dispatch: &Dispatch) -> Html {
     let Props { row, scale, .. } = props;
+    let is_removed = row.state == NodeState::Removed;
     let number = |text: String| html! { <td class="number">{ text }</td> };
     match column {
         Column::Node => html! {
@@ -70,8 +74,8 @@ fn cell(column: Column, props: &Props, dispatch: &Dispatch) -> Html {
                 <button
                     id={button_id(row.id)}
                     class="node-name"
-                    disabled={row.state == NodeState::Removed}
-                    onclick={action(dispatch, Action::Focus(Focus::Node(row.id)))}
+                    aria-disabled={is_removed.to_string()}
+                    onclick={(!is_removed).then(|| action(dispatch, Action::Focus(Focus::Node(row.id))))}
                 >
                     <Swatch node={row.id} name={row.name.to_string()} scheme={props.scheme} />
                     <span class="clipped" title={row.name.to_string()}>{ row.name.as_str() }</span>
@@ -83,7 +87,7 @@ fn cell(column: Column, props: &Props, dispatch: &Dispatch) -> Html {
             html! { <td><span class={classes!("badge", tone.class())}>{ label }</span></td> }
         }
         Column::Zone => html! { <td><span class="clipped">{ row.zone.as_str() }</span></td> },
-        Column::Keys => keys_cell(row, scale),
+        Column::Keys => keys_cell(row, keys_now(row, props.is_planned), scale),
         Column::Delta => number(signed(
             row.before.map_or(0, |before| before.keys),
             row.primary.keys,
@@ -98,17 +102,17 @@ fn cell(column: Column, props: &Props, dispatch: &Dispatch) -> Html {
 }
 
 /// Renders the key count as a bar, the previous count as its shadow and the fair share as a tick.
-fn keys_cell(row: &NodeRow, scale: &Scale) -> Html {
+fn keys_cell(row: &NodeRow, keys: u64, scale: &Scale) -> Html {
     let fair = fair_keys(row, scale.total.keys);
     let style = format!(
         "--now: {:.3}; --before: {:.3}; --fair: {:.3}",
-        ratio(row.primary.keys, scale.keys),
+        ratio(keys, scale.keys),
         ratio(row.before.map_or(0, |before| before.keys), scale.keys),
         ratio(fair, scale.keys),
     );
     html! {
         <td class="number node-keys" title={format!("Fair share: {}", count(fair))}>
-            <div><span class="key-bar" {style} /><span>{ count(row.primary.keys) }</span></div>
+            <div><span class="key-bar" {style} /><span>{ count(keys) }</span></div>
         </td>
     }
 }

@@ -1,5 +1,7 @@
 //! The sortable node table. Only the rows near the viewport are in the document.
 
+use std::rc::Rc;
+
 use ringlab_sim::engine::protocol::{NodeState, NodeTable};
 use ringlab_sim::lab::protocol::Impairments;
 use web_sys::Element;
@@ -7,7 +9,6 @@ use yew::prelude::*;
 
 use super::model::{Column, HEAD_HEIGHT, Order, ROW_HEIGHT, Scale, Window};
 use super::row::Row;
-use crate::engine::state::Section;
 use crate::hooks::{NODE_TABLE_ID, use_size};
 use crate::ui::palette::ColourScheme;
 use crate::views::cluster::faults::delay_of;
@@ -35,7 +36,11 @@ impl Columns {
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
-    pub nodes: Section<NodeTable>,
+    pub table: Rc<NodeTable>,
+    /// Whether the table's primaries have yet to take over.
+    pub is_planned: bool,
+    /// Whether its requests are those served by each replica.
+    pub is_measured: bool,
     pub impairments: Impairments,
     pub columns: Columns,
     pub scheme: ColourScheme,
@@ -47,7 +52,7 @@ pub(super) fn NodeList(props: &Props) -> Html {
     let (_, height) = use_size(&viewport);
     let scrolled = use_state_eq(|| 0.0);
     let order = use_state_eq(Order::default);
-    let rows = props.nodes.get().map_or(&[][..], |table| &table.rows);
+    let rows = &props.table.rows;
     let indices = order.sorted_indices(rows);
     let joining = indices
         .iter()
@@ -57,7 +62,7 @@ pub(super) fn NodeList(props: &Props) -> Html {
             reveal(&viewport, *index);
         }
     });
-    let scale = props.nodes.get().map(Scale::new).unwrap_or_default();
+    let scale = Scale::new(&props.table);
     let columns = props.columns.list(scale.is_changed);
     let window = Window::new(rows.len(), *scrolled, height.max(VIEWPORT_HEIGHT_MIN));
     let onscroll = move |event: Event| {
@@ -68,14 +73,14 @@ pub(super) fn NodeList(props: &Props) -> Html {
     let visible = (window.first..window.end).map(|position| {
         let row = &rows[indices[position]];
         let is_slow = delay_of(&props.impairments, row.id) > 0;
-        html! { <Row key={row.id.0} row={row.clone()} {position} {columns} {scale} {is_slow} scheme={props.scheme} /> }
+        html! { <Row key={row.id.0} row={row.clone()} {position} {columns} {scale} {is_slow} is_planned={props.is_planned} scheme={props.scheme} /> }
     });
     html! {
         <div class="node-list" id={NODE_TABLE_ID} ref={viewport} {onscroll}>
             <table class="table" aria-label="Nodes" aria-rowcount={(rows.len() + 1).to_string()}>
                 <thead>
                     <tr aria-rowindex="1">
-                        { for columns.iter().map(|&column| heading(column, &order)) }
+                        { for columns.iter().map(|&column| heading(column, props, &order)) }
                         <th><span class="hidden">{ "Actions" }</span></th>
                     </tr>
                 </thead>
@@ -100,7 +105,7 @@ fn spacer(rows: usize) -> Html {
     html! { <tr style={format!("height: {}px", rows as f64 * ROW_HEIGHT)} aria-hidden="true" /> }
 }
 
-fn heading(column: Column, order: &UseStateHandle<Order>) -> Html {
+fn heading(column: Column, props: &Props, order: &UseStateHandle<Order>) -> Html {
     let (label, title) = match column {
         Column::Node => ("Node", "In order of joining"),
         Column::Status => ("Status", "Sort to list faulty nodes first"),
@@ -111,8 +116,15 @@ fn heading(column: Column, order: &UseStateHandle<Order>) -> Html {
             "Keys",
             "Keys owned as primary. The tick marks the fair share.",
         ),
+        Column::Delta if props.is_planned => {
+            ("Planned", "Keys to gain or lose when the change completes")
+        }
         Column::Delta => ("Change", "Keys gained or lost in the last change"),
         Column::Bytes => ("Data", "Size of the keys owned as primary"),
+        Column::Requests if props.is_measured => (
+            "Requests",
+            "Share of reads and writes served since the workload changed, as any replica",
+        ),
         Column::Requests => ("Requests", "Share of the key set's requests, as primary"),
         Column::Share => ("Ring", "Share of the ring"),
         Column::Held => ("Copies", "Keys stored, including replicas"),

@@ -32,29 +32,26 @@ pub(crate) fn describe(action: &UndoAction) -> String {
     }
 }
 
-/// States what the change moves, in the past tense once it has finished.
+/// States what the change has cost, or will cost if it has not finished.
 pub(crate) fn cost(change: &ChangeReport) -> String {
     let action = describe(&change.deed);
-    let (moves, makes) = if change.ended.is_some() {
-        ("moved", "made")
-    } else {
-        ("moves", "makes")
-    };
-    match (change.moved.keys, change.to_copy.keys) {
-        (0, 0) => format!("{action} {moves} no keys."),
-        (0, copies) => format!(
-            "{action} {makes} {}.",
-            plural(copies, "new copy", "new copies")
-        ),
-        (keys, _) => format!(
-            "{action} {moves} {} ({}).",
-            plural(keys, "key", "keys"),
-            percent_of(keys, change.total.keys)
-        ),
+    let is_done = change.ended.is_some();
+    let copies = plural(change.to_copy.keys, "copy", "copies");
+    let (keys, share) = (
+        plural(change.moved.keys, "key", "keys"),
+        percent_of(change.moved.keys, change.total.keys),
+    );
+    match (change.moved.keys, change.to_copy.keys, is_done) {
+        (0, 0, true) => format!("{action} transferred no copies."),
+        (0, 0, false) => format!("{action} will transfer no copies."),
+        (0, _, true) => format!("{action} transferred {copies}."),
+        (0, _, false) => format!("{action} will transfer {copies}."),
+        (.., true) => format!("{action} changed the primary of {keys} ({share})."),
+        (.., false) => format!("{action} will change the primary of {keys} ({share})."),
     }
 }
 
-/// Returns the fraction of keys that moved, and the baselines that apply to the change.
+/// Returns the fraction of keys that change primary, and the baselines that apply to the change.
 pub(crate) fn baselines(change: &ChangeReport) -> Vec<(&'static str, f64)> {
     if change.moved.keys == 0 {
         return Vec::new();
@@ -62,7 +59,7 @@ pub(crate) fn baselines(change: &ChangeReport) -> Vec<(&'static str, f64)> {
     // Modulo hashing ignores weights, so it has no answer to a change that keeps the node count.
     let modulo = change.modulo.filter(|modulo| modulo.keys > 0);
     let loads = [
-        ("Keys moved", change.moved),
+        ("Change primary", change.moved),
         ("With perfect balance", change.balance),
     ];
     let loads = loads
@@ -73,10 +70,10 @@ pub(crate) fn baselines(change: &ChangeReport) -> Vec<(&'static str, f64)> {
         .collect()
 }
 
-/// Describes the data that was, or may have been, lost with replaced nodes.
+/// Describes the data that was, or may have been, lost with replaced nodes, once the change has ended.
 pub(crate) fn data_loss(change: &ChangeReport) -> Option<String> {
-    let loss = change.bereft?;
-    let certain = format!("The data in {} of the ring is lost.", percent(loss.of_all));
+    let loss = change.ended.and(change.bereft)?;
+    let certain = format!("{} of the ring lost every replica.", percent(loss.of_all));
     let possible = format!(
         "Recent writes may be lost in {} of the ring.",
         percent(loss.of_a_quorum)
@@ -93,7 +90,7 @@ pub(crate) fn data_loss(change: &ChangeReport) -> Option<String> {
 pub(crate) fn extra_traffic(change: &ChangeReport) -> Option<String> {
     (change.sent.keys > change.to_copy.keys).then(|| {
         format!(
-            "Copies sent: {} ({}), including repeats in case a replica missed a write.",
+            "With repeats, in case a replica missed a write: {} copies ({}).",
             count(change.sent.keys),
             bytes(change.sent.bytes)
         )

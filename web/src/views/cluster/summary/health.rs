@@ -1,5 +1,7 @@
 //! Describes the faults and what they cost.
 
+use std::collections::BTreeMap;
+
 use ringlab_sim::engine::protocol::{Condition, NodeTable};
 use ringlab_sim::lab::protocol::{ClusterHealth, Impairments};
 
@@ -9,7 +11,8 @@ use crate::ui::widgets::Tone;
 use crate::views::cluster::nodes::model::name_of;
 
 pub(crate) fn tone(health: &ClusterHealth, impairments: &Impairments) -> Tone {
-    if below_quorum(health) > 0 || health.recent_errors > 0 {
+    let is_wrong = health.recent_errors + health.recent_wrong_reads > 0;
+    if has_loss(health) || below_quorum(health) > 0 || is_wrong {
         Tone::Bad
     } else if !health.down.is_empty() || *impairments != Impairments::default() || health.hints > 0
     {
@@ -19,7 +22,7 @@ pub(crate) fn tone(health: &ClusterHealth, impairments: &Impairments) -> Tone {
     }
 }
 
-/// Says which nodes are down, or else what is wrong with the network.
+/// Says which nodes cannot serve and why, or else what is wrong with the network.
 pub(crate) fn status(
     table: &NodeTable,
     health: &ClusterHealth,
@@ -37,20 +40,53 @@ pub(crate) fn status(
                 None => format!("{up}."),
             }
         }
-        [(node, condition)] => {
-            let predicate = match condition {
-                Condition::Apart => "is partitioned",
-                Condition::Paused => "is paused",
-                Condition::Wiped | Condition::Blank => "has lost its data",
-                Condition::Crashed | Condition::Well => "is down",
-            };
-            format!("{} {predicate}.", name_of(table, node))
+        [(node, Condition::Wiped)] => {
+            format!("{} is down, with an empty disk.", name_of(table, node))
         }
-        _ => format!(
-            "{} of {nodes} nodes are down.",
-            count(health.down.len() as u64)
-        ),
+        [(node, condition)] => format!("{} is {}.", name_of(table, node), state(condition)),
+        _ => {
+            let mut groups = BTreeMap::<_, u64>::new();
+            for &(_, condition) in &health.down {
+                *groups.entry(state(condition)).or_default() += 1;
+            }
+            let clauses = groups.iter().enumerate().map(|(index, (state, &size))| {
+                let (verb, size) = (if size == 1 { "is" } else { "are" }, count(size));
+                match index {
+                    0 => format!("{size} of {nodes} nodes {verb} {state}"),
+                    _ if index + 1 == groups.len() => format!(" and {size} {verb} {state}"),
+                    _ => format!(", {size} {verb} {state}"),
+                }
+            });
+            clauses.collect::<String>() + "."
+        }
     }
+}
+
+const fn state(condition: Condition) -> &'static str {
+    match condition {
+        Condition::Well => "up",
+        Condition::Apart => "partitioned",
+        Condition::Paused => "paused",
+        Condition::Crashed | Condition::Wiped => "down",
+        Condition::Blank => "refilling",
+    }
+}
+
+pub(crate) const fn has_loss(health: &ClusterHealth) -> bool {
+    health.lost_keys + health.lost_writes > 0
+}
+
+/// States the data loss that the user has not dismissed.
+fn loss(health: &ClusterHealth) -> String {
+    let keys = (health.lost_keys > 0).then(|| {
+        let verb = if health.lost_keys == 1 { "was" } else { "were" };
+        format!("{} {verb} lost.", plural(health.lost_keys, "key", "keys"))
+    });
+    let writes = (health.lost_writes > 0).then(|| {
+        let keys = plural(health.lost_writes, "key", "keys");
+        format!("{keys} lost an acknowledged write.")
+    });
+    keys.into_iter().chain(writes).collect::<Vec<_>>().join(" ")
 }
 
 fn impairment(table: &NodeTable, impairments: &Impairments) -> Option<String> {
@@ -71,6 +107,14 @@ fn impairment(table: &NodeTable, impairments: &Impairments) -> Option<String> {
 
 /// States the most serious effect of the faults on clients.
 pub(crate) fn impact(health: &ClusterHealth) -> String {
+    if has_loss(health) {
+        loss(health)
+    } else {
+        availability(health)
+    }
+}
+
+fn availability(health: &ClusterHealth) -> String {
     if below_quorum(health) > 0 {
         let quorum = match health.below_read_quorum.cmp(&health.below_write_quorum) {
             std::cmp::Ordering::Greater => "read quorum",
@@ -86,7 +130,12 @@ pub(crate) fn impact(health: &ClusterHealth) -> String {
             "{} of recent requests failed.",
             percent_of(health.recent_errors, health.recent_requests)
         )
-    } else if !health.down.is_empty() {
+    } else if health.recent_wrong_reads > 0 {
+        format!(
+            "{} of recent reads were stale or missing.",
+            percent_of(health.recent_wrong_reads, health.recent_reads)
+        )
+    } else if !health.down.is_empty() && health.keys > 0 {
         "Every key still has a quorum.".to_owned()
     } else {
         String::new()
@@ -96,14 +145,17 @@ pub(crate) fn impact(health: &ClusterHealth) -> String {
 /// Lists the other effects of the faults.
 pub(crate) fn details(health: &ClusterHealth) -> Vec<String> {
     let mut details = Vec::new();
+    if has_loss(health) && below_quorum(health) > 0 {
+        details.push(availability(health));
+    }
     if health.without_replica > 0 {
         details.push(format!(
-            "{} no replica up.",
+            "{} no replica available.",
             keys_have(health.without_replica, health)
         ));
     } else if health.under_replicated > 0 {
         details.push(format!(
-            "{} a replica down.",
+            "{} a replica unavailable.",
             keys_have(health.under_replicated, health)
         ));
     }

@@ -150,6 +150,30 @@ fn a_node_that_is_down_comes_before_network_trouble() {
 }
 
 #[test]
+fn several_faulty_nodes_are_counted_by_condition() {
+    use Condition::{Apart, Crashed, Paused, Wiped};
+    for (conditions, sentence) in [
+        (&[Apart, Apart][..], "2 of 8 nodes are partitioned."),
+        (
+            &[Apart, Crashed, Wiped],
+            "2 of 8 nodes are down and 1 is partitioned.",
+        ),
+        (
+            &[Paused, Apart, Crashed],
+            "1 of 8 nodes is down, 1 is partitioned and 1 is paused.",
+        ),
+    ] {
+        let mut cluster = ClusterHealth::default();
+        cluster.nodes = 8;
+        cluster.down = (1..).map(NodeId).zip(conditions.iter().copied()).collect();
+        assert_eq!(
+            health::status(&table(), &cluster, &Impairments::default()),
+            sentence
+        );
+    }
+}
+
+#[test]
 fn impact_names_the_quorum_that_is_lost() {
     let mut cluster = ClusterHealth::default();
     (cluster.keys, cluster.below_write_quorum) = (10, 1);
@@ -160,17 +184,17 @@ fn impact_names_the_quorum_that_is_lost() {
 }
 
 #[test]
-fn cost_distinguishes_moves_from_copies() {
+fn cost_distinguishes_primaries_from_copies_and_planned_from_done() {
     let mut report = report();
     assert_eq!(
         plain(&change::cost(&report)),
-        "Adding node-9 moved 5,411 keys (10.8%)."
+        "Adding node-9 changed the primary of 5,411 keys (10.8%)."
     );
     (report.deed, report.moved, report.ended) =
         (UndoAction::Set(Setting::N, 4), Load::default(), None);
     assert_eq!(
         change::cost(&report),
-        "Setting n to 4 makes 9,000 new copies."
+        "Setting n to 4 will transfer 9,000 copies."
     );
     assert_eq!(change::baselines(&report), []);
 }
@@ -204,10 +228,7 @@ fn replacement_distinguishes_certain_from_possible_loss() {
         plain(&change::data_loss(&ChangeReport { bereft, ..report() }).unwrap())
     };
     assert_eq!(describe(0.0, 0.0), "No data was lost.");
-    assert_eq!(
-        describe(0.012, 0.0),
-        "The data in 1.2% of the ring is lost."
-    );
+    assert_eq!(describe(0.012, 0.0), "1.2% of the ring lost every replica.");
     assert_eq!(
         describe(0.0, 0.083),
         "Recent writes may be lost in 8.3% of the ring."

@@ -1,0 +1,130 @@
+// The user's work survives Back, a reload and sharing.
+
+import { inflateSync } from 'node:zlib';
+
+import { expect, test } from './support/plan.mjs';
+import { runLink } from './support/run-link.mjs';
+
+const TWEMPROXY = `# owner: alice
+cache:
+  redis_auth: hunter2
+  hash: murmur
+  servers:
+    - 10.0.0.1:6379:1 one
+    - 10.0.0.2:6379:2 two
+    - 10.0.0.3:6379:1 three
+`;
+
+test('Back and Forward move between views and keep the run', async ({ cluster, page }) => {
+  await cluster.open();
+  await cluster.role('link', 'Plan').click();
+  await cluster.role('link', 'Cluster').click();
+  await cluster.click('Crash node-3');
+  await page.goBack();
+  await expect(page.locator('#view-plan')).toBeVisible();
+  await page.goBack();
+  await expect(cluster.summary).toContainText('node-3 is down.');
+  await page.goForward();
+  await expect(page.locator('#view-plan')).toBeVisible();
+
+  // Back from another link returns to the earlier run.
+  await page.goBack();
+  await expect(cluster.summary).toBeVisible();
+  await page.waitForTimeout(1_000);
+  await cluster.paste(runLink({ nodes: 3 }));
+  await expect(cluster.summary).toContainText('All 3 nodes');
+  await page.goBack();
+  await expect(cluster.summary).toContainText('node-3 is down.');
+});
+
+test('a reload keeps the plan', async ({ plan, page }) => {
+  await plan.open();
+  await plan.text.fill(TWEMPROXY);
+  await plan.addNode();
+  const before = await plan.json();
+  await page.reload();
+  await expect(plan.text).toHaveValue(TWEMPROXY);
+  expect(await plan.json()).toEqual(before);
+});
+
+test('a reload keeps the progress of a lesson', async ({ cluster, page }) => {
+  const guide = cluster.role('region', 'Guide');
+  await cluster.open({ view: 'learn/quorums' });
+  await guide.getByRole('button').first().click();
+  await expect(guide).toContainText('Step 2');
+  await page.reload();
+  await expect(guide).toContainText('Step 2');
+});
+
+test('a reload keeps the time', async ({ cluster, page }) => {
+  const seconds = async () => Number.parseFloat((await cluster.clock.textContent()) ?? '');
+  await cluster.open({ paused: false });
+  await cluster.choose('Speed', '60×');
+  await expect.poll(seconds).toBeGreaterThan(150);
+  await page.reload();
+  await cluster.idle();
+  expect(await seconds()).toBeGreaterThan(150);
+});
+
+test('a link to a plan holds the topology and the changes, but not the pasted text', async ({ plan, page }) => {
+  await plan.open();
+  await plan.text.fill(TWEMPROXY);
+  await plan.addNode();
+  await plan.click('Remove two');
+  const before = await plan.json();
+  const link = await plan.copyLink();
+  const [, shared, , run] = link.split('.');
+  for (const part of [shared, run]) {
+    expect(inflateSync(Buffer.from(part, 'base64url')).toString()).not.toMatch(/hunter2|alice/);
+  }
+  await plan.choose('Example', 'nginx');
+  await page.goto('about:blank');
+  await page.goto(`./${link}`);
+  await expect(plan.text).toHaveValue(/murmur/);
+  expect(await plan.json()).toEqual(before);
+});
+
+test('a topology dropped on Cluster opens in Plan', async ({ plan }) => {
+  await plan.open();
+  await plan.role('link', 'Cluster').click();
+  await plan.drop(plan.summary, TWEMPROXY);
+  await expect(plan.text).toHaveValue(TWEMPROXY);
+  await expect(plan.results).toContainText('Using 1,000 keys');
+});
+
+test('the focus stays in the table when a node leaves', async ({ cluster, page }) => {
+  await cluster.open({ paused: false });
+  await cluster.role('button', 'Remove node-3').press('Enter');
+  await expect(cluster.row('node-3')).toContainText('removed');
+  await expect(page.locator('#node-table')).toBeFocused();
+});
+
+test('a speed that is not reached is reported', async ({ cluster }) => {
+  await cluster.open({ rate: 10_000, paused: false });
+  await cluster.choose('Speed', '60×');
+  await expect(cluster.timeline).toContainText(/reaching [\d.]+×/);
+  await cluster.click('Pause');
+  await expect(cluster.timeline).not.toContainText('reaching');
+});
+
+test('a long replay can stop at the last action', async ({ cluster }) => {
+  const actions = [{ at: 200_000, action: { Command: { Fault: { Crash: 3 } } } }];
+  const opened = cluster.open({ rate: 1_000, seconds: 30_000, actions });
+  await cluster.click('Stop at the last action');
+  await opened;
+  await expect(cluster.clock).toHaveText('0.200 s');
+  await expect(cluster.summary).toContainText('node-3 is down.');
+});
+
+test('the planner and the large sample are downloaded on demand', async ({ plan, page }) => {
+  /** @type {string[]} */
+  const urls = [];
+  page.context().on('request', (request) => urls.push(request.url()));
+  await page.goto('./');
+  await plan.idle();
+  expect(urls.join(' ')).toContain('npm-downloads-5k.csv');
+  expect(urls.join(' ')).not.toMatch(/planner|50k/);
+  await plan.role('link', 'Plan').click();
+  await expect(plan.results).toContainText('Using 5,000 keys from the sample');
+  await plan.answered();
+});

@@ -1,0 +1,50 @@
+//! Sends a file that is dropped on the page to Plan if it is a topology, and else loads it as keys.
+
+use wasm_bindgen_futures::spawn_local;
+use web_sys::File;
+use yew::prelude::*;
+
+use crate::hooks::{use_channel, use_dispatch, use_dropped_file, use_engine, use_shared};
+use crate::ui::route::{Route, View};
+use crate::ui::state::{Action, Panel};
+use crate::views::plan::{DraftAction, read_text, use_draft};
+use crate::wire::keys::DropChannel;
+
+#[component]
+pub(super) fn FileDrop() -> Html {
+    let (dispatch, draft, view) = (use_dispatch(), use_draft(), use_shared().route.view);
+    let (engine, dropped) = (use_engine(), use_mut_ref(|| None));
+    let on_topology = Callback::from({
+        let dropped = dropped.clone();
+        move |text| match (text, dropped.take()) {
+            (Some(text), _) => {
+                draft.dispatch(DraftAction::Open(text));
+                if view != View::Compare {
+                    dispatch.dispatch(Action::Navigate(Route::new(View::Plan, "")));
+                }
+            }
+            (None, Some(file)) => {
+                dispatch.dispatch(Action::Panel(Panel::Keys));
+                engine.load_file(&file);
+            }
+            (None, None) => {}
+        }
+    });
+    let on_reply = on_topology.clone();
+    let planner = use_channel::<DropChannel>(move |text| on_reply.emit(text));
+    let is_dragging = use_dropped_file(Callback::from(move |file: File| {
+        let (planner, on_topology) = (planner.clone(), on_topology.clone());
+        dropped.replace(Some(file.clone()));
+        spawn_local(async move {
+            match read_text(&file).await {
+                Ok(text) => planner.send(&text),
+                Err(_) => on_topology.emit(None),
+            }
+        });
+    }));
+    html! {
+        if is_dragging {
+            <div class="drop-target" aria-hidden="true">{ "Drop keys or a topology" }</div>
+        }
+    }
+}

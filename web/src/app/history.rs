@@ -1,0 +1,67 @@
+//! Browser history entries. Each view gets one, and going back or forward keeps the current run.
+//!
+//! An entry's URL holds the run as it was when the user left that entry. Its state names the run,
+//! which tells a move between views from a return to another link.
+
+use gloo::utils::{history, window};
+use wasm_bindgen::JsValue;
+
+use crate::ui::route::Route;
+
+/// The state of a history entry.
+#[derive(Clone, PartialEq)]
+pub(super) struct Entry {
+    /// When the run was opened, which identifies it.
+    pub run: u64,
+    pub route: Route,
+}
+
+impl Entry {
+    /// Creates the first entry of a run.
+    pub(super) fn start(route: Route) -> Self {
+        Self {
+            run: js_sys::Date::now() as u64,
+            route,
+        }
+    }
+
+    /// Returns the current entry, or `None` if the user has just arrived at it by its URL.
+    pub(super) fn current() -> Option<Self> {
+        let state = history().state().ok()?.as_string()?;
+        let (run, route) = state.split_once(' ')?;
+        Some(Self {
+            run: run.parse().ok()?,
+            route: Route::parse(route)?,
+        })
+    }
+
+    // Browsers limit the rate of these calls. One that is refused costs only a step of Back.
+
+    pub(super) fn push(&self) {
+        let _ = history().push_state(&self.state(), "");
+    }
+
+    pub(super) fn replace(&self) {
+        let _ = history().replace_state(&self.state(), "");
+    }
+
+    fn state(&self) -> JsValue {
+        format!("{} {}", self.run, self.route).into()
+    }
+}
+
+/// Rewrites the current entry's URL. If the browser refuses, the next update corrects it.
+pub(super) fn set_fragment(fragment: &str) {
+    let state = history().state().unwrap_or_default();
+    let _ = history().replace_state_with_url(&state, "", Some(&url_for(fragment)));
+}
+
+pub(super) fn url_for(fragment: &str) -> String {
+    let href = window().location().href().unwrap_or_default();
+    format!("{}#{fragment}", href.split('#').next().unwrap_or_default())
+}
+
+pub(super) fn fragment() -> String {
+    let hash = window().location().hash().unwrap_or_default();
+    hash.trim_start_matches('#').to_owned()
+}

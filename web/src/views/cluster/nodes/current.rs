@@ -1,0 +1,54 @@
+//! The node table as it stands now. The engine's table describes the cluster after the change in
+//! progress, under the key set's own request counts.
+
+use ringlab::keyspace::Imbalance;
+use ringlab_sim::engine::protocol::{NodeRow, NodeTable, Phase, UndoAction};
+use ringlab_sim::lab::protocol::Skew;
+
+use crate::engine::state::EngineState;
+
+/// Returns whether a membership change is running whose new primaries do not serve reads yet.
+pub(crate) fn is_planned(state: &EngineState) -> bool {
+    let changes_nodes = state
+        .change
+        .get()
+        .is_some_and(|change| !matches!(change.deed, UndoAction::Set(..) | UndoAction::Configure));
+    let transfer = state.transfer.as_ref();
+    changes_nodes
+        && transfer
+            .is_some_and(|transfer| matches!(transfer.phase, Phase::Announce | Phase::Transfer))
+}
+
+/// Returns the number of keys whose primary is this node now.
+pub(crate) fn keys_now(row: &NodeRow, is_planned: bool) -> u64 {
+    if is_planned {
+        row.before.map_or(0, |before| before.keys)
+    } else {
+        row.primary.keys
+    }
+}
+
+/// Returns whether the traffic ignores the key set's request counts, so that load must be measured.
+pub(super) fn is_measured(state: &EngineState) -> bool {
+    state.frame.workload.skew != Skew::Dataset
+}
+
+/// Gives each row the requests that it gets now: those it has served, if the traffic has a skew of
+/// its own, or else those of its current keys.
+pub(super) fn with_actual_requests(table: &NodeTable, state: &EngineState) -> NodeTable {
+    let (mut table, served) = (table.clone(), &state.frame.served);
+    if is_measured(state) {
+        for row in &mut table.rows {
+            let index = served.binary_search_by_key(&row.id, |&(node, _)| node);
+            row.primary.requests = index.map_or(0, |index| served[index].1);
+        }
+        table.total.requests = served.iter().map(|(_, requests)| requests).sum();
+        let members = table.rows.iter().filter(|row| row.fair > 0.0);
+        table.requests = Imbalance::of(members.map(|row| (row.primary.requests, row.weight)));
+    } else if is_planned(state) {
+        for row in &mut table.rows {
+            row.primary.requests = row.before.map_or(0, |before| before.requests);
+        }
+    }
+    table
+}

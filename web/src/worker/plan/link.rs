@@ -1,0 +1,53 @@
+//! Links to a plan: `plan1.`, the plan as zlib-compressed JSON in base64url, a dot and the run's link.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use miniz_oxide::deflate::compress_to_vec_zlib;
+use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
+use ringlab_sim::engine::protocol::ClusterSpec;
+use ringlab_sim::lab::protocol::LinkError;
+use ringlab_sim::spec::FRAGMENT_BYTES_MAX;
+
+use super::rewrite::rewrite;
+use crate::wire::link::SharedPlan;
+
+#[cfg(test)]
+mod tests;
+
+const PREFIX: &str = "plan1.";
+/// Maximum decompressed size, so that a small link cannot exhaust memory.
+const JSON_BYTES_MAX: usize = 4 << 20;
+const COMPRESSION_LEVEL: u8 = 6;
+
+/// Returns the fragment for `plan` and `run`. The pasted text is replaced by the parsed topology.
+pub(crate) fn encode(
+    mut plan: SharedPlan,
+    spec: &ClusterSpec,
+    run: &str,
+) -> Result<String, String> {
+    plan.inputs.config = rewrite(&plan.inputs, spec)?;
+    let json = serde_json::to_vec(&plan).map_err(|error| error.to_string())?;
+    let packed = URL_SAFE_NO_PAD.encode(compress_to_vec_zlib(&json, COMPRESSION_LEVEL));
+    if json.len() > JSON_BYTES_MAX || packed.len() > FRAGMENT_BYTES_MAX {
+        return Err(
+            "this topology is too large for a link: download the report instead".to_owned(),
+        );
+    }
+    Ok(format!("{PREFIX}{packed}.{run}"))
+}
+
+/// Splits a fragment into its plan, if it has one, and the link of its run.
+pub(crate) fn decode(fragment: &str) -> Result<(Option<SharedPlan>, &str), LinkError> {
+    let Some(rest) = fragment.strip_prefix(PREFIX) else {
+        return Ok((None, fragment));
+    };
+    let (packed, run) = rest.split_once('.').ok_or(LinkError::Broken)?;
+    if packed.len() > FRAGMENT_BYTES_MAX {
+        return Err(LinkError::TooLong);
+    }
+    let packed = URL_SAFE_NO_PAD.decode(packed).ok();
+    let json =
+        packed.and_then(|packed| decompress_to_vec_zlib_with_limit(&packed, JSON_BYTES_MAX).ok());
+    let plan = json.and_then(|json| serde_json::from_slice(&json).ok());
+    Ok((Some(plan.ok_or(LinkError::Broken)?), run))
+}

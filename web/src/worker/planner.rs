@@ -1,0 +1,189 @@
+//! The connection to the planner, which runs in a second worker so that it is downloaded only when
+//! it is needed. Its replies pass through to the dashboard.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::sync::{Arc, Weak};
+
+use gloo::events::EventListener;
+use js_sys::{Array, Uint8Array};
+use ringlab::keyspace::Keyspace;
+use ringlab_sim::engine::protocol::ClusterSpec;
+use serde::{Deserialize, Serialize};
+use wasm_bindgen::JsCast;
+use web_sys::{File, MessageEvent, Worker, WorkerOptions, WorkerType};
+
+use super::link::Links;
+use super::scope;
+use super::service::Service;
+use super::state::WorkerState;
+use crate::wire::encode;
+use crate::wire::keys::DropChannel;
+use crate::wire::link::{LinkReply, SharedPlan};
+use crate::wire::plan::{PlanChannel, Problem, Reply, Request};
+
+/// The planner's script, relative to this worker's.
+const PLANNER_URL: &str = "./planner_loader.js";
+/// The number of keys per message, so that neither worker holds a second copy of them all.
+const KEYS_PER_MESSAGE: u32 = 1 << 16;
+
+/// A message to the planner.
+#[derive(Serialize, Deserialize)]
+pub(super) enum ToPlanner {
+    /// Keys with their requests and bytes. The last message replaces the planner's keys with them.
+    Keys {
+        rows: Vec<(Vec<u8>, u64, u64)>,
+        is_last: bool,
+    },
+    /// A request of the Plan or Compare view.
+    Plan(Request, Arc<ClusterSpec>),
+    /// Adds a plan to the link of a run.
+    Share {
+        plan: Box<SharedPlan>,
+        spec: Arc<ClusterSpec>,
+        run: String,
+    },
+    /// Asks whether a dropped text is a topology.
+    Identify(String),
+}
+
+/// Starts the planner on first use.
+#[derive(Clone, Default)]
+pub(super) struct PlannerHandle(Rc<RefCell<Connection>>);
+
+#[derive(Default)]
+struct Connection {
+    worker: Option<Worker>,
+    is_listening: bool,
+    /// Messages that wait for the planner to listen, each with the keys that it needs.
+    unsent: Vec<(ToPlanner, Option<Arc<Keyspace>>)>,
+    /// The keys that the planner has.
+    keys: Weak<Keyspace>,
+}
+
+impl PlannerHandle {
+    /// Sends `message`, after `keys` unless the planner has them.
+    pub(super) fn send(&self, message: ToPlanner, keys: Option<Arc<Keyspace>>) {
+        let mut connection = self.0.borrow_mut();
+        connection.unsent.push((message, keys));
+        if connection.worker.is_none() {
+            connection.worker = self.start();
+        }
+        connection.flush();
+    }
+
+    fn start(&self) -> Option<Worker> {
+        let options = WorkerOptions::new();
+        options.set_type(WorkerType::Module);
+        let worker = Worker::new_with_options(PLANNER_URL, &options).ok()?;
+        let handle = self.clone();
+        let on_message = EventListener::new(&worker, "message", move |event| {
+            let mut connection = handle.0.borrow_mut();
+            // The first message says only that the planner listens.
+            if !std::mem::replace(&mut connection.is_listening, true) {
+                connection.flush();
+            } else if let Some(event) = event.dyn_ref::<MessageEvent>() {
+                scope::post_bytes(event.data().unchecked_ref());
+            }
+        });
+        let handle = self.clone();
+        let on_error = EventListener::new(&worker, "error", move |_| {
+            let mut connection = handle.0.borrow_mut();
+            // The next message tries again. A later failure is a panic, which reports itself.
+            if !connection.is_listening {
+                connection.worker = None;
+                connection.flush();
+            }
+        });
+        on_message.forget();
+        on_error.forget();
+        Some(worker)
+    }
+}
+
+impl Connection {
+    fn flush(&mut self) {
+        let Some(worker) = &self.worker else {
+            return self
+                .unsent
+                .drain(..)
+                .for_each(|(message, _)| refuse(message));
+        };
+        if !self.is_listening {
+            return;
+        }
+        for (message, keys) in self.unsent.drain(..) {
+            if let Some(keys) = keys.filter(|keys| Arc::as_ptr(keys) != self.keys.as_ptr()) {
+                post_keys(worker, &keys);
+                self.keys = Arc::downgrade(&keys);
+            }
+            post(worker, &message);
+        }
+    }
+}
+
+fn post_keys(worker: &Worker, keys: &Keyspace) {
+    for first in (0..=keys.len()).step_by(KEYS_PER_MESSAGE as usize) {
+        let end = keys.len().min(first + KEYS_PER_MESSAGE);
+        let rows = (first..end).map(|row| {
+            let load = keys.load_of(row);
+            (keys.key(row).to_vec(), load.requests, load.bytes)
+        });
+        let is_last = end - first < KEYS_PER_MESSAGE;
+        post(
+            worker,
+            &ToPlanner::Keys {
+                rows: rows.collect(),
+                is_last,
+            },
+        );
+    }
+}
+
+fn post(worker: &Worker, message: &ToPlanner) {
+    let bytes = Uint8Array::from(encode(message).as_slice());
+    // This fails only for an object that cannot be transferred.
+    let _ = worker.post_message_with_transfer(&bytes, &Array::of1(&bytes.buffer()));
+}
+
+/// Answers a message in the planner's place, because it could not be started.
+fn refuse(message: ToPlanner) {
+    let reason =
+        "the planner could not be downloaded: check the connection and reload the page".to_owned();
+    match message {
+        ToPlanner::Plan(Request::Run { id, .. }, _) => {
+            Planner::reply(&(id, Reply::Failed(Problem::Other(reason))))
+        }
+        ToPlanner::Share { .. } => Links::reply(&LinkReply::Shared(Err(reason))),
+        ToPlanner::Identify(_) => DroppedFiles::reply(&None),
+        ToPlanner::Keys { .. } | ToPlanner::Plan(Request::Cancel, _) => {}
+    }
+}
+
+/// Passes on the requests of the Plan and Compare views.
+#[derive(Default)]
+pub(super) struct Planner;
+
+impl Service for Planner {
+    type Channel = PlanChannel;
+
+    fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, request: Request, _: Option<File>) {
+        if let Some(spec) = worker.spec() {
+            worker
+                .planner
+                .send(ToPlanner::Plan(request, spec), worker.keys());
+        }
+    }
+}
+
+/// Passes on the texts of dropped files.
+#[derive(Default)]
+pub(super) struct DroppedFiles;
+
+impl Service for DroppedFiles {
+    type Channel = DropChannel;
+
+    fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, text: String, _: Option<File>) {
+        worker.planner.send(ToPlanner::Identify(text), None);
+    }
+}
