@@ -34,6 +34,7 @@ test('columns and format can be corrected', async ({ plan }) => {
   await plan.field('Keys to load').fill('key,tenant,hits,stored\na,x,1,100\nb,x,2,200\nc,y,4,400\n');
   await plan.click('Load pasted keys');
   await expect(plan.role('table', 'First rows of Pasted text')).toContainText('tenant');
+  await plan.choose('Example', 'nginx');
   await plan.choose('Bytes column', 'stored');
   await expect(plan.field('Bytes per key')).toBeHidden();
   await plan.choose('Key column', 'tenant');

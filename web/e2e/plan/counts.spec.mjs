@@ -65,17 +65,27 @@ for (const [config, ...names] of [
   });
 }
 
+test('keys without sizes count as the size that the user gives', async ({ plan }) => {
+  await plan.open();
+  await plan.choose('Example', 'nginx');
+  await plan.addNode();
+  await plan.enter('Bytes per key', '4,000');
+  const { copied } = await plan.json();
+  expect(copied.bytes).toBe(copied.keys * 4_000);
+  await expect(plan.results).toContainText(/assuming 4.*kB a key/);
+});
+
 test('the simulated cluster gets the plan, failures and comparison of an independent ring', async ({ plan }) => {
   test.slow();
   const after = place(equalNodes(9));
   const count = (predicate) => Number(countKeys(after, predicate).replaceAll(',', ''));
   await plan.open({ keys: 'sample' });
   await plan.addNode();
-  await plan.enter('Bytes per key', '4,000');
   await plan.enter('MB/s per node', '2');
   const copies = count((replicas) => replicas.includes('node-9'));
-  expect(await plan.json()).toMatchObject({ copied: { keys: copies }, seconds: (copies * 4_000) / 2e6 });
-  await expect(plan.results).toContainText(/assuming 4.*kB a key/);
+  const { copied, seconds } = await plan.json();
+  expect([copied.keys, seconds]).toEqual([copies, copied.bytes / 2e6]);
+  await expect(plan.results).toContainText(`changes the primary of ${countKeys(after, ([primary]) => primary === 'node-9')} of`);
 
   await plan.tab('Failure impact');
   const [worst] = (await plan.json()).pairs;

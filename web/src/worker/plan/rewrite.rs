@@ -290,6 +290,7 @@ fn redis(topology: &Topology) -> String {
     };
     lines(topology, |node| {
         let (role, master) = match &node.role {
+            Role::Replica { of } if node.no_failover => ("slave,nofailover", id(of)),
             Role::Replica { of } => ("slave", id(of)),
             _ => ("master", None),
         };
@@ -332,20 +333,21 @@ fn cassandra(topology: &Topology) -> String {
 }
 
 fn kafka(topology: &Topology) -> String {
-    let topic = pool(topology);
-    let partitions = lines(topology, |node| {
-        let (leader, replicas) = match node.brokers.first() {
-            Some(leader) => (leader.as_str(), node.brokers.join(",")),
-            None => ("none", "none".to_owned()),
-        };
-        format!(
-            "Topic: {topic} Partition: {} Leader: {leader} Replicas: {replicas}",
-            node.name
-        )
-    });
+    let (topic, count) = (pool(topology), topology.nodes().len());
+    let (mut partitions, mut min_in_sync) = (String::new(), 1);
+    for node in topology.nodes() {
+        if let Some(brokers) = &node.brokers {
+            let leader = brokers.in_sync.first().map_or("none", String::as_str);
+            let (replicas, in_sync) = (brokers.replicas.join(","), brokers.in_sync.join(","));
+            partitions += &format!(
+                "Topic: {topic} Partition: {} Leader: {leader} Replicas: {replicas} Isr: {in_sync}\n",
+                node.name
+            );
+            min_in_sync = min_in_sync.max(brokers.min_in_sync);
+        }
+    }
     format!(
-        "Topic: {topic} PartitionCount: {}\n{partitions}",
-        topology.nodes().len()
+        "Topic: {topic} PartitionCount: {count} Configs: min.insync.replicas={min_in_sync}\n{partitions}"
     )
 }
 

@@ -40,7 +40,7 @@ fn every_system_is_shared_without_the_pasted_text() {
         "backend b\n balance source\n stats auth me:hunter2\n default-server weight 5\n server a 10.0.0.1:80 cookie hunter2\n server b 10.0.0.2:80 disabled",
         "backend b\n mode http\n balance url_param id # hunter2\n hash-type consistent djb2\n server a 10.0.0.1:80\n server b 10.0.0.2:80",
         "p:\n  redis_auth: hunter2\n  hash_tag: \"{}\"\n  distribution: modula\n  servers:\n   - 10.0.0.1:11211:1\n   - 10.0.0.2:6379:2",
-        "Topic: t PartitionCount: 2 Configs: password=hunter2\nTopic: t Partition: 0 Leader: 2 Replicas: 1,2\nTopic: t Partition: 1 Leader: 1 Replicas: 1,2",
+        "Topic: t PartitionCount: 2 Configs: min.insync.replicas=2,password=hunter2\nTopic: t Partition: 0 Leader: 2 Replicas: 1,2 Isr: 1,2\nTopic: t Partition: 1 Leader: 1 Replicas: 1,2 Isr: 1,2",
         "[relay]\nRELAY_METHOD = consistent-hashing\nDESTINATIONS = 10.0.0.1:2004:a, 10.0.0.2:2004:b\nAMQP_PASSWORD = hunter2",
         "cluster c fnv1a_ch replication 2 10.0.0.1:2003=a 10.0.0.2:2003=b 10.0.0.3:2003=c ; # hunter2",
         "name,weight,password\na,1,hunter2\nb,2,hunter2",
