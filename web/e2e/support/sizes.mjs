@@ -20,5 +20,5 @@ const wasm = files
 for (const { name, raw, packed } of files) {
   console.log(`${String(raw).padStart(9)} bytes, ${String(packed).padStart(7)} as brotli  ${name}`);
 }
-console.log(`app and worker wasm as brotli: ${wasm} bytes`);
+console.log(`all wasm as brotli: ${wasm} bytes`);
 if (wasm === 0) process.exit(1);
