@@ -11,7 +11,8 @@ With no name, runs every benchmark except comparison.
 
   --rounds N      rounds to take the median of (default 21)
   --nodes A,B,C   node counts to measure (default 10,100,1000)
-  --only A,B      measure only competitors whose name contains A or B (default all)
+  --only A,B      measure only competitors whose name contains A or B (default all);
+                  for storage, only these of speed, amplification and scaling
   --keys FILE     key file for keyspace (default: generate 3.8 million keys)
   --json FOLDER   where to write JSON results (default target/bench)
   --docs FOLDER   where comparison writes its page and plots (default docs);
@@ -31,7 +32,7 @@ pub(crate) enum Benchmark {
     Comparison,
     /// Loading and counting millions of keys.
     Keyspace,
-    /// The LSM engine against redb and fjall.
+    /// The LSM engine against redb and fjall, and a node's use of space and time.
     Storage,
 }
 

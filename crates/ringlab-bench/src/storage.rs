@@ -4,17 +4,23 @@
 //! keys in shuffled order. The workload runs with ascending keys and, on a fresh store, with random
 //! keys. Wall time is used so that background threads and I/O waits count. The data fits in each
 //! engine's cache.
+//!
+//! Two more parts run whole nodes: `amplification` and `scaling`.
 
+mod amplification;
+mod cluster;
 mod engines;
+mod scaling;
 mod workload;
 
+use std::fmt::Display;
 use std::fs;
 use std::path::Path;
 use std::time::Instant;
 
 use serde_json::{Value, json};
 
-use crate::options::Options;
+use crate::options::{Benchmark, Options};
 use crate::time::{median, median_ratio};
 use engines::{Engine, Samples};
 use workload::{Order, Workload};
@@ -22,8 +28,30 @@ use workload::{Order, Workload};
 /// Limits the rounds, because each writes half a gigabyte and more add little precision.
 const ROUNDS_MAX: usize = 5;
 
-/// Runs the benchmark, prints the results and writes `storage.json`.
+/// Runs the selected parts, prints their results and writes them to `storage*.json`.
 pub(crate) fn run(options: &Options) -> Result<(), String> {
+    let is_selected = |part: &str| {
+        let names_part = |name: &String| part.contains(name.as_str());
+        options.benchmark != Benchmark::Storage
+            || options.only.is_empty()
+            || options.only.iter().any(names_part)
+    };
+    let scratch = options.json.join("storage");
+    if is_selected("speed") {
+        compare_speed(options)?;
+    }
+    if is_selected("amplification") {
+        let results = amplification::run(&scratch)?;
+        crate::write_json(&options.json.join("storage-amplification.json"), &results)?;
+    }
+    if is_selected("scaling") {
+        let results = scaling::run(&scratch)?;
+        crate::write_json(&options.json.join("storage-scaling.json"), &results)?;
+    }
+    remove_scratch(&scratch)
+}
+
+fn compare_speed(options: &Options) -> Result<(), String> {
     let rounds = options.rounds.min(ROUNDS_MAX);
     let mut reports = Vec::new();
     for order in Order::ALL {
@@ -69,6 +97,10 @@ fn remove_scratch(scratch: &Path) -> Result<(), String> {
         Err(error) if scratch.exists() => Err(format!("{}: {error}", scratch.display())),
         _ => Ok(()),
     }
+}
+
+fn to_message(error: impl Display) -> String {
+    error.to_string()
 }
 
 fn measure(

@@ -1,6 +1,5 @@
 //! Adapters for the storage engines, each used as its documentation recommends.
 
-use std::fmt::Display;
 use std::path::Path;
 
 use fjall::{Keyspace, KeyspaceCreateOptions, PersistMode};
@@ -9,6 +8,8 @@ use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::Siblings;
 use ringlab::store::storage::{Lsm, LsmSettings, StorageEngine, Work};
 use ringlab_disk::directory::Directory;
+
+use super::to_message;
 
 /// Read cache size for every engine.
 const CACHE_BYTES: u64 = 256 << 20;
@@ -187,8 +188,4 @@ impl Engine for Fjall {
             .transpose()
             .map_err(to_message)
     }
-}
-
-fn to_message(error: impl Display) -> String {
-    error.to_string()
 }

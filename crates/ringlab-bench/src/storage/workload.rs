@@ -4,6 +4,8 @@ use ringlab::ring::hash::virtual_token;
 use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::version::Siblings;
 
+use crate::split_mix::SplitMix64;
+
 /// Number of keys.
 pub(crate) const KEYS: usize = 1_000_000;
 /// Key size in bytes.
@@ -51,12 +53,8 @@ impl Workload {
             let words =
                 (1..).flat_map(|word| virtual_token(&number.to_le_bytes(), word).0.to_le_bytes());
             let value: Vec<u8> = words.take(VALUE_BYTES).collect();
-            let key = Key::new(format!("{number:0KEY_BYTES$}").as_bytes());
             let value = Value::new(&value).expect("the value is within the size limit");
-            (
-                key.expect("the key is within the size limit"),
-                Siblings::preloaded(value),
-            )
+            (numbered_key(number.into()), Siblings::preloaded(value))
         });
         let mut shuffled: Vec<u32> = (0..KEYS as u32).collect();
         shuffled.sort_by_key(|number| virtual_token(&number.to_be_bytes(), 0));
@@ -77,4 +75,16 @@ impl Workload {
             .iter()
             .map(|&index| &self.records[index as usize])
     }
+}
+
+pub(crate) fn numbered_key(number: u64) -> Key {
+    let key = Key::new(format!("{number:0KEY_BYTES$}").as_bytes());
+    key.expect("the key is within the size limit")
+}
+
+/// Returns an incompressible value.
+pub(crate) fn random_value(random: &mut SplitMix64, bytes: usize) -> Value {
+    let words = std::iter::repeat_with(|| random.draw().to_le_bytes());
+    let value: Vec<u8> = words.flatten().take(bytes).collect();
+    Value::new(&value).expect("the value is within the size limit")
 }
