@@ -58,6 +58,20 @@ test('virtual nodes even out the keys', async ({ learn }) => {
   }
 });
 
+test('the dials run the store again', async ({ learn, page }) => {
+  const dials = page.getByRole('region', { name: 'Experiment' });
+  const turn = (name, stop) => dials.getByRole('slider', { name }).fill(String(stop));
+  await learn.open('virtual-nodes');
+  await turn('Points per node', 8);
+  const factor = busiest('abcde', 256, numberedKeys(10_000), 'keys').split(' ').at(-1);
+  await expect(dials).toContainText(`The fullest node holds ${factor}`);
+
+  await page.getByRole('link', { name: 'Quorums' }).click();
+  await expect(dials.getByRole('status')).toHaveText(/^[1-9]\d* of \d+ reads were stale.*R \+ W ≤ N/);
+  await turn('Read quorum, R', 2);
+  await expect(dials.getByRole('status')).toHaveText(/^0 of [1-9]\d* reads were stale.*R \+ W > N/);
+});
+
 test('a quorum survives the loss of the primary, but not of two replicas', async ({ learn }) => {
   const [first, second, third] = ring('abc', 1)('colour', 3);
   await learn.open('quorums');

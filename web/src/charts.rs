@@ -18,9 +18,10 @@ mod tests;
 
 pub use bars::{Bar, BarChart};
 pub use colour::{Colour, Owner};
+pub(crate) use export::ExportButtons;
 pub use line::{LineChart, Marker, Series};
 pub use matrix::{Transfer, TransferMatrix};
-pub use ring::{RingChart, RingKey, Shape};
+pub use ring::{RingChart, RingKey};
 pub use scale::{Axis, Unit};
 pub use sequence::{Arrow, ArrowKind, SequenceDiagram};
 pub use spans::{Span, changed_spans, position, spans_from_points};

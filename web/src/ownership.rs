@@ -1,18 +1,23 @@
 //! The Cluster view's drawings: who owns what, metrics over time, and the path of a request.
 //!
-//! Ownership is an SVG picture that is redrawn only when the ring, a node's state or the zoom
-//! changes. Traffic moves on a canvas behind it, so an ordinary frame touches no DOM.
+//! Ownership is an SVG picture of the ring with a sample of the keys on it, around a column of the
+//! same keys for each node. Traffic moves on a canvas behind it, so a frame touches the DOM only
+//! while keys are moving.
 
+mod columns;
 mod details;
+mod dots;
+mod flights;
 mod gestures;
-mod hub;
 mod layout;
+mod legend;
 mod metrics;
 mod picture;
 mod request;
 mod scene;
 mod sidebar;
 mod stage;
+mod standalone;
 #[cfg(test)]
 mod tests;
 mod traffic;
@@ -20,42 +25,40 @@ mod window;
 
 use std::rc::Rc;
 
-use ringlab::ring::{NodeId, TokenRange};
+use ringlab::ring::TokenRange;
 use ringlab_sim::engine::protocol::Inspection;
-use ringlab_sim::lab::protocol::{self, KeyWindow};
+use ringlab_sim::lab::protocol::{self, KeySample, KeyState, KeyWindow};
 use yew::prelude::*;
 
+use self::dots::Dots;
 pub(crate) use self::metrics::TimeCharts;
 pub(crate) use self::request::RequestDiagram;
-pub(crate) use self::scene::{Node, Pin};
-use self::scene::{Ranges, Scene};
+use self::scene::{Change, Ranges, Scene};
+pub(crate) use self::scene::{Node, Pin, Presence};
 use self::sidebar::{Finder, ZoomButtons};
-use self::stage::{Distribution, Stage};
+use self::stage::Stage;
+pub(crate) use self::standalone::PlacementFigure;
 pub(crate) use self::traffic::Animator;
 use self::window::{Move, Window};
 use crate::charts::position;
 use crate::engine::state::Section;
 use crate::ui::palette::ColourScheme;
 use crate::ui::state::Focus;
-use crate::ui::widgets::Segments;
 
 /// The expected number of keys in view after zooming to a key.
 const KEYS_IN_CLOSE_UP: f64 = 14.0;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Mode {
-    Ring,
-    Lanes,
-    Distribution,
-}
+/// The stops of a slider for the number of virtual nodes.
+pub(crate) const VIRTUAL_NODE_STOPS: &[u32] = &[1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1_024];
 
 #[derive(Clone, PartialEq, Properties)]
 pub(crate) struct Props {
     pub ring: Section<protocol::Ownership>,
-    /// The members, in id order.
+    /// The members and the nodes that the last change removed, in id order.
     pub nodes: Rc<Vec<Node>>,
-    /// The sources and targets of the transfer in progress.
-    pub transfers: Vec<(NodeId, NodeId)>,
+    pub sample: Section<KeySample>,
+    pub key_states: Vec<KeyState>,
+    /// Whether a change is in progress.
+    pub is_changing: bool,
     /// The keys in the range that was last passed to `on_window`.
     pub keys: Option<KeyWindow>,
     pub inspection: Section<Inspection>,
@@ -67,45 +70,24 @@ pub(crate) struct Props {
     pub on_focus: Callback<Focus>,
     /// Called with the range in view, or `None` for the whole ring.
     pub on_window: Callback<Option<TokenRange>>,
+    /// The controls that change the cluster.
+    pub children: Html,
 }
 
-/// Shows ownership as a ring, as lanes or as a distribution, beside its controls and details.
+/// Shows the ring and its keys, beside its controls and details.
 #[component]
 pub(crate) fn Ownership(props: &Props) -> Html {
-    let mode = use_state_eq(|| Mode::Ring);
     let window = use_reducer_eq(|| Window::WHOLE);
-    let ranges = use_memo(props.ring.clone(), |ring| {
-        ring.get().map(Ranges::new).unwrap_or_default()
-    });
-    // The ring whose changes the user has hidden. The next change is highlighted again.
-    let dismissed = use_state_eq(|| None);
     let found = use_state_eq(|| None::<Vec<u8>>);
     let on_move = use_callback(window.dispatcher(), |step, window| window.dispatch(step));
     use_effect_with((*window, props.on_window.clone()), |(window, on_window)| {
         on_window.emit(window.tokens())
     });
-    let scene = Scene {
-        ranges,
-        nodes: props.nodes.clone(),
-        window: *window,
-        selected: match props.focus {
-            Focus::Node(node) => Some(node),
-            Focus::Ring | Focus::Token(_) => None,
-        },
-        shows_change: dismissed.as_ref() != Some(&props.ring),
-        transfers: props.transfers.clone(),
-        keys: props.keys.clone().filter(|_| !window.is_whole()),
-        pin: props.pin.clone(),
-        scheme: props.scheme,
-    };
-    let close_up = (KEYS_IN_CLOSE_UP / scene.key_count() as f64).min(0.5);
+    let (change, on_change) = use_change(props);
+    let scene = use_scene(props, *window, change);
+    let close_up = (KEYS_IN_CLOSE_UP / scene.dots.total_keys as f64).min(0.5);
     let on_find = {
-        let (on_focus, on_move, found, mode) = (
-            props.on_focus.clone(),
-            on_move.clone(),
-            found.clone(),
-            mode.clone(),
-        );
+        let (on_focus, on_move, found) = (props.on_focus.clone(), on_move.clone(), found.clone());
         Callback::from(move |(token, key)| {
             found.set(key);
             on_focus.emit(Focus::Token(token));
@@ -113,38 +95,91 @@ pub(crate) fn Ownership(props: &Props) -> Html {
                 centre: position(token),
                 width: close_up,
             });
-            if *mode == Mode::Distribution {
-                mode.set(Mode::Ring);
-            }
         })
     };
-    let to_dismiss = scene.shows_change.then(|| props.ring.clone());
-    let on_toggle = Callback::from(move |_| dismissed.set(to_dismiss.clone()));
-    let options = vec![
-        (Mode::Ring, "Ring".into()),
-        (Mode::Lanes, "Lanes".into()),
-        (Mode::Distribution, "Distribution".into()),
-    ];
-    let current = *mode;
+    let has_modulo = props
+        .sample
+        .get()
+        .is_some_and(|sample| sample.modulo.is_some());
     html! {
         <section class="ownership" aria-label="Ownership">
             <div class="ownership-tools">
-                <Segments<Mode> label="Drawing" {options} value={current} on_change={move |next| mode.set(next)} />
-                if current != Mode::Distribution {
-                    <ZoomButtons window={*window} {close_up} on_move={&on_move} />
-                }
+                { props.children.clone() }
+                { sidebar::change_switches(&scene, has_modulo && window.is_whole(), &on_change) }
             </div>
-            if current == Mode::Distribution {
-                <Distribution scene={scene.clone()} on_focus={&props.on_focus} />
-            } else {
-                <Stage scene={scene.clone()} mode={current} animator={props.animator.clone()} on_focus={&props.on_focus} on_move={&on_move} />
-            }
+            <Stage scene={scene.clone()} animator={props.animator.clone()} on_focus={&props.on_focus} on_move={on_move.clone()} />
             <div class="ownership-side">
+                <ZoomButtons window={*window} {close_up} on_move={&on_move} />
                 <Finder on_find={&on_find} />
-                if current != Mode::Distribution { { sidebar::change_switch(&scene, on_toggle) } }
                 { details::details(props, &scene, found.as_deref(), &on_find, &on_move) }
-                if current == Mode::Ring && !props.reduced_motion && scene.named_keys().is_none() && !matches!(props.focus, Focus::Token(_)) { { traffic::legend() } }
+                if !props.reduced_motion && props.focus == Focus::Ring && window.is_whole() { { traffic::legend() } }
             </div>
         </section>
+    }
+}
+
+/// Returns how to show the last change, and a callback for choosing otherwise. Each new change is
+/// shown, until it is over and a node has a fault.
+#[hook]
+fn use_change(props: &Props) -> (Change, Callback<Change>) {
+    let choice = use_state_eq(|| None);
+    let choose = use_callback(
+        (props.ring.clone(), choice.setter()),
+        |change, (ring, choice)| {
+            choice.set(Some((ring.clone(), change)));
+        },
+    );
+    let gives_way = !props.is_changing && props.nodes.iter().any(Node::is_unreachable);
+    use_effect_with((gives_way, choose.clone()), |(gives_way, choose)| {
+        if *gives_way {
+            choose.emit(Change::Hidden);
+        }
+    });
+    let change = match &*choice {
+        _ if props.ring.get().is_none_or(|ring| ring.changed.is_empty()) => Change::Hidden,
+        Some((ring, change)) if *ring == props.ring => *change,
+        _ => Change::Shown,
+    };
+    (change, choose)
+}
+
+#[hook]
+fn use_scene(props: &Props, window: Window, change: Change) -> Scene {
+    // Modulo has no ring to zoom into.
+    let change = match change {
+        Change::Modulo if !window.is_whole() => Change::Shown,
+        change => change,
+    };
+    let ranges = use_memo(props.ring.clone(), |ring| {
+        ring.get().map(Ranges::new).unwrap_or_default()
+    });
+    let dots = use_memo(
+        (props.sample.clone(), props.key_states.clone(), change),
+        |(sample, states, change)| {
+            let dots = sample
+                .get()
+                .map(|sample| Dots::new(sample, states, *change));
+            dots.unwrap_or_default()
+        },
+    );
+    let is_drawn = |node: &&Node| {
+        node.presence != Presence::Removed || dots.all.iter().any(|dot| dot.from == node.id)
+    };
+    Scene {
+        ranges,
+        nodes: Rc::new(props.nodes.iter().filter(is_drawn).cloned().collect()),
+        dots,
+        window,
+        selected: match props.focus {
+            Focus::Node(node) => Some(node),
+            Focus::Ring | Focus::Token(_) => None,
+        },
+        change,
+        replays: 0,
+        keys: props.keys.clone().filter(|_| !window.is_whole()),
+        pin: props.pin.clone(),
+        scheme: props.scheme,
+        reduced_motion: props.reduced_motion,
+        has_tokens: true,
     }
 }

@@ -12,10 +12,12 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 mod channel;
+pub(crate) mod experiment;
 pub(crate) mod learn;
 pub(crate) mod link;
 pub(crate) mod live;
 pub(crate) mod keys;
+pub(crate) mod placement;
 pub(crate) mod plan;
 #[cfg(test)]
 mod tests;

@@ -31,6 +31,7 @@ pub fn start() {
     let services = Services::default()
         .with::<link::Links>()
         .with::<learn::Lessons>()
+        .with::<learn::Experiments>()
         .with::<live::Rehearsals>()
         .with::<loading::KeyFiles>()
         .with::<planner::DroppedFiles>()

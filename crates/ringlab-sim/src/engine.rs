@@ -28,6 +28,7 @@ mod rebuild;
 mod records;
 mod report;
 mod requests;
+mod sample;
 mod settings;
 mod snapshot;
 mod subject;

@@ -27,6 +27,7 @@
 //! ```
 
 pub mod protocol;
+pub mod sampling;
 
 mod goal;
 mod run;

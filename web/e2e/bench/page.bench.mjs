@@ -46,6 +46,23 @@ test('frames under load', async ({ page, cluster }) => {
   note('Simulated time per real second', simulated / ((performance.now() - began) / 1_000), 's');
 });
 
+test('frames while keys move', async ({ page, cluster }) => {
+  await cluster.open({ keys: 'sample', rate: 50, paused: false });
+  const moving = (value) => page.locator(`.ownership [data-moving=${value}]`).waitFor({ state: 'attached' });
+  for (const [name, start] of [
+    ['a join', () => cluster.role('button', 'Add node').click()],
+    ['its replay under modulo', () => cluster.role('switch', 'Replay it with hash mod n').check()],
+  ]) {
+    await start();
+    await moving(true);
+    const frames = await framesDuring(page, () => page.waitForTimeout(2_500));
+    const work = median(frames.map(({ wall }) => wall));
+    note(`Main-thread time per frame during ${name}, median`, work, 'ms', verdict('16 ms or less', work <= 16));
+    await page.getByText('With a new primary').or(page.getByText('Under hash mod n')).waitFor();
+    await moving(false);
+  }
+});
+
 test('scrubbing against replaying', async ({ page, cluster }) => {
   await page.addInitScript(recordFirstMatch, { ring: RING, idle: `${IDLE} [data-layer=centre]` });
   await page.goto(`./${runLink({ ...CLUSTER, seconds: SECONDS })}`);

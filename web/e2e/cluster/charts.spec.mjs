@@ -15,6 +15,7 @@ test('time charts show the workload, rewind, and overlay a branch', async ({ clu
   for (const key of ['Home', 'ArrowRight', 'Enter']) await reader.press(key);
   await expect(reader).toContainText('Succeeded: 20');
   await expect(cluster.clock).toHaveText('2.000 s');
+  await expect(cluster.timeline.locator('.chart-rule'), 'one crosshair').toHaveCount(6);
   await cluster.click('Crash node-3');
   await expect(requests.locator('[data-marker="Crash node-3"]')).toHaveCount(1);
   await expect(requests.locator('[data-series="Succeeded (branch 1)"] .c-dashed')).toHaveCount(1);
@@ -50,9 +51,9 @@ test('exported images stand alone and keep names as text', async ({ page, cluste
   await cluster.open({ nodes: 3 });
   await cluster.add({ name });
   await cluster.finish();
-  await cluster.click('Distribution');
+  await cluster.role('link', 'Plan').click();
   const save = async (format) => {
-    const [file] = await Promise.all([page.waitForEvent('download'), cluster.click(`Save Primary keys per node as ${format}`)]);
+    const [file] = await Promise.all([page.waitForEvent('download'), cluster.click(`Save Keys by primary as ${format}`)]);
     return readFile(await file.path());
   };
 
@@ -63,7 +64,7 @@ test('exported images stand alone and keep names as text', async ({ page, cluste
     const texts = (selector) => [...root.querySelectorAll(selector)].map((element) => element.textContent);
     return { labels: texts('text'), unwanted: texts('a, parsererror'), width: Number(root.getAttribute('width')) };
   }, source);
-  expect(svg.labels).toContain(name);
+  expect(svg.labels).toContain(`● ${name}`);
   expect(svg.unwanted).toEqual([]);
 
   const png = await save('PNG');

@@ -43,7 +43,7 @@ test('keys, copies and moves match an independent count', async ({ cluster }) =>
 test('changes queue, finish in order, and can be undone and redone', async ({ cluster }) => {
   await cluster.open();
   const original = await cluster.column('Keys');
-  await cluster.click('Options');
+  await cluster.click('Add with options');
   await cluster.enter('Number of nodes', '2');
   await cluster.select('node-2');
   await cluster.enter('Weight', '2');

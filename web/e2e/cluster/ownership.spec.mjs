@@ -1,7 +1,7 @@
-// The ring, the lanes and the distribution, checked against an independent ring.
+// The ring, checked against an independent ring.
 
 import { expect, test } from '../support/cluster.mjs';
-import { countKeys, equalNodes, place } from '../support/oracle.mjs';
+import { equalNodes, place } from '../support/oracle.mjs';
 import { expectAccessible } from '../support/test.mjs';
 
 const part = (page, selector) => page.locator('.ownership').locator(selector);
@@ -48,34 +48,19 @@ test('a change highlights only the ranges that moved', async ({ page, cluster })
   await expect(highlighted).toHaveCount(0);
   await cluster.click('Add node');
   await expect(highlighted).toHaveAttribute('data-owner', '4');
-  await page.getByRole('switch', { name: /changed owner/ }).uncheck();
+  await page.getByRole('switch', { name: 'Show the last change' }).uncheck();
   await expect(highlighted).toHaveCount(0);
-
-  await cluster.click('Distribution');
-  const [before, after] = [3, 4].map((nodes) => countKeys(place(equalNodes(nodes)), ([primary]) => primary === 'node-2'));
-  await expect(part(page, '[data-bar=node-2]')).toHaveText(`node-2${before} → ${after}`);
 });
 
-for (const nodes of [3, 50]) {
+for (const [nodes, name] of [[3, 'node-2'], [50, 'node-10']]) {
   test(`one of ${nodes} nodes can be selected, and shows its fault in words`, async ({ page, cluster }) => {
     await cluster.open({ nodes });
-    const node = part(page, '[data-node=node-2]');
+    const node = part(page, `[data-node=${name}]`);
     await page.mouse.click(...(await centreOf(node)));
     await cluster.click('Crash', cluster.selected);
     await expect(node).toContainText('crashed');
-    await cluster.click('Lanes');
-    await expect(node).toContainText('node-2 (crashed)');
   });
 }
-
-test('lanes and the distribution reach all of 1,000 nodes', async ({ page, cluster }) => {
-  await cluster.open({ nodes: 1_000, virtualNodes: 4 });
-  await cluster.click('Lanes');
-  await cluster.click('Previous lanes');
-  await expect(part(page, '[data-node=node-1000]')).toBeVisible();
-  await cluster.click('Distribution');
-  await expect(part(page, 'svg')).toContainText('All 1,000, highest first');
-});
 
 test('the keyboard zooms, pans and selects', async ({ page, cluster }) => {
   await cluster.open();

@@ -53,7 +53,7 @@ test('typing and dragging are not disturbed while time runs', async ({ cluster, 
     await page.mouse.up();
   };
   await cluster.open({ rate: 5, seconds: 2, paused: false });
-  await cluster.click('Options');
+  await cluster.click('Add with options');
   await cluster.field('Name').pressSequentially('spare\n', { delay: 100 });
   await expect(cluster.summary).toContainText('Adding spare changed the primary');
   await cluster.tab('Traffic');

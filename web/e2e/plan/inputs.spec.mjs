@@ -17,7 +17,9 @@ test('every example is drawn, and takes two suggested nodes', async ({ plan }) =
       await plan.answered();
       await expect(plan.field('Added node')).toHaveCount(2);
       await expect(plan.results).toContainText(/changes the primary of [1-9]\d+ of 1,000 keys/);
-      await expect(plan.role('figure', 'Ownership after')).toBeVisible();
+      const moved = Number((await plan.results.textContent()).match(/the primary of (\d+) of/)[1]);
+      const picture = plan.role('figure', 'Keys that change primary');
+      await expect(picture).toContainText(`With a new primary: ${Math.round(moved * 0.6)} of 600 dots`);
     });
   }
 });
@@ -106,3 +108,11 @@ for (const [width, colorScheme] of [
     }
   });
 }
+
+test('Compare gives each algorithm its catch and its code', async ({ plan }) => {
+  await plan.role('link', 'Compare').click();
+  await expect(plan.results).toContainText('The catch with');
+  await plan.results.getByRole('radio', { name: /^jump .*Only the last node can leave/ }).check();
+  await expect(plan.role('figure', 'jump in Rust')).toContainText('"jump".parse()');
+  await expect(plan.role('figure', 'jump in JavaScript')).toContainText("new Placement('jump'");
+});

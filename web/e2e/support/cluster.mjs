@@ -82,7 +82,7 @@ export class Cluster {
   }
 
   async add({ name = '', weight = '', zone = '' }) {
-    if (await this.field('Name').isHidden()) await this.click('Options');
+    if (await this.field('Name').isHidden()) await this.click('Add with options');
     await this.field('Name').fill(name);
     await this.field('Weight').fill(weight);
     await this.enter('Zone', zone);

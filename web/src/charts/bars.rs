@@ -114,6 +114,7 @@ pub fn BarChart(props: &Props) -> Html {
         describe,
         on_pick,
         has_rule: has_columns,
+        ..Stops::default()
     };
     html! {
         <Figure {node} title={&props.title} summary={drawing.summary} size={(width, drawing.height)} export={props.export} {legend} {stops}>

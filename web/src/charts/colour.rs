@@ -5,7 +5,7 @@ use ringlab::ring::NodeId;
 use crate::ui::palette::{ColourScheme, node_colour};
 
 /// The colour of a line, bar or range.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Colour {
     /// The theme's main colour.
     #[default]

@@ -43,13 +43,13 @@ const SHAPE_STYLE: &[&str] = &[
 const TEXT_STYLE: &[&str] = &["fill", "font-size", "font-weight", "text-anchor"];
 
 #[derive(PartialEq, Properties)]
-pub(super) struct Props {
-    pub(super) figure: NodeRef,
-    pub(super) title: AttrValue,
+pub(crate) struct Props {
+    pub figure: NodeRef,
+    pub title: AttrValue,
 }
 
 #[component]
-pub(super) fn ExportButtons(props: &Props) -> Html {
+pub(crate) fn ExportButtons(props: &Props) -> Html {
     let has_failed = use_state_eq(|| false);
     let button = |format: &'static str| {
         let (figure, title, has_failed) = (

@@ -2,8 +2,8 @@
 
 use web_sys::{Element, KeyboardEvent, MouseEvent, PointerEvent};
 use yew::{
-    AttrValue, Callback, Html, NodeRef, Properties, component, hook, html, use_node_ref,
-    use_state_eq,
+    AttrValue, Callback, Html, NodeRef, Properties, component, hook, html, use_effect_with,
+    use_node_ref, use_state_eq,
 };
 
 use super::Colour;
@@ -58,6 +58,10 @@ pub(super) struct Stops {
     pub(super) on_pick: Option<Callback<usize>>,
     /// Whether a vertical line marks the current stop.
     pub(super) has_rule: bool,
+    /// The stop that is being read in another chart.
+    pub(super) shared: Option<usize>,
+    /// Called with the stop that is being read in this one.
+    pub(super) on_read: Option<Callback<Option<usize>>>,
 }
 
 #[derive(PartialEq, Properties)]
@@ -141,6 +145,11 @@ fn Reader(props: &ReaderProps) -> Html {
     };
     let last = props.stops.points.len() - 1;
     let index = current.map(|index| index.min(last));
+    let on_read = props.stops.on_read.clone().unwrap_or_default();
+    use_effect_with(index, move |&index| on_read.emit(index));
+    let marked = index
+        .or(props.stops.shared)
+        .filter(|_| props.stops.has_rule);
     let onkeydown = {
         let set = set.clone();
         move |event: KeyboardEvent| {
@@ -172,6 +181,9 @@ fn Reader(props: &ReaderProps) -> Html {
             onclick={move |event| { onclick.emit(event); }}
             {onkeydown}
         >
+            if let Some(marked) = marked {
+                <div class="chart-rule" style={format!("left: {}px", px(props.stops.points[marked].0))} />
+            }
             { index.map(|index| tooltip(props, index)) }
         </div>
     }
@@ -180,14 +192,9 @@ fn Reader(props: &ReaderProps) -> Html {
 fn tooltip(props: &ReaderProps, index: usize) -> Html {
     let at = props.stops.points[index];
     html! {
-        <>
-            if props.stops.has_rule {
-                <div class="chart-rule" style={format!("left: {}px", px(at.0))} />
-            }
-            <div class="chart-tip" style={tip_style(at, props.width)}>
-                { props.stops.describe.as_ref().map(|describe| describe.emit(index)) }
-            </div>
-        </>
+        <div class="chart-tip" style={tip_style(at, props.width)}>
+            { props.stops.describe.as_ref().map(|describe| describe.emit(index)) }
+        </div>
     }
 }
 

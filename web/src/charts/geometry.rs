@@ -1,4 +1,4 @@
-//! Points, SVG path data, and the projection of the hash space onto a circle or a line.
+//! Points, SVG path data, and the projection of the hash space onto a circle.
 
 use std::f64::consts::TAU;
 use std::fmt::Write;
@@ -45,6 +45,14 @@ impl Path {
         self.0.push('Z');
     }
 
+    pub(crate) fn circle(&mut self, (x, y): Point, radius: f64) {
+        self.push("M", (x - radius, y));
+        for end in [x + radius, x - radius] {
+            self.push("A", (radius, radius));
+            self.push(" 0 1 0 ", (end, y));
+        }
+    }
+
     pub(crate) fn curve(&mut self, [from, control, to]: [Point; 3]) {
         self.push("M", from);
         self.push("Q", control);
@@ -54,6 +62,17 @@ impl Path {
     pub(crate) fn draw(self, class: &'static str) -> Html {
         html! { if !self.0.is_empty() { <path {class} d={self.0} /> } }
     }
+}
+
+/// Returns the point at `t`, from 0 to 1, on a quadratic curve.
+pub(crate) fn along(curve: [Point; 3], t: f64) -> Point {
+    let blend = |[from, control, to]: [f64; 3]| {
+        (1.0 - t) * ((1.0 - t) * from + 2.0 * t * control) + t * t * to
+    };
+    (
+        blend(curve.map(|point| point.0)),
+        blend(curve.map(|point| point.1)),
+    )
 }
 
 /// Draws straight lines through `points`.
@@ -72,42 +91,35 @@ pub(crate) fn rect(class: &'static str, (x, y): Point, width: f64, height: f64) 
     html! { <rect {class} x={px(x)} y={px(y)} {width} {height} rx="2" /> }
 }
 
-/// Maps a position from 0 to 1 and a level (a radius, or a y coordinate) to a point.
+/// Maps a position from 0 to 1 and a radius to a point, clockwise from the top.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Projection {
-    /// Clockwise from the top, where a fraction `gap` of the circle is left open.
-    Circle { centre: Point, gap: f64 },
-    /// From left to right.
-    Line { left: f64, width: f64 },
+pub(crate) struct Projection {
+    pub(crate) centre: Point,
+    /// The fraction of the circle that is left open at the top.
+    pub(crate) gap: f64,
 }
 
 impl Projection {
-    pub(crate) fn point(self, position: f64, level: f64) -> Point {
-        match self {
-            Self::Circle { centre, gap } => {
-                let (sin, cos) = ((gap / 2.0 + position * (1.0 - gap)) * TAU).sin_cos();
-                (centre.0 + level * sin, centre.1 - level * cos)
-            }
-            Self::Line { left, width } => (left + position * width, level),
-        }
+    /// Returns the direction of `position` from the centre, as a fraction of a turn.
+    pub(crate) fn turn(self, position: f64) -> f64 {
+        self.gap / 2.0 + position * (1.0 - self.gap)
+    }
+
+    pub(crate) fn point(self, position: f64, radius: f64) -> Point {
+        let (sin, cos) = (self.turn(position) * TAU).sin_cos();
+        (self.centre.0 + radius * sin, self.centre.1 - radius * cos)
     }
 
     /// Returns the distance in pixels from position 0 to position 1.
-    pub(crate) fn length(self, level: f64) -> f64 {
-        match self {
-            Self::Circle { gap, .. } => TAU * level * (1.0 - gap),
-            Self::Line { width, .. } => width,
-        }
+    pub(crate) fn length(self, radius: f64) -> f64 {
+        TAU * radius * (1.0 - self.gap)
     }
 
-    /// Adds the area between two positions and two levels to `path`.
+    /// Adds the area between two positions and two radii to `path`.
     pub(crate) fn block(self, path: &mut Path, (start, end): (f64, f64), (low, high): (f64, f64)) {
         // A polygon with this many sides is within 0.1 px of a circle that fills a screen.
         const SIDES: f64 = 160.0;
-        let steps = match self {
-            Self::Circle { .. } => ((end - start) * SIDES).ceil().clamp(1.0, SIDES) as u32,
-            Self::Line { .. } => 1,
-        };
+        let steps = ((end - start) * SIDES).ceil().clamp(1.0, SIDES) as u32;
         let along =
             (0..=steps).map(|step| start + (end - start) * f64::from(step) / f64::from(steps));
         let back = along.clone().rev().map(|at| self.point(at, low));

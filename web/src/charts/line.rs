@@ -4,7 +4,7 @@ use yew::{AttrValue, Callback, Html, Properties, component, html};
 
 use super::figure::{Entry, Figure, Stops, use_width};
 use super::geometry::{Path, circle, polyline};
-use super::labels::{label, shorten, width_of};
+use super::labels::{label, shorten, spread, width_of};
 use super::scale::Scale;
 use super::{Axis, Colour};
 
@@ -21,6 +21,8 @@ pub struct Series {
     pub band: Vec<(f64, f64, f64)>,
     /// Whether the line is dashed.
     pub dashed: bool,
+    /// A character or two to write at the end of the line.
+    pub tag: Option<String>,
 }
 
 impl Series {
@@ -84,6 +86,12 @@ pub struct Props {
     /// Called with the x value of a point that the user picks.
     #[prop_or_default]
     pub on_pick: Option<Callback<f64>>,
+    /// The x value that is being read in any of the charts that share an x axis.
+    #[prop_or_default]
+    pub crosshair: Option<f64>,
+    /// Called with the x value that is being read in this chart.
+    #[prop_or_default]
+    pub on_read: Option<Callback<Option<f64>>>,
     /// The height of the drawing in pixels.
     #[prop_or(220.0)]
     pub height: f64,
@@ -102,7 +110,8 @@ pub fn LineChart(props: &Props) -> Html {
     let (node, width) = use_width();
     let top = if props.y.label.is_empty() { 7.0 } else { 26.0 };
     let bottom = props.height - if props.x.label.is_empty() { 18.0 } else { 36.0 };
-    let right = width - 16.0;
+    let has_tags = props.series.iter().any(|series| series.tag.is_some());
+    let right = width - if has_tags { 28.0 } else { 16.0 };
     let points = || props.series.iter().flat_map(|series| &series.points);
     let bands = props
         .series
@@ -134,6 +143,7 @@ pub fn LineChart(props: &Props) -> Html {
             { label("c-start", (0.0, 8.0), &props.y.label) }
             { label("c-middle", (left.midpoint(right), bottom + 28.0), &props.x.label) }
             <g>{ for props.series.iter().map(|series| draw_series(series, &x, &y)) }</g>
+            <g>{ draw_tags(props, &x, &y) }</g>
             <g>{ draw_markers(props, &x, top, bottom) }</g>
             if let Some(cursor) = props.cursor.filter(|&cursor| x.contains(cursor)) {
                 { polyline("c-cursor", [(x.map(cursor), top), (x.map(cursor), bottom)]) }
@@ -177,6 +187,32 @@ fn draw_series(series: &Series, x: &Scale, y: &Scale) -> Html {
     }
 }
 
+/// Writes each line's tag at its end. If they do not all fit, only the highest and the lowest do.
+fn draw_tags(props: &Props, x: &Scale, y: &Scale) -> Html {
+    const GAP: f64 = 9.0;
+    let ends = props.series.iter().filter_map(|series| {
+        let &(at, value) = series.points.last().filter(|point| point.1.is_finite())?;
+        Some((series, series.tag.as_ref()?, (x.map(at), y.map(value))))
+    });
+    let mut ends: Vec<_> = ends.collect();
+    ends.sort_by(|(.., one), (.., other)| one.1.total_cmp(&other.1));
+    let (bottom, top) = y.pixels;
+    if ends.len() as f64 * GAP > bottom - top + GAP {
+        ends.drain(1..ends.len() - 1);
+    }
+    let mut rows: Vec<_> = ends.iter().map(|(.., end)| end.1).collect();
+    spread(&mut rows, GAP, (top, bottom));
+    let tags = ends.into_iter().zip(rows).map(|((series, tag, end), row)| {
+        html! {
+            <g style={series.colour.style()}>
+                { polyline("c-line", [end, (end.0 + 6.0, row)]) }
+                { label("c-strong c-tag", (end.0 + 8.0, row - 0.5), tag) }
+            </g>
+        }
+    });
+    tags.collect()
+}
+
 fn draw_markers(props: &Props, x: &Scale, top: f64, bottom: f64) -> Html {
     let mut free_from = 0.0;
     let markers = props.markers.iter().filter(|marker| x.contains(marker.x)).map(|marker| {
@@ -213,6 +249,11 @@ fn stops(props: &Props, scale: &Scale, top: f64) -> Stops {
         let xs = xs.clone();
         on_pick.reform(move |index: usize| xs[index])
     });
+    let on_read = props.on_read.as_ref().map(|on_read| {
+        let xs = xs.clone();
+        on_read.reform(move |index: Option<usize>| Some(xs[index?]))
+    });
+    let shared = xs.iter().position(|&x| Some(x) == props.crosshair);
     let props = props.clone();
     let describe = Some(Callback::from(move |index| tooltip(&props, &xs, index)));
     Stops {
@@ -220,6 +261,8 @@ fn stops(props: &Props, scale: &Scale, top: f64) -> Stops {
         describe,
         on_pick,
         has_rule: true,
+        shared,
+        on_read,
     }
 }
 

@@ -1,26 +1,19 @@
-//! Any system's ranges or slots, drawn as a ring or a strip.
+//! Any system's ranges or slots, drawn as a ring.
 
 use std::rc::Rc;
 
 use web_sys::{Event, HtmlSelectElement};
 use yew::{AttrValue, Html, Properties, TargetCast, UseStateHandle, component, html, use_state_eq};
 
-use super::band::{Band, COLOURS_MAX, Detail};
+use super::band::Band;
 use super::figure::{Entry, Figure, use_width};
-use super::geometry::{Point, Projection, circle, polyline, px};
+use super::geometry::{Point, Projection, circle, polyline};
 use super::labels::{LINE_HEIGHT, label, shorten, spread, widest};
 use super::{Colour, Owner, Span};
 use crate::ui::numbers::percent;
 
-/// The form of a [`RingChart`].
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Shape {
-    /// Clockwise from the top.
-    #[default]
-    Ring,
-    /// From left to right.
-    Strip,
-}
+/// The most owners that can be told apart by colour.
+const COLOURS_MAX: usize = 12;
 
 /// A key that is drawn with its name.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -44,27 +37,15 @@ pub struct Props {
     pub owners: Vec<Owner>,
     /// The ranges, ascending.
     pub ranges: Rc<Vec<Span>>,
-    /// Ranges to highlight, with their new owners.
-    #[prop_or_default]
-    pub changed: Rc<Vec<Span>>,
     /// Up to about two dozen keys.
     #[prop_or_default]
     pub keys: Vec<RingKey>,
-    /// The form.
-    #[prop_or_default]
-    pub shape: Shape,
     /// Lines of text for the middle of a ring. The first is large.
     #[prop_or_default]
     pub centre: Vec<String>,
-    /// The labels at the ends of a strip.
-    #[prop_or_default]
-    pub ends: (String, String),
     /// The greatest height of a ring in pixels.
     #[prop_or(360.0)]
     pub height: f64,
-    /// Whether to offer SVG and PNG files.
-    #[prop_or_default]
-    pub export: bool,
 }
 
 impl Props {
@@ -84,12 +65,11 @@ impl Props {
 struct Layout {
     projection: Projection,
     levels: (f64, f64),
-    detail: Detail,
     height: f64,
     annotations: Html,
 }
 
-/// Draws ranges to scale, with optional keys and highlighted changes.
+/// Draws ranges to scale, with optional keys.
 #[component]
 pub fn RingChart(props: &Props) -> Html {
     let (node, width) = use_width();
@@ -97,19 +77,11 @@ pub fn RingChart(props: &Props) -> Html {
     let Layout {
         projection,
         levels,
-        detail,
         height,
         annotations,
-    } = match props.shape {
-        Shape::Ring => ring(props, width),
-        Shape::Strip => strip(props, width),
-    };
+    } = ring(props, width);
     let has_picker = props.owners.len() > COLOURS_MAX;
-    // Without a highlight, a dense ring of many owners would be blank.
-    let fallback = (detail == Detail::Highlights && props.changed.is_empty()).then_some(0);
-    let focus = choice
-        .filter(|&owner| has_picker && owner < props.owners.len())
-        .or(fallback);
+    let focus = choice.filter(|&owner| has_picker && owner < props.owners.len());
     let focused = focus.map(|owner| {
         props
             .ranges
@@ -118,32 +90,21 @@ pub fn RingChart(props: &Props) -> Html {
             .copied()
             .collect::<Vec<_>>()
     });
-    let highlight = focused
-        .as_deref()
-        .or((!props.changed.is_empty()).then_some(props.changed.as_slice()));
-    let owners: Vec<_> = (0..props.owners.len()).collect();
     let band = Band {
         projection,
         levels,
-        detail,
-        owners: &owners,
         colour: &|owner| props.colour(owner),
     };
-    let aside = html! { if has_picker { { picker(props, focus, fallback.is_none(), choice) } } };
+    let aside = html! { if has_picker { { picker(props, focus, choice) } } };
     html! {
-        <Figure {node} title={&props.title} summary={summary(props)} size={(width, height)} export={props.export} legend={legend(props, detail, focus)} {aside}>
-            { band.draw(&props.ranges, highlight) }
+        <Figure {node} title={&props.title} summary={summary(props)} size={(width, height)} export=false legend={legend(props, focus)} {aside}>
+            { band.draw(&props.ranges, focused.as_deref()) }
             { annotations }
         </Figure>
     }
 }
 
-fn picker(
-    props: &Props,
-    focus: Option<usize>,
-    is_optional: bool,
-    choice: UseStateHandle<Option<usize>>,
-) -> Html {
+fn picker(props: &Props, focus: Option<usize>, choice: UseStateHandle<Option<usize>>) -> Html {
     let onchange = move |event: Event| {
         choice.set(
             event
@@ -155,9 +116,7 @@ fn picker(
     };
     html! {
         <select class="input" aria-label={format!("Node to highlight in {}", props.title)} {onchange}>
-            if is_optional {
-                <option value="all" selected={focus.is_none()}>{ if props.changed.is_empty() { "All nodes" } else { "Changed ranges" } }</option>
-            }
+            <option value="all" selected={focus.is_none()}>{ "All nodes" }</option>
             for (index, owner) in props.owners.iter().enumerate() {
                 <option value={index.to_string()} selected={focus == Some(index)}>{ &owner.name }</option>
             }
@@ -181,7 +140,7 @@ fn summary(props: &Props) -> String {
     )
 }
 
-fn legend(props: &Props, detail: Detail, focus: Option<usize>) -> Vec<Entry> {
+fn legend(props: &Props, focus: Option<usize>) -> Vec<Entry> {
     let listed = props
         .owners
         .iter()
@@ -204,17 +163,6 @@ fn legend(props: &Props, detail: Detail, focus: Option<usize>) -> Vec<Entry> {
     if props.keys.iter().any(|key| key.moved) {
         entries.push(Entry::new("◎", Colour::Muted, "Moved key"));
     }
-    if focus.is_none() && !props.changed.is_empty() {
-        let share = percent(props.changed.iter().map(Span::width).sum());
-        entries.push(Entry::new(
-            "",
-            Colour::Muted,
-            format!("Highlighted: {share} of the hash space."),
-        ));
-    }
-    if detail != Detail::Solid {
-        entries.push(Entry::new("", Colour::Muted, detail.explanation()));
-    }
     entries
 }
 
@@ -223,18 +171,8 @@ fn ring(props: &Props, width: f64) -> Layout {
     let margin = if props.keys.is_empty() { 4.0 } else { 30.0 };
     let radius = ((width / 2.0 - room).min(props.height / 2.0) - margin).max(24.0);
     let centre = (width / 2.0, radius + margin);
-    let projection = Projection::Circle { centre, gap: 0.0 };
-    let detail = Detail::choose(
-        props.ranges.len(),
-        props.owners.len(),
-        projection.length(radius),
-    );
-    let inner = radius
-        * if matches!(detail, Detail::Tracks | Detail::Ribbons) {
-            0.52
-        } else {
-            0.8
-        };
+    let projection = Projection { centre, gap: 0.0 };
+    let inner = radius * 0.8;
     let keys = props.sorted_keys();
     let (right, left) = keys.split_at(keys.partition_point(|key| key.position < 0.5));
     let left: Vec<_> = left.iter().rev().copied().collect();
@@ -272,50 +210,13 @@ fn ring(props: &Props, width: f64) -> Layout {
         });
     let annotations = html! {
         <g>
-            if props.ranges.is_empty() { { circle("c-axis", centre, radius) } }
             { draw_side(right, 1.0, "c-strong") }{ draw_side(&left, -1.0, "c-strong c-end") }{ for lines }
         </g>
     };
     Layout {
         projection,
         levels: (radius, inner),
-        detail,
         height: 2.0 * centre.1,
-        annotations,
-    }
-}
-
-fn strip(props: &Props, width: f64) -> Layout {
-    let projection = Projection::Line { left: 0.0, width };
-    let detail = Detail::choose(props.ranges.len(), props.owners.len(), width);
-    let keys = props.sorted_keys();
-    let room = widest(keys.iter().map(|key| &key.name)).min(90.0);
-    let top = if keys.is_empty() { 2.0 } else { room + 30.0 };
-    let bottom = top
-        + if matches!(detail, Detail::Tracks | Detail::Ribbons) {
-            18.0 * props.owners.len() as f64
-        } else {
-            48.0
-        };
-    let mut columns: Vec<_> = keys.iter().map(|key| key.position * width).collect();
-    spread(&mut columns, LINE_HEIGHT, (7.0, width - 7.0));
-    let drawn = keys.iter().zip(columns).map(|(key, x)| {
-        let transform = format!("translate({} {}) rotate(-90)", px(x), px(top - 27.0));
-        let name = html! { <g {transform}>{ label("c-strong", (0.0, 0.0), &shorten(&key.name, room)) }</g> };
-        draw_key(props, key, [(key.position * width, top - 8.0), (x, top - 24.0)], name)
-    });
-    let annotations = html! {
-        <g>
-            { for drawn }
-            { label("c-start", (0.0, bottom + 11.0), &props.ends.0) }
-            { label("c-end", (width, bottom + 11.0), &props.ends.1) }
-        </g>
-    };
-    Layout {
-        projection,
-        levels: (top, bottom),
-        detail,
-        height: bottom + 20.0,
         annotations,
     }
 }

@@ -59,36 +59,3 @@ pub fn changed_spans(mut before: &[Span], mut after: &[Span]) -> Vec<Span> {
     }
     changed
 }
-
-/// Divides the hash space into equal slices and returns the fraction of each that `spans` cover.
-pub(super) fn coverage(spans: &[Span], slices: usize) -> Vec<f64> {
-    let mut covered = vec![0.0; slices];
-    for span in spans {
-        let (start, end) = (span.start * slices as f64, span.end * slices as f64);
-        let touched = covered
-            .iter_mut()
-            .enumerate()
-            .take(end.ceil() as usize)
-            .skip(start as usize);
-        for (slice, covered) in touched {
-            *covered += end.min(slice as f64 + 1.0) - start.max(slice as f64);
-        }
-    }
-    covered
-}
-
-/// Returns a weighted mean of the `reach` slices on either side of each boundary, ends included.
-pub(super) fn smooth(slices: &[f64], reach: usize, wraps: bool) -> Vec<f64> {
-    let (count, reach) = (slices.len() as isize, reach as isize);
-    let mean_at = |boundary: isize| {
-        let (mut sum, mut weights) = (0.0, 0.0);
-        for step in (-reach..reach).filter(|step| wraps || (0..count).contains(&(boundary + step)))
-        {
-            let weight = (1.0 - ((step as f64 + 0.5) / reach as f64).powi(2)).powi(2);
-            sum += weight * slices[(boundary + step).rem_euclid(count) as usize];
-            weights += weight;
-        }
-        sum / weights
-    };
-    (0..=count).map(mean_at).collect()
-}

@@ -3,7 +3,7 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use super::band::Detail;
+use super::band::to_scale;
 use super::matrix::Matrix;
 use super::scale::Scale;
 use super::*;
@@ -33,31 +33,19 @@ fn new_point_changes_only_the_span_before_it() {
 }
 
 #[test]
-fn coverage_splits_spans_between_slices() {
-    let spans = [span(0.125, 0.5, 0), span(0.9375, 1.0, 0)];
-    assert_eq!(spans::coverage(&spans, 4), [0.5, 1.0, 0.0, 0.25]);
-}
-
-#[test]
-fn smoothing_keeps_the_total_and_wraps_only_on_a_ring() {
-    let slices = [1.0, 0.0, 0.0, 0.0];
-    assert_eq!(spans::smooth(&slices, 1, true), [0.5, 0.5, 0.0, 0.0, 0.5]);
-    assert_eq!(spans::smooth(&slices, 1, false), [1.0, 0.5, 0.0, 0.0, 0.0]);
-}
-
-#[test]
-fn detail_falls_as_ranges_and_owners_multiply() {
-    let chosen = [(24, 3), (400, 8), (2_048, 8), (12_800, 50)]
-        .map(|(ranges, owners)| Detail::choose(ranges, owners, 1_500.0));
-    assert_eq!(
-        chosen,
-        [
-            Detail::Solid,
-            Detail::Tracks,
-            Detail::Ribbons,
-            Detail::Highlights
-        ]
-    );
+fn thin_spans_are_painted_to_scale() {
+    const SLICE: f64 = 0.001;
+    for (count, share) in [(256, 0.0011), (256, 0.117), (9_000, 1.0), (3, 0.5)] {
+        let start = |index: u32| f64::from(index) / f64::from(count);
+        let spans: Vec<_> = (0..count)
+            .map(|index| span(start(index), start(index) + share / f64::from(count), 0))
+            .collect();
+        let painted: f64 = to_scale(&spans, SLICE).iter().map(Span::width).sum();
+        assert!(
+            (painted - share).abs() <= SLICE / 2.0,
+            "{painted} for {share}"
+        );
+    }
 }
 
 #[test]

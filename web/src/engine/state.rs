@@ -6,10 +6,10 @@ use std::sync::Arc;
 
 use ringlab::time::Instant;
 use ringlab_sim::engine::protocol::{
-    ChangeReport, ClusterSpec, CurrentSettings, Flight, Inspection, NodeTable, Snapshot, Subject,
-    Trace, TransferProgress, UndoAction,
+    ChangeReport, ClusterSpec, CurrentSettings, Inspection, NodeTable, Snapshot, Subject, Trace,
+    TransferProgress, UndoAction,
 };
-use ringlab_sim::lab::protocol::{Action, BranchId, Control, Frame, Ownership, Series};
+use ringlab_sim::lab::protocol::{Action, BranchId, Control, Frame, KeySample, Ownership, Series};
 use yew::{AttrValue, Reducible};
 
 use crate::ui::text::reason;
@@ -56,8 +56,6 @@ pub struct EngineState {
     pub transfer: Option<TransferProgress>,
     /// The number of queued layout changes.
     pub waiting: u32,
-    /// The transfer batches reported by the latest snapshot.
-    pub flights: Rc<Vec<Flight>>,
     /// The number of commands sent. Forms clear their errors when it changes.
     pub sent: CommandCount,
     /// Edits that the engine has not applied yet.
@@ -78,6 +76,8 @@ pub struct EngineState {
     pub frame: Rc<Frame>,
     /// The ring's points and the ranges that last moved.
     pub ownership: Section<Ownership>,
+    /// The keys that the ring draws.
+    pub sample: Section<KeySample>,
     /// The current branch's metrics.
     pub series: Section<Series>,
     /// The overlaid branch's metrics.
@@ -177,6 +177,7 @@ impl EngineState {
         let (generation, number) = (self.generation, self.number);
         self.ownership
             .replace(generation, number, frame.ownership.take());
+        self.sample.replace(generation, number, frame.sample.take());
         self.series.replace(generation, number, frame.series.take());
         let overlay = frame
             .overlay
@@ -214,7 +215,6 @@ impl EngineState {
         self.waiting = snapshot.waiting;
         self.undo = snapshot.undo;
         self.redo = snapshot.redo;
-        self.flights = Rc::new(snapshot.flights);
         if !snapshot.refusals.is_empty() {
             self.refusals = snapshot.refusals.into();
         }

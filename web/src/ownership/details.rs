@@ -5,12 +5,13 @@ use ringlab::ring::hash::{self, Token};
 use ringlab_sim::engine::protocol::{Inspection, KeyLoad};
 use yew::prelude::*;
 
-use super::Props;
-use super::scene::{Node, Scene};
+use super::scene::{Change, Node, Scene};
 use super::sidebar::{Find, describe};
 use super::window::Move;
+use super::{Props, legend};
+use crate::charts::figure::Entry;
 use crate::charts::position;
-use crate::ui::numbers::{bytes, count, percent, short_count, token};
+use crate::ui::numbers::{bytes, factor, percent, short_count, token};
 use crate::ui::state::Focus;
 use crate::ui::swatch::Swatch;
 use crate::ui::text::{self, plural};
@@ -84,7 +85,11 @@ pub(super) fn details(
 
 fn heading(scene: &Scene, at: Token, has_key: bool, found: Option<&[u8]>) -> Html {
     let in_view = || Some(&*scene.named_keys()?.iter().find(|key| key.token == at)?.key);
-    let key = found.filter(|key| hash::token(key) == at).or_else(in_view);
+    let sampled = || Some(&*scene.dots.all.iter().find(|dot| dot.token == at)?.key);
+    let key = found
+        .filter(|key| hash::token(key) == at)
+        .or_else(in_view)
+        .or_else(sampled);
     html! {
         <p role="status">
             if let Some(key) = key {
@@ -117,19 +122,16 @@ fn range_bounds(range: TokenRange, on_focus: &Callback<Focus>, on_move: &Callbac
 }
 
 fn overview(props: &Props, scene: &Scene) -> Html {
-    let mut nodes: Vec<_> = scene.nodes.iter().collect();
-    nodes.sort_by_key(|node| node.keys);
-    let listed = (nodes.len() / 2).min(if scene.is_crowded() { 3 } else { 1 });
-    let row = |node: &&Node| node_row(props, node, count(node.keys));
+    let members = scene.nodes.iter().filter(|node| node.fair > 0.0);
+    let mut nodes: Vec<_> = members.collect();
+    nodes.sort_by(|one, other| (one.share / one.fair).total_cmp(&(other.share / other.fair)));
+    let row = |node: &Node| node_row(props, node, factor(node.share / node.fair));
     html! {
         <>
-            <p class="muted">{ format!(
-                "The ring has {}, one per virtual node. A key belongs to the owner of the range that it hashes into. Select a node to see its ranges, or zoom in to see them all.",
-                plural(scene.ranges.virtual_nodes, "range", "ranges")
-            ) }</p>
-            if listed > 0 {
-                <div><h3>{ "Most keys" }</h3><ol>{ for nodes.iter().rev().take(listed).map(row) }</ol></div>
-                <div><h3>{ "Fewest keys" }</h3><ol>{ for nodes.iter().take(listed).map(row) }</ol></div>
+            <ul class="chart-legend">{ for legend::entries(scene).iter().map(Entry::draw) }</ul>
+            if let ([fewest, .., most], Change::Hidden) = (&nodes[..], scene.change) {
+                <p class="muted">{ "A key hashes to a place on the ring, and the owner of that range is its primary. Point at a dot to trace it to its replicas." }</p>
+                <div><h3>{ "Keys against fair share" }</h3><ol>{ row(most) }{ row(fewest) }</ol></div>
             }
         </>
     }

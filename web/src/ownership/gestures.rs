@@ -50,7 +50,7 @@ impl Gesture {
             ));
         }
         let by = locate(projection, from).0 - locate(projection, to).0;
-        let has_crossed_gap = matches!(projection, Projection::Circle { .. }) && by.abs() > 0.5;
+        let has_crossed_gap = by.abs() > 0.5;
         Some(Move::Pan(if has_crossed_gap { 0.0 } else { by }))
     }
 }
@@ -68,14 +68,14 @@ pub(super) fn use_wheel(
     node: &NodeRef,
     projection: Projection,
     is_whole: bool,
-    on_move: &Callback<Move>,
+    on_move: Option<&Callback<Move>>,
 ) {
     let node = node.clone();
     use_effect_with(
-        (projection, is_whole, on_move.clone()),
+        (projection, is_whole, on_move.cloned()),
         move |(_, _, on_move)| {
-            let on_move = on_move.clone();
-            let listener = node.cast::<Element>().map(|element| {
+            let listener = node.cast::<Element>().zip(on_move.clone());
+            let listener = listener.map(|(element, on_move)| {
                 EventListener::new_with_options(
                     &element,
                     "wheel",

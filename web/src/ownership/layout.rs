@@ -1,187 +1,278 @@
 //! Where things are drawn. Hit testing uses the same numbers, so the two cannot disagree.
 
 use std::f64::consts::TAU;
-use std::ops::Range;
 
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
 
-use super::scene::{Node, Scene};
-use crate::charts::band::Detail;
+use super::scene::{Presence, Scene};
 use crate::charts::geometry::{Point, Projection};
-use crate::charts::labels::widest;
 use crate::charts::position;
 
 /// The opening at the top of a zoomed ring, which shows that its ends no longer meet.
 const GAP: f64 = 0.05;
-const LANE_HEIGHT_MIN: f64 = 9.5;
-const LANE_HEIGHT_MAX: f64 = 72.0;
-const AXIS_HEIGHT: f64 = 18.0;
-/// The space below the lanes for the names of keys.
-const NAMES_HEIGHT: f64 = 130.0;
-/// How close to a key, in pixels along the band, a pointer must be to pick it.
+/// How close to a named key, in pixels along the band, a pointer must be to pick it.
 const KEY_REACH: f64 = 8.0;
+/// How close to a dot's centre a pointer must be to pick it, in pixels.
+const DOT_REACH: f64 = 7.0;
+/// The largest distance between dots in a column, in pixels.
+const DOT_PITCH_MAX: f64 = 15.0;
+/// Up to this many dots leave room on the ring to draw them larger.
+const FEW_DOTS: usize = 150;
+/// The part of a column's width that its dots may fill.
+const COLUMN_FILL: f64 = 0.84;
+/// The width of the cut between the sides of a partition, in pixels.
+const CUT_WIDTH: f64 = 22.0;
+/// The height of the strip below the columns in which a pointer picks a node.
+const BADGE_STRIP: f64 = 30.0;
 
 /// What a pointer can pick.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Target {
     Node(NodeId),
     Token(Token),
+    /// A sampled key, by its index.
+    Dot(usize),
 }
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Layout {
     pub size: Point,
     pub projection: Projection,
-    /// The band's outer and inner radius, or its top and bottom.
+    /// The outer and inner radius of the band of ranges.
     pub levels: (f64, f64),
-    pub detail: Detail,
-    /// The indices of the nodes that are drawn.
-    pub shown: Range<usize>,
-    pub hub: Option<Hub>,
+    /// The radius of the dots on the ring.
+    pub dot_radius: f64,
+    /// `None` while named keys take their room.
+    pub columns: Option<Columns>,
+    /// The places of each dot. Empty without columns.
+    pub places: Vec<Places>,
 }
 
-/// The circle of nodes inside the ring. They are in id order: a node has no one place on the ring.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) struct Hub {
-    pub centre: Point,
-    pub radius: f64,
-    pub nodes: usize,
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub(super) struct Places {
+    /// Its place on the ring, if that is in view.
+    pub ring: Option<Point>,
+    /// Its place in a column before and after the change. A crowded picture has these only for the
+    /// dots that move.
+    pub column: Option<(Point, Point)>,
 }
 
-impl Hub {
-    pub(super) const fn projection(self) -> Projection {
-        Projection::Circle {
-            centre: self.centre,
-            gap: 0.0,
+/// The nodes, side by side inside the ring. A node has no one place on the ring itself.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Columns {
+    /// The middle of each node's column.
+    pub xs: Vec<f64>,
+    /// The distance between neighbours.
+    pub pitch: f64,
+    pub baseline: f64,
+    pub height: f64,
+    /// The middle of the gap that partitioned nodes are behind.
+    pub cut: Option<f64>,
+    /// The dots in a row of a column.
+    across: usize,
+    /// The distance between dots along a row, and between rows.
+    spacing: Point,
+    /// The height of a column that holds every key.
+    full_height: f64,
+}
+
+impl Columns {
+    /// Fits columns of up to `tallest` dots into a circle.
+    fn new(scene: &Scene, centre: Point, radius: f64, tallest: usize) -> Self {
+        let (nodes, far) = (scene.nodes.len(), scene.count(Presence::Partitioned));
+        let gap = if far > 0 { CUT_WIDTH } else { 0.0 };
+        let pitch = ((radius * 1.6 - gap) / nodes as f64).min(radius * 0.42);
+        let left = centre.0 - (pitch * nodes as f64 + gap) / 2.0;
+        let cut = left + pitch * (nodes as f64 - far as f64);
+        let mut edges = [left, cut + gap];
+        let xs = scene.nodes.iter().map(|node| {
+            let edge = &mut edges[usize::from(node.presence == Presence::Partitioned)];
+            *edge += pitch;
+            *edge - pitch / 2.0
+        });
+
+        let (height, dots) = (radius * 0.96, scene.dots.all.len().max(1) as f64);
+        let fairest = scene.nodes.iter().map(|node| node.fair).fold(0.0, f64::max);
+        let tallest = tallest.max((fairest * dots).ceil() as usize).max(1);
+        let spacing_for = |across: usize| {
+            let (along, up) = (
+                pitch * COLUMN_FILL / across as f64,
+                height / tallest.div_ceil(across) as f64,
+            );
+            let size = along.min(up).min(DOT_PITCH_MAX);
+            (size, up.min(DOT_PITCH_MAX))
+        };
+        // Of equally large dots, the narrowest column shows differences best.
+        let across = (1..=40)
+            .rev()
+            .max_by(|&one, &other| spacing_for(one).0.total_cmp(&spacing_for(other).0))
+            .unwrap_or(1);
+        let spacing = spacing_for(across);
+        let full_height = if scene.is_crowded() {
+            height / scene.fullest().map_or(1.0, |node| node.share.max(fairest))
+        } else {
+            dots / across as f64 * spacing.1
+        };
+        Self {
+            xs: xs.collect(),
+            pitch,
+            baseline: centre.1 + radius * 0.41,
+            height,
+            cut: (far > 0).then_some(cut + gap / 2.0),
+            across,
+            spacing,
+            full_height,
         }
     }
 
-    pub(super) fn point(self, index: usize, radius: f64) -> Point {
-        self.projection()
-            .point(index as f64 / self.nodes as f64, radius)
+    /// Returns the y coordinate that a fraction of all keys reaches.
+    pub(super) fn level(&self, share: f64) -> f64 {
+        self.baseline - share * self.full_height
     }
 
-    pub(super) fn anchor(self, index: usize) -> Point {
-        self.point(index, self.radius)
+    /// Returns the middle of a node's badge.
+    pub(super) fn anchor(&self, index: usize) -> Point {
+        (self.xs[index], self.baseline + 15.0)
     }
 
-    pub(super) fn badge_radius(self) -> f64 {
-        (self.radius * 0.135).clamp(10.0, 20.0)
+    pub(super) fn dot_radius(&self) -> f64 {
+        (self.spacing.0 * 0.43).max(1.5)
     }
 
-    /// Returns a quadratic curve that bends towards the centre.
-    pub(super) fn route(self, from: Point, to: Point) -> [Point; 3] {
-        let bend = |from: f64, to: f64, centre: f64| from.midpoint(to).midpoint(centre);
-        [
-            from,
-            (
-                bend(from.0, to.0, self.centre.0),
-                bend(from.1, to.1, self.centre.1),
-            ),
-            to,
-        ]
+    fn slot(&self, index: usize, slot: usize) -> Point {
+        let (row, along) = ((slot / self.across) as f64, (slot % self.across) as f64);
+        (
+            self.xs[index] + (along - (self.across - 1) as f64 / 2.0) * self.spacing.0,
+            self.baseline - (row + 0.5) * self.spacing.1,
+        )
     }
+}
+
+/// A dot's node index and slot, before and after the change.
+type Slots = [(usize, usize); 2];
+
+/// Stacks the dots that stay at the bottom of each column. Above them are those that leave, and
+/// later those that arrive, grouped by where they come from.
+fn stack(scene: &Scene) -> Vec<Option<Slots>> {
+    let dots = &scene.dots.all;
+    let mut order: Vec<_> = (0..dots.len()).collect();
+    order.sort_by_key(|&index| {
+        let dot = &dots[index];
+        let is_fine = !dot.state.lacks_quorum;
+        (dot.moves(), dot.from, dot.moves() || is_fine, dot.token)
+    });
+    let mut heights = [(); 2].map(|()| vec![0; scene.nodes.len()]);
+    let mut slots = vec![None; dots.len()];
+    for index in order {
+        let Some((from, to)) = scene
+            .index_of(dots[index].from)
+            .zip(scene.index_of(dots[index].to))
+        else {
+            continue;
+        };
+        slots[index] = Some([(from, heights[0][from]), (to, heights[1][to])]);
+        heights[0][from] += 1;
+        heights[1][to] += 1;
+    }
+    slots
 }
 
 impl Layout {
-    pub(super) fn ring(scene: &Scene, size: Point) -> Self {
+    pub(super) fn new(scene: &Scene, size: Point) -> Self {
         let centre = (size.0 / 2.0, size.1 / 2.0);
         let outer = (centre.0.min(centre.1) - 13.0).max(60.0);
-        let projection = Projection::Circle {
-            centre,
-            gap: if scene.window.is_whole() { 0.0 } else { GAP },
+        let dot_size = if scene.dots.all.len() <= FEW_DOTS {
+            0.016
+        } else {
+            0.0105
         };
-        let nodes = scene.nodes.len();
-        let detail = Detail::choose(
-            expected_ranges(scene),
-            nodes,
-            projection.length(outer * 0.8),
+        let mut layout = Self {
+            size,
+            projection: Projection {
+                centre,
+                gap: if scene.window.is_whole() { 0.0 } else { GAP },
+            },
+            levels: (outer, outer * 0.945),
+            dot_radius: (outer * dot_size).max(2.0),
+            columns: None,
+            places: Vec::new(),
+        };
+        if scene.named_keys().is_some() {
+            layout.levels.1 = outer * 0.88;
+        } else if !scene.nodes.is_empty() {
+            layout.place_dots(scene);
+        }
+        layout
+    }
+
+    fn place_dots(&mut self, scene: &Scene) {
+        let (outer, inner) = (self.beyond(self.dot_radius + 3.0), self.levels.0 * 0.83);
+        let slots = stack(scene);
+        let tallest = slots.iter().flatten().flatten().map(|(_, slot)| slot + 1);
+        let columns = Columns::new(
+            scene,
+            self.projection.centre,
+            inner - self.dot_radius,
+            tallest.max().unwrap_or(0),
         );
-        let thickness = match detail {
-            Detail::Tracks | Detail::Ribbons => (0.16 + 0.027 * nodes as f64).min(0.44),
-            Detail::Solid if !scene.is_crowded() => 0.16,
-            Detail::Solid | Detail::Highlights => 0.11,
+        let point = |(index, slot): (usize, usize)| {
+            if scene.is_crowded() {
+                let node = &scene.nodes[index];
+                (columns.xs[index], columns.level(scene.share_of(node)))
+            } else {
+                columns.slot(index, slot)
+            }
         };
-        let inner = outer * (1.0 - thickness);
-        let radius = inner * if scene.is_crowded() { 0.5 } else { 0.76 };
-        let hub = (nodes > 0 && scene.named_keys().is_none()).then_some(Hub {
-            centre,
-            radius,
-            nodes,
+        let places = scene.dots.all.iter().zip(slots).map(|(dot, slots)| {
+            // Depth means nothing. It only keeps neighbours from hiding each other.
+            let depth = f64::from(dot.id as u8) / f64::from(u8::MAX);
+            let offset = scene.window.offset_of(position(dot.token));
+            Places {
+                ring: offset.map(|at| self.projection.point(at, outer + (inner - outer) * depth)),
+                column: slots
+                    .filter(|_| dot.moves() || !scene.is_crowded())
+                    .map(|[before, after]| (point(before), point(after))),
+            }
         });
-        Self {
-            size,
-            projection,
-            levels: (outer, inner),
-            detail,
-            shown: 0..nodes,
-            hub,
-        }
+        self.places = places.collect();
+        self.columns = Some(columns);
     }
 
-    /// Lays out the page of lanes that includes the node at `index`.
-    pub(super) fn lanes(scene: &Scene, size: Point, index: usize) -> Self {
-        let nodes = scene.nodes.len();
-        let room = size.1 - AXIS_HEIGHT - scene.named_keys().map_or(0.0, |_| NAMES_HEIGHT);
-        let per_page = ((room / LANE_HEIGHT_MIN) as usize).clamp(1, nodes.max(1));
-        let first = index.min(nodes.saturating_sub(1)) / per_page * per_page;
-        let shown = first..nodes.min(first + per_page);
-        let height =
-            (room / per_page as f64).clamp(LANE_HEIGHT_MIN, LANE_HEIGHT_MAX) * shown.len() as f64;
-        let left =
-            widest(scene.nodes[shown.clone()].iter().map(Node::title)).min(size.0 * 0.33) + 8.0;
-        let width = (size.0 - left - 50.0).max(1.0);
-        Self {
-            size,
-            projection: Projection::Line { left, width },
-            levels: (AXIS_HEIGHT, AXIS_HEIGHT + height),
-            detail: Detail::for_tracks(expected_ranges(scene) * per_page / nodes.max(1), width),
-            shown,
-            hub: None,
-        }
-    }
-
-    pub(super) fn lane_height(&self) -> f64 {
-        (self.levels.1 - self.levels.0) / self.shown.len() as f64
-    }
-
-    /// Returns the level of the middle of a node's lane or track.
-    pub(super) fn lane(&self, index: usize) -> f64 {
-        self.levels.0 + (index as f64 - self.shown.start as f64 + 0.5) * self.lane_height()
-    }
-
-    /// Returns the level that is `depth` pixels inside the ring, or below the lanes.
+    /// Returns the radius that is `depth` pixels inside the band.
     pub(super) fn beyond(&self, depth: f64) -> f64 {
-        self.levels.1 + depth * (self.levels.1 - self.levels.0).signum()
+        self.levels.1 - depth
     }
 
-    /// Returns whether a point is inside the ring's inner edge.
-    pub(super) fn encloses(&self, at: Point) -> bool {
-        locate(self.projection, at).1 < self.levels.1
+    pub(super) fn is_below_columns(&self, (_, y): Point) -> bool {
+        self.columns
+            .as_ref()
+            .is_some_and(|columns| y > columns.baseline)
+    }
+
+    /// Returns where a dot rests in its primary's column.
+    pub(super) fn in_column(&self, scene: &Scene, index: usize) -> Option<Point> {
+        let (before, after) = self.places.get(index)?.column?;
+        let is_pending = scene.dots.all[index].state.is_pending;
+        Some(if is_pending { before } else { after })
     }
 
     pub(super) fn hit(&self, scene: &Scene, at: Point) -> Option<Target> {
         let (offset, level) = locate(self.projection, at);
-        let depth = (level - self.levels.0) / (self.levels.1 - self.levels.0);
-        let (is_along, is_across) = ((0.0..=1.0).contains(&offset), (0.0..1.0).contains(&depth));
-        if is_along
-            && depth >= 0.0
-            && let Some(token) = self.key_near(scene, offset)
-        {
+        let is_within = (0.0..=1.0).contains(&offset) && level <= self.levels.0;
+        if is_within && let Some(token) = self.key_near(scene, offset) {
             return Some(Target::Token(token));
         }
-        // A ribbon averages many ranges, so it stands for its node.
-        if is_along && is_across && self.detail != Detail::Ribbons {
-            return Some(Target::Token(scene.window.token_at(offset)));
+        if is_within && level >= self.levels.1 {
+            let token = scene.window.token_at(offset);
+            return if scene.has_tokens {
+                Some(Target::Token(token))
+            } else {
+                scene.owner_at(token).map(|node| Target::Node(node.id))
+            };
         }
-        let index = if is_across && (is_along || matches!(self.projection, Projection::Line { .. }))
-        {
-            self.shown.start + (depth * self.shown.len() as f64) as usize
-        } else {
-            self.node_in_hub(scene, at)?
-        };
-        Some(Target::Node(scene.nodes.get(index)?.id))
+        let dot = self.dot_near(scene, at).map(Target::Dot);
+        dot.or_else(|| Some(Target::Node(scene.nodes[self.column_at(at)?].id)))
     }
 
     fn key_near(&self, scene: &Scene, offset: f64) -> Option<Token> {
@@ -195,35 +286,29 @@ impl Layout {
         (distance * self.projection.length(self.levels.1) <= KEY_REACH).then_some(token)
     }
 
-    fn node_in_hub(&self, scene: &Scene, at: Point) -> Option<usize> {
-        let hub = self.hub?;
-        let (turn, radius) = locate(hub.projection(), at);
-        let index = (turn * hub.nodes as f64).round() as usize % hub.nodes;
-        let is_hit = if scene.is_crowded() {
-            (hub.radius..self.levels.1).contains(&radius)
-        } else {
-            distance(at, hub.anchor(index)) <= hub.badge_radius() + 10.0
-        };
-        is_hit.then_some(index)
+    fn dot_near(&self, scene: &Scene, at: Point) -> Option<usize> {
+        let distances = self.places.iter().enumerate().flat_map(|(index, places)| {
+            let points = places.ring.into_iter().chain(self.in_column(scene, index));
+            points.map(move |point| (distance(point, at), index))
+        });
+        let (distance, index) = distances.min_by(|one, other| one.0.total_cmp(&other.0))?;
+        (distance <= DOT_REACH).then_some(index)
     }
-}
 
-/// Estimates the ranges in view. An exact count would make the level of detail flicker on panning.
-fn expected_ranges(scene: &Scene) -> usize {
-    (scene.ranges.all.len() as f64 * scene.window.width) as usize
+    fn column_at(&self, (x, y): Point) -> Option<usize> {
+        let columns = self.columns.as_ref()?;
+        let is_level = (-columns.height..=BADGE_STRIP).contains(&(y - columns.baseline));
+        let is_hit = |middle: &f64| is_level && (middle - x).abs() <= columns.pitch / 2.0;
+        columns.xs.iter().position(is_hit)
+    }
 }
 
 pub(super) fn distance(one: Point, other: Point) -> f64 {
     (one.0 - other.0).hypot(one.1 - other.1)
 }
 
-/// Inverts [`Projection::point`], returning the offset and the level.
-pub(super) fn locate(projection: Projection, at: Point) -> (f64, f64) {
-    match projection {
-        Projection::Circle { centre, gap } => {
-            let turn = ((at.0 - centre.0).atan2(centre.1 - at.1) / TAU).rem_euclid(1.0);
-            ((turn - gap / 2.0) / (1.0 - gap), distance(at, centre))
-        }
-        Projection::Line { left, width } => ((at.0 - left) / width, at.1),
-    }
+/// Inverts [`Projection::point`], returning the offset and the radius.
+pub(super) fn locate(Projection { centre, gap }: Projection, at: Point) -> (f64, f64) {
+    let turn = ((at.0 - centre.0).atan2(centre.1 - at.1) / TAU).rem_euclid(1.0);
+    ((turn - gap / 2.0) / (1.0 - gap), distance(at, centre))
 }

@@ -11,6 +11,7 @@ use yew::prelude::*;
 
 use crate::charts::{Axis, Colour, LineChart, Marker, Series, Unit};
 use crate::engine::state::Section;
+use crate::ui::swatch::tag;
 
 /// The time axis grows in steps of this many seconds, so that it does not creep.
 const AXIS_STEP: f64 = 10.0;
@@ -129,9 +130,11 @@ pub(crate) fn TimeCharts(props: &Props) -> Html {
         .min(0.0)
         .max(((end / AXIS_STEP).floor() + 1.0) * AXIS_STEP);
     let cursor = props.cursor.map(seconds);
+    let crosshair = use_state_eq(|| None);
+    let on_read = use_callback(crosshair.setter(), |at, crosshair| crosshair.set(at));
     let current = samples
         .iter()
-        .rfind(|sample| cursor.is_none_or(|now| end_of(sample) <= now));
+        .rfind(|sample| crosshair.or(cursor).is_none_or(|now| end_of(sample) <= now));
     let on_pick = props
         .on_seek
         .reform(|seconds: f64| Instant((seconds * 1e6).round() as u64));
@@ -140,6 +143,7 @@ pub(crate) fn TimeCharts(props: &Props) -> Html {
             let dashed = |line: Series| Series {
                 name: format!("{} (branch {})", line.name, other.branch),
                 dashed: true,
+                tag: None,
                 ..line
             };
             series.extend(lines(metric, overlay).into_iter().map(dashed));
@@ -155,10 +159,12 @@ pub(crate) fn TimeCharts(props: &Props) -> Html {
                 .any(|point| point.1 > LINEAR_LATENCY_MAX);
         let y = Axis {
             log,
+            // From zero, the nodes' lines would lie on top of each other.
+            min: (metric.title == KEYS.title).then(|| floor_of(&series)),
             ..Axis::new("", metric.unit)
         };
         let readout = Some(html! { <span class="time-readout">{ for values }</span> });
-        html! { <LineChart title={metric.title} {series} x={x.clone()} {y} markers={markers.clone()} {cursor} on_pick={on_pick.clone()} height={108.0} {readout} /> }
+        html! { <LineChart title={metric.title} {series} x={x.clone()} {y} markers={markers.clone()} {cursor} crosshair={*crosshair} on_read={on_read.clone()} on_pick={on_pick.clone()} height={108.0} {readout} /> }
     };
     html! {
         <div class="time-charts">
@@ -166,6 +172,17 @@ pub(crate) fn TimeCharts(props: &Props) -> Html {
             { for OTHERS.iter().map(|metric| chart(metric, lines(metric, samples))) }
         </div>
     }
+}
+
+/// Returns a value a little below every line and band.
+fn floor_of(series: &[Series]) -> f64 {
+    let values = series.iter().flat_map(|line| {
+        let lows = line.band.iter().map(|point| point.1);
+        line.points.iter().map(|point| point.1).chain(lows)
+    });
+    values
+        .reduce(f64::min)
+        .map_or(0.0, |least| (least * 0.97).floor())
 }
 
 fn marker(marker: &protocol::Marker) -> Marker {
@@ -226,11 +243,11 @@ fn keys_per_node(samples: &[Sample], names: &[(NodeId, String)]) -> Vec<Series> 
                 .find(|entry| entry.0 == node)
                 .map_or(f64::NAN, |entry| entry.1 as f64)
         };
-        Series::new(
-            name_of(names, node),
-            Colour::Node(node),
-            points(samples, held),
-        )
+        let name = name_of(names, node);
+        Series {
+            tag: Some(tag(&name)),
+            ..Series::new(name, Colour::Node(node), points(samples, held))
+        }
     };
     nodes.into_iter().map(line).collect()
 }

@@ -1,101 +1,164 @@
-//! The still picture of the ring or the lanes.
+//! The picture: the ranges, the keys on the ring, and the nodes that hold them.
+
+use std::rc::Rc;
 
 use ringlab::ring::NodeId;
 use ringlab_sim::engine::protocol::KeyLoad;
 use yew::{Html, Properties, component, html};
 
-use super::hub;
+use super::flights::DotLayer;
 use super::layout::Layout;
-use super::scene::{Node, Scene};
-use crate::charts::band::{Band, Detail};
-use crate::charts::geometry::{Path, Projection, circle, polyline, px};
+use super::scene::{Change, Scene};
+use super::{columns, legend};
+use crate::charts::band::Band;
+use crate::charts::geometry::{Path, Point, circle, polyline, px};
 use crate::charts::labels::{LINE_HEIGHT, label, shorten, spread, width_of};
 use crate::charts::{Colour, Span, position};
-use crate::ui::numbers::percent;
-use crate::ui::swatch::tag;
+use crate::ui::numbers::count;
 use crate::ui::text::plural;
+
+/// The narrowest range, in pixels, that is labelled with its owner.
+const TAGGED_WIDTH_MIN: f64 = 24.0;
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
     pub scene: Scene,
-    pub layout: Layout,
+    pub layout: Rc<Layout>,
+    /// The dot to trace to its replicas.
+    #[prop_or_default]
+    pub traced: Option<usize>,
+}
+
+/// The layers are components, so that hovering and flying do not redraw the ranges.
+#[component]
+pub(super) fn Picture(props: &Props) -> Html {
+    let Props {
+        scene,
+        layout,
+        traced,
+    } = props;
+    // The ranges can number a million, and do not change as the dots do.
+    let without_dots = Scene {
+        dots: Rc::default(),
+        ..scene.clone()
+    };
+    let rim = Rc::new(Layout {
+        columns: None,
+        places: Vec::new(),
+        ..**layout
+    });
+    html! {
+        <svg class="drawing" width={px(layout.size.0)} height={px(layout.size.1)} role="img" aria-label={legend::summary(scene)}>
+            <Rim scene={without_dots} layout={rim} />
+            <Interior scene={scene.clone()} {layout} />
+            <DotLayer scene={scene.clone()} {layout} />
+            { pin(scene, layout) }
+            { traced.and_then(|index| trace(scene, layout, index)) }
+        </svg>
+    }
 }
 
 #[component]
-pub(super) fn Picture(Props { scene, layout }: &Props) -> Html {
-    let &Layout {
-        projection,
-        levels,
-        detail,
-        size,
-        ..
-    } = layout;
-    let visible = scene.window.clip(&scene.ranges.all);
-    let (highlight, subject) = scene.highlight(&visible, detail).unzip();
-    let owners: Vec<_> = scene.nodes[layout.shown.clone()]
-        .iter()
-        .map(Node::owner)
-        .collect();
-    let colour = |owner| scene.colour(NodeId(owner as u32), detail);
-    let band = Band {
-        projection,
-        levels,
-        detail,
-        owners: &owners,
-        colour: &colour,
+fn Rim(Props { scene, layout, .. }: &Props) -> Html {
+    let visible = match scene.change {
+        Change::Modulo => Vec::new().into(),
+        Change::Hidden | Change::Shown => scene.window.clip(&scene.ranges.all),
     };
+    let highlight = scene.highlight(&visible);
+    let band = Band {
+        projection: layout.projection,
+        levels: layout.levels,
+        colour: &|owner| scene.colour(NodeId(owner as u32)),
+    };
+    // Ranges that all have one colour would say nothing.
+    let is_plain = scene.is_crowded() && scene.named_keys().is_none();
+    let ranges = if is_plain { &[] } else { &*visible };
+    html! {
+        <g>
+            { band.draw(ranges, highlight.as_deref()) }
+            <g>{ range_tags(scene, layout, highlight.as_deref().unwrap_or(ranges)) }</g>
+            if scene.has_tokens && scene.change != Change::Modulo { <g>{ ring_axis(scene, layout) }</g> }
+        </g>
+    }
+}
+
+#[component]
+fn Interior(Props { scene, layout, .. }: &Props) -> Html {
+    html! {
+        <g>
+            { layout.columns.as_ref().map(|columns| columns::draw(scene, columns)) }
+            { scene.named_keys().map(|keys| named_keys(scene, layout, keys)) }
+            { total(scene, layout) }
+        </g>
+    }
+}
+
+/// Draws the number of keys in view, or in all.
+fn total(scene: &Scene, layout: &Layout) -> Html {
+    let nodes = plural(scene.members(), "node", "nodes");
+    let (keys, suffix) = match &scene.keys {
+        Some(window) => (window.total_keys, " in view".to_owned()),
+        None => (scene.dots.total_keys, format!(" on {nodes}")),
+    };
+    let (x, y) = layout.projection.centre;
+    let rise = layout
+        .columns
+        .as_ref()
+        .map_or(0.0, |_| layout.levels.0 * 0.655);
+    let noun = if keys == 1 { "key" } else { "keys" };
+    html! {
+        <g data-layer="centre">
+            { label("o-total c-middle c-halo", (x, y - rise - 7.0), &count(keys)) }
+            { label("c-middle c-halo", (x, y - rise + 8.0), &format!("{noun}{suffix}")) }
+        </g>
+    }
+}
+
+fn pin(scene: &Scene, layout: &Layout) -> Option<Html> {
     let pin = scene
         .pin
         .as_ref()
-        .and_then(|pin| scene.window.offset_of(position(pin.token)));
-    let surroundings = match projection {
-        Projection::Circle { centre, .. } => {
-            html! { <g>{ ring_axis(scene, layout) }{ track_tags(scene, layout) }{ hub::centre(scene, centre) }</g> }
-        }
-        Projection::Line { left, width } => lane_labels(scene, layout, left, left + width),
-    };
-    html! {
-        <>
-            <svg class="drawing" width={px(size.0)} height={px(size.1)} role="img" aria-label={summary(scene)} data-detail={format!("{detail:?}")}>
-                { band.draw(&visible, highlight.as_deref()) }
-                if detail == Detail::Solid { <g>{ range_tags(scene, layout, highlight.as_deref().unwrap_or(&visible)) }</g> }
-                { layout.hub.map(|hub| hub::draw(scene, layout, hub)) }
-                { scene.named_keys().map(|keys| named_keys(scene, layout, keys)) }
-                { surroundings }
-                if let Some(offset) = pin {
-                    <g data-layer="pin">
-                        { polyline("c-cursor", [projection.point(offset, levels.0), projection.point(offset, levels.1)]) }
-                        { circle("c-strong", projection.point(offset, levels.0), 3.5) }
-                    </g>
-                }
-            </svg>
-            <p class="ownership-caption">{ caption(scene, layout, subject) }</p>
-        </>
-    }
+        .filter(|_| scene.change != Change::Modulo)?;
+    let offset = scene.window.offset_of(position(pin.token))?;
+    let [outer, inner] =
+        [layout.levels.0, layout.levels.1].map(|at| layout.projection.point(offset, at));
+    Some(html! {
+        <g data-layer="pin">
+            { to_replicas(scene, layout, inner, &pin.replicas) }
+            { polyline("c-cursor", [outer, inner]) }
+            { circle("c-strong", outer, 3.5) }
+        </g>
+    })
 }
 
-fn summary(scene: &Scene) -> String {
-    let down = scene.nodes.iter().filter(|node| node.is_down).count();
-    let fullest = scene
-        .fullest()
-        .map(|node| format!(" The fullest is {}: {}.", node.name, node.load()));
-    format!(
-        "Hash ring of {} and {} on {}, {down} down.{}",
-        plural(scene.key_count(), "key", "keys"),
-        plural(scene.ranges.virtual_nodes, "virtual node", "virtual nodes"),
-        plural(scene.nodes.len() as u64, "node", "nodes"),
-        fullest.unwrap_or_default()
-    )
+/// Circles a dot on the ring and in its column, and joins it to its replicas.
+fn trace(scene: &Scene, layout: &Layout, index: usize) -> Option<Html> {
+    let (dot, on_ring) = (scene.dots.all.get(index)?, layout.places.get(index)?.ring);
+    let in_column = layout.in_column(scene, index);
+    let circles = on_ring.into_iter().chain(in_column);
+    Some(html! {
+        <g data-layer="trace">
+            { to_replicas(scene, layout, on_ring.or(in_column)?, &dot.replicas) }
+            { for circles.map(|at| circle("c-cursor", at, 6.0)) }
+        </g>
+    })
 }
 
-fn caption(scene: &Scene, layout: &Layout, highlighted: Option<String>) -> String {
-    match highlighted {
-        Some(subject) if layout.hub.is_some() && scene.is_crowded() => {
-            format!("Bars: keys, solid above fair share. Rim: {subject}.")
-        }
-        Some(subject) => format!("Highlighted: {subject}."),
-        None => layout.detail.explanation().to_owned(),
-    }
+fn to_replicas(scene: &Scene, layout: &Layout, from: Point, replicas: &[NodeId]) -> Html {
+    let lines = replicas.iter().enumerate().filter_map(|(rank, &id)| {
+        let (index, columns) = (scene.index_of(id)?, layout.columns.as_ref()?);
+        let (x, y) = columns.anchor(index);
+        let (mut path, is_below) = (Path::default(), from.1 > y);
+        let end = (x, y + if is_below { 13.0 } else { -13.0 });
+        path.curve([from, (x, from.1.midpoint(end.1)), end]);
+        Some(html! {
+            <g data-replica={scene.nodes[index].name.clone()}>
+                { path.draw(if rank == 0 { "c-cursor" } else { "c-cursor c-dashed" }) }
+                { circle("c-cursor", (x, y), 13.0) }
+            </g>
+        })
+    });
+    html! { <g>{ for lines }</g> }
 }
 
 /// Labels the rim with tokens, each turned to lie along it.
@@ -107,61 +170,25 @@ fn ring_axis(scene: &Scene, layout: &Layout) -> Html {
     };
     let labels = offsets.iter().map(|&offset| {
         let (x, y) = layout.projection.point(offset, layout.levels.0 + 8.0);
-        let angle = bearing(layout.projection, offset);
+        let angle = layout.projection.turn(offset) * 360.0;
         let angle = if (120.0..240.0).contains(&angle) { angle - 180.0 } else { angle };
         html! { <g transform={format!("rotate({angle:.1} {x:.1} {y:.1})")}>{ label("o-small c-middle", (x, y), &scene.window.label_at(offset)) }</g> }
     });
     labels.collect()
 }
 
-/// Names each track at the top of the ring, so that colour is not the only link to its node.
-fn track_tags(scene: &Scene, layout: &Layout) -> Html {
-    let has_tracks = matches!(layout.detail, Detail::Tracks | Detail::Ribbons);
-    html! {
-        if has_tracks && layout.lane_height().abs() >= 8.0 {
-            for (index, node) in scene.nodes.iter().enumerate() {
-                { label("o-small c-strong c-middle c-halo", (layout.size.0 / 2.0, layout.size.1 / 2.0 - layout.lane(index)), &tag(&node.name)) }
-            }
-        }
-    }
-}
-
-/// Returns the direction out of the band's first edge, in degrees clockwise from up.
-fn bearing(projection: Projection, offset: f64) -> f64 {
-    match projection {
-        Projection::Circle { gap, .. } => (gap / 2.0 + offset * (1.0 - gap)) * 360.0,
-        Projection::Line { .. } => 0.0,
-    }
-}
-
-fn lane_labels(scene: &Scene, layout: &Layout, left: f64, right: f64) -> Html {
-    let lanes = layout.shown.clone().map(|index| {
-        let (node, y) = (&scene.nodes[index], layout.lane(index));
-        html! {
-            <g data-node={node.name.clone()} data-status={node.status.unwrap_or("up")}>
-                { label(if node.is_down { "o-alarm c-end" } else { "c-strong c-end" }, (left - 6.0, y), &shorten(&node.title(), left - 8.0)) }
-                { label("c-end", (layout.size.0, y), &percent(node.share)) }
-            </g>
-        }
-    });
-    html! {
-        <g>
-            { label("o-small", (left, 8.0), &scene.window.label_at(0.0)) }
-            { label("o-small c-middle", (left.midpoint(right), 8.0), &scene.window.label_at(0.5)) }
-            { label("o-small c-end", (right, 8.0), &scene.window.label_at(1.0 - f64::EPSILON)) }
-            <g class={(layout.lane_height() < LINE_HEIGHT).then_some("o-small")}>{ for lanes }</g>
-        </g>
-    }
-}
-
 /// Writes the owner's tag on each range that is wide enough.
 fn range_tags(scene: &Scene, layout: &Layout, spans: &[Span]) -> Html {
     let level = layout.levels.0.midpoint(layout.levels.1);
-    let tags = spans.iter().filter_map(|span| {
+    let pixels = layout.projection.length(level);
+    let wide = spans
+        .iter()
+        .filter(|span| span.width() * pixels > TAGGED_WIDTH_MIN);
+    let tags = wide.filter_map(|span| {
         let node = scene.owner_of(span)?;
-        let (text, at) = (tag(&node.name), layout.projection.point(span.start.midpoint(span.end), level));
-        let fits = span.width() * layout.projection.length(level) > width_of(&text) + 8.0;
-        fits.then(|| html! { <g style={hub::node_style(scene, node)}>{ label("o-tag c-middle", at, &text) }</g> })
+        let (text, at) = (&node.tag, layout.projection.point(span.start.midpoint(span.end), level));
+        let fits = span.width() * pixels > width_of(text) + 8.0 && scene.colour(node.id) == Colour::Node(node.id);
+        fits.then(|| html! { <g style={columns::node_style(scene, node)}>{ label("o-tag o-small c-middle", at, text) }</g> })
     });
     tags.collect()
 }
@@ -170,10 +197,7 @@ fn range_tags(scene: &Scene, layout: &Layout, spans: &[Span]) -> Html {
 fn named_keys(scene: &Scene, layout: &Layout, keys: &[KeyLoad]) -> Html {
     const LEADER: f64 = 24.0;
     let projection = layout.projection;
-    let room = match projection {
-        Projection::Circle { .. } => (layout.levels.1 - LEADER) * 0.64,
-        Projection::Line { .. } => layout.size.1 - layout.levels.1 - LEADER,
-    };
+    let room = (layout.levels.1 - LEADER) * 0.64;
     let gap = (LINE_HEIGHT - 2.0) / projection.length(layout.beyond(LEADER + room));
     let is_pinned = |key: &KeyLoad| scene.pin.as_ref().is_some_and(|pin| pin.token == key.token);
     let mut keys: Vec<_> = keys
@@ -194,7 +218,7 @@ fn named_keys(scene: &Scene, layout: &Layout, keys: &[KeyLoad]) -> Html {
     let mut leaders = Path::default();
     let names = keys.iter().zip(places).map(|(&(offset, key), place)| {
         leaders.line([point(offset, 7.0), point(place, LEADER - 3.0)]);
-        let ((x, y), bearing) = (point(place, LEADER), bearing(projection, place));
+        let ((x, y), bearing) = (point(place, LEADER), projection.turn(place) * 360.0);
         let (angle, class) = if bearing <= 180.0 { (bearing - 90.0, "c-strong c-end") } else { (bearing + 90.0, "c-strong") };
         html! {
             <g class={is_pinned(key).then_some("o-pinned")} transform={format!("rotate({angle:.1} {x:.1} {y:.1})")}>

@@ -7,27 +7,39 @@ use ringlab::ring::hash::Token;
 use ringlab_sim::engine::protocol::KeyLoad;
 use ringlab_sim::lab::protocol::{KeyWindow, Ownership};
 
+use super::dots::Dots;
 use super::window::Window;
-use crate::charts::band::{COLOURS_MAX, Detail};
 use crate::charts::{Colour, Span, position, spans_from_points};
 use crate::ui::numbers::percent;
 use crate::ui::palette::ColourScheme;
-use crate::ui::text::plural;
 
-/// A member of the cluster. It leaves out the counters that traffic changes, to avoid redraws.
+/// With more nodes than this, a column is too narrow for a dot, and colours are only noise.
+const COLUMNS_MAX: usize = 64;
+
+/// A column of the picture. It leaves out the counters that traffic changes, to avoid redraws.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Node {
     pub id: NodeId,
     pub name: String,
+    /// The few characters on its badge.
+    pub tag: String,
     /// A word such as `crashed` or `joining`, unless the node is simply up.
     pub status: Option<&'static str>,
-    pub is_down: bool,
-    /// The fraction of the ring that it owns as primary.
+    pub presence: Presence,
+    /// The fraction of the keys for which it is the primary, once the change completes.
     pub share: f64,
-    /// The keys that it owns as primary.
-    pub keys: u64,
-    pub keys_before: Option<u64>,
-    pub fair_keys: f64,
+    /// The fraction that its weight calls for.
+    pub fair: f64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Presence {
+    Up,
+    Down,
+    /// Running, on the far side of a partition.
+    Partitioned,
+    /// Removed by the last change, and drawn to show where its keys came from.
+    Removed,
 }
 
 impl Node {
@@ -39,11 +51,11 @@ impl Node {
     }
 
     pub(super) fn load(&self) -> String {
-        format!(
-            "{}, {} of the ring",
-            plural(self.keys, "key", "keys"),
-            percent(self.share)
-        )
+        format!("{} of the keys", percent(self.share))
+    }
+
+    pub(super) const fn is_unreachable(&self) -> bool {
+        matches!(self.presence, Presence::Down | Presence::Partitioned)
     }
 
     /// Returns the number that identifies the node in a [`Span`].
@@ -64,7 +76,6 @@ pub(crate) struct Pin {
 pub(super) struct Ranges {
     pub all: Vec<Span>,
     pub changed: Vec<Span>,
-    pub virtual_nodes: u64,
 }
 
 impl Ranges {
@@ -90,7 +101,6 @@ impl Ranges {
         Self {
             all: spans_from_points(points),
             changed,
-            virtual_nodes: ring.points.len() as u64,
         }
     }
 }
@@ -102,17 +112,33 @@ impl PartialEq for Ranges {
     }
 }
 
-#[derive(Clone, Debug, PartialEq)]
+/// What the picture says about the last change.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Change {
+    #[default]
+    Hidden,
+    Shown,
+    /// The same change, had the keys been placed by `hash mod n`.
+    Modulo,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Scene {
     pub ranges: Rc<Ranges>,
+    /// In id order.
     pub nodes: Rc<Vec<Node>>,
+    pub dots: Rc<Dots>,
     pub window: Window,
     pub selected: Option<NodeId>,
-    pub shows_change: bool,
-    pub transfers: Vec<(NodeId, NodeId)>,
+    pub change: Change,
+    /// How often the user has asked to see the change again.
+    pub replays: u32,
     pub keys: Option<KeyWindow>,
     pub pin: Option<Pin>,
     pub scheme: ColourScheme,
+    pub reduced_motion: bool,
+    /// Whether positions are Ringlab's tokens, and the view can zoom to them.
+    pub has_tokens: bool,
 }
 
 impl Scene {
@@ -133,17 +159,31 @@ impl Scene {
         self.owner_of(spans.get(spans.partition_point(|span| span.end < position(token)))?)
     }
 
-    pub(super) fn key_count(&self) -> u64 {
-        self.nodes.iter().map(|node| node.keys).sum()
+    pub(super) fn count(&self, presence: Presence) -> u64 {
+        let nodes = self.nodes.iter().filter(|node| node.presence == presence);
+        nodes.count() as u64
     }
 
-    /// Returns whether there are too many nodes to tell apart by colour.
+    pub(super) fn members(&self) -> u64 {
+        self.nodes.len() as u64 - self.count(Presence::Removed)
+    }
+
+    /// Returns whether nodes are drawn as bars in one colour, instead of as columns of dots.
     pub(super) fn is_crowded(&self) -> bool {
-        self.nodes.len() > COLOURS_MAX
+        self.nodes.len() > COLUMNS_MAX
+    }
+
+    /// Returns a node's share of the keys under the placement that is shown.
+    pub(super) fn share_of(&self, node: &Node) -> f64 {
+        match self.change {
+            Change::Modulo => node.fair,
+            Change::Hidden | Change::Shown => node.share,
+        }
     }
 
     pub(super) fn fullest(&self) -> Option<&Node> {
-        self.nodes.iter().max_by_key(|node| node.keys)
+        let by_share = |one: &&Node, other: &&Node| one.share.total_cmp(&other.share);
+        self.nodes.iter().max_by(by_share)
     }
 
     /// Returns the keys in view, most requested first, once they are few enough to be all known.
@@ -152,60 +192,32 @@ impl Scene {
         (window.total_keys <= window.keys.len() as u64).then_some(&window.keys)
     }
 
-    pub(super) fn colour(&self, id: NodeId, detail: Detail) -> Colour {
-        let is_plain = self.is_crowded() && detail != Detail::Solid;
+    pub(super) fn colour(&self, id: NodeId) -> Colour {
         match self.node(id) {
-            Some(node) if node.is_down && is_plain => Colour::Bad,
-            _ if is_plain => Colour::Accent,
-            Some(node) if node.is_down => Colour::Muted,
+            Some(node) if node.is_unreachable() => Colour::Muted,
+            _ if self.is_crowded() && self.named_keys().is_none() => Colour::Accent,
             _ => Colour::Node(id),
         }
     }
 
-    /// Chooses which of the `visible` ranges to highlight, and says what they are.
-    pub(super) fn highlight(
-        &self,
-        visible: &[Span],
-        detail: Detail,
-    ) -> Option<(Vec<Span>, String)> {
-        let owned_by = |owners: &[usize]| {
-            visible
-                .iter()
-                .filter(|span| owners.binary_search(&span.owner).is_ok())
-                .copied()
-                .collect()
+    /// Chooses which of the `visible` ranges to highlight.
+    pub(super) fn highlight(&self, visible: &[Span]) -> Option<Vec<Span>> {
+        let owned_by = |is_wanted: &dyn Fn(&Node) -> bool| {
+            let wanted = self.nodes.iter().filter(|node| is_wanted(node));
+            let owners: Vec<_> = wanted.map(Node::owner).collect();
+            let owned = |span: &&Span| owners.binary_search(&span.owner).is_ok();
+            visible.iter().filter(owned).copied().collect()
         };
-        if let Some(node) = self.selected.and_then(|id| self.node(id)) {
-            return Some((
-                owned_by(&[node.owner()]),
-                format!("the ranges of {}", node.name),
-            ));
+        if self.change == Change::Modulo {
+            None
+        } else if let Some(selected) = self.selected {
+            Some(owned_by(&|node| node.id == selected))
+        } else if self.change == Change::Shown && !self.ranges.changed.is_empty() {
+            Some(self.window.clip(&self.ranges.changed).into())
+        } else if self.is_crowded() && self.named_keys().is_none() {
+            Some(owned_by(&Node::is_unreachable))
+        } else {
+            None
         }
-        if self.shows_change && !self.ranges.changed.is_empty() {
-            return Some((
-                self.window.clip(&self.ranges.changed).into(),
-                "the ranges that changed owner".to_owned(),
-            ));
-        }
-        if detail != Detail::Highlights {
-            return None;
-        }
-        let down: Vec<_> = self
-            .nodes
-            .iter()
-            .filter(|node| node.is_down)
-            .map(Node::owner)
-            .collect();
-        if !down.is_empty() {
-            return Some((
-                owned_by(&down),
-                "the ranges whose primary is down".to_owned(),
-            ));
-        }
-        let fullest = self.fullest()?;
-        Some((
-            owned_by(&[fullest.owner()]),
-            format!("the ranges of {}, the fullest", fullest.name),
-        ))
     }
 }

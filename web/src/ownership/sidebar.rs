@@ -3,10 +3,10 @@
 use ringlab::ring::hash::{Token, token};
 use yew::prelude::*;
 
-use super::scene::Scene;
+use super::scene::{Change, Scene};
 use super::window::{Move, Window};
-use crate::charts::{Span, Unit};
-use crate::ui::numbers::{parse_token, percent};
+use crate::charts::Unit;
+use crate::ui::numbers::parse_token;
 use crate::ui::text_field::{TextField, input_value};
 
 /// Zooms to a token. Also takes the key, if the token came from one.
@@ -82,14 +82,26 @@ pub(super) fn Finder(props: &FinderProps) -> Html {
     }
 }
 
-pub(super) fn change_switch(scene: &Scene, onchange: Callback<Event>) -> Html {
-    let changed = &scene.ranges.changed;
-    html! {
-        if !changed.is_empty() && scene.selected.is_none() {
+/// Offers to show the last change, and to replay it under `hash mod n`.
+pub(super) fn change_switches(
+    scene: &Scene,
+    has_modulo: bool,
+    on_change: &Callback<Change>,
+) -> Html {
+    let switch = |text: &'static str, is_on: bool, on: Change, off: Change| {
+        html! {
             <label class="switch">
-                <input type="checkbox" role="switch" checked={scene.shows_change} {onchange} />
-                { format!("Highlight the {} of the ring that changed owner", percent(changed.iter().map(Span::width).sum())) }
+                <input type="checkbox" role="switch" checked={is_on} onchange={on_change.reform(move |_| if is_on { off } else { on })} />
+                { text }
             </label>
+        }
+    };
+    html! {
+        if !scene.ranges.changed.is_empty() {
+            { switch("Show the last change", scene.change != Change::Hidden, Change::Shown, Change::Hidden) }
+            if has_modulo {
+                { switch("Replay it with hash mod n", scene.change == Change::Modulo, Change::Modulo, Change::Shown) }
+            }
         }
     }
 }

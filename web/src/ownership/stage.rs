@@ -1,24 +1,27 @@
 //! The area that holds a drawing, with its pointer and keyboard handling.
 
+use std::rc::Rc;
+
 use web_sys::Element;
 use yew::prelude::*;
 
-use super::Mode;
+use super::dots::Dot;
 use super::gestures::{Gesture, use_wheel};
 use super::layout::{Layout, Target};
+use super::legend::caption;
 use super::picture::Picture;
-use super::scene::Scene;
+use super::scene::{Change, Scene};
 use super::traffic::Animator;
 use super::window::Move;
 use crate::charts::figure::{pointer_in, tip_style};
 use crate::charts::geometry::Point;
-use crate::charts::{Bar, BarChart, Colour};
 use crate::hooks::use_size;
-use crate::ui::numbers::{count, token};
+use crate::ui::numbers::token;
 use crate::ui::state::Focus;
 use crate::ui::text;
 
 const KEYBOARD_HELP: &str = "Ring. Plus and minus zoom, 0 resets, left and right pan, up and down go through the nodes, Enter selects.";
+const FIXED_KEYBOARD_HELP: &str = "Ring. Up and down go through the nodes, Enter selects.";
 
 /// What the pointer or the arrow keys are on, and where its tooltip goes.
 type Hover = UseStateHandle<Option<(Target, Point)>>;
@@ -26,10 +29,12 @@ type Hover = UseStateHandle<Option<(Target, Point)>>;
 #[derive(Clone, PartialEq, Properties)]
 pub(super) struct Props {
     pub scene: Scene,
-    pub mode: Mode,
+    #[prop_or_default]
     pub animator: Animator,
     pub on_focus: Callback<Focus>,
-    pub on_move: Callback<Move>,
+    /// `None` if the picture cannot be zoomed.
+    #[prop_or_default]
+    pub on_move: Option<Callback<Move>>,
 }
 
 impl Props {
@@ -38,8 +43,18 @@ impl Props {
         self.on_focus.emit(match target {
             Some(Target::Node(node)) if self.scene.selected != Some(node) => Focus::Node(node),
             Some(Target::Token(token)) => Focus::Token(token),
+            Some(Target::Dot(index)) => {
+                let dot = self.scene.dots.all.get(index);
+                dot.map_or(Focus::Ring, |dot| Focus::Token(dot.token))
+            }
             _ => Focus::Ring,
         });
+    }
+
+    fn shift(&self, step: Move) {
+        if let Some(on_move) = &self.on_move {
+            on_move.emit(step);
+        }
     }
 }
 
@@ -48,20 +63,19 @@ pub(super) fn Stage(props: &Props) -> Html {
     let (node, canvas) = (use_node_ref(), use_node_ref());
     let size = use_size(&node);
     let hover: Hover = use_state_eq(|| None);
+    let layout = use_memo((props.scene.clone(), size), |(scene, size)| {
+        Layout::new(scene, *size)
+    });
     let mut scene = props.scene.clone();
-    // Hovering previews a node's ranges, except on the tracks, which would flicker when crossed.
-    if let Some((Target::Node(id), at)) = *hover
-        && (props.mode == Mode::Lanes || Layout::ring(&scene, size).encloses(at))
-    {
-        scene.selected = Some(id);
+    let mut traced = None;
+    match *hover {
+        // Hovering over a badge previews the node's keys and ranges.
+        Some((Target::Node(id), at)) if layout.is_below_columns(at) => scene.selected = Some(id),
+        Some((Target::Dot(index), _)) => traced = Some(index),
+        _ => {}
     }
-    let lane = use_lane_in_view(&scene);
-    let layout = match props.mode {
-        Mode::Lanes => Layout::lanes(&scene, size, *lane),
-        Mode::Ring | Mode::Distribution => Layout::ring(&scene, size),
-    };
     let is_whole = scene.window.is_whole();
-    use_wheel(&node, layout.projection, is_whole, &props.on_move);
+    use_wheel(&node, layout.projection, is_whole, props.on_move.as_ref());
     let on_pointer = use_pointer(props, &node, &layout, &hover);
     let stale = hover.setter();
     use_effect_with((scene.window, props.scene.selected), move |_| {
@@ -80,7 +94,7 @@ pub(super) fn Stage(props: &Props) -> Html {
     html! {
         <div class="ownership-stage">
             <div
-                class="ownership-surface" ref={node} tabindex="0" role="application" aria-label={KEYBOARD_HELP}
+                class="ownership-surface" ref={node} tabindex="0" role="application" aria-label={if props.on_move.is_some() { KEYBOARD_HELP } else { FIXED_KEYBOARD_HELP }}
                 data-zoomed={(!is_whole).to_string()} data-hover={hover.is_some().to_string()}
                 onpointerdown={&on_pointer} onpointermove={&on_pointer} onpointerup={&on_pointer}
                 onpointercancel={&on_pointer} onpointerleave={&on_pointer}
@@ -88,43 +102,11 @@ pub(super) fn Stage(props: &Props) -> Html {
             >
                 <canvas ref={canvas} aria-hidden="true" />
                 if size.0 > 0.0 && !scene.nodes.is_empty() {
-                    <Picture scene={scene.clone()} layout={layout.clone()} />
+                    <Picture scene={scene.clone()} layout={layout.clone()} {traced} />
                 }
                 <div aria-live="polite">{ hover.and_then(|(target, at)| tooltip(&scene, target, at, size.0)) }</div>
             </div>
-            if size.0 > 0.0 && layout.shown.len() < scene.nodes.len() { { pager(&layout, scene.nodes.len(), &lane) } }
-        </div>
-    }
-}
-
-/// Returns the index of a node whose lane must be shown. It follows the selection.
-#[hook]
-fn use_lane_in_view(scene: &Scene) -> UseStateHandle<usize> {
-    let lane = use_state_eq(|| 0);
-    let followed = scene
-        .selected
-        .or_else(|| scene.pin.as_ref()?.replicas.first().copied());
-    let setter = lane.setter();
-    use_effect_with(followed.and_then(|id| scene.index_of(id)), move |index| {
-        if let Some(index) = *index {
-            setter.set(index);
-        }
-    });
-    lane
-}
-
-fn pager(layout: &Layout, nodes: usize, lane: &UseStateHandle<usize>) -> Html {
-    let button = |label: &'static str, symbol: &'static str, index: usize| {
-        let lane = lane.setter();
-        html! { <button type="button" class="button small" aria-label={label} onclick={move |_| lane.set(index % nodes)}>{ symbol }</button> }
-    };
-    let [first, last, all] =
-        [layout.shown.start + 1, layout.shown.end, nodes].map(|number| count(number as u64));
-    html! {
-        <div class="ownership-pager">
-            { button("Previous lanes", "‹", layout.shown.start + nodes - 1) }
-            { format!("Lanes {first} to {last} of {all}") }
-            { button("Next lanes", "›", layout.shown.end) }
+            <p class="ownership-caption">{ caption(&scene) }</p>
         </div>
     }
 }
@@ -133,7 +115,7 @@ fn pager(layout: &Layout, nodes: usize, lane: &UseStateHandle<usize>) -> Html {
 fn use_pointer(
     props: &Props,
     node: &NodeRef,
-    layout: &Layout,
+    layout: &Rc<Layout>,
     hover: &Hover,
 ) -> Callback<PointerEvent> {
     let gesture = use_mut_ref(Gesture::default);
@@ -151,7 +133,7 @@ fn use_pointer(
                 gesture.press(id, at);
             }
             "pointermove" => match gesture.drag(id, at, layout.projection) {
-                Some(step) => props.on_move.emit(step),
+                Some(step) => props.shift(step),
                 None => hover.set(layout.hit(&props.scene, at).map(|target| (target, at))),
             },
             kind => {
@@ -175,17 +157,16 @@ fn handle_key(event: &KeyboardEvent, props: &Props, layout: &Layout, hover: &Hov
         _ => scene.selected.and_then(|id| scene.index_of(id)),
     };
     let visit = |index: usize| {
-        let at = layout
-            .hub
-            .map_or((layout.size.0 / 2.0, 60.0), |hub| hub.anchor(index));
+        let columns = layout.columns.as_ref();
+        let at = columns.map_or((layout.size.0 / 2.0, 60.0), |columns| columns.anchor(index));
         hover.set(Some((Target::Node(scene.nodes[index].id), at)));
     };
     match event.key().as_str() {
-        "+" | "=" => props.on_move.emit(Move::IN),
-        "-" => props.on_move.emit(Move::OUT),
-        "0" => props.on_move.emit(Move::Reset),
-        "ArrowLeft" => props.on_move.emit(Move::BACK),
-        "ArrowRight" => props.on_move.emit(Move::FORWARD),
+        "+" | "=" => props.shift(Move::IN),
+        "-" => props.shift(Move::OUT),
+        "0" => props.shift(Move::Reset),
+        "ArrowLeft" => props.shift(Move::BACK),
+        "ArrowRight" => props.shift(Move::FORWARD),
         "ArrowDown" => visit(current.map_or(0, |index| (index + 1) % nodes)),
         "ArrowUp" => visit((current.unwrap_or(0) + nodes - 1) % nodes),
         "Enter" => props.pick(Some(
@@ -202,7 +183,16 @@ fn handle_key(event: &KeyboardEvent, props: &Props, layout: &Layout, hover: &Hov
 
 fn tooltip(scene: &Scene, target: Target, at: Point, width: f64) -> Option<Html> {
     let (title, detail) = match target {
-        Target::Node(id) => scene.node(id).map(|node| (node.title(), node.load()))?,
+        Target::Node(id) if scene.change == Change::Modulo => {
+            (scene.node(id)?.title(), String::new())
+        }
+        Target::Node(id) => scene
+            .node(id)
+            .map(|node| (node.title(), format!("Primary for {}", node.load())))?,
+        Target::Dot(index) => {
+            let dot = scene.dots.all.get(index)?;
+            (dot.name(), whereabouts(scene, dot))
+        }
         Target::Token(place) => {
             let key = scene
                 .named_keys()
@@ -222,37 +212,20 @@ fn tooltip(scene: &Scene, target: Target, at: Point, width: f64) -> Option<Html>
     )
 }
 
-#[derive(PartialEq, Properties)]
-pub(super) struct DistributionProps {
-    pub scene: Scene,
-    pub on_focus: Callback<Focus>,
-}
-
-/// Shows every node's keys against its fair share.
-#[component]
-pub(super) fn Distribution(DistributionProps { scene, on_focus }: &DistributionProps) -> Html {
-    const CAPTION_AND_LEGEND: f64 = 60.0;
-    let node = use_node_ref();
-    let height = (use_size(&node).1 - CAPTION_AND_LEGEND).max(160.0);
-    let bars = scene.nodes.iter().map(|node| Bar {
-        name: node.title(),
-        colour: if node.is_down {
-            Colour::Bad
-        } else {
-            Colour::Node(node.id)
-        },
-        value: node.keys as f64,
-        before: (!scene.ranges.changed.is_empty()).then(|| node.keys_before.unwrap_or(0) as f64),
-        fair: Some(node.fair_keys),
-    });
-    let nodes = scene.nodes.clone();
-    let on_select = on_focus.reform(move |index: usize| Focus::Node(nodes[index].id));
-    let selected = scene.selected.and_then(|id| scene.index_of(id));
-    html! {
-        <div class="ownership-stage">
-            <div class="ownership-distribution" ref={node}>
-                <BarChart title="Primary keys per node" bars={bars.collect::<Vec<_>>()} {selected} {on_select} {height} export=true />
-            </div>
-        </div>
-    }
+fn whereabouts(scene: &Scene, dot: &Dot) -> String {
+    let name = |&id| scene.node(id).map(|node| node.title());
+    let replicas: Vec<_> = dot.replicas.iter().filter_map(name).collect();
+    let origin = scene.node(dot.from).filter(|_| dot.moves());
+    let news = match origin {
+        _ if dot.state.lacks_quorum => "No quorum. ".to_owned(),
+        Some(node) if dot.state.is_pending => format!("Yet to leave {}. ", node.name),
+        Some(node) => format!("Its primary was {}. ", node.name),
+        None => String::new(),
+    };
+    let when = if dot.state.is_pending {
+        " after the change"
+    } else {
+        ""
+    };
+    format!("{news}Replicas{when}: {}", replicas.join(", "))
 }

@@ -1,14 +1,16 @@
-//! Tests of zooming, hit testing and the choice of highlight.
+//! Tests of zooming, hit testing, flights and the choice of highlight.
 
+use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
+use ringlab_sim::lab::protocol::SampledKey;
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
+use super::flights::Departures;
 use super::gestures::Gesture;
 use super::layout::{Layout, Target};
 use super::*;
 use crate::charts::Span;
-use crate::charts::band::Detail;
 use crate::charts::geometry::Projection;
 
 const SIZE: (f64, f64) = (540.0, 520.0);
@@ -31,24 +33,31 @@ fn scene(count: u32) -> Scene {
     let node = |id: u32| Node {
         id: NodeId(id),
         name: format!("node-{id}"),
+        tag: id.to_string(),
         status: None,
-        is_down: false,
-        share: 0.0,
-        keys: id.into(),
-        keys_before: None,
-        fair_keys: 1.0,
+        presence: Presence::Up,
+        share: f64::from(count).recip(),
+        fair: f64::from(count).recip(),
     };
     Scene {
         ranges: Rc::new(Ranges::new(&ring)),
         nodes: Rc::new((1..=count).map(node).collect()),
-        window: Window::WHOLE,
-        selected: None,
-        shows_change: true,
-        transfers: Vec::new(),
-        keys: None,
-        pin: None,
-        scheme: ColourScheme::Light,
+        dots: Rc::new(Dots::new(&sample(count), &[], Change::Hidden)),
+        has_tokens: true,
+        ..Scene::default()
     }
+}
+
+/// Returns evenly spaced keys on the ring of [`scene`].
+fn sample(nodes: u32) -> KeySample {
+    let mut sample = KeySample::default();
+    sample.keys.extend((0..600).map(|index| {
+        let primary = NodeId(index * nodes / 600 + 1);
+        let mut key = SampledKey::new(Token(u64::MAX / 600 * u64::from(index)), primary, primary);
+        key.key = index.to_string().into();
+        key
+    }));
+    sample
 }
 
 #[test]
@@ -97,60 +106,90 @@ fn changed_range_is_split_at_token_zero() {
 }
 
 #[test]
-fn every_node_and_range_is_hit_where_it_is_drawn() {
-    for count in [1, 3, 50, 1_000] {
+fn every_node_range_and_dot_is_hit_where_it_is_drawn() {
+    for count in [1, 3, 48, 1_000] {
         let scene = scene(count);
-        let ring = Layout::ring(&scene, SIZE);
-        let hub = ring.hub.unwrap();
+        let layout = Layout::new(&scene, SIZE);
+        let columns = layout.columns.as_ref().unwrap();
         for (index, node) in scene.nodes.iter().enumerate() {
-            let (lanes, expected) = (
-                Layout::lanes(&scene, SIZE, index),
-                Some(Target::Node(node.id)),
-            );
-            assert_eq!(
-                ring.hit(&scene, hub.point(index, hub.radius + 2.0)),
-                expected
-            );
-            assert_eq!(lanes.hit(&scene, (2.0, lanes.lane(index))), expected);
+            let badge = columns.anchor(index);
+            assert_eq!(layout.hit(&scene, badge), Some(Target::Node(node.id)));
 
             let middle = (index as f64 + 0.5) / f64::from(count);
-            let Some(Target::Token(token)) =
-                ring.hit(&scene, ring.projection.point(middle, ring.levels.0 - 2.0))
-            else {
+            let on_band = layout.projection.point(middle, layout.levels.0 - 2.0);
+            let Some(Target::Token(token)) = layout.hit(&scene, on_band) else {
                 panic!("missed the range of {}", node.name);
             };
             assert_eq!(scene.owner_at(token), Some(node));
+        }
+        for (index, places) in layout.places.iter().enumerate() {
+            for at in places
+                .ring
+                .into_iter()
+                .chain(layout.in_column(&scene, index))
+            {
+                assert_eq!(layout.hit(&scene, at), Some(Target::Dot(index)));
+            }
         }
     }
 }
 
 #[test]
-fn crowded_ring_highlights_the_selected_or_down_or_fullest_node() {
-    let highlighted = |scene: &Scene| {
-        scene
-            .highlight(&scene.ranges.all, Detail::Highlights)
-            .unwrap()
-            .0[0]
-            .owner
+fn partitioned_nodes_stand_behind_the_cut() {
+    let mut scene = scene(8);
+    Rc::make_mut(&mut scene.nodes)[2].presence = Presence::Partitioned;
+    let columns = Layout::new(&scene, SIZE).columns.unwrap();
+    let is_behind = columns.xs.iter().map(|&x| x > columns.cut.unwrap());
+    assert!(is_behind.eq((0..8).map(|index| index == 2)));
+}
+
+#[test]
+fn dot_leaves_only_once_its_key_has_arrived() {
+    let mut sample = sample(2);
+    sample.keys.truncate(1);
+    sample.keys[0].from = NodeId(2);
+    let mut pending = KeyState::default();
+    pending.is_pending = true;
+    let [waiting, arrived] =
+        [pending, KeyState::default()].map(|state| Dots::new(&sample, &[state], Change::Shown).all);
+
+    let mut departures = Departures::default();
+    departures.update(&waiting, 0.0);
+    assert_eq!(departures.progress(&waiting[0], 60_000.0), 0.0);
+    departures.update(&arrived, 60_000.0);
+    assert_eq!(departures.progress(&arrived[0], 60_000.0), 0.0);
+    departures.update(&arrived, 62_000.0);
+    assert_eq!(departures.progress(&arrived[0], 62_000.0), 1.0);
+}
+
+#[test]
+fn crowded_ring_highlights_the_selected_or_down_node() {
+    let highlighted = |scene: &Scene| -> Vec<_> {
+        let spans = scene.highlight(&scene.ranges.all).unwrap();
+        spans.iter().map(|span| span.owner).collect()
     };
-    let mut scene = scene(50);
-    assert_eq!(highlighted(&scene), 50);
-    Rc::make_mut(&mut scene.nodes)[6].is_down = true;
-    assert_eq!(highlighted(&scene), 7);
+    let mut scene = scene(100);
+    assert!(highlighted(&scene).is_empty());
+    Rc::make_mut(&mut scene.nodes)[6].presence = Presence::Down;
+    assert_eq!(highlighted(&scene), [7]);
     scene.selected = Some(NodeId(3));
-    assert_eq!(highlighted(&scene), 3);
+    assert_eq!(highlighted(&scene), [3]);
 }
 
 #[test]
 fn one_pointer_pans_and_two_zoom() {
-    let line = Projection::Line {
-        left: 0.0,
-        width: 100.0,
+    let ring = Projection {
+        centre: (0.0, 0.0),
+        gap: 0.0,
     };
     let mut gesture = Gesture::default();
-    gesture.press(1, (50.0, 0.0));
-    assert_eq!(gesture.drag(1, (48.0, 0.0), line), None, "still a click");
-    assert_eq!(gesture.drag(1, (25.0, 0.0), line), Some(Move::Pan(0.25)));
-    gesture.press(2, (50.0, 0.0));
-    assert_eq!(gesture.drag(2, (75.0, 0.0), line), Some(Move::zoom(2.0)));
+    gesture.press(1, (0.0, 50.0));
+    assert_eq!(gesture.drag(1, (2.0, 50.0), ring), None, "still a click");
+    assert_eq!(gesture.drag(1, (50.0, 0.0), ring), Some(Move::Pan(0.25)));
+    gesture.press(2, (75.0, 0.0));
+    let zoom = Move::Zoom {
+        factor: 2.0,
+        anchor: 0.25,
+    };
+    assert_eq!(gesture.drag(2, (100.0, 0.0), ring), Some(zoom));
 }

@@ -1,27 +1,26 @@
-//! Animates a sample of the requests, messages and transfers that the engine reports.
+//! Animates a sample of the requests and messages that the engine reports.
 //!
-//! Real messages take well under a frame, so each is replayed slowly enough to follow.
+//! Real messages take well under a frame, so each is replayed slowly enough to follow. None of them
+//! looks like a key, or crosses the columns.
 
 use std::cell::RefCell;
 use std::f64::consts::TAU;
 use std::rc::Rc;
 
 use gloo::render::{AnimationFrame, request_animation_frame};
-use ringlab::ring::NodeId;
-use ringlab_sim::engine::protocol::Flight;
-use ringlab_sim::lab::protocol::{Frame, MessageKind};
+use ringlab_sim::lab::protocol::{Frame, MessageKind, MessageSample};
 use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, window};
 use yew::{Html, NodeRef, html};
 
-use super::layout::{Hub, Layout};
-use super::scene::Scene;
+use super::layout::Layout;
+use super::scene::{Presence, Scene};
 use crate::charts::figure::Entry;
-use crate::charts::geometry::Point;
+use crate::charts::geometry::{Point, along};
 use crate::charts::{Colour, position};
-use crate::ui::palette::node_colour;
+use crate::ui::dom::now_ms;
 
-const FLIGHT_MS: f64 = 1_100.0;
+const FLIGHT_MS: f64 = 900.0;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
@@ -29,31 +28,35 @@ enum Kind {
     Failure,
     Gossip,
     Repair,
-    Transfer,
 }
 
 impl Kind {
-    const COUNT: usize = 5;
+    const COUNT: usize = 4;
 
-    /// Returns the least time between launches and the most particles in one. Together they bound
-    /// the cost of a frame, whatever the request rate.
-    const fn limits(self) -> (f64, usize) {
+    /// Returns the least time between launches, which bounds the cost of a frame whatever the
+    /// request rate.
+    const fn interval_ms(self) -> f64 {
         match self {
-            Self::Request => (45.0, 3),
-            Self::Failure | Self::Repair => (70.0, 2),
-            Self::Gossip => (160.0, 1),
-            Self::Transfer => (90.0, 12),
+            Self::Request | Self::Failure | Self::Repair => 60.0,
+            Self::Gossip => 300.0,
+        }
+    }
+
+    const fn colour_property(self) -> &'static str {
+        match self {
+            Self::Request | Self::Gossip => "--ink-muted",
+            Self::Failure => "--bad",
+            Self::Repair => "--warn",
         }
     }
 }
 
 pub(super) fn legend() -> Html {
     let entries = [
-        ("●", Colour::Accent, "Request"),
+        ("╹", Colour::Muted, "Request"),
         ("✕", Colour::Bad, "Failed"),
-        ("○", Colour::Muted, "Gossip"),
+        ("◇", Colour::Muted, "Gossip"),
         ("◆", Colour::Warn, "Hint or repair"),
-        ("■", Colour::Accent, "Transfer"),
     ];
     html! {
         <div class="ownership-legend">
@@ -74,7 +77,7 @@ struct Surface {
     canvas: HtmlCanvasElement,
     context: CanvasRenderingContext2d,
     scene: Scene,
-    layout: Layout,
+    layout: Rc<Layout>,
 }
 
 #[derive(Default)]
@@ -97,7 +100,7 @@ impl PartialEq for Animator {
 }
 
 impl Animator {
-    pub(super) fn attach(&self, canvas: &NodeRef, scene: &Scene, layout: &Layout) {
+    pub(super) fn attach(&self, canvas: &NodeRef, scene: &Scene, layout: &Rc<Layout>) {
         self.0.borrow_mut().surface = Surface::new(canvas, scene, layout);
     }
 
@@ -106,29 +109,20 @@ impl Animator {
     }
 
     /// Starts animating what a frame reports.
-    pub(crate) fn launch(&self, frame: &Frame, flights: &[Flight]) {
+    pub(crate) fn launch(&self, frame: &Frame) {
         let state = &mut *self.0.borrow_mut();
-        let Some((surface, hub)) = state
-            .surface
-            .as_ref()
-            .and_then(|surface| Some((surface, surface.layout.hub?)))
-        else {
+        let Some(surface) = &state.surface else {
             return;
         };
-        let born_ms = window()
-            .and_then(|page| page.performance())
-            .map_or(0.0, |clock| clock.now());
-        let (previous_ms, mut launched) = (state.launched_ms, [0; Kind::COUNT]);
-        for (kind, route, node) in surface.journeys(hub, frame, flights) {
-            let ((interval_ms, most), slot) = (kind.limits(), kind as usize);
-            if born_ms - previous_ms[slot] >= interval_ms && launched[slot] < most {
-                launched[slot] += 1;
-                state.launched_ms[slot] = born_ms;
-                let colour = surface.colour(kind, node).unwrap_or_default();
+        let born_ms = now_ms();
+        for (kind, route) in surface.journeys(frame) {
+            let launched_ms = &mut state.launched_ms[kind as usize];
+            if born_ms - *launched_ms >= kind.interval_ms() {
+                *launched_ms = born_ms;
                 state.particles.push(Particle {
                     kind,
                     route,
-                    colour,
+                    colour: surface.colour(kind).unwrap_or_default(),
                     born_ms,
                 });
             }
@@ -146,13 +140,9 @@ impl Animator {
 
     fn draw(&self, now_ms: f64) {
         let state = &mut *self.0.borrow_mut();
-        let has_hub = state
-            .surface
-            .as_ref()
-            .is_some_and(|surface| surface.layout.hub.is_some());
         state
             .particles
-            .retain(|particle| has_hub && now_ms - particle.born_ms < FLIGHT_MS);
+            .retain(|particle| now_ms - particle.born_ms < FLIGHT_MS);
         if let Some(Surface {
             context, layout, ..
         }) = &state.surface
@@ -167,7 +157,7 @@ impl Animator {
 }
 
 impl Surface {
-    fn new(canvas: &NodeRef, scene: &Scene, layout: &Layout) -> Option<Self> {
+    fn new(canvas: &NodeRef, scene: &Scene, layout: &Rc<Layout>) -> Option<Self> {
         let canvas: HtmlCanvasElement = canvas.cast()?;
         let ratio = window()?.device_pixel_ratio().min(2.0);
         let (width, height) = (
@@ -190,103 +180,70 @@ impl Surface {
         })
     }
 
-    /// Lists what could be animated, each with the node whose colour it takes.
-    fn journeys(
-        &self,
-        hub: Hub,
-        frame: &Frame,
-        flights: &[Flight],
-    ) -> Vec<(Kind, [Point; 3], Option<NodeId>)> {
+    /// Lists what could be animated. A request strikes the ring from outside, at its key's token.
+    fn journeys(&self, frame: &Frame) -> Vec<(Kind, [Point; 3])> {
         let Self { scene, layout, .. } = self;
-        let anchor = |id| scene.index_of(id).map(|index| hub.anchor(index));
-        let between = |from, to| Some(hub.route(anchor(from)?, anchor(to)?));
-        let mut journeys = Vec::new();
-        for request in &frame.requests {
-            let Some(offset) = scene.window.offset_of(position(request.token)) else {
-                continue;
-            };
-            let key = layout.projection.point(offset, layout.beyond(6.0));
-            if request.ok {
-                journeys.extend(request.replicas.iter().filter_map(|&id| {
-                    Some((Kind::Request, hub.route(key, anchor(id)?), Some(id)))
-                }));
+        let requests = frame.requests.iter().filter_map(|request| {
+            let offset = scene.window.offset_of(position(request.token))?;
+            let at = |distance| layout.projection.point(offset, layout.levels.0 + distance);
+            Some(if request.ok {
+                (Kind::Request, [at(12.0), at(7.0), at(2.0)])
             } else {
-                journeys.push((Kind::Failure, [key; 3], None));
-            }
-        }
-        for message in &frame.messages {
-            let kind = if message.kind == MessageKind::Gossip {
+                (Kind::Failure, [at(7.0); 3])
+            })
+        });
+        let messages = frame.messages.iter().filter_map(|message| {
+            let is_gossip = message.kind == MessageKind::Gossip;
+            let kind = if is_gossip {
                 Kind::Gossip
             } else {
                 Kind::Repair
             };
-            journeys.extend(between(message.from, message.to).map(|route| (kind, route, None)));
-        }
-        journeys.extend(flights.iter().filter_map(|flight| {
-            Some((
-                Kind::Transfer,
-                between(flight.from, flight.to)?,
-                Some(flight.from),
-            ))
-        }));
-        journeys
+            Some((kind, self.route(message)?))
+        });
+        requests.chain(messages).collect()
     }
 
-    fn colour(&self, kind: Kind, node: Option<NodeId>) -> Option<String> {
-        if let Some(node) = node.filter(|_| !self.scene.is_crowded()) {
-            return Some(node_colour(node, self.scene.scheme).to_string());
-        }
-        let property = match kind {
-            Kind::Request | Kind::Transfer => "--accent",
-            Kind::Failure => "--bad",
-            Kind::Gossip => "--ink-muted",
-            Kind::Repair => "--warn",
+    /// Returns a curve below the badges, unless a partition stops the message.
+    fn route(&self, message: &MessageSample) -> Option<[Point; 3]> {
+        let end = |id| {
+            let index = self.scene.index_of(id)?;
+            let is_far = self.scene.nodes[index].presence == Presence::Partitioned;
+            Some((self.layout.columns.as_ref()?.anchor(index), is_far))
         };
+        let ((from, one_side), (to, other_side)) = (end(message.from)?, end(message.to)?);
+        let sag = 36.0 + (to.0 - from.0).abs() * 0.1;
+        (one_side == other_side).then_some([from, (from.0.midpoint(to.0), from.1 + sag), to])
+    }
+
+    fn colour(&self, kind: Kind) -> Option<String> {
         window()?
             .get_computed_style(&self.canvas)
             .ok()??
-            .get_property_value(property)
+            .get_property_value(kind.colour_property())
             .ok()
     }
 }
 
 impl Particle {
-    /// Returns the position after a fraction `age` of the flight, which eases in and out.
-    fn at(&self, age: f64) -> Point {
-        let t = age * age * (3.0 - 2.0 * age);
-        let blend = |[from, control, to]: [f64; 3]| {
-            (1.0 - t) * ((1.0 - t) * from + 2.0 * t * control) + t * t * to
-        };
-        (
-            blend(self.route.map(|point| point.0)),
-            blend(self.route.map(|point| point.1)),
-        )
-    }
-
     fn draw(&self, context: &CanvasRenderingContext2d, age: f64) {
-        let (x, y) = self.at(age);
-        let opacity = (age.min(1.0 - age) * 8.0).min(1.0);
+        let (x, y) = along(self.route, age);
+        context.set_global_alpha((age.min(1.0 - age) * 6.0).min(1.0));
         context.set_fill_style_str(&self.colour);
         context.set_stroke_style_str(&self.colour);
-        context.set_line_width(if self.kind == Kind::Failure { 2.0 } else { 1.0 });
-        if self.kind == Kind::Request {
-            context.set_global_alpha(opacity * 0.35);
-            context.begin_path();
-            for (x, y) in [0.0, 0.05, 0.1, 0.15].map(|lag| self.at((age - lag).max(0.0))) {
-                context.line_to(x, y);
-            }
-            context.stroke();
-        }
-        context.set_global_alpha(opacity);
+        context.set_line_width(if self.kind == Kind::Gossip { 1.0 } else { 1.5 });
         context.begin_path();
         let outline = |corners: &[Point]| {
             corners
                 .iter()
                 .for_each(|(dx, dy)| context.line_to(x + dx, y + dy))
         };
+        let corner = |turn: f64| ((turn * TAU).cos() * 3.5, (turn * TAU).sin() * 3.5);
         match self.kind {
-            // An arc fails only if its radius is negative.
-            Kind::Request | Kind::Gossip => drop(context.arc(x, y, 2.2, 0.0, TAU)),
+            Kind::Request => {
+                let [_, _, end] = self.route;
+                outline(&[(0.0, 0.0), (end.0 - x, end.1 - y)]);
+            }
             Kind::Failure => outline(&[
                 (-4.0, -4.0),
                 (4.0, 4.0),
@@ -294,12 +251,12 @@ impl Particle {
                 (-4.0, 4.0),
                 (4.0, -4.0),
             ]),
-            Kind::Repair => outline(&[(0.0, -4.0), (4.0, 0.0), (0.0, 4.0), (-4.0, 0.0)]),
-            Kind::Transfer => context.rect(x - 3.5, y - 3.5, 7.0, 7.0),
+            Kind::Gossip | Kind::Repair => outline(&[0.0, 0.25, 0.5, 0.75, 1.0].map(corner)),
         }
-        match self.kind {
-            Kind::Failure | Kind::Gossip => context.stroke(),
-            Kind::Request | Kind::Repair | Kind::Transfer => context.fill(),
+        if self.kind == Kind::Repair {
+            context.fill();
+        } else {
+            context.stroke();
         }
     }
 }

@@ -140,6 +140,12 @@ impl Window {
     }
 }
 
+impl Default for Window {
+    fn default() -> Self {
+        Self::WHOLE
+    }
+}
+
 impl Reducible for Window {
     type Action = Move;
 

@@ -1,4 +1,4 @@
-//! Focus management across components.
+//! Focus management across components, and the page's clock.
 
 use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
@@ -17,4 +17,11 @@ pub fn focus(id: &str) {
 pub fn has_focus_within(selector: &str) -> bool {
     let active = gloo::utils::document().active_element();
     active.is_some_and(|active| matches!(active.closest(selector), Ok(Some(_))))
+}
+
+/// Returns the milliseconds since the page was opened, on the clock of animation frames.
+#[must_use]
+pub fn now_ms() -> f64 {
+    let clock = gloo::utils::window().performance();
+    clock.map_or(0.0, |clock| clock.now())
 }

@@ -10,6 +10,7 @@ mod node;
 pub mod nodes;
 mod playback;
 pub mod request;
+mod ring;
 pub mod settings;
 mod summary;
 mod tour;
@@ -72,7 +73,7 @@ pub(crate) fn ClusterView(props: &FrameProps) -> Html {
             <Tour ..props.throttled() />
             <Headline ..props.throttled() />
             <div class="cluster-stage">
-                <div class="card cluster-ring"><figures::Ring ..props.clone() /></div>
+                <div class="card cluster-ring"><ring::Ring ..props.clone() /></div>
                 <SidePanel ..props.throttled() />
             </div>
             <section class="card cluster-timeline" aria-label="Timeline">

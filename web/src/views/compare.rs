@@ -1,8 +1,11 @@
 //! The Compare view: the same keys and the same change under each algorithm.
 
+pub(crate) mod algorithms;
+
 use ringlab::plan::{Comparison, Contender};
 use yew::prelude::*;
 
+use self::algorithms::{Algorithms, catch_of};
 use super::plan::answer::AnswerPanel;
 use super::plan::workbench;
 use crate::charts::{Axis, Bar, BarChart, Colour, LineChart, Series, Unit};
@@ -36,14 +39,34 @@ pub(super) fn view(comparison: &Comparison) -> Html {
         });
         bars.collect()
     };
+    let is_recommended = |row: &&Contender| {
+        let mention = format!(" is {}, ", row.label());
+        comparison.summary.contains(&mention)
+    };
+    let recommended = comparison.contenders.iter().find(is_recommended);
+    let recommended = recommended.map(|row| row.name.clone());
+    let catch = recommended
+        .as_ref()
+        .and_then(|name| Some((name, catch_of(name)?)));
+    let named = comparison
+        .contenders
+        .iter()
+        .filter(|row| catch_of(&row.name).is_some());
+    let names: Vec<_> = named.map(|row| row.name.clone()).collect();
     html! {
-        <div class="plan-charts">
-            <BarChart title="Keys that change owner" bars={bars(|row| row.moved_share, comparison.ideal_share)}
-                unit={Unit::Percent} fair_label="Ideal" export=true />
-            <BarChart title={format!("Peak load afterwards, in {}", comparison.by)} bars={bars(|row| row.peak_after, 1.0)}
-                unit={Unit::Factor} export=true />
-            if !comparison.curve.is_empty() { <div class="wide">{ curve(comparison) }</div> }
-        </div>
+        <>
+            if let Some((name, catch)) = catch {
+                <p class="algorithm-catch"><strong>{ format!("The catch with {name}: ") }</strong>{ catch }</p>
+            }
+            <div class="plan-charts">
+                <BarChart title="Keys that change primary" bars={bars(|row| row.moved_share, comparison.ideal_share)}
+                    unit={Unit::Percent} fair_label="Ideal" export=true />
+                <BarChart title={format!("Peak load afterwards, in {}", comparison.by)} bars={bars(|row| row.peak_after, 1.0)}
+                    unit={Unit::Factor} export=true />
+            </div>
+            <Algorithms {names} {recommended} />
+            if !comparison.curve.is_empty() { <div class="plan-charts">{ curve(comparison) }</div> }
+        </>
     }
 }
 

@@ -1,6 +1,7 @@
 //! The Learn view: eight guided lessons. Their steps are in `worker/learn`.
 
 mod catalogue;
+mod dials;
 mod guide;
 mod peers;
 mod pictures;
@@ -13,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use yew::prelude::*;
 
 use self::catalogue::{entry, from_slug};
+use self::dials::Dials;
 use self::guide::Guide;
 use crate::hooks::{use_channel, use_dispatch, use_shared};
 use crate::ui::route::{Route, View};
@@ -90,6 +92,9 @@ pub fn LearnView() -> Html {
                         <div class="card">{ pictures::draw(picture) }</div>
                     }
                 </div>
+                for start in dials::start_of(lesson).filter(|_| shared.route.view == View::Learn).into_iter() {
+                    <Dials key={lesson as usize} {start} />
+                }
             </div>
         </div>
     }

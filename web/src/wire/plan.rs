@@ -7,7 +7,7 @@ use ringlab_sim::engine::protocol::ClusterSpec;
 use serde::{Deserialize, Serialize};
 
 use super::Channel;
-use crate::charts::Span;
+use super::placement::Placement;
 
 pub(crate) struct PlanChannel;
 
@@ -189,20 +189,8 @@ impl PartialEq for Answer {
 
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Finding {
-    Migration(Plan, Option<Layouts>),
+    Migration(Plan, Placement),
     Failures(Failures),
     Balance(Balance),
     Comparison(Comparison),
-}
-
-/// The system's own hash space. Owners are indices into the plan's nodes.
-#[derive(Serialize, Deserialize)]
-pub(crate) struct Layouts {
-    /// The labels at the ends of a table of slots or buckets. `None` for a ring.
-    pub ends: Option<(String, String)>,
-    pub before: Vec<Span>,
-    /// Empty if nothing is staged.
-    pub after: Vec<Span>,
-    /// Whether a key has the same position in both.
-    pub is_comparable: bool,
 }

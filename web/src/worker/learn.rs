@@ -3,6 +3,7 @@
 //! A lesson is a function that returns at the first question the user has not answered. Runs are
 //! short and deterministic, so each request replays its lesson and the service keeps no state.
 
+mod experiments;
 mod gossip;
 mod placement;
 mod repair;
@@ -16,6 +17,7 @@ use std::rc::Rc;
 
 use web_sys::File;
 
+pub(super) use self::experiments::Experiments;
 use self::script::Script;
 use super::service::Service;
 use super::state::WorkerState;

@@ -5,6 +5,7 @@ mod rewrite;
 mod run;
 mod topology;
 mod outline;
+mod picture;
 
 use std::sync::Arc;
 
@@ -92,5 +93,28 @@ impl Server {
         if let Some(builder) = self.incoming.take_if(|_| is_last) {
             self.keys = Arc::new(builder.finish());
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ringlab::placement::registry::{self, Family};
+
+    use crate::views::compare::algorithms::ALGORITHMS;
+
+    mod example {
+        include!("../views/compare/example.rs.txt");
+
+        #[test]
+        fn compiles_and_lacks_only_the_algorithms_name() {
+            assert!(main().unwrap_err().to_string().contains("ALGORITHM"));
+        }
+    }
+
+    #[test]
+    fn every_general_algorithm_is_explained() {
+        let general = registry::all().filter(|algorithm| algorithm.family() == Family::General);
+        let names: Vec<_> = general.map(|algorithm| algorithm.name()).collect();
+        assert_eq!(names, ALGORITHMS.map(|entry| entry.0));
     }
 }

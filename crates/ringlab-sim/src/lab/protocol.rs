@@ -10,6 +10,7 @@ mod metrics;
 mod node;
 mod poll;
 mod request;
+mod sample;
 mod wrong_read;
 
 pub use self::action::{
@@ -29,4 +30,5 @@ pub use self::request::{
     Delivery, KeyReplicas, KeyVersion, Party, ReplicaVersions, Sequence, SequenceMessage,
     VectorEntry,
 };
+pub use self::sample::{KeySample, KeyState, SampledKey};
 pub use self::wrong_read::{MissedWrite, WrongRead, WrongReadCause};

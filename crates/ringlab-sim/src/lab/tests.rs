@@ -6,6 +6,7 @@ mod inspection;
 mod links;
 mod loss;
 mod reads;
+mod sample;
 mod timeline;
 
 use ringlab::keyspace::KeyspaceBuilder;

@@ -4,12 +4,14 @@ mod health;
 mod key;
 mod merkle;
 mod node;
+mod sample;
 
 use ringlab::ring::movement::primary_moves;
 use ringlab::ring::{NodeId, TokenRange};
 
 use self::health::HealthCache;
 use self::merkle::MerkleCache;
+use self::sample::SampleCache;
 use super::protocol::{BranchId, Frame, Impairments, KeyWindow, Ownership, Series, Watch};
 use super::run::{Recording, Run};
 use super::timeline::{Branch, Timeline};
@@ -26,6 +28,7 @@ pub(super) struct View {
     overlay: SentSeries,
     health: HealthCache,
     merkle: MerkleCache,
+    sample: SampleCache,
     window: Option<KeyWindow>,
 }
 
@@ -59,6 +62,12 @@ impl View {
         if let Some(details) = node.as_mut().filter(|_| watch.merkle) {
             details.merkle = self.merkle.differences(engine, details.node);
         }
+        let (sample, key_states) = if watch.sample {
+            self.sample.update(engine, &snapshot)
+        } else {
+            self.sample = SampleCache::default();
+            (None, Vec::new())
+        };
         Frame {
             end: timeline.branch().info.end,
             branch: timeline.branch().info.id,
@@ -85,6 +94,8 @@ impl View {
             window: watch.window.map(|range| self.window(engine, range)),
             errors: Vec::new(),
             wrong_read: run.wrong_read.as_deref().cloned(),
+            sample,
+            key_states,
             snapshot,
         }
     }

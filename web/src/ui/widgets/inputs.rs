@@ -47,6 +47,9 @@ pub struct SliderProps {
     pub value: u32,
     /// Formats a value with its unit.
     pub format: Callback<u32, String>,
+    /// Whether to report every stop that the slider is dragged over.
+    #[prop_or_default]
+    pub is_live: bool,
     /// Called when the user releases the slider.
     pub on_change: Callback<u32>,
 }
@@ -63,6 +66,24 @@ pub fn Slider(props: &SliderProps) -> Html {
             .target_unchecked_into::<HtmlInputElement>()
             .value_as_number() as usize]
     };
+    let (on_drag, on_release) = if props.is_live {
+        (props.on_change.clone(), Callback::noop())
+    } else {
+        (Callback::noop(), props.on_change.clone())
+    };
+    let (drag, release) = (dragged.setter(), dragged.setter());
+    let oninput = move |event: InputEvent| {
+        drag.set(Some(stop(&event)));
+        on_drag.emit(stop(&event));
+    };
+    let is_live = props.is_live;
+    let onchange = move |event: Event| {
+        // A refused value leaves `value` as it was, and the slider must return to it.
+        if is_live {
+            release.set(None);
+        }
+        on_release.emit(stop(&event));
+    };
     let text = props.format.emit(value);
     html! {
         <label class="slider">
@@ -72,8 +93,8 @@ pub fn Slider(props: &SliderProps) -> Html {
                 max={(stops.len() - 1).to_string()}
                 value={stops.partition_point(|&stop| stop < value).to_string()}
                 aria-valuetext={text.clone()}
-                oninput={move |event: InputEvent| dragged.set(Some(stop(&event)))}
-                onchange={props.on_change.reform(move |event| stop(&event))}
+                {oninput}
+                {onchange}
             />
             <span class="slider-value" aria-hidden="true">{ text }</span>
         </label>

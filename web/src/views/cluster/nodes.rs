@@ -90,8 +90,9 @@ pub(super) fn use_selection(props: &PanelProps) {
     use_effect_with(watched, move |&node| {
         engine.watch(|watch| watch.node = node)
     });
-    // A selection made on the ring leaves the focus there.
-    let had_focus = has_focus_within(".cluster-side");
+    // A selection made on the ring leaves the focus there. A second render may come before the
+    // effect, when the focused row is already hidden.
+    let had_focus = *use_memo(selected, |_| has_focus_within(".cluster-side"));
     let previous = use_mut_ref(|| None);
     use_effect_with(selected, move |_| {
         match (previous.replace(selected), selected) {

@@ -31,7 +31,7 @@ enum Offer {
 const STEPS: [Step; 5] = [
     Step {
         highlight: "ring",
-        text: "Every key hashes to a point on this ring. The node that owns the point stores the key, and the next nodes keep copies.",
+        text: "Each dot is a key, hashed to a point on this ring. The node that owns the point holds it in its column, and the next nodes keep copies.",
         offer: None,
     },
     Step {

@@ -80,9 +80,9 @@ struct BodyProps {
 #[component]
 fn Body(BodyProps { answer }: &BodyProps) -> Html {
     let (summary, charts) = match &answer.finding {
-        Finding::Migration(plan, layouts) => (
+        Finding::Migration(plan, placement) => (
             &plan.summary,
-            migration::view(plan, layouts.as_ref(), answer.assumed_bytes),
+            migration::view(plan, placement, answer.assumed_bytes),
         ),
         Finding::Failures(result) => (&result.summary, failures::view(result)),
         Finding::Balance(result) => (&result.summary, balance::view(result)),

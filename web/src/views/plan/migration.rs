@@ -3,18 +3,16 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use ringlab::plan::format::{bytes, count, duration, factor, percent, plural};
+use ringlab::plan::format::{bytes, count, duration, factor};
 use ringlab::plan::{Measure, NodeLoad, Plan};
 use yew::prelude::*;
 
-use crate::charts::{
-    Bar, BarChart, Colour, Owner, RingChart, Shape, Span, Transfer, TransferMatrix, Unit,
-    changed_spans,
-};
+use crate::charts::{Bar, BarChart, Colour, Transfer, TransferMatrix, Unit};
+use crate::ownership::PlacementFigure;
 use crate::ui::widgets::{Notice, Stat, Tone};
-use crate::wire::plan::Layouts;
+use crate::wire::placement::Placement;
 
-pub(super) fn view(plan: &Plan, layouts: Option<&Layouts>, assumed_bytes: Option<u64>) -> Html {
+pub(super) fn view(plan: &Plan, placement: &Placement, assumed_bytes: Option<u64>) -> Html {
     html! {
         <>
             if plan.has_change {
@@ -23,7 +21,7 @@ pub(super) fn view(plan: &Plan, layouts: Option<&Layouts>, assumed_bytes: Option
                 <Notice>{ "This is the cluster today. Add or remove a node, or change a weight, to get a migration plan." }</Notice>
             }
             <div class="plan-charts">
-                { layouts.map(|layouts| hash_space(plan, layouts)) }
+                <PlacementFigure title={if plan.has_change { "Keys that change primary" } else { "Keys by primary" }} placement={Rc::new(placement.clone())} export=true />
                 { loads(&plan.nodes, plan.by, plan.has_change, |node| node.share_after) }
                 if !plan.transfers.is_empty() { { transfers(plan) } }
             </div>
@@ -58,65 +56,6 @@ fn costs(plan: &Plan, assumed_bytes: Option<u64>) -> Html {
 
 pub(super) fn peak(before: f64, after: f64, by: Measure) -> Html {
     html! { <Stat label="Peak load" value={format!("{} → {}", factor(before), factor(after))} note={format!("a fair share of the {by}")} /> }
-}
-
-fn hash_space(plan: &Plan, layouts: &Layouts) -> Html {
-    let owners: Vec<_> = plan
-        .nodes
-        .iter()
-        .enumerate()
-        .map(|(index, node)| Owner {
-            name: node.name.clone(),
-            colour: Colour::Series(index),
-        })
-        .collect();
-    let chart = |title: &'static str, ranges: &[Span], changed: Vec<Span>, centre: [String; 2]| {
-        html! {
-            <div class={layouts.ends.is_some().then_some("wide")}>
-                <RingChart
-                    {title}
-                    owners={owners.clone()}
-                    ranges={Rc::new(ranges.to_vec())}
-                    changed={Rc::new(changed)}
-                    shape={if layouts.ends.is_some() { Shape::Strip } else { Shape::Ring }}
-                    ends={layouts.ends.clone().unwrap_or_default()}
-                    centre={centre.to_vec()}
-                    height={320.0}
-                    export=true
-                />
-            </div>
-        }
-    };
-    let size = |weight: fn(&NodeLoad) -> f64| {
-        plural(
-            plan.nodes.iter().filter(|node| weight(node) > 0.0).count() as u64,
-            "node",
-        )
-    };
-    // On a ring, the range that crosses zero is drawn as two spans.
-    let wraps = matches!(&layouts.before[..], [first, .., last] if first.owner == last.owner);
-    let ranges = layouts.before.len() - usize::from(wraps && layouts.ends.is_none());
-    let today = [
-        size(|node| node.weight_before),
-        plural(ranges as u64, "range"),
-    ];
-    if !plan.has_change {
-        return chart("Ownership", &layouts.before, Vec::new(), today);
-    }
-    let (mut changed, mut centre) = (Vec::new(), [size(|node| node.weight_after), String::new()]);
-    if layouts.is_comparable {
-        changed = changed_spans(&layouts.before, &layouts.after);
-        centre[1] = format!(
-            "{} changes primary",
-            percent(changed.iter().fold(0.0, |sum, span| sum + span.width()))
-        );
-    }
-    html! {
-        <>
-            { chart("Ownership before", &layouts.before, Vec::new(), today) }
-            { chart("Ownership after", &layouts.after, changed, centre) }
-        </>
-    }
 }
 
 fn unit(by: Measure) -> Unit {

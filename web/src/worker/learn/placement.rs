@@ -11,7 +11,7 @@ use crate::ui::numbers::{count, factor, ratio};
 use crate::ui::text::plural;
 use crate::wire::learn::{Item, Mark, NodeContents, Picture, PlacedKey, node_name};
 
-const ONE_COPY: &[(Setting, u64)] = &[(Setting::N, 1), (Setting::R, 1), (Setting::W, 1)];
+pub(super) const ONE_COPY: &[(Setting, u64)] = &[(Setting::N, 1), (Setting::R, 1), (Setting::W, 1)];
 const FRUIT: [&str; 12] = [
     "banana", "cherry", "date", "fig", "grape", "guava", "kiwi", "lemon", "lime", "mango", "olive",
     "plum",

@@ -11,7 +11,9 @@ use ringlab_sim::engine::protocol::{
     Trace, User,
 };
 use ringlab_sim::lab::Lab;
-use ringlab_sim::lab::protocol::{Control, Frame, Link, NodeDetails, ReplicaVersions, Watch};
+use ringlab_sim::lab::protocol::{
+    Control, Frame, KeySample, Link, NodeDetails, ReplicaVersions, Watch,
+};
 
 use crate::wire::learn::{Picture, node_name};
 
@@ -135,6 +137,14 @@ impl Sandbox {
         self.trace().answer.clone().unwrap_or(Answer::NoAnswer)
     }
 
+    /// Runs only until the client has its answer, while other replicas may still be writing.
+    pub(super) fn ask(&mut self, user: User, request: Request) -> Answer {
+        self.apply(Command::Request(user, request));
+        self.apply(Command::Settle);
+        self.run(Duration::ZERO);
+        self.trace().answer.clone().unwrap_or(Answer::NoAnswer)
+    }
+
     pub(super) fn trace(&self) -> &Trace {
         self.0.engine().trace().expect("a request has been sent")
     }
@@ -169,6 +179,12 @@ impl Sandbox {
             .ownership
             .expect("the frame is complete")
             .points
+    }
+
+    pub(super) fn sample(&mut self) -> KeySample {
+        let mut watch = Watch::default();
+        watch.sample = true;
+        self.0.frame(&watch).sample.expect("the frame is complete")
     }
 
     /// Returns a key's replicas in preference order, then its hints.

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::wire::Envelope;
+use crate::wire::experiment::{Experiment, Outcome, Quorum, Trial};
 
 /// Returns the results of each path that starts with `choices`, one step per line.
 fn transcripts(lesson: Lesson, choices: &[usize]) -> Vec<String> {
@@ -46,5 +47,22 @@ fn every_path_shows_what_its_lesson_teaches() {
                 assert!(transcript.contains(phrase), "no {phrase:?} in {transcript}");
             }
         }
+    }
+}
+
+#[test]
+fn reads_are_stale_only_without_overlapping_quorums() {
+    for (n, r, w) in [(3, 1, 1), (3, 2, 2), (3, 1, 3), (5, 1, 2), (1, 1, 1)] {
+        let quorum = Quorum {
+            n,
+            r,
+            w,
+            loss_percent: 10,
+        };
+        let Outcome::Trials(trials) = experiments::run(Experiment::Quorum(quorum)) else {
+            panic!("no trials for {quorum:?}");
+        };
+        assert!(trials.contains(&Trial::Fresh), "{quorum:?}");
+        assert_eq!(trials.contains(&Trial::Stale), r + w <= n, "{quorum:?}");
     }
 }

@@ -1,15 +1,12 @@
-//! Describes a topology for the page: its nodes, its hash space and a node to add.
+//! Describes a topology for the page: its nodes and a node to add.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use ringlab::placement::topology::{Layout, LayoutKind, Node, Role, Topology};
-use ringlab::plan::NodeLoad;
-use ringlab::ring::hash::Token;
+use ringlab::placement::topology::{Node, Role, Topology};
 
 use super::topology::median_weight;
-use crate::charts::{Span, position};
-use crate::wire::plan::{Layouts, NodeRow, Outline, Staged};
+use crate::wire::plan::{NodeRow, Outline, Staged};
 
 pub(super) fn describe(topology: &Topology, changes: &[Staged]) -> Outline {
     let added = changes.iter().filter_map(|change| match change {
@@ -109,44 +106,6 @@ fn increment(name: &str) -> String {
         Ok(number) => format!("{stem}{:01$}{rest}", u64::from(number) + 1, digits.len()),
         Err(_) => format!("{host}-2{port}"),
     }
-}
-
-/// Returns `None` if the algorithm has no hash space to draw.
-pub(super) fn layouts(
-    before: &Topology,
-    after: Option<&Topology>,
-    nodes: &[NodeLoad],
-) -> Option<Layouts> {
-    let indices: BTreeMap<_, _> = nodes.iter().map(|node| &node.name).zip(0..).collect();
-    let spans = |topology: &Topology, layout: &Layout| -> Vec<Span> {
-        let owners: Vec<_> = topology
-            .nodes()
-            .iter()
-            .map(|node| indices.get(&node.name))
-            .collect();
-        let spans = layout.ranges.iter().filter_map(|range| {
-            Some(Span {
-                start: position(Token(range.first)),
-                end: position(Token(range.last.saturating_add(1))),
-                owner: *owners[range.owner?]?,
-            })
-        });
-        spans.filter(|span| span.start < span.end).collect()
-    };
-    let layout = before.layout()?;
-    Some(Layouts {
-        ends: match layout.kind {
-            LayoutKind::Ring => None,
-            LayoutKind::Slots => Some(("Slot 0".into(), "16,383".into())),
-            _ => Some(("First bucket".into(), "Last".into())),
-        },
-        before: spans(before, &layout),
-        after: after
-            .and_then(|after| Some(spans(after, &after.layout()?)))
-            .unwrap_or_default(),
-        // A table that changes size gives every key a new position.
-        is_comparable: layout.kind != LayoutKind::Buckets,
-    })
 }
 
 #[cfg(test)]

@@ -5,11 +5,14 @@ use std::sync::Arc;
 use ringlab::keyspace::Keyspace;
 use ringlab::placement::Topology;
 use ringlab::plan::{
-    self, Analysis, Change, Migration, MoveFormat, Options, Plan, PlanError, Step, format,
+    self, Analysis, Change, Migration, MoveFormat, NodeLoad, Options, Plan, PlanError, Step, format,
 };
 use ringlab_sim::engine::protocol::ClusterSpec;
+use ringlab_sim::lab::sampling::stride;
 
+use super::picture::Sampler;
 use super::{Planner, Stop, outline, topology};
+use crate::wire::placement::Placement;
 use crate::wire::plan::{Answer, Finding, Inputs, ListFormat, Problem, Question, Reply, Task};
 use crate::worker::job::{Cancelled, Job};
 use crate::worker::service::Service;
@@ -116,8 +119,9 @@ impl Run {
                 if let Some(after) = after.as_ref().filter(|_| !self.keys.is_empty()) {
                     self.distinguish_primaries(&mut plan, before, after).await?;
                 }
-                let layouts = outline::layouts(before, after.as_ref(), &plan.nodes);
-                Finding::Migration(plan, layouts)
+                let after = after.as_ref().unwrap_or(before);
+                let placement = self.picture(before, after, &plan.nodes).await?;
+                Finding::Migration(plan, placement)
             }
             Question::Failures => {
                 let after = self.after(before, change).await?;
@@ -215,6 +219,23 @@ impl Run {
                 Step::Done(result) => return Ok(result),
             }
         }
+    }
+
+    async fn picture(
+        &mut self,
+        before: &Topology,
+        after: &Topology,
+        nodes: &[NodeLoad],
+    ) -> Result<Placement, Cancelled> {
+        let keys = Arc::clone(&self.keys);
+        let mut sampler = Sampler::new(before, after, nodes, &keys);
+        for (row, examined) in (0..keys.len()).step_by(stride(keys.len())).zip(0..) {
+            sampler.examine(row);
+            if examined % BATCH == 0 {
+                self.checkpoint(1.0).await?;
+            }
+        }
+        Ok(sampler.finish())
     }
 
     async fn list(

@@ -5,7 +5,10 @@ use ringlab::ring::{NodeId, TokenRange};
 use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 
-use super::{Action, KeyReplicas, LabError, NodeDetails, Sequence, Series, Workload, WrongRead};
+use super::{
+    Action, KeyReplicas, KeySample, KeyState, LabError, NodeDetails, Sequence, Series, Workload,
+    WrongRead,
+};
 use crate::engine::protocol::{Condition, KeyLoad, Snapshot};
 
 /// The number of a branch, starting at 1.
@@ -60,6 +63,12 @@ pub struct Frame {
     pub errors: Vec<LabError>,
     /// The latest background read that was stale or missing.
     pub wrong_read: Option<WrongRead>,
+    /// The sampled keys, if they are watched and have changed.
+    #[serde(default)]
+    pub sample: Option<KeySample>,
+    /// The state of each key of the latest sample.
+    #[serde(default)]
+    pub key_states: Vec<KeyState>,
 }
 
 /// One line of history.

@@ -58,6 +58,9 @@ pub struct Watch {
     pub window: Option<TokenRange>,
     /// The branch that [`Frame::overlay`](super::Frame::overlay) describes.
     pub overlay: Option<BranchId>,
+    /// Whether to report [`Frame::sample`](super::Frame::sample) and the state of its keys.
+    #[serde(default)]
+    pub sample: bool,
 }
 
 impl Poll {

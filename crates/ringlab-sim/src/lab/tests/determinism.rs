@@ -51,6 +51,7 @@ fn watch_everything(node: NodeId) -> Watch {
         key: Some(b"key-499".to_vec()),
         window: Some(TokenRange::whole(token(b""))),
         overlay: Some(1),
+        sample: true,
     }
 }
 

@@ -95,15 +95,12 @@ pub(super) fn AddNode(props: &Props) -> Html {
     html! {
         <div class="add-node">
             <div class="row">
-                <button class="button primary" type="submit" form="add-node" disabled={props.is_full}>
-                    { "Add node" }
-                </button>
                 <button
                     class="button"
                     aria-expanded={is_expanded.to_string()}
                     onclick={move |_| expanded.set(!is_expanded)}
                 >
-                    { "Options" }
+                    { "Add with options" }
                 </button>
                 { props.children.clone() }
             </div>
@@ -135,6 +132,7 @@ pub(super) fn AddNode(props: &Props) -> Html {
                     input={zone}
                     {oninput}
                 />
+                <button class="button" type="submit" disabled={props.is_full}>{ "Add this node" }</button>
             </form>
             if is_expanded {
                 <AddMany capacity={props.capacity} is_full={props.is_full} />

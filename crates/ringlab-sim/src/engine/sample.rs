@@ -1,0 +1,31 @@
+//! Lists the keys from which a sample is drawn.
+
+use ringlab::ring::NodeId;
+use ringlab::ring::hash::Token;
+
+use super::Engine;
+
+impl Engine {
+    /// Iterates over every `stride`th loaded or added key, unless it was deleted or lost.
+    pub(crate) fn keys_by_stride(&self, stride: usize) -> impl Iterator<Item = (&[u8], Token)> {
+        let (contents, keyspace) = (&self.contents, self.contents.keyspace());
+        let loaded = (0..keyspace.len())
+            .step_by(stride)
+            .map(|row| (keyspace.key(row), keyspace.token(row)))
+            .filter(|&(_, token)| !contents.is_lost(token));
+        let added = contents
+            .records()
+            .map(|(key, _)| (key.bytes(), key.token()))
+            .filter(|&(key, token)| keyspace.find(key).is_none() || contents.is_lost(token))
+            .step_by(stride);
+        loaded
+            .chain(added)
+            .filter(|(key, _)| contents.deletes_len() == 0 || !contents.is_deleted(key))
+    }
+
+    /// Returns the replicas of `token` once the change in progress completes.
+    pub(crate) fn planned_replicas(&self, token: Token) -> Vec<NodeId> {
+        let replication = self.spec.settings.replication();
+        self.ring.preference_list(token, replication).to_vec()
+    }
+}

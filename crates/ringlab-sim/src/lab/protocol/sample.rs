@@ -1,0 +1,59 @@
+//! The keys that a picture of the cluster draws one by one.
+
+use ringlab::ring::NodeId;
+use ringlab::ring::hash::Token;
+use serde::{Deserialize, Serialize};
+
+/// A [stratified sample](crate::lab::sampling) of the keys, or all of them if there are few.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct KeySample {
+    /// The number of keys that the sample stands for.
+    pub total_keys: u64,
+    /// The sampled keys.
+    pub keys: Vec<SampledKey>,
+    /// The owner of each remainder under `hash mod n`, before and after the last change. `None`
+    /// unless that change added or removed a node.
+    pub modulo: Option<[Vec<NodeId>; 2]>,
+}
+
+/// A key, and what the last membership change does to it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SampledKey {
+    /// The key.
+    pub key: Vec<u8>,
+    /// Its place on the ring.
+    pub token: Token,
+    /// Its primary before the change.
+    pub from: NodeId,
+    /// Its primary after the change.
+    pub to: NodeId,
+    /// Its replicas after the change, primary first.
+    pub replicas: Vec<NodeId>,
+}
+
+impl SampledKey {
+    /// Creates a candidate for a sample. Its name and replicas are empty, and do not allocate.
+    #[must_use]
+    pub const fn new(token: Token, from: NodeId, to: NodeId) -> Self {
+        Self {
+            key: Vec::new(),
+            token,
+            from,
+            to,
+            replicas: Vec::new(),
+        }
+    }
+}
+
+/// What the nodes' disks and conditions say about a sampled key.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct KeyState {
+    /// Whether it has yet to reach its new primary: the change is not committed, and the key's new
+    /// replicas do not all hold it.
+    pub is_pending: bool,
+    /// Whether too few of its replicas can be reached for a read or for a write.
+    pub lacks_quorum: bool,
+}

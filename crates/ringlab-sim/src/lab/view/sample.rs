@@ -1,0 +1,111 @@
+//! Samples the keys, and follows them by reading them straight from the nodes.
+
+use ringlab::ring::hash::Token;
+use ringlab::ring::{NodeId, Ring, TokenRange};
+use ringlab::store::model::pair::Key;
+
+use super::intact;
+use crate::engine::Engine;
+use crate::engine::protocol::{Condition, Snapshot};
+use crate::lab::protocol::{KeySample, KeyState, SampledKey};
+use crate::lab::sampling::{select, stride};
+
+/// The sample that the caller already has, and the state of its keys.
+#[derive(Debug, Default)]
+pub(super) struct SampleCache {
+    sample: Option<KeySample>,
+    states: Vec<KeyState>,
+}
+
+impl SampleCache {
+    /// Returns the sample if it is new, and the state of each of its keys.
+    pub(super) fn update(
+        &mut self,
+        engine: &Engine,
+        snapshot: &Snapshot,
+    ) -> (Option<KeySample>, Vec<KeyState>) {
+        self.sample.take_if(|_| snapshot.ring.is_some());
+        let is_new = self.sample.is_none();
+        let sample = self.sample.get_or_insert_with(|| draw(engine));
+        // Transfers, faults and repairs all change the node table.
+        if is_new || snapshot.nodes.is_some() {
+            self.states = sample.keys.iter().map(|key| state(engine, key)).collect();
+        }
+        (is_new.then(|| sample.clone()), self.states.clone())
+    }
+}
+
+/// Draws a sample. It examines a bounded number of loaded keys, and O(written keys).
+fn draw(engine: &Engine) -> KeySample {
+    let (before, after) = engine.rings();
+    let locate = |(key, token)| {
+        let to = after.primary(token)?;
+        let from = before.and_then(|ring| ring.primary(token));
+        Some((key, SampledKey::new(token, from.unwrap_or(to), to)))
+    };
+    let (names, candidates): (Vec<&[u8]>, Vec<_>) = engine
+        .keys_by_stride(stride(engine.keyspace().len()))
+        .filter_map(locate)
+        .unzip();
+    let modulo = before.and_then(|before| modulo_owners(before, after));
+    let divisors: Vec<_> = modulo.iter().flatten().map(Vec::len).collect();
+    let keys = select(&candidates, &divisors)
+        .into_iter()
+        .map(|index| SampledKey {
+            key: names[index].to_vec(),
+            replicas: engine.planned_replicas(candidates[index].token),
+            ..candidates[index]
+        });
+    KeySample {
+        total_keys: engine.load_in(TokenRange::whole(Token(0))).keys,
+        keys: keys.collect(),
+        modulo,
+    }
+}
+
+/// Returns the owner of each remainder before and after a change, if they differ. A new node takes
+/// the remainder of one that it replaces.
+fn modulo_owners(before: &Ring, after: &Ring) -> Option<[Vec<NodeId>; 2]> {
+    let [old, new] = [before, after].map(|ring| {
+        let storing = ring.nodes().filter(|node| node.weight.thousandths() > 0);
+        let mut ids: Vec<_> = storing.map(|node| node.id).collect();
+        ids.sort_unstable();
+        ids
+    });
+    let mut added = new.iter().filter(|id| old.binary_search(id).is_err());
+    let mut owners: Vec<_> = old
+        .iter()
+        .filter_map(|id| {
+            new.binary_search(id)
+                .map_or_else(|_| added.next(), |_| Some(id))
+        })
+        .copied()
+        .collect();
+    owners.extend(added);
+    (old != new && !old.is_empty() && !new.is_empty()).then_some([old, owners])
+}
+
+fn state(engine: &Engine, sampled: &SampledKey) -> KeyState {
+    let Ok(key) = Key::new(&sampled.key) else {
+        return KeyState::default();
+    };
+    let placement = engine.layout().placement();
+    let (serving, quorum) = (
+        placement.replicas(sampled.token),
+        placement.effective_quorum(),
+    );
+    let holds = |&node: &NodeId| {
+        let record = intact(engine, node).and_then(|node| node.cell(&key));
+        record.is_some_and(|record| !record.is_empty())
+    };
+    let is_reachable = |&&node: &&NodeId| {
+        engine.cluster().is_up(node) && engine.condition(node) == Condition::Well
+    };
+    let gaining = || sampled.replicas.iter().filter(|&id| !serving.contains(id));
+    // A key that needs no new copy changes primary at the commit.
+    let is_copied = || gaining().next().is_some() && gaining().all(holds);
+    KeyState {
+        is_pending: serving.first() != Some(&sampled.to) && !is_copied(),
+        lacks_quorum: serving.iter().filter(is_reachable).count() < quorum.r.max(quorum.w) as usize,
+    }
+}

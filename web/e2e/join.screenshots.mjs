@@ -1,0 +1,53 @@
+// Records the README's animation of a join as docs/join.gif. It needs ImageMagick's `convert`.
+
+import { execFileSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+
+import { test } from './support/cluster.mjs';
+
+const OUTPUT = fileURLToPath(new URL('../../docs/join.gif', import.meta.url));
+const FRAME_MS = 80;
+const FRAMES_MAX = 120;
+
+test.use({ viewport: { width: 1440, height: 900 } });
+
+/** Lets time pass only when `clockMs` is raised, so that a slow machine records the same animation. */
+function stopClock() {
+  const request = requestAnimationFrame;
+  globalThis.clockMs = 0;
+  performance.now = () => globalThis.clockMs;
+  globalThis.requestAnimationFrame = (callback) => request(() => callback(globalThis.clockMs));
+}
+
+test('the animation of a join', async ({ cluster, page }, testInfo) => {
+  const picture = page.locator('.ownership');
+  /** @type {string[]} */
+  const frames = [];
+  /** @param {number} shownMs */
+  const capture = async (shownMs) => {
+    const path = testInfo.outputPath(`${frames.length}.png`);
+    await page.screenshot({ path, clip: await picture.locator('.ownership-stage').boundingBox() });
+    frames.push('-delay', String(shownMs / 10), path);
+  };
+  await page.addInitScript(stopClock);
+  await cluster.open({ keys: 'sample' });
+  // Gossip would change every frame, and double the file's size.
+  await page.addStyleTag({ content: '.ownership canvas { display: none }' });
+  await capture(1_200);
+  await cluster.click('Add node');
+  await capture(600);
+  await cluster.role('button', 'Play').click();
+  const isOver = async () =>
+    (await picture.textContent()).includes('With a new primary') && !(await picture.locator('[data-moving=true]').count());
+  for (let frame = 0; frame < FRAMES_MAX && !(await isOver()); frame += 1) {
+    await page.evaluate((ms) => (globalThis.clockMs += ms), FRAME_MS);
+    // The worker answers, and then the page draws.
+    await page.waitForTimeout(250);
+    await capture(FRAME_MS);
+  }
+  await capture(3_000);
+  // One palette for all frames, so that only what moves is stored again.
+  const palette = testInfo.outputPath('palette.png');
+  execFileSync('convert', [frames[2], frames.at(-1), '-append', '+dither', '-colors', '128', palette]);
+  execFileSync('convert', [...frames, '+dither', '-remap', palette, '-layers', 'optimize', '-loop', '0', OUTPUT]);
+});

@@ -1,0 +1,51 @@
+// Reads the dots of the ring's picture back from its SVG paths.
+
+import { expect } from './test.mjs';
+
+/** @typedef {import('@playwright/test').Locator} Locator */
+
+/** The size of the sample. */
+export const DOTS = 600;
+
+/**
+ * Returns where the dots with a look are, in page coordinates.
+ * @param {Locator} figure
+ * @param {'ring' | 'column'} layer
+ * @param {string} [look] Any look that stands for a key, by default.
+ * @returns {Promise<[number, number][]>}
+ */
+export function dots(figure, layer, look) {
+  const looks = look ? `[data-look=${look}]` : ':not([data-look=vacated], [data-look=reserved])';
+  return figure.locator(`[data-layer=${layer}-dots] > ${looks} path`).evaluateAll((paths) =>
+    paths.flatMap((path) => {
+      const { left, top } = path.ownerSVGElement.getBoundingClientRect();
+      const starts = [...path.getAttribute('d').matchAll(/M([\d.]+) ([\d.]+)/g)];
+      return starts.map(([, x, y]) => [left + Number(x), top + Number(y)]);
+    }),
+  );
+}
+
+/**
+ * Counts the dots in the column above a node's badge.
+ * @param {Locator} figure
+ * @param {string} name
+ * @param {string} [look]
+ */
+export async function inColumn(figure, name, look) {
+  const badges = await figure.locator('[data-node] > circle:last-of-type').evaluateAll((circles) =>
+    circles.map((circle) => {
+      const { x, width } = circle.getBoundingClientRect();
+      return { node: circle.parentElement.dataset.node, middle: x + width / 2 };
+    }),
+  );
+  const nearest = (x) => badges.toSorted((a, b) => Math.abs(a.middle - x) - Math.abs(b.middle - x))[0].node;
+  return (await dots(figure, 'column', look)).filter(([x]) => nearest(x) === name).length;
+}
+
+/**
+ * Waits until no dot is in flight.
+ * @param {Locator} figure
+ */
+export function landed(figure) {
+  return expect(figure.locator('[data-layer=dots]')).toHaveAttribute('data-moving', 'false');
+}

@@ -1,0 +1,116 @@
+//! The sampled keys, and how each one looks.
+
+use ringlab::ring::NodeId;
+use ringlab::ring::hash::{Token, token};
+use ringlab_sim::lab::protocol::{KeySample, KeyState};
+
+use super::scene::{Change, Scene};
+use crate::charts::Colour;
+use crate::ui::text;
+
+/// A sampled key. It is drawn twice: on the ring at its token, and in its primary's column.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Dot {
+    /// A hash of the key, which identifies it from one sample to the next.
+    pub id: u64,
+    pub key: Vec<u8>,
+    pub token: Token,
+    pub from: NodeId,
+    pub to: NodeId,
+    pub replicas: Vec<NodeId>,
+    pub state: KeyState,
+}
+
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Dots {
+    pub all: Vec<Dot>,
+    /// The number of keys that they stand for.
+    pub total_keys: u64,
+}
+
+/// How a dot is painted. Dots are drawn in this order, so that later ones are on top.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Look {
+    /// The place that a key will take in its new column.
+    Reserved,
+    /// The place that a key has left.
+    Vacated,
+    Faded,
+    Plain,
+    Moved,
+    Flying,
+    NoQuorum,
+}
+
+impl Dot {
+    pub(super) fn moves(&self) -> bool {
+        self.from != self.to
+    }
+
+    pub(super) const fn primary(&self) -> NodeId {
+        if self.state.is_pending {
+            self.from
+        } else {
+            self.to
+        }
+    }
+
+    pub(super) fn name(&self) -> String {
+        text::key(&String::from_utf8_lossy(&self.key))
+    }
+}
+
+impl Dots {
+    /// Combines a sample with its keys' `states`. Keys without one are available and in place.
+    pub(super) fn new(sample: &KeySample, states: &[KeyState], change: Change) -> Self {
+        let dots = sample.keys.iter().enumerate().map(|(index, key)| {
+            let mut dot = Dot {
+                id: token(&key.key).0,
+                key: key.key.clone(),
+                token: key.token,
+                from: key.from,
+                to: key.to,
+                replicas: key.replicas.clone(),
+                state: states.get(index).copied().unwrap_or_default(),
+            };
+            match (change, &sample.modulo) {
+                (Change::Hidden, _) => (dot.from, dot.to) = (dot.primary(), dot.primary()),
+                (Change::Modulo, Some(owners)) => {
+                    [dot.from, dot.to] = owners
+                        .each_ref()
+                        .map(|owners| owners[(key.token.0 % owners.len() as u64) as usize]);
+                    (dot.replicas, dot.state) = (vec![dot.to], KeyState::default());
+                }
+                (Change::Shown | Change::Modulo, _) => {}
+            }
+            dot
+        });
+        Self {
+            all: dots.collect(),
+            total_keys: sample.total_keys,
+        }
+    }
+
+    pub(super) fn count(&self, is_counted: impl Fn(&Dot) -> bool) -> u64 {
+        self.all.iter().filter(|dot| is_counted(dot)).count() as u64
+    }
+
+    /// Returns whether some dots stand out, so that the others should fade.
+    pub(super) fn has_subject(&self) -> bool {
+        self.all
+            .iter()
+            .any(|dot| dot.moves() || dot.state.lacks_quorum)
+    }
+}
+
+/// Returns how to paint a dot at rest that belongs to `node`.
+pub(super) fn look(scene: &Scene, dot: &Dot, node: NodeId, has_subject: bool) -> (Look, Colour) {
+    let look = match scene.selected {
+        _ if dot.state.lacks_quorum => return (Look::NoQuorum, Colour::Bad),
+        Some(selected) if selected != dot.primary() => Look::Faded,
+        _ if dot.moves() => Look::Moved,
+        None if has_subject => Look::Faded,
+        _ => Look::Plain,
+    };
+    (look, scene.colour(node))
+}

@@ -1,0 +1,195 @@
+//! Draws the dots, and flies each one to its new column once its key has arrived there.
+//!
+//! A batch of keys arrives in an instant, so its dots leave one after another and take a moment.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use gloo::render::request_animation_frame;
+use ringlab::ring::NodeId;
+use yew::prelude::*;
+
+use super::dots::{Dot, Look, look};
+use super::layout::{Columns, Layout};
+use super::scene::Scene;
+use crate::charts::Colour;
+use crate::charts::geometry::{Path, Point, along, px};
+use crate::ui::dom::now_ms;
+
+const FLIGHT_MS: f64 = 1_000.0;
+/// The time over which the dots of one batch leave.
+const BATCH_SPREAD_MS: f64 = 600.0;
+/// How long a replay shows the old columns, and the time over which its dots then leave.
+const REPLAY_MS: (f64, f64) = (500.0, 1_500.0);
+/// The length of the trail behind a flying dot, as a part of its flight.
+const TRAIL: f64 = 0.3;
+
+/// A move of one key.
+type Move = (u64, NodeId, NodeId);
+
+/// When each moving dot leaves, or `None` while its key has yet to arrive.
+#[derive(Debug, Default)]
+pub(super) struct Departures(BTreeMap<Move, Option<f64>>);
+
+impl Departures {
+    /// Schedules the dots whose keys have arrived. One that was never seen waiting is replayed.
+    pub(super) fn update(&mut self, dots: &[Dot], now_ms: f64) {
+        let departures = dots.iter().filter(|dot| dot.moves()).map(|dot| {
+            let key = (dot.id, dot.from, dot.to);
+            let turn = f64::from((dot.id >> 8) as u8) / f64::from(u8::MAX);
+            let departure = match self.0.get(&key) {
+                Some(&Some(scheduled)) => scheduled,
+                Some(None) => now_ms + turn * BATCH_SPREAD_MS,
+                None => now_ms + REPLAY_MS.0 + turn * REPLAY_MS.1,
+            };
+            (key, (!dot.state.is_pending).then_some(departure))
+        });
+        self.0 = departures.collect();
+    }
+
+    /// Returns how far a dot has got, from 0 to 1.
+    pub(super) fn progress(&self, dot: &Dot, now_ms: f64) -> f64 {
+        match self.0.get(&(dot.id, dot.from, dot.to)) {
+            Some(Some(departure)) => ((now_ms - departure) / FLIGHT_MS).clamp(0.0, 1.0),
+            Some(None) => 0.0,
+            None => 1.0,
+        }
+    }
+
+    fn is_moving(&self, now_ms: f64) -> bool {
+        let mut departures = self.0.values().flatten();
+        departures.any(|departure| now_ms < departure + FLIGHT_MS)
+    }
+}
+
+#[derive(PartialEq, Properties)]
+pub(super) struct Props {
+    pub scene: Scene,
+    pub layout: Rc<Layout>,
+}
+
+/// Renders on every animation frame while a dot is moving, and not otherwise.
+#[component]
+pub(super) fn DotLayer(Props { scene, layout }: &Props) -> Html {
+    let departures = use_memo(scene.replays, |_| {
+        std::cell::RefCell::new(Departures::default())
+    });
+    let mut departures = departures.borrow_mut();
+    departures.update(&scene.dots.all, now_ms());
+    // With reduced motion, every flight is already over.
+    let now_ms = if scene.reduced_motion {
+        f64::MAX
+    } else {
+        now_ms()
+    };
+    let (is_moving, redraw) = (departures.is_moving(now_ms), use_force_update());
+    use_effect(move || {
+        let frame = is_moving.then(|| request_animation_frame(move |_| redraw.force_update()));
+        move || drop(frame)
+    });
+    let Some(columns) = &layout.columns else {
+        return Html::default();
+    };
+    let radius = if scene.is_crowded() {
+        3.0
+    } else {
+        columns.dot_radius()
+    };
+    let (mut ring, mut stacks) = (Batches::new(layout.dot_radius), Batches::new(radius));
+    let (mut trails, has_subject) = (Batches::new(radius), scene.dots.has_subject());
+    for (dot, places) in scene.dots.all.iter().zip(&layout.places) {
+        let progress = departures.progress(dot, now_ms);
+        if let Some(at) = places.ring {
+            let owner = if progress < 1.0 { dot.from } else { dot.to };
+            ring.add(look(scene, dot, owner, has_subject), at);
+        }
+        let Some((before, after)) = places.column else {
+            continue;
+        };
+        // In its column, a dot keeps the colour of the node that it came from.
+        let (resting, colour) = look(scene, dot, dot.from, has_subject);
+        if dot.moves() && progress > 0.0 {
+            stacks.add((Look::Vacated, scene.colour(dot.from)), before);
+        }
+        if progress < 1.0 {
+            stacks.add((Look::Reserved, Colour::Muted), after);
+        }
+        if progress == 0.0 || progress == 1.0 {
+            stacks.add(
+                (resting, colour),
+                if progress == 0.0 { before } else { after },
+            );
+        } else {
+            let route = route(columns, before, after);
+            let at = |lag: f64| along(route, ease((progress - lag * TRAIL).max(0.0)));
+            let trail = [0.0, 0.2, 0.4, 0.6, 0.8, 1.0].map(at);
+            trails.path((Look::Flying, colour)).line(trail);
+            stacks.add((Look::Flying, colour), trail[0]);
+        }
+    }
+    let trails = trails.paths.into_iter().map(|((_, colour), path)| {
+        html! { <g style={colour.style()}>{ path.draw("o-trail") }</g> }
+    });
+    html! {
+        <g data-layer="dots" data-moving={is_moving.to_string()}>
+            <g data-layer="ring-dots">{ ring.draw(if scene.is_crowded() { 1.7 } else { 1.25 }) }</g>
+            <g>{ for trails }</g>
+            <g data-layer="column-dots">{ stacks.draw(1.0) }</g>
+        </g>
+    }
+}
+
+/// Returns a curve that rises over the columns between its ends.
+fn route(columns: &Columns, from: Point, to: Point) -> [Point; 3] {
+    let top = columns.baseline - columns.height;
+    let lift = columns.height * 0.15 + (to.0 - from.0).abs() * 0.45;
+    [from, (from.0 * 0.35 + to.0 * 0.65, top - lift), to]
+}
+
+fn ease(time: f64) -> f64 {
+    time * time * (3.0 - 2.0 * time)
+}
+
+/// One path for all the dots that look alike, which keeps the document small.
+struct Batches {
+    radius: f64,
+    paths: BTreeMap<(Look, Colour), Path>,
+}
+
+impl Batches {
+    const fn new(radius: f64) -> Self {
+        Self {
+            radius,
+            paths: BTreeMap::new(),
+        }
+    }
+
+    fn path(&mut self, paint: (Look, Colour)) -> &mut Path {
+        self.paths.entry(paint).or_default()
+    }
+
+    fn add(&mut self, paint: (Look, Colour), (x, y): Point) {
+        let (radius, path) = (self.radius * 0.85, self.path(paint));
+        match paint.0 {
+            Look::Vacated => path.circle((x, y), radius),
+            _ => path.line([(x, y); 2]),
+        }
+    }
+
+    /// Draws the dots. Those that stand out are enlarged by the factor `emphasis`.
+    fn draw(self, emphasis: f64) -> Html {
+        let groups = self.paths.into_iter().map(|((look, colour), path)| {
+            let (class, name, width) = match look {
+                Look::Reserved => ("o-dot o-faded", "reserved", self.radius),
+                Look::Vacated => ("o-dot", "vacated", 1.0),
+                Look::Faded => ("o-dot o-faded", "still", self.radius * 2.0),
+                Look::Plain => ("o-dot", "still", self.radius * 2.0),
+                Look::Moved => ("o-dot", "moved", self.radius * 2.0 * emphasis),
+                Look::Flying => ("o-dot", "flying", self.radius * 2.3),
+                Look::NoQuorum => ("o-dot", "no-quorum", self.radius * 2.0 * emphasis),
+            };
+            html! { <g style={colour.style()} stroke-width={px(width)} data-look={name}>{ path.draw(class) }</g> }
+        });
+        groups.collect()
+    }
+}

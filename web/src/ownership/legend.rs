@@ -1,0 +1,86 @@
+//! Says in words what the picture shows.
+
+use super::dots::Dot;
+use super::scene::{Change, Presence, Scene};
+use crate::charts::Colour;
+use crate::charts::figure::Entry;
+use crate::ui::numbers::{count, ratio};
+use crate::ui::text::plural;
+
+/// Explains the marks that are in the picture now.
+pub(super) fn entries(scene: &Scene) -> Vec<Entry> {
+    let has = |is_counted: fn(&Dot) -> bool| scene.dots.all.iter().any(is_counted);
+    let has_moved = has(|dot| dot.moves() && !dot.state.is_pending);
+    let entries = [
+        (true, "―", Colour::Muted, "Fair share"),
+        (has_moved, "○", Colour::Muted, "Where a key was"),
+        (
+            has_moved && !scene.is_crowded(),
+            "◍",
+            Colour::Muted,
+            "Arrivals keep their old node’s colour",
+        ),
+        (
+            has(|dot| dot.moves() && dot.state.is_pending),
+            "·",
+            Colour::Muted,
+            "Yet to be transferred",
+        ),
+        (
+            has(|dot| dot.state.lacks_quorum),
+            "●",
+            Colour::Bad,
+            "No quorum among its replicas",
+        ),
+        (
+            scene.count(Presence::Partitioned) > 0,
+            "⌇",
+            Colour::Warn,
+            "Partition",
+        ),
+    ];
+    let shown = entries.into_iter().filter(|(is_shown, ..)| *is_shown);
+    shown
+        .map(|(_, symbol, colour, text)| Entry::new(symbol, colour, text))
+        .collect()
+}
+
+/// Returns the line below the picture: what a dot stands for, and how many have moved.
+pub(super) fn caption(scene: &Scene) -> String {
+    if scene.named_keys().is_some() {
+        return "Every key in view, and the range that it hashes into.".to_owned();
+    }
+    let (dots, keys) = (scene.dots.all.len() as u64, scene.dots.total_keys);
+    let scale = match ratio(keys, dots).round() as u64 {
+        _ if keys <= dots => "One dot per key.".to_owned(),
+        0..=2 => format!("The dots are {} of the keys.", count(dots)),
+        each => format!("One dot per {} keys.", count(each)),
+    };
+    let moving = scene.dots.count(Dot::moves);
+    let arrived = scene.dots.count(|dot| dot.moves() && !dot.state.is_pending);
+    let share = format!("{} of {}", count(moving), plural(dots, "dot", "dots"));
+    match scene.change {
+        Change::Hidden if scene.is_crowded() => format!("{scale} One bar per node."),
+        Change::Hidden => format!("{scale} Each is on the ring and in its primary’s column."),
+        Change::Modulo => format!("{scale} Under hash mod n, {share} would change primary."),
+        Change::Shown if arrived < moving => {
+            format!("{scale} Moving: {share}, {} so far.", count(arrived))
+        }
+        Change::Shown => format!("{scale} With a new primary: {share}."),
+    }
+}
+
+/// Describes the picture for screen readers.
+pub(super) fn summary(scene: &Scene) -> String {
+    let fullest = scene
+        .fullest()
+        .map(|node| format!(" The fullest is {}: {}.", node.name, node.load()));
+    format!(
+        "Hash ring of {} on {}, {} down and {} partitioned.{}",
+        plural(scene.dots.total_keys, "key", "keys"),
+        plural(scene.members(), "node", "nodes"),
+        scene.count(Presence::Down),
+        scene.count(Presence::Partitioned),
+        fullest.unwrap_or_default()
+    )
+}
