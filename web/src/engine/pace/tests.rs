@@ -58,3 +58,13 @@ fn slow_motion_ends_even_if_the_change_does_not() {
     }
     assert_eq!(pacer.tick(100.0, playing(1.0)).as_millis(), 100);
 }
+
+#[test]
+fn speedometer_reports_only_a_shortfall() {
+    let mut meter = Speedometer::default();
+    let mut observe =
+        |wall_s: f64, seconds: u64| meter.observe(wall_s * 1e3, Instant(seconds * 1_000_000), 60.0);
+    assert_eq!([observe(0.0, 0), observe(2.0, 118)], [None, None]);
+    assert_eq!([observe(4.0, 158), observe(4.5, 168)], [Some(20.0); 2]);
+    assert_eq!(observe(600.0, 170), None, "the tab was hidden");
+}

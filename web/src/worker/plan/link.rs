@@ -11,6 +11,9 @@ use ringlab_sim::spec::FRAGMENT_BYTES_MAX;
 use super::rewrite::rewrite;
 use crate::wire::link::SharedPlan;
 
+#[cfg(test)]
+mod tests;
+
 const PREFIX: &str = "plan1.";
 /// Maximum decompressed size, so that a small link cannot exhaust memory.
 const JSON_BYTES_MAX: usize = 4 << 20;

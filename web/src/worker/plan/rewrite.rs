@@ -193,10 +193,11 @@ fn haproxy(topology: &Topology, text: &str) -> Vec<String> {
             node.name, node.weight
         )
     });
-    let mut hash_type = settings(topology);
-    // An address is hashed without a function.
-    hash_type.retain(|word| word != "source");
-    let (name, hash_type) = (pool(topology), hash_type.join(" "));
+    // `balance source` ignores the hash function, but a modifier must follow one.
+    let hash_type = settings(topology)
+        .join(" ")
+        .replace("source address", "sdbm");
+    let name = pool(topology);
     let usual_weight = topology
         .new_node("new 10.0.0.1:80")
         .map_or(1.0, |node| node.weight);

@@ -150,6 +150,30 @@ fn a_node_that_is_down_comes_before_network_trouble() {
 }
 
 #[test]
+fn several_faulty_nodes_are_counted_by_condition() {
+    use Condition::{Apart, Crashed, Paused, Wiped};
+    for (conditions, sentence) in [
+        (&[Apart, Apart][..], "2 of 8 nodes are partitioned."),
+        (
+            &[Apart, Crashed, Wiped],
+            "2 of 8 nodes are down and 1 is partitioned.",
+        ),
+        (
+            &[Paused, Apart, Crashed],
+            "1 of 8 nodes is down, 1 is partitioned and 1 is paused.",
+        ),
+    ] {
+        let mut cluster = ClusterHealth::default();
+        cluster.nodes = 8;
+        cluster.down = (1..).map(NodeId).zip(conditions.iter().copied()).collect();
+        assert_eq!(
+            health::status(&table(), &cluster, &Impairments::default()),
+            sentence
+        );
+    }
+}
+
+#[test]
 fn impact_names_the_quorum_that_is_lost() {
     let mut cluster = ClusterHealth::default();
     (cluster.keys, cluster.below_write_quorum) = (10, 1);

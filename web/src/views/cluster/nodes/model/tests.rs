@@ -122,6 +122,25 @@ fn derives_tag_from_name() {
 }
 
 #[test]
+fn tags_are_distinct_within_a_cluster() {
+    for (names, expected) in [
+        (
+            &["node-1", "서울-노드-1", "node-2"][..],
+            &["n1", "서1", "2"][..],
+        ),
+        (&["10.0.1.5:80", "10.0.2.5:80"], &["1.5", "2.5"]),
+        (&["cache-east", "cache-west"], &["cae", "caw"]),
+        (&["a-x-1", "a-y-1", "b-1"], &["a1", "a1·2", "b1"]),
+    ] {
+        let tags = crate::ui::swatch::Tags::new(names.iter().copied());
+        assert_eq!(
+            names.iter().map(|name| tags.of(name)).collect::<Vec<_>>(),
+            expected
+        );
+    }
+}
+
+#[test]
 fn looks_up_name_by_id() {
     let table = table(vec![row(1, 1, 1), row(5, 1, 1)]);
     assert_eq!(name_of(&table, NodeId(5)), "node-5");
