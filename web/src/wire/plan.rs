@@ -108,6 +108,8 @@ pub(crate) struct Assumptions {
     pub key_bytes: u64,
     pub budget_percent: u64,
     pub weights_are_capacity: bool,
+    /// Whether to answer in shares of the hash space, instead of placing the loaded keys.
+    pub uses_hash_space: bool,
 }
 
 impl Default for Assumptions {
@@ -118,6 +120,7 @@ impl Default for Assumptions {
             key_bytes: 1_000,
             budget_percent: 10,
             weights_are_capacity: true,
+            uses_hash_space: false,
         }
     }
 }
@@ -153,8 +156,14 @@ pub(crate) struct Outline {
     pub description: String,
     pub nodes: Vec<NodeRow>,
     pub has_weights: bool,
+    /// Whether the nodes are Kafka partitions, which can only be added.
+    pub is_kafka: bool,
     /// A plausible node to add.
     pub next_node: String,
+    /// What the system hashes, as a noun phrase.
+    pub hashed: String,
+    /// The column of an access log that supplies it, if any does.
+    pub log_column: Option<String>,
 }
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]

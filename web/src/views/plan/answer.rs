@@ -6,6 +6,7 @@ use ringlab::plan::Measure;
 use yew::prelude::*;
 
 use super::draft::{DraftAction, DraftHandle, on, use_draft};
+use super::log_column::LogColumnNotice;
 use super::planner::{Status, use_planner};
 use super::{balance, failures, migration};
 use crate::hooks::use_shared;
@@ -33,6 +34,7 @@ pub(crate) fn AnswerPanel(props: &Props) -> Html {
         .get(&question)
         .map(|(_, answer)| answer.clone());
     let is_stale = !planner.is_current(question);
+    let uses_hash_space = draft.inputs.assumptions.uses_hash_space;
     let status = match &planner.results.status {
         Status::Working(fraction) => {
             html! { <Progress label="Working" fraction={*fraction} on_cancel={planner.run.reform(|()| None)} /> }
@@ -52,6 +54,9 @@ pub(crate) fn AnswerPanel(props: &Props) -> Html {
         Status::Failed(Problem::Change(_)) => {
             html! { <Notice tone={Tone::Warn}>{ "Correct or undo the change to update these results." }</Notice> }
         }
+        Status::Idle | Status::Cancelled if uses_hash_space => {
+            html! { <p class="muted small">{ "Using random keys, which stand for the hash space." }</p> }
+        }
         Status::Idle | Status::Cancelled => {
             html! { <p class="muted small">{ keys::status::current(&shared) }</p> }
         }
@@ -60,6 +65,7 @@ pub(crate) fn AnswerPanel(props: &Props) -> Html {
         <>
             { assumptions(&draft, question, answer.as_ref().is_some_and(|answer| answer.assumed_bytes.is_some())) }
             <div class="plan-status">{ status }</div>
+            if !uses_hash_space { <LogColumnNotice /> }
             // A file can be dropped anywhere, while the Keys card may be out of sight.
             if let Some(LoadOutcome::Failed { label, .. }) = shared.report.as_deref() {
                 <Notice tone={Tone::Warn}>{ format!("{label} was not loaded. See the Keys card.") }</Notice>
@@ -121,13 +127,24 @@ fn assumptions(draft: &DraftHandle, question: Question, needs_size: bool) -> Htm
         weights_are_capacity: !assumed.weights_are_capacity,
         ..assumed
     });
+    let sources = vec![(false, "Loaded keys".into()), (true, "Hash space".into())];
+    let on_source = assume.reform(move |uses_hash_space| Assumptions {
+        uses_hash_space,
+        ..assumed
+    });
     html! {
-        <div class="plan-assumptions" hidden={question == Question::Failures}>
+        <div class="plan-assumptions">
             <div class="row">
-                <span class="field-label" aria-hidden="true">{ "Measure load by" }</span>
-                <Segments<Measure> label="Measure load by" {options} value={assumed.by} on_change={assume.reform(move |by| Assumptions { by, ..assumed })} />
+                <span class="field-label" aria-hidden="true">{ "Answer for" }</span>
+                <Segments<bool> label="Answer for" options={sources} value={assumed.uses_hash_space} on_change={on_source} />
             </div>
-            if question == Question::Migration {
+            if question != Question::Failures && !assumed.uses_hash_space {
+                <div class="row">
+                    <span class="field-label" aria-hidden="true">{ "Measure load by" }</span>
+                    <Segments<Measure> label="Measure load by" {options} value={assumed.by} on_change={assume.reform(move |by| Assumptions { by, ..assumed })} />
+                </div>
+            }
+            if question == Question::Migration && !assumed.uses_hash_space {
                 { number("plan-bandwidth", "MB/s per node", 100_000, |all| &mut all.megabytes_per_second) }
                 if needs_size { { number("plan-size", "Bytes per key", 1_000_000_000, |all| &mut all.key_bytes) } }
             }

@@ -49,7 +49,7 @@ pub(super) fn ChangesCard(IdProps { id }: &IdProps) -> Html {
             <form class="plan-add" {onsubmit}>
                 <input class="input" aria-label="Node to add" spellcheck="false" placeholder={results.outline.next_node.clone()}
                     value={(*typed).clone()} oninput={store(&typed)} />
-                <button class="button primary" {disabled}>{ "Add node" }</button>
+                <button class="button primary" {disabled}>{ if results.outline.is_kafka { "Add partition" } else { "Add node" } }</button>
             </form>
             if !changes.is_empty() {
                 <ul class="plan-staged" aria-label="Staged changes">
@@ -115,14 +115,7 @@ fn Nodes(NodesProps { id, outline }: &NodesProps) -> Html {
         .iter()
         .take(ROWS_MAX)
         .enumerate()
-        .map(|(row, node)| {
-            node_row(
-                format!("{id}-weight-{row}"),
-                &draft,
-                node,
-                outline.has_weights,
-            )
-        });
+        .map(|(row, node)| node_row(format!("{id}-weight-{row}"), &draft, node, outline));
     html! {
         <div class="stack plan-nodes">
             if has_filter {
@@ -131,7 +124,7 @@ fn Nodes(NodesProps { id, outline }: &NodesProps) -> Html {
             <Table label="Current nodes">
                 <thead>
                     <tr>
-                        <th>{ "Node" }</th>
+                        <th>{ if outline.is_kafka { "Partition" } else { "Node" } }</th>
                         if outline.has_weights { <th>{ "Weight" }</th> }
                         <th><span class="hidden">{ "Action" }</span></th>
                     </tr>
@@ -145,7 +138,7 @@ fn Nodes(NodesProps { id, outline }: &NodesProps) -> Html {
     }
 }
 
-fn node_row(id: String, draft: &DraftHandle, node: &NodeRow, has_weights: bool) -> Html {
+fn node_row(id: String, draft: &DraftHandle, node: &NodeRow, outline: &Outline) -> Html {
     let change = draft
         .inputs
         .changes
@@ -175,15 +168,17 @@ fn node_row(id: String, draft: &DraftHandle, node: &NodeRow, has_weights: bool) 
     html! {
         <tr key={node.name.clone()} class={is_removed.then_some("removed")}>
             <th scope="row">{ &node.name }{ " " }<span class="muted small">{ &node.remark }</span></th>
-            if has_weights {
+            if outline.has_weights {
                 <td>
                     <Field {id} label={format!("Weight of {}", node.name)} hide_label=true is_disabled={is_removed} value={weight.to_string()} {on_commit} />
                 </td>
             }
             <td class="number">
-                <button class="button quiet small" aria-label={format!("Remove {}", node.name)} aria-disabled={is_removed.to_string()} {onclick}>
-                    { "Remove" }
-                </button>
+                if !outline.is_kafka {
+                    <button class="button quiet small" aria-label={format!("Remove {}", node.name)} aria-disabled={is_removed.to_string()} {onclick}>
+                        { "Remove" }
+                    </button>
+                }
             </td>
         </tr>
     }

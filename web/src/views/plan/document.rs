@@ -57,7 +57,7 @@ pub(super) fn view(answer: &Rc<Answer>) -> Html {
                 { export("Report", "md", "text/markdown", |finding| document(finding).markdown(ROWS_MAX)) }
                 { export("CSV", "csv", "text/csv", |finding| document(finding).csv()) }
                 { export("JSON", "json", "application/json", json) }
-                if matches!(&answer.finding, Finding::Migration(plan, _) if plan.has_change) { <MoveLists /> }
+                if matches!(&answer.finding, Finding::Migration(plan, _) if plan.has_change && !plan.input.is_hash_space) { <MoveLists /> }
             </div>
             <div class="plan-tables">{ for filled.enumerate().map(|(index, data)| table(data, index == 0)) }</div>
             <ul class="plan-notes" aria-label="Notes">

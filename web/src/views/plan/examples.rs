@@ -1,7 +1,7 @@
 //! A small made-up topology for each system.
 
 /// Each example's label and text.
-pub(super) const EXAMPLES: [(&str, &str); 8] = [
+pub(super) const EXAMPLES: [(&str, &str); 10] = [
     ("Simulated cluster", ""),
     ("nginx", include_str!("examples/nginx.conf")),
     ("HAProxy", include_str!("examples/haproxy.cfg")),
@@ -9,6 +9,8 @@ pub(super) const EXAMPLES: [(&str, &str); 8] = [
     ("twemproxy", include_str!("examples/twemproxy.yml")),
     ("Redis Cluster", include_str!("examples/redis.txt")),
     ("Cassandra", include_str!("examples/cassandra.txt")),
+    ("Kafka", include_str!("examples/kafka.txt")),
+    ("Graphite", include_str!("examples/graphite.conf")),
     ("Node list", include_str!("examples/nodes.csv")),
 ];
 

@@ -14,7 +14,11 @@ pub(super) fn view(failures: &Failures) -> Html {
         |outages: &[Outage]| outages.iter().filter(|outage| loss(outage) > 0.0).count() as u64;
     let kinds = [
         (
-            "Nodes",
+            if failures.has_brokers {
+                "Brokers"
+            } else {
+                "Nodes"
+            },
             &failures.nodes,
             harmful(&failures.nodes),
             failures.nodes.len() as u64,
@@ -97,7 +101,8 @@ fn heirs(failures: &Failures) -> Option<Html> {
             )
         })
         .collect();
+    let kind = if failures.has_brokers { "broker " } else { "" };
     Some(
-        html! { <BarChart title={format!("Who takes the requests of {}", outage.name)} {bars} unit={Unit::Percent} export=true /> },
+        html! { <BarChart title={format!("Who takes the requests of {kind}{}", outage.name)} {bars} unit={Unit::Percent} export=true /> },
     )
 }

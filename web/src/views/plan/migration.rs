@@ -21,7 +21,10 @@ pub(super) fn view(plan: &Plan, placement: &Placement, assumed_bytes: Option<u64
                 <Notice>{ "This is the cluster today. Add or remove a node, or change a weight, to get a migration plan." }</Notice>
             }
             <div class="plan-charts">
-                <PlacementFigure title={if plan.has_change { "Keys that change primary" } else { "Keys by primary" }} placement={Rc::new(placement.clone())} export=true />
+                // The picture draws the loaded keys.
+                if !plan.input.is_hash_space {
+                    <PlacementFigure title={if plan.has_change { "Keys that change primary" } else { "Keys by primary" }} placement={Rc::new(placement.clone())} export=true />
+                }
                 { loads(&plan.nodes, plan.by, plan.has_change, |node| node.share_after) }
                 if !plan.transfers.is_empty() { { transfers(plan) } }
             </div>
@@ -41,9 +44,9 @@ fn costs(plan: &Plan, assumed_bytes: Option<u64>) -> Html {
     };
     html! {
         <dl class="stats">
-            if !plan.records_stay {
+            if !plan.records_stay && !plan.input.is_hash_space {
                 <Stat label="Copies to transfer" value={count(plan.copied.keys)} note={format!("minimum {}", count(plan.minimum_copies))} {tone} />
-            <Stat label="Data to transfer" value={bytes(plan.copied.bytes)} note={size} />
+                <Stat label="Data to transfer" value={bytes(plan.copied.bytes)} note={size} />
             }
             if let (Some(seconds), Some(extra)) = (plan.seconds, plan.peak_extra_bytes) {
                 <Stat label="Duration" value={duration(seconds)} note={format!("at {}/s per node", bytes(plan.bandwidth as u64))} />

@@ -43,6 +43,11 @@ pub(super) fn TopologyCard(IdProps { id }: &IdProps) -> Html {
     let oninput = configure(&draft, |config, event: InputEvent| {
         config.text = event.target_unchecked_into::<HtmlTextAreaElement>().value()
     });
+    let (one, many) = if outline.is_kafka {
+        ("partition", "partitions")
+    } else {
+        ("node", "nodes")
+    };
     let (value, placeholder) = displayed(&config.text);
     let error = match &planner.results.status {
         Status::Failed(Problem::Topology(message)) => Some(reason(message)),
@@ -68,7 +73,7 @@ pub(super) fn TopologyCard(IdProps { id }: &IdProps) -> Html {
                     } else if !outline.nodes.is_empty() {
                         <p class="muted">
                             if config.is_simulated() { { "Using the simulated cluster. " } }
-                            { format!("{}, {}.", plural(outline.nodes.len() as u64, "node", "nodes"), outline.description) }
+                            { format!("{}, {}.", plural(outline.nodes.len() as u64, one, many), outline.description) }
                         </p>
                     }
                 </div>

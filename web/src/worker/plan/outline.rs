@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use ringlab::placement::topology::{Node, Role, Topology};
+use ringlab::placement::topology::{LogField, Node, Role, Topology};
 
 use super::topology::median_weight;
 use crate::wire::plan::{NodeRow, Outline, Staged};
@@ -14,9 +14,17 @@ pub(super) fn describe(topology: &Topology, changes: &[Staged]) -> Outline {
         _ => None,
     });
     let all: Vec<_> = topology.nodes().iter().cloned().chain(added).collect();
+    let hashed = topology.hashed();
     Outline {
+        log_column: match hashed.field {
+            LogField::Uri => Some("uri".to_owned()),
+            LogField::Client => Some("client".to_owned()),
+            _ => None,
+        },
+        hashed: hashed.description,
         description: topology.description(),
         nodes: topology.nodes().iter().map(row).collect(),
+        is_kafka: topology.is_kafka(),
         has_weights: topology.weights().is_some(),
         next_node: next_node(topology, &all).unwrap_or_default(),
     }
@@ -31,6 +39,7 @@ fn row(node: &Node) -> NodeRow {
     let remarks = [
         role,
         node.is_down.then_some("down"),
+        node.has_failed.then_some("failed"),
         node.datacenter.as_deref(),
         node.zone.as_deref(),
     ];
@@ -98,7 +107,14 @@ fn split_widest(nodes: &[Node], count: usize) -> Vec<String> {
 
 /// Adds one to the last number before the port, or appends a number.
 fn increment(name: &str) -> String {
-    let (host, port) = name.split_at(name.rfind(':').unwrap_or(name.len()));
+    // Graphite's `host:port:instance` has two colons, and does not hash the port.
+    let has_instance = name.matches(':').count() == 2 && !name.contains("::");
+    let colon = if has_instance {
+        name.find(':')
+    } else {
+        name.rfind(':')
+    };
+    let (host, port) = name.split_at(colon.unwrap_or(name.len()));
     let numbered = host.trim_end_matches(|character: char| !character.is_ascii_digit());
     let stem = numbered.trim_end_matches(|character: char| character.is_ascii_digit());
     let (digits, rest) = (&numbered[stem.len()..], &name[numbered.len()..]);
@@ -119,6 +135,7 @@ mod tests {
     fn next_name_keeps_padding_domain_and_port() {
         assert_eq!(increment("10.0.0.9:11211"), "10.0.0.10:11211");
         assert_eq!(increment("cache007.example:80"), "cache008.example:80");
+        assert_eq!(increment("10.0.0.5:2004:a"), "10.0.0.6:2004:a");
         assert_eq!(increment("café:80"), "café-2:80");
     }
 }

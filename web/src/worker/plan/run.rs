@@ -45,6 +45,12 @@ impl Run {
         options.default_bytes = needs_sizes.then_some(assumed.key_bytes);
         options.budget = assumed.budget_percent as f64 / 100.0;
         options.weights_are_capacity = assumed.weights_are_capacity;
+        let keys = if assumed.uses_hash_space {
+            (options.by, options.default_bytes) = (Some(plan::Measure::Keys), None);
+            Arc::default()
+        } else {
+            keys
+        };
         Self {
             id,
             job,
@@ -212,6 +218,9 @@ impl Run {
                 self.checkpoint(f64::from(row) / f64::from(self.keys.len()) / 2.0)
                     .await?;
             }
+        }
+        if self.inputs.assumptions.uses_hash_space {
+            analysis = analysis.with_hash_space();
         }
         loop {
             match analysis.step()? {

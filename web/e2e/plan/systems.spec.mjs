@@ -1,0 +1,41 @@
+// Kafka, Graphite, logs and answers without keys in Plan.
+
+import { expect, file, test } from '../support/plan.mjs';
+
+const upstream = (key) => `upstream a { hash ${key} consistent; server a:80; server b:80; }`;
+const LOG = Array.from(
+  { length: 30 },
+  (_, n) => `192.0.2.${n % 3} - - [06/Feb/2026:12:12:51 +0000] "GET /p/${n} HTTP/1.1" 200 5\n`,
+).join('');
+
+test.beforeEach(({ plan }) => plan.open());
+
+test('the Kafka example loses brokers and gains a partition', async ({ plan }) => {
+  await plan.choose('Example', 'Kafka');
+  await plan.role('tab', 'Failure impact').click();
+  await expect(plan.results).toContainText('Every key keeps its quorums if any one broker fails.');
+  await plan.role('tab', 'Migration').click();
+  await plan.addNode();
+  await expect(plan.results).toContainText('lose their order across the change');
+});
+
+test('the Graphite example is answered in shares of the hash space', async ({ plan }) => {
+  await plan.choose('Example', 'Graphite');
+  await plan.results.getByText('Hash space', { exact: true }).click();
+  await expect(plan.results).toContainText(/The busiest of 5 nodes is .* of the hash space/);
+  await plan.addNode();
+  await expect(plan.results).toContainText(/moves [1-9][\d.]+% of the hash space/);
+  await expect(plan.results).not.toContainText('Keys to migrate');
+});
+
+test("a log's column can follow the topology", async ({ plan }) => {
+  await plan.text.fill(upstream('$remote_addr'));
+  await plan.use(file('access.log', LOG));
+  await expect(plan.results).toContainText('No owner is known for 30 of 30 keys');
+  await plan.click('Use the client column');
+  await expect(plan.results).toContainText('Using 3 keys');
+  await expect(plan.results).toContainText('The busiest of 2 nodes');
+  await expect(plan.results).not.toContainText('but this topology hashes');
+  await plan.text.fill(upstream('$http_x_user'));
+  await expect(plan.results).toContainText('$http_x_user, which the log does not have');
+});

@@ -1,0 +1,67 @@
+//! Warns when a log's keys are not what the topology hashes, and offers the column that is.
+
+use ringlab_sim::dataset::reader::{Role, Syntax};
+use ringlab_sim::engine::protocol::KeySource;
+use yew::prelude::*;
+
+use super::planner::use_planner;
+use crate::hooks::{use_channel, use_shared};
+use crate::ui::widgets::{Notice, Tone};
+use crate::wire::keys::{KeysChannel, KeysRequest, Reading};
+
+/// All views share the keys, so a new topology does not replace them unasked.
+#[component]
+pub(super) fn LogColumnNotice() -> Html {
+    let (shared, outline) = (use_shared(), use_planner().results.outline);
+    let reading = use_state_eq(|| None::<Reading>);
+    let setter = reading.setter();
+    let sender = use_channel::<KeysChannel>(move |reading| setter.set(reading));
+    use_effect_with((shared.load_count, sender.clone()), |(_, sender)| {
+        sender.send(&KeysRequest::Describe)
+    });
+    let is_in_use = |reading: &&Reading| match shared.spec.as_ref().map(|spec| &spec.keys) {
+        Some(KeySource::Own { label, .. }) => *label == reading.label,
+        _ => false,
+    };
+    let Some(Reading {
+        options, report, ..
+    }) = reading.as_ref().filter(is_in_use)
+    else {
+        return Html::default();
+    };
+    let is_log = matches!(report.format, Some(Syntax::AccessLog | Syntax::TcpLog));
+    let used = report
+        .columns
+        .iter()
+        .find(|column| column.role == Some(Role::Key));
+    let Some(used) = used.filter(|_| is_log && !outline.hashed.is_empty()) else {
+        return Html::default();
+    };
+    let wanted = (report.columns.iter().zip(1..))
+        .find(|(column, _)| Some(&column.name) == outline.log_column.as_ref());
+    let problem = format!(
+        "The keys are the log's {} column, but this topology hashes {}",
+        used.name, outline.hashed
+    );
+    match wanted {
+        Some((column, _)) if column.name == used.name => Html::default(),
+        // A path is a deliberate choice of a part of the URI.
+        Some((column, _)) if column.name == "uri" && used.name == "path" => Html::default(),
+        Some((column, number)) => {
+            let mut options = options.clone();
+            options.key_column = Some(format!("{number}"));
+            let onclick = move |_| sender.send(&KeysRequest::Reread(options.clone()));
+            html! {
+                <Notice tone={Tone::Warn}>
+                    { format!("{problem}. ") }
+                    <button class="link" {onclick}>{ format!("Use the {} column", column.name) }</button>
+                </Notice>
+            }
+        }
+        None => html! {
+            <Notice tone={Tone::Warn}>
+                { format!("{problem}, which the log does not have. Load a file of those values, or use the hash space.") }
+            </Notice>
+        },
+    }
+}
