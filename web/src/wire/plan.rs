@@ -197,6 +197,7 @@ impl PartialEq for Answer {
 }
 
 #[derive(Serialize, Deserialize)]
+#[allow(clippy::large_enum_variant, reason = "there is one per answer")]
 pub(crate) enum Finding {
     Migration(Plan, Placement),
     Failures(Failures),
