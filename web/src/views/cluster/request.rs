@@ -16,7 +16,7 @@ use super::PanelProps;
 use crate::hooks::{use_dispatch, use_engine};
 use crate::ui::field::event_value;
 use crate::ui::state::Action;
-use crate::ui::text_field::TextField;
+use crate::ui::text_field::{TextField, input_value};
 use crate::ui::widgets::Segments;
 
 /// The element id of the key field, which a keyboard shortcut focuses.
@@ -49,20 +49,26 @@ pub(super) fn Request(props: &PanelProps) -> Html {
     let key = use_state_eq(|| AttrValue::from(EXAMPLE_KEY));
     let value = use_state_eq(AttrValue::default);
     let (chosen, sender) = (*operation, *user);
-    let request = chosen.request(&key, &value);
+    let (key_input, value_input) = (use_node_ref(), use_node_ref());
+    let inputs = (key_input.clone(), value_input.clone());
     let onsubmit = engine.callback(move |event: SubmitEvent| {
         event.prevent_default();
+        // On a busy page, the last render may predate the last keystroke.
+        let request = chosen.request(&input_value(&inputs.0), &input_value(&inputs.1));
         dispatch.dispatch(Action::Request(token(request.key())));
-        Command::Request(sender, request.clone())
+        Command::Request(sender, request)
     });
-    let field =
-        |id: &'static str, label: &'static str, subject, text: UseStateHandle<AttrValue>| {
-            let (value, error) = ((*text).clone(), props.state.refusals.reason(&subject));
-            let oninput = engine.on_edit(subject).reform(move |event: InputEvent| {
-                text.set(event_value(&event).unwrap_or_default().into());
-            });
-            html! { <TextField {id} class="inline grow" {label} {value} {error} {oninput} /> }
-        };
+    let field = |id: &'static str,
+                 label: &'static str,
+                 subject,
+                 text: UseStateHandle<AttrValue>,
+                 input: NodeRef| {
+        let (value, error) = ((*text).clone(), props.state.refusals.reason(&subject));
+        let oninput = engine.on_edit(subject).reform(move |event: InputEvent| {
+            text.set(event_value(&event).unwrap_or_default().into());
+        });
+        html! { <TextField {id} class="inline grow" {label} {value} {error} {oninput} {input} /> }
+    };
     let operations = vec![
         (Operation::Get, "Get".into()),
         (Operation::Put, "Put".into()),
@@ -87,9 +93,9 @@ pub(super) fn Request(props: &PanelProps) -> Html {
                 <Segments<User> label="Client" options={users} value={sender} on_change={move |next| user.set(next)} />
             </div>
             <form class="row form-line" {onsubmit}>
-                { field(KEY_FIELD, "Key", Subject::Key, key) }
+                { field(KEY_FIELD, "Key", Subject::Key, key, key_input) }
                 if chosen == Operation::Put {
-                    { field("request-value", "Value", Subject::Value, value) }
+                    { field("request-value", "Value", Subject::Value, value, value_input) }
                 }
                 <button class="button primary" type="submit">{ "Send" }</button>
             </form>

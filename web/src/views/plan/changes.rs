@@ -10,6 +10,7 @@ use super::planner::{Status, use_planner};
 use crate::ui::field::{Field, event_value};
 use crate::ui::numbers::count;
 use crate::ui::text::reason;
+use crate::ui::text_field::input_value;
 use crate::ui::widgets::{Card, Notice, Table, Tone};
 use crate::wire::plan::{NodeRow, Outline, Problem, Staged};
 
@@ -26,18 +27,16 @@ pub(super) fn ChangesCard(IdProps { id }: &IdProps) -> Html {
         use_state_eq(String::new),
     );
     let changes = &draft.inputs.changes;
-    let node = if typed.trim().is_empty() {
-        &results.outline.next_node
-    } else {
-        typed.trim()
-    }
-    .to_owned();
+    let (input, suggested) = (use_node_ref(), results.outline.next_node.clone());
     // There is no node to suggest until the planner has been downloaded and has answered.
-    let (setter, disabled) = (typed.setter(), node.is_empty());
+    let disabled = typed.trim().is_empty() && suggested.is_empty();
+    let (setter, field) = (typed.setter(), input.clone());
     let onsubmit = on(&draft, move |event: SubmitEvent| {
         event.prevent_default();
+        let text = input_value(&field);
+        let node = Some(text.trim()).filter(|node| !node.is_empty());
         setter.set(String::new());
-        DraftAction::Stage(vec![Staged::Add(node.clone())])
+        DraftAction::Stage(vec![Staged::Add(node.unwrap_or(&suggested).to_owned())])
     });
     let clear = html! {
         if !changes.is_empty() {
@@ -47,7 +46,7 @@ pub(super) fn ChangesCard(IdProps { id }: &IdProps) -> Html {
     html! {
         <Card title="Changes" actions={clear}>
             <form class="plan-add" {onsubmit}>
-                <input class="input" aria-label="Node to add" spellcheck="false" placeholder={results.outline.next_node.clone()}
+                <input ref={input} class="input" aria-label="Node to add" spellcheck="false" placeholder={results.outline.next_node.clone()}
                     value={(*typed).clone()} oninput={store(&typed)} />
                 <button class="button primary" {disabled}>{ if results.outline.is_kafka { "Add partition" } else { "Add node" } }</button>
             </form>

@@ -4,14 +4,15 @@
 use ringlab_sim::engine::protocol::{Answer, Command, Request, Subject, Trace, User};
 use web_sys::{InputEvent, MouseEvent, SubmitEvent};
 use yew::{
-    AttrValue, Callback, Html, Properties, component, hook, html, use_effect_with, use_state_eq,
+    AttrValue, Callback, Html, Properties, component, hook, html, use_effect_with, use_node_ref,
+    use_state_eq,
 };
 
 use super::text;
 use crate::engine::state::{Refusals, Section};
 use crate::hooks::use_engine;
 use crate::ui::field::event_value;
-use crate::ui::text_field::TextField;
+use crate::ui::text_field::{TextField, input_value};
 
 /// Properties of [`Siblings`].
 #[derive(Clone, Debug, PartialEq, Properties)]
@@ -33,11 +34,12 @@ pub(super) fn Siblings(props: &Props) -> Html {
     let input = use_state_eq(|| None::<String>);
     let merged = (*input).clone();
     let merged = merged.unwrap_or_else(|| text::joined(&props.values));
+    let field = use_node_ref();
     let onsubmit = {
-        let (resolve, merged) = (props.resolve.clone(), merged.clone());
+        let (resolve, field) = (props.resolve.clone(), field.clone());
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
-            resolve.emit(merged.clone().into_bytes());
+            resolve.emit(input_value(&field).into_bytes());
         })
     };
     let oninput = Callback::from(move |event: InputEvent| {
@@ -60,6 +62,7 @@ pub(super) fn Siblings(props: &Props) -> Html {
                     value={AttrValue::from(merged)}
                     error={props.refusals.reason(&Subject::Value)}
                     {oninput}
+                    input={field}
                 />
                 <button class="button" type="submit">{ "Put merged" }</button>
             </form>
