@@ -1,14 +1,13 @@
 //! Page-wide keyboard shortcuts.
 
 use gloo::events::{EventListener, EventListenerOptions};
-use gloo::timers::callback::Timeout;
 use ringlab_sim::engine::protocol::{Command, NewNode};
 use ringlab_sim::lab::protocol::Control;
 use wasm_bindgen::JsCast;
 use yew::prelude::*;
 
 use crate::engine::EngineHandle;
-use crate::ui::dom::{focus, has_focus_within};
+use crate::ui::dom::{focus_when_shown, has_focus_within};
 use crate::ui::palette::ColourScheme;
 use crate::ui::route::View;
 use crate::ui::state::{Action, Panel, Theme, ViewState};
@@ -103,8 +102,7 @@ fn handle_cluster_key(key: &str, engine: &EngineHandle, view: &Handle) -> bool {
         "x" => view.dispatch(Action::Panel(Panel::Nodes)),
         "/" => {
             view.dispatch(Action::Panel(Panel::Request));
-            // The field can take the focus only once its tab has rendered.
-            Timeout::new(0, || focus(KEY_FIELD)).forget();
+            focus_when_shown(KEY_FIELD);
         }
         _ => return false,
     }

@@ -1,7 +1,11 @@
 //! Focus management across components, and the page's clock.
 
+use gloo::timers::callback::Timeout;
 use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
+
+const FOCUS_ATTEMPTS_MAX: u32 = 200;
+const FOCUS_RETRY_MS: u32 = 10;
 
 /// Focuses the element with this id, if it exists.
 pub fn focus(id: &str) {
@@ -9,6 +13,18 @@ pub fn focus(id: &str) {
     if let Some(element) = element.and_then(|element| element.dyn_into::<HtmlElement>().ok()) {
         // Cannot fail for an element that is in the document.
         let _ = element.focus();
+    }
+}
+
+/// Focuses an element that a pending render will show. A busy page takes several tasks to render.
+pub fn focus_when_shown(id: &'static str) {
+    retry_focus(id, FOCUS_ATTEMPTS_MAX);
+}
+
+fn retry_focus(id: &'static str, attempts: u32) {
+    focus(id);
+    if attempts > 0 && !has_focus_within(&format!("#{id}")) {
+        Timeout::new(FOCUS_RETRY_MS, move || retry_focus(id, attempts - 1)).forget();
     }
 }
 

@@ -63,7 +63,8 @@ pub fn LearnView() -> Html {
 
     let (start, saved) = (on_choices.clone(), progress.clone());
     let choices = progress.choices.get(&lesson).cloned().unwrap_or_default();
-    use_effect_with(progress.choices.clone(), move |_| {
+    // An effect could run after the step is on screen, and so after a reload.
+    use_memo(progress.choices.clone(), move |_| {
         session::save(SESSION_KEY, &*saved)
     });
     let is_new = shared.route.view == View::Learn && step.is_none();
