@@ -98,7 +98,7 @@ pub(crate) fn PlannerProvider(props: &ChildrenProps) -> Html {
         use_reducer(Draft::load),
         use_reducer_eq(Results::default),
     );
-    use_effect_with(Draft::clone(&draft), Draft::save);
+    use_memo(Draft::clone(&draft), Draft::save);
     let revisions = use_mut_ref(|| 0);
     let revision = *use_memo(
         (draft.inputs.clone(), shared.spec.clone(), shared.load_count),
