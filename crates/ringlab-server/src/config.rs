@@ -56,7 +56,7 @@ pub struct Config {
     /// How long a shutdown keeps serving while the readiness routes answer 503, so that load
     /// balancers can notice.
     pub shutdown_delay: Duration,
-    /// How long a shutdown then waits for requests in flight.
+    /// How long a shutdown waits for requests in flight, after `shutdown_delay` has passed.
     pub shutdown_timeout: Duration,
 }
 

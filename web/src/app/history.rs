@@ -8,7 +8,7 @@ use wasm_bindgen::JsValue;
 
 use crate::ui::route::Route;
 
-/// The state of a history entry.
+/// The simulation run and the view that one browser history entry refers to.
 #[derive(Clone, PartialEq)]
 pub(super) struct Entry {
     /// When the run was opened, which identifies it.

@@ -180,7 +180,8 @@ impl Surface {
         })
     }
 
-    /// Lists what could be animated. A request strikes the ring from outside, at its key's token.
+    /// Returns an animation path for each request and message in `frame`. A request moves inward to
+    /// its key's position on the ring.
     fn journeys(&self, frame: &Frame) -> Vec<(Kind, [Point; 3])> {
         let Self { scene, layout, .. } = self;
         let requests = frame.requests.iter().filter_map(|request| {

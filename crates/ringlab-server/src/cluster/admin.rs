@@ -62,8 +62,12 @@ impl Cluster {
                     None => Response::Done,
                 }),
                 AdminRequest::AcceptLoss(id) => cluster.submit_loss(id).map(|()| Response::Done),
-                AdminRequest::Repair(id) => cluster.submit_repair(id).map(|()| Response::Done),
-                AdminRequest::Compact(id) => cluster.submit_compaction(id).map(|()| Response::Done),
+                AdminRequest::Repair(id) => cluster
+                    .submit_to_local(id, AdminCommand::Repair)
+                    .map(|()| Response::Done),
+                AdminRequest::Compact(id) => cluster
+                    .submit_to_local(id, AdminCommand::Compact)
+                    .map(|()| Response::Done),
             }
         })
         .await
@@ -96,6 +100,14 @@ impl Cluster {
         self.send(node, Job::Admin(command, reply))?;
         let result = result.recv_timeout(STEP_TIME_MAX);
         Ok(result.map_err(|_| timed_out(&format!("node {}", node.0)))??)
+    }
+
+    /// Submits a command that only node `id` can carry out. Fails if it runs in another process.
+    fn submit_to_local(&self, id: NodeId, command: AdminCommand) -> ApiResult<()> {
+        if self.local_node().is_some_and(|local| local != id) {
+            return Err(Code::Unavailable.error(format!("node {} is unreachable", id.0)));
+        }
+        self.submit(id, command)
     }
 
     /// Blocks until the nodes' reports satisfy `condition`. `what` names it after a timeout.

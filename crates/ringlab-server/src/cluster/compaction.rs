@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab::ring::{NodeId, RingError};
-use ringlab::store::AdminCommand;
 use ringlab_wire::AdminRequest;
 
 use super::status::problem;
@@ -29,13 +28,6 @@ impl Cluster {
             !reports.any(Report::is_compacting)
         };
         Ok(self.await_done(wait, is_done).await)
-    }
-
-    pub(super) fn submit_compaction(&self, id: NodeId) -> ApiResult<()> {
-        if self.local_node().is_some_and(|local| local != id) {
-            return Err(Code::Unavailable.error(format!("node {} is unreachable", id.0)));
-        }
-        self.submit(id, AdminCommand::Compact)
     }
 }
 

@@ -122,7 +122,8 @@ impl DataDir {
 
     /// Records that node `id` now runs here at `address`, among `contacts`. Returns its own contact.
     ///
-    /// A node that is new to this directory is joining or, if `contacts` lists it, has lost its disk.
+    /// If the manifest has no record of `id`, the node is recorded as joining. If `contacts` already
+    /// lists it, it is a member that lost its disk, so it is also marked stale and will resync.
     pub(super) fn begin_run(
         &mut self,
         id: NodeId,

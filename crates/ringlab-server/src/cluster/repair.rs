@@ -1,10 +1,9 @@
-//! Repairs that an operator requests.
+//! Handles `ringlab repair`: has nodes reconcile their data with their peers, and waits for them.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab::ring::{NodeId, RingError};
-use ringlab::store::AdminCommand;
 use ringlab_client::RepairStatus;
 use ringlab_wire::{AdminRequest, RepairDetails};
 
@@ -35,13 +34,6 @@ impl Cluster {
             })
         };
         Ok(self.await_done(wait, is_done).await)
-    }
-
-    pub(super) fn submit_repair(&self, id: NodeId) -> ApiResult<()> {
-        if self.local_node().is_some_and(|local| local != id) {
-            return Err(Code::Unavailable.error(format!("node {} is unreachable", id.0)));
-        }
-        self.submit(id, AdminCommand::Repair)
     }
 }
 

@@ -20,7 +20,7 @@ pub(super) struct Losses(Vec<Loss>);
 struct Loss {
     /// The nodes whose removal caused it, which undo can bring back. Empty for a wipe.
     removed: Vec<NodeId>,
-    /// The ranges that lost their last replica.
+    /// The token ranges whose preloaded keys no longer exist on any node.
     rows: RangeSet,
     /// The written keys that lost a version, as they were before.
     entries: Vec<(Key, Written)>,

@@ -153,7 +153,8 @@ impl<D: Disk> Node<D> {
         self.journal_checkpoint_entry(CheckpointEntry::Floor(floor), out);
     }
 
-    /// Makes the resync replace the local values instead of merging them.
+    /// Records that local values may have been deleted elsewhere. The resync then discards them in
+    /// ranges that all other replicas have intact, because merging would resurrect them.
     fn distrust_values(&mut self, out: &mut Outbox<'_>) {
         if self.load().keys > 0 {
             self.journal_checkpoint_entry(CheckpointEntry::MayResurrect(true), out);

@@ -60,7 +60,7 @@ impl<D: Disk> Replica<D> {
         }
     }
 
-    /// Starts reclaiming all dead bytes.
+    /// Starts a compaction that frees the disk space of overwritten and deleted records.
     pub(crate) fn request_compaction(&mut self, out: &mut Outbox<'_>) {
         self.storage.engine_mut().request_compaction();
         self.shrink_metadata(true, out);

@@ -110,7 +110,7 @@ impl Cluster {
         self.disks[id as usize].borrow().clone()
     }
 
-    /// Restarts a node from `snapshot`, without telling it so.
+    /// Replaces a node's disk with `snapshot` and restarts it, without setting `StartOptions::stale`.
     pub(super) fn restore(&mut self, id: u32, snapshot: &MemoryDisk) {
         self.disks[id as usize].replace(snapshot.clone());
         self.restart(id, Level::LATEST);

@@ -7,7 +7,8 @@ use ringlab_sim::lab::protocol::Skew;
 
 use crate::engine::state::EngineState;
 
-/// Returns whether a membership change is running whose new primaries do not serve reads yet.
+/// Returns whether a membership change has started but is not committed, so that reads still go to
+/// the old owners.
 pub(crate) fn is_planned(state: &EngineState) -> bool {
     let changes_nodes = state
         .change

@@ -20,7 +20,7 @@ pub(super) struct Memtable {
     entries: BTreeMap<Key, Entry>,
     bytes: u64,
     stored_bytes: u64,
-    /// The deletion markers among the entries.
+    /// The total of the entries that mark a key as deleted.
     markers: Amount,
 }
 
