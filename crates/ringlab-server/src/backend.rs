@@ -3,6 +3,7 @@
 pub(crate) mod envelope;
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
@@ -14,14 +15,13 @@ pub(crate) const KEY_BYTES_MAX: usize = 16 << 10;
 
 /// A key-value store. Every operation must finish within a deadline.
 ///
-/// Contexts and cursors are opaque to callers and safe to put in headers and URLs. They come back
-/// from clients, so an implementation must validate them.
+/// Contexts, cursors and entity tags are opaque to callers and safe to put in headers and URLs.
+/// They come back from clients, so an implementation must validate them.
 pub(crate) trait Backend: Send + Sync {
     fn read<'a>(&'a self, key: &'a [u8], quorum: Quorum) -> BoxFuture<'a, ApiResult<Versions>>;
 
-    /// Stores a write W times. Returns the context for a further write, unless that would replace
-    /// siblings that the writer has not seen.
-    fn write<'a>(&'a self, write: Write<'a>) -> BoxFuture<'a, ApiResult<Option<String>>>;
+    /// Stores a write W times.
+    fn write<'a>(&'a self, write: Write<'a>) -> BoxFuture<'a, ApiResult<Written>>;
 
     /// Scans a bounded part of the store, so a page may be empty without being the last.
     fn scan<'a>(&'a self, scan: &'a Scan) -> BoxFuture<'a, ApiResult<Page>>;
@@ -46,6 +46,9 @@ pub(crate) type KeySizes = BTreeMap<Vec<u8>, u64>;
 pub(crate) struct Object {
     pub(crate) content_type: String,
     pub(crate) bytes: Bytes,
+    /// The deadline in Unix milliseconds. Among writes, only an import sets it, and it may have
+    /// passed: the write then replaces the key's values like any other, but is never read.
+    pub(crate) expires_at: Option<u64>,
 }
 
 impl Object {
@@ -56,6 +59,26 @@ impl Object {
             "" => Self::DEFAULT_TYPE,
             given => given,
         }
+    }
+
+    /// Merges values that differ at most in their deadline into one, with the latest deadline. A
+    /// repeated write leaves such siblings, and they are no conflict.
+    pub(crate) fn distinct(objects: impl IntoIterator<Item = Self>) -> Vec<Self> {
+        let mut distinct: Vec<Self> = Vec::new();
+        for object in objects {
+            let equal = distinct.iter_mut().find(|kept| {
+                kept.content_type_or_default() == object.content_type_or_default()
+                    && kept.bytes == object.bytes
+            });
+            match equal {
+                Some(kept) => {
+                    let deadlines = kept.expires_at.zip(object.expires_at);
+                    kept.expires_at = deadlines.map(|(one, other)| one.max(other));
+                }
+                None => distinct.push(object),
+            }
+        }
+        distinct
     }
 }
 
@@ -73,6 +96,8 @@ pub(crate) struct Quorum {
 pub(crate) struct Versions {
     pub(crate) objects: Vec<Object>,
     pub(crate) context: String,
+    /// The entity tag of all of `objects`, without quotes. `None` if there are no objects.
+    pub(crate) etag: Option<String>,
 }
 
 pub(crate) struct Write<'a> {
@@ -81,7 +106,46 @@ pub(crate) struct Write<'a> {
     pub(crate) object: Option<&'a Object>,
     /// The versions to replace. `None` replaces whatever a read finds.
     pub(crate) context: Option<&'a str>,
+    /// How long the value lives. Never set on a delete, or with [`Object::expires_at`].
+    pub(crate) ttl: Option<Duration>,
+    /// Never set with `context`: a conditional write replaces all the versions that it checked.
+    pub(crate) condition: Option<Precondition>,
     pub(crate) quorum: Quorum,
+}
+
+impl<'a> Write<'a> {
+    /// Creates a write that replaces whatever a read finds.
+    pub(crate) fn replacing(key: &'a [u8], object: Option<&'a Object>, quorum: Quorum) -> Self {
+        Self {
+            key,
+            object,
+            context: None,
+            ttl: None,
+            condition: None,
+            quorum,
+        }
+    }
+}
+
+/// What must be true of a key for a write to be stored.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Precondition {
+    /// The key's entity tag is one of these, which have no quotes. The list may be empty, and may
+    /// hold text that the store never issued, which is no error but matches nothing.
+    Matches(Vec<String>),
+    /// The key has a value.
+    Exists,
+    /// The key has no value.
+    Absent,
+}
+
+/// What a further write of the key can send. Both are `None` if siblings remain, which that write
+/// would replace without the writer having seen them.
+#[derive(Default)]
+pub(crate) struct Written {
+    pub(crate) context: Option<String>,
+    /// Without quotes. `None` after a delete.
+    pub(crate) etag: Option<String>,
 }
 
 pub(crate) struct Scan {

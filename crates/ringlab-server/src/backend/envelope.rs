@@ -44,17 +44,13 @@ pub(crate) fn encode(object: &Object) -> ApiResult<Value> {
     value.map_err(|error| too_large(error.bytes, VALUE_BYTES_MAX as u64))
 }
 
-/// Decodes a record's distinct values. A repeated write leaves equal siblings, which are no
-/// conflict.
+/// Decodes a record's distinct values.
 pub(crate) fn decode_all(record: &Siblings) -> ApiResult<Vec<Object>> {
     let mut objects = Vec::new();
     for value in record.values() {
-        let object = decode(Bytes::from_owner(Shared(value.clone())))?;
-        if !objects.contains(&object) {
-            objects.push(object);
-        }
+        objects.push(decode(Bytes::from_owner(Shared(value.clone())))?);
     }
-    Ok(objects)
+    Ok(Object::distinct(objects))
 }
 
 pub(crate) fn decode(stored: Bytes) -> ApiResult<Object> {
@@ -72,6 +68,7 @@ fn parse(stored: &Bytes) -> Option<Object> {
     Some(Object {
         content_type: str::from_utf8(content_type).ok()?.to_owned(),
         bytes: stored.slice_ref(bytes),
+        expires_at: None,
     })
 }
 

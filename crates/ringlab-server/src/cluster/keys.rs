@@ -19,7 +19,7 @@ use super::Cluster;
 use super::status::problem;
 use super::view::no_node;
 use crate::api_error::{ApiError, ApiResult, Code};
-use crate::backend::{Backend, KeySizes, Page, Quorum, Scan, Versions, Write, envelope};
+use crate::backend::{Backend, KeySizes, Page, Quorum, Scan, Versions, Write, Written, envelope};
 use crate::driver::{Job, Report};
 
 /// Maximum number of requests in the nodes at once, which bounds the records they hold in memory.
@@ -35,12 +35,19 @@ impl Backend for Cluster {
             Ok(Versions {
                 objects: envelope::decode_all(&record)?,
                 context: self.encode_context(key, &record),
+                etag: None,
             })
         })
     }
 
-    fn write<'a>(&'a self, write: Write<'a>) -> BoxFuture<'a, ApiResult<Option<String>>> {
+    fn write<'a>(&'a self, write: Write<'a>) -> BoxFuture<'a, ApiResult<Written>> {
         Box::pin(async move {
+            let has_deadline = write
+                .object
+                .is_some_and(|object| object.expires_at.is_some());
+            if has_deadline || write.ttl.is_some() || write.condition.is_some() {
+                return Err(Code::Unsupported.error("this store has no expiry or conditions"));
+            }
             let key = Key::new(write.key).map_err(ApiError::bad_request)?;
             let context = write
                 .context
@@ -58,7 +65,10 @@ impl Backend for Cluster {
                 .execute(request.with_options(options(write.quorum)))
                 .await?;
             let has_siblings = record.values().count() > usize::from(write.object.is_some());
-            Ok((!has_siblings).then(|| self.encode_context(write.key, &record)))
+            Ok(Written {
+                context: (!has_siblings).then(|| self.encode_context(write.key, &record)),
+                etag: None,
+            })
         })
     }
 

@@ -83,12 +83,7 @@ async fn client_put(State(app): AppState, request: Request) -> ClassicResult<Sta
         .and_then(|value| value.to_str().ok())
         .is_some_and(is_json);
     let object = parse_value(&body, is_json)?;
-    let write = Write {
-        key: &key,
-        object: Some(&object),
-        context: None,
-        quorum: Quorum::default(),
-    };
+    let write = Write::replacing(&key, Some(&object), Quorum::default());
     app.backend.write(write).await?;
     Ok(StatusCode::CREATED)
 }
@@ -204,6 +199,7 @@ fn parse_value(body: &[u8], is_json: bool) -> ApiResult<Object> {
     Ok(Object {
         content_type: content_type.to_owned(),
         bytes: bytes.into(),
+        expires_at: None,
     })
 }
 

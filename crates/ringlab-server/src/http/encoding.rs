@@ -43,6 +43,7 @@ impl Sibling {
         Ok(Object {
             content_type: content_type(self.content_type.as_bytes())?,
             bytes: bytes.into(),
+            expires_at: None,
         })
     }
 

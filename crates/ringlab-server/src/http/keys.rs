@@ -61,7 +61,11 @@ struct KeyPage {
 )]
 async fn get_key(State(app): AppState, uri: Uri) -> ApiResult<Response> {
     let (key, quorum) = target(&uri)?;
-    let Versions { objects, context } = app.backend.read(&key, quorum).await?;
+    let Versions {
+        objects,
+        context,
+        etag,
+    } = app.backend.read(&key, quorum).await?;
     let response = match objects.as_slice() {
         [] => Code::NotFound.error("the key has no value").into_response(),
         [object] => value_response(&app, object.content_type_or_default(), &object.bytes)?,
@@ -76,7 +80,7 @@ async fn get_key(State(app): AppState, uri: Uri) -> ApiResult<Response> {
         }
     };
     let caching = [(header::CACHE_CONTROL, HeaderValue::from_static("no-store"))];
-    Ok(([(CONTEXT, context)], caching, response).into_response())
+    Ok(([(CONTEXT, context)], etag_header(etag), caching, response).into_response())
 }
 
 /// Read a key's content type, length and context
@@ -109,6 +113,7 @@ async fn put_key(State(app): AppState, request: Request) -> ApiResult<Response> 
     let object = Object {
         content_type: encoding::content_type(content_type.map_or(&[], HeaderValue::as_bytes))?,
         bytes: app.buffers.read(body, VALUE_BYTES_MAX).await?,
+        expires_at: None,
     };
     write(&app, &request, Some(&object)).await
 }
@@ -203,17 +208,25 @@ async fn write(app: &App, request: &Parts, object: Option<&Object>) -> ApiResult
         .headers
         .get(CONTEXT)
         .map(|value| value.to_str().unwrap_or_default());
-    let context = app
+    let written = app
         .backend
         .write(Write {
-            key: &key,
-            object,
             context,
-            quorum,
+            ..Write::replacing(&key, object, quorum)
         })
         .await?;
-    let header = context.map(|context| [(CONTEXT, context)]);
-    Ok((StatusCode::NO_CONTENT, header, ()).into_response())
+    let context = written.context.map(|context| [(CONTEXT, context)]);
+    Ok((
+        StatusCode::NO_CONTENT,
+        context,
+        etag_header(written.etag),
+        (),
+    )
+        .into_response())
+}
+
+fn etag_header(etag: Option<String>) -> Option<[(HeaderName, String); 1]> {
+    etag.map(|etag| [(header::ETAG, format!("\"{etag}\""))])
 }
 
 /// Serves stored bytes so that a browser neither renders them as a page nor lets another site

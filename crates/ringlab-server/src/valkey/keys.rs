@@ -7,7 +7,9 @@ use ringlab::store::model::pair::VALUE_BYTES_MAX;
 use super::Gateway;
 use super::routing::{Access, Request};
 use crate::api_error::{ApiResult, Code};
-use crate::backend::{Backend, KeySizes, Object, Page, Quorum, Scan, Versions, Write, envelope};
+use crate::backend::{
+    Backend, KeySizes, Object, Page, Quorum, Scan, Versions, Write, Written, envelope,
+};
 
 /// The context of every read. A client that relies on siblings sends it back and gets an error,
 /// instead of silently overwriting a concurrent write.
@@ -33,12 +35,19 @@ impl Backend for Gateway {
             Ok(Versions {
                 objects: self.get(key).await?.into_iter().collect(),
                 context: CONTEXT.to_owned(),
+                etag: None,
             })
         })
     }
 
-    fn write<'a>(&'a self, write: Write<'a>) -> BoxFuture<'a, ApiResult<Option<String>>> {
+    fn write<'a>(&'a self, write: Write<'a>) -> BoxFuture<'a, ApiResult<Written>> {
         Box::pin(async move {
+            let has_deadline = write
+                .object
+                .is_some_and(|object| object.expires_at.is_some());
+            if has_deadline || write.ttl.is_some() || write.condition.is_some() {
+                return Err(Code::Unsupported.error("this store has no expiry or conditions"));
+            }
             check_read_quorum(write.quorum)?;
             if write.context.is_some() {
                 return Err(Code::Unsupported.error(
@@ -54,7 +63,7 @@ impl Backend for Gateway {
                 None => delete(&mut request, wait).await,
             };
             result.map_err(|error| error.uncertain_if(request.may_have_written))?;
-            Ok(None)
+            Ok(Written::default())
         })
     }
 

@@ -237,10 +237,8 @@ impl Import<'_> {
         for object in objects {
             backend
                 .write(Write {
-                    key,
-                    object: Some(object),
                     context: context.as_deref(),
-                    quorum,
+                    ..Write::replacing(key, Some(object), quorum)
                 })
                 .await?;
         }
