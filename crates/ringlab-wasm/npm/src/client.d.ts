@@ -1,0 +1,172 @@
+/** 1 to 16,384 bytes. A string is encoded as UTF-8, and must not contain a lone surrogate. */
+export type Key = string | Uint8Array;
+
+/** What can be stored: up to 1 MiB, including the content type. A string is encoded as UTF-8. */
+export type Data = string | Uint8Array;
+
+/** A stored value. */
+export interface Value {
+  readonly bytes: Uint8Array;
+  readonly contentType: string;
+  /** When the value expires, in Unix milliseconds by the server's clock. */
+  readonly expiresAt: number | undefined;
+  /** Decodes the bytes as UTF-8. */
+  text(): string;
+  /** Parses the bytes as JSON. */
+  json<T = any>(): T;
+}
+
+/** Identifies a state of a key, for a later write. */
+export interface Version {
+  /** Pass it as `context` to replace exactly the values of this state. */
+  readonly context: string | undefined;
+  /** Pass it as `ifMatch` to write only if the key is still in this state. */
+  readonly etag: string | undefined;
+}
+
+/** A key's value, or the result of merging its siblings. */
+export interface Entry extends Value, Version {}
+
+/** All concurrent values of a key: none if it is missing, and usually one. */
+export interface Siblings extends Version {
+  readonly values: Value[];
+}
+
+/** Combines two or more concurrent values. It may return one of them. Their order has no meaning. */
+export type Merge = (siblings: Value[], key: Key) => Data | Value | PromiseLike<Data | Value>;
+
+/** Computes a key's next value. `null` deletes the key, and `undefined` leaves it as it is. */
+export type Change = (old: Entry | undefined) => Data | null | undefined | PromiseLike<Data | null | undefined>;
+
+/** Options that can be set for a client and overridden for one call. */
+export interface RequestOptions {
+  /** Milliseconds to wait for each request, or `Infinity`. Default: 10,000. */
+  timeout?: number;
+  /** How many more times to try every address, where that is safe. Default: 3. */
+  retries?: number;
+  /** Replicas that must answer a read. Default: the server's setting. */
+  r?: number;
+  /** Replicas that must store a write. Default: the server's setting. */
+  w?: number;
+}
+
+export interface ClientOptions extends RequestOptions {
+  /** The default for `get`, `update` and `batch`. */
+  merge?: Merge;
+}
+
+export interface ConnectOptions extends ClientOptions {
+  /** The server's bearer token. */
+  token?: string;
+  /** Replaces the global `fetch`, for example to trust a private certificate authority. */
+  fetch?: (url: string, init: RequestInit) => Promise<Response>;
+}
+
+export interface CallOptions extends RequestOptions {
+  /** Ends the call, including its retries, with the error `aborted`. */
+  signal?: AbortSignal;
+}
+
+export interface GetOptions extends CallOptions {
+  merge?: Merge;
+}
+
+/** What a write replaces. Give at most one; without any, it replaces whatever the key holds. */
+export interface Precondition {
+  /** Replaces the values that a read saw. Values written since then remain as siblings. */
+  context?: string;
+  /** Writes only if the key has this ETag, or any value for `'*'`. Otherwise: `precondition_failed`. */
+  ifMatch?: string;
+  /** Writes only if the key is missing. Otherwise: `precondition_failed`. */
+  ifAbsent?: boolean;
+}
+
+export interface ValueOptions {
+  /** Whole seconds until the value expires, up to ten years. Default: it never expires. */
+  ttl?: number;
+  /** Default: `text/plain; charset=utf-8` for a string, `application/octet-stream` for bytes. */
+  contentType?: string;
+}
+
+export interface PutOptions extends CallOptions, Precondition, ValueOptions {}
+
+export interface DeleteOptions extends CallOptions, Precondition {}
+
+export interface UpdateOptions extends GetOptions {
+  /** Whole seconds until the new value expires, or `null` for never. Default: the old value's deadline. */
+  ttl?: number | null;
+  /** Default: the old value's content type. */
+  contentType?: string;
+  /** How many times to lose against other writers before failing with `contention`. Default: 100. */
+  attempts?: number;
+}
+
+export interface ListOptions extends CallOptions {
+  /** Keys to ask for in one request, 1 to 10,000. Default: 1,000. */
+  pageSize?: number;
+}
+
+export type BatchOperation =
+  | { op: 'get'; key: Key }
+  | ({ op: 'put'; key: Key; value: Data } & Precondition & ValueOptions)
+  | ({ op: 'delete'; key: Key } & Precondition);
+
+/** The outcome of one operation. `entry` is set for a get that found its key. */
+export type BatchResult =
+  | ({ ok: true; entry: Entry | undefined; error?: undefined } & Version)
+  | { ok: false; error: ClientError; entry?: undefined };
+
+/** A client of a Ringlab store. Its methods reject with a `ClientError`, or with what your callback threw. */
+export interface Client {
+  /** Reads a key, and gives `undefined` if it is missing. Siblings go to `merge`, or fail with `siblings`. */
+  get(key: Key, options?: GetOptions): Promise<Entry | undefined>;
+  /** Reads all concurrent values of a key, with a context even if it is missing. */
+  siblings(key: Key, options?: CallOptions): Promise<Siblings>;
+  /** Stores a value. The result's fields are undefined if siblings remain. */
+  put(key: Key, value: Data, options?: PutOptions): Promise<Version>;
+  /** Deletes a key. It succeeds if the key is missing. */
+  delete(key: Key, options?: DeleteOptions): Promise<void>;
+  /**
+   * Reads a key, calls `change`, and writes the result if the key is unchanged. Otherwise it starts
+   * again, so `change` may run several times. Resolves to the new value, whose `expiresAt` is
+   * undefined if `ttl` is given, because the server computes that deadline.
+   *
+   * Where the server has no conditional writes, it needs `merge`: concurrent updates then become siblings.
+   */
+  update(key: Key, change: Change, options?: UpdateOptions): Promise<Entry | undefined>;
+  /** Lists the keys with a prefix, in no useful order. A key is a string if it is valid UTF-8, and bytes otherwise. */
+  list(prefix?: Key, options?: ListOptions): AsyncGenerator<Key, void, undefined>;
+  /**
+   * Runs any number of operations, and gives an outcome for each: check every `ok`. It is not atomic.
+   * Operations on one key run in order. An invalid operation rejects the call before anything is sent.
+   */
+  batch(operations: Iterable<BatchOperation>, options?: GetOptions): Promise<BatchResult[]>;
+}
+
+/** The client's own codes, followed by the server's. A newer server may send others. */
+export type ClientErrorCode =
+  | 'invalid_argument' | 'siblings' | 'contention' | 'aborted' | 'network' | 'bad_response'
+  | 'bad_request' | 'unauthorized' | 'forbidden' | 'not_found' | 'request_timeout' | 'precondition_failed'
+  | 'too_many_siblings' | 'too_large' | 'key_too_long' | 'internal' | 'unsupported' | 'overloaded'
+  | 'unavailable' | 'quorum_unreachable' | 'timeout' | 'disk_full'
+  | (string & {});
+
+export class ClientError extends Error {
+  private constructor();
+  readonly code: ClientErrorCode;
+  /** Whether the write may have taken effect, or still may. If false, it is safe to repeat. */
+  readonly mayBeStored: boolean;
+  /** The HTTP status, if there was a response. */
+  readonly status: number | undefined;
+  /** Milliseconds that the server asked the client to wait. */
+  readonly retryAfter: number | undefined;
+  /** For the code `siblings`, the values to merge. */
+  readonly siblings: Siblings | undefined;
+}
+
+/**
+ * Creates a client of the server at `address`, such as `http://127.0.0.1:3000`. It opens no connection
+ * until the first call, and needs no closing. Several addresses must belong to one cluster: the client
+ * uses the first until it fails, and then the next.
+ */
+export function connect(address: string | URL | readonly (string | URL)[], options?: ConnectOptions): Client;

@@ -1,0 +1,182 @@
+// Validates the application's arguments, and turns them into operations.
+
+import { ClientError, invalidArgument } from './errors.mjs';
+
+/** @import { Precondition, ValueOptions } from '../client.js' */
+/** @import { Operation } from './transport.js' */
+
+const KEY_BYTES_MAX = 16_384;
+const VALUE_BYTES_MAX = 1 << 20;
+const TTL_MAX = 315_360_000;
+/** The longest delay that `setTimeout` takes. */
+const TIMEOUT_MAX = 2 ** 31 - 1;
+const LONE_SURROGATE = /\p{Surrogate}/u;
+
+const encoder = new TextEncoder();
+
+/** @typedef {{ expected: string, accepts: (value: any) => boolean }} Rule */
+
+/** @type {(least: number, most?: number, what?: string) => Rule} */
+const integer = (least, most = Infinity, what = 'an integer') => ({
+  expected: most === Infinity ? `${what} of at least ${least}` : `${what} from ${least} to ${most}`,
+  accepts: (value) => Number.isInteger(value) && value >= least && value <= most,
+});
+
+/** @type {(pattern: RegExp, expected: string) => Rule} */
+const text = (pattern, expected) => ({ expected, accepts: (value) => typeof value === 'string' && pattern.test(value) });
+
+/** @type {Rule} */
+const callback = { expected: 'a function', accepts: (value) => typeof value === 'function' };
+/** @type {Rule} */
+const checkedElsewhere = { expected: 'anything', accepts: () => true };
+const ttl = integer(1, TTL_MAX, 'a whole number of seconds');
+
+/** @type {Record<string, Rule>} */
+const REQUEST = {
+  timeout: {
+    expected: `a positive number of milliseconds up to ${TIMEOUT_MAX}, or Infinity`,
+    accepts: (value) => value === Infinity || (typeof value === 'number' && value > 0 && value <= TIMEOUT_MAX),
+  },
+  retries: integer(0),
+  r: integer(1),
+  w: integer(1),
+};
+/** @type {Record<string, Rule>} */
+const CALL = {
+  ...REQUEST,
+  signal: { expected: 'an AbortSignal', accepts: (value) => typeof value?.addEventListener === 'function' },
+};
+/** @type {Record<string, Rule>} */
+const PRECONDITION = {
+  context: text(/^[!-~]+$/, 'the context of an earlier read or write'),
+  ifMatch: text(/^(\*|"[!#-~]*")$/, "the etag of an earlier read or write, with its quotes, or '*'"),
+  ifAbsent: { expected: 'a boolean', accepts: (value) => typeof value === 'boolean' },
+};
+const VALUE = { ttl, contentType: text(/^[!-~]([ -~]*[!-~])?$/, 'printable ASCII, such as "application/json"') };
+const OPERATION = { op: checkedElsewhere, key: checkedElsewhere };
+
+/** @satisfies {Record<string, Record<string, Rule>>} */
+const OPTIONS = {
+  client: { ...REQUEST, merge: callback },
+  connect: { ...REQUEST, merge: callback, token: checkedElsewhere, fetch: callback },
+  get: { ...CALL, merge: callback },
+  siblings: CALL,
+  put: { ...CALL, ...PRECONDITION, ...VALUE },
+  delete: { ...CALL, ...PRECONDITION },
+  update: {
+    ...CALL,
+    ...VALUE,
+    ttl: { expected: `${ttl.expected}, or null`, accepts: (value) => value === null || ttl.accepts(value) },
+    merge: callback,
+    attempts: integer(1),
+  },
+  list: { ...CALL, pageSize: integer(1, 10_000) },
+  batch: { ...CALL, merge: callback },
+  'a get in a batch': OPERATION,
+  'a put in a batch': { ...OPERATION, value: checkedElsewhere, ...PRECONDITION, ...VALUE },
+  'a delete in a batch': { ...OPERATION, ...PRECONDITION },
+};
+
+/**
+ * Unknown options are errors, because a misspelled `ttl` or `ifMatch` would change what is stored.
+ * @param {keyof typeof OPTIONS} method
+ * @param {any} options
+ */
+export function checkOptions(method, options) {
+  if (typeof options !== 'object' || options === null || Array.isArray(options)) {
+    throw invalidArgument(`the options of ${method}`, 'an object', options);
+  }
+  /** @type {Record<string, Rule>} */
+  const rules = OPTIONS[method];
+  for (const [name, value] of Object.entries(options)) {
+    if (value === undefined) continue;
+    if (!Object.hasOwn(rules, name)) {
+      throw new ClientError('invalid_argument', `${method} has no option "${name}"; it takes ${Object.keys(rules).join(', ')}`);
+    }
+    if (!rules[name].accepts(value)) throw invalidArgument(name, rules[name].expected, value);
+  }
+}
+
+/**
+ * @param {string} name
+ * @param {unknown} data
+ * @returns {Uint8Array}
+ */
+export function toBytes(name, data) {
+  if (typeof data === 'string') return encoder.encode(data);
+  // Unlike `instanceof`, this accepts arrays from another realm, such as a test runner's sandbox.
+  if (Object.prototype.toString.call(data) === '[object Uint8Array]') return /** @type {Uint8Array} */ (data);
+  throw invalidArgument(name, 'a string or a Uint8Array', data);
+}
+
+/**
+ * @param {'key' | 'prefix'} name
+ * @param {unknown} key
+ */
+export function keyBytes(name, key) {
+  // The encoder would replace it with U+FFFD, so that different strings became one key.
+  if (typeof key === 'string' && LONE_SURROGATE.test(key)) {
+    throw invalidArgument(`the ${name}`, 'bytes or a string without lone surrogates, which UTF-8 cannot encode', key);
+  }
+  const bytes = toBytes(`the ${name}`, key);
+  if (name === 'key' && bytes.length === 0) throw new ClientError('invalid_argument', 'the key must not be empty');
+  if (bytes.length > KEY_BYTES_MAX) {
+    throw new ClientError('key_too_long', `the ${name} has ${bytes.length} bytes; the limit is ${KEY_BYTES_MAX}`);
+  }
+  return bytes;
+}
+
+/**
+ * @param {unknown} key
+ * @returns {Operation}
+ */
+export function getOperation(key) {
+  return { op: 'get', key: keyBytes('key', key) };
+}
+
+/**
+ * @param {unknown} key
+ * @param {Precondition} precondition
+ * @returns {Operation}
+ */
+export function deleteOperation(key, { context, ifMatch, ifAbsent }) {
+  if ([context, ifMatch, ifAbsent].filter(Boolean).length > 1) {
+    throw new ClientError('invalid_argument', 'a write takes only one of context, ifMatch and ifAbsent');
+  }
+  return { op: 'delete', key: keyBytes('key', key), context, ifMatch, ifAbsent };
+}
+
+/**
+ * @param {unknown} key
+ * @param {unknown} data
+ * @param {Precondition & ValueOptions} options
+ * @returns {Operation & { value: Uint8Array, contentType: string }}
+ */
+export function putOperation(key, data, options) {
+  const value = toBytes('the value', data);
+  // The server would close the connection during the upload, which leaves the outcome unknown.
+  if (value.length > VALUE_BYTES_MAX) {
+    throw new ClientError('too_large', `the value has ${value.length} bytes; the limit is ${VALUE_BYTES_MAX}`);
+  }
+  const contentType = options.contentType ?? (typeof data === 'string' ? 'text/plain; charset=utf-8' : 'application/octet-stream');
+  return { ...deleteOperation(key, options), op: 'put', value, contentType, ttl: options.ttl };
+}
+
+/**
+ * @param {any} operation
+ * @param {number} index Its position in the batch.
+ * @returns {Operation}
+ */
+export function batchOperation(operation, index) {
+  try {
+    /** @type {Operation['op']} */
+    const op = operation?.op;
+    if (!['get', 'put', 'delete'].includes(op)) throw invalidArgument('op', '"get", "put" or "delete"', op);
+    checkOptions(`a ${op} in a batch`, operation);
+    if (op === 'get') return getOperation(operation.key);
+    return op === 'put' ? putOperation(operation.key, operation.value, operation) : deleteOperation(operation.key, operation);
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    throw new ClientError(error.code, `operation ${index} of the batch: ${error.message}`);
+  }
+}

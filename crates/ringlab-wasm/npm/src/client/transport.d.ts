@@ -1,0 +1,92 @@
+// What the client needs from its environment. `ringlab/client` implements it with HTTP and real timers,
+// and `ringlab/testing` with a simulated cluster in virtual time.
+
+export interface Transport {
+  /** How many servers there are to choose from; at least 1. */
+  readonly addresses: number;
+  /**
+   * Runs 1 to 1,000 operations, those on one key in order, and gives a result for each. If the request
+   * fails as a whole, as on a timeout or an abort, it gives one failure instead.
+   */
+  execute(operations: Operation[], request: Request): Promise<Result[] | Failed>;
+  /** Gives one page of keys, which may be empty without being the last. */
+  list(query: ListQuery, request: Request): Promise<Page | Failed>;
+  /** Resolves after `ms` whole milliseconds, or as soon as `signal` aborts. */
+  sleep(ms: number, signal: AbortSignal | undefined): Promise<void>;
+  /** Gives a number in [0, 1). */
+  random(): number;
+}
+
+export interface Request {
+  /** The server to ask, from 0 to `addresses - 1`. */
+  address: number;
+  /** Milliseconds after which the transport fails with `timeout`. May be `Infinity`. */
+  timeout: number;
+  /** Makes the transport fail with `aborted`. It is not aborted yet when the request starts. */
+  signal?: AbortSignal;
+  r?: number;
+  w?: number;
+}
+
+/** A validated operation. It has at most one of `context`, `ifMatch` and `ifAbsent`. */
+export interface Operation {
+  op: 'get' | 'put' | 'delete';
+  key: Uint8Array;
+  /** Set for every put, like `contentType`. */
+  value?: Uint8Array;
+  contentType?: string;
+  /** In seconds. */
+  ttl?: number;
+  /** A deadline from an earlier read, in Unix milliseconds. Never set together with `ttl`. */
+  expiresAt?: number;
+  context?: string;
+  /** An `etag` from an earlier result, or `*`. */
+  ifMatch?: string;
+  ifAbsent?: boolean;
+}
+
+export type Result = Success | Failed;
+
+export interface Success {
+  error?: undefined;
+  /** Set for every get, and empty if the key is missing. */
+  siblings?: Sibling[];
+  context?: string;
+  etag?: string;
+}
+
+export interface Sibling {
+  value: Uint8Array;
+  contentType: string;
+  expiresAt?: number;
+}
+
+export interface Failed {
+  error: Failure;
+}
+
+export interface Failure {
+  /** A `ClientErrorCode`. */
+  code: string;
+  /** The cause. The client adds the operation, the key and whether the write may be stored. */
+  message: string;
+  /** False only if no write can have taken effect. The client ignores it for reads. */
+  mayBeStored: boolean;
+  status?: number;
+  /** In milliseconds. */
+  retryAfter?: number;
+  cause?: unknown;
+}
+
+export interface ListQuery {
+  prefix: Uint8Array;
+  limit: number;
+  cursor?: string;
+}
+
+export interface Page {
+  error?: undefined;
+  keys: Uint8Array[];
+  /** Undefined on the last page. */
+  cursor?: string;
+}

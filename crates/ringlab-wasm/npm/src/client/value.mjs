@@ -1,0 +1,50 @@
+// Values and keys as the application receives them.
+
+/** @import { Key } from '../client.js' */
+/** @import { Sibling } from './transport.js' */
+
+// By default a decoder drops a leading U+FEFF, which would turn a key into a different one.
+const lenient = new TextDecoder('utf-8', { ignoreBOM: true });
+const strict = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
+
+export class Value {
+  /** @param {Sibling} sibling */
+  constructor({ value, contentType, expiresAt }) {
+    this.bytes = value;
+    this.contentType = contentType;
+    this.expiresAt = expiresAt;
+  }
+
+  text() {
+    return lenient.decode(this.bytes);
+  }
+
+  json() {
+    return JSON.parse(this.text());
+  }
+}
+
+export class Entry extends Value {
+  /**
+   * @param {Sibling} sibling
+   * @param {{ context?: string, etag?: string }} version
+   */
+  constructor(sibling, { context, etag }) {
+    super(sibling);
+    this.context = context;
+    this.etag = etag;
+  }
+}
+
+/**
+ * Gives a string if the key is valid UTF-8, and otherwise its bytes.
+ * @param {Uint8Array} bytes
+ * @returns {Key}
+ */
+export function decodeKey(bytes) {
+  try {
+    return strict.decode(bytes);
+  } catch {
+    return bytes;
+  }
+}
