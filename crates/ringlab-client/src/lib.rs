@@ -1,5 +1,5 @@
-//! The JSON documents of the server's `/v1/admin` routes. The server writes them, and the command
-//! and the dashboard read them. The `http` feature adds a blocking client.
+//! The JSON documents of the server's `/v1` routes, which it shares with the command and the
+//! dashboard. The `http` feature adds a blocking client.
 //!
 //! A client may be older or newer than its server. Unknown fields in responses are ignored, and a
 //! field that is added must be an `Option` or have `#[serde(default)]`. The doc comments become the
@@ -7,6 +7,7 @@
 //!
 //! The JSON is a stable interface. These Rust types are not, and gain fields with it.
 
+mod batch;
 mod status;
 mod change;
 mod settings;
@@ -15,6 +16,7 @@ mod error;
 #[cfg(feature = "http")]
 pub mod http;
 
+pub use batch::{Batch, BatchResults, Operation, OperationKind, OperationResult, Sibling};
 pub use change::{NewNode, NodeUpdate, Plan, Progress, Transfer};
 pub use error::ApiError;
 pub use overview::{
