@@ -49,6 +49,8 @@ const MODULES = [
     optimise: ['-Oz'],
   },
 ];
+// Entries without wasm. Each has a source and declarations of its name in src/.
+const SCRIPTS = ['client', 'keyv', 'unstorage'];
 // Declarations that the modules' own import.
 const SHARED_TYPES = ['keyfile.d.ts', 'reports.d.ts'];
 
@@ -175,9 +177,18 @@ async function entries(module) {
   writeFileSync(join(dist, `${name}.node.js`), again);
 }
 
+/** Bundles the entries without wasm. They are not minified, so that their stack traces can be read. */
+export async function buildScripts(outdir = dist) {
+  const entryPoints = SCRIPTS.map((name) => join(here, 'src', `${name}.mjs`));
+  const options = { entryPoints, outdir, absWorkingDir: here, bundle: true, target: 'es2022', platform: 'neutral', logLevel: 'warning' };
+  await build({ ...options, format: 'esm' });
+  // For Node, esbuild names the exports in a way that `import` understands too.
+  await build({ ...options, format: 'cjs', platform: 'node', outExtension: { '.js': '.cjs' } });
+}
+
 // The same declarations for modules of both kinds.
 function declarations() {
-  for (const types of [...MODULES.map((module) => module.types), ...SHARED_TYPES]) {
+  for (const types of [...MODULES.map((module) => module.types), ...SCRIPTS.map((name) => `${name}.d.ts`), ...SHARED_TYPES]) {
     const text = readFileSync(join(here, 'src', types), 'utf8');
     writeFileSync(join(dist, types), text);
     writeFileSync(
@@ -244,6 +255,7 @@ export async function buildPackage({ scriptsOnly = false } = {}) {
     copyFileSync(join(made, module.name, file), join(dist, file));
     await entries(module);
   }
+  await buildScripts();
   declarations();
   for (const licence of ['LICENSE-MIT', 'LICENSE-APACHE']) {
     copyFileSync(join(root, licence), join(here, licence));

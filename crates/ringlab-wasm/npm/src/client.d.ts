@@ -170,3 +170,12 @@ export class ClientError extends Error {
  * uses the first until it fails, and then the next.
  */
 export function connect(address: string | URL | readonly (string | URL)[], options?: ConnectOptions): Client;
+
+/** How the adapters for Keyv and unstorage reach a store: through a client, or by the arguments of `connect`. */
+export type AdapterOptions = (
+  | { client: Client; merge?: Merge }
+  | ({ url: string | URL | readonly (string | URL)[] } & ConnectOptions)
+) & {
+  /** Precedes every key, so that `clear` leaves other data alone. */
+  prefix?: string;
+};

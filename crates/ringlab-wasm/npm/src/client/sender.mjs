@@ -41,17 +41,39 @@ export class Sender {
     /** @type {Result[]} */
     const results = [];
     let pending = operations.map((_, index) => index);
+    while (pending.length > 0) {
+      const sent = pending;
+      await this.#executeInto(results, sent, operations, options);
+      // The server limits the size of a response, and refuses the gets that do not fit.
+      pending = repeatable(sent, operations, (index) => operations[index].op === 'get' && results[index].error?.code === 'too_large');
+      if (pending.length === sent.length) break;
+    }
+    return results;
+  }
+
+  /**
+   * Runs some of the operations, and repeats those that fail for a transient reason.
+   * @param {Result[]} results
+   * @param {number[]} pending Indexes into `operations` and `results`.
+   * @param {Operation[]} operations
+   * @param {CallOptions} options
+   */
+  async #executeInto(results, pending, operations, options) {
+    /** @param {number} index */
+    const isSafe = (index) => {
+      const { error } = results[index];
+      return isTransient(error) && (operations[index].op === 'get' || !error?.mayBeStored);
+    };
     const abort = await this.#repeat(options, async (request) => {
       const outcome = await this.#transport.execute(pending.map((index) => operations[index]), request);
       pending.forEach((index, position) => {
         results[index] = Array.isArray(outcome) ? outcome[position] : outcome;
       });
       const failure = pending.map((index) => results[index].error).find(isTransient);
-      pending = failure ? repeatable(pending, operations, results) : [];
+      pending = repeatable(pending, operations, isSafe);
       return { failure, isFinal: pending.length === 0 };
     });
     if (abort) for (const index of pending) results[index] = abort;
-    return results;
   }
 
   /**
@@ -119,21 +141,19 @@ function isTransient(failure) {
 }
 
 /**
- * Selects the operations that are safe to send again. That excludes a write that may be stored, and any
- * operation that would then run after a later one on the same key.
- * @param {number[]} sent Indexes into `operations` and `results`.
+ * Selects the operations to send again, except those that would then run after a later one on the same key.
+ * @param {number[]} sent Indexes into `operations`.
  * @param {Operation[]} operations
- * @param {Result[]} results
+ * @param {(index: number) => boolean} isWanted
  */
-function repeatable(sent, operations, results) {
+function repeatable(sent, operations, isWanted) {
+  if (!sent.some(isWanted)) return [];
   const finishedKeys = new Set();
   const selected = [];
   for (const index of [...sent].reverse()) {
-    const { op, key } = operations[index];
-    const { error } = results[index];
-    const isSafe = isTransient(error) && (op === 'get' || !error?.mayBeStored);
-    if (!isSafe) finishedKeys.add(key.join());
-    else if (!finishedKeys.has(key.join())) selected.push(index);
+    const key = operations[index].key.join();
+    if (!isWanted(index)) finishedKeys.add(key);
+    else if (!finishedKeys.has(key)) selected.push(index);
   }
   return selected.reverse();
 }

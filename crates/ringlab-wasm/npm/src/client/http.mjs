@@ -1,0 +1,123 @@
+// The transport of `ringlab/client`: `fetch` and real timers.
+
+import { aborted } from './errors.mjs';
+import { STREAMS_WRITES, networkFailure, streamed } from './network.mjs';
+import { batchExchange, keyExchange, listExchange, parseError } from './wire.mjs';
+
+/** @import { ConnectOptions } from '../client.js' */
+/** @import { Failed, Failure, Request, Transport } from './transport.js' */
+
+const NO_BODY = new Uint8Array();
+
+/** @implements {Transport} */
+export class HttpTransport {
+  #urls;
+  #authorization;
+  #fetch;
+
+  /**
+   * @param {string[]} urls Without a trailing slash.
+   * @param {Pick<ConnectOptions, 'token' | 'fetch'>} options
+   */
+  constructor(urls, { token, fetch }) {
+    this.#urls = urls;
+    this.#authorization = token && `Bearer ${token}`;
+    this.#fetch = fetch;
+    this.addresses = urls.length;
+  }
+
+  /** @type {Transport['execute']} */
+  execute(operations, request) {
+    const [first] = operations;
+    // A DELETE has no body that could be a stream.
+    const isAlone = operations.length === 1 && !(STREAMS_WRITES && first.op === 'delete');
+    return this.#send((isAlone && keyExchange(first, request)) || batchExchange(operations, request), request);
+  }
+
+  /** @type {Transport['list']} */
+  list(query, request) {
+    return this.#send(listExchange(query, request), request);
+  }
+
+  /** @type {Transport['sleep']} */
+  sleep(ms, signal) {
+    return new Promise((resolve) => {
+      const wake = () => {
+        clearTimeout(timer);
+        signal?.removeEventListener('abort', wake);
+        resolve();
+      };
+      const timer = setTimeout(wake, signal?.aborted ? 0 : ms);
+      signal?.addEventListener('abort', wake);
+    });
+  }
+
+  random() {
+    return Math.random();
+  }
+
+  /**
+   * @template T
+   * @param {import('./wire.mjs').Exchange<T>} exchange
+   * @param {Request} request
+   * @returns {Promise<T | Failed>}
+   */
+  async #send({ method, path, headers, body, parse }, { address, timeout, signal }) {
+    const url = this.#urls[address];
+    if (this.#authorization) headers.authorization = this.#authorization;
+    const controller = new AbortController();
+    const abort = () => controller.abort();
+    const timer = timeout === Infinity ? undefined : setTimeout(abort, timeout);
+    signal?.addEventListener('abort', abort);
+    let response, bytes;
+    try {
+      // Following a redirect would send a write twice, or turn it into a GET.
+      const init = { method, headers, body, redirect: 'manual', signal: controller.signal };
+      if (STREAMS_WRITES && body !== undefined) Object.assign(init, streamed(body));
+      response = await (this.#fetch ?? fetch)(url + path, /** @type {RequestInit} */ (init));
+      bytes = response.status === 204 ? NO_BODY : new Uint8Array(await response.arrayBuffer());
+    } catch (error) {
+      if (signal?.aborted) return { error: aborted(signal, true) };
+      if (!controller.signal.aborted) return { error: networkFailure(url, error) };
+      return { error: { code: 'timeout', message: `${url} did not answer within ${timeout} ms`, mayBeStored: true } };
+    } finally {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', abort);
+    }
+    try {
+      return parse(response, bytes) ?? { error: responseFailure(url, response, bytes) };
+    } catch (cause) {
+      return { error: { ...responseFailure(url, response, bytes), cause } };
+    }
+  }
+}
+
+/**
+ * @param {string} url
+ * @param {Response} response
+ * @param {Uint8Array} body
+ * @returns {Failure}
+ */
+function responseFailure(url, response, body) {
+  const { status } = response;
+  const retryAfter = parseRetryAfter(response.headers.get('retry-after'));
+  // The server's own 404 here means an unknown route, which must not pass for a missing key.
+  const failed = status === 404 ? undefined : parseError(response, body);
+  if (failed) return { ...failed.error, retryAfter };
+  const isRedirect = response.type === 'opaqueredirect' || (status > 300 && status < 400);
+  const message = isRedirect
+    ? `${url} answered with a redirect, which the client does not follow; connect to the final address`
+    : `${url} answered ${status} with something other than a Ringlab result; check the address, the server's version and any proxy in between`;
+  // A proxy's 4xx refuses a request, but its 5xx can follow one that it has passed on.
+  return { code: 'bad_response', message, mayBeStored: status < 400 || status >= 500, status, retryAfter };
+}
+
+/**
+ * @param {string | null} header Seconds, or a date.
+ * @returns {number | undefined} Milliseconds.
+ */
+function parseRetryAfter(header) {
+  if (header === null) return undefined;
+  const ms = /^\d+$/.test(header) ? 1000 * Number(header) : Date.parse(header) - Date.now();
+  return Number.isNaN(ms) ? undefined : Math.max(ms, 0);
+}

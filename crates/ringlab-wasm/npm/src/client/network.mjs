@@ -1,0 +1,57 @@
+// What differs between the runtimes' `fetch` when a connection fails.
+
+/** @import { Failure } from './transport.js' */
+
+/**
+ * When a reused connection breaks, Deno and Bun send the request again, even if the server has received
+ * it, and report only the second outcome. They cannot do that with a body that is a stream. Browsers
+ * resend too, but cannot stream a request over HTTP/1.1.
+ */
+export const STREAMS_WRITES = 'Deno' in globalThis || 'Bun' in globalThis;
+
+/** Codes of Node and Bun for failures to resolve a name, to connect, or to verify a certificate. */
+const NOT_CONNECTED = /^(ECONNREFUSED|ConnectionRefused|ENOTFOUND|UND_ERR_CONNECT_TIMEOUT|CERT_\w+|\w*SELF_SIGNED_CERT\w*|UNABLE_TO_VERIFY_LEAF_SIGNATURE|ERR_TLS_CERT_ALTNAME_INVALID)$/;
+
+/**
+ * Gives the options of `fetch` for a body that must be sent at most once.
+ * @param {string | Uint8Array} body
+ */
+export function streamed(body) {
+  const stream = new ReadableStream({
+    start(controller) {
+      if (body.length > 0) controller.enqueue(typeof body === 'string' ? new TextEncoder().encode(body) : body);
+      controller.close();
+    },
+  });
+  return { body: stream, duplex: 'half' };
+}
+
+/**
+ * Describes a rejection of `fetch`.
+ * @param {string} url
+ * @param {any} error
+ * @returns {Failure}
+ */
+export function networkFailure(url, error) {
+  const reason = error?.cause ?? error;
+  // Deno's message starts with the request's URL, which may hold a long key.
+  const detail = String(reason?.message || reason?.code || reason).replace(/^error sending request .*?: client error /, '').trim();
+  if (isNotConnected(reason)) {
+    return { code: 'network', message: `could not connect to ${url} (${detail}); check the address, and that the server is running`, mayBeStored: false, cause: error };
+  }
+  const inBrowser = 'document' in globalThis || 'importScripts' in globalThis;
+  const advice = inBrowser ? "; check that the server is running, and that its --cors-origin names this page's origin" : '';
+  return { code: 'network', message: `the request to ${url} got no complete response (${detail})${advice}`, mayBeStored: true, cause: error };
+}
+
+/**
+ * Whether an error proves that nothing was sent. Those of browsers and workerd never do.
+ * @param {any} error
+ * @returns {boolean}
+ */
+function isNotConnected(error) {
+  // Node tries every address of a name.
+  if (error?.errors?.length > 0) return error.errors.every(isNotConnected);
+  if (error?.syscall === 'connect' || error?.syscall === 'getaddrinfo') return true;
+  return NOT_CONNECTED.test(error?.code) || /^error sending request for url \(\S*\): client error \(Connect\)/.test(error?.message);
+}

@@ -1,0 +1,214 @@
+// Translates operations into HTTP requests, and responses into results.
+
+/** @import { Failed, ListQuery, Operation, Page, Request, Result, Sibling } from './transport.js' */
+
+/**
+ * A request, and how to read its response.
+ * @template T
+ * @typedef {object} Exchange
+ * @property {string} method
+ * @property {string} path With its query.
+ * @property {Record<string, string>} headers
+ * @property {string | Uint8Array} [body]
+ * @property {(response: Response, body: Uint8Array) => T | undefined} parse
+ *   Gives undefined, or throws, unless the response is Ringlab's answer to a successful request.
+ */
+
+/** Longer keys go in a request body, because proxies limit the length of a URL. */
+const PATH_KEY_MAX = 2000;
+/** How each byte appears in a URL. Escaping the slash leaves no dot segment inside a key. */
+const ESCAPES = Array.from({ length: 256 }, (_, byte) => {
+  const character = String.fromCharCode(byte);
+  return /[\w.~:-]/.test(character) ? character : `%${byte.toString(16).toUpperCase().padStart(2, '0')}`;
+});
+
+const decoder = new TextDecoder();
+
+/**
+ * Uses the key's own URL, or gives undefined if only a batch can express the operation.
+ * @param {Operation} operation
+ * @param {Request} request
+ * @returns {Exchange<Result[]> | undefined}
+ */
+export function keyExchange(operation, { r, w }) {
+  const key = escape(operation.key);
+  // No URL can end in the segment `.` or `..`, even escaped.
+  if (key === '.' || key === '..' || key.length > PATH_KEY_MAX || operation.expiresAt !== undefined) return undefined;
+  const path = `/v1/keys/${key}${query({ r, w, ttl: operation.ttl })}`;
+  return operation.op === 'get' ? { method: 'GET', path, headers: {}, parse: parseRead } : writeExchange(operation, path);
+}
+
+/**
+ * @param {ListQuery} list
+ * @param {Request} request
+ * @returns {Exchange<Page>}
+ */
+export function listExchange({ prefix, limit, cursor }, { r }) {
+  return {
+    method: 'GET',
+    // The server takes a cursor exactly as it gave it.
+    path: `/v1/keys${query({ prefix: escape(prefix), limit, cursor, r })}`,
+    headers: {},
+    parse(response, body) {
+      if (response.status !== 200) return undefined;
+      const page = parseJson(body);
+      return { keys: page.keys.map(unescape), cursor: page.cursor ?? undefined };
+    },
+  };
+}
+
+/**
+ * Reads an error response of the server, or gives undefined if something else sent it.
+ * @param {Response} response
+ * @param {Uint8Array} body
+ */
+export function parseError({ status }, body) {
+  try {
+    const { error } = parseJson(body);
+    return typeof error.code === 'string' && typeof error.may_be_stored === 'boolean' ? toFailed(status, error) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * @param {Operation} operation
+ * @param {string} path
+ * @returns {Exchange<Result[]>}
+ */
+function writeExchange({ op, value, contentType, context, ifMatch, ifAbsent }, path) {
+  /** @type {Record<string, string>} */
+  const headers = {};
+  if (contentType) headers['content-type'] = contentType;
+  if (context) headers['ringlab-context'] = context;
+  if (ifMatch) headers['if-match'] = ifMatch;
+  if (ifAbsent) headers['if-none-match'] = '*';
+  return { method: op === 'put' ? 'PUT' : 'DELETE', path, headers, body: value, parse: parseWrite };
+}
+
+/** @type {Exchange<Result[]>['parse']} */
+function parseWrite({ status, headers }) {
+  return status === 204 ? [versionOf(headers)] : undefined;
+}
+
+/** @type {Exchange<Result[]>['parse']} */
+function parseRead({ status, headers }, body) {
+  const { context, etag } = versionOf(headers);
+  // Every read has a context. Without one, a 404 is a wrong URL and a 200 is some other site's page.
+  if (context === undefined) return undefined;
+  if (status === 404) return [{ siblings: [], context }];
+  if (status === 300) return [{ siblings: parseJson(body).siblings.map(toSibling), context, etag }];
+  if (status !== 200) return undefined;
+  const deadline = headers.get('ringlab-expires-at');
+  const contentType = headers.get('content-type') ?? 'application/octet-stream';
+  return [{ siblings: [{ value: body, contentType, expiresAt: deadline === null ? undefined : Number(deadline) }], context, etag }];
+}
+
+/** @param {Headers} headers */
+function versionOf(headers) {
+  // A proxy that compresses a response marks its ETag as weak, but it still names the same version.
+  return { context: headers.get('ringlab-context') ?? undefined, etag: headers.get('etag')?.replace(/^W\//, '') };
+}
+
+/**
+ * @param {Operation[]} operations
+ * @param {Request} request
+ * @returns {Exchange<Result[]>}
+ */
+export function batchExchange(operations, { r, w }) {
+  const encoded = operations.map(({ op, key, value, contentType, ttl, expiresAt, context, ifMatch, ifAbsent }) => ({
+    op,
+    key: escape(key),
+    value: value && toBase64(value),
+    content_type: contentType,
+    ttl,
+    expires_at_ms: expiresAt,
+    context,
+    if_match: ifMatch,
+    if_none_match: ifAbsent ? '*' : undefined,
+  }));
+  return {
+    method: 'POST',
+    path: `/v1/batch${query({ r, w })}`,
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ operations: encoded }),
+    parse(response, body) {
+      if (response.status !== 200) return undefined;
+      const { results } = parseJson(body);
+      return results.length === operations.length ? results.map(toResult) : undefined;
+    },
+  };
+}
+
+/**
+ * @param {any} result One result of a batch.
+ * @returns {Result}
+ */
+function toResult({ status, error, siblings, context, etag }) {
+  if (error) return toFailed(status, error);
+  return { siblings: status === 204 ? undefined : (siblings ?? []).map(toSibling), context, etag };
+}
+
+/**
+ * @param {number} status
+ * @param {{ code: string, message: string, may_be_stored: boolean }} error
+ * @returns {Failed}
+ */
+function toFailed(status, { code, message, may_be_stored }) {
+  return { error: { code, message, mayBeStored: may_be_stored !== false, status } };
+}
+
+/**
+ * @param {{ value: string, content_type: string, expires_at_ms?: number }} sibling
+ * @returns {Sibling}
+ */
+function toSibling({ value, content_type, expires_at_ms }) {
+  return { value: fromBase64(value), contentType: content_type, expiresAt: expires_at_ms };
+}
+
+/** @param {Uint8Array} body */
+function parseJson(body) {
+  return JSON.parse(decoder.decode(body));
+}
+
+/** @param {Record<string, string | number | undefined>} parameters Already escaped. */
+function query(parameters) {
+  let text = '';
+  for (const name in parameters) {
+    if (parameters[name] !== undefined) text += `${text ? '&' : '?'}${name}=${parameters[name]}`;
+  }
+  return text;
+}
+
+/** @param {Uint8Array} bytes */
+function escape(bytes) {
+  let text = '';
+  for (const byte of bytes) text += ESCAPES[byte];
+  return text;
+}
+
+/** @param {string} text */
+function unescape(text) {
+  return fromLatin1(text.replace(/%([0-9a-f]{2})/gi, (_, hex) => String.fromCharCode(parseInt(hex, 16))));
+}
+
+/** @param {Uint8Array} bytes */
+function toBase64(bytes) {
+  // Where there is a Buffer, it is many times faster.
+  if (globalThis.Buffer) return globalThis.Buffer.from(bytes).toString('base64');
+  let text = '';
+  for (const byte of bytes) text += String.fromCharCode(byte);
+  return btoa(text);
+}
+
+/** @param {string} text */
+function fromBase64(text) {
+  return globalThis.Buffer ? new Uint8Array(globalThis.Buffer.from(text, 'base64')) : fromLatin1(atob(text));
+}
+
+/** @param {string} text */
+function fromLatin1(text) {
+  const bytes = new Uint8Array(text.length);
+  for (let index = 0; index < text.length; index += 1) bytes[index] = text.charCodeAt(index);
+  return bytes;
+}

@@ -1,0 +1,11 @@
+import type { Driver } from 'unstorage';
+
+import type { AdapterOptions, Client } from './client.js';
+
+export type DriverOptions = AdapterOptions & {
+  /** Seconds until an item expires, unless it is set with a `ttl` of its own. Default: never. */
+  ttl?: number;
+};
+
+/** A driver for unstorage: `createStorage({ driver: ringlabDriver({ url }) })`. The default `prefix` is `unstorage:`. */
+export function ringlabDriver(options: DriverOptions): Driver<DriverOptions, Client>;
