@@ -133,6 +133,9 @@ impl Response {
         }
         match self {
             Self::DetailedReport(report, _) if level < Level::V2 => Self::Report(report),
+            Self::Slice(Some(slice)) if level < Level::V2 && slice.has_deadline() => {
+                Self::Slice(None)
+            }
             response => response,
         }
     }
@@ -160,6 +163,13 @@ pub struct Slice {
     pub complete: RangeSet,
     /// The first token that the node did not get to.
     pub next: Option<Token>,
+}
+
+impl Slice {
+    fn has_deadline(&self) -> bool {
+        let mut records = self.records.iter();
+        records.any(|(_, record)| record.next_expiry().is_some())
+    }
 }
 
 /// The state of a process.

@@ -20,7 +20,9 @@ pub mod tombstone_gc;
 pub mod model;
 pub mod storage;
 pub mod protocol;
+mod sequencer;
 
+pub use self::model::condition::{Condition, ETag};
 pub use self::model::config::{Config, ConfigChange, ConfigError, Parameter};
 pub use self::model::level::Level;
 pub use self::node::Node;
@@ -28,3 +30,4 @@ pub use self::protocol::{
     AdminCommand, AdminError, Effect, Event, Input, Outcome, PeerMessage, Refusal, Request,
     RequestId, Timer,
 };
+pub use self::sequencer::Sequencer;

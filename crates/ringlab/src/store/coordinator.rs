@@ -15,7 +15,8 @@
 //!    then repairs the stale replicas it found.
 //!
 //! A [replacing](crate::store::Request::replacing) write goes through these steps twice: first as a
-//! read, then as a write with the context that the read found.
+//! read, then as a write with the context that the read found. A conditional write is a replacing
+//! write that is refused after its read unless the record meets the condition.
 //!
 //! Two timers deal with slow replicas. A hedged read starts with the R fastest replicas and
 //! contacts the rest after a delay (`latencies.rs`). With a sloppy quorum, the fallback timeout
@@ -64,11 +65,17 @@ const DISPLACEMENT_SCAN_MAX: usize = 1_024;
 /// entries are rediscovered on demand.
 pub const TRACKED_PEERS_MAX: usize = 4_096;
 
+/// The lowest limit on the context of a value that expires or is written conditionally. A truncated
+/// context can let an older value survive on a stale replica, and reappear once this one is gone.
+const STRICT_CLOCK_PAIRS_MIN: u32 = 256;
+
 /// The node's current view of the cluster, borrowed for one call.
 #[derive(Clone, Copy)]
 pub(crate) struct ClusterView<'a> {
     pub(crate) layout: &'a Layout,
     pub(crate) settings: &'a Settings,
+    /// The time by which values expire.
+    pub(crate) unix_millis: u64,
     /// Returns a node's health according to the failure detector.
     pub(crate) health: &'a dyn Fn(NodeId) -> Health,
 }
@@ -115,7 +122,7 @@ impl Coordinator {
         out: &mut Outbox<'_>,
     ) {
         let refusal = too_large(&request.command, view.settings);
-        let options = request.options;
+        let (options, is_conditional) = (request.options, request.condition.is_some());
         let (command, next_write) = if request.is_replacing {
             let key = request.command.key().clone();
             (Command::Get { key }, Some(Box::new(request)))
@@ -131,7 +138,8 @@ impl Coordinator {
             self.displace_answered(out);
         }
         let refusal = self.admission_refusal(id).or(refusal);
-        let config = refusal.map_or_else(|| RequestConfig::resolve(options, view), Err);
+        let resolve = || RequestConfig::resolve(options, is_conditional, view);
+        let config = refusal.map_or_else(resolve, Err);
         let (config, quorum) = match config.and_then(|config| with_quorum(config, &command, view)) {
             Ok(resolved) => resolved,
             Err(refusal) => return refuse(id, reply_to, refusal, out),
@@ -179,7 +187,13 @@ impl Coordinator {
         let (key, context, value) = match command {
             Command::Get { key } => {
                 let held_back = self.held_back(id, config, &quorum, out);
-                let get = Get::begin(id, stage, key, quorum, config.read_repair, held_back, out);
+                let mut get =
+                    Get::begin(id, stage, key, quorum, config.read_repair, held_back, out);
+                if config.is_conditional {
+                    get.await_replicas(|node| (view.health)(node) != Health::Down);
+                    let patience = config.fallback_timeout.min(config.deadline / 2);
+                    out.set_timer(TimerId::Hedge(id), out.now + patience);
+                }
                 return Operation::Get(get);
             }
             Command::Put {
@@ -198,10 +212,12 @@ impl Coordinator {
         };
         let issuers = candidates.into_iter().map(to_issuer).collect();
         // A tombstone with a truncated context would let a stale replica's value survive it.
-        let clock_pairs = if value.is_some() {
-            view.settings.clock_pairs
-        } else {
-            u32::MAX
+        let clock_pairs = match &value {
+            None => u32::MAX,
+            Some(value) if config.is_conditional || value.expires_at().is_some() => {
+                view.settings.clock_pairs.max(STRICT_CLOCK_PAIRS_MIN)
+            }
+            Some(_) => view.settings.clock_pairs,
         };
         let write = NewVersion {
             context,
@@ -232,12 +248,19 @@ impl Coordinator {
         nodes.split_off(quorum.needed() as usize)
     }
 
-    /// Extends a slow read to its remaining replicas.
+    /// Extends a slow read to its remaining replicas or, if it checks a condition, lets it proceed
+    /// with a quorum.
     pub(crate) fn handle_hedge_timeout(&mut self, id: RequestId, out: &mut Outbox<'_>) {
-        if let Some(in_flight) = self.in_flight.get_mut(&id)
-            && in_flight.ask_held_back(id, out)
-        {
+        let Some(in_flight) = self.in_flight.get_mut(&id) else {
+            return;
+        };
+        if in_flight.ask_held_back(id, out) {
             in_flight.set_fallback_timer(id, out);
+        } else if in_flight.config.is_conditional
+            && let Operation::Get(get) = &mut in_flight.operation
+        {
+            get.stop_awaiting(id, in_flight.stage, out);
+            self.progress(id, out);
         }
     }
 
@@ -452,7 +475,7 @@ impl Coordinator {
         if in_flight.config.is_sloppy() {
             out.cancel_timer(TimerId::Fallback(id));
         }
-        if in_flight.config.hedge_percentile > 0 {
+        if in_flight.config.hedge_percentile > 0 || in_flight.config.is_conditional {
             out.cancel_timer(TimerId::Hedge(id));
         }
         let stale = in_flight.operation.stale_replicas();

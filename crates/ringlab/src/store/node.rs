@@ -6,6 +6,7 @@ mod admin;
 mod anti_entropy;
 mod checkpoints;
 mod downtime;
+mod expiry;
 mod fork;
 mod gossip;
 mod hints;
@@ -117,6 +118,8 @@ pub struct Node<D = MemoryDisk> {
     options: Option<StartOptions>,
     /// When [`Input::Start`] was handled.
     started_at: Instant,
+    /// The last arguments of [`Node::set_wall_clock`].
+    wall_clock: Option<(Instant, Duration)>,
     /// Present while hints from before the restart may remain.
     downtime: Option<Downtime>,
     /// The first loss of data that recovery found, until it is reported.
@@ -154,6 +157,7 @@ impl<D: Disk> Node<D> {
             verification: None,
             options: None,
             started_at: Instant::ZERO,
+            wall_clock: None,
             downtime: None,
             recovery_loss: None,
         }
@@ -291,6 +295,7 @@ impl<D: Disk> Node<D> {
                     let view = ClusterView {
                         layout,
                         settings: self.config.settings(),
+                        unix_millis: self.expiry_clock(out.now),
                         health: &|node| health(&self.gossip, layout, self.id, node),
                     };
                     self.coordinator.handle_fallback_timeout(id, view, out);

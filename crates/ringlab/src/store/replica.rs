@@ -440,10 +440,23 @@ impl<D: Disk> Replica<D> {
 
     /// Scans up to `limit` records starting at `from` and returns the tombstones among them.
     /// Returns `None` after a storage error, or if the call must be repeated for another slice.
-    pub(crate) fn tombstones(&mut self, from: Token, limit: usize) -> Option<Tombstones> {
+    ///
+    /// Records with values that have expired at `unix_millis` are appended to `expired`.
+    pub(crate) fn tombstones(
+        &mut self,
+        from: Token,
+        limit: usize,
+        unix_millis: u64,
+        expired: &mut Vec<(Key, Siblings)>,
+    ) -> Option<Tombstones> {
         let scan = self.tombstone_scan.take();
         let mut scan = scan.unwrap_or_else(|| TombstoneScan::new(from, limit));
-        let advanced = scan.advance(&self.storage, SLICE_BYTES);
+        let advanced = scan.advance(&self.storage, SLICE_BYTES, &mut |key, record| {
+            let is_expired = record.next_expiry().is_some_and(|at| at <= unix_millis);
+            if is_expired && !self.corrupt_ranges.contains(key.token()) {
+                expired.push((key.clone(), record.clone()));
+            }
+        });
         if self.ok_or_queue_error(advanced)? == Work::Idle {
             return Some(scan.finish());
         }

@@ -16,6 +16,8 @@
 //! A replica that misses the purge keeps the tombstone, and anti-entropy may spread it again. That
 //! exposes no value, and it is collected later. A tombstone over a preloaded row is permanent, like
 //! the row. Ages are tracked in memory, so a restart resets the grace period.
+//!
+//! The same scan finds expired values, which every replica replaces with tombstones by itself.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -29,7 +31,7 @@ use crate::store::protocol::layout::{Layout, Stage};
 use crate::store::protocol::merkle;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Event, Message, TimerId, TombstoneGcMessage};
-use crate::store::storage::Tombstones;
+use crate::store::storage::{TombstoneScan, Tombstones};
 use crate::time::Instant;
 
 /// Maximum number of tombstones tracked per node, at 32 bytes each. Others are picked up after some
@@ -49,6 +51,10 @@ pub const MESSAGE_AGE_MAX: Duration = Duration::from_secs(60 * 60);
 const ROUNDS_PER_GRACE: u32 = 16;
 /// The shortest interval between rounds, which leaves time for replies.
 const INTERVAL_MIN: Duration = Duration::from_millis(10);
+/// The interval between rounds while they find many expired values.
+const EXPIRY_INTERVAL: Duration = Duration::from_millis(250);
+/// The number of expired records in a round that counts as many.
+const EXPIRED_MANY: usize = RECORDS_PER_ROUND / 10;
 
 /// A key whose versions are all deletions.
 type Tombstone = (Key, Siblings);
@@ -64,6 +70,8 @@ pub(crate) struct Collector {
     candidates: BTreeMap<Digest, Candidate>,
     rounds: u32,
     checks: u64,
+    /// The expired records of the current round, counted like [`RECORDS_PER_ROUND`].
+    expired: usize,
     /// The current round's check, if it sent one.
     pending: Option<PendingCheck>,
 }
@@ -111,8 +119,21 @@ pub(crate) struct GcContext<'a> {
 impl Collector {
     /// Schedules the next round.
     pub(crate) fn set_timer(grace: Duration, out: &mut Outbox<'_>) {
-        let interval = (grace / ROUNDS_PER_GRACE).clamp(INTERVAL_MIN, GC_INTERVAL);
-        out.set_timer_with_jitter(TimerId::TombstoneGc, interval);
+        out.set_timer_with_jitter(TimerId::TombstoneGc, interval(grace));
+    }
+
+    /// Counts a record in which the scan found an expired value.
+    pub(crate) fn count_expired(&mut self, record: &Siblings) {
+        self.expired += TombstoneScan::cost(record);
+    }
+
+    /// Starts the next round early if this one found many expired values. At the usual pace, values
+    /// could expire faster than they are removed.
+    pub(crate) fn hasten_if_many_expired(&mut self, grace: Duration, out: &mut Outbox<'_>) {
+        if std::mem::take(&mut self.expired) >= EXPIRED_MANY {
+            let interval = interval(grace).min(EXPIRY_INTERVAL);
+            out.set_timer(TimerId::TombstoneGc, out.now + interval);
+        }
     }
 
     /// Scans the next slice of storage with `scan` and starts a check for the tombstones that are
@@ -263,6 +284,10 @@ impl Collector {
             has_more,
         });
     }
+}
+
+fn interval(grace: Duration) -> Duration {
+    (grace / ROUNDS_PER_GRACE).clamp(INTERVAL_MIN, GC_INTERVAL)
 }
 
 fn digest_of((key, cell): &Tombstone) -> Digest {

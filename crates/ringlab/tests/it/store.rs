@@ -2,6 +2,8 @@
 
 mod admin;
 mod cluster;
+mod conditions;
+mod expiry;
 mod repair;
 mod requests;
 mod rollback;

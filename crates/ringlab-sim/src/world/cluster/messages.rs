@@ -50,7 +50,13 @@ impl Cluster {
                 .schedule
                 .push(self.now, ScheduledEvent::Input(from, reply));
         }
-        let Some(message) = message.for_level(self.level_of(to)) else {
+        // Only servers can run different releases.
+        let message = if self.is_server() {
+            message.for_level(self.level_of(to))
+        } else {
+            Some(message)
+        };
+        let Some(message) = message else {
             return;
         };
         let bytes = message.bytes();

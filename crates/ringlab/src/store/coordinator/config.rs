@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::ring::PreferenceList;
 use crate::store::model::pair::Key;
-use crate::store::model::quorum::Quorum;
+use crate::store::model::quorum::{Quorum, QuorumConfig};
 use crate::store::model::settings::{Merge, ReadRepair, Strictness};
 use crate::store::protocol::layout::Placement;
 use crate::store::protocol::{Options, Refusal};
@@ -22,18 +22,25 @@ pub(super) struct RequestConfig {
     pub(super) hedge_percentile: u32,
     pub(super) deadline: Duration,
     pub(super) fallback_timeout: Duration,
+    /// Whether this is the read or the write of a conditional request.
+    pub(super) is_conditional: bool,
+    /// The time by which values expire, when the request started.
+    pub(super) unix_millis: u64,
 }
 
 impl RequestConfig {
-    /// Applies `options` to the current settings. Fails if N, R or W is out of range.
-    pub(super) fn resolve(options: Options, view: ClusterView<'_>) -> Result<Self, Refusal> {
-        let ClusterView {
-            layout, settings, ..
-        } = view;
-        options
-            .quorum_config(layout.placement().sizes)
+    /// Applies `options` to the current settings. Fails if N, R or W is out of range, or does not
+    /// allow a conditional write.
+    pub(super) fn resolve(
+        options: Options,
+        is_conditional: bool,
+        view: ClusterView<'_>,
+    ) -> Result<Self, Refusal> {
+        let (placement, settings) = (view.layout.placement(), view.settings);
+        let requested = options
+            .quorum_config(placement.sizes)
             .map_err(Refusal::Quorum)?;
-        Ok(Self {
+        let mut config = Self {
             options,
             strictness: options.strictness.unwrap_or(settings.strictness),
             read_repair: options.read_repair.unwrap_or(settings.read_repair),
@@ -41,7 +48,23 @@ impl RequestConfig {
             hedge_percentile: settings.hedge_percentile,
             deadline: settings.request_deadline,
             fallback_timeout: settings.fallback_patience,
-        })
+            is_conditional,
+            unix_millis: view.unix_millis,
+        };
+        if is_conditional {
+            let overlap = |sizes: QuorumConfig| {
+                sizes.replication == placement.sizes.replication
+                    && sizes.limited_to(placement.ring.storage_nodes()).intersect()
+            };
+            let is_strict = !config.is_sloppy() && settings.strictness == Strictness::Strict;
+            if !(is_strict && overlap(placement.sizes) && overlap(requested)) {
+                return Err(Refusal::ConditionUnsupported);
+            }
+            // The client's next read must see the value that failed its condition.
+            config.read_repair = ReadRepair::Blocking;
+            config.hedge_percentile = 0;
+        }
+        Ok(config)
     }
 
     pub(super) fn is_sloppy(&self) -> bool {
@@ -69,10 +92,18 @@ impl RequestConfig {
         let cluster = placement.sizes;
         let n = n.unwrap_or(u32::MAX).min(cluster.replication.n);
         let list = placement.replicas(key.token());
-        let list = list.iter().copied().take(n as usize).collect();
-        let r = r.unwrap_or(cluster.r).min(n);
-        let w = w.unwrap_or(cluster.w).min(n);
-        (r, w, list)
+        let list: PreferenceList = list.iter().copied().take(n as usize).collect();
+        let size = |requested: Option<u32>, default: u32| {
+            let size = requested.unwrap_or(default);
+            // Majorities overlap each other even if R and W change between two requests.
+            let majority = list.len() as u32 / 2 + 1;
+            if self.is_conditional {
+                size.max(default).max(majority).min(n)
+            } else {
+                size.min(n)
+            }
+        };
+        (size(r, cluster.r), size(w, cluster.w), list)
     }
 
     /// Returns whether hedging is enabled and the read has more replicas than it needs.

@@ -22,6 +22,8 @@ pub(super) struct Get {
     repair: ReadRepair,
     /// Replicas that a hedged read contacts only if the others are slow or decline.
     held_back: Vec<NodeId>,
+    /// Replicas whose replies the response waits for, even once it has a quorum.
+    awaited: Vec<NodeId>,
     /// The versions returned by each node.
     replies: Vec<(NodeId, Siblings)>,
     /// The merge of all replies.
@@ -45,6 +47,7 @@ impl Get {
             quorum,
             repair,
             held_back,
+            awaited: Vec::new(),
             replies: Vec::new(),
             merged: Siblings::default(),
             blocking_repair: None,
@@ -52,6 +55,29 @@ impl Get {
         let is_asked = |node: &NodeId| !get.held_back.contains(node);
         get.send_reads(request, stage, get.quorum.voters().filter(is_asked), out);
         get
+    }
+
+    /// Delays the response until the replicas selected by `is_awaited` have replied.
+    pub(super) fn await_replicas(&mut self, is_awaited: impl Fn(NodeId) -> bool) {
+        self.awaited = self
+            .quorum
+            .voters()
+            .filter(|&node| is_awaited(node))
+            .collect();
+    }
+
+    /// Lets the response proceed with a quorum.
+    pub(super) fn stop_awaiting(&mut self, request: RequestId, stage: Stage, out: &mut Outbox<'_>) {
+        self.awaited.clear();
+        self.start_blocking_repair_if_due(request, stage, out);
+    }
+
+    /// Returns whether the client can be given a response.
+    pub(super) fn state(&self) -> State {
+        match self.deciding_quorum().state() {
+            State::Reached if !self.awaited.is_empty() => State::Pending,
+            state => state,
+        }
     }
 
     /// Contacts the held-back replicas. Returns whether there were any.
@@ -140,6 +166,7 @@ impl Get {
         if !self.quorum.vote(from, siblings.is_some()) {
             return false;
         }
+        self.awaited.retain(|&node| node != from);
         if let Some(siblings) = siblings {
             self.merged.join(&siblings);
             self.replies.push((from, siblings));
@@ -147,11 +174,7 @@ impl Get {
                 self.repair_one(request, stage, from, out);
             }
         }
-        let needs_blocking_repair =
-            self.repair == ReadRepair::Blocking && self.blocking_repair.is_none();
-        if needs_blocking_repair && self.quorum.state() == State::Reached {
-            self.start_blocking_repair(request, stage, out);
-        }
+        self.start_blocking_repair_if_due(request, stage, out);
         true
     }
 
@@ -257,8 +280,17 @@ impl Get {
         true
     }
 
-    /// Fixes the answer and repairs the nodes that have replied so far.
-    fn start_blocking_repair(&mut self, request: RequestId, stage: Stage, out: &mut Outbox<'_>) {
+    /// Once the read has its replies, fixes the answer and repairs the nodes that sent them.
+    fn start_blocking_repair_if_due(
+        &mut self,
+        request: RequestId,
+        stage: Stage,
+        out: &mut Outbox<'_>,
+    ) {
+        let is_needed = self.repair == ReadRepair::Blocking && self.blocking_repair.is_none();
+        if !is_needed || self.state() != State::Reached {
+            return;
+        }
         self.blocking_repair = Some((self.merged_answer(), self.quorum.without_votes()));
         let replied: Vec<NodeId> = self.replies.iter().map(|(node, _)| *node).collect();
         let replicas: Vec<NodeId> = replied

@@ -7,7 +7,7 @@ use crate::store::model::settings::Merge;
 use crate::store::model::version::Dot;
 use crate::store::protocol::layout::Stage;
 use crate::store::protocol::outbox::{Outbox, ReadyWrite};
-use crate::store::protocol::{Answer, Event, Outcome, Request, RequestId, TimerId};
+use crate::store::protocol::{Answer, Event, Outcome, Refusal, Request, RequestId, TimerId};
 use crate::time::Instant;
 
 use super::candidates::fallbacks_up;
@@ -56,9 +56,18 @@ impl InFlight {
             return;
         }
         out.observe(Event::QuorumReached { request: id });
-        let outcome = match &self.operation {
-            Operation::Get(get) => Outcome::Values(self.apply_merge_policy(id, get.answer(), out)),
-            Operation::Put(put) => Outcome::Stored(put.answer()),
+        let mut answer = match &self.operation {
+            Operation::Get(get) => self.apply_merge_policy(id, get.answer(), out),
+            Operation::Put(put) => put.answer(),
+        };
+        answer.siblings.expire(self.config.unix_millis);
+        let condition = self.next_write.as_ref().and_then(|write| write.condition());
+        let outcome = match (&self.operation, condition) {
+            (Operation::Put(_), _) => Outcome::Stored(answer),
+            (_, Some(condition)) if !condition.is_met_by(&answer.siblings) => {
+                Outcome::Refused(Refusal::ConditionFailed)
+            }
+            _ => Outcome::Values(answer),
         };
         self.answer(id, outcome, out);
     }
@@ -200,7 +209,10 @@ impl Operation {
     }
 
     pub(super) fn state(&self) -> State {
-        self.deciding_quorum().state()
+        match self {
+            Self::Get(get) => get.state(),
+            Self::Put(put) => put.quorum().state(),
+        }
     }
 
     /// Returns the quorum that must be reached before responding.

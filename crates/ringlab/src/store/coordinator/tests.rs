@@ -61,6 +61,7 @@ fn view(layout: &Layout) -> ClusterView<'_> {
     ClusterView {
         layout,
         settings: &SETTINGS,
+        unix_millis: 0,
         health: &|_| Health::Up,
     }
 }

@@ -9,7 +9,7 @@ pub struct Level(u8);
 impl Level {
     /// The protocol of [`Node::handle`](crate::store::Node::handle) and of the first server.
     pub const V1: Self = Self(1);
-    /// Adds the limit on the size of siblings.
+    /// Adds checkpoints, values that expire, and the limit on the size of siblings.
     pub const V2: Self = Self(2);
     /// The highest level of this release.
     pub const LATEST: Self = Self::V2;

@@ -1,6 +1,7 @@
 //! Keys and values: byte strings with size limits.
 
 use std::fmt;
+use std::num::NonZeroU64;
 use std::sync::Arc;
 
 use crate::keyspace::{KEY_BYTES_MAX, KeyError};
@@ -75,9 +76,12 @@ impl fmt::Debug for Key {
     }
 }
 
-/// A value of up to 1 MiB, possibly empty. Cheap to clone.
+/// A value of up to 1 MiB, possibly empty, with an optional deadline. Cheap to clone.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Value(Arc<[u8]>);
+pub struct Value {
+    bytes: Arc<[u8]>,
+    expires_at: Option<NonZeroU64>,
+}
 
 impl Value {
     /// Creates a value by copying `bytes`. O(length).
@@ -91,19 +95,38 @@ impl Value {
                 bytes: bytes.len() as u64,
             });
         }
-        Ok(Self(bytes.into()))
+        Ok(Self {
+            bytes: bytes.into(),
+            expires_at: None,
+        })
+    }
+
+    /// Sets the deadline, in milliseconds since the Unix epoch, from which reads treat the value as
+    /// deleted. See also [`Request::with_ttl`](crate::store::Request::with_ttl).
+    #[must_use]
+    pub fn expiring_at(mut self, unix_millis: u64) -> Self {
+        self.expires_at = NonZeroU64::new(unix_millis.max(1));
+        self
+    }
+
+    /// Returns the deadline, in milliseconds since the Unix epoch.
+    #[must_use]
+    pub fn expires_at(&self) -> Option<u64> {
+        self.expires_at.map(NonZeroU64::get)
     }
 
     /// Returns the value's bytes.
     #[must_use]
     pub fn bytes(&self) -> &[u8] {
-        &self.0
+        &self.bytes
     }
 }
 
 impl fmt::Debug for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:?}", String::from_utf8_lossy(&self.0))
+        write!(f, "{:?}", String::from_utf8_lossy(&self.bytes))?;
+        self.expires_at
+            .map_or(Ok(()), |deadline| write!(f, " until {deadline}"))
     }
 }
 

@@ -16,6 +16,7 @@
 
 mod bytes;
 mod context;
+mod expiry;
 mod vector;
 
 use std::sync::Arc;
@@ -87,6 +88,7 @@ impl Siblings {
         if Arc::ptr_eq(&self.versions, &other.versions) {
             return;
         }
+        self.expire_like(other);
         let is_superseded = |version: &Version| any_supersedes(&other.versions, version.dot);
         if self.versions.iter().all(is_superseded) {
             self.versions = other.versions.clone();

@@ -30,7 +30,8 @@ impl<D: Disk> Node<D> {
     /// Starts the write of a replacing request.
     ///
     /// It also supersedes what arrived here during the read. If a key's writes share a coordinator,
-    /// racing writers therefore overwrite each other instead of piling up siblings.
+    /// racing writers therefore overwrite each other instead of piling up siblings. A conditional
+    /// write supersedes only what it has checked.
     pub(super) fn start_write(&mut self, ready: ReadyWrite, out: &mut Outbox<'_>) {
         let ReadyWrite {
             id,
@@ -38,7 +39,9 @@ impl<D: Disk> Node<D> {
             mut found,
         } = ready;
         let mut context = found.context();
-        if let Some(local) = self.replica.get(request.command.key()) {
+        if request.condition.is_none()
+            && let Some(local) = self.replica.get(request.command.key())
+        {
             context.join(&local.context());
             found.join(&local);
         }
@@ -62,9 +65,12 @@ impl<D: Disk> Node<D> {
         &mut self,
         id: RequestId,
         reply_to: RequestId,
-        request: Request,
+        mut request: Request,
         out: &mut Outbox<'_>,
     ) {
+        if let Err(refusal) = self.set_deadline(&mut request, out.now) {
+            return refuse(id, reply_to, refusal, out);
+        }
         let is_draining = |layout: &Layout| {
             // A departing node must drain its requests before it can leave. At `Released` its peers
             // already reject it, although it is not `Removed` until that step is synced.
@@ -82,6 +88,7 @@ impl<D: Disk> Node<D> {
                 let view = ClusterView {
                     layout: durable.as_ref().unwrap_or(layout),
                     settings: self.config.settings(),
+                    unix_millis: self.expiry_clock(out.now),
                     health: &|node| health(&self.gossip, layout, self.id, node),
                 };
                 self.coordinator.begin(id, reply_to, request, view, out);

@@ -16,12 +16,24 @@ use crate::store::tombstone_gc::{Collector, GcContext, RECORDS_PER_ROUND};
 use super::Node;
 
 impl<D: Disk> Node<D> {
+    /// Scans one slice of storage. Starts a check of the tombstones in it, and replaces its expired
+    /// values with tombstones.
     pub(super) fn run_tombstone_gc(&mut self, out: &mut Outbox<'_>) {
+        let (unix_millis, mut expired) = (self.expiry_clock(out.now), Vec::new());
         let (collector, context, replica) = self.gc_context();
-        let scan = |from| replica.tombstones(from, RECORDS_PER_ROUND);
+        let scan = |from| replica.tombstones(from, RECORDS_PER_ROUND, unix_millis, &mut expired);
         collector.round(&context, scan, out);
+        if !expired.is_empty() && replica.has_room(None) {
+            for (_, record) in &mut expired {
+                collector.count_expired(record);
+                record.expire(unix_millis);
+            }
+            replica.repair(expired.into(), None, out);
+        }
         if context.layout.is_some() && replica.is_scanning_tombstones() {
             out.set_timer(TimerId::TombstoneGc, out.now + SLICE_INTERVAL);
+        } else {
+            collector.hasten_if_many_expired(context.grace, out);
         }
     }
 

@@ -48,6 +48,12 @@ impl PeerMessage {
     /// dropped.
     #[must_use]
     pub fn for_level(self, level: Level) -> Option<Self> {
+        if level < Level::V2 && self.0.has_deadline() {
+            return match self.0 {
+                Message::ReadReply { request, .. } => Some(Self(Message::Declined { request })),
+                _ => None,
+            };
+        }
         self.0.for_level(level).map(Self)
     }
 
@@ -265,6 +271,7 @@ pub struct NewVersion {
     /// The writer's causal context.
     pub context: VersionVector,
     /// The value, or `None` for a tombstone.
+    #[cfg_attr(feature = "wire", serde(with = "super::wire::written_value"))]
     pub value: Option<Value>,
     /// How to treat versions that the writer has not read.
     pub merge: Merge,
@@ -313,6 +320,29 @@ impl Message {
             }
             message => Some(message),
         }
+    }
+
+    /// Returns whether the message carries a value with a deadline, which level 1 cannot decode.
+    fn has_deadline(&self) -> bool {
+        let records: &[(Key, Siblings)] = match self {
+            Self::Write { write, .. } => {
+                return write.value.as_ref().and_then(Value::expires_at).is_some();
+            }
+            Self::ReadReply { siblings, .. }
+            | Self::Written { siblings, .. }
+            | Self::Replicate { siblings, .. }
+            | Self::Repair { siblings, .. }
+            | Self::Hint { siblings, .. } => return siblings.next_expiry().is_some(),
+            Self::Membership(MembershipMessage::Batch(batch)) => &batch.cells,
+            Self::AntiEntropy(AntiEntropyMessage::Records { difference, .. }) => &difference.cells,
+            Self::AntiEntropy(
+                AntiEntropyMessage::Push { records, .. }
+                | AntiEntropyMessage::Fetched { records, .. },
+            ) => records,
+            _ => &[],
+        };
+        let mut records = records.iter();
+        records.any(|(_, record)| record.next_expiry().is_some())
     }
 
     /// Returns the sender's membership stage if this is a request to a replica.

@@ -50,7 +50,7 @@ impl Outcome {
 /// The record returned by a successful request, and the nodes that formed its quorum.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer {
-    /// The key's versions.
+    /// The key's versions. Expired values appear as tombstones.
     pub siblings: Siblings,
     /// Replicas of the key whose replies were counted.
     pub replicas: Vec<NodeId>,
@@ -125,4 +125,14 @@ pub enum Refusal {
         /// The maximum total size.
         limit: u64,
     },
+    /// The key does not meet the write's condition.
+    #[error("the key does not meet the condition")]
+    ConditionFailed,
+    /// The quorums of the cluster or of the request are sloppy or need not overlap, so a condition
+    /// could be checked against an outdated value.
+    #[error("conditional writes need strict quorums with R + W > N")]
+    ConditionUnsupported,
+    /// A member runs a release that cannot store deadlines.
+    #[error("a node runs a release without expiry")]
+    ExpiryUnsupported,
 }

@@ -3,6 +3,9 @@
 mod command;
 mod options;
 
+use std::time::Duration;
+
+use crate::store::model::condition::Condition;
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::version::VersionVector;
 
@@ -24,6 +27,8 @@ pub struct Request {
     pub(crate) command: Command,
     pub(crate) options: Options,
     pub(crate) is_replacing: bool,
+    pub(crate) condition: Option<Condition>,
+    pub(crate) ttl: Option<Duration>,
 }
 
 impl Request {
@@ -71,6 +76,29 @@ impl Request {
         self
     }
 
+    /// Makes a write [replace](Self::replacing) the key's values only if they meet `condition`.
+    /// Otherwise it is refused with [`Refusal::ConditionFailed`](super::Refusal::ConditionFailed).
+    ///
+    /// If the driver passes all writes through one [`Sequencer`](crate::store::Sequencer), at most
+    /// one of those that require the same tag succeeds. Without one, several can.
+    ///
+    /// Both quorums are raised to the cluster's and to a majority. The read also waits, for up to
+    /// `fallback-patience`, for the other replicas that are up. It thereby finds a write that failed
+    /// after reaching only one of them.
+    #[must_use]
+    pub fn with_condition(self, condition: Condition) -> Self {
+        let mut request = self.replacing();
+        request.condition = request.is_replacing.then_some(condition);
+        request
+    }
+
+    /// Makes the value of a put expire `ttl` after the coordinator starts to write it.
+    #[must_use]
+    pub const fn with_ttl(mut self, ttl: Duration) -> Self {
+        self.ttl = Some(ttl);
+        self
+    }
+
     /// Overrides cluster settings for this request.
     #[must_use]
     pub const fn with_options(mut self, options: Options) -> Self {
@@ -82,6 +110,12 @@ impl Request {
     #[must_use]
     pub const fn command(&self) -> &Command {
         &self.command
+    }
+
+    /// Returns the condition of a conditional write.
+    #[must_use]
+    pub const fn condition(&self) -> Option<&Condition> {
+        self.condition.as_ref()
     }
 
     /// Returns whether this is a write that [reads first](Self::replacing).
@@ -97,6 +131,8 @@ impl From<Command> for Request {
             command,
             options: Options::default(),
             is_replacing: false,
+            condition: None,
+            ttl: None,
         }
     }
 }

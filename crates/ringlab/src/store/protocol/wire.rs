@@ -52,6 +52,7 @@ type LayoutParts = (
 serde_as!(Key, &[u8], |key| Bytes(key.bytes()), |bytes| {
     Key::new(bytes).ok()
 });
+// Only the bytes. `written_value` adds the deadline.
 serde_as!(Value, &[u8], |value| Bytes(value.bytes()), |bytes| {
     Value::new(bytes).ok()
 });
@@ -135,6 +136,40 @@ serde_as!(
     ),
     to_layout
 );
+
+/// The serde form of [`NewVersion::value`](super::NewVersion::value).
+pub(super) mod written_value {
+    use super::{Deserialize, Deserializer, Serialize, Serializer, Value};
+
+    /// Postcard encodes the first two variants like `Option<Value>`, which level 1 expects.
+    #[derive(Serialize, Deserialize)]
+    enum Written {
+        Tombstone,
+        Permanent(Value),
+        Expiring(Value, u64),
+    }
+
+    pub(in super::super) fn serialize<S: Serializer>(
+        value: &Option<Value>,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        let written = value.clone().map(|value| match value.expires_at() {
+            Some(deadline) => Written::Expiring(value, deadline),
+            None => Written::Permanent(value),
+        });
+        written.unwrap_or(Written::Tombstone).serialize(serializer)
+    }
+
+    pub(in super::super) fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<Option<Value>, D::Error> {
+        Ok(match Written::deserialize(deserializer)? {
+            Written::Tombstone => None,
+            Written::Permanent(value) => Some(value),
+            Written::Expiring(value, deadline) => Some(value.expiring_at(deadline)),
+        })
+    }
+}
 
 /// Serializes as one byte string instead of a sequence of numbers.
 struct Bytes<T>(T);

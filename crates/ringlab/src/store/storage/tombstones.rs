@@ -42,11 +42,13 @@ impl TombstoneScan {
         }
     }
 
-    /// Reads about `budget` bytes. The scan must be discarded after an error.
+    /// Reads about `budget` bytes, and shows each record to `visitor`. The scan must be discarded
+    /// after an error.
     pub(crate) fn advance<C: StorageEngine>(
         &mut self,
         storage: &Storage<C>,
         mut budget: u64,
+        visitor: &mut dyn FnMut(&Key, &Siblings),
     ) -> Result<Work, C::Error> {
         let Self {
             next,
@@ -62,7 +64,8 @@ impl TombstoneScan {
                 if record.values().next().is_none() && storage.preloaded.row(key).is_none() {
                     found.cells.push((key.clone(), record.clone()));
                 }
-                *remaining = remaining.saturating_sub(1 + (record.bytes() >> 10) as usize);
+                visitor(key, record);
+                *remaining = remaining.saturating_sub(Self::cost(record));
                 if *remaining == 0 {
                     found.until = Some(key.token());
                 }
@@ -70,6 +73,11 @@ impl TombstoneScan {
             })?;
         *next = stopped.unwrap_or(*next);
         Ok(Work::more_if(stopped.is_some() && found.until.is_none()))
+    }
+
+    /// Returns how many records `record` counts as: one, and one more per KiB of values.
+    pub(crate) fn cost(record: &Siblings) -> usize {
+        1 + (record.bytes() >> 10) as usize
     }
 
     pub(crate) fn finish(self) -> Tombstones {
@@ -86,7 +94,7 @@ impl<C: StorageEngine> Storage<C> {
     /// Returns any error from [`StorageEngine::visit`].
     pub fn try_tombstones(&self, from: Token, budget: usize) -> Result<Tombstones, C::Error> {
         let mut scan = TombstoneScan::new(from, budget);
-        scan.advance(self, u64::MAX)?;
+        scan.advance(self, u64::MAX, &mut |_, _| {})?;
         Ok(scan.finish())
     }
 

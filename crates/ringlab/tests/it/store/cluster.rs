@@ -14,7 +14,8 @@ use ringlab::store::node::{NodeResources, StartOptions};
 use ringlab::store::protocol::layout::Layout;
 use ringlab::store::storage::disk::MemoryDisk;
 use ringlab::store::{
-    AdminCommand, AdminError, Effect, Event, Input, Level, Node, Outcome, Request, RequestId, Timer,
+    AdminCommand, AdminError, Effect, Event, Input, Level, Node, Outcome, Parameter, Request,
+    RequestId, Timer,
 };
 use ringlab::time::Instant;
 
@@ -105,6 +106,18 @@ impl Cluster {
         self.start(id);
     }
 
+    /// Sets a node's wall clock `ahead` of the cluster's.
+    pub(super) fn skew_clock(&mut self, id: u32, ahead: Duration) {
+        let unix_time = self.now.since(Instant::ZERO) + ahead;
+        self.nodes[id as usize].set_wall_clock(self.now, unix_time);
+    }
+
+    pub(super) fn configure(&mut self, parameter: Parameter, value: u64) {
+        let command = AdminCommand::Configure([(parameter, value)].into());
+        assert_eq!(self.admin(0, command), Ok(()));
+        self.run_for(Duration::from_secs(1));
+    }
+
     /// Copies a node's disk while it runs.
     pub(super) fn snapshot(&self, id: u32) -> MemoryDisk {
         self.disks[id as usize].borrow().clone()
@@ -130,6 +143,13 @@ impl Cluster {
         self.inputs
             .push_back((coordinator, Input::Request { id, request }));
         self.run_until(|cluster| cluster.outcomes.remove(&id))
+    }
+
+    /// Returns the nodes that replicate a key, in order of preference.
+    pub(super) fn replicas(&self, name: &str) -> Vec<u32> {
+        let placement = self.node(0).layout().unwrap().placement();
+        let replicas = placement.replicas(key(name).token());
+        replicas.iter().map(|node| node.0).collect()
     }
 
     /// Reads a key's values through a quorum, in sorted order.

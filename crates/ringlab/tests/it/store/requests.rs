@@ -57,13 +57,7 @@ fn siblings_are_limited_in_bytes_but_can_always_be_resolved() {
 #[test]
 fn a_level_1_coordinator_understands_that_siblings_are_too_large() {
     let mut cluster = Cluster::with_levels(&[Level::V1, Level::V2, Level::V2, Level::V2]);
-    let placement = cluster.node(0).layout().unwrap().placement().clone();
-    let is_elsewhere = |name: &String| {
-        placement
-            .replicas(key(name).token())
-            .iter()
-            .all(|node| node.0 != 0)
-    };
+    let is_elsewhere = |name: &String| !cluster.replicas(name).contains(&0);
     let name = (0..)
         .map(|number| format!("key-{number}"))
         .find(is_elsewhere)

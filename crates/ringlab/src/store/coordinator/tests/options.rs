@@ -48,6 +48,7 @@ impl Fixture {
         let view = ClusterView {
             layout: &self.layout,
             settings: &self.settings,
+            unix_millis: 0,
             health: &|_| Health::Up,
         };
         action(&mut self.coordinator, view, out);

@@ -10,6 +10,9 @@ use super::{Actor, Dot, Siblings, Version, VersionVector};
 const VERSION_BYTES_MIN: usize = 5;
 /// Minimum encoded size of a context entry.
 const ENTRY_BYTES_MIN: usize = 3;
+/// Takes the place of a value's length, which it exceeds, to announce a deadline. The deadline and
+/// the real length follow.
+const DEADLINE_MARKER: usize = (1 << 21) - 1;
 
 impl Siblings {
     /// Appends each version's dot, context and value to `out`, in dot order. O(bytes).
@@ -18,6 +21,10 @@ impl Siblings {
         for version in &*self.versions {
             write_dot(out, version.dot);
             write_context(out, &version.context);
+            if let Some(deadline) = version.value.as_ref().and_then(Value::expires_at) {
+                write_varint(out, DEADLINE_MARKER as u64);
+                write_varint(out, deadline);
+            }
             // The length is stored plus one, because 0 marks a tombstone.
             let value = version.value.as_ref().map(Value::bytes);
             write_varint(out, value.map_or(0, |value| value.len() as u64 + 1));
@@ -59,13 +66,21 @@ fn read_version(reader: &mut Reader<'_>) -> Result<Version, Malformed> {
     let context = read_context(reader)?;
     let value = match reader.length()? {
         0 => None,
-        length => Some(Value::new(reader.take(length - 1)?).map_err(|_| Malformed)?),
+        DEADLINE_MARKER => match (reader.varint()?, reader.length()?) {
+            (0, _) | (_, 0) => return Err(Malformed),
+            (deadline, length) => Some(read_value(reader, length - 1)?.expiring_at(deadline)),
+        },
+        length => Some(read_value(reader, length - 1)?),
     };
     Ok(Version {
         dot,
         context,
         value,
     })
+}
+
+fn read_value(reader: &mut Reader<'_>, length: usize) -> Result<Value, Malformed> {
+    Value::new(reader.take(length)?).map_err(|_| Malformed)
 }
 
 pub(super) fn write_context(out: &mut Vec<u8>, context: &VersionVector) {

@@ -35,6 +35,9 @@ pub(super) fn ranges_digest(ranges: &RangeSet) -> u64 {
 
 /// Encodes a version with length prefixes, so that the encoding is unambiguous. The value is
 /// represented by its length and hash.
+///
+/// A value with a deadline is encoded like the tombstone that it will become, so that replicas have
+/// equal digests whether or not they have expired it yet.
 fn put_version(bytes: &mut Vec<u8>, version: &Version) {
     put_dot(bytes, version.dot);
     put_u64(bytes, version.context.len() as u64);
@@ -42,11 +45,11 @@ fn put_version(bytes: &mut Vec<u8>, version: &Version) {
         put_dot(bytes, dot);
     }
     match &version.value {
-        Some(value) => {
+        Some(value) if value.expires_at().is_none() => {
             put_u64(bytes, value.bytes().len() as u64);
             put_u64(bytes, token(value.bytes()).0);
         }
-        None => put_u64(bytes, u64::MAX),
+        _ => put_u64(bytes, u64::MAX),
     }
 }
 

@@ -84,7 +84,7 @@ fn tombstone_scan_in_slices_matches_one_shot() {
     let storage = filled();
     for records in [1, 25, 60, 100] {
         let mut scan = TombstoneScan::new(Token(0), records);
-        while scan.advance(&storage, 100).unwrap() == Work::More {}
+        while scan.advance(&storage, 100, &mut |_, _| {}).unwrap() == Work::More {}
         assert_eq!(Ok(scan.finish()), storage.try_tombstones(Token(0), records));
     }
 }

@@ -1,0 +1,51 @@
+//! Expiry of values.
+//!
+//! An expired version becomes a tombstone with the same dot and context. It therefore still
+//! supersedes the older versions, and is purged like any other tombstone. Each node does this by its
+//! own clock, and a merge prefers the tombstone, so repair cannot bring the value back.
+
+use std::sync::Arc;
+
+use crate::store::model::pair::Value;
+
+use super::{Siblings, Version};
+
+impl Version {
+    fn expires_at(&self) -> Option<u64> {
+        self.value.as_ref().and_then(Value::expires_at)
+    }
+}
+
+impl Siblings {
+    /// Returns the earliest deadline of any value, in milliseconds since the Unix epoch.
+    #[must_use]
+    pub fn next_expiry(&self) -> Option<u64> {
+        self.versions.iter().filter_map(Version::expires_at).min()
+    }
+
+    /// Replaces the values whose deadline is at or before `unix_millis` with tombstones. Returns
+    /// whether there were any.
+    pub fn expire(&mut self, unix_millis: u64) -> bool {
+        self.expire_where(|version| version.expires_at().is_some_and(|at| at <= unix_millis))
+    }
+
+    /// Expires the values that have already become tombstones in `other`.
+    pub(super) fn expire_like(&mut self, other: &Self) {
+        self.expire_where(|version| {
+            let is_tombstone = |index: usize| other.versions[index].value.is_none();
+            version.expires_at().is_some() && other.find_dot(version.dot).is_ok_and(is_tombstone)
+        });
+    }
+
+    fn expire_where(&mut self, is_expired: impl Fn(&Version) -> bool) -> bool {
+        if !self.versions.iter().any(&is_expired) {
+            return false;
+        }
+        for version in Arc::make_mut(&mut self.versions) {
+            if is_expired(version) {
+                version.value = None;
+            }
+        }
+        true
+    }
+}
