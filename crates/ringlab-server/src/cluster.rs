@@ -10,6 +10,7 @@ mod node_dir;
 mod supervisor;
 mod view;
 mod keys;
+mod ordering;
 mod scan;
 mod overview;
 mod admin;
@@ -38,6 +39,7 @@ use tokio::sync::{Mutex, Semaphore};
 
 use self::data_dir::DataDir;
 pub(crate) use self::membership::ChangeOptions;
+use self::ordering::WriteOrder;
 use self::peers::Peers;
 pub(crate) use self::plan::Edit;
 pub(crate) use self::settings::{explain_setting, parse_setting};
@@ -56,6 +58,8 @@ pub(crate) struct Cluster {
     data_dir: Arc<Mutex<DataDir>>,
     transport: Arc<dyn Transport>,
     peers: Option<Peers>,
+    /// `None` in a cluster of processes, where no process sees all writes.
+    write_order: Option<WriteOrder>,
     request_slots: Semaphore,
     scan_slots: Semaphore,
     is_stopping: AtomicBool,
@@ -100,6 +104,7 @@ impl Cluster {
             state: RwLock::new(State { nodes, layout }),
             data_dir: Arc::new(Mutex::new(data_dir)),
             transport,
+            write_order: peers.is_none().then(WriteOrder::default),
             peers,
             request_slots: Semaphore::new(keys::REQUESTS_MAX),
             scan_slots: Semaphore::new(scan::SCANS_MAX),

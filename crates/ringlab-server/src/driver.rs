@@ -11,7 +11,7 @@ mod timers;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use rand_chacha::ChaCha8Rng;
 use rand_core::{RngCore, SeedableRng};
@@ -90,13 +90,20 @@ impl Driver {
         time::Instant::ZERO + self.started.elapsed()
     }
 
+    fn read_wall_clock(&mut self) {
+        let unix_time = UNIX_EPOCH.elapsed().unwrap_or_default();
+        self.node.set_wall_clock(self.now(), unix_time);
+    }
+
     fn take_jobs(&mut self, inbox: &Inbox) {
         let idle = match self.timers.next_deadline() {
             _ if self.needs_sync => Duration::ZERO,
             Some(deadline) => deadline.since(self.now()).min(IDLE_MAX),
             None => IDLE_MAX,
         };
-        let Some(first) = inbox.receive(idle) else {
+        let first = inbox.receive(idle);
+        self.read_wall_clock();
+        let Some(first) = first else {
             return;
         };
         let started = Instant::now();

@@ -48,7 +48,10 @@ pub(crate) fn encode(object: &Object) -> ApiResult<Value> {
 pub(crate) fn decode_all(record: &Siblings) -> ApiResult<Vec<Object>> {
     let mut objects = Vec::new();
     for value in record.values() {
-        objects.push(decode(Bytes::from_owner(Shared(value.clone())))?);
+        objects.push(Object {
+            expires_at: value.expires_at(),
+            ..decode(Bytes::from_owner(Shared(value.clone())))?
+        });
     }
     Ok(Object::distinct(objects))
 }

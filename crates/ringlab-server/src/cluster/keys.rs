@@ -1,5 +1,6 @@
 //! Reads and writes keys through a coordinator.
 
+use std::fmt::Display;
 use std::time::Duration;
 
 use base64::Engine;
@@ -11,19 +12,23 @@ use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::Merge;
 use ringlab::store::model::version::{ClusterId, ContextError, Siblings, VersionVector};
 use ringlab::store::protocol::{NodeState, Options, RequestKind};
-use ringlab::store::{Outcome, Refusal, Request};
+use ringlab::store::{Condition, ETag, Outcome, Refusal, Request};
 use tokio::sync::{Semaphore, SemaphorePermit, oneshot};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use super::Cluster;
+use super::ordering::await_reply;
 use super::status::problem;
 use super::view::no_node;
 use crate::api_error::{ApiError, ApiResult, Code};
-use crate::backend::{Backend, KeySizes, Page, Quorum, Scan, Versions, Write, Written, envelope};
+use crate::backend::{
+    Backend, KeySizes, Page, Precondition, Quorum, Scan, Versions, Write, Written, envelope,
+};
 use crate::driver::{Job, Report};
 
 /// Maximum number of requests in the nodes at once, which bounds the records they hold in memory.
-pub(super) const REQUESTS_MAX: usize = 128;
+/// It leaves room for single requests beside those of batches and imports.
+pub(super) const REQUESTS_MAX: usize = 384;
 /// How long a request may wait for a slot, and again in a node's queue.
 pub(super) const QUEUE_TIME_MAX: Duration = Duration::from_secs(5);
 
@@ -35,39 +40,20 @@ impl Backend for Cluster {
             Ok(Versions {
                 objects: envelope::decode_all(&record)?,
                 context: self.encode_context(key, &record),
-                etag: None,
+                etag: record.etag().as_ref().map(ETag::to_string),
             })
         })
     }
 
     fn write<'a>(&'a self, write: Write<'a>) -> BoxFuture<'a, ApiResult<Written>> {
         Box::pin(async move {
-            let has_deadline = write
-                .object
-                .is_some_and(|object| object.expires_at.is_some());
-            if has_deadline || write.ttl.is_some() || write.condition.is_some() {
-                return Err(Code::Unsupported.error("this store has no expiry or conditions"));
+            let record = self.execute(self.write_request(&write)?).await?;
+            if record.values().count() > usize::from(write.object.is_some()) {
+                return Ok(Written::default());
             }
-            let key = Key::new(write.key).map_err(ApiError::bad_request)?;
-            let context = write
-                .context
-                .map(|text| self.decode_context(write.key, text));
-            let context = context.transpose()?;
-            let request = match write.object.map(envelope::encode).transpose()? {
-                Some(value) => Request::put(key, value),
-                None => Request::delete(key),
-            };
-            let request = match context {
-                Some(context) => request.with_context(&context),
-                None => request.replacing(),
-            };
-            let record = self
-                .execute(request.with_options(options(write.quorum)))
-                .await?;
-            let has_siblings = record.values().count() > usize::from(write.object.is_some());
             Ok(Written {
-                context: (!has_siblings).then(|| self.encode_context(write.key, &record)),
-                etag: None,
+                context: Some(self.encode_context(write.key, &record)),
+                etag: record.etag().as_ref().map(ETag::to_string),
             })
         })
     }
@@ -119,11 +105,44 @@ impl Cluster {
         coordinator.map(drop).ok_or_else(|| self.no_coordinator())
     }
 
+    fn write_request(&self, write: &Write<'_>) -> ApiResult<Request> {
+        let key = Key::new(write.key).map_err(ApiError::bad_request)?;
+        let mut request = match write.object {
+            Some(object) => {
+                let value = envelope::encode(object)?;
+                match object.expires_at {
+                    Some(deadline) => Request::put(key, value.expiring_at(deadline)),
+                    None => Request::put(key, value),
+                }
+            }
+            None => Request::delete(key),
+        };
+        if let Some(ttl) = write.ttl {
+            request = request.with_ttl(ttl);
+        }
+        request = match (&write.condition, write.context) {
+            (Some(_), _) if self.write_order.is_none() => {
+                return Err(conditions_unsupported(
+                    "a cluster of processes cannot order conditional writes",
+                ));
+            }
+            (Some(precondition), _) => request.with_condition(condition(precondition)),
+            (None, Some(text)) => request.with_context(&self.decode_context(write.key, text)?),
+            (None, None) => request.replacing(),
+        };
+        Ok(request.with_options(options(write.quorum)))
+    }
+
     async fn execute(&self, request: Request) -> ApiResult<Siblings> {
-        let _slot = acquire(&self.request_slots).await?;
         let token = request.command().key().token();
         let kind = request.command().kind();
         let is_write = kind != RequestKind::Get;
+        // The turn comes first, so that the writes waiting for one busy key hold no slots.
+        let mut turn = match &self.write_order {
+            Some(order) if is_write => Some(order.wait_for_turn(&request).await?),
+            _ => None,
+        };
+        let _slot = acquire(&self.request_slots).await?;
         let mut departed = Vec::new();
         loop {
             let (coordinator, deadline) = self
@@ -132,8 +151,8 @@ impl Cluster {
             let (reply, completion) = oneshot::channel();
             self.send(coordinator, Job::Request(request.clone(), reply))?;
             // The coordinator enforces the deadline of each leg, unless its disk hangs.
-            let completion = timeout(2 * deadline + QUEUE_TIME_MAX, completion).await;
-            let Ok(Ok(outcome)) = completion else {
+            let deadline = Instant::now() + 2 * deadline + QUEUE_TIME_MAX;
+            let Some(outcome) = await_reply(completion, deadline, &mut turn).await else {
                 return Err(no_answer(coordinator).uncertain_if(is_write));
             };
             match outcome {
@@ -256,6 +275,22 @@ pub(super) fn options(Quorum { r, w }: Quorum) -> Options {
     }
 }
 
+fn condition(precondition: &Precondition) -> Condition {
+    match precondition {
+        Precondition::Matches(tags) => {
+            Condition::Matches(tags.iter().filter_map(|tag| tag.parse().ok()).collect())
+        }
+        Precondition::Exists => Condition::Exists,
+        Precondition::Absent => Condition::Absent,
+    }
+}
+
+fn conditions_unsupported(cause: impl Display) -> ApiError {
+    Code::Unsupported.error(format!(
+        "{cause}; instead, write with the Ringlab-Context of a read, and merge any siblings"
+    ))
+}
+
 fn no_answer(node: NodeId) -> ApiError {
     Code::Timeout.error(format!(
         "node {} did not answer; see /v1/admin/status",
@@ -278,6 +313,12 @@ fn refused(refusal: Refusal) -> ApiError {
         Refusal::SiblingsTooLarge { .. } => Code::TooManySiblings.error(format!(
             "{refusal} (sibling-bytes-max); read the key, then write with that context"
         )),
+        Refusal::ConditionFailed => Code::PreconditionFailed
+            .error("the key does not meet the condition; read it for its current value and ETag"),
+        Refusal::ConditionUnsupported => conditions_unsupported(refusal),
+        Refusal::ExpiryUnsupported => {
+            Code::Unsupported.error(format!("{refusal}; upgrade every node, or omit the ttl"))
+        }
         _ => Code::Internal.error(refusal),
     }
 }

@@ -2,6 +2,7 @@
 //! page is the merge of those slices up to the end of the shortest.
 
 use std::collections::BTreeMap;
+use std::time::UNIX_EPOCH;
 
 use futures_util::future::join_all;
 use ringlab::ring::hash::Token;
@@ -147,7 +148,9 @@ fn merge(
         }
     }
     let (mut entries, mut last_token) = (Vec::new(), None);
+    let unix_millis = UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64;
     for (key, mut record) in records {
+        record.expire(unix_millis);
         if policy == Merge::LastWriterWins {
             record = record.last_writer_wins();
         }

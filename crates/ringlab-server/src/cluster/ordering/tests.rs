@@ -1,0 +1,40 @@
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use ringlab::store::Condition;
+
+use super::*;
+
+fn conditional() -> Request {
+    Request::delete(Key::new(b"cart").unwrap()).with_condition(Condition::Exists)
+}
+
+#[tokio::test]
+async fn skips_any_number_of_waiters_that_have_gone() {
+    let (order, write) = (WriteOrder::default(), conditional());
+    let first = order.wait_for_turn(&write).await.unwrap();
+    for _ in 0..50_000 {
+        assert!(order.wait_for_turn(&write).now_or_never().is_none());
+    }
+    drop(first);
+    assert!(order.sequencer().is_idle());
+}
+
+#[tokio::test]
+async fn a_write_keeps_its_turn_after_its_client_has_gone() {
+    let (order, write) = (WriteOrder::default(), conditional());
+    let mut turn = Some(order.wait_for_turn(&write).await.unwrap());
+    let (coordinator, reply) = oneshot::channel();
+    let deadline = Instant::now() + Duration::from_secs(3600);
+    assert!(
+        await_reply(reply, deadline, &mut turn)
+            .now_or_never()
+            .is_none()
+    );
+    drop(turn);
+    tokio::task::yield_now().await;
+    assert!(order.wait_for_turn(&write).now_or_never().is_none());
+
+    drop(coordinator);
+    assert!(order.wait_for_turn(&write).await.is_ok());
+}
