@@ -4,6 +4,7 @@ use std::fmt;
 use std::io::{self, BufRead, BufReader};
 use std::path::PathBuf;
 use std::process::{Command, ExitStatus, Stdio};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::output;
 use crate::tally::Tally;
@@ -73,6 +74,9 @@ pub(crate) fn count(command: &mut Command) -> Result<Tally, Failure> {
         let line = String::from_utf8_lossy(&line);
         output::print(&line);
         tally += Tally::parse(&line);
+        if line.starts_with("test ") && line.contains(" ... FAILED") {
+            failed_tests().push(line.into_owned());
+        }
     }
     let status = child.wait().map_err(|error| not_started(command, error))?;
     if tally.failed == 0 && (tally.passed == 0 || !status.success()) {
@@ -85,6 +89,12 @@ pub(crate) fn count(command: &mut Command) -> Result<Tally, Failure> {
         tally.failed = 1;
     }
     Ok(tally)
+}
+
+/// Returns the lines in which the commands run by [`count`] have reported a failed test.
+pub(crate) fn failed_tests() -> MutexGuard<'static, Vec<String>> {
+    static LINES: Mutex<Vec<String>> = Mutex::new(Vec::new());
+    LINES.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Returns a command's trimmed stdout, or `None` if it fails.

@@ -43,6 +43,9 @@ pub(crate) fn run(checkout: &Checkout, steps: &[&Step]) -> Result<bool, Failure>
         outcomes.iter().for_each(print_summary);
         println!("-- {:<12} {:>6.1} s", "all", start.elapsed().as_secs_f64());
     }
+    for line in &*crate::process::failed_tests() {
+        println!("{line}");
+    }
     println!("{total}");
     Ok(total.failed == 0)
 }
