@@ -102,6 +102,7 @@ Usage: cargo xtask TASK
       --keep 3,7-9          Run only these steps of its script
       --export FILE         Write its operation history
       --legacy              Start its nodes with the released constructors
+      --conditional         Run conditional writes and expiry under its faults
   sim --check FILE        Check an exported history
   fuzz [TARGET...]        Fuzz the parsers; --minutes M sets the time per target
   semver [REVISION]       Check the public Rust API against the last release, or REVISION

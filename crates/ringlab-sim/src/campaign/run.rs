@@ -3,6 +3,7 @@
 //! As in TigerBeetle's `vopr`, a run has two phases. The safety phase injects faults while users
 //! issue requests. The liveness phase ends all faults and requires the cluster to converge.
 
+mod conditional;
 mod disks;
 mod fault_limits;
 mod liveness;
@@ -23,6 +24,7 @@ use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::message::Event;
 use ringlab::time::Instant;
 
+use self::conditional::ConditionalWrites;
 use self::operator::Operator;
 use crate::campaign::checker::{self, Check, CheckContext, Checker, Violation, Violations};
 use crate::campaign::fault::{ActiveFault, Fault};
@@ -76,6 +78,8 @@ struct Run<'a> {
     /// The only node whose disk may lose or corrupt data in this run.
     victim: Option<NodeId>,
     replacing: replacing::ReplacingWrites,
+    /// Takes the place of the users, the oracle and the checkers, if present.
+    conditional: Option<ConditionalWrites>,
     backup: Option<restores::Backup>,
     /// When to check for a stuck change. `None` until a disk has been wiped or restored.
     next_supervision: Option<Instant>,
@@ -185,6 +189,9 @@ impl<'a> Run<'a> {
         if setup.has_patron {
             users = users.with_managed_client(seed ^ 2);
         }
+        let conditional = trial
+            .has_conditional_writes
+            .then(|| ConditionalWrites::new(seed ^ 3, trial.has_exact_clocks()));
         Self {
             trial,
             users,
@@ -192,7 +199,12 @@ impl<'a> Run<'a> {
             settings_bounds: SettingsBounds::new(&setup.settings),
             cluster,
             oracle,
-            checkers: checker::all(),
+            checkers: if conditional.is_some() {
+                Vec::new()
+            } else {
+                checker::all()
+            },
+            conditional,
             findings: Violations::default(),
             observations: Vec::new(),
             ongoing: BTreeMap::new(),
@@ -222,7 +234,9 @@ impl<'a> Run<'a> {
 
     fn execute(mut self, keep: &Keep) -> Verdict {
         self.run_safety_phase(keep);
-        self.run_liveness_phase();
+        if self.conditional.is_none() {
+            self.run_liveness_phase();
+        }
         self.verdict()
     }
 
@@ -273,10 +287,29 @@ impl<'a> Run<'a> {
             TrialAction::FillDisk(node, free, duration) => {
                 self.fill_disk(index, node, free, duration);
             }
+            TrialAction::RaceWrites => {
+                if let Some(writes) = &mut self.conditional {
+                    writes.start_operation(&mut self.cluster);
+                }
+            }
+            TrialAction::RestartProcess => self.restart_process(),
             TrialAction::Rezone(node, zone) => {
                 self.layout_changes = true;
                 self.operator.request_rezone(node, zone, &mut self.cluster);
             }
+        }
+    }
+
+    fn restart_process(&mut self) {
+        let mut nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
+        nodes.retain(|&node| self.cluster.is_up(node));
+        for fault in [WorldFault::Crash, WorldFault::Restart] {
+            for &node in &nodes {
+                self.cluster.inject(fault(node));
+            }
+        }
+        if let Some(writes) = &mut self.conditional {
+            writes.restart();
         }
     }
 
@@ -339,7 +372,11 @@ impl<'a> Run<'a> {
         self.process_observations();
         loop {
             let fault = self.ongoing.keys().next().map(|(at, _)| *at);
-            let due = [fault, self.users.next_at(), self.next_supervision];
+            let timeout = match &self.conditional {
+                Some(writes) => writes.next_timeout(),
+                None => self.users.next_at(),
+            };
+            let due = [fault, timeout, self.next_supervision];
             let earliest = due.into_iter().flatten().min();
             let next = earliest.map_or(until, |earliest| earliest.min(until));
             while self.cluster.step(next) {
@@ -347,6 +384,9 @@ impl<'a> Run<'a> {
             }
             self.users
                 .handle_timeout(&mut self.cluster, &mut self.oracle);
+            if let Some(writes) = &mut self.conditional {
+                writes.handle_timeouts(&mut self.cluster);
+            }
             while let Some(entry) = self.ongoing.first_entry()
                 && entry.key().0 <= self.cluster.now()
             {
@@ -392,13 +432,6 @@ impl<'a> Run<'a> {
     fn observe(&mut self, observation: &Observation) {
         self.emit_trace(|now| trace::observation(now, observation));
         self.detect_data_loss();
-        if let Observation::Asked(_, id, command) = observation {
-            self.track_write(*id, command);
-        }
-        if let Err(message) = self.oracle.observe(observation) {
-            let now = self.cluster.now();
-            self.findings.report(Check::DotsAreUnique, now, message);
-        }
         match observation {
             Observation::Event(node, Event::DiskFailed { .. }) => {
                 self.failed.insert(*node);
@@ -407,6 +440,20 @@ impl<'a> Run<'a> {
                 self.failed.remove(node);
             }
             _ => {}
+        }
+        if let Some(writes) = &mut self.conditional {
+            // A disk that silently loses synced data breaks every quorum that includes it.
+            if let (Observation::Told(id, outcome), false) = (observation, self.ever_lost) {
+                writes.handle_response(id.number, outcome, &mut self.cluster, &mut self.findings);
+            }
+            return;
+        }
+        if let Observation::Asked(_, id, command) = observation {
+            self.track_write(*id, command);
+        }
+        if let Err(message) = self.oracle.observe(observation) {
+            let now = self.cluster.now();
+            self.findings.report(Check::DotsAreUnique, now, message);
         }
         let context = CheckContext {
             cluster: &self.cluster,

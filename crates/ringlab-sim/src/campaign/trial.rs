@@ -9,9 +9,10 @@ use std::time::Duration;
 use ringlab::ring::{NodeId, Spread};
 use ringlab::sorted::SortedMap;
 use ringlab::store::Level;
+use ringlab::store::model::settings::{Setting, Settings, Strictness};
 
-use crate::campaign::fault::NodeIndex;
-use crate::campaign::script::{Action, Script, Setup};
+use crate::campaign::fault::{Fault, NodeIndex};
+use crate::campaign::script::{Action, Choice, Script, Setup};
 use crate::campaign::workload::{HUGE_BYTES, Operation};
 use crate::world::cluster::Startup;
 use crate::world::disk::LogLoss;
@@ -43,6 +44,8 @@ pub struct Trial {
     pub(super) zones: u32,
     /// Whether restores may be unflagged even if peers cannot notice them.
     pub(super) has_unsafe_restores: bool,
+    /// Whether the operations are conditional writes, which have checks of their own.
+    pub(super) has_conditional_writes: bool,
     /// In chronological order.
     pub(super) steps: Vec<(Duration, TrialAction)>,
 }
@@ -73,6 +76,10 @@ pub(super) enum TrialAction {
     LoseLog(NodeIndex, LogLoss, Duration),
     /// Leaves only this many bytes free on a node's disk, for a time.
     FillDisk(NodeIndex, u32, Duration),
+    /// Reads a key, and then races conditional writes to it.
+    RaceWrites,
+    /// Kills and restarts a process that holds all nodes.
+    RestartProcess,
 }
 
 impl Trial {
@@ -98,6 +105,51 @@ impl Trial {
     pub const fn with_unsafe_restores(mut self) -> Self {
         self.has_unsafe_restores = true;
         self
+    }
+
+    /// Replaces the operations with racing conditional writes and values that expire, under the same
+    /// faults and membership changes. Quorums stay strict and overlapping, and all nodes run the
+    /// latest release. The run checks only what those writes guarantee, and has no liveness phase.
+    #[must_use]
+    pub fn with_conditional_writes(mut self) -> Self {
+        self.has_conditional_writes = true;
+        let old_releases = SortedMap::new();
+        self.startup = Startup::Server { old_releases };
+        let settings = &mut self.setup.settings;
+        settings.strictness = Strictness::Strict;
+        settings.clock_pairs = Settings::DEFAULT.clock_pairs;
+        if !settings.quorum_config().intersect() {
+            (settings.replication.n, settings.r, settings.w) = (3, 2, 2);
+        }
+        self.steps.retain_mut(|(_, action)| match *action {
+            TrialAction::Script(Action::Operate(..)) | TrialAction::Replace(..) => {
+                *action = TrialAction::RaceWrites;
+                true
+            }
+            TrialAction::Script(Action::Choose(choice, _)) => keeps_reads_regular(choice),
+            TrialAction::Upgrade(..) => false,
+            _ => true,
+        });
+        let mut rng = SimRng::new(self.seed ^ !SALT);
+        for _ in 0..rng.up_to(3) {
+            let at = self.draw_time(&mut rng);
+            self.steps.push((at, TrialAction::RestartProcess));
+        }
+        self.steps.sort_by_key(|(at, _)| *at);
+        self
+    }
+
+    /// Returns whether no step disturbs a node's clock.
+    pub(super) fn has_exact_clocks(&self) -> bool {
+        !self.steps.iter().any(|(_, action)| {
+            let TrialAction::Script(Action::Fault(fault, _)) = action else {
+                return false;
+            };
+            matches!(
+                fault,
+                Fault::Skew(..) | Fault::Drift(..) | Fault::Strobe(..)
+            )
+        })
     }
 
     /// Returns the seed that generated the trial.
@@ -212,6 +264,16 @@ impl Trial {
     }
 }
 
+/// Returns whether reads still see every acknowledged write, and no superseded one, after `choice`.
+fn keeps_reads_regular(Choice(values): Choice) -> bool {
+    let sets = |setting| values.iter().any(|&(other, _)| other == setting);
+    // The choices that set N, R and W together all overlap.
+    let quorums = [Setting::N, Setting::R, Setting::W].map(sets);
+    (quorums == [true; 3] || quorums == [false; 3])
+        && !sets(Setting::Strictness)
+        && !sets(Setting::ClockPairs)
+}
+
 fn draw_node(rng: &mut SimRng) -> NodeIndex {
     NodeIndex(rng.up_to(63))
 }
@@ -227,6 +289,7 @@ impl From<&Script> for Trial {
             startup: Startup::Legacy,
             zones: 0,
             has_unsafe_restores: false,
+            has_conditional_writes: false,
             steps: steps.collect(),
         }
     }
@@ -266,6 +329,8 @@ impl fmt::Display for TrialAction {
             Self::LoseLog(node, loss, downtime) => {
                 write!(f, "{loss} of {node}, restart after {downtime:?}")
             }
+            Self::RaceWrites => f.write_str("read a key, then race conditional writes"),
+            Self::RestartProcess => f.write_str("kill and restart all nodes"),
             Self::FillDisk(node, free, duration) => {
                 write!(f, "leave {free} bytes free on {node} for {duration:?}")
             }

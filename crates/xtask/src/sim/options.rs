@@ -60,7 +60,7 @@ pub(crate) fn parse(args: &[OsString]) -> Result<Mode, Failure> {
             }
             Arg::Long("until-failure") => until.failure = true,
             Arg::Long("trained") => build = Build::Trained,
-            Arg::Long("legacy" | "unsafe-restores") => is_single = true,
+            Arg::Long("legacy" | "unsafe-restores" | "conditional") => is_single = true,
             Arg::Long("seed" | "keep" | "export" | "check") => {
                 is_single = true;
                 parser.value().map_err(usage)?;
@@ -72,8 +72,8 @@ pub(crate) fn parse(args: &[OsString]) -> Result<Mode, Failure> {
         return match seeds {
             None if (until, build) == Default::default() => Ok(Mode::Single(args.to_vec())),
             _ => Err(invalid(
-                "--seed accepts only --keep, --export, --legacy and --unsafe-restores; --check accepts \
-                 no other option"
+                "--seed accepts only --keep, --export, --legacy, --unsafe-restores and \
+                 --conditional; --check accepts no other option"
                     .into(),
             )),
         };

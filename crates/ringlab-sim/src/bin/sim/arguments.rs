@@ -32,6 +32,7 @@ pub(crate) enum Task {
 pub(crate) enum Mode {
     Server,
     UnsafeRestores,
+    Conditional,
     Legacy,
 }
 
@@ -40,6 +41,7 @@ impl Mode {
         match self {
             Self::Server => Trial::from_seed(seed),
             Self::UnsafeRestores => Trial::from_seed(seed).with_unsafe_restores(),
+            Self::Conditional => Trial::from_seed(seed).with_conditional_writes(),
             Self::Legacy => Trial::from(&Script::from_seed(seed)),
         }
     }
@@ -49,14 +51,15 @@ impl Mode {
         match self {
             Self::Server => "",
             Self::UnsafeRestores => " --unsafe-restores",
+            Self::Conditional => " --conditional",
             Self::Legacy => " --legacy",
         }
     }
 }
 
 pub(crate) const USAGE: &str = "\
-usage: sim --seeds A..B [--until-failure] [--legacy | --unsafe-restores]
-       sim --seed S [--keep 3,7-9] [--export FILE] [--legacy | --unsafe-restores]
+usage: sim --seeds A..B [--until-failure] [--legacy | --unsafe-restores | --conditional]
+       sim --seed S [--keep 3,7-9] [--export FILE] [--legacy | --unsafe-restores | --conditional]
        sim --check FILE
        sim --link URL [--keys FILE]";
 
@@ -74,6 +77,7 @@ pub(crate) fn parse(mut parser: lexopt::Parser) -> Result<Task, lexopt::Error> {
             Long("link") => link = Some(parser.value()?.string()?),
             Long("keys") => keys = Some(parser.value()?.string()?),
             Long("until-failure") => until_failure = true,
+            Long("conditional") => mode = Mode::Conditional,
             Long("legacy") => mode = Mode::Legacy,
             Long("unsafe-restores") => mode = Mode::UnsafeRestores,
             _ => return Err(argument.unexpected()),

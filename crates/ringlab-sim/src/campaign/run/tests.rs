@@ -58,6 +58,36 @@ fn exported_histories_pass_the_history_checker() {
     }
 }
 
+/// Runs a seed's conditional writes. Returns the violations and the number of successes.
+fn race_writes(seed: u64, has_sequencer: bool) -> (Vec<Violation>, usize) {
+    let trial = Trial::from_seed(seed).with_conditional_writes();
+    let mut run = Run::new(&trial, None);
+    if !has_sequencer {
+        run.conditional.as_mut().unwrap().remove_sequencer();
+    }
+    run.run_safety_phase(&Keep::All);
+    let successes = run.conditional.unwrap().successes();
+    (run.findings.violations().to_vec(), successes)
+}
+
+#[test]
+fn conditional_writes_and_deadlines_hold_under_faults() {
+    let (seeds, mut total) = (SEEDS.min(200), 0);
+    for seed in 0..seeds {
+        let (violations, successes) = race_writes(seed, true);
+        let replay = format!("replay: cargo xtask sim --seed {seed} --conditional");
+        assert_eq!(violations, [], "{replay}");
+        total += successes as u64;
+    }
+    assert!(total > 20 * seeds, "only {total} writes succeeded");
+}
+
+#[test]
+fn catches_conditional_writes_that_are_not_ordered() {
+    let is_double = |violation: &Violation| violation.what.contains("both succeeded");
+    assert!((0..5).any(|seed| race_writes(seed, false).0.iter().any(is_double)));
+}
+
 #[test]
 fn catches_replacing_write_that_misses_a_version() {
     let misses = |violation: &Violation| violation.what.contains("does not replace");

@@ -72,6 +72,12 @@ impl Cluster {
         self.transmit_request(coordinator, id, request);
     }
 
+    /// Sends a direct request with any options. Only its reply is observed.
+    pub(crate) fn send_direct(&mut self, coordinator: NodeId, id: RequestId, request: Request) {
+        self.direct.insert(id);
+        self.transmit_request(coordinator, id, request);
+    }
+
     /// Takes the dots of the versions that `write` supersedes, if it is part of a replacing request.
     pub(crate) fn take_replaced(&mut self, write: RequestId) -> Option<Vec<Dot>> {
         self.replaced.remove(&write)
