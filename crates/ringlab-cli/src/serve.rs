@@ -82,6 +82,13 @@ struct Access {
     /// Separate bearer token for administration
     #[arg(long, env = "RINGLAB_ADMIN_TOKEN", hide_env_values = true)]
     admin_token: Option<String>,
+    /// Bearer token that can only get and list keys; requires --token
+    #[arg(long, env = "RINGLAB_READ_TOKEN", hide_env_values = true)]
+    read_token: Option<String>,
+    /// Let web pages of this origin use keys, such as `https://app.example`; * requires --token
+    #[arg(long, env = "RINGLAB_CORS_ORIGIN", value_name = "ORIGIN")]
+    #[arg(value_delimiter = ',')]
+    cors_origin: Vec<String>,
     /// Serve HTTPS with this PEM certificate chain; SIGHUP reloads it
     #[arg(long, env = "RINGLAB_TLS_CERT", value_name = "FILE")]
     #[arg(requires = "tls_key")]
@@ -107,7 +114,7 @@ struct Limits {
     #[arg(long, env = "RINGLAB_MAX_BUFFER_BYTES", value_name = "BYTES")]
     #[arg(default_value_t = Config::default().buffer_bytes_max)]
     max_buffer_bytes: usize,
-    /// Time after which a slow client is disconnected
+    /// Time after which a slow client is disconnected, and a batch starts no more operations
     #[arg(long, env = "RINGLAB_CLIENT_TIMEOUT", value_name = "SECONDS")]
     #[arg(default_value_t = Config::default().client_timeout.as_secs())]
     #[arg(value_parser = value_parser!(u64).range(1..=86_400))]
@@ -156,6 +163,8 @@ impl Serve {
         config.peering = self.peers.into_config()?;
         config.token = access.token;
         config.admin_token = access.admin_token;
+        config.read_token = access.read_token;
+        config.cors_origins = access.cors_origin;
         config.tls = tls.map(|(cert, key)| Tls::new(cert, key));
         config.allowed_hosts = access.allow_host;
         #[cfg(feature = "dashboard")]

@@ -53,6 +53,10 @@ pub struct Operation {
     /// The seconds after which a put's value expires.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ttl: Option<u64>,
+    /// Instead of `ttl`, when a put's value expires, in milliseconds since 1970. With the deadline
+    /// that a get returned, a put changes the value without extending its life.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expires_at_ms: Option<u64>,
     /// Like the header `Ringlab-Context`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub context: Option<String>,

@@ -11,11 +11,13 @@ mod batch;
 mod status;
 mod change;
 mod settings;
+mod backup;
 mod overview;
 mod error;
 #[cfg(feature = "http")]
 pub mod http;
 
+pub use backup::Imported;
 pub use batch::{Batch, BatchResults, Operation, OperationKind, OperationResult, Sibling};
 pub use change::{NewNode, NodeUpdate, Plan, Progress, Transfer};
 pub use error::ApiError;

@@ -61,7 +61,7 @@ pub struct Migration {
     pub to: String,
 }
 
-/// The requests for single keys that a process has answered.
+/// The operations on keys that a process has answered, alone or in batches.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Traffic {

@@ -108,6 +108,16 @@ impl ApiError {
     }
 }
 
+impl From<ApiError> for ringlab_client::ApiError {
+    fn from(error: ApiError) -> Self {
+        let code = serde_json::json!(error.code);
+        Self {
+            may_be_stored: error.may_be_stored,
+            ..Self::new(code.as_str().unwrap_or_default(), error.message)
+        }
+    }
+}
+
 impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
         let code = self.code;

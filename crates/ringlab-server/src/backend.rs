@@ -3,6 +3,7 @@
 pub(crate) mod envelope;
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -12,6 +13,10 @@ use crate::api_error::ApiResult;
 
 /// Maximum length of a key. Fully escaped, it still fits in a request line.
 pub(crate) const KEY_BYTES_MAX: usize = 16 << 10;
+/// The lifetimes that a put may ask for: up to ten years.
+pub(crate) const TTL_SECONDS: RangeInclusive<u32> = 1..=315_360_000;
+/// Maximum number of reads and writes that all batches and imports together have in progress.
+pub(crate) const BULK_OPERATIONS_MAX: usize = 256;
 
 /// A key-value store. Every operation must finish within a deadline.
 ///
@@ -46,8 +51,8 @@ pub(crate) type KeySizes = BTreeMap<Vec<u8>, u64>;
 pub(crate) struct Object {
     pub(crate) content_type: String,
     pub(crate) bytes: Bytes,
-    /// The deadline in Unix milliseconds. Among writes, only an import sets it, and it may have
-    /// passed: the write then replaces the key's values like any other, but is never read.
+    /// The deadline in Unix milliseconds. A write's may have passed already: it then replaces the
+    /// key's values like any other write, but is never read.
     pub(crate) expires_at: Option<u64>,
 }
 
@@ -87,8 +92,10 @@ impl Object {
 #[into_params(parameter_in = Query)]
 pub(crate) struct Quorum {
     /// Replicas that must answer a read, from 1 to N.
+    #[param(minimum = 1)]
     pub(crate) r: Option<u32>,
     /// Replicas that must store a write, from 1 to N.
+    #[param(minimum = 1)]
     pub(crate) w: Option<u32>,
 }
 

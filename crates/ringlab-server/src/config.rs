@@ -1,5 +1,6 @@
 //! The server's options.
 
+mod origin;
 mod peering;
 
 use std::collections::BTreeMap;
@@ -37,6 +38,11 @@ pub struct Config {
     pub token: Option<String>,
     /// The bearer token for administration, also valid on all other routes. Defaults to `token`.
     pub admin_token: Option<String>,
+    /// A bearer token that can only get and list keys. It requires a `token`.
+    pub read_token: Option<String>,
+    /// The origins, such as `https://app.example`, whose pages may use `/v1/keys` and `/v1/batch`.
+    /// `*` allows every origin, and requires a `token`.
+    pub cors_origins: Vec<String>,
     /// Serves HTTPS instead of HTTP.
     pub tls: Option<Tls>,
     /// Names besides loopback that the `Host` header may hold when there is no `token`.
@@ -49,6 +55,7 @@ pub struct Config {
     /// is larger than this is still served, one at a time.
     pub buffer_bytes_max: usize,
     /// How long a client may take to send its headers or a value, or leave a response unread.
+    /// Also how long a batch keeps starting operations.
     pub client_timeout: Duration,
     /// How long a connection stays open between requests, and at least `client_timeout`. It should
     /// exceed a load balancer's, so that no request is sent on a closing connection.
@@ -91,6 +98,8 @@ impl Default for Config {
             peering: None,
             token: None,
             admin_token: None,
+            read_token: None,
+            cors_origins: Vec::new(),
             tls: None,
             allowed_hosts: Vec::new(),
             dashboard: BTreeMap::new(),
@@ -106,17 +115,10 @@ impl Default for Config {
 
 impl Config {
     pub(crate) fn check(&self) -> Result<(), Error> {
-        let is_token =
-            |token: &String| !token.is_empty() && token.bytes().all(|byte| byte.is_ascii_graphic());
         let problem = if !cfg!(unix) {
             "the server needs Unix to make writes durable; on Windows, use WSL".to_owned()
-        } else if !self.is_loopback() && self.token.is_none() {
-            format!(
-                "{} is reachable from other machines; set a token, or listen on 127.0.0.1",
-                self.listen
-            )
-        } else if !self.token.iter().chain(&self.admin_token).all(is_token) {
-            "a token must be one or more printable ASCII characters, without spaces".to_owned()
+        } else if let Some(problem) = self.access_problem() {
+            problem
         } else if self
             .nodes
             .is_some_and(|nodes| !(1..=NODES_MAX).contains(&nodes))
@@ -143,6 +145,33 @@ impl Config {
             return Ok(());
         };
         Err(Error::Config(problem))
+    }
+
+    fn access_problem(&self) -> Option<String> {
+        let is_token =
+            |token: &String| !token.is_empty() && token.bytes().all(|byte| byte.is_ascii_graphic());
+        let tokens = [&self.token, &self.admin_token, &self.read_token];
+        let problem = if !self.is_loopback() && self.token.is_none() {
+            return Some(format!(
+                "{} is reachable from other machines; set a token, or listen on 127.0.0.1",
+                self.listen
+            ));
+        } else if !tokens.into_iter().flatten().all(is_token) {
+            "a token must be one or more printable ASCII characters, without spaces"
+        } else if self.read_token.is_some() && self.token.is_none() {
+            "--read-token needs --token, because without one every request may write"
+        } else if self.read_token.is_some() && tokens[..2].contains(&&self.read_token) {
+            "--read-token must differ from --token and --admin-token, or it could write"
+        } else if self.token.is_none() && self.cors_origins.iter().any(|origin| origin == "*") {
+            "--cors-origin '*' would let every web page read and write this store; set --token, \
+             or name the origins"
+        } else {
+            return self
+                .cors_origins
+                .iter()
+                .find_map(|text| origin::problem(text));
+        };
+        Some(problem.to_owned())
     }
 
     pub(crate) fn is_loopback(&self) -> bool {

@@ -2,7 +2,9 @@
 
 mod gate;
 mod access;
+mod cors;
 mod keys;
+mod batch;
 mod classic;
 mod admin;
 mod backup;
@@ -11,13 +13,15 @@ mod dashboard;
 mod health;
 mod metrics;
 mod openapi;
+mod scheduler;
 mod body;
+mod conditions;
 mod encoding;
 mod query;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use axum::Router;
 use axum::extract::{MatchedPath, Request, State};
@@ -27,13 +31,14 @@ use axum::response::{IntoResponse, Response};
 use tower_http::set_header::SetResponseHeaderLayer;
 use utoipa_axum::router::OpenApiRouter;
 
-use self::access::Access;
+use self::access::{Access, Permission};
 use self::body::Buffers;
 pub(crate) use self::gate::Gate;
 use self::metrics::RequestMetrics;
+use self::scheduler::Scheduler;
 use crate::Config;
 use crate::api_error::Code;
-use crate::backend::Backend;
+use crate::backend::{BULK_OPERATIONS_MAX, Backend};
 use crate::store::Store;
 
 /// The state that all handlers share.
@@ -44,6 +49,9 @@ struct App {
     dashboard: BTreeMap<String, &'static [u8]>,
     access: Access,
     buffers: Buffers,
+    scheduler: Scheduler,
+    /// How long a batch keeps starting operations.
+    batch_time_max: Duration,
     metrics: RequestMetrics,
     openapi: utoipa::openapi::OpenApi,
 }
@@ -54,6 +62,7 @@ type Routes = OpenApiRouter<Arc<App>>;
 pub(crate) fn router(config: &Config, store: Store) -> Router {
     let (router, document) = Routes::with_openapi(openapi::base())
         .merge(keys::routes())
+        .merge(batch::routes())
         .merge(classic::routes())
         .merge(admin::routes())
         .merge(backup::routes())
@@ -69,6 +78,8 @@ pub(crate) fn router(config: &Config, store: Store) -> Router {
         dashboard: config.dashboard.clone(),
         access: Access::new(config),
         buffers: Buffers::new(config),
+        scheduler: Scheduler::new(BULK_OPERATIONS_MAX),
+        batch_time_max: config.client_timeout,
         metrics: RequestMetrics::new(),
         openapi: openapi::finish(document),
     });
@@ -87,13 +98,17 @@ pub(crate) fn router(config: &Config, store: Store) -> Router {
 }
 
 /// Applies access control to every request, and records its outcome.
-async fn admit(State(app): AppState, request: Request, next: Next) -> Response {
+async fn admit(State(app): AppState, mut request: Request, next: Next) -> Response {
     let started = Instant::now();
     let method = request.method().clone();
     let matched = request.extensions().get::<MatchedPath>().cloned();
     let route = matched.as_ref().map_or("unknown", MatchedPath::as_str);
     let response = match app.access.check(&method, route, request.headers()) {
-        Ok(()) => next.run(request).await,
+        Ok(Permission::Full) => next.run(request).await,
+        Ok(limited) => {
+            request.extensions_mut().insert(limited);
+            next.run(request).await
+        }
         Err(error) => error.into_response(),
     };
     let (status, elapsed) = (response.status().as_u16(), started.elapsed());

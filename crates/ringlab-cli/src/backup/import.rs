@@ -8,16 +8,18 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use indicatif::ProgressBar;
+use ringlab_client::Imported;
 use ringlab_client::http::{Client, Method};
-use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::reader::{Line, Reader};
 use crate::ClientCommand;
 use crate::output::{Output, key_count, set_total};
 
-/// A batch is sent as soon as it reaches this size.
-const BATCH_BYTES: usize = 256 << 10;
+/// A batch is sent as soon as it reaches this size, or [`BATCH_LINES`].
+const BATCH_BYTES: usize = 1 << 20;
+/// Enough to keep the server's nodes busy, but few enough to store well within `--timeout`.
+const BATCH_LINES: u64 = 4096;
 
 #[derive(Args)]
 pub(crate) struct Import {
@@ -30,13 +32,6 @@ pub(crate) struct Import {
     /// If the store keeps one value per key, list and leave out keys with siblings
     #[arg(long)]
     skip_siblings: bool,
-}
-
-#[derive(Deserialize, Serialize)]
-struct Imported {
-    keys: u64,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    skipped: Vec<String>,
 }
 
 impl ClientCommand for Import {
@@ -88,7 +83,8 @@ impl Import {
                 set_total(bar, bar.position().saturating_add(estimated_keys));
             }
             // The intact part of a damaged backup is restored before the damage is reported.
-            if batch.len() >= BATCH_BYTES || !matches!(line, Ok(Some(_))) {
+            let lines = reader.number() + 1 - first_line;
+            if batch.len() >= BATCH_BYTES || lines >= BATCH_LINES || !matches!(line, Ok(Some(_))) {
                 let imported = self
                     .send(client, std::mem::take(&mut batch))
                     .with_context(|| format!("batch starting at line {first_line}"))?;

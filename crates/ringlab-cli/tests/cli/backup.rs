@@ -13,7 +13,7 @@ const RECORD: &str = r#"{"key":"cart","siblings":[{"content_type":"a/b","value":
 fn a_backup_restores_into_a_different_cluster() {
     let (source, target) = (Server::start(&[]), Server::start(&["--nodes=1"]));
     // More than one import batch, and more than one page of keys.
-    let mut expected = source.fill(0..1100, &"x".repeat(200));
+    let mut expected = source.fill(0..1100, &"x".repeat(800));
     assert!(source.run(&["import"], RECORD.as_bytes()).status.success());
     expected.insert("cart".into(), vec!["a".into(), "b".into()]);
     source.ok(&["delete", "key-0"]);

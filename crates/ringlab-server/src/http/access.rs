@@ -6,13 +6,33 @@ use axum::http::uri::Authority;
 use axum::http::{HeaderMap, Method, header};
 use subtle::ConstantTimeEq;
 
+use super::cors::{Cors, is_key_route};
 use crate::Config;
-use crate::api_error::{ApiResult, Code};
+use crate::api_error::{ApiError, ApiResult, Code};
 
 pub(super) struct Access {
     token: Option<String>,
     admin_token: Option<String>,
+    read_token: Option<String>,
     allowed_hosts: Vec<String>,
+    pub(super) cors: Cors,
+}
+
+/// What an admitted request may do on its route. Only a batch needs to know, because its method
+/// does not say whether it writes.
+#[derive(Clone, Copy)]
+pub(super) enum Permission {
+    Full,
+    ReadOnly,
+}
+
+impl Permission {
+    pub(super) fn check_write(self) -> ApiResult<()> {
+        match self {
+            Self::Full => Ok(()),
+            Self::ReadOnly => Err(read_only()),
+        }
+    }
 }
 
 impl Access {
@@ -20,13 +40,20 @@ impl Access {
         Self {
             token: config.token.clone(),
             admin_token: config.admin_token.clone().or_else(|| config.token.clone()),
+            read_token: config.read_token.clone(),
             allowed_hosts: config.allowed_hosts.clone(),
+            cors: Cors::new(&config.cors_origins),
         }
     }
 
     /// Checks a request for `route`, the pattern that its path matched.
-    pub(super) fn check(&self, method: &Method, route: &str, headers: &HeaderMap) -> ApiResult<()> {
-        self.check_site(headers)?;
+    pub(super) fn check(
+        &self,
+        method: &Method,
+        route: &str,
+        headers: &HeaderMap,
+    ) -> ApiResult<Permission> {
+        self.check_site(route, headers)?;
         let required = match route {
             "/healthz" | "/readyz" | "/readyz/node" | "/ui" | "/ui/" | "/ui/{*file}" => &None,
             "/coordinator/node" if method == Method::POST => &self.admin_token,
@@ -39,9 +66,15 @@ impl Access {
             _ => false,
         };
         if required.is_none() || presents(required) || presents(&self.admin_token) {
-            Ok(())
+            Ok(Permission::Full)
         } else if presents(&self.token) {
             Err(Code::Forbidden.error("this route requires the admin token"))
+        } else if presents(&self.read_token) {
+            let may_be_read = matches!(*method, Method::GET | Method::HEAD) || route == "/v1/batch";
+            let is_allowed = may_be_read && is_key_route(route);
+            is_allowed
+                .then_some(Permission::ReadOnly)
+                .ok_or_else(read_only)
         } else {
             let message = "the token is missing or wrong; send `Authorization: Bearer <token>`";
             Err(Code::Unauthorized.error(message))
@@ -50,7 +83,7 @@ impl Access {
 
     /// A cross-site write carries a foreign `Origin`. A page that points its own domain at this
     /// machine (DNS rebinding) has a matching origin, but a foreign `Host` and no token.
-    fn check_site(&self, headers: &HeaderMap) -> ApiResult<()> {
+    pub(super) fn check_site(&self, route: &str, headers: &HeaderMap) -> ApiResult<()> {
         let text = |name| {
             headers
                 .get(name)
@@ -66,10 +99,16 @@ impl Access {
             (Some((_, origin)), Some(host)) => origin.eq_ignore_ascii_case(host),
             _ => false,
         };
-        if !text(header::ORIGIN).is_none_or(is_own) {
-            return Err(Code::Forbidden.error("requests from another Origin are not allowed"));
+        let is_allowed =
+            |origin: &str| is_own(origin) || self.cors.allows(origin.as_bytes(), route);
+        if text(header::ORIGIN).is_none_or(is_allowed) {
+            return Ok(());
         }
-        Ok(())
+        Err(Code::Forbidden.error(if is_key_route(route) {
+            "requests from this Origin are not allowed; add it to the server's --cors-origin"
+        } else {
+            "requests from another Origin are not allowed on this route"
+        }))
     }
 
     fn allows_host(&self, host: &str) -> bool {
@@ -83,6 +122,12 @@ impl Access {
             || matches("localhost")
             || self.allowed_hosts.iter().any(|allowed| matches(allowed))
     }
+}
+
+fn read_only() -> ApiError {
+    Code::Forbidden.error(
+        "the read token can only get and list keys, under /v1/keys and /v1/batch; use another token",
+    )
 }
 
 fn bearer_token(headers: &HeaderMap) -> Option<&str> {

@@ -1,6 +1,8 @@
 //! The backup format: lines of JSON, with a [`Header`], a [`Record`] per key and a [`Trailer`].
 //!
-//! A backup holds no version vectors, so it can be imported into any cluster.
+//! A backup holds no version vectors, so it can be imported into any cluster. A value that expires
+//! has its absolute deadline in `expires_at_ms`. An import refuses a field that it does not know,
+//! so a release without expiry refuses such a record, and reads every other.
 
 mod export;
 mod import;
@@ -11,7 +13,6 @@ use serde::{Deserialize, Serialize};
 use utoipa_axum::routes;
 
 use super::Routes;
-use super::encoding::Sibling;
 use crate::api_error::ApiResult;
 
 const FORMAT: &str = "ringlab-export";
@@ -31,10 +32,10 @@ struct Header {
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Record {
+struct Record<S> {
     /// Percent-encoded.
     key: String,
-    siblings: Vec<Sibling>,
+    siblings: Vec<S>,
 }
 
 /// Distinguishes a complete backup from a truncated one.

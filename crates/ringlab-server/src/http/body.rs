@@ -73,6 +73,16 @@ impl Buffers {
 
     /// Reads a whole body. Memory is reserved as data arrives, not as it is announced.
     pub(super) async fn read(&self, body: Body, limit: usize) -> ApiResult<Bytes> {
+        let (bytes, reservation) = self.read_reserved(body, limit).await?;
+        Ok(reservation.attach(bytes))
+    }
+
+    /// Like [`read`](Self::read), for a caller that keeps the reservation for what it parses.
+    pub(super) async fn read_reserved(
+        &self,
+        body: Body,
+        limit: usize,
+    ) -> ApiResult<(Vec<u8>, Reservation)> {
         let too_large = || Code::TooLarge.error(format!("the body exceeds {limit} bytes"));
         if body.size_hint().lower() > limit as u64 {
             return Err(too_large());
@@ -87,7 +97,7 @@ impl Buffers {
             self.grow(&mut reservation, bytes.len() + chunk.len())?;
             bytes.extend_from_slice(&chunk);
         }
-        Ok(reservation.attach(bytes))
+        Ok((bytes, reservation))
     }
 
     /// Waits for more of a body, until the client timeout has passed since `started`.

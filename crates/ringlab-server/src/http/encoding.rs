@@ -3,8 +3,8 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
+use ringlab_client::Sibling;
+use serde::Serialize;
 
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::backend::{KEY_BYTES_MAX, Object};
@@ -17,41 +17,46 @@ const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'/')
     .remove(b':')
     .remove(b'@');
+/// Roughly the size of a sibling's field names, punctuation and deadline in JSON.
+const SIBLING_SYNTAX_BYTES: usize = 64;
+/// The end of the year 9999, in Unix milliseconds. A later deadline is probably in another unit.
+const DEADLINE_MAX: u64 = 253_402_300_799_999;
 
-/// One of a key's concurrent values.
-#[derive(Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct Sibling {
-    #[serde(default)]
-    content_type: String,
-    /// The bytes, in base64.
-    value: String,
+pub(super) fn encode_sibling(object: &Object) -> Sibling {
+    Sibling {
+        content_type: object.content_type_or_default().to_owned(),
+        value: STANDARD.encode(&object.bytes),
+        expires_at_ms: object.expires_at,
+    }
 }
 
-impl Sibling {
-    pub(super) fn encode(object: &Object) -> Self {
-        Self {
-            content_type: object.content_type_or_default().to_owned(),
-            value: STANDARD.encode(&object.bytes),
-        }
-    }
+/// Returns roughly the size of `objects` as JSON.
+pub(super) fn encoded_bytes(objects: &[Object]) -> usize {
+    let bytes = |object: &Object| {
+        SIBLING_SYNTAX_BYTES + object.content_type.len() + object.bytes.len() / 3 * 4
+    };
+    objects.iter().map(bytes).sum()
+}
 
-    pub(super) fn decode(self) -> ApiResult<Object> {
-        let bytes = STANDARD
-            .decode(self.value)
-            .map_err(|error| ApiError::bad_request(format!("the value is not base64: {error}")))?;
-        Ok(Object {
-            content_type: content_type(self.content_type.as_bytes())?,
-            bytes: bytes.into(),
-            expires_at: None,
-        })
+/// Validates the parts of a value in JSON, and decodes its base64.
+pub(super) fn decode_object(
+    given_type: &str,
+    value: &str,
+    expires_at: Option<u64>,
+) -> ApiResult<Object> {
+    if expires_at > Some(DEADLINE_MAX) {
+        return Err(ApiError::bad_request(
+            "`expires_at_ms` is after the year 9999; it must be in milliseconds since 1970",
+        ));
     }
-
-    /// Returns roughly the size of `objects` as JSON.
-    pub(super) fn encoded_bytes(objects: &[Object]) -> usize {
-        let bytes = |object: &Object| object.content_type.len() + object.bytes.len() / 3 * 4;
-        objects.iter().map(bytes).sum()
-    }
+    let bytes = STANDARD
+        .decode(value)
+        .map_err(|error| ApiError::bad_request(format!("the value is not base64: {error}")))?;
+    Ok(Object {
+        content_type: content_type(given_type.as_bytes())?,
+        bytes: bytes.into(),
+        expires_at,
+    })
 }
 
 /// Validates a content type, which will be sent back in a header.
@@ -80,6 +85,9 @@ pub(super) fn encode_key(key: &[u8]) -> String {
 
 pub(super) fn decode_key(text: &str) -> ApiResult<Vec<u8>> {
     let key = unescape(text)?;
+    if key.is_empty() {
+        return Err(ApiError::bad_request("the key is empty"));
+    }
     if key.len() > KEY_BYTES_MAX {
         let message = format!(
             "the key has {} bytes; the limit is {KEY_BYTES_MAX}",

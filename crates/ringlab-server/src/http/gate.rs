@@ -1,4 +1,5 @@
 //! Answers requests while the store starts or stops, and otherwise passes them to the router.
+//! CORS is applied here, so that a page can also read the refusals.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -68,6 +69,23 @@ impl Gate {
     }
 
     pub(crate) async fn call(self, request: Request<Incoming>) -> Result<Response, Infallible> {
+        let grant = self.access.cors.grant(&request);
+        let mut response = match grant.as_ref().and_then(|grant| grant.preflight(&request)) {
+            Some(response) => {
+                let site = self
+                    .access
+                    .check_site(request.uri().path(), request.headers());
+                site.map(|()| response).into_response()
+            }
+            None => self.dispatch(request).await?,
+        };
+        if let Some(grant) = grant {
+            grant.apply(response.headers_mut());
+        }
+        Ok(response)
+    }
+
+    async fn dispatch(&self, request: Request<Incoming>) -> Result<Response, Infallible> {
         let path = request.uri().path();
         let is_readiness = matches!(path, "/readyz" | "/readyz/node");
         let mut phase = self.phase.borrow().clone();
@@ -92,8 +110,8 @@ impl Gate {
         Ok(
             match self.access.check(request.method(), path, request.headers()) {
                 Err(error) => error.into_response(),
-                Ok(()) if path == "/healthz" => "ok".into_response(),
-                Ok(()) => Code::Unavailable.error(reason).into_response(),
+                Ok(_) if path == "/healthz" => "ok".into_response(),
+                Ok(_) => Code::Unavailable.error(reason).into_response(),
             },
         )
     }

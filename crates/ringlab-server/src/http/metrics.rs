@@ -11,7 +11,7 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
-use ringlab_client::{NodeCondition, NodeStatus, Traffic};
+use ringlab_client::{NodeCondition, NodeStatus, OperationKind, Traffic};
 use ringlab_wire::{Counters, Details};
 use utoipa_axum::routes;
 
@@ -102,12 +102,19 @@ struct RequestLabels {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct OperationLabels {
+    op: &'static str,
+    status: u16,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct NodeLabels {
     node: u32,
 }
 
 pub(super) struct RequestMetrics {
     durations: Family<RequestLabels, Histogram>,
+    operations: Family<OperationLabels, Counter>,
     started: Instant,
     reads: Counter,
     writes: Counter,
@@ -120,6 +127,7 @@ impl RequestMetrics {
         let histogram = || Histogram::new(exponential_buckets(0.000_125, 2.0, 18));
         Self {
             durations: Family::new_with_constructor(histogram),
+            operations: Family::default(),
             started: Instant::now(),
             reads: Counter::default(),
             writes: Counter::default(),
@@ -143,6 +151,18 @@ impl RequestMetrics {
         self.count_traffic(method, route, status);
     }
 
+    /// Counts one operation of a batch. The batch's own status is 200 even if all of them fail.
+    pub(super) fn record_operation(&self, kind: OperationKind, status: u16) {
+        let (op, counter) = match kind {
+            OperationKind::Get => ("get", &self.reads),
+            OperationKind::Put => ("put", &self.writes),
+            OperationKind::Delete => ("delete", &self.writes),
+        };
+        let labels = OperationLabels { op, status };
+        self.operations.get_or_create(&labels).inc();
+        self.count(counter, status);
+    }
+
     pub(super) fn traffic(&self) -> Traffic {
         Traffic {
             seconds: self.started.elapsed().as_secs_f64(),
@@ -160,6 +180,10 @@ impl RequestMetrics {
             ("GET" | "HEAD", _) => &self.reads,
             _ => &self.writes,
         };
+        self.count(counter, status);
+    }
+
+    fn count(&self, counter: &Counter, status: u16) {
         counter.inc();
         if status >= 500 {
             self.errors.inc();
@@ -183,6 +207,11 @@ async fn metrics(State(app): AppState) -> impl IntoResponse {
         "http_request_duration_seconds",
         "Time until the response starts",
         app.metrics.durations.clone(),
+    );
+    registry.register(
+        "batch_operations",
+        "Operations in batches, by their own status",
+        app.metrics.operations.clone(),
     );
     match &app.store {
         Store::Ringlab(cluster) => register_cluster(&mut registry, cluster),

@@ -56,12 +56,7 @@ impl<'a> Query<'a> {
         match self.raw(name).map(str::parse) {
             None => Ok(None),
             Some(Ok(number)) if range.contains(&number) => Ok(Some(number)),
-            Some(_) => {
-                let (min, max) = range.into_inner();
-                Err(ApiError::bad_request(format!(
-                    "`{name}` must be a number from {min} to {max}"
-                )))
-            }
+            Some(_) => Err(out_of_range(name, range)),
         }
     }
 
@@ -82,4 +77,11 @@ impl<'a> Query<'a> {
             w: replicas("w")?,
         })
     }
+}
+
+pub(super) fn out_of_range(name: &str, range: RangeInclusive<u32>) -> ApiError {
+    let (min, max) = range.into_inner();
+    ApiError::bad_request(format!(
+        "`{name}` must be a whole number from {min} to {max}"
+    ))
 }

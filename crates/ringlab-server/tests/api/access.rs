@@ -15,6 +15,7 @@ fn every_route_requires_its_token() {
     let server = TestServer::with(1, |config| {
         config.token = Some("data".into());
         config.admin_token = Some("admin".into());
+        config.read_token = Some("read".into());
     });
     let call = |target: &str, token: &str| {
         server.send(target, &[&format!("authorization: Bearer {token}")], "")
@@ -32,11 +33,33 @@ fn every_route_requires_its_token() {
             server.call(&target).assert(if is_open { 200 } else { 401 });
             assert_eq!(call(&target, "dat").status == 401, !is_open, "{target}");
             assert_eq!(call(&target, "data").status == 403, is_admin, "{target}");
+            let is_read = path.starts_with("/v1/keys") && ["get", "head"].contains(&&method[..]);
+            let is_readers = is_open || is_read || path == "/v1/batch";
+            assert_eq!(call(&target, "read").status == 403, !is_readers, "{target}");
         }
     }
     call("PUT /v1/keys/a", "data").assert(204);
     call("GET /v1/admin/status", "admin").assert(200);
     assert!(!format!("{:?}", server.config).contains("admin"));
+}
+
+#[test]
+fn the_read_token_runs_only_batches_of_gets() {
+    let mut server = TestServer::stopped(1);
+    server.config.read_token = Some("read".into());
+    server.assert_cannot_start("needs --token");
+    server.config.token = Some("read".into());
+    server.assert_cannot_start("must differ");
+    server.config.token = Some("data".into());
+    server.start();
+    let batch = |operation: &str| {
+        let body = format!(r#"{{"operations":[{{"op":"get","key":"a"}},{{{operation}}}]}}"#);
+        server.send("POST /v1/batch", &["authorization: Bearer read"], body)
+    };
+    batch(r#""op":"put","key":"a","value":"""#).assert_refused(403, "forbidden");
+    batch(r#""op":"delete","key":"a""#).assert_refused(403, "forbidden");
+    let read = batch(r#""op":"get","key":"b""#).assert(200).json();
+    assert_eq!(read["results"][0]["status"], 404);
 }
 
 #[test]

@@ -58,6 +58,16 @@ impl Response {
         )
     }
 
+    /// Returns the header line that makes a write depend on this response's entity tag.
+    pub(crate) fn if_match(&self) -> String {
+        format!("if-match: {}", self.header("etag").unwrap())
+    }
+
+    pub(crate) fn expires_at(&self) -> Option<u64> {
+        let header = self.header("ringlab-expires-at");
+        header.map(|text| text.parse().unwrap())
+    }
+
     pub(crate) fn text(&self) -> String {
         String::from_utf8_lossy(&self.body).into_owned()
     }

@@ -1,5 +1,9 @@
 //! The behaviour that every backend shares.
 
+mod batches;
+mod conditions;
+mod expiry;
+
 use std::collections::BTreeSet;
 use std::thread;
 
@@ -12,6 +16,8 @@ use crate::harness::TestServer;
 const JSON: &[&str] = &["content-type: application/json"];
 const MIB: usize = 1 << 20;
 
+type Case = fn(&TestServer);
+
 #[test]
 fn ringlab_meets_the_contract() {
     for nodes in [1, 5] {
@@ -21,7 +27,7 @@ fn ringlab_meets_the_contract() {
 
 /// Runs every case, emptying the store after each.
 pub(crate) fn check(server: &TestServer) {
-    for case in [
+    let basics: &[Case] = &[
         stores_any_bytes_under_any_key,
         keeps_the_content_type_but_prevents_rendering,
         racing_writes_without_a_context_leave_one_value,
@@ -34,7 +40,8 @@ pub(crate) fn check(server: &TestServer) {
         a_prefix_is_not_a_pattern,
         a_backup_restores_every_key,
         a_sample_covers_the_whole_key_space,
-    ] {
+    ];
+    for case in [basics, batches::CASES, conditions::CASES, expiry::CASES].concat() {
         case(server);
         clear(server);
     }
@@ -105,11 +112,11 @@ fn racing_writes_without_a_context_leave_one_value(server: &TestServer) {
 }
 
 fn rejects_invalid_requests_without_writing(server: &TestServer) {
-    for key in ["", "a?w=0", "a?r=x", "a?w=1&w=2", "a?ttl=1", "a%", "a%zz"] {
+    for key in ["", "a?w=0", "a?r=x", "a?w=1&w=2", "a?tll=1", "a%", "a%zz"] {
         server.put(key, "x").assert_refused(400, "bad_request");
     }
     let long_type = format!("content-type: {}", "x".repeat(256));
-    for header in [&long_type, "content-type: é", "if-match: *"] {
+    for header in [&long_type, "content-type: é", "content-encoding: gzip"] {
         server
             .send("PUT /v1/keys/a", &[header], "x")
             .assert_refused(400, "bad_request");
@@ -211,6 +218,11 @@ fn rejects_a_damaged_backup(server: &TestServer) {
             r#"{"key":"b","siblings":[{"value":"","content_type":"a\nb"}]}"#,
             "content type",
         ),
+        (
+            r#"{"key":"b","siblings":[{"value":"","ttl":1}]}"#,
+            "unknown field",
+        ),
+        (r#"{"key":"","siblings":[{"value":""}]}"#, "key is empty"),
         (r#"{"format":"ringlab-export","version":2}"#, "version 2"),
     ] {
         let response = server.send(

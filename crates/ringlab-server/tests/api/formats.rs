@@ -51,3 +51,20 @@ fn imports_a_version_1_backup() {
         .assert(200);
     assert_has_fixture_keys(&server);
 }
+
+#[test]
+fn imports_a_backup_with_deadlines() {
+    let server = TestServer::new(1);
+    server.put("expired", "old").assert(204);
+    let backup = std::fs::read("tests/fixtures/expiry/export.jsonl").unwrap();
+    server
+        .send("POST /v1/admin/import", &[], backup)
+        .assert(200);
+    assert_eq!(server.list("", 10), ["cart", "note", "session"]);
+    assert_eq!(server.get("note").assert(200).expires_at(), None);
+    let in_2200 = 7_258_118_400_000_u64;
+    assert_eq!(server.get("session").expires_at(), Some(in_2200));
+    let siblings = &server.get("cart").assert(300).json()["siblings"];
+    assert_eq!(siblings[0]["expires_at_ms"], in_2200);
+    assert_eq!(siblings[1].get("expires_at_ms"), None);
+}

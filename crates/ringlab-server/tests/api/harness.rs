@@ -139,6 +139,14 @@ impl TestServer {
         self.send(&format!("PUT /v1/keys/{key}"), &[], value)
     }
 
+    /// Runs a batch, and returns its results.
+    #[track_caller]
+    pub(crate) fn batch(&self, operations: impl Into<Value>) -> Vec<Value> {
+        let body = json!({ "operations": operations.into() }).to_string();
+        let mut response = self.send("POST /v1/batch", &[], body).assert(200).json();
+        serde_json::from_value(response["results"].take()).unwrap()
+    }
+
     pub(crate) fn set(&self, settings: &Value) -> Response {
         self.send(
             "PATCH /v1/admin/settings?wait=80",
@@ -215,6 +223,12 @@ impl Drop for TestServer {
     fn drop(&mut self) {
         self.stop();
     }
+}
+
+/// Returns the status of each result of a batch.
+pub(crate) fn statuses(results: &[Value]) -> Vec<u64> {
+    let statuses = results.iter().map(|result| result["status"].as_u64());
+    statuses.map(Option::unwrap).collect()
 }
 
 /// The contents of all files under a directory, by relative path.

@@ -7,6 +7,7 @@ mod harness;
 
 mod contract;
 mod keys;
+mod batch;
 mod classic;
 mod admin;
 mod backup;
@@ -14,6 +15,7 @@ mod recovery;
 mod storage;
 mod formats;
 mod access;
+mod cors;
 mod limits;
 mod operations;
 mod dashboard;

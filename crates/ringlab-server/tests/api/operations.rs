@@ -2,6 +2,8 @@
 
 use std::io::{Read, Write};
 
+use serde_json::json;
+
 use crate::client::Response;
 use crate::harness::TestServer;
 
@@ -9,10 +11,13 @@ use crate::harness::TestServer;
 fn metrics_count_requests_without_naming_keys() {
     let server = TestServer::new(1);
     server.put("secret", "x").assert(204);
+    server.batch(json!([{"op": "get", "key": "secret"}]));
     server.call("secret /secret").assert(404);
     let text = server.call("GET /metrics").assert(200).text();
     for sample in [
         r#"_seconds_count{method="PUT",route="/v1/keys/{key}",status="204"} 1"#,
+        r#"_seconds_count{method="POST",route="/v1/batch",status="200"} 1"#,
+        r#"ringlab_batch_operations_total{op="get",status="200"} 1"#,
         r#"ringlab_node_keys{node="1"} 1"#,
         r#"ringlab_node_writes_total{node="1"} 1"#,
         "ringlab_ready 1",
@@ -30,6 +35,29 @@ fn every_openapi_reference_resolves() {
     for rest in response.text().split("\"$ref\":\"#").skip(1) {
         let pointer = rest.split('"').next().unwrap();
         assert!(document.pointer(pointer).is_some(), "{pointer}");
+    }
+}
+
+/// openapi-python-client leaves out a body or response whose media type is a wildcard, and an
+/// operation that has a header which may be null.
+#[test]
+fn a_client_can_be_generated_from_the_openapi_document() {
+    let response = TestServer::new(1).call("GET /openapi.json").assert(200);
+    assert!(!response.text().contains("*/*"));
+    let key = &response.json()["paths"]["/v1/keys/{key}"];
+    for body in [&key["put"]["requestBody"], &key["get"]["responses"]["200"]] {
+        assert!(body["content"]["application/octet-stream"].is_object());
+    }
+    for (method, name, kind) in [
+        ("put", "ttl", "integer"),
+        ("put", "If-Match", "string"),
+        ("put", "If-None-Match", "string"),
+        ("delete", "Ringlab-Context", "string"),
+        ("get", "If-None-Match", "string"),
+    ] {
+        let mut parameters = key[method]["parameters"].as_array().unwrap().iter();
+        let parameter = parameters.find(|found| found["name"] == name).unwrap();
+        assert_eq!(parameter["schema"]["type"], kind, "{method} {name}");
     }
 }
 

@@ -15,7 +15,7 @@ use serde::Serialize;
 use super::{FORMAT, Header, LINE_BYTES_MAX, Record, Trailer, VERSION, with_retries};
 use crate::api_error::{ApiResult, Code};
 use crate::backend::{Entry, KEY_BYTES_MAX, Scan};
-use crate::http::encoding::{Sibling, content_type, encode_key, to_json};
+use crate::http::encoding::{content_type, encode_key, encode_sibling, encoded_bytes, to_json};
 use crate::http::query::Query;
 use crate::http::{App, AppState};
 use crate::listener::Download;
@@ -67,7 +67,7 @@ impl Export {
     async fn next_page(mut self) -> ApiResult<(Bytes, Option<Self>)> {
         let (page, reservation) = with_retries(|| async {
             let page = self.app.backend.scan(&self.scan).await?;
-            let bytes = |entry: &Entry| entry.key.len() + Sibling::encoded_bytes(&entry.objects);
+            let bytes = |entry: &Entry| entry.key.len() + encoded_bytes(&entry.objects);
             let reservation = self
                 .app
                 .buffers
@@ -97,7 +97,7 @@ fn record(entry: &Entry) -> ApiResult<Vec<u8>> {
     let key = encode_key(&entry.key);
     let line = line(&Record {
         key: key.clone(),
-        siblings: entry.objects.iter().map(Sibling::encode).collect(),
+        siblings: entry.objects.iter().map(encode_sibling).collect(),
     });
     let mut types = entry
         .objects

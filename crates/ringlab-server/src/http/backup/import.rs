@@ -1,34 +1,45 @@
 //! Restores a backup as it arrives, in batches whose writes share their syncs.
 
-use std::collections::BTreeMap;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::SystemTime;
 
 use axum::Json;
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::Uri;
-use futures_util::future::join_all;
-use serde::Serialize;
+use ringlab_client::Imported;
+use serde::Deserialize;
 use tokio::time::Instant;
-use utoipa::ToSchema;
 
 use super::{FORMAT, Header, LINE_BYTES_MAX, Record, Trailer, VERSION, with_retries};
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::backend::{Object, Quorum, Write};
 use crate::http::body::Reservation;
-use crate::http::encoding::{Sibling, decode_key};
+use crate::http::encoding::{decode_key, decode_object};
 use crate::http::query::Query;
 use crate::http::{App, AppState};
 
-const BATCH_KEYS_MAX: usize = 128;
+/// Many times the scheduler's slots, because some of them are idle while a batch finishes.
+const BATCH_KEYS_MAX: usize = 4096;
 const BATCH_BYTES_MAX: usize = 4 << 20;
 
-#[derive(Serialize, ToSchema)]
-pub(super) struct Imported {
-    /// The number of records stored.
-    keys: u64,
-    /// The keys left out because of `skip_siblings`, percent-encoded.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    skipped: Vec<String>,
+/// A [`ringlab_client::Sibling`] that refuses unknown fields, because an import would lose them.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct StrictSibling {
+    #[serde(default)]
+    content_type: String,
+    value: String,
+    expires_at_ms: Option<u64>,
+}
+
+/// A record that is waiting to be stored.
+struct Pending {
+    line: u64,
+    key: Vec<u8>,
+    /// Empty if every value has expired.
+    objects: Vec<Object>,
 }
 
 struct Import<'a> {
@@ -39,8 +50,7 @@ struct Import<'a> {
     keys: u64,
     /// The value of `keys` at the header whose trailer is still to come.
     keys_at_header: Option<u64>,
-    /// Each key's line number and values. A later line for the same key wins.
-    batch: BTreeMap<Vec<u8>, (u64, Vec<Object>)>,
+    batch: Vec<Pending>,
     batch_bytes: usize,
     has_written: bool,
     skips_siblings: bool,
@@ -51,7 +61,8 @@ struct Import<'a> {
 /// Import keys
 ///
 /// Takes an export, or just some of its record lines. Each record replaces its key's values, so a
-/// failed import can be repeated. Other keys are left alone.
+/// failed import can be repeated. Values that have expired are left out, and a key with no other
+/// value is deleted. Keys that are not in the backup are left alone.
 #[utoipa::path(
     post, path = "/v1/admin/import", tag = "admin",
     params(
@@ -74,7 +85,7 @@ pub(super) async fn import_keys(
         line: 1,
         keys: 0,
         keys_at_header: None,
-        batch: BTreeMap::new(),
+        batch: Vec::new(),
         batch_bytes: 0,
         has_written: false,
         skips_siblings: query.flag("skip_siblings")?,
@@ -158,33 +169,31 @@ impl Import<'_> {
         Ok(())
     }
 
-    fn add(&mut self, record: Record, bytes: usize) -> ApiResult<()> {
+    fn add(&mut self, record: Record<StrictSibling>, bytes: usize) -> ApiResult<()> {
         if record.siblings.is_empty() {
             return Err(ApiError::bad_request("the record has no value"));
         }
-        if record.siblings.len() > 1 && !self.app.backend.keeps_siblings() {
-            return self.skip(record);
+        let objects = live_objects(&record.siblings)?;
+        if objects.len() > 1 && !self.app.backend.keeps_siblings() {
+            return self.skip(record.key, objects.len());
         }
-        let objects = record
-            .siblings
-            .into_iter()
-            .map(Sibling::decode)
-            .collect::<ApiResult<_>>()?;
-        self.batch
-            .insert(decode_key(&record.key)?, (self.line, objects));
+        self.batch.push(Pending {
+            line: self.line,
+            key: decode_key(&record.key)?,
+            objects,
+        });
         self.batch_bytes += bytes;
         self.keys += 1;
         Ok(())
     }
 
     /// Handles a record whose siblings the store would reduce to one value.
-    fn skip(&mut self, Record { key, siblings }: Record) -> ApiResult<()> {
+    fn skip(&mut self, key: String, siblings: usize) -> ApiResult<()> {
         if !self.skips_siblings {
             return Err(Code::TooManySiblings.error(format!(
-                "key {key:?} has {} concurrent values, but this store keeps only one; merge them at \
+                "key {key:?} has {siblings} concurrent values, but this store keeps only one; merge them at \
                  the source, or list and leave out such keys with --skip-siblings \
-                 (?skip_siblings=true)",
-                siblings.len()
+                 (?skip_siblings=true)"
             )));
         }
         self.skipped_bytes += size_of::<String>() + key.len();
@@ -214,36 +223,59 @@ impl Import<'_> {
         }
     }
 
+    /// Stores the batch. After a failure it starts no more records, and reports the earliest line.
     async fn flush(&mut self) -> ApiResult<()> {
-        let batch = std::mem::take(&mut self.batch);
+        let batch = &std::mem::take(&mut self.batch);
         self.batch_bytes = 0;
         self.has_written = true;
-        let this = &*self;
-        let writes = batch.into_iter().map(|(key, (line, objects))| async move {
-            with_retries(|| this.store(&key, &objects))
-                .await
-                .map_err(|error| at_line(line, error))
-        });
-        join_all(writes).await.into_iter().collect()
+        let (this, has_failed) = (&*self, &AtomicBool::new(false));
+        let store = |index: usize| async move {
+            if has_failed.load(Relaxed) {
+                return Ok(());
+            }
+            let record = &batch[index];
+            with_retries(|| this.store(record)).await.map_err(|error| {
+                has_failed.store(true, Relaxed);
+                at_line(record.line, error)
+            })
+        };
+        let keys: Vec<&[u8]> = batch.iter().map(|record| &record.key[..]).collect();
+        let results = this.app.scheduler.run(&keys, None, store).await;
+        results.into_iter().collect()
     }
 
     /// Writes all values with the same context, so they replace the old ones but not each other.
-    async fn store(&self, key: &[u8], objects: &[Object]) -> ApiResult<()> {
+    async fn store(&self, Pending { key, objects, .. }: &Pending) -> ApiResult<()> {
         let (backend, quorum) = (&self.app.backend, self.quorum);
-        let context = match objects {
-            [_] => None,
-            _ => Some(backend.read(key, quorum).await?.context),
-        };
+        if objects.len() <= 1 {
+            let write = Write::replacing(key, objects.first(), quorum);
+            return backend.write(write).await.map(drop);
+        }
+        let context = backend.read(key, quorum).await?.context;
         for object in objects {
             backend
                 .write(Write {
-                    context: context.as_deref(),
+                    context: Some(&context),
                     ..Write::replacing(key, Some(object), quorum)
                 })
                 .await?;
         }
         Ok(())
     }
+}
+
+/// Decodes the distinct values that have not expired.
+fn live_objects(siblings: &[StrictSibling]) -> ApiResult<Vec<Object>> {
+    let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+    let mut objects = Vec::new();
+    for sibling in siblings {
+        let expires_at = sibling.expires_at_ms;
+        let object = decode_object(&sibling.content_type, &sibling.value, expires_at)?;
+        if expires_at.is_none_or(|deadline| u128::from(deadline) > now.as_millis()) {
+            objects.push(object);
+        }
+    }
+    Ok(Object::distinct(objects))
 }
 
 fn at_line(line: u64, mut error: ApiError) -> ApiError {

@@ -1,0 +1,62 @@
+//! The order, concurrency and deadline of scheduled operations.
+
+use std::cell::{Cell, RefCell};
+
+use tokio::task::yield_now;
+
+use super::*;
+
+const DISTINCT: [&[u8]; 8] = [b"a", b"b", b"c", b"d", b"e", b"f", b"g", b"h"];
+
+#[tokio::test]
+async fn fills_its_slots_but_runs_each_key_in_order() {
+    let keys: [&[u8]; 7] = [b"a", b"a", b"b", b"c", b"a", b"d", b"b"];
+    let (running, peak, finished) = (&Cell::new(0), &Cell::new(0), &RefCell::new(Vec::new()));
+    let operation = |index: usize| async move {
+        running.set(running.get() + 1);
+        peak.set(peak.get().max(running.get()));
+        // Later operations are faster, so they would overtake earlier ones.
+        for _ in index..keys.len() {
+            yield_now().await;
+        }
+        running.set(running.get() - 1);
+        finished.borrow_mut().push(index);
+        Ok(index)
+    };
+    let results = Scheduler::new(3).run(&keys, None, operation).await;
+    assert!(results.into_iter().flatten().eq(0..keys.len()));
+    assert_eq!(peak.get(), 3);
+    let mut order = finished.take();
+    order.retain(|&index| keys[index] == b"a");
+    assert_eq!(order, [0, 1, 4]);
+}
+
+#[tokio::test]
+async fn a_small_batch_does_not_wait_for_a_large_one() {
+    let (scheduler, started) = (Scheduler::new(2), &RefCell::new(Vec::new()));
+    let operation = |batch| {
+        move |_| async move {
+            started.borrow_mut().push(batch);
+            yield_now().await;
+            Ok(())
+        }
+    };
+    tokio::join!(
+        scheduler.run(&DISTINCT, None, operation("large")),
+        scheduler.run(&DISTINCT[..1], None, operation("small")),
+    );
+    let position = started.borrow().iter().position(|&batch| batch == "small");
+    assert!(position.is_some_and(|at| at <= 4), "{position:?}");
+}
+
+#[tokio::test]
+async fn starts_nothing_after_the_deadline() {
+    let started = &Cell::new(0);
+    let operation = |_| async move { Ok(started.replace(started.get() + 1)) };
+    let results = Scheduler::new(2)
+        .run(&DISTINCT, Some(Instant::now()), operation)
+        .await;
+    let errors = results.into_iter().filter_map(Result::err);
+    let refused = errors.filter(|error| error.code == Code::Overloaded && !error.may_be_stored);
+    assert_eq!((refused.count(), started.get()), (DISTINCT.len(), 0));
+}
