@@ -14,6 +14,7 @@ use crate::protocol::{Connection, Endpoint};
 pub(crate) const CONNECTIONS: usize = 64;
 pub(crate) const KEY_BYTES: usize = 16;
 pub(crate) const VALUE_BYTES: usize = 100;
+pub(crate) const BATCH_KEYS: usize = 100;
 /// Attempts to load a key before the benchmark gives up.
 const FILL_ATTEMPTS: usize = 5;
 
@@ -23,6 +24,8 @@ pub(crate) enum Workload {
     Get,
     /// Half puts and half gets.
     Mixed,
+    /// Puts of [`BATCH_KEYS`] keys in each request.
+    Batch,
 }
 
 impl Workload {
@@ -31,6 +34,7 @@ impl Workload {
             Self::Put => "put",
             Self::Get => "get",
             Self::Mixed => "mixed",
+            Self::Batch => "batch of 100 puts",
         }
     }
 }
@@ -73,16 +77,19 @@ struct Worker {
 }
 
 impl Worker {
-    /// Sends one request for the key numbered `index`, and returns whether it succeeded.
-    async fn request(&mut self, workload: Workload, index: u64) -> Result<bool> {
-        let key = format!("{index:0KEY_BYTES$}");
-        let mut value = [0; VALUE_BYTES];
-        Rng::with_seed(index).fill(&mut value);
+    /// Sends one request for keys that `pick` numbers, and returns whether it succeeded.
+    async fn request(&mut self, workload: Workload, pick: impl Fn() -> u64) -> Result<bool> {
+        let (key, value) = pair(pick());
         let start = Instant::now();
         let result = match workload {
             Workload::Put => self.connection.put(&key, &value).await,
             Workload::Mixed if fastrand::bool() => self.connection.put(&key, &value).await,
             Workload::Get | Workload::Mixed => self.connection.verify(&key, &value).await,
+            Workload::Batch => {
+                let mut pairs = vec![(key, value)];
+                pairs.resize_with(BATCH_KEYS, || pair(pick()));
+                self.connection.put_all(&pairs).await
+            }
         };
         self.latencies.push(start.elapsed());
         let Err(error) = result else { return Ok(true) };
@@ -93,15 +100,29 @@ impl Worker {
     }
 }
 
+/// A key and its value.
+pub(crate) type Pair = (String, [u8; VALUE_BYTES]);
+
+/// Returns the key numbered `index`, with the value that it always has.
+pub(crate) fn pair(index: u64) -> Pair {
+    let mut value = [0; VALUE_BYTES];
+    Rng::with_seed(index).fill(&mut value);
+    (format!("{index:0KEY_BYTES$}"), value)
+}
+
 /// Writes each of `keys` once.
 pub(crate) async fn fill(endpoints: &[Endpoint], keys: Range<u64>) -> Result<Measurement> {
     let mut tasks = JoinSet::new();
-    for (offset, mut worker) in connect(endpoints).await?.into_iter().enumerate() {
+    for (offset, mut worker) in connect(endpoints, CONNECTIONS)
+        .await?
+        .into_iter()
+        .enumerate()
+    {
         let keys = keys.clone().skip(offset).step_by(CONNECTIONS);
         tasks.spawn(async move {
             for index in keys {
                 let mut attempts = 1;
-                while !worker.request(Workload::Put, index).await? {
+                while !worker.request(Workload::Put, || index).await? {
                     ensure!(
                         attempts < FILL_ATTEMPTS,
                         "cannot load the keys: {:?}",
@@ -123,13 +144,24 @@ pub(crate) async fn during(
     keys: u64,
     activity: impl Future<Output = Result<()>>,
 ) -> Result<Measurement> {
+    over(CONNECTIONS, endpoints, workload, keys, activity).await
+}
+
+/// Like [`during`], with another number of connections.
+pub(crate) async fn over(
+    connections: usize,
+    endpoints: &[Endpoint],
+    workload: Workload,
+    keys: u64,
+    activity: impl Future<Output = Result<()>>,
+) -> Result<Measurement> {
     let stop = Arc::new(AtomicBool::new(false));
     let mut tasks = JoinSet::new();
-    for mut worker in connect(endpoints).await? {
+    for mut worker in connect(endpoints, connections).await? {
         let stop = Arc::clone(&stop);
         tasks.spawn(async move {
             while !stop.load(Ordering::Relaxed) {
-                worker.request(workload, fastrand::u64(..keys)).await?;
+                worker.request(workload, || fastrand::u64(..keys)).await?;
             }
             Ok(worker)
         });
@@ -146,9 +178,9 @@ pub(crate) async fn wait(duration: Duration) -> Result<()> {
     Ok(())
 }
 
-async fn connect(endpoints: &[Endpoint]) -> Result<Vec<Worker>> {
+async fn connect(endpoints: &[Endpoint], connections: usize) -> Result<Vec<Worker>> {
     let mut workers = Vec::new();
-    for &endpoint in endpoints.iter().cycle().take(CONNECTIONS) {
+    for &endpoint in endpoints.iter().cycle().take(connections) {
         let connection = endpoint.connect().await?;
         workers.push(Worker {
             endpoint,

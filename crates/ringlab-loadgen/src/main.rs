@@ -5,6 +5,7 @@ mod options;
 mod comparison;
 mod processes;
 mod gateway;
+mod bulk;
 mod scale;
 mod load;
 mod protocol;
@@ -56,6 +57,12 @@ async fn run(options: &Options, report: &mut Report) -> Result<()> {
     }
     if options.selects("failure") {
         processes::with_a_dead_node(options, report).await?;
+    }
+    if options.selects("batch") {
+        bulk::batches(options, report).await?;
+    }
+    if options.selects("import") {
+        bulk::import(options, report).await?;
     }
     if options.selects("scale") || options.selects("changes") {
         scale::run(options, report).await?;

@@ -15,6 +15,8 @@ Sections (default: all):
   gateway   The Valkey gateway against an empty handler, Valkey and twemproxy, at 1% of --keys
   processes Three processes against three etcd members, at 1% of --keys
   failure   Five processes before and after one is killed or frozen, at 1% of --keys
+  batch     Batches of 100 puts against single puts, at a tenth of --keys
+  import    `ringlab import` against that of --baseline, at a tenth of --keys
   scale     Throughput and memory at a tenth of --keys and at --keys
   changes   Latency and failures during a join, a leave and repairs, at --keys
 
@@ -24,18 +26,21 @@ Options:
   --rounds COUNT  Measurements per throughput figure; the median is shown [default: 3]
   --minutes M     Stop after this long and report what was measured [default: 8]
   --binary FILE   The ringlab executable [default: a fresh release build]
+  --baseline FILE An older ringlab executable for the import section [default: none]
   --dir DIR       Where data and server.json go; must be on a real disk [default: target/bench]
 
 etcd and valkey-server come from PATH, or else from conda-forge through micromamba.
 nutcracker (twemproxy) must be on PATH.
 ";
 
-const SECTIONS: [&str; 7] = [
+const SECTIONS: [&str; 9] = [
     "etcd",
     "valkey",
     "gateway",
     "processes",
     "failure",
+    "batch",
+    "import",
     "scale",
     "changes",
 ];
@@ -47,6 +52,7 @@ pub(crate) struct Options {
     pub(crate) rounds: u32,
     pub(crate) time_limit: Duration,
     pub(crate) binary: PathBuf,
+    pub(crate) baseline: Option<PathBuf>,
     pub(crate) directory: PathBuf,
 }
 
@@ -60,6 +66,7 @@ impl Options {
             rounds: 3,
             time_limit: Duration::from_mins(8),
             binary: "target/release/ringlab".into(),
+            baseline: None,
             directory: "target/bench".into(),
         };
         let mut parser = lexopt::Parser::from_env();
@@ -77,6 +84,7 @@ impl Options {
                     options.time_limit = Duration::from_mins(1) * parser.value()?.parse::<u32>()?
                 }
                 Long("binary") => options.binary = parser.value()?.into(),
+                Long("baseline") => options.baseline = Some(parser.value()?.into()),
                 Long("dir") => options.directory = parser.value()?.into(),
                 Short('h') | Long("help") => return Ok(None),
                 other => bail!("{}; see --help", other.unexpected()),

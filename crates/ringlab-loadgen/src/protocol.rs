@@ -7,8 +7,10 @@ mod resp;
 
 use std::net::SocketAddr;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 use tokio::net::TcpStream;
+
+use crate::load::Pair;
 
 #[derive(Clone, Copy)]
 pub(crate) enum Endpoint {
@@ -50,6 +52,14 @@ impl Connection {
             Self::Http(client) | Self::Empty(client) => client.put(key, value).await,
             Self::Grpc(client) => client.put(key, value).await,
             Self::Resp(client) => client.put(key, value).await,
+        }
+    }
+
+    /// Stores all of `pairs` with one request.
+    pub(crate) async fn put_all(&mut self, pairs: &[Pair]) -> Result<()> {
+        match self {
+            Self::Http(client) => client.put_all(pairs).await,
+            _ => bail!("batches are measured only on Ringlab"),
         }
     }
 

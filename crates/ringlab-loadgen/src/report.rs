@@ -1,6 +1,7 @@
 //! Prints Markdown tables as results arrive, and saves the results as JSON.
 
 use std::path::Path;
+use std::time::Duration;
 
 use anyhow::Result;
 use serde_json::{Value, json};
@@ -37,6 +38,15 @@ impl Report {
             "table": self.title, "name": name, "rate": rate, "failed": failed, "seconds": seconds,
             "p50_ms": p50, "p99_ms": p99, "max_ms": max,
         }));
+    }
+
+    /// Adds a row for work that was timed only as a whole.
+    pub(crate) fn total(&mut self, name: &str, count: u64, elapsed: Duration) {
+        let seconds = elapsed.as_secs_f64();
+        let rate = count as f64 / seconds;
+        println!("| {name} | {rate:.0} | | | | | {seconds:.1} |");
+        let row = json!({ "table": self.title, "name": name, "rate": rate, "seconds": seconds });
+        self.rows.push(row);
     }
 
     pub(crate) fn target(&mut self, name: String, goal: Goal, result: f64) {

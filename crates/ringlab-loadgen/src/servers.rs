@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail, ensure};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
+use tokio::task::spawn_blocking;
 use tokio::time::{sleep, timeout};
 
 use crate::protocol::{Endpoint, http};
@@ -64,6 +65,17 @@ impl Server {
             "a server did not start:\n{}",
             fs::read_to_string(&self.log)?
         );
+        Ok(())
+    }
+
+    /// Runs the `import` command of `binary` against this server.
+    pub(crate) async fn import(&self, binary: &Path, backup: &Path) -> Result<()> {
+        let mut command = Command::new(binary.canonicalize().as_deref().unwrap_or(binary));
+        let url = format!("--url=http://{}", self.address);
+        command.env_clear().args(["import", &url]).arg(backup);
+        let output = spawn_blocking(move || command.output()).await??;
+        let errors = String::from_utf8_lossy(&output.stderr);
+        ensure!(output.status.success(), "the import failed: {errors}");
         Ok(())
     }
 

@@ -4,8 +4,11 @@ use std::io::Write;
 use std::net::SocketAddr;
 
 use anyhow::{Context, Result, ensure};
+use base64::prelude::{BASE64_STANDARD, Engine};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
+
+use crate::load::Pair;
 
 pub(crate) struct Client {
     stream: TcpStream,
@@ -21,22 +24,36 @@ impl Client {
     }
 
     pub(super) async fn put(&mut self, key: &str, value: &[u8]) -> Result<()> {
-        self.call("PUT", key, value).await.map(drop)
+        self.call("PUT /v1/keys/", key, value).await.map(drop)
+    }
+
+    pub(super) async fn put_all(&mut self, pairs: &[Pair]) -> Result<()> {
+        let operations = pairs.iter().map(|(key, value)| {
+            let value = BASE64_STANDARD.encode(value);
+            format!(r#"{{"op":"put","key":"{key}","value":"{value}"}}"#)
+        });
+        let operations = operations.collect::<Vec<_>>().join(",");
+        let body = format!(r#"{{"operations":[{operations}]}}"#);
+        let results = str::from_utf8(self.call("POST /v1/batch", "", body.as_bytes()).await?)?;
+        let stored = results.matches(r#""status":204"#).count();
+        ensure!(stored == pairs.len(), "a batch stored only {stored} keys");
+        Ok(())
     }
 
     pub(super) async fn verify(&mut self, key: &str, value: &[u8]) -> Result<()> {
         ensure!(
-            self.call("GET", key, &[]).await? == value,
+            self.call("GET /v1/keys/", key, &[]).await? == value,
             "wrong value for {key}"
         );
         Ok(())
     }
 
-    async fn call(&mut self, method: &str, key: &str, body: &[u8]) -> Result<&[u8]> {
+    /// `route` is the method and the path up to the key.
+    async fn call(&mut self, route: &str, key: &str, body: &[u8]) -> Result<&[u8]> {
         self.buffer.clear();
         write!(
             self.buffer,
-            "{method} /v1/keys/{key} HTTP/1.1\r\nhost: localhost\r\ncontent-length: {}\r\n\r\n",
+            "{route}{key} HTTP/1.1\r\nhost: localhost\r\ncontent-length: {}\r\n\r\n",
             body.len()
         )?;
         self.buffer.extend_from_slice(body);
