@@ -1,0 +1,242 @@
+// What every client must do, whether it talks to the server, the Valkey gateway or the simulation.
+//
+// A case takes an environment, whose store has no faults and has not run that case before:
+//   connect(options)  creates another client of the store
+//   sleep(ms)         lets time pass
+//   contexts          whether the store keeps siblings
+//   conditions        whether it has conditional writes
+
+import { equal, equalSets, fails } from './assert.mjs';
+
+const HOUR = 3600;
+
+const range = (length) => Array.from({ length }, (_, index) => index);
+const bytesOf = (text) => new TextEncoder().encode(text);
+const textOf = async (db, key, options) => (await db.get(key, options))?.text();
+const increment = (old) => String(Number(old?.text() ?? 0) + 1);
+const union = (siblings) => [...new Set(siblings.flatMap((sibling) => sibling.text().split(',')))].sort().join();
+
+async function collect(iterable) {
+  const items = [];
+  for await (const item of iterable) items.push(item);
+  return items;
+}
+
+async function writeSiblings(db, key, values, options = []) {
+  const { context } = await db.siblings(key);
+  for (const [index, value] of values.entries()) await db.put(key, value, { ...options[index], context });
+}
+
+const cases = {
+  async 'put, get and delete'({ connect }) {
+    const db = connect();
+    equal(await db.get('basic'), undefined);
+    await db.put('basic', '\uFEFFtea ☕');
+    const entry = await db.get('basic');
+    equal([entry.text(), entry.contentType, entry.expiresAt], ['\uFEFFtea ☕', 'text/plain; charset=utf-8', undefined]);
+    await db.put('basic', '{"cups":2}', { contentType: 'application/json' });
+    const json = await connect().get('basic');
+    equal([json.json(), json.contentType], [{ cups: 2 }, 'application/json']);
+    await db.delete('basic');
+    await db.delete('basic');
+    equal(await db.get('basic'), undefined);
+  },
+
+  async 'values are any bytes, or none'({ connect }) {
+    const db = connect();
+    const large = Uint8Array.from(range(100_000));
+    for (const value of [new Uint8Array(), large, large.subarray(250, 260)]) {
+      await db.put('bytes', value);
+      const [{ entry }] = await db.batch([{ op: 'get', key: 'bytes' }, { op: 'put', key: 'bytes:batch', value }]);
+      equal([entry.bytes, entry.contentType], [value, 'application/octet-stream']);
+      equal((await db.get('bytes:batch')).bytes, value);
+    }
+  },
+
+  async 'any key can be written, listed, read and deleted'({ connect }) {
+    const db = connect();
+    const keys = [
+      '.', '..', '...', './a', '../a', '.a/../b', '.a/.', '.a//b/', '.%2E', '.%', '. +?#&=\\', '.\0\n', '.ключ🔑', `.${'é'.repeat(8000)}`,
+      Uint8Array.of(0x2e, 0xff), Uint8Array.of(0x2e, 0xed, 0xa0, 0x80), Uint8Array.of(0x2e, ...range(256)),
+    ];
+    for (const [index, key] of keys.entries()) await db.put(key, `value ${index}`);
+    for (const [index, key] of keys.entries()) equal(await textOf(db, key), `value ${index}`);
+    equal(await textOf(db, bytesOf('.ключ🔑')), await textOf(db, '.ключ🔑'));
+    equalSets(await collect(db.list('. +')), ['. +?#&=\\']);
+    equalSets(await collect(db.list(Uint8Array.of(0x2e, 0xed))), [Uint8Array.of(0x2e, 0xed, 0xa0, 0x80)]);
+    const listed = await collect(db.list('.'));
+    equalSets(listed, keys);
+    for (const key of listed) await db.delete(key);
+    equal(await collect(db.list('.')), []);
+    await db.put('\uFEFFmarked', 'x');
+    equal(await collect(db.list('\uFEFF')), ['\uFEFFmarked']);
+  },
+
+  async 'invalid arguments are refused'({ connect }) {
+    const db = connect();
+    for (const key of ['', 'lone \uD800', 7, undefined]) await fails(db.put(key, 'x'), 'invalid_argument');
+    for (const options of [{ ttl: 0 }, { ttl: 1.5 }, { tll: 5 }, { ifMatch: 'bare' }, { ifMatch: '*', ifAbsent: true }, { contentType: 'a\nb' }, 60]) {
+      await fails(db.put('invalid', 'x', options), 'invalid_argument');
+    }
+    await fails(db.put('invalid', { not: 'text' }), 'invalid_argument');
+    await fails(db.update('invalid', () => 1), 'invalid_argument');
+    await fails(db.get('k'.repeat(16_385)), 'key_too_long');
+    await fails(db.put('invalid', new Uint8Array(2 ** 20 + 1)), 'too_large');
+    await fails(db.batch([{ op: 'put', key: 'invalid', value: 'x' }, { op: 'set', key: 'invalid' }]), 'invalid_argument');
+    equal(await db.get('invalid'), undefined);
+  },
+
+  async 'an aborted call writes nothing'({ connect }) {
+    const db = connect();
+    const error = await fails(db.put('aborted', 'x', { signal: AbortSignal.abort('enough') }), 'aborted');
+    equal(error.cause, 'enough');
+    equal(await db.get('aborted'), undefined);
+  },
+
+  async 'a listing follows its pages'({ connect }) {
+    const db = connect();
+    const keys = range(25).map((index) => `page:${index}`);
+    await db.batch([...keys, 'pages'].map((key) => ({ op: 'put', key, value: '' })));
+    equalSets([...new Set(await collect(db.list('page:', { pageSize: 4 })))], keys);
+  },
+
+  async 'a value expires, unless a put clears its ttl'({ connect, sleep }) {
+    const db = connect();
+    await db.put('ttl:long', 'x', { ttl: HOUR });
+    await db.put('ttl:cleared', 'x', { ttl: 1 });
+    await db.put('ttl:cleared', 'y');
+    await db.put('ttl:short', 'x', { ttl: 1 });
+    for (let waits = 0; waits < 600 && await db.get('ttl:short'); waits += 1) await sleep(200);
+    equal(await db.get('ttl:short'), undefined);
+    equalSets(await collect(db.list('ttl:')), ['ttl:long', 'ttl:cleared']);
+    equal(typeof (await db.get('ttl:long')).expiresAt, 'number');
+    equal((await db.get('ttl:cleared')).expiresAt, undefined);
+  },
+
+  async 'a batch gives an outcome for each operation, in order'({ connect }) {
+    const results = await connect().batch([
+      { op: 'get', key: 'batch' },
+      { op: 'put', key: 'batch', value: 'one', contentType: 'text/x-one', ttl: HOUR },
+      { op: 'put', key: 'batch', value: 'refused', context: 'invalid' },
+      { op: 'get', key: 'batch' },
+      { op: 'delete', key: 'batch' },
+      { op: 'get', key: 'batch' },
+    ]);
+    equal(results.map(({ ok }) => ok), [true, true, false, true, true, true]);
+    equal(results.map(({ entry }) => entry?.text()), [undefined, undefined, undefined, 'one', undefined, undefined]);
+    equal([results[2].error.mayBeStored, results[3].entry.contentType, typeof results[3].entry.expiresAt], [false, 'text/x-one', 'number']);
+    equal(await connect().batch([]), []);
+  },
+
+  async 'a batch may have more than 1,000 operations'({ connect }) {
+    const operations = range(1002).map((index) => ({ op: 'get', key: `many:${index}` }));
+    operations[999] = { op: 'put', key: 'many:1000', value: 'found' };
+    const results = await connect({ timeout: 120_000 }).batch(operations);
+    equal(results.filter(({ ok }) => ok).length, 1002);
+    equal(results.flatMap(({ entry }, index) => (entry ? [[index, entry.text()]] : [])), [[1000, 'found']]);
+  },
+
+  async 'siblings are merged, or raise an error'({ connect, contexts }) {
+    const db = connect();
+    if (!contexts) {
+      await fails(writeSiblings(db, 'cart', ['tea']), 'unsupported');
+      return;
+    }
+    await writeSiblings(db, 'cart', ['tea,jam', 'tea,milk']);
+    const { siblings } = await fails(db.get('cart'), 'siblings');
+    equalSets(siblings.values.map((value) => value.text()), ['tea,jam', 'tea,milk']);
+    await fails(db.update('cart', () => 'lost'), 'siblings');
+    equal((await db.batch([{ op: 'get', key: 'cart' }]))[0].error.code, 'siblings');
+    equal(await textOf(db, 'cart', { merge: (values) => values.find((value) => value.text() === 'tea,jam') }), 'tea,jam');
+    const merged = await connect({ merge: union }).get('cart');
+    equal(merged.text(), 'jam,milk,tea');
+    await db.put('cart', merged.bytes, { context: merged.context });
+    equal(await textOf(db, 'cart'), 'jam,milk,tea');
+  },
+
+  async 'merged siblings last as long as the longest'({ connect, contexts }) {
+    if (!contexts) return;
+    const db = connect({ merge: union });
+    await writeSiblings(db, 'lasting', ['a', 'b'], [{ ttl: HOUR }, { ttl: 2 * HOUR }]);
+    const latest = (await db.siblings('lasting')).values.find((value) => value.text() === 'b').expiresAt;
+    await db.update('lasting', (old) => `${old.text()},c`);
+    equal((await db.siblings('lasting')).values.map((value) => [value.text(), value.expiresAt]), [['a,b,c', latest]]);
+  },
+
+  async 'a conditional write needs the current ETag'({ connect, conditions }) {
+    const db = connect();
+    if (!conditions) {
+      await fails(db.put('lock', 'ada', { ifAbsent: true }), 'unsupported');
+      equal(await db.get('lock'), undefined);
+      return;
+    }
+    await fails(db.put('lock', 'ada', { ifMatch: '*' }), 'precondition_failed');
+    const first = await db.put('lock', 'ada', { ifAbsent: true });
+    await fails(db.put('lock', 'ben', { ifAbsent: true }), 'precondition_failed');
+    equal((await db.get('lock')).etag, first.etag);
+    const second = await db.put('lock', 'ada', { ifMatch: first.etag });
+    await fails(db.put('lock', 'ben', { ifMatch: first.etag }), 'precondition_failed');
+    await fails(db.delete('lock', { ifMatch: first.etag }), 'precondition_failed');
+    const results = await db.batch([{ op: 'put', key: 'lock', value: 'ben', ifAbsent: true }, { op: 'delete', key: 'lock', ifMatch: second.etag }]);
+    equal(results.map(({ error }) => error?.code), ['precondition_failed', undefined]);
+    equal(await db.get('lock'), undefined);
+  },
+
+  async 'update keeps the deadline and the content type, unless told otherwise'({ connect }) {
+    const db = connect({ merge: union });
+    await db.put('kept', '1', { ttl: HOUR, contentType: 'application/json' });
+    const { expiresAt } = await db.get('kept');
+    equal((await db.update('kept', increment)).text(), '2');
+    const kept = await db.get('kept');
+    equal([kept.text(), kept.contentType, kept.expiresAt], ['2', 'application/json', expiresAt]);
+    await db.update('kept', increment, { ttl: 2 * HOUR, contentType: 'text/plain' });
+    const changed = await db.get('kept');
+    equal([changed.contentType, changed.expiresAt > expiresAt], ['text/plain', true]);
+    await db.update('kept', increment, { ttl: null });
+    equal((await db.get('kept')).expiresAt, undefined);
+  },
+
+  async 'update can create a key, leave it alone or delete it'({ connect }) {
+    const db = connect({ merge: union });
+    const created = await db.update('changing', async (old) => `was ${old}`);
+    equal((await db.update('changing', () => undefined)).text(), 'was undefined');
+    equal((await db.get('changing')).etag, created.etag);
+    equal(await db.update('changing', () => null), undefined);
+    equal(await db.get('changing'), undefined);
+    equal(await db.update('changing', () => Promise.reject('mine')).catch((reason) => reason), 'mine');
+  },
+
+  async 'eight clients bring a counter to exactly 200'({ connect, conditions }) {
+    if (!conditions) {
+      const error = await fails(connect().update('counter', increment), 'unsupported');
+      equal(error.message.includes('`merge`'), true);
+      return;
+    }
+    await Promise.all(range(8).map(async () => {
+      const db = connect();
+      for (let count = 0; count < 25; count += 1) await db.update('counter', increment);
+    }));
+    equal(await textOf(connect(), 'counter'), '200');
+  },
+
+  async 'update gives up after its attempts'({ connect, conditions }) {
+    if (!conditions) return;
+    const db = connect();
+    let calls = 0;
+    const interfere = async () => {
+      calls += 1;
+      await db.put('contended', `other ${calls}`);
+      return 'mine';
+    };
+    await fails(db.update('contended', interfere, { attempts: 3 }), 'contention');
+    equal(await textOf(db, 'contended'), 'other 3');
+  },
+
+  async 'concurrent updates with merge lose nothing'({ connect }) {
+    const items = range(6).map((index) => `item-${index}`);
+    await Promise.all(items.map((item) => connect({ merge: union }).update('set', (old) => (old ? `${old.text()},${item}` : item))));
+    equalSets((await textOf(connect(), 'set', { merge: union })).split(','), items);
+  },
+};
+
+export const CONTRACT = Object.entries(cases).map(([name, run]) => ({ name, run }));
