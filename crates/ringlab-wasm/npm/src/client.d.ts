@@ -41,51 +41,54 @@ export type Change = (old: Entry | undefined) => Data | null | undefined | Promi
 /** Options that can be set for a client and overridden for one call. */
 export interface RequestOptions {
   /** Milliseconds to wait for each request, or `Infinity`. Default: 10,000. */
-  timeout?: number;
+  timeout?: number | undefined;
   /** How many more times to try every address, where that is safe. Default: 3. */
-  retries?: number;
+  retries?: number | undefined;
   /** Replicas that must answer a read. Default: the server's setting. */
-  r?: number;
+  r?: number | undefined;
   /** Replicas that must store a write. Default: the server's setting. */
-  w?: number;
+  w?: number | undefined;
 }
 
 export interface ClientOptions extends RequestOptions {
   /** The default for `get`, `update` and `batch`. */
-  merge?: Merge;
+  merge?: Merge | undefined;
 }
 
 export interface ConnectOptions extends ClientOptions {
   /** The server's bearer token. */
-  token?: string;
+  token?: string | undefined;
   /** Replaces the global `fetch`, for example to trust a private certificate authority. */
-  fetch?: (url: string, init: RequestInit) => Promise<Response>;
+  fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
 }
 
 export interface CallOptions extends RequestOptions {
   /** Ends the call, including its retries, with the error `aborted`. */
-  signal?: AbortSignal;
+  signal?: AbortSignal | undefined;
 }
 
 export interface GetOptions extends CallOptions {
-  merge?: Merge;
+  merge?: Merge | undefined;
 }
 
-/** What a write replaces. Give at most one; without any, it replaces whatever the key holds. */
+/**
+ * What a write replaces. Give at most one. If all are absent or undefined, it replaces whatever the key
+ * holds: for a key that may be missing, use `{ ifMatch: entry?.etag, ifAbsent: !entry }`.
+ */
 export interface Precondition {
   /** Replaces the values that a read saw. Values written since then remain as siblings. */
-  context?: string;
+  context?: string | undefined;
   /** Writes only if the key has this ETag, or any value for `'*'`. Otherwise: `precondition_failed`. */
-  ifMatch?: string;
+  ifMatch?: string | undefined;
   /** Writes only if the key is missing. Otherwise: `precondition_failed`. */
-  ifAbsent?: boolean;
+  ifAbsent?: boolean | undefined;
 }
 
 export interface ValueOptions {
   /** Whole seconds until the value expires, up to ten years. Default: it never expires. */
-  ttl?: number;
+  ttl?: number | undefined;
   /** Default: `text/plain; charset=utf-8` for a string, `application/octet-stream` for bytes. */
-  contentType?: string;
+  contentType?: string | undefined;
 }
 
 export interface PutOptions extends CallOptions, Precondition, ValueOptions {}
@@ -94,16 +97,16 @@ export interface DeleteOptions extends CallOptions, Precondition {}
 
 export interface UpdateOptions extends GetOptions {
   /** Whole seconds until the new value expires, or `null` for never. Default: the old value's deadline. */
-  ttl?: number | null;
+  ttl?: number | null | undefined;
   /** Default: the old value's content type. */
-  contentType?: string;
+  contentType?: string | undefined;
   /** How many times to lose against other writers before failing with `contention`. Default: 100. */
-  attempts?: number;
+  attempts?: number | undefined;
 }
 
 export interface ListOptions extends CallOptions {
   /** Keys to ask for in one request, 1 to 10,000. Default: 1,000. */
-  pageSize?: number;
+  pageSize?: number | undefined;
 }
 
 export type BatchOperation =
@@ -177,5 +180,5 @@ export type AdapterOptions = (
   | ({ url: string | URL | readonly (string | URL)[] } & ConnectOptions)
 ) & {
   /** Precedes every key, so that `clear` leaves other data alone. */
-  prefix?: string;
+  prefix?: string | undefined;
 };

@@ -25,3 +25,5 @@ export class KeyvRinglab {
   clear(): Promise<void>;
   iterator(): AsyncGenerator<any[], void>;
 }
+
+export default KeyvRinglab;

@@ -95,6 +95,8 @@ export class KeyvRinglab {
   }
 }
 
+export default KeyvRinglab;
+
 /**
  * The server keeps a value until the next whole second. Keyv's default format has the exact deadline.
  * @param {Entry | undefined} entry

@@ -4,8 +4,10 @@ import type { AdapterOptions, Client } from './client.js';
 
 export type DriverOptions = AdapterOptions & {
   /** Seconds until an item expires, unless it is set with a `ttl` of its own. Default: never. */
-  ttl?: number;
+  ttl?: number | undefined;
 };
 
 /** A driver for unstorage: `createStorage({ driver: ringlabDriver({ url }) })`. The default `prefix` is `unstorage:`. */
 export function ringlabDriver(options: DriverOptions): Driver<DriverOptions, Client>;
+
+export default ringlabDriver;

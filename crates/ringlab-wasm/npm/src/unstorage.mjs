@@ -51,3 +51,5 @@ export function ringlabDriver(options) {
     clear: (base = '') => scope.clear(base),
   };
 }
+
+export default ringlabDriver;

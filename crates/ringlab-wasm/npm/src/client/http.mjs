@@ -1,7 +1,7 @@
 // The transport of `ringlab/client`: `fetch` and real timers.
 
 import { aborted } from './errors.mjs';
-import { STREAMS_WRITES, networkFailure, streamed } from './network.mjs';
+import { NO_REDIRECTS, STREAMS_WRITES, networkFailure, readBody, redirected, streamed } from './network.mjs';
 import { batchExchange, keyExchange, listExchange, parseError } from './wire.mjs';
 
 /** @import { ConnectOptions } from '../client.js' */
@@ -29,8 +29,9 @@ export class HttpTransport {
   /** @type {Transport['execute']} */
   execute(operations, request) {
     const [first] = operations;
-    // A DELETE has no body that could be a stream.
-    const isAlone = operations.length === 1 && !(STREAMS_WRITES && first.op === 'delete');
+    // A stream prevents a resend only if it has content, which a batch always has.
+    const needsBody = STREAMS_WRITES && first.op !== 'get' && !first.value?.length;
+    const isAlone = operations.length === 1 && !needsBody;
     return this.#send((isAlone && keyExchange(first, request)) || batchExchange(operations, request), request);
   }
 
@@ -64,18 +65,17 @@ export class HttpTransport {
    */
   async #send({ method, path, headers, body, parse }, { address, timeout, signal }) {
     const url = this.#urls[address];
-    if (this.#authorization) headers.authorization = this.#authorization;
+    if (this.#authorization) headers = { ...headers, authorization: this.#authorization };
     const controller = new AbortController();
     const abort = () => controller.abort();
     const timer = timeout === Infinity ? undefined : setTimeout(abort, timeout);
     signal?.addEventListener('abort', abort);
     let response, bytes;
     try {
-      // Following a redirect would send a write twice, or turn it into a GET.
-      const init = { method, headers, body, redirect: 'manual', signal: controller.signal };
+      const init = { method, headers, body, signal: controller.signal, ...NO_REDIRECTS };
       if (STREAMS_WRITES && body !== undefined) Object.assign(init, streamed(body));
       response = await (this.#fetch ?? fetch)(url + path, /** @type {RequestInit} */ (init));
-      bytes = response.status === 204 ? NO_BODY : new Uint8Array(await response.arrayBuffer());
+      bytes = response.status === 204 ? NO_BODY : await readBody(response);
     } catch (error) {
       if (signal?.aborted) return { error: aborted(signal, true) };
       if (!controller.signal.aborted) return { error: networkFailure(url, error) };
@@ -104,10 +104,8 @@ function responseFailure(url, response, body) {
   // The server's own 404 here means an unknown route, which must not pass for a missing key.
   const failed = status === 404 ? undefined : parseError(response, body);
   if (failed) return { ...failed.error, retryAfter };
-  const isRedirect = response.type === 'opaqueredirect' || (status > 300 && status < 400);
-  const message = isRedirect
-    ? `${url} answered with a redirect, which the client does not follow; connect to the final address`
-    : `${url} answered ${status} with something other than a Ringlab result; check the address, the server's version and any proxy in between`;
+  if (response.type === 'opaqueredirect' || (status > 300 && status < 400)) return redirected(url);
+  const message = `${url} answered ${status} with something other than a Ringlab result; check the address, the server's version and any proxy in between`;
   // A proxy's 4xx refuses a request, but its 5xx can follow one that it has passed on.
   return { code: 'bad_response', message, mayBeStored: status < 400 || status >= 500, status, retryAfter };
 }

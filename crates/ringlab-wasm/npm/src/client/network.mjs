@@ -1,4 +1,4 @@
-// What differs between the runtimes' `fetch` when a connection fails.
+// What differs between the runtimes' implementations of `fetch`.
 
 /** @import { Failure } from './transport.js' */
 
@@ -8,6 +8,14 @@
  * resend too, but cannot stream a request over HTTP/1.1.
  */
 export const STREAMS_WRITES = 'Deno' in globalThis || 'Bun' in globalThis;
+
+const IS_NODE = !STREAMS_WRITES && typeof globalThis.process?.versions?.undici === 'string' && !('WebSocketPair' in globalThis);
+
+/**
+ * Following a redirect would send a write twice, or turn it into a GET. With its options here, Node also
+ * skips a copy of each request. workerd accepts only `manual`.
+ */
+export const NO_REDIRECTS = IS_NODE ? { redirect: 'error', window: null } : { redirect: 'manual' };
 
 /** Codes of Node and Bun for failures to resolve a name, to connect, or to verify a certificate. */
 const NOT_CONNECTED = /^(ECONNREFUSED|ConnectionRefused|ENOTFOUND|UND_ERR_CONNECT_TIMEOUT|CERT_\w+|\w*SELF_SIGNED_CERT\w*|UNABLE_TO_VERIFY_LEAF_SIGNATURE|ERR_TLS_CERT_ALTNAME_INVALID)$/;
@@ -19,11 +27,31 @@ const NOT_CONNECTED = /^(ECONNREFUSED|ConnectionRefused|ENOTFOUND|UND_ERR_CONNEC
 export function streamed(body) {
   const stream = new ReadableStream({
     start(controller) {
-      if (body.length > 0) controller.enqueue(typeof body === 'string' ? new TextEncoder().encode(body) : body);
+      controller.enqueue(typeof body === 'string' ? new TextEncoder().encode(body) : body);
       controller.close();
     },
   });
   return { body: stream, duplex: 'half' };
+}
+
+/** @param {Response} response */
+export async function readBody(response) {
+  // A mock of `fetch` may have a body that is no web stream.
+  if (!IS_NODE || !response.body?.getReader) return new Uint8Array(await response.arrayBuffer());
+  // In Node this is faster than `arrayBuffer`.
+  const reader = response.body.getReader();
+  const chunks = [];
+  for (let next = await reader.read(); !next.done; next = await reader.read()) chunks.push(next.value);
+  return chunks.length === 1 && chunks[0].length === chunks[0].buffer.byteLength ? chunks[0] : new Uint8Array(globalThis.Buffer.concat(chunks));
+}
+
+/**
+ * @param {string} url
+ * @returns {Failure}
+ */
+export function redirected(url) {
+  const message = `${url} answered with a redirect, which the client does not follow; connect to the final address`;
+  return { code: 'bad_response', message, mayBeStored: true };
 }
 
 /**
@@ -34,6 +62,7 @@ export function streamed(body) {
  */
 export function networkFailure(url, error) {
   const reason = error?.cause ?? error;
+  if (reason?.message === 'unexpected redirect') return redirected(url);
   // Deno's message starts with the request's URL, which may hold a long key.
   const detail = String(reason?.message || reason?.code || reason).replace(/^error sending request .*?: client error /, '').trim();
   if (isNotConnected(reason)) {

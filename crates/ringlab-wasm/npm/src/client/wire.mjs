@@ -8,7 +8,7 @@
  * @typedef {object} Exchange
  * @property {string} method
  * @property {string} path With its query.
- * @property {Record<string, string>} headers
+ * @property {Record<string, string>} [headers]
  * @property {string | Uint8Array} [body]
  * @property {(response: Response, body: Uint8Array) => T | undefined} parse
  *   Gives undefined, or throws, unless the response is Ringlab's answer to a successful request.
@@ -35,7 +35,7 @@ export function keyExchange(operation, { r, w }) {
   // No URL can end in the segment `.` or `..`, even escaped.
   if (key === '.' || key === '..' || key.length > PATH_KEY_MAX || operation.expiresAt !== undefined) return undefined;
   const path = `/v1/keys/${key}${query({ r, w, ttl: operation.ttl })}`;
-  return operation.op === 'get' ? { method: 'GET', path, headers: {}, parse: parseRead } : writeExchange(operation, path);
+  return operation.op === 'get' ? { method: 'GET', path, parse: parseRead } : writeExchange(operation, path);
 }
 
 /**
@@ -48,7 +48,6 @@ export function listExchange({ prefix, limit, cursor }, { r }) {
     method: 'GET',
     // The server takes a cursor exactly as it gave it.
     path: `/v1/keys${query({ prefix: escape(prefix), limit, cursor, r })}`,
-    headers: {},
     parse(response, body) {
       if (response.status !== 200) return undefined;
       const page = parseJson(body);
