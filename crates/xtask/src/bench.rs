@@ -16,9 +16,10 @@ const CORE: &str = "crates/ringlab-bench/Cargo.toml";
 
 /// The name and launcher of a benchmark outside `ringlab-bench`.
 type Bench = (&'static str, fn(&Checkout) -> Result<(), Failure>);
-const OTHERS: [Bench; 5] = [
+const OTHERS: [Bench; 6] = [
     ("plan", plan),
     ("npm", npm),
+    ("client", client),
     ("page", |checkout| page(checkout, None)),
     ("crowd", crowd::run),
     ("crowd-worker", crowd_worker),
@@ -88,6 +89,16 @@ fn server(checkout: &Checkout, options: &[OsString]) -> Result<(), Failure> {
 
 fn plan(checkout: &Checkout) -> Result<(), Failure> {
     node::consumers(checkout)?;
+    script_with_binary(checkout, "plan.mjs")
+}
+
+fn client(checkout: &Checkout) -> Result<(), Failure> {
+    node::node(checkout)?;
+    script_with_binary(checkout, "client.mjs")
+}
+
+/// Runs a benchmark script of the npm package on the release build of `ringlab`.
+fn script_with_binary(checkout: &Checkout, script: &str) -> Result<(), Failure> {
     process::run(checkout.cargo().args([
         "build",
         "--release",
@@ -97,7 +108,7 @@ fn plan(checkout: &Checkout) -> Result<(), Failure> {
     process::run(
         checkout
             .command("node")
-            .arg(format!("{}/bench/plan.mjs", node::PACKAGE))
+            .arg(format!("{}/bench/{script}", node::PACKAGE))
             .args(["target/release/ringlab", "target/bench"]),
     )
 }

@@ -135,6 +135,13 @@ pub(crate) const STEPS: &[Step] = &[
         run: lint_wasm,
     },
     Step {
+        name: "npm-client",
+        about: "the JavaScript client and its adapters on real servers",
+        suite: Suite::Full,
+        lane: Lane::Last,
+        run: npm_client,
+    },
+    Step {
         name: "e2e",
         about: "the dashboard in headless Chromium",
         suite: Suite::Full,
@@ -393,18 +400,31 @@ fn live(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
 }
 
 fn npm(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
+    process::count(&mut npm_tests(checkout, profile, "test/run.mjs")?)
+}
+
+fn npm_client(checkout: &Checkout) -> Result<Tally, Failure> {
+    services::install(checkout)?;
+    let mut tests = npm_tests(checkout, Profile::Test, "test/client/run.mjs")?;
+    process::run(&mut build_beside_tests(checkout, "ringlab"))?;
+    process::count(tests.arg("target/debug/ringlab"))
+}
+
+/// Creates the command that runs a test script of the npm package. Each script builds the package,
+/// but reuses wasm modules whose sources have not changed.
+fn npm_tests(checkout: &Checkout, profile: Profile, script: &str) -> Result<Command, Failure> {
     tools::wasm_target(checkout)?;
     tools::wasm_bindgen(checkout)?;
     node::packages(checkout)?;
     node::consumers(checkout)?;
     let mut tests = checkout.command("node");
     tests
-        .arg(format!("{}/test/run.mjs", node::PACKAGE))
+        .arg(format!("{}/{script}", node::PACKAGE))
         .env("CHROME", browser::browser(checkout)?.chromium);
     if profile == Profile::Test {
         tests.env("RINGLAB_NPM_PROFILE", profile::WASM_TEST);
     }
-    process::count(&mut tests)
+    Ok(tests)
 }
 
 /// Builds the dashboard, and creates the command that runs a Playwright project on that build.

@@ -40,7 +40,8 @@ export async function examples(folder) {
 // Each block of JavaScript in the README is a program of its own.
 function snippets(folder) {
   const text = readFileSync(join(home, 'README.md'), 'utf8');
-  const blocks = [...text.matchAll(/^```js\n(.*?)^```/gms)];
+  // Those that need a server run in client/run.mjs.
+  const blocks = [...text.matchAll(/^```js\n(.*?)^```/gms)].filter(([, code]) => !code.includes('http://127.0.0.1:3000'));
   assert.ok(blocks.length > 0, 'the README has no snippet');
   blocks.forEach(([, code], number) => {
     const file = `snippet-${number + 1}.mjs`;

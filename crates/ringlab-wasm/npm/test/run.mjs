@@ -2,7 +2,7 @@
 // Usage: node test/run.mjs [--built], which takes what is in dist/ already.
 
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { Miniflare } from 'miniflare';
@@ -16,7 +16,7 @@ import { gitInstall } from './git.mjs';
 import { check, report } from './harness.mjs';
 import { placements } from './placements.mjs';
 import { planning } from './plan.mjs';
-import { home, node, packed, run, tool } from './workspace.mjs';
+import { home, node, otherRuntimes, packed, run, tool } from './workspace.mjs';
 
 if (!process.argv.includes('--built')) await buildPackage();
 const { tarball, project, install } = await packed();
@@ -48,19 +48,8 @@ gitInstall(project('git', 'consumers/node', 'consumers/typescript'), apart, isEx
 const plain = await install('node', 'consumers/node');
 check('Node, import', async () => isExpected(await node(plain, 'main.mjs')));
 check('Node, require', async () => isExpected(await node(plain, 'main.cjs')));
-for (const [name, makers, program, ...words] of [
-  ['Deno', '@deno', 'deno', 'run', '--allow-read', '--no-lock', '--node-modules-dir=manual'],
-  ['Bun', '@oven', 'bin/bun'],
-]) {
-  const builds = join(home, 'node_modules', makers);
-  // npm brings those that fit the machine.
-  const [build] = existsSync(builds) ? readdirSync(builds).sort() : [];
-  if (build) {
-    const there = join(builds, build, program);
-    check(name, async () => isExpected(await run(plain, there, ...words, 'main.mjs')));
-  } else {
-    console.log(`left out: ${name}, which has no build for this machine`);
-  }
+for (const { name, command } of otherRuntimes('--allow-read')) {
+  check(name, async () => isExpected(await run(plain, ...command, 'main.mjs')));
 }
 
 const typescript = await install('typescript', 'consumers/typescript');
@@ -91,8 +80,8 @@ check('a plain page, and what a failed load says', async () => {
   const [lost, notWasm, offline, other] = failures;
   assert.match(lost, /^LOAD_FAILED: .*nowhere\.wasm: HTTP 404/);
   assert.match(notWasm, /^LOAD_FAILED: .*index\.html: it is not WebAssembly/);
-  assert.match(offline, /^LOAD_FAILED: .*what was given: offline/);
-  assert.match(other, /^LOAD_FAILED: .*what was given: .*import/i);
+  assert.match(offline, /^LOAD_FAILED: .*the argument of init\(\): offline/);
+  assert.match(other, /^LOAD_FAILED: .*the argument of init\(\): .*import/i);
   for (const once of ['ring.wasm', 'cluster.wasm', 'placement.wasm', 'import.wasm']) {
     assert.equal(loaded.filter((name) => name === once).length, 1, `${once} of ${loaded}`);
   }

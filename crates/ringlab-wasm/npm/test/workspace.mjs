@@ -1,7 +1,7 @@
 // A fresh folder where the packed package is installed, and programs run as a stranger's would.
 
 import { execFile } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -27,6 +27,19 @@ export const node = (folder, ...words) => run(folder, process.execPath, ...words
 // A development tool of this package, by its script.
 export const tool = (folder, script, ...words) =>
   node(folder, join(home, 'node_modules', script), ...words);
+
+/** Gives the commands that run a script in Deno and Bun, where npm has installed a build for this machine. */
+export function otherRuntimes(denoPermission) {
+  return [
+    ['Deno', '@deno', 'deno', 'run', denoPermission, '--no-lock', '--node-modules-dir=manual'],
+    ['Bun', '@oven', 'bin/bun'],
+  ].flatMap(([name, scope, program, ...args]) => {
+    const builds = join(home, 'node_modules', scope);
+    const [build] = existsSync(builds) ? readdirSync(builds).sort() : [];
+    if (!build) console.log(`left out: ${name}, which has no build for this machine`);
+    return build ? [{ name, command: [join(builds, build, program), ...args] }] : [];
+  });
+}
 
 // Packs the package and gives what installs it into folders of their own.
 export async function packed() {

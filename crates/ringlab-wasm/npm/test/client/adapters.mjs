@@ -1,0 +1,98 @@
+// The adapters, used through Keyv and unstorage on a real server.
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import Keyv5 from 'keyv';
+import Keyv6 from 'keyv6';
+import { createStorage } from 'unstorage';
+
+import { tool } from '../workspace.mjs';
+import { unusedUrl } from './servers.mjs';
+
+const HOUR_MS = 3_600_000;
+
+async function collect(iterable) {
+  const items = [];
+  for await (const item of iterable) items.push(item);
+  return items.sort();
+}
+
+export function adapters(check, { connect, ClientError, KeyvRinglab, ringlabDriver }, folder) {
+  check("Keyv's published test suite", async (servers) => {
+    process.env.RINGLAB_URL = await servers.ringlab('--nodes=1');
+    const options = ['--testTimeout=120000', '--hookTimeout=120000', '--reporter=default', '--reporter=json', '--outputFile=keyv.json'];
+    await tool(folder, 'vitest/vitest.mjs', 'run', ...options);
+    const { numPassedTests, numTotalTests } = JSON.parse(readFileSync(join(folder, 'keyv.json'), 'utf8'));
+    assert.deepEqual([numPassedTests, numTotalTests], [42, 42]);
+  });
+
+  for (const [name, Keyv] of [['Keyv 5', Keyv5], ['Keyv 6', Keyv6]]) {
+    check(`${name}: clear and iterator stay within their namespace`, async (servers) => {
+      const client = connect(await servers.ringlab());
+      await client.put('other', 'data');
+      const caches = ['a', 'a:b', undefined].map((namespace) => new Keyv({ store: new KeyvRinglab({ client }), namespace }));
+      for (const [index, keyv] of caches.entries()) await keyv.setMany([{ key: 'b:c', value: index }, { key: '..', value: { index } }]);
+      for (const [index, keyv] of caches.entries()) {
+        const entries = await collect(keyv.iterator());
+        assert.deepEqual(entries.map(([, value]) => value), [{ index }, index]);
+        // Keyv 5 cuts each key at its first colon, which is right only for a namespace without one.
+        if (Keyv === Keyv6 || index === 0) assert.deepEqual(entries.map(([key]) => key), ['..', 'b:c']);
+        assert.deepEqual(await keyv.getMany(['b:c', 'none']), [index, undefined]);
+        assert.deepEqual([await keyv.delete('..'), await keyv.delete('..'), await keyv.has('b:c')], [true, false, true]);
+        await keyv.clear();
+      }
+      assert.deepEqual(await collect(client.list()), ['other']);
+    });
+
+    check(`${name}: the server expires a value, no earlier than Keyv`, async (servers) => {
+      const client = connect(await servers.ringlab());
+      const keyv = new Keyv({ store: new KeyvRinglab({ client }) });
+      await keyv.set('long', 'x', HOUR_MS + 400);
+      const entry = await client.get((await collect(client.list()))[0]);
+      assert.ok(entry.expiresAt >= entry.json().expires && entry.expiresAt < Date.now() + HOUR_MS + 2000);
+      await keyv.set('short', 'x', 1);
+      await new Promise((resolve) => setTimeout(resolve, 5));
+      assert.equal(await keyv.has('short'), false);
+    });
+  }
+
+  check('unstorage: items, raw items, keys and clear', async (servers) => {
+    const url = await servers.ringlab();
+    const db = connect(url);
+    await db.put('other', 'data');
+    const storage = createStorage().mount('db', ringlabDriver({ url, prefix: 'app:' }));
+    await storage.setItem('db:users/ada', { age: 36 });
+    await storage.setItems([{ key: 'db:users:ben', value: 'text' }, { key: 'db:usersx', value: 0 }]);
+    await storage.setItemRaw('db:raw', Uint8Array.of(0, 255).buffer);
+    assert.deepEqual([await storage.getItem('db:users:ada'), await storage.getItem('db:none')], [{ age: 36 }, null]);
+    assert.deepEqual(await storage.getItems(['db:usersx', 'db:none']), [{ key: 'db:usersx', value: 0 }, { key: 'db:none', value: null }]);
+    assert.deepEqual(await storage.getItemRaw('db:raw'), Uint8Array.of(0, 255));
+    assert.deepEqual((await storage.getKeys('db:users')).sort(), ['db:users:ada', 'db:users:ben']);
+    await storage.removeItem('db:raw');
+    assert.deepEqual([await storage.hasItem('db:raw'), await storage.hasItem('db:usersx')], [false, true]);
+    assert.equal((await db.get('app:users:ben')).text(), 'text');
+    await storage.clear();
+    assert.deepEqual(await collect(db.list()), ['other']);
+  });
+
+  check('unstorage: ttl', async (servers) => {
+    const storage = createStorage({ driver: ringlabDriver({ url: await servers.ringlab(), ttl: 3600 }) });
+    await storage.setItem('default', 'x');
+    await storage.setItem('never', 'x', { ttl: 0 });
+    await storage.setItems([{ key: 'own', value: 'x' }], { ttl: 7200 });
+    const hours = await Promise.all(['default', 'never', 'own'].map(async (key) => Math.round((await storage.getMeta(key)).ttl / 3600)));
+    assert.deepEqual(hours, [1, NaN, 2]);
+  });
+
+  check('adapters pick one sibling, and pass failures on', async (servers) => {
+    const client = connect(await servers.ringlab());
+    const { context } = await client.siblings('unstorage:k');
+    for (const value of ['b', 'c', 'a']) await client.put('unstorage:k', value, { context });
+    assert.equal(await createStorage({ driver: ringlabDriver({ client }) }).getItem('k'), 'c');
+    const unreachable = createStorage({ driver: ringlabDriver({ url: await unusedUrl(), retries: 0 }) });
+    await assert.rejects(unreachable.getItem('k'), (error) => error instanceof ClientError && error.code === 'network');
+    assert.throws(() => new KeyvRinglab('http://127.0.0.1:3000'), { code: 'invalid_argument' });
+  });
+}

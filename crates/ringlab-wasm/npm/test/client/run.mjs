@@ -1,0 +1,66 @@
+// Tests the packed client and its adapters against real servers.
+// Usage: node test/client/run.mjs RINGLAB_BINARY [--built] [--only=TEXT]
+// `--built` takes what is in dist/ already. Without it, wasm modules are compiled only if their sources changed.
+
+import assert from 'node:assert/strict';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+
+import { buildPackage } from '../../build.mjs';
+import { check, report } from '../harness.mjs';
+import { home, node, packed, tool } from '../workspace.mjs';
+import { adapters } from './adapters.mjs';
+import { retries } from './retries.mjs';
+import { runtimes } from './runtimes.mjs';
+import { Servers } from './servers.mjs';
+import { stores } from './stores.mjs';
+
+const root = resolve(home, '../../..');
+const options = { built: { type: 'boolean' }, only: { type: 'string', default: '' } };
+const { values: { built, only }, positionals: [binary] } = parseArgs({ options, allowPositionals: true });
+
+if (!built) await buildPackage();
+const folder = await (await packed()).install('client', 'consumers/client');
+const linked = ['keyv', 'keyv6', 'unstorage', '@keyv/test-suite', 'timekeeper', 'vitest'].map((name) => [home, name]);
+for (const [owner, name] of [...linked, [root, '@types/node']]) {
+  const link = join(folder, 'node_modules', name);
+  mkdirSync(dirname(link), { recursive: true });
+  symlinkSync(join(owner, 'node_modules', name), link);
+}
+
+/** Registers a check that starts its own servers. */
+function checkWithServers(name, run) {
+  if (name.includes(only)) check(name, () => Servers.with(resolve(binary), run));
+}
+
+// These checks load the CommonJS entries. The runtimes and the examples import the modules.
+const require = createRequire(join(folder, 'package.json'));
+const entries = { ...require('ringlab/client'), ...require('ringlab/keyv'), ...require('ringlab/unstorage') };
+retries(checkWithServers, entries);
+stores(checkWithServers, entries);
+runtimes(checkWithServers, folder);
+adapters(checkWithServers, entries, folder);
+
+checkWithServers('the types of the client and the adapters', () => tool(
+  folder, 'typescript/bin/tsc', '--noEmit', '--strict', '--exactOptionalPropertyTypes', '--skipLibCheck',
+  '--target', 'es2022', '--module', 'nodenext', '--types', 'node', 'types.ts',
+));
+
+// The other examples of the package's README need no server, and run in ../examples.mjs.
+for (const page of ['README.md', 'docs/client.md', 'crates/ringlab-wasm/npm/README.md']) {
+  checkWithServers(`the examples in ${page}`, async (servers) => {
+    const blocks = [...readFileSync(join(root, page), 'utf8').matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code);
+    const examples = blocks.filter((code) => code.includes('http://127.0.0.1:3000'));
+    assert.ok(examples.length > 0);
+    for (const code of examples) {
+      writeFileSync(join(folder, 'example.mjs'), code.replaceAll('http://127.0.0.1:3000', await servers.ringlab()));
+      // A comment after `console.log` gives its output.
+      const expected = [...code.matchAll(/console\.log\(.*\); +\/\/ (.*)/g)].map(([, line]) => line);
+      assert.equal(await node(folder, 'example.mjs'), expected.join('\n'));
+    }
+  });
+}
+
+process.exit(await report() ? 0 : 1);
