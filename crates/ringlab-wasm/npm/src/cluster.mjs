@@ -25,7 +25,7 @@ export class Cluster extends Handle {
     ready();
     checkOptions('Cluster', options, ['nodes', 'virtualNodes', 'seed', 'settings', 'keys'], asSetting);
     checkVirtualNodes(virtualNodes);
-    whole(seed, 'BAD_OPTION', 'a whole number of 32 bits as a seed');
+    whole(seed, 'BAD_OPTION', 'the seed to be an unsigned 32-bit integer');
     const specs = nodesOf(nodes);
     const chosen = settingsOf(settings);
     const none = keys === undefined ? Keyspace.from([]) : undefined;
@@ -77,7 +77,7 @@ export class Cluster extends Handle {
   }
 
   rezone(name, zone) {
-    return this.#do((raw) => raw.rezone(nodeName(name), text(zone, 'a zone')));
+    return this.#do((raw) => raw.rezone(nodeName(name), text(zone, 'the zone')));
   }
 
   // Settings of the store, all at once: `{ n: 5, r: 3, readRepair: 'blocking' }`.
@@ -176,7 +176,7 @@ export class Cluster extends Handle {
   // Plays a scenario file: steps with what is expected to be seen after each.
   static play(scenario) {
     ready();
-    const told = attempt(() => playScenario(text(scenario, 'a scenario', 'BAD_SCENARIO')));
+    const told = attempt(() => playScenario(text(scenario, 'the scenario', 'BAD_SCENARIO')));
     return { passed: told.differences.length === 0, ...told };
   }
 
@@ -216,7 +216,7 @@ class Client {
 
   put(key, value, options) {
     if (typeof value !== 'string' && !isBytes(value)) {
-      throw wrong('BAD_VALUE', 'a string or a Uint8Array as a value', value);
+      throw wrong('BAD_VALUE', 'the value to be a string or a Uint8Array', value);
     }
     const bytes = bytesOf(value);
     this.#prepare(key, options, bytes.length);
@@ -238,7 +238,7 @@ class Client {
     const { context, ...settings } = named(options);
     this.#prefer(settings);
     if (context === undefined) return;
-    if (!isBytes(context)) throw wrong('BAD_CONTEXT', 'the context of an answer', context);
+    if (!isBytes(context)) throw wrong('BAD_CONTEXT', 'the context from an earlier read or write', context);
     attempt(() => this.#cluster[RAW].takeContext(this.#number, bytesOf(key), context, valueBytes));
   }
 
@@ -259,7 +259,7 @@ const MEANT = {
   unreachable: ({ needed, answered }) => ({ needed, answered }),
   refused: ({ reason }) => ({ reason }),
   unanswered: () => {
-    throw new RingError('UNANSWERED', 'the client got no answer');
+    throw new RingError('UNANSWERED', 'the request got no response from the cluster');
   },
 };
 
@@ -271,17 +271,17 @@ function asSetting(name) {
 
 function nodesOf(nodes) {
   if (Array.isArray(nodes)) return nodes.map(specOf);
-  whole(nodes, 'BAD_OPTION', `nodes, or how many of them up to ${NODES_MAX},`, NODES_MAX, 1);
+  whole(nodes, 'BAD_OPTION', `a list of nodes, or a node count from 1 to ${NODES_MAX}`, NODES_MAX, 1);
   return Array.from({ length: nodes }, (_, index) => specOf(`node-${index + 1}`));
 }
 
 function newNode(node) {
   checkFields('a node', node, ['name', 'weight', 'zone']);
-  const { name, weight = 1, zone } = typeof node === 'string' ? { name: node } : named(node, 'a node');
+  const { name, weight = 1, zone } = typeof node === 'string' ? { name: node } : named(node, 'a node name or an object that describes a node');
   return {
     name: name === undefined ? name : nodeName(name),
     weight: weightText(weight),
-    zone: zone === undefined ? zone : text(zone, 'a zone'),
+    zone: zone === undefined ? zone : text(zone, 'the zone'),
   };
 }
 
@@ -298,7 +298,7 @@ function settingsOf(settings) {
   return [given.map(([name]) => kebab(name)), given.map(([, value]) => String(value))];
 }
 
-const nodeName = (name) => text(name, 'the name of a node');
+const nodeName = (name) => text(name, 'the node name');
 const checked = (names) => names.map(nodeName);
 const kebab = (name) => name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 const camel = (name) => name.replace(/-([a-z])/g, (_, letter) => letter.toUpperCase());

@@ -30,17 +30,17 @@ function placed(refused, { line, column }) {
 // What a wrong argument is, in a few words: `a number (42)`.
 export function shown(value) {
   if (value === null || value === undefined) return String(value);
-  if (typeof value === 'object') return `an object of ${value.constructor?.name || 'no class'}`;
+  if (typeof value === 'object') return `an object (${value.constructor?.name || 'no class'})`;
   const text = typeof value === 'symbol' ? value.toString() : String(value);
   return `a ${typeof value} (${text.length > 40 ? `${text.slice(0, 40)}...` : text})`;
 }
 
 export function wrong(code, wanted, value) {
-  return new RingError(code, `${wanted} is wanted; got ${shown(value)}`);
+  return new RingError(code, `expected ${wanted}, but got ${shown(value)}`);
 }
 
 // Options by their names. A list, a string or a number has none of these, and would pass for no options.
-export function named(value = {}, wanted = 'an object of options') {
+export function named(value = {}, wanted = 'an options object') {
   if (typeof value !== 'object' || value?.[Symbol.iterator]) throw wrong('BAD_OPTION', wanted, value);
   return value;
 }

@@ -31,7 +31,7 @@ Object.defineProperty(Handle.prototype, Symbol.dispose ?? Symbol.for('Symbol.dis
 
 // The generated object of an argument; throws unless it is of this class.
 export function rawOf(handle, kind) {
-  if (!(handle instanceof kind)) throw wrong('BAD_ARGUMENT', `a ${kind.name} of this entry`, handle);
+  if (!(handle instanceof kind)) throw wrong('BAD_ARGUMENT', `a ${kind.name} from the same entry point`, handle);
   return alive(handle)[RAW];
 }
 
@@ -45,7 +45,7 @@ function freed(kind) {
   return new Proxy({}, {
     get(_, name) {
       if (name === 'free') return () => {};
-      throw new RingError('FREED', `this ${kind} was freed`);
+      throw new RingError('FREED', `this ${kind} has been freed and cannot be used`);
     },
   });
 }

@@ -17,7 +17,7 @@ export class Placement extends Algorithms {
 
   // The placement that a system with this configuration has.
   static fromText(system, text, option) {
-    if (!SYSTEMS.includes(system)) throw wrong('BAD_OPTION', `one of ${SYSTEMS.join(', ')}`, system);
+    if (!SYSTEMS.includes(system)) throw wrong('BAD_OPTION', `the system to be one of ${SYSTEMS.join(', ')}`, system);
     const options = { system, ...optionsOf(system, option) };
     const isRedis = system === 'redis' || system === 'valkey';
     try {
@@ -37,7 +37,7 @@ export class Placement extends Algorithms {
 
   // The same, with the system detected.
   static parse(text, options) {
-    if (typeof text !== 'string' && !isBytes(text)) throw wrong('BAD_TOPOLOGY', 'text or bytes', text);
+    if (typeof text !== 'string' && !isBytes(text)) throw wrong('BAD_TOPOLOGY', 'the topology to be a string or a Uint8Array', text);
     const { system, pool, replicas, datacenters, keyType, allowUnassignedSlots } = named(options);
     checkOptions('Placement.parse', options, ['system', 'pool', 'replicas', 'datacenters', 'keyType', 'allowUnassignedSlots']);
     const given = { system, pool, replicas, datacenters: Object.entries(named(datacenters)), keyType, allowUnassignedSlots };
@@ -59,7 +59,7 @@ function optionsOf(system, option) {
   if (option === undefined) return {};
   if (system === 'redis' || system === 'valkey') return typeof option === 'object' ? redisOptions(option) : {};
   if (system === 'cassandra') return copiesOf(option);
-  if (typeof option !== 'string') throw wrong('BAD_OPTION', 'the name of a pool as a string', option);
+  if (typeof option !== 'string') throw wrong('BAD_OPTION', 'the pool name to be a string', option);
   return { pool: option };
 }
 
@@ -70,10 +70,10 @@ function redisOptions(options) {
 
 // `{ replicas: 3 }`, or how many each datacenter has.
 function copiesOf(option) {
-  const wanted = '{ replicas: 3 } or { datacenter: 3 } as the copies of a keyspace';
+  const wanted = 'a replication factor such as { replicas: 3 }, or one per datacenter such as { dc1: 3 }';
   if (typeof option !== 'object' || option === null) throw wrong('BAD_OPTION', wanted, option);
   const names = Object.keys(option);
-  if (names.length === 0) throw new RingError('BAD_OPTION', `${wanted} is wanted; got {}`);
+  if (names.length === 0) throw new RingError('BAD_OPTION', `expected ${wanted}, but got {}`);
   for (const name of names) whole(option[name], 'BAD_OPTION', wanted);
   const isSimple = names.length === 1 && names[0] === 'replicas';
   return isSimple ? option : { datacenters: option };

@@ -17,7 +17,7 @@ export function ignoreFailure(source) {
 // others are left out of an entry.
 export function ready() {
   if (exports === undefined) {
-    throw new RingError('NOT_READY', 'the wasm is not loaded yet: `await init()` first');
+    throw new RingError('NOT_READY', 'the WebAssembly module is not loaded yet; call `await init()` first');
   }
 }
 

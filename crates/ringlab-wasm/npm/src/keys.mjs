@@ -117,14 +117,14 @@ function written(key, bytes, begin) {
 // Whether keys come in one piece, as `{ bytes, ends }`.
 export function arePacked(keys) {
   if (!ArrayBuffer.isView(keys?.bytes)) return false;
-  if (!isBytes(keys.bytes)) throw wrong('BAD_KEY', 'a Uint8Array of keys', keys.bytes);
+  if (!isBytes(keys.bytes)) throw wrong('BAD_KEY', '`bytes` to be a Uint8Array', keys.bytes);
   const { bytes: { length }, ends } = keys;
   if (ends?.[Symbol.toStringTag] !== 'Uint32Array') {
-    throw wrong('BAD_KEY', 'a Uint32Array of where keys end', ends);
+    throw wrong('BAD_KEY', '`ends` to be a Uint32Array of the offsets at which the keys end', ends);
   }
   // To look at each of millions would take a tenth of the time of their lookups.
   if ((ends.at(-1) ?? 0) !== length) {
-    throw new RingError('BAD_KEY', `the last key has to end at ${length}, where the bytes end`);
+    throw new RingError('BAD_KEY', `the last offset in \`ends\` must be ${length}, the length of \`bytes\``);
   }
   return true;
 }
@@ -168,4 +168,4 @@ function lookAnew() {
   words = new Uint32Array(buffer, bytes.byteOffset, bytes.length >> 2);
 }
 
-const badKey = (key) => wrong('BAD_KEY', 'a string or a Uint8Array as a key', key);
+const badKey = (key) => wrong('BAD_KEY', 'the key to be a string or a Uint8Array', key);

@@ -67,8 +67,8 @@ export class Keyspace extends Handle {
 
   // The load of a range of tokens.
   load({ after, to }) {
-    if (typeof after !== 'bigint') throw wrong('BAD_ARGUMENT', 'a range of bigint tokens', after);
-    if (typeof to !== 'bigint') throw wrong('BAD_ARGUMENT', 'a range of bigint tokens', to);
+    if (typeof after !== 'bigint') throw wrong('BAD_ARGUMENT', 'the bounds of the range to be bigint tokens', after);
+    if (typeof to !== 'bigint') throw wrong('BAD_ARGUMENT', 'the bounds of the range to be bigint tokens', to);
     return loadAt(this[RAW].load(after, to), 0);
   }
 
@@ -123,13 +123,13 @@ export class Keyspace extends Handle {
 
   // What `hash mod n` would move when the number of nodes changes.
   movedByModulo(before, after) {
-    for (const nodes of [before, after]) whole(nodes, 'BAD_OPTION', 'a number of nodes');
+    for (const nodes of [before, after]) whole(nodes, 'BAD_OPTION', 'the number of nodes to be a non-negative integer');
     return loadAt(this[RAW].movedByModulo(before, after), 0);
   }
 
   // The keys with most requests, most first.
   hottest(most = 10) {
-    whole(most, 'BAD_OPTION', 'how many keys');
+    whole(most, 'BAD_OPTION', 'the number of keys to be a non-negative integer');
     const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
     const raw = this[RAW];
     return Array.from(raw.hottest(most), (row) => {
@@ -188,7 +188,7 @@ class Batches {
 
   #pushWithLoad({ key, requests = 1, bytes }) {
     for (const load of [requests, bytes === undefined ? 0 : bytes]) {
-      whole(load, 'BAD_LOAD', 'a whole number up to 2^53 as a load', LOAD_MAX);
+      whole(load, 'BAD_LOAD', 'requests and bytes to be integers from 0 to 2^53', LOAD_MAX);
     }
     // A batch has loads for all of its keys or for none.
     if (this.#packer.ends.length > this.#requests.length) this.#flush();
@@ -221,12 +221,12 @@ async function* linesOf(stream) {
   const decoder = new TextDecoder('utf-8', { fatal: true });
   const decoded = (chunk, options) => {
     if (chunk !== undefined && chunk?.byteLength === undefined) {
-      throw wrong('BAD_ARGUMENT', 'text or bytes', chunk);
+      throw wrong('BAD_ARGUMENT', 'each chunk to be a string or bytes', chunk);
     }
     try {
       return decoder.decode(chunk, options);
     } catch {
-      throw new RingError('BAD_KEY', 'the lines are not UTF-8: use `readKeyFile`, or give bytes to `Keyspace.from`');
+      throw new RingError('BAD_KEY', 'the lines are not valid UTF-8; use `readKeyFile`, or pass the keys as bytes to `Keyspace.from`');
     }
   };
   // A decoder leaves out the mark that some texts begin with.

@@ -89,9 +89,9 @@ export function shareOf(after, to) {
 }
 
 export function replication(n, { spread = 'any' } = {}) {
-  whole(n, 'BAD_N', `a whole number n from 1 to ${REPLICAS_MAX}`, REPLICAS_MAX, 1);
+  whole(n, 'BAD_N', `n to be an integer from 1 to ${REPLICAS_MAX}`, REPLICAS_MAX, 1);
   if (spread !== 'any' && spread !== 'zones') {
-    throw wrong('BAD_OPTION', "a spread of 'any' or 'zones'", spread);
+    throw wrong('BAD_OPTION', "spread to be 'any' or 'zones'", spread);
   }
   return { zones: spread === 'zones' };
 }

@@ -56,7 +56,7 @@ export class Placement extends Handle {
 
   // The first `n` different nodes of a key, or as many as there are, its primary first.
   first(key, n) {
-    whole(n, 'BAD_N', 'a whole number of nodes');
+    whole(n, 'BAD_N', 'the number of nodes to be a non-negative integer');
     const raw = this[RAW];
     const length = put(key);
     const numbers = length < 0 ? raw.firstOf(bytesOf(key), n) : raw.firstAt(length, n);
@@ -127,13 +127,13 @@ export class Placement extends Handle {
 
 function placed(algorithm, nodes, { loadFactor, minimumRingSize, tableSize }) {
   if (typeof algorithm !== 'string') {
-    throw wrong('UNKNOWN_ALGORITHM', 'the name of an algorithm as a string', algorithm);
+    throw wrong('UNKNOWN_ALGORITHM', 'the algorithm name to be a string', algorithm);
   }
   // In the wasm 0 is the usual one.
   const thousandths = loadFactor === undefined ? 0 : Math.round(loadFactor * 1000) || 1;
-  const bound = whole(thousandths, 'BAD_OPTION', 'a number above 1 as a load factor');
+  const bound = whole(thousandths, 'BAD_OPTION', 'loadFactor to be a number above 1');
   const size = algorithm === 'envoy-ring-hash' ? minimumRingSize : tableSize;
-  if (size !== undefined && algorithm.startsWith('envoy')) whole(size, 'BAD_OPTION', 'a whole number as a size');
+  if (size !== undefined && algorithm.startsWith('envoy')) whole(size, 'BAD_OPTION', 'minimumRingSize or tableSize to be an unsigned 32-bit integer');
   const specs = Array.from(listed(nodes, 'BAD_ARGUMENT', 'a list of nodes'), specOf);
   const column = (name) => specs.map((spec) => spec[name]);
   const [weights, ids] = [Uint32Array.from(column('weight')), Uint32Array.from(column('id'))];
@@ -147,14 +147,14 @@ function specOf(node) {
 }
 
 function nameOf(name) {
-  if (typeof name !== 'string') throw wrong('BAD_NAME', 'the name of a node as a string', name);
+  if (typeof name !== 'string') throw wrong('BAD_NAME', 'the node name to be a string', name);
   return name;
 }
 
-const weightOf = (weight) => whole(weight, 'BAD_WEIGHT', 'a whole number as a weight');
+const weightOf = (weight) => whole(weight, 'BAD_WEIGHT', 'the weight to be an unsigned 32-bit integer');
 
 // In the wasm 0 is none.
 function idOf(id) {
-  if (id === 0) throw wrong('BAD_OPTION', 'an id from 1 on', id);
-  return whole(id ?? 0, 'BAD_OPTION', 'a whole number as an id');
+  if (id === 0) throw wrong('BAD_OPTION', 'the id to be at least 1', id);
+  return whole(id ?? 0, 'BAD_OPTION', 'the id to be a positive 32-bit integer');
 }

@@ -27,7 +27,7 @@ export class HashRing extends Handle {
     const specs = Array.from(listed(nodes, 'BAD_ARGUMENT', 'a list of nodes'), specOf);
     ready();
     checkVirtualNodes(virtualNodes);
-    whole(cache, 'BAD_OPTION', 'a number of keys as the size of the cache');
+    whole(cache, 'BAD_OPTION', 'cache to be a number of keys');
     const column = (name) => specs.map((spec) => spec[name]);
     super(attempt(() => new RawRing(virtualNodes, column('name'), column('weight'), column('zone'))));
     this.#names = column('name');
@@ -60,7 +60,7 @@ export class HashRing extends Handle {
 
   // The same of keys in one piece as numbers, for those who have millions: no array of names is made.
   primaryNumbers(keys) {
-    if (!arePacked(keys)) throw wrong('BAD_KEY', 'keys as `{ bytes, ends }`', keys);
+    if (!arePacked(keys)) throw wrong('BAD_KEY', 'keys in the form `{ bytes, ends }`', keys);
     return { names: [...this.#names], numbers: this.#numbersOf(keys.bytes, keys.ends) };
   }
 
@@ -89,7 +89,7 @@ export class HashRing extends Handle {
       : raw.preferenceListAt(length, n, zones);
     if (found === 0) this.#nobody();
     if (found < n) {
-      throw new RingError('TOO_FEW_NODES', `${n} nodes are asked for; ${found} store on this ring`);
+      throw new RingError('TOO_FEW_NODES', `${n} nodes were requested, but only ${found} on this ring can store keys`);
     }
     const numbers = left();
     // One that grows would take room for 17 at once.
@@ -125,7 +125,7 @@ export class HashRing extends Handle {
 
   rezone(name, zone) {
     const number = this.#number(name);
-    attempt(() => this[RAW].rezone(number, text(zone, 'a zone')));
+    attempt(() => this[RAW].rezone(number, text(zone, 'the zone')));
     return this;
   }
 
@@ -224,14 +224,14 @@ export class HashRing extends Handle {
   #number(name) {
     const number = this.#numbers.get(name);
     if (number === undefined) {
-      if (typeof name !== 'string') throw wrong('BAD_NAME', 'the name of a node', name);
+      if (typeof name !== 'string') throw wrong('BAD_NAME', 'the node name to be a string', name);
       throw new RingError('UNKNOWN_NODE', `no node named ${JSON.stringify(name)} is on the ring`);
     }
     return number;
   }
 
   #nobody() {
-    throw new RingError('EMPTY_RING', 'no node on this ring stores anything');
+    throw new RingError('EMPTY_RING', 'the ring has no node that can store keys; add a node with a weight above 0');
   }
 }
 
@@ -280,22 +280,22 @@ export function specOf(node) {
   checkFields('a node', node, ['name', 'weight', 'zone']);
   const { name, weight = 1, zone = '' } = typeof node === 'string' ? { name: node } : node ?? {};
   return {
-    name: text(name, 'the name of a node'),
+    name: text(name, 'the node name'),
     weight: weightText(weight),
-    zone: text(zone, 'a zone'),
+    zone: text(zone, 'the zone'),
   };
 }
 
 export function weightText(weight) {
-  if (typeof weight !== 'number') throw wrong('BAD_WEIGHT', 'a number as a weight', weight);
+  if (typeof weight !== 'number') throw wrong('BAD_WEIGHT', 'the weight to be a number', weight);
   return String(weight);
 }
 
 export function checkVirtualNodes(count) {
-  whole(count, 'BAD_VIRTUAL_NODES', 'a whole number of virtual nodes');
+  whole(count, 'BAD_VIRTUAL_NODES', 'the number of virtual nodes to be a positive integer');
 }
 
 export function text(value, wanted, code = 'BAD_NAME') {
-  if (typeof value !== 'string') throw wrong(code, `${wanted} as a string`, value);
+  if (typeof value !== 'string') throw wrong(code, `${wanted} to be a string`, value);
   return value;
 }

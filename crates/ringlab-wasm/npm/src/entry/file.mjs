@@ -22,19 +22,19 @@ export function init(source) {
 }
 
 async function begin(source) {
-  let from = source === undefined ? WASM_FILE : 'what was given';
+  let from = source === undefined ? WASM_FILE : 'the argument of init()';
   try {
     const given = source === undefined ? new URL(WASM_FILE, import.meta.url) : await source;
     from = nameOf(given);
     start(await load({ module_or_path: await moduleOf(given) }));
   } catch (cause) {
-    throw new RingError('LOAD_FAILED', `cannot load the wasm from ${from}: ${cause.message}`, { cause });
+    throw new RingError('LOAD_FAILED', `cannot load the WebAssembly module from ${from}: ${cause.message}`, { cause });
   }
 }
 
 function nameOf(source) {
   if (source instanceof URL || typeof source === 'string') return String(source);
-  return source?.url || 'what was given';
+  return source?.url || 'the argument of init()';
 }
 
 async function moduleOf(source) {
@@ -52,7 +52,7 @@ function compiled(bytes) {
     ? new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     : new DataView(bytes);
   if (view.byteLength < 4 || view.getUint32(0, true) !== MAGIC) {
-    throw new Error('it is not WebAssembly (a page in its place?): pass the right address to init()');
+    throw new Error('it is not WebAssembly, but perhaps an HTML page; pass the URL of the .wasm file to init()');
   }
   return WebAssembly.compile(bytes);
 }

@@ -39,7 +39,7 @@ export class Report {
 
   /** @param {string} [table] */
   toCsv(table) {
-    if (table !== undefined && typeof table !== 'string') throw wrong('BAD_OPTION', 'the name of a table', table);
+    if (table !== undefined && typeof table !== 'string') throw wrong('BAD_OPTION', 'the table name to be a string', table);
     return attempt(() => renderCsv(this.#document, table));
   }
 
@@ -55,5 +55,5 @@ export class Report {
 function rowLimit(caller, options) {
   const { maxRows = ALL_ROWS } = named(options);
   checkOptions(caller, options, ['maxRows']);
-  return whole(Math.min(maxRows, ALL_ROWS), 'BAD_OPTION', 'a whole number as maxRows');
+  return whole(Math.min(maxRows, ALL_ROWS), 'BAD_OPTION', 'maxRows to be a non-negative integer');
 }

@@ -32,10 +32,10 @@ export class Topology extends Handle {
    */
   static parse(text, options) {
     ready();
-    if (typeof text !== 'string' && !isBytes(text)) throw wrong('BAD_TOPOLOGY', 'text or bytes', text);
+    if (typeof text !== 'string' && !isBytes(text)) throw wrong('BAD_TOPOLOGY', 'the topology to be a string or a Uint8Array', text);
     const { datacenters, ...others } = named(options);
     checkOptions('Topology.parse', options, PARSE_OPTIONS);
-    const factors = Object.entries(named(datacenters, 'an object of replication factors by datacenter'));
+    const factors = Object.entries(named(datacenters, 'an object that maps datacenters to replication factors'));
     return new Topology(attempt(() => new RawTopology(bytesOf(text), { ...others, datacenters: factors })));
   }
 }
@@ -49,13 +49,13 @@ export function rawChange(topology, { add = [], remove = [], reweight, disable =
   const edits = {
     add: [add].flat().map(nodeText),
     remove: [remove].flat(),
-    reweight: Object.entries(named(reweight, 'an object of weights by node')),
+    reweight: Object.entries(named(reweight, 'an object that maps node names to weights')),
     disable: [disable].flat(),
     enable: [enable].flat(),
   };
   if (to === undefined) return attempt(() => topology.edits(edits));
   const edit = Object.entries(edits).find(([, list]) => list.length > 0);
-  if (edit) throw wrong('BAD_OPTION', 'no other change beside `to`', edit[0]);
+  if (edit) throw wrong('BAD_OPTION', '`to` to be the only change', edit[0]);
   return rawOf(to, Topology).asTarget();
 }
 
@@ -65,8 +65,8 @@ function fromNodes(options) {
   const { nodes, algorithm, replicas, virtualNodes } = options;
   const list = Array.from(listed(nodes, 'BAD_ARGUMENT', 'a list of nodes'), (node) => {
     checkFields('a node', node, ['name', 'weight', 'zone']);
-    const { name, weight = 1, zone } = typeof node === 'string' ? { name: node } : named(node, 'a node');
-    if (!Number.isFinite(weight)) throw wrong('BAD_WEIGHT', 'a number as a weight', weight);
+    const { name, weight = 1, zone } = typeof node === 'string' ? { name: node } : named(node, 'a node name or an object that describes a node');
+    if (!Number.isFinite(weight)) throw wrong('BAD_WEIGHT', 'the weight to be a finite number', weight);
     return { name, weight, zone };
   });
   const text = bytesOf(JSON.stringify(list));
@@ -79,10 +79,10 @@ function fromNodes(options) {
  */
 function nodeText(node) {
   if (typeof node === 'string') return node;
-  const { name, address, weight, zone, datacenter, id, replicaOf, tokens = [] } = named(node, 'a node');
+  const { name, address, weight, zone, datacenter, id, replicaOf, tokens = [] } = named(node, 'an object that describes a node');
   checkOptions('a new node', node, ['name', 'address', 'weight', 'zone', 'datacenter', 'id', 'replicaOf', 'tokens']);
   const rounded = tokens.find((token) => typeof token === 'number' && !Number.isSafeInteger(token));
-  if (rounded !== undefined) throw wrong('BAD_OPTION', 'a bigint or a string as a token', rounded);
+  if (rounded !== undefined) throw wrong('BAD_OPTION', 'the token to be a bigint or a string', rounded);
   const attributes = Object.entries({ name: address && name, weight, zone, datacenter, id, 'replica-of': replicaOf });
   const words = [
     address ?? name ?? '',
@@ -90,6 +90,6 @@ function nodeText(node) {
     ...tokens.map((token) => `token=${token}`),
   ];
   const split = words.find((word) => /[\s,]/.test(word));
-  if (split) throw wrong('BAD_NAME', 'a new node without spaces or commas', split);
+  if (split) throw wrong('BAD_NAME', 'the fields of a new node to have no spaces or commas', split);
   return words.join(' ');
 }
