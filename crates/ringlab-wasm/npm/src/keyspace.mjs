@@ -226,7 +226,7 @@ async function* linesOf(stream) {
     try {
       return decoder.decode(chunk, options);
     } catch {
-      throw new RingError('BAD_KEY', 'the lines are not valid UTF-8; use `readKeyFile`, or pass the keys as bytes to `Keyspace.from`');
+      throw new RingError('BAD_KEY', 'the lines are not UTF-8; use `readKeyFile`, or pass the keys as bytes to `Keyspace.from`');
     }
   };
   // A decoder leaves out the mark that some texts begin with.
