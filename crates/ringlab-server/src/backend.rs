@@ -69,13 +69,18 @@ impl Object {
     /// Merges values that differ at most in their deadline into one, with the latest deadline. A
     /// repeated write leaves such siblings, and they are no conflict.
     pub(crate) fn distinct(objects: impl IntoIterator<Item = Self>) -> Vec<Self> {
-        let mut distinct: Vec<Self> = Vec::new();
+        let objects = Vec::from_iter(objects);
+        if objects.len() < 2 {
+            return objects;
+        }
+        let (mut distinct, mut positions) = (Vec::<Self>::new(), BTreeMap::new());
         for object in objects {
-            let equal = distinct.iter_mut().find(|kept| {
-                kept.content_type_or_default() == object.content_type_or_default()
-                    && kept.bytes == object.bytes
-            });
-            match equal {
+            let value = (
+                object.content_type_or_default().to_owned(),
+                object.bytes.clone(),
+            );
+            let position = *positions.entry(value).or_insert(distinct.len());
+            match distinct.get_mut(position) {
                 Some(kept) => {
                     let deadlines = kept.expires_at.zip(object.expires_at);
                     kept.expires_at = deadlines.map(|(one, other)| one.max(other));
