@@ -38,16 +38,27 @@ fn every_openapi_reference_resolves() {
     }
 }
 
-/// openapi-python-client leaves out a body or response whose media type is a wildcard, and an
-/// operation that has a header which may be null.
+/// openapi-python-client leaves out a body unless it knows one of its media types, and a `oneOf`
+/// that holds an `allOf`. It parses the documented body of every response, even that of a HEAD.
 #[test]
 fn a_client_can_be_generated_from_the_openapi_document() {
     let response = TestServer::new(1).call("GET /openapi.json").assert(200);
-    assert!(!response.text().contains("*/*"));
-    let key = &response.json()["paths"]["/v1/keys/{key}"];
-    for body in [&key["put"]["requestBody"], &key["get"]["responses"]["200"]] {
-        assert!(body["content"]["application/octet-stream"].is_object());
+    assert!(!response.text().contains(r#""oneOf":[{"allOf""#));
+    let paths = &response.json()["paths"];
+    let key = &paths["/v1/keys/{key}"];
+    for body in [
+        &key["put"]["requestBody"],
+        &key["get"]["responses"]["200"],
+        &paths["/v1/admin/import"]["post"]["requestBody"],
+        &paths["/v1/admin/export"]["get"]["responses"]["200"],
+        &paths["/metrics"]["get"]["responses"]["200"],
+    ] {
+        assert!(
+            body["content"]["application/octet-stream"].is_object(),
+            "{body}"
+        );
     }
+    assert_eq!(key["head"]["responses"]["default"].get("content"), None);
     for (method, name, kind) in [
         ("put", "ttl", "integer"),
         ("put", "If-Match", "string"),
