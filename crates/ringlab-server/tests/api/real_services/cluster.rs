@@ -5,8 +5,10 @@ use std::{fs, thread};
 use ringlab::placement::redis_slot;
 use ringlab_server::valkey::Options;
 use ringlab_testkit::{Cluster, Node, PASSWORD, free_port, wait_until};
+use serde_json::Value;
 
 use super::gateway;
+use crate::client::Response;
 use crate::contract;
 use crate::harness::TestServer;
 
@@ -19,6 +21,21 @@ fn meets_the_contract() {
     contract::check(&gateway(cluster.url()));
 }
 
+/// Follows a listing from `page` to its last response, and counts the keys after that page. On a
+/// busy machine, a page may end early.
+fn finish_listing(server: &TestServer, page: &Value) -> (Response, usize) {
+    let (mut page, mut keys) = (page.clone(), 0);
+    loop {
+        let cursor = page["cursor"].as_str().unwrap();
+        let response = server.call(&format!("GET /v1/keys?cursor={cursor}"));
+        page = response.json();
+        keys += page["keys"].as_array().map_or(0, Vec::len);
+        if page["cursor"].is_null() {
+            return (response, keys);
+        }
+    }
+}
+
 #[test]
 fn gateways_share_keys_and_cursors() {
     let cluster = Cluster::start();
@@ -26,9 +43,9 @@ fn gateways_share_keys_and_cursors() {
     first.fill(30, "tea");
     second.assert_filled(30, "tea");
     let page = first.call("GET /v1/keys?limit=4").json();
-    let next = format!("GET /v1/keys?cursor={}", page["cursor"].as_str().unwrap());
-    let rest = second.call(&next).assert(200).json();
-    assert_eq!(rest["keys"].as_array().unwrap().len(), 26);
+    let (last, rest) = finish_listing(&second, &page);
+    last.assert(200);
+    assert_eq!(page["keys"].as_array().unwrap().len() + rest, 30);
     first.wait_for(|| {
         first
             .nodes("keys")
@@ -89,23 +106,33 @@ fn no_request_fails_while_a_slot_moves() {
     };
     exercise_slot(&server, "before");
     let page = server.call("GET /v1/keys?limit=1").json();
-    let next_page = format!("GET /v1/keys?cursor={}", page["cursor"].as_str().unwrap());
+    let finish_listing = || finish_listing(&server, &page).0;
 
     target.run(("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id()));
     source.run(("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id()));
     migrate(40);
     exercise_slot(&server, "during");
-    server.call(&next_page).assert_refused(409, "conflict");
+    finish_listing().assert_refused(409, "conflict");
 
+    // While it cannot read the topology, the gateway learns of the new owner only from `MOVED`.
+    let set_permission = |rule: &str| {
+        for node in &cluster.nodes {
+            node.run(("ACL", "SETUSER", "default", rule));
+        }
+    };
+    set_permission("-cluster|nodes");
     migrate(40);
     for node in [target, source, &cluster.nodes[2]] {
         node.run(("CLUSTER", "SETSLOT", slot, "NODE", target.id()));
     }
     exercise_slot(&server, "after");
-    server.call(&next_page).assert_refused(409, "conflict");
     assert_eq!(target.query::<u32>("DBSIZE"), 80);
     assert!(source.info("errorstat_ASK").starts_with("count="));
     assert!(source.info("errorstat_MOVED").starts_with("count="));
+
+    // The gateway may take the topology from a replica, which hears of the move later.
+    set_permission("+cluster|nodes");
+    server.wait_for(|| finish_listing().status == 409);
 }
 
 /// Sends `signal` to the primary that the gateway's URL names.
