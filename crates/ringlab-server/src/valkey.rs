@@ -9,14 +9,19 @@ mod connections;
 mod monitor;
 mod routing;
 mod keys;
+mod read;
+mod write;
+mod wait;
+mod stamp;
 mod scan;
 mod overview;
 mod survey;
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use redis::RedisError;
+use redis::{FromRedisValue, RedisError, Value};
 use tokio::sync::Semaphore;
 use tokio::time::sleep;
 
@@ -26,7 +31,7 @@ use self::monitor::Monitor;
 pub use self::survey::Survey;
 use self::topology::Topology;
 use crate::Error;
-use crate::api_error::{ApiError, Code};
+use crate::api_error::{ApiError, ApiResult, Code};
 
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 /// How often a new connection checks where a single server's address leads.
@@ -37,6 +42,8 @@ pub(crate) struct Gateway {
     options: Options,
     monitor: Monitor,
     waits: Semaphore,
+    /// Whether the last attempt to run the write script succeeded.
+    has_run_script: AtomicBool,
 }
 
 impl Gateway {
@@ -51,6 +58,7 @@ impl Gateway {
             options: options.clone(),
             monitor,
             waits: Semaphore::new(routing::WAITS_MAX),
+            has_run_script: AtomicBool::new(false),
         })
     }
 
@@ -80,6 +88,10 @@ impl Gateway {
     }
 }
 
+fn parse<T: FromRedisValue>(reply: Option<Value>) -> ApiResult<T> {
+    Ok(T::from_redis_value(reply.unwrap_or(Value::Nil)).map_err(RedisError::from)?)
+}
+
 impl From<RedisError> for ApiError {
     fn from(error: RedisError) -> Self {
         let (code, explanation) = match error.code() {
@@ -95,7 +107,10 @@ impl From<RedisError> for ApiError {
             Some("NOREPLICAS") => (Code::QuorumUnreachable, "too few replicas are connected"),
             Some("NOPERM") => (Code::Forbidden, "the gateway's Valkey user lacks access"),
             Some("ERR") => (Code::Internal, "Valkey refused the command"),
-            _ if error.is_timeout() => (Code::Timeout, "Valkey did not answer in time"),
+            _ if error.is_timeout() => (
+                Code::Timeout,
+                "Valkey did not answer in time; see /v1/admin/status",
+            ),
             _ => (
                 Code::Unavailable,
                 "Valkey is unavailable; see /v1/admin/status",

@@ -5,7 +5,7 @@
 //! ```
 //!
 //! A value without the first three bytes has no content type, like those written by the library.
-//! No UTF-8 text contains F5.
+//! No UTF-8 text contains F5. Version 2 exists only on Valkey: see `valkey::stamp`.
 
 use bytes::Bytes;
 use ringlab::store::model::pair::{VALUE_BYTES_MAX, Value};
@@ -14,7 +14,7 @@ use ringlab::store::model::version::Siblings;
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::backend::Object;
 
-const MAGIC: &[u8] = b"\xF5RL";
+pub(crate) const MAGIC: &[u8] = b"\xF5RL";
 const VERSION: u8 = 1;
 
 /// Lets [`Bytes`] share a value's allocation.

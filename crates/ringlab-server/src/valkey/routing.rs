@@ -1,14 +1,13 @@
 //! Sends a key's commands to its primary, through redirects and failovers.
 
-use std::borrow::Cow;
+use std::io::{self, ErrorKind};
 use std::time::Duration;
 
-use redis::{Cmd, Pipeline, RedisError, RetryMethod, Value};
+use redis::{Cmd, Pipeline, RedisError, RedisResult, RetryMethod, Value};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::Gateway;
 use super::endpoint::Address;
-use crate::api_error::{ApiError, ApiResult, Code};
 
 /// How long a request keeps trying.
 const DEADLINE: Duration = Duration::from_secs(10);
@@ -19,13 +18,15 @@ pub(super) const WAITS_MAX: usize = 32;
 /// that migration ending meanwhile.
 const REDIRECTS_MAX: u32 = 3;
 
-/// The commands of one request for one key. They share a deadline, and each may run more than once.
+/// The commands of one request for one key. They share a deadline.
 pub(super) struct Request<'a> {
     gateway: &'a Gateway,
     pub(super) key: &'a [u8],
     deadline: Instant,
     /// Whether a write has been sent and not refused.
     pub(super) may_have_written: bool,
+    /// Whether a write that may have run is sent again. One that was refused always is.
+    pub(super) may_resend: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -50,22 +51,26 @@ impl<'a> Request<'a> {
             key,
             deadline: Instant::now() + DEADLINE,
             may_have_written: false,
+            may_resend: true,
         }
     }
 
-    /// Runs one command or one transaction, and returns the replies, including any to a wait.
+    /// Runs some reads, one write or one transaction, and returns the replies, including any to a
+    /// wait. It calls `commands` once for each attempt.
     pub(super) async fn execute(
         &mut self,
-        commands: &Pipeline,
+        commands: impl FnMut() -> Pipeline,
         access: Access<'_>,
-    ) -> ApiResult<Vec<Value>> {
+    ) -> RedisResult<Vec<Value>> {
         let result = timeout_at(self.deadline, self.retry(commands, access)).await;
-        result.unwrap_or_else(|_| {
-            Err(Code::Timeout.error("Valkey did not answer; see /v1/admin/status"))
-        })
+        result.map_err(|_| io::Error::from(ErrorKind::TimedOut))?
     }
 
-    async fn retry(&mut self, commands: &Pipeline, access: Access<'_>) -> ApiResult<Vec<Value>> {
+    async fn retry(
+        &mut self,
+        mut commands: impl FnMut() -> Pipeline,
+        access: Access<'_>,
+    ) -> RedisResult<Vec<Value>> {
         let _permit = match access {
             Access::WriteAndWait(_) => Some(self.gateway.waits.acquire().await),
             Access::Read | Access::Write => None,
@@ -76,12 +81,15 @@ impl<'a> Request<'a> {
                 Some(Redirect { address, is_ask }) => (address, is_ask),
                 None => (self.gateway.topology().route(self.key), false),
             };
-            let error = match self.attempt(&address, is_ask, commands, access).await {
+            let error = match self.attempt(&address, is_ask, commands(), access).await {
                 Ok(replies) => return Ok(replies),
                 Err(error) => error,
             };
-            if !is_transient(&error) || Instant::now() + 2 * RETRY_PAUSE >= self.deadline {
-                return Err(ApiError::from(error));
+            if !is_transient(&error)
+                || (self.may_have_written && !self.may_resend)
+                || Instant::now() + 2 * RETRY_PAUSE >= self.deadline
+            {
+                return Err(error);
             }
             if redirects < REDIRECTS_MAX
                 && let Some((target, _)) = error.redirect_node()
@@ -102,21 +110,21 @@ impl<'a> Request<'a> {
         &mut self,
         address: &Address,
         is_ask: bool,
-        commands: &Pipeline,
+        mut pipeline: Pipeline,
         access: Access<'_>,
-    ) -> Result<Vec<Value>, RedisError> {
-        let mut pipeline = Cow::Borrowed(commands);
+    ) -> RedisResult<Vec<Value>> {
+        // `ASKING` covers the next command or transaction, so each read needs its own.
+        let asks = match access {
+            _ if !is_ask => 0,
+            Access::Read => pipeline.len(),
+            Access::Write | Access::WriteAndWait(_) => 1,
+        };
         if is_ask {
-            let mut asking = Pipeline::new();
-            asking.cmd("ASKING");
-            for command in commands.cmd_iter() {
-                asking.add_command(command.clone());
-            }
-            pipeline = Cow::Owned(asking);
+            pipeline = with_asking(&pipeline, asks);
         }
         let (connections, before_wait) = (&self.gateway.monitor.connections, pipeline.len());
         let connection = if let Access::WriteAndWait(wait) = access {
-            pipeline.to_mut().add_command(wait.clone());
+            pipeline.add_command(wait.clone());
             connections.exclusive(address).await?
         } else {
             connections.shared(address).await?
@@ -128,9 +136,25 @@ impl<'a> Request<'a> {
         if replies.iter().take(before_wait).any(is_error) {
             self.may_have_written = had_written;
         }
-        let replies = replies.into_iter().skip(is_ask.into());
-        replies.map(Value::extract_error).collect()
+        let answers_asking = |index: usize| index < 2 * asks && index.is_multiple_of(2);
+        let replies = replies.into_iter().enumerate();
+        replies
+            .filter(|&(index, _)| !answers_asking(index))
+            .map(|(_, reply)| reply.extract_error())
+            .collect()
     }
+}
+
+/// Puts `ASKING` before each of the first `count` commands.
+fn with_asking(commands: &Pipeline, count: usize) -> Pipeline {
+    let mut pipeline = Pipeline::new();
+    for (index, command) in commands.cmd_iter().enumerate() {
+        if index < count {
+            pipeline.cmd("ASKING");
+        }
+        pipeline.add_command(command.clone());
+    }
+    pipeline
 }
 
 fn is_transient(error: &RedisError) -> bool {

@@ -11,6 +11,7 @@ use ringlab::ring::hash::token;
 
 use super::Gateway;
 use super::monitor::Monitor;
+use super::read::Found;
 use super::topology::Topology;
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::backend::{Entry, Page, Scan};
@@ -69,7 +70,7 @@ impl Gateway {
                 objects: Vec::new(),
             }));
         }
-        let object = self.get(&key).await.map_err(|error| match error.code {
+        let found = self.get(&key).await.map_err(|error| match error.code {
             Code::Conflict => Code::Conflict.error(format!(
                 "cannot export \"{}\", so choose a prefix that excludes it: {}",
                 key.escape_ascii(),
@@ -77,6 +78,7 @@ impl Gateway {
             )),
             _ => error,
         })?;
+        let object = found.map(Found::decode).transpose()?;
         Ok(object.map(|object| Entry {
             key,
             objects: vec![object],

@@ -124,6 +124,12 @@ impl Topology {
         self.primaries().map(|node| node.keys).sum()
     }
 
+    /// Returns whether the nodes have `PEXPIRETIME`, which Redis 6.2 lacks.
+    pub(super) fn has_expire_time(&self) -> bool {
+        let majors = self.nodes.iter().filter_map(|node| node.version.first());
+        majors.min().is_some_and(|&major| major >= 7)
+    }
+
     /// Checks that the nodes can be reached, and have the commands and settings a gateway needs.
     pub(super) fn check_supports(&self, options: &Options) -> Result<(), String> {
         if self.clustered

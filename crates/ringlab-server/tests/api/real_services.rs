@@ -3,14 +3,39 @@
 mod cluster;
 mod single;
 mod network;
+mod expiry;
+mod conditions;
+
+use std::fs;
+use std::path::Path;
 
 use ringlab_server::valkey::Options;
 use ringlab_testkit::{Node, wait_until};
 
+use crate::client::Response;
 use crate::harness::TestServer;
 
 fn gateway(url: String) -> TestServer {
     TestServer::with(1, |config| config.backend = Some(Options::new(url)))
+}
+
+/// Starts a gateway on the keys in a file, whose lines hold a key and a value in hexadecimal.
+pub(crate) fn gateway_with_fixture(file: impl AsRef<Path>) -> (Node, TestServer) {
+    let from_hex = |text: &str| -> Vec<u8> {
+        let byte = |at| u8::from_str_radix(&text[at..at + 2], 16).unwrap();
+        (0..text.len()).step_by(2).map(byte).collect()
+    };
+    let node = Node::start(&[]);
+    for line in fs::read_to_string(file).unwrap().lines() {
+        let (key, value) = line.split_once(' ').unwrap();
+        node.run(("SET", from_hex(key), from_hex(value)));
+    }
+    let server = gateway(node.url());
+    (node, server)
+}
+
+fn put_if(server: &TestServer, key: &str, condition: &str, value: &str) -> Response {
+    server.send(&format!("PUT /v1/keys/{key}"), &[condition], value)
 }
 
 fn primary_and_replica() -> (Node, Node) {

@@ -192,24 +192,12 @@ fn imports_a_backup() {
 }
 
 mod real_services {
-    use ringlab_server::valkey::Options;
-    use ringlab_testkit::Node;
-
     use super::*;
-
-    fn from_hex(text: &str) -> Vec<u8> {
-        let byte = |at| u8::from_str_radix(&text[at..at + 2], 16).unwrap();
-        (0..text.len()).step_by(2).map(byte).collect()
-    }
+    use crate::real_services::gateway_with_fixture;
 
     #[test]
     fn reads_values_in_valkey() {
-        let node = Node::start(&[]);
-        for line in fs::read_to_string(fixture("valkey.txt")).unwrap().lines() {
-            let (key, value) = line.split_once(' ').unwrap();
-            node.run(("SET", from_hex(key), from_hex(value)));
-        }
-        let server = TestServer::with(1, |config| config.backend = Some(Options::new(node.url())));
+        let (_node, server) = gateway_with_fixture(fixture("valkey.txt"));
         assert_eq!(contents(&server), values());
     }
 }

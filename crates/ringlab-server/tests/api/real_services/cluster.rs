@@ -7,7 +7,8 @@ use ringlab_server::valkey::Options;
 use ringlab_testkit::{Cluster, Node, PASSWORD, free_port, wait_until};
 use serde_json::Value;
 
-use super::gateway;
+use super::conditions::increment;
+use super::{gateway, put_if};
 use crate::client::Response;
 use crate::contract;
 use crate::harness::TestServer;
@@ -94,23 +95,59 @@ fn exercise_slot(server: &TestServer, value: &str) {
     });
 }
 
+/// Moves the slot of [`TAG`] from the first primary to the second.
+struct Migration<'a> {
+    source: &'a Node,
+    target: &'a Node,
+    other: &'a Node,
+    slot: u16,
+}
+
+impl<'a> Migration<'a> {
+    fn new(cluster: &'a Cluster) -> Self {
+        Self {
+            source: &cluster.nodes[0],
+            target: &cluster.nodes[1],
+            other: &cluster.nodes[2],
+            slot: redis_slot(b"b"),
+        }
+    }
+
+    fn begin(&self) {
+        self.set_slot(self.target, "IMPORTING", self.source);
+        self.set_slot(self.source, "MIGRATING", self.target);
+    }
+
+    fn move_keys(&self, count: u32) {
+        let source = self.source;
+        let keys: Vec<String> = source.query(("CLUSTER", "GETKEYSINSLOT", self.slot, count));
+        let destination = ("127.0.0.1", self.target.port, "", 0, 60_000);
+        source.run(("MIGRATE", destination, "AUTH", PASSWORD, "KEYS", keys));
+    }
+
+    fn end(&self) {
+        for node in [self.target, self.source, self.other] {
+            self.set_slot(node, "NODE", self.target);
+        }
+    }
+
+    fn set_slot(&self, node: &Node, state: &str, peer: &Node) {
+        node.run(("CLUSTER", "SETSLOT", self.slot, state, peer.id()));
+    }
+}
+
 #[test]
 fn no_request_fails_while_a_slot_moves() {
     let cluster = Cluster::start();
     let server = gateway(cluster.url());
-    let (source, target, slot) = (&cluster.nodes[0], &cluster.nodes[1], redis_slot(b"b"));
-    let migrate = |count: u32| {
-        let keys: Vec<String> = source.query(("CLUSTER", "GETKEYSINSLOT", slot, count));
-        let destination = ("127.0.0.1", target.port, "", 0, 60_000);
-        source.run(("MIGRATE", destination, "AUTH", PASSWORD, "KEYS", keys));
-    };
+    let migration = Migration::new(&cluster);
+    let Migration { source, target, .. } = migration;
     exercise_slot(&server, "before");
     let page = server.call("GET /v1/keys?limit=1").json();
     let finish_listing = || finish_listing(&server, &page).0;
 
-    target.run(("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id()));
-    source.run(("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id()));
-    migrate(40);
+    migration.begin();
+    migration.move_keys(40);
     exercise_slot(&server, "during");
     finish_listing().assert_refused(409, "conflict");
 
@@ -121,10 +158,8 @@ fn no_request_fails_while_a_slot_moves() {
         }
     };
     set_permission("-cluster|nodes");
-    migrate(40);
-    for node in [target, source, &cluster.nodes[2]] {
-        node.run(("CLUSTER", "SETSLOT", slot, "NODE", target.id()));
-    }
+    migration.move_keys(40);
+    migration.end();
     exercise_slot(&server, "after");
     assert_eq!(target.query::<u32>("DBSIZE"), 80);
     assert!(source.info("errorstat_ASK").starts_with("count="));
@@ -133,6 +168,46 @@ fn no_request_fails_while_a_slot_moves() {
     // The gateway may take the topology from a replica, which hears of the move later.
     set_permission("+cluster|nodes");
     server.wait_for(|| finish_listing().status == 409);
+}
+
+#[test]
+fn conditions_and_deadlines_hold_while_a_slot_moves() {
+    const KEYS: usize = 6;
+    let cluster = Cluster::start();
+    let servers = [0, 1].map(|node| gateway(cluster.nodes[node].url()));
+    let migration = Migration::new(&cluster);
+    let key = |n: usize| format!("{TAG}{}", n % KEYS);
+    let expiring = format!("{TAG}expiring");
+    let written = servers[0].put(&format!("{expiring}?ttl=3600"), "tea");
+    for n in 0..KEYS / 2 {
+        increment(&servers[0], &key(n));
+    }
+
+    // Half of the keys are created on the target, and the others move while they are written.
+    migration.begin();
+    thread::scope(|scope| {
+        for (client, server) in servers.iter().cycle().take(6).enumerate() {
+            scope.spawn(move || {
+                for n in 0..10 * KEYS {
+                    increment(server, &format!("{}?w={}", key(n), 1 + client % 2));
+                }
+            });
+        }
+        for count in [5, 15, 25, 35] {
+            let has_reached = |read: Response| read.text().parse().is_ok_and(|n: u32| n >= count);
+            servers[0].wait_for(|| has_reached(servers[0].get(&key(0))));
+            migration.move_keys(1);
+        }
+        let moved = servers[1].get(&expiring).assert(200);
+        assert!(moved.expires_at().is_some());
+        migration.end();
+    });
+    for n in 0..KEYS {
+        let expected = 60 + usize::from(n < KEYS / 2);
+        assert_eq!(servers[1].get(&key(n)).text(), expected.to_string());
+    }
+    put_if(&servers[1], &expiring, &written.if_match(), "jam").assert(204);
+    assert_eq!(migration.target.query::<usize>("DBSIZE"), KEYS + 1);
 }
 
 /// Sends `signal` to the primary that the gateway's URL names.

@@ -1,0 +1,232 @@
+//! Sets and deletes keys.
+//!
+//! Puts and conditional deletes run `write.lua`. A plain write is sent again if its connection
+//! breaks. A conditional one is not, because its own first run would make the condition fail.
+
+use std::sync::LazyLock;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use redis::{Pipeline, RedisError, RedisResult, Value, pipe};
+
+use super::routing::{Access, Request};
+use super::wait::Wait;
+use super::{Gateway, parse, stamp};
+use crate::api_error::{ApiResult, Code};
+use crate::backend::{Precondition, Write, envelope};
+
+const SCRIPT: &str = include_str!("write.lua");
+static SCRIPT_SHA1: LazyLock<String> = LazyLock::new(|| stamp::sha1_hex(SCRIPT.as_bytes()));
+/// The script's replies, other than the one for a write without a stamp.
+const CONDITION_FAILED: Value = Value::Int(0);
+const WRITTEN_WITH_STAMP: Value = Value::Int(2);
+
+/// Deletes a key with a write that replicates even if the key is missing. A full server refuses the
+/// same in a transaction, but lets a script that has begun with a delete finish.
+const DELETE_SCRIPT: &str = "redis.call('GETDEL', KEYS[1]) redis.call('SET', KEYS[1], '') \
+                             return redis.call('GETDEL', KEYS[1])";
+
+/// One write in progress.
+struct Writer<'a> {
+    request: Request<'a>,
+    write: &'a Write<'a>,
+    wait: Option<Wait>,
+    has_run_script: &'a AtomicBool,
+}
+
+/// The answer to a write that the primary did not refuse.
+struct Replies {
+    /// The reply to the last command.
+    last: Option<Value>,
+    /// Whether enough nodes have confirmed the write.
+    confirmation: ApiResult<()>,
+}
+
+impl Gateway {
+    /// Applies a write, and returns the new value's ETag.
+    pub(super) async fn apply(&self, write: &Write<'_>) -> ApiResult<Option<String>> {
+        let value = write.object.map(envelope::encode).transpose()?;
+        let copies = write.quorum.w.unwrap_or(self.options.w);
+        let mut writer = Writer {
+            request: Request::new(self, write.key),
+            write,
+            wait: self.wait_for(write.key, copies)?,
+            has_run_script: &self.has_run_script,
+        };
+        writer.request.may_resend = write.condition.is_none();
+        let result = match (&value, &write.condition) {
+            (None, None) => writer.delete().await.map(|()| None),
+            (value, _) => {
+                writer
+                    .script(value.as_ref().map(|value| value.bytes()))
+                    .await
+            }
+        };
+        result.map_err(|error| error.uncertain_if(writer.request.may_have_written))
+    }
+}
+
+impl Writer<'_> {
+    /// Stores `value`, or deletes the key, if the condition holds. Returns the value's ETag.
+    async fn script(&mut self, value: Option<&[u8]>) -> ApiResult<Option<String>> {
+        let result = self.load_and_evaluate(value).await;
+        self.has_run_script.store(result.is_ok(), Ordering::Relaxed);
+        let (replies, stamp) = match (result, value, &self.write.condition) {
+            (Err(error), Some(value), None) if forbids_scripts(&error) => {
+                return self.put_without_script(value).await.map(Some);
+            }
+            (Err(error), ..) if forbids_scripts(&error) => {
+                return Err(Code::Unsupported.error(format!(
+                    "conditional writes need scripts; allow the gateway's Valkey user EVAL and \
+                     EVALSHA ({error})"
+                )));
+            }
+            (result, ..) => result?,
+        };
+        if replies.last == Some(CONDITION_FAILED) {
+            // A conditional write runs only once, so this run was the only one.
+            self.request.may_have_written = false;
+            return Err(Code::PreconditionFailed.error(match self.write.condition {
+                Some(Precondition::Absent) => "the key already has a value",
+                Some(Precondition::Exists) => "the key has no value",
+                _ => "the key does not have this ETag; read it again and repeat the change",
+            }));
+        }
+        replies.confirmation?;
+        Ok(match replies.last {
+            Some(WRITTEN_WITH_STAMP) => Some(stamp),
+            _ => value.map(stamp::sha1_hex),
+        })
+    }
+
+    /// Runs the script by its digest if the node probably has it, and otherwise sends its text.
+    async fn load_and_evaluate(&mut self, value: Option<&[u8]>) -> RedisResult<(Replies, String)> {
+        // A server with scripts disabled quotes the first arguments in its error. Those of EVALSHA
+        // include the key and the value, and an error that is not UTF-8 breaks the connection.
+        if self.has_run_script.load(Ordering::Relaxed) {
+            let result = self.evaluate("EVALSHA", &SCRIPT_SHA1, value).await;
+            match &result {
+                Err(error) if error.code() == Some("NOSCRIPT") || forbids_scripts(error) => {}
+                _ => return result,
+            }
+        }
+        self.evaluate("EVAL", SCRIPT, value).await
+    }
+
+    /// Runs the script, and returns the stamp that it was given.
+    async fn evaluate(
+        &mut self,
+        command: &str,
+        script: &str,
+        value: Option<&[u8]>,
+    ) -> RedisResult<(Replies, String)> {
+        let write = self.write;
+        let (condition, etags) = match &write.condition {
+            None => ("none", &[][..]),
+            Some(Precondition::Exists) => ("exists", &[][..]),
+            Some(Precondition::Absent) => ("absent", &[][..]),
+            Some(Precondition::Matches(etags)) => ("matches", etags.as_slice()),
+        };
+        let mut stamp = String::new();
+        let commands = || {
+            // A write that is applied twice must not restore an ETag, so each attempt has its own.
+            stamp = value.map(|_| stamp::generate()).unwrap_or_default();
+            let mut commands = pipe();
+            commands.cmd(command).arg((script, 1, write.key));
+            commands.arg((condition, &stamp, value.unwrap_or_default()));
+            commands.arg(expiry(write).unwrap_or(("", 0))).arg(etags);
+            commands
+        };
+        let replies = self.send(commands).await?;
+        Ok((replies, stamp))
+    }
+
+    /// Stores a value if the Valkey user may not run scripts. Such a write unpins the key.
+    async fn put_without_script(&mut self, value: &[u8]) -> ApiResult<String> {
+        let (write, has_content) = (self.write, self.has_content().await?);
+        let mut etag = String::new();
+        let commands = || {
+            let stored;
+            (stored, etag) = stamp::attach(value);
+            let mut commands = pipe();
+            commands.cmd("SET").arg((write.key, stored, expiry(write)));
+            commands.arg((!has_content).then_some("GET"));
+            commands
+        };
+        self.send(commands).await?.confirmation?;
+        Ok(etag)
+    }
+
+    async fn delete(&mut self) -> ApiResult<()> {
+        let key = self.write.key;
+        if self.has_content().await? && self.store(pipe().unlink(key)).await? == Some(Value::Int(1))
+        {
+            return Ok(());
+        }
+        if self.wait.is_none() {
+            return self.store(pipe().get_del(key)).await.map(drop);
+        }
+        // Deleting a missing key replicates nothing. Without a write to wait for, repeating a
+        // failed delete would succeed while the replicas still hold the value.
+        let mut transaction = pipe();
+        transaction
+            .cmd("MULTI")
+            .set_nx(key, "")
+            .get_del(key)
+            .cmd("EXEC");
+        match self.store(&transaction).await {
+            Err(error) if error.code == Code::DiskFull => {
+                self.store(pipe().cmd("EVAL").arg((DELETE_SCRIPT, 1, key)))
+                    .await
+            }
+            result => result,
+        }
+        .map(drop)
+    }
+
+    /// Returns whether the key holds a string that is not empty, and fails if it has another type.
+    ///
+    /// The commands that check the type as they write also return the old value, so they are used
+    /// only when this finds none.
+    async fn has_content(&mut self) -> ApiResult<bool> {
+        let key = self.write.key;
+        let commands = || pipe().getrange(key, 0, 0).clone();
+        let mut replies = self.request.execute(commands, Access::Read).await?;
+        Ok(!parse::<Vec<u8>>(replies.pop())?.is_empty())
+    }
+
+    /// Runs a write and requires its copies. Returns the write's last reply.
+    async fn store(&mut self, commands: &Pipeline) -> ApiResult<Option<Value>> {
+        let Replies { last, confirmation } = self.send(|| commands.clone()).await?;
+        confirmation.map(|()| last)
+    }
+
+    async fn send(&mut self, commands: impl FnMut() -> Pipeline) -> RedisResult<Replies> {
+        let wait = self.wait.map(Wait::command);
+        let access = wait.as_ref().map_or(Access::Write, Access::WriteAndWait);
+        let mut replies = self.request.execute(commands, access).await?;
+        let confirmation = self.wait.map_or(Ok(()), |wait| wait.check(replies.pop()));
+        Ok(Replies {
+            last: replies.pop(),
+            confirmation,
+        })
+    }
+}
+
+/// Returns the option of `SET` that gives the value its deadline. Without one, `SET` clears it.
+fn expiry(write: &Write<'_>) -> Option<(&'static str, i64)> {
+    let relative = write.ttl.map(|ttl| ("PX", ttl.as_millis()));
+    let absolute = || Some(("PXAT", write.object?.expires_at?.into()));
+    let (option, millis) = relative.or_else(absolute)?;
+    // Valkey takes only a positive 64-bit number.
+    Some((option, i64::try_from(millis).unwrap_or(i64::MAX).max(1)))
+}
+
+/// Returns whether an ACL forbids `EVAL` or `EVALSHA`, or the server has them disabled.
+fn forbids_scripts(error: &RedisError) -> bool {
+    let detail = error.detail().unwrap_or_default().to_ascii_lowercase();
+    match error.code() {
+        Some("NOPERM") => detail.contains("run the 'eval"),
+        Some("ERR") => detail.starts_with("unknown command"),
+        _ => false,
+    }
+}

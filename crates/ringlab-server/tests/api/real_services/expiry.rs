@@ -1,0 +1,46 @@
+//! Deadlines, which Valkey's own expiry enforces.
+
+use ringlab_testkit::Node;
+use serde_json::Value;
+
+use super::{gateway, put_if};
+
+/// The first millisecond of the year 2100.
+const DEADLINE: u64 = 4_102_444_800_000;
+
+#[test]
+fn a_put_sets_or_clears_the_expiry() {
+    let node = Node::start(&[]);
+    let server = gateway(node.url());
+    server.put("a?ttl=3600", "tea").assert(204);
+    put_if(&server, "b?ttl=3600", "if-none-match: *", "tea").assert(204);
+    assert_eq!(node.query::<String>(("GET", "a")), "tea");
+    for key in ["a", "b"] {
+        assert!((3000..=3600).contains(&node.query::<i64>(("TTL", key))));
+        let expected = node.query(("PEXPIRETIME", key));
+        assert_eq!(server.get(key).expires_at(), Some(expected));
+    }
+
+    server.put("a", "jam").assert(204);
+    put_if(&server, "b", "if-match: *", "jam").assert(204);
+    for key in ["a", "b"] {
+        assert_eq!(node.query::<i64>(("TTL", key)), -1);
+        assert_eq!(server.get(key).expires_at(), None);
+    }
+}
+
+#[test]
+fn a_backup_keeps_the_deadline_that_any_client_set() {
+    let node = Node::start(&[]);
+    let server = gateway(node.url());
+    node.run(("SET", "a", "tea", "PXAT", DEADLINE));
+    let backup = server.call("GET /v1/admin/export").assert(200).text();
+    let record: Value = backup.lines().nth(1).unwrap().parse().unwrap();
+    assert_eq!(record["siblings"][0]["expires_at_ms"], DEADLINE);
+
+    node.run("FLUSHALL");
+    server
+        .send("POST /v1/admin/import", &[], backup)
+        .assert(200);
+    assert_eq!(node.query::<u64>(("PEXPIRETIME", "a")), DEADLINE);
+}
