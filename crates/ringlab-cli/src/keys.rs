@@ -1,224 +1,62 @@
-//! `ringlab get`, `put`, `delete` and `list`.
+//! `ringlab get`, `put`, `delete`, `list` and `batch`, and the options that they share.
 
-use std::ffi::OsString;
-use std::fs::File;
-use std::io::{self, IsTerminal, Read, Write};
-use std::path::PathBuf;
+mod get;
+mod write;
+mod list;
+mod batch;
 
-use anyhow::{Context, Result, bail, ensure};
-use base64::prelude::{BASE64_STANDARD, Engine};
+use std::ffi::OsStr;
+
+use anyhow::Result;
 use clap::Args;
-use ringlab::store::model::pair::VALUE_BYTES_MAX;
-use ringlab_client::ApiError;
-use ringlab_client::http::{Client, Method, Request, Response, StatusCode, encode, read_json};
-use serde::Deserialize;
-use serde_json::{Value, json};
+use ringlab_client::http::{Client, Quorum, decode_key};
 
-use crate::ClientCommand;
-use crate::output::{KEY_NOT_FOUND, Output, SIBLINGS, escape};
+pub(crate) use self::batch::RunBatch;
+pub(crate) use self::get::Get;
+pub(crate) use self::list::List;
+pub(crate) use self::write::{Delete, Put};
 
-const CONTEXT: &str = "ringlab-context";
-
+/// How to interpret and read the key in a command's arguments.
 #[derive(Args)]
-struct Target {
-    /// The key, not percent-encoded
-    key: OsString,
+struct KeyOptions {
+    /// The key is percent-encoded, as `list` prints it
+    #[arg(short, long)]
+    encoded: bool,
     /// Replicas that must answer a read [default: the cluster's setting]
     #[arg(short)]
     r: Option<u32>,
 }
 
-impl Target {
-    fn request<'a>(&self, client: &'a Client, method: Method) -> Result<Request<'a>> {
-        ensure!(!self.key.is_empty(), "the key must not be empty");
-        let path = format!("/v1/keys/{}", encode(&self.key));
-        Ok(client.request(method, &path).query("r", self.r))
+impl KeyOptions {
+    fn parse(&self, argument: &OsStr) -> Result<Vec<u8>> {
+        let bytes = argument.as_encoded_bytes();
+        if self.encoded {
+            return Ok(decode_key(bytes)?);
+        }
+        Ok(bytes.to_vec())
     }
-}
 
-#[derive(Args)]
-struct WriteOptions {
-    /// Replicas that must store the write [default: the cluster's setting]
-    #[arg(short)]
-    w: Option<u32>,
-    /// Replace only the values that `get --json` returned with this context
-    #[arg(long, allow_hyphen_values = true)]
-    context: Option<String>,
-}
-
-impl WriteOptions {
-    fn send(self, request: Request<'_>, output: Output) -> Result<()> {
-        let response = request
-            .query("w", self.w)
-            .header(CONTEXT, self.context)
-            .send()?;
-        output.print(&json!({ "context": header(&response, CONTEXT) }), &[])
-    }
-}
-
-#[derive(Args)]
-pub(crate) struct Get {
-    #[command(flatten)]
-    target: Target,
-}
-
-impl ClientCommand for Get {
-    fn run(self, client: &Client, output: Output) -> Result<()> {
-        let mut response = self.target.request(client, Method::GET)?.send_unchecked()?;
-        let Some(context) = header(&response, CONTEXT) else {
-            bail!(ApiError::from(response));
+    /// Returns advice if `key` seems to come from `list`: it is missing, but exists once decoded.
+    fn encoding_hint(&self, client: &Client, key: &[u8]) -> Option<String> {
+        let decoded = decode_key(key).ok()?;
+        // The hint is optional, so a read that fails must not fail the command.
+        let exists = |key: &[u8]| {
+            let read = client.get(key, Quorum::new(self.r, None));
+            read.ok().map(|read| !read.values.is_empty())
         };
-        let key = self.target.key;
-        match response.status() {
-            StatusCode::OK => {
-                let value = read_value(response.body_mut().as_reader())?;
-                if !output.json {
-                    return Ok(print_value(&value)?);
-                }
-                let sibling = json!({
-                    "content_type": header(&response, "content-type"),
-                    "value": BASE64_STANDARD.encode(value),
-                });
-                output.print(&json!({ "context": context, "siblings": [sibling] }), &[])
-            }
-            StatusCode::NOT_FOUND => {
-                output.print(&json!({ "context": context, "siblings": [] }), &[])?;
-                bail!(ApiError::new(
-                    KEY_NOT_FOUND,
-                    format!("key {key:?} not found")
-                ))
-            }
-            StatusCode::MULTIPLE_CHOICES => {
-                output.print(&read_json::<Value>(response)?, &[])?;
-                let remedy = "read them with --json, then put the merged value";
-                bail!(ApiError::new(
-                    SIBLINGS,
-                    format!("key {key:?} has concurrent values; {remedy}")
-                ))
-            }
-            _ => bail!(ApiError::from(response)),
-        }
+        (!self.encoded && decoded != key && exists(&decoded)? && !exists(key)?).then(|| {
+            format!(
+                "`list` prints keys percent-encoded; if you meant {}, add --encoded",
+                quote(&decoded)
+            )
+        })
     }
 }
 
-#[derive(Args)]
-pub(crate) struct Put {
-    #[command(flatten)]
-    target: Target,
-    /// The value [default: read from stdin]
-    #[arg(allow_negative_numbers = true)]
-    value: Option<OsString>,
-    /// Read the value from a file
-    #[arg(short, long, conflicts_with = "value")]
-    file: Option<PathBuf>,
-    /// Content type [default: text/plain for an argument, else application/octet-stream]
-    #[arg(short = 't', long, value_name = "TYPE")]
-    content_type: Option<String>,
-    #[command(flatten)]
-    options: WriteOptions,
-}
-
-impl ClientCommand for Put {
-    fn run(self, client: &Client, output: Output) -> Result<()> {
-        let request = self.target.request(client, Method::PUT)?;
-        let content_type = self.content_type.as_deref().unwrap_or(match &self.value {
-            Some(value) if value.to_str().is_some() => "text/plain; charset=utf-8",
-            _ => "application/octet-stream",
-        });
-        let value = match (self.value, self.file) {
-            (Some(value), _) => value.into_encoded_bytes(),
-            (None, Some(path)) => File::open(&path)
-                .and_then(read_value)
-                .with_context(|| format!("cannot read {}", path.display()))?,
-            (None, None) if io::stdin().is_terminal() => {
-                bail!("no value; pass it as an argument, with --file or through a pipe")
-            }
-            (None, None) => read_value(io::stdin()).context("cannot read stdin")?,
-        };
-        self.options.send(request.body(content_type, value), output)
+/// Formats a key for a message.
+fn quote(key: &[u8]) -> String {
+    match str::from_utf8(key) {
+        Ok(text) => format!("{text:?}"),
+        Err(_) => format!("\"{}\"", key.escape_ascii()),
     }
-}
-
-#[derive(Args)]
-pub(crate) struct Delete {
-    #[command(flatten)]
-    target: Target,
-    #[command(flatten)]
-    options: WriteOptions,
-}
-
-impl ClientCommand for Delete {
-    fn run(self, client: &Client, output: Output) -> Result<()> {
-        self.options
-            .send(self.target.request(client, Method::DELETE)?, output)
-    }
-}
-
-#[derive(Args)]
-pub(crate) struct List {
-    /// List only keys that start with this
-    prefix: Option<OsString>,
-    /// Replicas to read each key from [default: the cluster's setting]
-    #[arg(short)]
-    r: Option<u32>,
-}
-
-#[derive(Deserialize)]
-struct Page {
-    keys: Vec<String>,
-    cursor: Option<String>,
-}
-
-impl ClientCommand for List {
-    fn run(self, client: &Client, output: Output) -> Result<()> {
-        let mut cursor = None;
-        loop {
-            let page: Page = client
-                .request(Method::GET, "/v1/keys")
-                .query("prefix", self.prefix.as_ref().map(encode))
-                .query("r", self.r)
-                .query("cursor", cursor)
-                .fetch()?;
-            for key in page.keys {
-                output.print(&json!({ "key": key }), &[key])?;
-            }
-            cursor = page.cursor.map(encode);
-            if cursor.is_none() {
-                return Ok(());
-            }
-        }
-    }
-}
-
-fn header(response: &Response, name: &str) -> Option<String> {
-    let value = response.headers().get(name)?;
-    Some(String::from_utf8_lossy(value.as_bytes()).into_owned())
-}
-
-/// Reads a value, stopping as soon as it is larger than any server accepts.
-fn read_value(source: impl Read) -> io::Result<Vec<u8>> {
-    let mut value = Vec::new();
-    source
-        .take(VALUE_BYTES_MAX as u64 + 1)
-        .read_to_end(&mut value)?;
-    if value.len() > VALUE_BYTES_MAX {
-        let message = format!("the value exceeds {VALUE_BYTES_MAX} bytes; split it across keys");
-        return Err(io::Error::other(message));
-    }
-    Ok(value)
-}
-
-/// Writes the exact bytes to a file or pipe, and escaped lines to a terminal.
-fn print_value(value: &[u8]) -> io::Result<()> {
-    let mut stdout = io::stdout().lock();
-    if !stdout.is_terminal() {
-        stdout.write_all(value)?;
-    } else if let Ok(text) = str::from_utf8(value) {
-        for line in text.lines() {
-            writeln!(stdout, "{}", escape(line))?;
-        }
-    } else {
-        writeln!(stdout, "{}", value.escape_ascii())?;
-    }
-    stdout.flush()
 }

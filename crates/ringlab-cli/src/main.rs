@@ -29,7 +29,9 @@ use crate::output::Output;
 /// A replicated key-value store, and a planner for changes to sharded systems
 #[derive(Parser)]
 #[command(name = "ringlab", version)]
-#[command(after_help = "Exit status: 0 success, 1 failure, 2 usage, 3 key not found, 4 siblings")]
+#[command(
+    after_help = "Exit status: 0 success, 1 failure, 2 usage, 3 key not found, 4 siblings, 5 condition failed"
+)]
 enum Command {
     /// Run a server
     Serve(Box<serve::Serve>),
@@ -39,10 +41,12 @@ enum Command {
     Get(Remote<keys::Get>),
     /// Store a value
     Put(Remote<keys::Put>),
-    /// Delete a key
+    /// Delete a key, or all keys with a prefix
     Delete(Remote<keys::Delete>),
     /// List keys, percent-encoded and in hash order
     List(Remote<keys::List>),
+    /// Run the gets, puts and deletes on stdin, in batches
+    Batch(Remote<keys::RunBatch>),
     /// Show the nodes and any membership change in progress
     Status(Remote<status::Show>),
     /// Add, remove, update or replace a node
@@ -94,6 +98,7 @@ fn main() -> ExitCode {
         Command::Put(command) => command.run(),
         Command::Delete(command) => command.run(),
         Command::List(command) => command.run(),
+        Command::Batch(command) => command.run(),
         Command::Status(command) => command.run(),
         Command::Node(command) => command.run(),
         Command::Settings(command) => command.run(),

@@ -84,6 +84,7 @@ impl Output {
         ExitCode::from(match code {
             KEY_NOT_FOUND => 3,
             SIBLINGS => 4,
+            ApiError::PRECONDITION_FAILED => 5,
             _ => 1,
         })
     }

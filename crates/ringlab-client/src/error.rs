@@ -20,6 +20,8 @@ pub struct ApiError {
 impl ApiError {
     /// The code of a client's failures that have no more specific one.
     pub const FAILED: &str = "failed";
+    /// The code of a conditional write whose condition did not hold. It was not stored.
+    pub const PRECONDITION_FAILED: &str = "precondition_failed";
 
     /// Creates an error for a request that had no effect.
     pub fn new(code: &str, message: impl Into<String>) -> Self {

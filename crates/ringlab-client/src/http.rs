@@ -1,5 +1,35 @@
 //! A blocking client for the server's HTTP API. Its error messages name the command's flags.
+//!
+//! ```no_run
+//! use ringlab_client::http::{Client, Condition, Options, Quorum, WriteOptions};
+//! use ringlab_client::{ApiError, Batch, Operation};
+//!
+//! let client = Client::new(Options::new("http://127.0.0.1:3000".parse()?))?;
+//! let mut options = WriteOptions::default();
+//! options.ttl = Some(1800);
+//! client.put("session:7", "ada", &options)?;
+//!
+//! // Replace the value unless someone else has changed it since the read.
+//! let read = client.get("session:7", Quorum::default())?;
+//! options.condition = Some(read.etag.map_or(Condition::Absent, Condition::Matches));
+//! match client.put("session:7", "grace", &options) {
+//!     Err(error) if error.code == ApiError::PRECONDITION_FAILED => println!("changed meanwhile"),
+//!     result => println!("the new ETag is {:?}", result?.etag),
+//! }
+//!
+//! let mut batch = Batch::default();
+//! for key in client.list("session:", Quorum::default()).take(Batch::OPERATIONS_MAX) {
+//!     batch.operations.push(Operation::delete(key?));
+//! }
+//! for result in client.batch(&batch, Quorum::default())? {
+//!     result.error.map_or(Ok(()), Err)?;
+//! }
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
 
+mod keys;
+mod listing;
+mod batch;
 mod pinning;
 
 use std::ffi::OsStr;
@@ -10,14 +40,15 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode, percent_encode};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 pub use ureq::http::{Method, StatusCode, Uri};
 use ureq::tls::TlsConfig;
 use ureq::{Agent, Body, http};
 
+pub use self::keys::{Condition, Quorum, Value, Versions, WriteOptions, Written};
+pub use self::listing::{Keys, ListedKey};
 use crate::ApiError;
 
 /// Larger bodies wait for `100 Continue`, so that a refusal is not hidden by a broken pipe.
@@ -42,6 +73,19 @@ pub struct Options {
     pub ca_certificate: Option<PathBuf>,
     /// How long the server may stay silent.
     pub timeout: Duration,
+}
+
+impl Options {
+    /// Uses no token, the public authorities and a timeout of 60 seconds.
+    pub fn new(url: Uri) -> Self {
+        Self {
+            url,
+            token: None,
+            admin_token: None,
+            ca_certificate: None,
+            timeout: Duration::from_secs(60),
+        }
+    }
 }
 
 /// A client of one server.
@@ -179,7 +223,7 @@ impl Request<'_> {
     /// Fails if the request is not valid HTTP, or gets no answer.
     pub fn send_unchecked(self) -> Result<Response, ApiError> {
         let request = self.builder.uri(self.url).body(self.body);
-        let invalid = "the key, token, context or content type is not valid in HTTP";
+        let invalid = "the key, token, context, ETag or content type is not valid in HTTP";
         let request = request.map_err(|error| failure(invalid, error))?;
         let is_write = !request.method().is_safe();
         let response = match *request.method() {
@@ -216,7 +260,7 @@ impl Request<'_> {
 impl From<Response> for ApiError {
     fn from(response: Response) -> Self {
         let status = response.status();
-        let document: Value = read_json(response).unwrap_or_default();
+        let document: serde_json::Value = read_json(response).unwrap_or_default();
         Self::deserialize(&document["error"]).unwrap_or_else(|_| Self {
             // A proxy can fail after it has forwarded the request.
             may_be_stored: status.is_server_error(),
@@ -241,7 +285,31 @@ pub fn read_json<T: DeserializeOwned>(response: Response) -> Result<T, ApiError>
 
 /// Percent-encodes a path segment or query parameter.
 pub fn encode(text: impl AsRef<OsStr>) -> String {
-    percent_encode(text.as_ref().as_encoded_bytes(), ESCAPED).to_string()
+    encode_key(text.as_ref().as_encoded_bytes())
+}
+
+fn encode_key(key: &[u8]) -> String {
+    percent_encode(key, ESCAPED).to_string()
+}
+
+/// Decodes a percent-encoded key, as in a listing or an export.
+///
+/// # Errors
+///
+/// Fails if a `%` does not start an escape.
+pub fn decode_key(text: &[u8]) -> Result<Vec<u8>, ApiError> {
+    let is_escape = |rest: &[u8]| {
+        rest.iter()
+            .take(2)
+            .filter(|c| c.is_ascii_hexdigit())
+            .count()
+            == 2
+    };
+    if !text.split(|&byte| byte == b'%').skip(1).all(is_escape) {
+        let problem = "in an encoded key, `%` must precede two hex digits";
+        return Err(failure(problem, "write a percent sign as %25"));
+    }
+    Ok(percent_decode(text).collect())
 }
 
 fn failure(context: &str, cause: impl Display) -> ApiError {

@@ -1,5 +1,5 @@
-//! The JSON documents of the server's `/v1` routes, which it shares with the command and the
-//! dashboard. The `http` feature adds a blocking client.
+//! The JSON documents of the server's HTTP API, which the server, the command and the dashboard
+//! share. The `http` feature adds a blocking client, with an example in the module `http`.
 //!
 //! A client may be older or newer than its server. Unknown fields in responses are ignored, and a
 //! field that is added must be an `Option` or have `#[serde(default)]`. The doc comments become the
@@ -8,6 +8,7 @@
 //! The JSON is a stable interface. These Rust types are not, and gain fields with it.
 
 mod batch;
+mod listing;
 mod status;
 mod change;
 mod settings;
@@ -21,6 +22,7 @@ pub use backup::Imported;
 pub use batch::{Batch, BatchResults, Operation, OperationKind, OperationResult, Sibling};
 pub use change::{NewNode, NodeUpdate, Plan, Progress, Transfer};
 pub use error::ApiError;
+pub use listing::KeyPage;
 pub use overview::{
     Migration, Overview, Placement, RingOverview, Sample, SampledKey, SlotOverview, Traffic,
 };

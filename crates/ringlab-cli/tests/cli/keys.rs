@@ -1,0 +1,176 @@
+//! Expiry, conditions, listed keys and batches on the command line.
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpListener;
+use std::thread;
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use serde_json::{Value, json};
+
+use crate::support::{Server, siblings, wait_until};
+
+/// Runs `ringlab batch`, and returns its exit status, its results and its stderr.
+fn batch(server: &Server, lines: &[Value]) -> (i32, Vec<Value>, String) {
+    let input: String = lines.iter().map(|line| format!("{line}\n\n")).collect();
+    let output = server.run(&["batch"], input.as_bytes());
+    let results = output.stdout.lines().map(|line| line.unwrap().parse());
+    (
+        output.status.code().unwrap(),
+        results.map(Result::unwrap).collect(),
+        String::from_utf8(output.stderr).unwrap(),
+    )
+}
+
+#[test]
+fn expiry_and_conditions_work_on_any_key() {
+    let server = Server::start(&[]);
+    for key in ["key", ".", ".."] {
+        let written = server.json(&["put", key, "tea", "--if-absent", "--ttl=3600"]);
+        let read = server.json(&["get", key]);
+        assert_eq!(read["etag"], written["etag"]);
+        assert!(read["siblings"][0]["expires_at_ms"].is_u64(), "{read}");
+        let etag = read["etag"].as_str().unwrap();
+        server.fails(&["put", key, "jam", "--if-absent"], 5, "error");
+        server.ok(&["put", key, "jam", "--if-match", etag]);
+        server.fails(&["put", key, "ham", "--if-match", etag], 5, "error");
+        let stale = ["delete", key, "--if-match", etag, "--json"];
+        server.fails(&stale, 5, r#""code":"precondition_failed""#);
+
+        let read = server.json(&["get", key]);
+        let jam = json!([{"content_type": "text/plain; charset=utf-8", "value": "amFt"}]);
+        assert_eq!(read["siblings"], jam);
+        let unquoted = read["etag"].as_str().unwrap().trim_matches('"');
+        server.ok(&["delete", key, "--if-match", unquoted]);
+        server.fails(&["put", key, "ham", "--if-match=*"], 5, "error");
+        server.fails(&["get", key], 3, "not found");
+    }
+    server.ok(&["put", "brief", "tea", "--ttl=1"]);
+    wait_until("the value expires", || {
+        server.run(&["get", "brief"], b"").status.code() == Some(3)
+    });
+}
+
+#[test]
+fn dot_keys_stay_out_of_the_path_unless_the_server_has_no_batches() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let mut cli = Server::new(&[]);
+    cli.url = listener.local_addr().unwrap().to_string();
+    let no_route = r#"{"error":{"code":"not_found","message":"no such route"}}"#;
+    let old_server = thread::spawn(move || {
+        [("404 Not Found", no_route), ("204 No Content", "")].map(|(status, body)| {
+            let mut stream = BufReader::new(listener.accept().unwrap().0);
+            let mut request = String::new();
+            stream.read_line(&mut request).unwrap();
+            let response = format!(
+                "HTTP/1.1 {status}\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{body}",
+                body.len()
+            );
+            stream.get_mut().write_all(response.as_bytes()).unwrap();
+            stream.read_to_end(&mut Vec::new()).ok();
+            request.replace(" HTTP/1.1\r\n", "")
+        })
+    });
+    cli.ok(&["delete", ".."]);
+    let expected = ["POST /v1/batch", "DELETE /v1/keys/.."];
+    assert_eq!(old_server.join().unwrap(), expected);
+}
+
+#[test]
+fn listed_keys_reach_the_other_commands() {
+    let server = Server::start(&["--nodes=1"]);
+    let fill = || {
+        for key in ["a b", "100%", "-n\n", "..", "ключ"] {
+            server.ok(&["put", "--", key, "tea"]);
+        }
+    };
+    let shell = |script: &str| {
+        let output = server.command("sh").args(["-c", script]).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    };
+    for (list, flags) in [("list | xargs", "--encoded"), ("list -0 | xargs -0", "")] {
+        fill();
+        let each =
+            |command: &str| shell(&format!("ringlab {list} -n1 ringlab {command} {flags} --"));
+        assert_eq!(each("get"), "tea".repeat(5));
+        each("delete");
+        assert_eq!(server.ok(&["list"]), "");
+    }
+
+    server.ok(&["put", "--encoded", "a%00b", "tea"]);
+    assert_eq!(server.ok(&["list"]), "a%00b\n");
+    server.fails(&["list", "--null"], 1, "a%00b contains a NUL");
+    server.fails(&["get", "--encoded", "100%"], 1, "%25");
+}
+
+#[test]
+fn a_miss_that_looks_like_a_listed_key_gets_a_hint() {
+    let server = Server::start(&["--nodes=1"]);
+    let is_quiet = |args: &[&str]| server.run(args, b"").stderr.is_empty();
+    assert!(is_quiet(&["delete", "a%20b"]));
+    server.ok(&["put", "a b", "tea"]);
+    let hint = r#"if you meant "a b", add --encoded"#;
+    server.fails(&["get", "a%20b"], 3, hint);
+    server.fails(&["delete", "a%20b"], 0, hint);
+    server.fails(&["put", "a%20b", "jam"], 0, hint);
+    assert!(is_quiet(&["delete", "a%20b"]));
+    assert_eq!(server.ok(&["get", "a b"]), "tea");
+}
+
+#[test]
+fn deletes_by_prefix_but_never_by_an_empty_one() {
+    let server = Server::start(&["--nodes=1"]);
+    server.fill(0..1200, "tea");
+    for key in ["key", ".", "a b"] {
+        server.ok(&["put", key, "tea"]);
+    }
+    server.fails(&["delete", "--prefix="], 1, "--all");
+    for usage in [&["key", "--all"][..], &["--all", "--if-match=*"], &[]] {
+        server.fails(&[&["delete"], usage].concat(), 2, "error");
+    }
+    server.fails(&["delete", "--all", "-w9"], 1, "stopped with 0 keys");
+    assert_eq!(
+        server.ok(&["delete", "--prefix=key-"]),
+        "deleted 1200 keys\n"
+    );
+    let encoded = ["delete", "--encoded", "--prefix=a%20"];
+    assert_eq!(server.json(&encoded), json!({"keys": 1}));
+    assert_eq!(server.ok(&["delete", "--all"]), "deleted 2 keys\n");
+    assert_eq!(server.ok(&["list"]), "");
+}
+
+#[test]
+fn a_batch_prints_a_result_for_each_line() {
+    let server = Server::start(&["--nodes=1"]);
+    let put = json!({"op": "put", "key": "a%20b", "value": "dGVh", "if_none_match": "*"});
+    let get = json!({"op": "get", "key": "a%20b"});
+    let delete = json!({"op": "delete", "key": "a%20b"});
+    let lines = [&get, &put, &put, &get].map(Value::clone);
+    let (status, results, stderr) = batch(&server, &lines);
+    let statuses: Vec<_> = results.iter().map(|result| &result["status"]).collect();
+    assert_eq!(statuses, [404, 204, 412, 200]);
+    assert_eq!(results[3]["key"], "a%20b");
+    assert_eq!(siblings(&results[3]), ["tea"]);
+    assert!(status == 1 && stderr.contains("1 of 4"), "{stderr}");
+
+    let (status, results, stderr) = batch(&server, &[delete, json!({"op": "pot"}), put]);
+    assert_eq!((status, results.len()), (1, 1));
+    assert!(stderr.contains("line 3 is not an operation"), "{stderr}");
+    server.fails(&["get", "a b"], 3, "not found");
+    let endless = server.run(&["batch"], &vec![b' '; 3 << 20]);
+    assert!(String::from_utf8_lossy(&endless.stderr).contains("exceeds"));
+}
+
+#[test]
+fn a_batch_may_exceed_the_limits_of_one_request() {
+    let server = Server::start(&["--nodes=1"]);
+    let value = BASE64_STANDARD.encode(vec![7; 1 << 20]);
+    let put = json!({"op": "put", "key": "large", "value": value});
+    assert_eq!(batch(&server, &[put]).0, 0);
+    let mut gets = vec![json!({"op": "get", "key": "large"}); 14];
+    gets.resize(1200, json!({"op": "get", "key": "missing"}));
+    let (status, results, stderr) = batch(&server, &gets);
+    assert_eq!((status, results.len()), (0, 1200), "{stderr}");
+    let has_value = |result: &Value| result["siblings"][0]["value"] == value;
+    assert!(results[..14].iter().all(has_value));
+}

@@ -1,0 +1,289 @@
+//! Reads, writes and deletes single keys.
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use serde::Deserialize;
+
+use super::{Client, Method, Request, Response, StatusCode, encode_key, failure, read_json};
+use crate::{ApiError, Batch, Operation, OperationResult, Sibling};
+
+const CONTEXT: &str = "ringlab-context";
+const DEFAULT_TYPE: &str = "application/octet-stream";
+
+/// A request's overrides of the cluster's R and W.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Quorum {
+    /// Replicas that must answer a read.
+    pub r: Option<u32>,
+    /// Replicas that must store a write.
+    pub w: Option<u32>,
+}
+
+impl Quorum {
+    /// Uses the cluster's setting for each size that is `None`.
+    pub fn new(r: Option<u32>, w: Option<u32>) -> Self {
+        Self { r, w }
+    }
+}
+
+/// What a key holds.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Versions {
+    /// None if the key is missing, and several after concurrent writes.
+    pub values: Vec<Value>,
+    /// The context of a write that replaces exactly these values.
+    pub context: String,
+    /// The entity tag of all the values, with its quotes. `None` if the key is missing.
+    pub etag: Option<String>,
+}
+
+/// One value of a key.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Value {
+    /// The content.
+    pub bytes: Vec<u8>,
+    /// `application/octet-stream` if the writer gave none.
+    pub content_type: String,
+    /// When the value expires, in milliseconds since 1970.
+    pub expires_at_ms: Option<u64>,
+}
+
+/// What must be true of a key for a write to be stored. If it is not, the write fails with
+/// [`ApiError::PRECONDITION_FAILED`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Condition {
+    /// The key has this entity tag, which includes its quotes.
+    Matches(String),
+    /// The key has a value.
+    Exists,
+    /// The key has no value.
+    Absent,
+}
+
+/// The options of a put or a delete. By default it replaces whatever the key holds.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct WriteOptions {
+    /// The content type of a put.
+    pub content_type: Option<String>,
+    /// The seconds after which a put's value expires.
+    pub ttl: Option<u64>,
+    /// Replaces only the values that were read with this context. Others remain as siblings.
+    pub context: Option<String>,
+    /// Makes the write conditional. The server refuses it together with a context.
+    pub condition: Option<Condition>,
+    /// The replicas to wait for.
+    pub quorum: Quorum,
+}
+
+/// What a further write of the key can send. Both are `None` if siblings remain.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Written {
+    /// The key's context. The Valkey backend gives none.
+    pub context: Option<String>,
+    /// The new entity tag, with its quotes. `None` after a delete.
+    pub etag: Option<String>,
+}
+
+/// The body of a response with status 300.
+#[derive(Deserialize)]
+struct Siblings {
+    siblings: Vec<Sibling>,
+}
+
+impl Client {
+    /// Reads a key. A missing key is no error.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the server refuses the request or does not answer.
+    pub fn get(&self, key: impl AsRef<[u8]>, quorum: Quorum) -> Result<Versions, ApiError> {
+        let key = key.as_ref();
+        if let Some(result) = self.run_outside_path(key, quorum, || Operation::get(key))? {
+            return Ok(Versions {
+                values: decode_all(&result.siblings)?,
+                context: result.context.unwrap_or_default(),
+                etag: result.etag,
+            });
+        }
+        let request = self.key_request(Method::GET, key, quorum)?;
+        let mut response = request.send_unchecked()?;
+        // Without a context, a 404 comes from some other server.
+        let Some(context) = header(&response, CONTEXT) else {
+            return Err(response.into());
+        };
+        let etag = header(&response, "etag");
+        let values = match response.status() {
+            StatusCode::OK => vec![read_value(&mut response)?],
+            StatusCode::NOT_FOUND => Vec::new(),
+            StatusCode::MULTIPLE_CHOICES => decode_all(&read_json::<Siblings>(response)?.siblings)?,
+            _ => return Err(response.into()),
+        };
+        Ok(Versions {
+            values,
+            context,
+            etag,
+        })
+    }
+
+    /// Stores a value.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the server refuses the write or does not answer. The write is never repeated:
+    /// check [`ApiError::may_be_stored`] before you repeat it.
+    pub fn put(
+        &self,
+        key: impl AsRef<[u8]>,
+        value: impl Into<Vec<u8>>,
+        options: &WriteOptions,
+    ) -> Result<Written, ApiError> {
+        self.write(key.as_ref(), Some(value.into()), options)
+    }
+
+    /// Deletes a key. Without a condition, it succeeds even if the key is missing.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::put`].
+    pub fn delete(
+        &self,
+        key: impl AsRef<[u8]>,
+        options: &WriteOptions,
+    ) -> Result<Written, ApiError> {
+        self.write(key.as_ref(), None, options)
+    }
+
+    fn write(
+        &self,
+        key: &[u8],
+        value: Option<Vec<u8>>,
+        options: &WriteOptions,
+    ) -> Result<Written, ApiError> {
+        let operation = || match &value {
+            Some(value) => Operation::put(key, value).with(options),
+            None => Operation::delete(key).with(options),
+        };
+        if let Some(result) = self.run_outside_path(key, options.quorum, operation)? {
+            return Ok(Written {
+                context: result.context,
+                etag: result.etag,
+            });
+        }
+        let request = match value {
+            Some(value) => {
+                let content_type = options.content_type.as_deref().unwrap_or(DEFAULT_TYPE);
+                self.key_request(Method::PUT, key, options.quorum)?
+                    .body(content_type, value)
+            }
+            None => self.key_request(Method::DELETE, key, options.quorum)?,
+        };
+        let response = request
+            .query("ttl", options.ttl)
+            .header(CONTEXT, options.context.clone())
+            .header("if-match", options.if_match())
+            .header("if-none-match", options.if_none_match())
+            .send()?;
+        Ok(Written {
+            context: header(&response, CONTEXT),
+            etag: header(&response, "etag"),
+        })
+    }
+
+    fn key_request(
+        &self,
+        method: Method,
+        key: &[u8],
+        quorum: Quorum,
+    ) -> Result<Request<'_>, ApiError> {
+        if key.is_empty() {
+            return Err(ApiError::new(ApiError::FAILED, "the key must not be empty"));
+        }
+        let path = format!("/v1/keys/{}", encode_key(key));
+        Ok(self.request(method, &path).quorum(quorum))
+    }
+
+    /// Runs an operation on the key `.` or `..` as a batch, because a proxy would resolve that key
+    /// in a path. Returns `None` for any other key, and if the server is too old to have batches.
+    fn run_outside_path(
+        &self,
+        key: &[u8],
+        quorum: Quorum,
+        operation: impl FnOnce() -> Operation,
+    ) -> Result<Option<OperationResult>, ApiError> {
+        if !matches!(key, b"." | b"..") {
+            return Ok(None);
+        }
+        let operations = vec![operation()];
+        let mut result = match self.batch(&Batch { operations }, quorum) {
+            Err(error) if error.code == "not_found" => return Ok(None),
+            results => results?.swap_remove(0),
+        };
+        result.error.take().map_or(Ok(Some(result)), Err)
+    }
+}
+
+impl Request<'_> {
+    pub(super) fn quorum(self, quorum: Quorum) -> Self {
+        self.query("r", quorum.r).query("w", quorum.w)
+    }
+}
+
+impl WriteOptions {
+    pub(super) fn if_match(&self) -> Option<String> {
+        match self.condition.as_ref()? {
+            Condition::Matches(etag) => Some(etag.clone()),
+            Condition::Exists => Some("*".to_owned()),
+            Condition::Absent => None,
+        }
+    }
+
+    pub(super) fn if_none_match(&self) -> Option<String> {
+        (self.condition == Some(Condition::Absent)).then(|| "*".to_owned())
+    }
+}
+
+impl TryFrom<&Sibling> for Value {
+    type Error = ApiError;
+
+    fn try_from(sibling: &Sibling) -> Result<Self, ApiError> {
+        let bytes = BASE64_STANDARD.decode(&sibling.value);
+        Ok(Self {
+            bytes: bytes.map_err(|error| failure("a value is not base64", error))?,
+            content_type: sibling.content_type.clone(),
+            expires_at_ms: sibling.expires_at_ms,
+        })
+    }
+}
+
+impl From<&Value> for Sibling {
+    fn from(value: &Value) -> Self {
+        Self {
+            content_type: value.content_type.clone(),
+            value: BASE64_STANDARD.encode(&value.bytes),
+            expires_at_ms: value.expires_at_ms,
+        }
+    }
+}
+
+fn decode_all(siblings: &[Sibling]) -> Result<Vec<Value>, ApiError> {
+    siblings.iter().map(Value::try_from).collect()
+}
+
+fn read_value(response: &mut Response) -> Result<Value, ApiError> {
+    let bytes = response.body_mut().read_to_vec();
+    Ok(Value {
+        bytes: bytes.map_err(|error| failure("cannot read the value", error))?,
+        content_type: header(response, "content-type").unwrap_or_else(|| DEFAULT_TYPE.to_owned()),
+        expires_at_ms: header(response, "ringlab-expires-at").and_then(|text| text.parse().ok()),
+    })
+}
+
+fn header(response: &Response, name: &str) -> Option<String> {
+    let value = response.headers().get(name)?;
+    Some(String::from_utf8_lossy(value.as_bytes()).into_owned())
+}
