@@ -5,6 +5,7 @@
 //! for the simulator to find.
 
 mod writer;
+mod linearizability;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -59,16 +60,21 @@ fn one_node_keeps_every_acknowledged_write() {
     );
 }
 
-fn run(nodes: usize, moments: &[Moment]) {
+/// Returns the number of kills and the source of random choices, and prints its seed.
+fn rounds_and_rng(test: &str, default_rounds: usize) -> (usize, Rng) {
     let number = |name| {
         env::var(name)
             .ok()
             .map(|text| text.parse::<u64>().expect(name))
     };
-    let rounds = number("RINGLAB_CRASH_ROUNDS").unwrap_or(4);
+    let rounds = number("RINGLAB_CRASH_ROUNDS").map_or(default_rounds, |rounds| rounds as usize);
     let seed = number("RINGLAB_CRASH_SEED").unwrap_or_else(|| fastrand::u64(..));
-    println!("--nodes={nodes}: RINGLAB_CRASH_SEED={seed}");
-    let mut rng = Rng::with_seed(seed);
+    println!("{test}: RINGLAB_CRASH_SEED={seed}");
+    (rounds, Rng::with_seed(seed))
+}
+
+fn run(nodes: usize, moments: &[Moment]) {
+    let (rounds, mut rng) = rounds_and_rng(&format!("--nodes={nodes}"), 4);
     let mut server = Server::start(&[&format!("--nodes={nodes}"), SETTINGS]);
     let mut writers: Vec<_> = (0..WRITERS).map(|id| Writer::new(id, rng.fork())).collect();
     let acknowledged = Arc::new(AtomicU64::new(0));

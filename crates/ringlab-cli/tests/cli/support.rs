@@ -64,9 +64,12 @@ impl Server {
         self.kill();
         let log = fs::File::create(self.path("log")).unwrap();
         let mut command = self.command(binary());
-        command
-            .args(["serve", "--set=request-deadline=20s"])
-            .args(&self.args);
+        command.arg("serve");
+        // A gateway has no settings.
+        if !self.args.iter().any(|arg| arg == "--backend") {
+            command.arg("--set=request-deadline=20s");
+        }
+        command.args(&self.args);
         self.child = Some(command.stdout(Stdio::piped()).stderr(log).spawn().unwrap());
     }
 

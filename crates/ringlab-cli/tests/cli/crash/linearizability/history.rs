@@ -1,0 +1,223 @@
+//! The recorded operations, and the sequential model that Stateright checks them against.
+//!
+//! A key is a register with compare-and-set. A write with an unknown outcome may take effect at any
+//! later time, or never. As the manual says, it may also surface as a sibling instead.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
+
+use stateright::semantics::{ConsistencyTester, LinearizabilityTester, SequentialSpec};
+
+/// What a key holds.
+pub(super) type Values = BTreeSet<u64>;
+
+/// The read that a conditional write depends on.
+#[derive(Clone, Debug)]
+pub(super) struct Expected {
+    pub(super) values: Values,
+    pub(super) etag: Option<String>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) enum Action {
+    Read,
+    /// A put, or without a value, a delete.
+    Write {
+        value: Option<u64>,
+        expected: Option<Expected>,
+    },
+    /// Adds a value to the others, unless it has been stored before.
+    Surface(u64),
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum Outcome {
+    Values(Values),
+    Stored,
+    ConditionFailed,
+    Unknown,
+}
+
+#[derive(Debug)]
+pub(super) struct Record {
+    pub(super) user: usize,
+    pub(super) called: u64,
+    pub(super) returned: u64,
+    pub(super) action: Action,
+    pub(super) outcome: Outcome,
+}
+
+#[derive(Default)]
+pub(super) struct History {
+    /// The number of updates that have begun.
+    pub(super) updates: AtomicU64,
+    clock: AtomicU64,
+    keys: Mutex<BTreeMap<String, Vec<Record>>>,
+}
+
+impl History {
+    /// Returns a unique time, later than all before it.
+    pub(super) fn tick(&self) -> u64 {
+        self.clock.fetch_add(1, SeqCst)
+    }
+
+    pub(super) fn add(&self, key: &str, record: Record) {
+        let mut keys = self.keys.lock().unwrap();
+        keys.entry(key.to_owned()).or_default().push(record);
+    }
+
+    pub(super) fn count(&self, outcome: &Outcome) -> usize {
+        let keys = self.keys.lock().unwrap();
+        let records = keys.values().flatten();
+        records.filter(|record| record.outcome == *outcome).count()
+    }
+
+    /// Describes a key on which two writes with the same ETag succeeded.
+    pub(super) fn reused_etag(&self) -> Option<String> {
+        self.describe_violation(has_unique_successes)
+    }
+
+    /// Describes a key whose history is not linearizable.
+    pub(super) fn nonlinearizable_key(&self) -> Option<String> {
+        self.describe_violation(is_linearizable)
+    }
+
+    fn describe_violation(&self, is_valid: fn(&[Record]) -> bool) -> Option<String> {
+        let keys = self.keys.lock().unwrap();
+        let (key, records) = keys.iter().find(|(_, records)| !is_valid(records))?;
+        let lines = records.iter().map(|record| format!("{key}: {record:?}\n"));
+        Some(lines.collect())
+    }
+}
+
+/// A write counts as a success if it was acknowledged, or if a read returned its value.
+fn has_unique_successes(records: &[Record]) -> bool {
+    let was_read = |value| {
+        let mut outcomes = records.iter().map(|record| &record.outcome);
+        outcomes.any(|read| matches!(read, Outcome::Values(values) if values.contains(&value)))
+    };
+    let mut used = HashSet::new();
+    records.iter().all(|record| match &record.action {
+        Action::Write {
+            value,
+            expected: Some(Expected {
+                etag: Some(etag), ..
+            }),
+        } if record.outcome == Outcome::Stored || value.is_some_and(was_read) => used.insert(etag),
+        _ => true,
+    })
+}
+
+fn is_linearizable(records: &[Record]) -> bool {
+    /// An operation with an unknown outcome never ends, so it needs a thread of its own.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    enum Thread {
+        User(usize),
+        Unknown(usize),
+    }
+
+    let mut operations: Vec<_> = records.iter().map(|r| (r, r.action.clone())).collect();
+    for record in records.iter().filter(|r| r.outcome == Outcome::Unknown) {
+        if let Action::Write { value, .. } = record.action {
+            operations.extend(value.map(|value| (record, Action::Surface(value))));
+        }
+    }
+    let mut events = Vec::new();
+    for (id, (record, action)) in operations.iter().enumerate() {
+        let (thread, returned) = match record.outcome {
+            Outcome::Unknown => (Thread::Unknown(id), u64::MAX),
+            _ => (Thread::User(record.user), record.returned),
+        };
+        events.push((record.called, thread, Ok((id, action))));
+        events.push((returned, thread, Err(&record.outcome)));
+    }
+    events.sort_by_key(|&(time, ..)| time);
+
+    let visited = RefCell::default();
+    let mut tester = LinearizabilityTester::new(Register {
+        state: State::default(),
+        visited: &visited,
+    });
+    for (_, thread, event) in events {
+        match event {
+            Ok(call) => tester.on_invoke(thread, call).unwrap(),
+            Err(outcome) => tester.on_return(thread, outcome.clone()).unwrap(),
+        };
+    }
+    tester.is_consistent()
+}
+
+#[derive(Clone, Default, PartialEq, Eq, Hash)]
+struct State {
+    values: Values,
+    ever_stored: Values,
+    /// The operations that have been applied.
+    applied: BTreeSet<usize>,
+}
+
+#[derive(Clone)]
+struct Register<'a> {
+    state: State,
+    /// The states that the search has reached. Stateright would explore each of them again for
+    /// every order that leads to it, which takes exponential time.
+    visited: &'a RefCell<HashSet<State>>,
+}
+
+impl<'a> SequentialSpec for Register<'a> {
+    type Op = (usize, &'a Action);
+    type Ret = Outcome;
+
+    fn invoke(&mut self, &(id, action): &Self::Op) -> Outcome {
+        let state = &mut self.state;
+        state.applied.insert(id);
+        match action {
+            Action::Read => return Outcome::Values(state.values.clone()),
+            Action::Write {
+                expected: Some(expected),
+                ..
+            } if expected.values != state.values => return Outcome::ConditionFailed,
+            Action::Write { value: None, .. } => state.values.clear(),
+            Action::Write {
+                value: Some(value), ..
+            } if state.ever_stored.insert(*value) => state.values = Values::from([*value]),
+            Action::Surface(value) if state.ever_stored.insert(*value) => {
+                state.values.insert(*value);
+            }
+            _ => {}
+        }
+        Outcome::Stored
+    }
+
+    fn is_valid_step(&mut self, operation: &Self::Op, outcome: &Outcome) -> bool {
+        (self.invoke(operation) == *outcome || *outcome == Outcome::Unknown)
+            && self.visited.borrow_mut().insert(self.state.clone())
+    }
+}
+
+#[test]
+fn only_an_unknown_write_may_appear_late_and_only_once() {
+    let allows = |first: Outcome, reads: &[&[u64]]| {
+        let put = |value| Action::Write {
+            value: Some(value),
+            expected: None,
+        };
+        let read = |values: &&[u64]| Outcome::Values(values.iter().copied().collect());
+        let steps = [(put(1), first), (put(2), Outcome::Stored)].into_iter();
+        let steps = steps.chain(reads.iter().map(|values| (Action::Read, read(values))));
+        let record = |(time, (action, outcome)): (u64, _)| Record {
+            user: 0,
+            called: 2 * time,
+            returned: 2 * time + 1,
+            action,
+            outcome,
+        };
+        is_linearizable(&(0..).zip(steps).map(record).collect::<Vec<_>>())
+    };
+    for late in [&[1][..], &[1, 2]] {
+        assert!(allows(Outcome::Unknown, &[&[2], late]));
+        assert!(!allows(Outcome::Unknown, &[late, &[2]]));
+        assert!(!allows(Outcome::Stored, &[late]));
+    }
+}

@@ -1,0 +1,110 @@
+//! A client that records its reads and writes. Every put has a value of its own.
+
+use std::sync::atomic::Ordering::SeqCst;
+
+use fastrand::Rng;
+use ringlab_client::ApiError;
+use ringlab_client::http::{Client, Condition, Options, Quorum, Versions, WriteOptions};
+
+use super::history::{Action, Expected, History, Outcome, Record, Values};
+
+/// All users work on one key for this many updates, so that they conflict.
+const UPDATES_PER_VISIT: u64 = 6;
+/// They visit this many keys in turn, so that a key's history spans kills and transfers.
+const KEYS_IN_USE: u64 = 4;
+/// Then they move on to new keys, which keeps each history short enough to check.
+const VISITS_PER_KEY: u64 = 5;
+
+pub(super) struct User<'a> {
+    id: usize,
+    client: Client,
+    history: &'a History,
+}
+
+impl<'a> User<'a> {
+    pub(super) fn new(id: usize, url: &str, history: &'a History) -> Self {
+        let client = Client::new(Options::new(url.parse().unwrap())).unwrap();
+        Self {
+            id,
+            client,
+            history,
+        }
+    }
+
+    /// Reads the current key, and then writes it, usually on condition that it has not changed.
+    pub(super) fn update(&self, rng: &mut Rng) -> Result<(), ApiError> {
+        let visit = self.history.updates.fetch_add(1, SeqCst) / UPDATES_PER_VISIT;
+        let generation = visit / (KEYS_IN_USE * VISITS_PER_KEY);
+        let key = format!("key-{generation}-{}", visit % KEYS_IN_USE);
+        let (read, deletes) = (self.read(&key)?, rng.u8(..8) == 0);
+        match rng.u8(..4) {
+            0 => self.overwrite(&key, deletes),
+            _ => self.replace(&key, &read, deletes, true),
+        }
+    }
+
+    pub(super) fn read(&self, key: &str) -> Result<Expected, ApiError> {
+        let called = self.history.tick();
+        let Versions { values, etag, .. } = self.client.get(key, Quorum::default())?;
+        let parse = |bytes| str::from_utf8(bytes).unwrap().parse().unwrap();
+        let values: Values = values.iter().map(|value| parse(&value.bytes)).collect();
+        self.record(key, called, Action::Read, Outcome::Values(values.clone()));
+        Ok(Expected { values, etag })
+    }
+
+    pub(super) fn overwrite(&self, key: &str, deletes: bool) -> Result<(), ApiError> {
+        self.write(key, deletes, None, None)
+    }
+
+    /// Replaces the values in `read`. Unless `is_conditional`, it only hopes that they are current.
+    pub(super) fn replace(
+        &self,
+        key: &str,
+        read: &Expected,
+        deletes: bool,
+        is_conditional: bool,
+    ) -> Result<(), ApiError> {
+        let etag = read.etag.clone();
+        let condition = is_conditional.then(|| etag.map_or(Condition::Absent, Condition::Matches));
+        self.write(key, deletes, Some(read.clone()), condition)
+    }
+
+    fn write(
+        &self,
+        key: &str,
+        deletes: bool,
+        expected: Option<Expected>,
+        condition: Option<Condition>,
+    ) -> Result<(), ApiError> {
+        let mut options = WriteOptions::default();
+        options.condition = condition;
+        let called = self.history.tick();
+        let value = (!deletes).then_some(called);
+        let result = match value {
+            Some(value) => self.client.put(key, value.to_string(), &options),
+            None => self.client.delete(key, &options),
+        };
+        let (outcome, result) = match result {
+            Ok(_) => (Outcome::Stored, Ok(())),
+            Err(error) if error.may_be_stored => (Outcome::Unknown, Err(error)),
+            Err(error) if error.code == ApiError::PRECONDITION_FAILED => {
+                (Outcome::ConditionFailed, Ok(()))
+            }
+            // The history omits a refused write, so the check fails if its value is ever read.
+            Err(error) => return Err(error),
+        };
+        self.record(key, called, Action::Write { value, expected }, outcome);
+        result
+    }
+
+    fn record(&self, key: &str, called: u64, action: Action, outcome: Outcome) {
+        let record = Record {
+            user: self.id,
+            called,
+            returned: self.history.tick(),
+            action,
+            outcome,
+        };
+        self.history.add(key, record);
+    }
+}
