@@ -152,14 +152,11 @@ const cases = {
     equal(merged.text(), 'jam,milk,tea');
     await db.put('cart', merged.bytes, { context: merged.context });
     equal(await textOf(db, 'cart'), 'jam,milk,tea');
-  },
 
-  async 'merged siblings last as long as the longest'({ connect, contexts }) {
-    if (!contexts) return;
-    const db = connect({ merge: union });
+    // A merged value lasts as long as the longest of its siblings.
     await writeSiblings(db, 'lasting', ['a', 'b'], [{ ttl: HOUR }, { ttl: 2 * HOUR }]);
     const latest = (await db.siblings('lasting')).values.find((value) => value.text() === 'b').expiresAt;
-    await db.update('lasting', (old) => `${old.text()},c`);
+    await db.update('lasting', (old) => `${old.text()},c`, { merge: union });
     equal((await db.siblings('lasting')).values.map((value) => [value.text(), value.expiresAt]), [['a,b,c', latest]]);
   },
 
@@ -219,8 +216,7 @@ const cases = {
     equal(await textOf(connect(), 'counter'), '200');
   },
 
-  async 'update gives up after its attempts'({ connect, conditions }) {
-    if (!conditions) return;
+  async 'update gives up when it cannot write'({ connect, conditions }) {
     const db = connect();
     let calls = 0;
     const interfere = async () => {
@@ -228,8 +224,8 @@ const cases = {
       await db.put('contended', `other ${calls}`);
       return 'mine';
     };
-    await fails(db.update('contended', interfere, { attempts: 3 }), 'contention');
-    equal(await textOf(db, 'contended'), 'other 3');
+    await fails(db.update('contended', interfere, { attempts: 3 }), conditions ? 'contention' : 'unsupported');
+    equal(await textOf(db, 'contended'), conditions ? 'other 3' : 'other 1');
   },
 
   async 'concurrent updates with merge lose nothing'({ connect }) {
