@@ -28,6 +28,7 @@
 
 pub mod protocol;
 pub mod sampling;
+pub mod test_run;
 
 mod goal;
 mod run;

@@ -5,7 +5,8 @@
 //! drivers build on them:
 //!
 //! - [`engine`] takes interactive commands from the dashboard and the npm package, starting from a
-//!   cluster [`spec`]. [`lab`] adds background traffic, metrics and a timeline to it.
+//!   cluster [`spec`]. [`lab`] adds background traffic, metrics and a timeline to it, and runs
+//!   applications' tests.
 //! - [`scenario`] runs text scripts and compares their output.
 //! - [`campaign`] injects random faults and checks the store's invariants.
 

@@ -83,6 +83,15 @@ impl KeySource {
             keys: 5_000,
         }
     }
+
+    /// Returns the source of a cluster that starts empty. Links name it like a user's file.
+    #[must_use]
+    pub fn none() -> Self {
+        Self::Own {
+            label: String::new(),
+            keys: 0,
+        }
+    }
 }
 
 /// Parameters of a generated dataset.
@@ -153,6 +162,11 @@ impl ClusterSpec {
     /// and R = W = 2.
     #[must_use]
     pub fn fresh(seed: u64) -> Self {
+        Self::with_nodes(seed, 8)
+    }
+
+    /// Returns [`fresh`](Self::fresh) with another number of nodes.
+    pub(crate) fn with_nodes(seed: u64, nodes: u32) -> Self {
         let node = |id: u32| NodeSpec {
             id: NodeId(id),
             name: numbered_name(id),
@@ -165,8 +179,8 @@ impl ClusterSpec {
             seed,
             settings: Settings::default(),
             keys: KeySource::Sample,
-            nodes: (1..=8).map(node).collect(),
-            next_id: 9,
+            nodes: (1..=nodes).map(node).collect(),
+            next_id: nodes.saturating_add(1),
             writes: Vec::new(),
         }
     }

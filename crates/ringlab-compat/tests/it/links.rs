@@ -1,11 +1,14 @@
 //! Links of every version open in a lab.
 
+use std::sync::Arc;
+
+use ringlab::keyspace::KeyspaceBuilder;
 use ringlab::ring::NodeId;
 use ringlab::time::Instant;
 use ringlab_sim::dataset::loading::Loader;
 use ringlab_sim::engine::protocol::{ClusterSpec, Condition, KeySource};
 use ringlab_sim::lab::Lab;
-use ringlab_sim::lab::protocol::{Link, Skew, Watch, Workload};
+use ringlab_sim::lab::protocol::{Action, Link, Skew, Watch, Workload};
 
 #[test]
 fn v1_and_v2_links_open_as_the_same_cluster_without_traffic() {
@@ -56,4 +59,26 @@ fn v3_link_replays_every_kind_of_action() {
         spec.writes
             .contains(&(b"cart"[..].into(), Some(b"coffee"[..].into())))
     );
+}
+
+#[test]
+fn v4_link_replays_the_calls_and_the_failure_of_a_test() {
+    let text = include_str!("../../fixtures/link-v4/link.txt");
+    let link = Link::from_fragment(text.trim_end()).unwrap();
+    assert_eq!(Link::from_file(text).as_ref(), Ok(&link));
+    assert_eq!(link.spec.keys, KeySource::none());
+    let Action::Call(first) = &link.actions[0].action else {
+        panic!("the fixture starts with a call");
+    };
+    let put = &first.operations[0];
+    assert_eq!(
+        (&*first.client, &put.key[..], &put.value[..], put.ttl, put.w),
+        ("phone", &b"cart"[..], &b"tea"[..], Some(60), Some(3))
+    );
+
+    let mut lab = Lab::open(link, Arc::new(KeyspaceBuilder::new(0).finish())).unwrap();
+    let report = lab.frame(&Watch::default()).test.unwrap();
+    assert_eq!(report.failure.unwrap().message, "the cart is empty");
+    assert_eq!(report.keys[0].label, "cart");
+    assert_eq!(report.operations[0].value, "tea");
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use ringlab::keyspace::Load;
 use ringlab::ring::{NodeId, Ring, TokenRange};
-use ringlab::store::model::pair::Key;
+use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::version::Siblings;
 
 use super::{COORDINATOR_NAME, Engine, inspect, modulo};
@@ -48,6 +48,32 @@ impl Engine {
     /// Returns the versions of `key` that users have had acknowledged, if they have written it.
     pub(crate) fn acknowledged(&self, key: &Key) -> Option<&Siblings> {
         Some(&self.contents.entry(key.bytes())?.record)
+    }
+
+    /// Counts a write that was sent to the coordinator directly. Undo does not revert it.
+    pub(crate) fn record_direct_write(
+        &mut self,
+        key: &Key,
+        value: Option<Value>,
+        record: Siblings,
+    ) {
+        self.record_write(key, value, record);
+    }
+
+    /// Returns the record of `key` on each replica that has its data and is connected to the
+    /// coordinator. A paused replica counts, because it would answer late.
+    pub(crate) fn reachable_copies(&self, key: &Key) -> Vec<Siblings> {
+        let replicas = self.layout().placement().replicas(key.token());
+        let answers = |&&id: &&NodeId| {
+            self.cluster.is_up(id) && self.has_data(id) && !self.is_partitioned(id)
+        };
+        let nodes = replicas
+            .iter()
+            .filter(answers)
+            .filter_map(|&id| self.cluster.node(id));
+        nodes
+            .map(|node| node.cell(key).unwrap_or_default())
+            .collect()
     }
 
     /// Returns up to `limit` keys in `range`: the hottest loaded ones, then those that users added.

@@ -1,9 +1,12 @@
 //! Updates the request trace, change progress and write overlay from cluster events and replies.
 
 use ringlab::keyspace::Load;
+use ringlab::store::model::pair::{Key, Value};
+use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::message::{Event, Outcome};
 
 use super::checkpoint::{Checkpoint, Data};
+use super::contents::Written;
 use super::{Engine, trace};
 use crate::engine::protocol::{Flight, PossibleDataLoss, UndoAction};
 use crate::world::cluster::{CompletedRequest, TimedEvent};
@@ -124,10 +127,23 @@ impl Engine {
         } else {
             UndoAction::Delete(key.bytes().to_vec())
         };
-        let new = self
-            .contents
-            .entry_after(&key, value, answer.siblings.clone());
-        let old = self.contents.replace(&key, Some(new.clone()));
+        let old = self.record_write(&key, value, answer.siblings.clone());
+        let before = Checkpoint {
+            spec: self.spec.clone(),
+            data: Data::Key(key, old),
+        };
+        self.undo.record(action, before);
+    }
+
+    /// Adds an acknowledged write to the contents, and returns the key's previous entry.
+    pub(super) fn record_write(
+        &mut self,
+        key: &Key,
+        value: Option<Value>,
+        record: Siblings,
+    ) -> Option<Written> {
+        let new = self.contents.entry_after(key, value, record);
+        let old = self.contents.replace(key, Some(new.clone()));
         self.primaries
             .count_write(&self.ring, key.token(), old.as_ref(), &new);
         // Count a new key on the previous ring too, so that it does not appear to have moved.
@@ -137,10 +153,6 @@ impl Engine {
         self.revisions.nodes += 1;
         self.revisions.situation += 1;
         self.revisions.inspection += 1;
-        let before = Checkpoint {
-            spec: self.spec.clone(),
-            data: Data::Key(key, old),
-        };
-        self.undo.record(action, before);
+        old
     }
 }

@@ -4,6 +4,7 @@
 //! [`engine::protocol`](crate::engine::protocol).
 
 mod action;
+mod call;
 mod frame;
 mod link;
 mod metrics;
@@ -11,16 +12,23 @@ mod node;
 mod poll;
 mod request;
 mod sample;
+mod test_report;
 mod wrong_read;
 
 pub use self::action::{
     ACTIONS_MAX, Action, DELAY_MS_MAX, LabError, RATE_MAX, Skew, TimedAction, Workload,
 };
+pub use self::call::{
+    CLIENT_BYTES_MAX, Call, Disconnect, FAILURE_BYTES_MAX, OPERATIONS_MAX, Operation,
+    OperationError, OperationKind, OperationResult, Response, Sibling, TestFailure, Transit,
+};
 pub use self::frame::{
     Blocker, BranchId, BranchInfo, ClusterHealth, Frame, Impairments, KeyWindow, MessageKind,
     MessageSample, Ownership, RequestSample, Seeking,
 };
-pub use self::link::{Link, LinkError, TIME_MAX, VIEW_BYTES_MAX, format_digest};
+pub use self::link::{
+    FILE_BYTES_MAX, FILE_EXTENSION, Link, LinkError, TIME_MAX, VIEW_BYTES_MAX, format_digest,
+};
 pub use self::metrics::{Marker, MarkerKind, Sample, Series};
 pub use self::node::{
     Exchange, HintBacklog, LogLine, MerkleDifference, NodeDetails, StorageDetails, TableDetails,
@@ -31,4 +39,5 @@ pub use self::request::{
     VectorEntry,
 };
 pub use self::sample::{KeySample, KeyState, SampledKey};
+pub use self::test_report::{LostUpdate, OperationSummary, TestReport, TestedKey};
 pub use self::wrong_read::{MissedWrite, WrongRead, WrongReadCause};

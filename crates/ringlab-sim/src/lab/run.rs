@@ -1,6 +1,8 @@
 //! Everything that simulated time changes. A clone of a [`Run`] is a checkpoint.
 
 mod activity;
+mod application;
+mod envelope;
 mod histogram;
 mod key_chooser;
 mod labels;
@@ -16,6 +18,7 @@ use ringlab::store::protocol::message::{Event, Outcome, RequestId};
 use ringlab::time::Instant;
 
 use self::activity::Activity;
+use self::application::Application;
 pub(super) use self::labels::{count, describe, shorten};
 use self::metrics::Metrics;
 pub(super) use self::metrics::Recording;
@@ -37,6 +40,7 @@ use crate::world::network::{Degradation, Endpoint};
 pub(super) struct Run {
     pub(super) engine: Engine,
     traffic: Traffic,
+    pub(super) application: Application,
     /// Kept here because a rebuild replaces the network.
     pub(super) degradation: Degradation,
     pub(super) metrics: Metrics,
@@ -62,6 +66,7 @@ impl Run {
         let mut run = Self {
             traffic: Traffic::new(workload, engine.keyspace().clone(), seed),
             engine,
+            application: Application::default(),
             degradation: Degradation::default(),
             metrics: Metrics::default(),
             activity: Activity::default(),
@@ -86,14 +91,21 @@ impl Run {
 
     /// Estimates the memory that dropping this copy would free.
     pub(super) fn memory_bytes(&self) -> u64 {
-        self.engine.cluster().memory_bytes() + self.logs.memory_bytes() + self.reads.memory_bytes()
+        self.engine.cluster().memory_bytes()
+            + self.logs.memory_bytes()
+            + self.reads.memory_bytes()
+            + self.application.memory_bytes()
     }
 
     /// Processes the next event and returns `true`. If none is due by `until`, advances the clock
     /// to `until` and returns `false`.
     pub(super) fn step(&mut self, until: Instant) -> bool {
         let (request_at, sample_at) = (self.traffic.next_at(), self.metrics.next_at());
-        if !self.engine.step(until.min(request_at).min(sample_at)) {
+        let call_at = self.application.next_at();
+        if !self
+            .engine
+            .step(until.min(request_at).min(sample_at).min(call_at))
+        {
             if self.now() == sample_at {
                 self.metrics.close_interval(&self.engine);
                 self.engine.refresh_nodes();
@@ -101,6 +113,9 @@ impl Run {
                 if let Some((number, key)) = self.traffic.send_next(self.engine.cluster_mut()) {
                     self.reads.begin_read(number, key, &self.engine);
                 }
+            } else if self.now() == call_at {
+                self.application
+                    .deliver_next(&mut self.engine, &mut self.metrics);
             } else {
                 return false;
             }
@@ -142,6 +157,8 @@ impl Run {
     fn dispatch(&mut self, action: &Action) -> Result<(), Refusal> {
         match *action {
             Action::Command(ref command) => self.command(command)?,
+            Action::Call(ref call) => self.application.send(call, self.engine.now()),
+            Action::Fail(ref failure) => self.application.record_failure(failure, &self.engine),
             Action::Workload(workload) => {
                 self.traffic.set_workload(workload, self.now());
                 self.activity.reset_served();
@@ -170,6 +187,7 @@ impl Run {
         self.engine.execute(command.clone())?;
         if self.engine.rebuilds() != rebuilds {
             self.traffic.abandon_requests();
+            self.application.abandon_requests(&mut self.engine);
             // The rebuild gave every replica all that remained, so no earlier write can be missed.
             (self.logs, self.tracer, self.reads) = Default::default();
             // A later node may reuse the id of one that the rebuild removed.
@@ -194,6 +212,7 @@ impl Run {
         let now = self.now();
         self.engine.cluster_mut().take_tapped(&mut self.tapped);
         self.tracer.observe(&self.tapped, &self.engine);
+        let has_finished = self.application.observe(&self.tapped, &mut self.engine);
         let mut buffer = std::mem::take(&mut self.tapped);
         for tapped in buffer.drain(..) {
             match tapped {
@@ -219,6 +238,10 @@ impl Run {
             }
         }
         self.tapped = buffer;
+        if has_finished {
+            // Operations that were waiting have been sent, and their traces must have this time.
+            self.observe();
+        }
     }
 
     fn handle_reply(&mut self, id: RequestId, outcome: Outcome) {

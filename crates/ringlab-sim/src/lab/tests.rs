@@ -7,6 +7,7 @@ mod links;
 mod loss;
 mod reads;
 mod sample;
+mod test_run;
 mod timeline;
 
 use ringlab::keyspace::KeyspaceBuilder;

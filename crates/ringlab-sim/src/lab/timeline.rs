@@ -38,6 +38,7 @@ pub(super) struct Timeline {
     /// The state before any action, from which every position can be reached.
     origin: Run,
     checkpoints: Checkpoints,
+    saves_checkpoints: bool,
 }
 
 impl Timeline {
@@ -55,7 +56,14 @@ impl Timeline {
             others: Vec::new(),
             spec: link.spec,
             checkpoints: Checkpoints::default(),
+            saves_checkpoints: true,
         })
+    }
+
+    /// Saves time and memory for a caller that never rewinds.
+    pub(super) const fn without_checkpoints(mut self) -> Self {
+        self.saves_checkpoints = false;
+        self
     }
 
     pub(super) const fn now(&self) -> Instant {
@@ -148,7 +156,7 @@ impl Timeline {
             }
         }
         self.run.finish_instant();
-        if self.now() == checkpoint_at {
+        if self.saves_checkpoints && self.now() == checkpoint_at {
             self.checkpoints
                 .save(self.position(), &self.run, &self.branch, &self.others);
         }

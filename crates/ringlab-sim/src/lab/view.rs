@@ -96,6 +96,7 @@ impl View {
             wrong_read: run.wrong_read.as_deref().cloned(),
             sample,
             key_states,
+            test: run.application.report(watch.operation),
             snapshot,
         }
     }

@@ -8,6 +8,7 @@ mod faults;
 mod interceptor;
 mod messages;
 mod operator;
+mod outcomes;
 mod settings;
 mod startup;
 mod successor;
@@ -123,6 +124,8 @@ pub struct Cluster {
     writing: BTreeSet<RequestId>,
     /// The versions that each such write supersedes, until they are taken.
     replaced: BTreeMap<RequestId, Vec<Dot>>,
+    /// The requests made with `send_exact`, each with its outcome once the coordinator has replied.
+    outcomes: BTreeMap<RequestId, Option<ringlab::store::Outcome>>,
     schedule: Schedule<ScheduledEvent>,
     timers: Timers,
     rng: SimRng,
@@ -244,6 +247,7 @@ impl Cluster {
             unwritten: BTreeMap::new(),
             writing: BTreeSet::new(),
             replaced: BTreeMap::new(),
+            outcomes: BTreeMap::new(),
             observations: None,
             tapped: None,
             interceptor: None,
@@ -432,7 +436,10 @@ impl Cluster {
     fn apply_effect(&mut self, node: NodeId, effect: Effect) {
         match effect {
             Effect::Send { to, message } => self.send(node, to, message),
-            Effect::Reply { id, outcome } => self.send_reply(node, id, outcome.into()),
+            Effect::Reply { id, outcome } => {
+                self.keep_outcome(id, &outcome);
+                self.send_reply(node, id, outcome.into());
+            }
             Effect::SetTimer { id, at } => self.set_timer(node, id, at),
             Effect::CancelTimer(id) => self.timers.cancel(node, id),
             Effect::Append { id, record } => self.handle_append(node, id, record),

@@ -1,23 +1,23 @@
 //! Replays a dashboard link and prints its history digest.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Error, Write as _};
+use std::path::Path;
 use std::sync::Arc;
 
-use ringlab::keyspace::Keyspace;
+use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
 use ringlab::time::Instant;
 use ringlab_sim::dataset::keyfile::KeyFile;
 use ringlab_sim::dataset::loading::{Loader, SAMPLE};
 use ringlab_sim::lab::Lab;
-use ringlab_sim::lab::protocol::{Link, Watch, format_digest};
+use ringlab_sim::lab::protocol::{FILE_EXTENSION, Link, Watch, format_digest};
 use ringlab_sim::spec::KeySource;
 
 const SMALL_SAMPLE: &[u8] = include_bytes!("../../../data/npm-downloads-5k.csv");
 
-/// Replays `url`, which may be just the fragment.
+/// Replays `url`, which may be just the fragment, or the path of a file that holds a run.
 pub(crate) fn replay(url: &str, key_file: Option<&str>) -> io::Result<()> {
-    let fragment = url.split_once('#').map_or(url, |(_, fragment)| fragment);
-    let link = Link::from_fragment(fragment.trim()).map_err(Error::other)?;
+    let link = read_link(url)?;
     let keyspace = load_keys(&link.spec.keys, key_file)?;
     let frame = Lab::open(link, keyspace)
         .map_err(Error::other)?
@@ -44,10 +44,24 @@ pub(crate) fn replay(url: &str, key_file: Option<&str>) -> io::Result<()> {
     writeln!(out, "digest {}", format_digest(frame.snapshot.history))
 }
 
+fn read_link(url: &str) -> io::Result<Link> {
+    if Path::new(url)
+        .extension()
+        .is_some_and(|extension| extension == FILE_EXTENSION)
+    {
+        let text =
+            fs::read_to_string(url).map_err(|error| Error::other(format!("{url}: {error}")))?;
+        return Link::from_file(&text).map_err(Error::other);
+    }
+    let fragment = url.split_once('#').map_or(url, |(_, fragment)| fragment);
+    Link::from_fragment(fragment.trim()).map_err(Error::other)
+}
+
 fn load_keys(source: &KeySource, key_file: Option<&str>) -> io::Result<Arc<Keyspace>> {
     match (source, key_file) {
         (KeySource::Sample, None) => read_keys("sample.csv", SAMPLE),
         (_, None) if *source == KeySource::small_sample() => read_keys("sample.csv", SMALL_SAMPLE),
+        (_, None) if *source == KeySource::none() => Ok(Arc::new(KeyspaceBuilder::new(0).finish())),
         (KeySource::Generated(dataset), None) => Ok(Loader::generate(*dataset)
             .map_err(Error::other)?
             .finish()

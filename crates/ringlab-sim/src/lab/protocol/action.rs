@@ -4,6 +4,7 @@ use ringlab::ring::NodeId;
 use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 
+use super::{Call, TestFailure};
 use crate::engine::protocol::{Command, Fault};
 use crate::spec::EXPONENT_MAX;
 
@@ -33,6 +34,10 @@ pub enum Action {
     Delay(u32),
     /// Accepts the data lost so far, so that it is no longer reported or expected by reads.
     AcceptLoss,
+    /// Sends a call of an application under test.
+    Call(Box<Call>),
+    /// Notes that the application's test failed.
+    Fail(TestFailure),
 }
 
 /// An action and when it was taken.
@@ -142,6 +147,8 @@ impl Action {
     pub(crate) fn check(&self) -> Result<(), LabError> {
         match *self {
             Self::Command(_) | Self::AcceptLoss => Ok(()),
+            Self::Call(ref call) => call.check(),
+            Self::Fail(ref failure) => failure.check(),
             Self::Workload(workload) => workload.check(),
             Self::PacketLoss(percent) => check_range("the packet loss in percent", percent, 0, 100),
             Self::Slow(_, ms) | Self::Delay(ms) => {

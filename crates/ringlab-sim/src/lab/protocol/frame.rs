@@ -6,8 +6,8 @@ use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Action, KeyReplicas, KeySample, KeyState, LabError, NodeDetails, Sequence, Series, Workload,
-    WrongRead,
+    Action, KeyReplicas, KeySample, KeyState, LabError, NodeDetails, Sequence, Series, TestReport,
+    Workload, WrongRead,
 };
 use crate::engine::protocol::{Condition, KeyLoad, Snapshot};
 
@@ -69,6 +69,9 @@ pub struct Frame {
     /// The state of each key of the latest sample.
     #[serde(default)]
     pub key_states: Vec<KeyState>,
+    /// What the application under test did, if the run has one.
+    #[serde(default)]
+    pub test: Option<TestReport>,
 }
 
 /// One line of history.

@@ -1,4 +1,5 @@
 //! Shareable links. Version 3 is `v3.` followed by zlib-compressed JSON in base64url.
+//! Version 4 adds the actions of an application's test, and is written only for runs that have them.
 //!
 //! The JSON names the fields and variants of [`Link`] and its parts, so renaming one breaks links.
 
@@ -20,7 +21,13 @@ pub const TIME_MAX: Instant = Instant(30 * 24 * 60 * 60 * 1_000_000);
 pub const VIEW_BYTES_MAX: usize = 128;
 /// Maximum decompressed size, so that a small link cannot exhaust memory.
 const JSON_BYTES_MAX: usize = 4 << 20;
+/// The extension of a file that holds a run, without the dot.
+pub const FILE_EXTENSION: &str = "ringlab";
+/// Maximum size of such a file. The largest branch fits, even if its values do not compress.
+pub const FILE_BYTES_MAX: usize = 96 << 20;
+const FILE_JSON_BYTES_MAX: usize = 192 << 20;
 const PREFIX: &str = "v3.";
+const TEST_PREFIX: &str = "v4.";
 const COMPRESSION_LEVEL: u8 = 6;
 
 /// Settings under which hints, repairs and flushes all happen within minutes of light traffic.
@@ -59,7 +66,7 @@ pub enum LinkError {
     #[error("the link exceeds the limit of {FRAGMENT_BYTES_MAX} bytes ({} MiB uncompressed): share a run with fewer actions or smaller values", JSON_BYTES_MAX >> 20)]
     TooLong,
     /// The format version is unsupported.
-    #[error("unsupported link version {0:?}; expected v1, v2 or v3")]
+    #[error("unsupported link version {0:?}; expected v1 to v4")]
     Version(String),
     /// The link is truncated or corrupt.
     #[error("part of the link is missing or changed: copy the whole link again")]
@@ -78,6 +85,29 @@ pub enum LinkError {
         /// What is wrong with it.
         reason: String,
     },
+    /// The file is too large before or after compression.
+    #[error("the run exceeds the file limit of {} MiB ({} MiB uncompressed): share a run with fewer actions or smaller values", FILE_BYTES_MAX >> 20, FILE_JSON_BYTES_MAX >> 20)]
+    FileTooLarge,
+}
+
+/// The largest encoded link of one form, and the error beyond that.
+struct Limits {
+    text_bytes: usize,
+    json_bytes: usize,
+    error: LinkError,
+}
+
+impl Limits {
+    const FRAGMENT: Self = Self {
+        text_bytes: FRAGMENT_BYTES_MAX,
+        json_bytes: JSON_BYTES_MAX,
+        error: LinkError::TooLong,
+    };
+    const FILE: Self = Self {
+        text_bytes: FILE_BYTES_MAX,
+        json_bytes: FILE_JSON_BYTES_MAX,
+        error: LinkError::FileTooLarge,
+    };
 }
 
 impl Link {
@@ -112,17 +142,16 @@ impl Link {
     ///
     /// Fails if the link is too large or invalid, and so could not be opened.
     pub fn to_fragment(&self) -> Result<String, LinkError> {
-        self.check()?;
-        let json = serde_json::to_vec(self).map_err(|_| LinkError::Broken)?;
-        if json.len() > JSON_BYTES_MAX {
-            return Err(LinkError::TooLong);
-        }
-        let packed = URL_SAFE_NO_PAD.encode(compress_to_vec_zlib(&json, COMPRESSION_LEVEL));
-        let fragment = format!("{PREFIX}{packed}");
-        if fragment.len() > FRAGMENT_BYTES_MAX {
-            return Err(LinkError::TooLong);
-        }
-        Ok(fragment)
+        self.encode(Limits::FRAGMENT)
+    }
+
+    /// Encodes the link as the text of a file: the same as a fragment, under higher limits.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the link is too large or invalid, and so could not be opened.
+    pub fn to_file(&self) -> Result<String, LinkError> {
+        self.encode(Limits::FILE)
     }
 
     /// Decodes and validates a URL fragment. Versions 1 and 2 hold only a spec, as in [`Link::new`].
@@ -131,18 +160,47 @@ impl Link {
     ///
     /// Fails if the fragment is too long, corrupt, of an unknown version or invalid.
     pub fn from_fragment(fragment: &str) -> Result<Self, LinkError> {
-        if fragment.len() > FRAGMENT_BYTES_MAX {
-            return Err(LinkError::TooLong);
+        Self::decode(fragment, Limits::FRAGMENT)
+    }
+
+    /// Decodes and validates the text of a file.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the text is too long, corrupt, of an unknown version or invalid.
+    pub fn from_file(text: &str) -> Result<Self, LinkError> {
+        Self::decode(text.trim(), Limits::FILE)
+    }
+
+    fn encode(&self, limits: Limits) -> Result<String, LinkError> {
+        self.check()?;
+        let json = serde_json::to_vec(self).map_err(|_| LinkError::Broken)?;
+        if json.len() > limits.json_bytes {
+            return Err(limits.error);
         }
-        let Some(packed) = fragment.strip_prefix(PREFIX) else {
-            return Ok(Self::new(ClusterSpec::from_fragment(fragment)?));
+        let mut actions = self.actions.iter().map(|timed| &timed.action);
+        let is_test = actions.any(|action| matches!(action, Action::Call(_) | Action::Fail(_)));
+        let prefix = if is_test { TEST_PREFIX } else { PREFIX };
+        let packed = URL_SAFE_NO_PAD.encode(compress_to_vec_zlib(&json, COMPRESSION_LEVEL));
+        if prefix.len() + packed.len() > limits.text_bytes {
+            return Err(limits.error);
+        }
+        Ok(format!("{prefix}{packed}"))
+    }
+
+    fn decode(text: &str, limits: Limits) -> Result<Self, LinkError> {
+        if text.len() > limits.text_bytes {
+            return Err(limits.error);
+        }
+        let Some(packed) = text.strip_prefix(PREFIX).or(text.strip_prefix(TEST_PREFIX)) else {
+            return Ok(Self::new(ClusterSpec::from_fragment(text)?));
         };
         let packed = URL_SAFE_NO_PAD
             .decode(packed)
             .map_err(|_| LinkError::Broken)?;
-        let json = decompress_to_vec_zlib_with_limit(&packed, JSON_BYTES_MAX);
+        let json = decompress_to_vec_zlib_with_limit(&packed, limits.json_bytes);
         let json = json.map_err(|error| match error.status {
-            TINFLStatus::HasMoreOutput => LinkError::TooLong,
+            TINFLStatus::HasMoreOutput => limits.error,
             _ => LinkError::Broken,
         })?;
         let link: Self = serde_json::from_slice(&json).map_err(|_| LinkError::Broken)?;

@@ -61,6 +61,10 @@ pub struct Watch {
     /// Whether to report [`Frame::sample`](super::Frame::sample) and the state of its keys.
     #[serde(default)]
     pub sample: bool,
+    /// The operation that [`Frame::test`](super::Frame::test) selects, in place of the failing or
+    /// the latest one.
+    #[serde(default)]
+    pub operation: Option<u32>,
 }
 
 impl Poll {

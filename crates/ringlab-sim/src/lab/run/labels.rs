@@ -16,6 +16,8 @@ pub(crate) fn describe(action: &Action, engine: &Engine) -> (String, Option<Mark
         Action::Command(command @ Command::Request(..)) => {
             return (command_label(command, engine), None);
         }
+        Action::Call(call) => return (format!("Request by {}", call.client), None),
+        Action::Fail(_) => ("The test fails".to_owned(), Fault),
         Action::Command(Command::Fault(fault)) => describe_fault(fault, engine),
         Action::Command(command) => (command_label(command, engine), Change),
         Action::Workload(workload) => (workload_label(*workload), MarkerKind::Workload),
@@ -122,7 +124,14 @@ pub(crate) fn count(number: u64, noun: &str) -> String {
 
 /// Returns the start of a key or value as one line of printable text.
 pub(crate) fn shorten(bytes: &[u8]) -> String {
-    let text = String::from_utf8_lossy(bytes);
+    shorten_to(bytes, CHARS_MAX)
+}
+
+/// Like [`shorten`], with another limit on the number of characters.
+pub(super) fn shorten_to(bytes: &[u8], chars_max: usize) -> String {
+    // One character more than the limit shows whether there are more.
+    let bytes_max = (chars_max + 1) * char::MAX.len_utf8();
+    let text = String::from_utf8_lossy(&bytes[..bytes.len().min(bytes_max)]);
     let mut chars = text.chars().map(|c| {
         if c.is_control() {
             char::REPLACEMENT_CHARACTER
@@ -130,7 +139,7 @@ pub(crate) fn shorten(bytes: &[u8]) -> String {
             c
         }
     });
-    let mut short: String = chars.by_ref().take(CHARS_MAX).collect();
+    let mut short: String = chars.by_ref().take(chars_max).collect();
     short.extend(chars.next().map(|_| '…'));
     short
 }

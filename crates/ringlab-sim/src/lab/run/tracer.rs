@@ -1,10 +1,11 @@
-//! Follows the messages of the latest user request across the network.
+//! Follows the messages of one request across the network.
 
 use ringlab::ring::NodeId;
 use ringlab::store::model::version::{Dot, Siblings, Version};
 use ringlab::store::protocol::message::{Event, Message, Outcome, RequestId, RequestKind};
 use ringlab::time::Instant;
 
+use super::envelope;
 use super::labels::shorten;
 use crate::engine::protocol::Trace;
 use crate::engine::{COORDINATOR, Engine};
@@ -23,12 +24,16 @@ pub(crate) struct Tracer {
 
 impl Tracer {
     pub(super) fn new(trace: Option<&Trace>) -> Self {
-        let sequence = trace.map(|trace| Sequence {
-            id: trace.id,
-            ..Sequence::default()
-        });
+        trace.map_or_else(Self::default, |trace| Self::following(trace.id))
+    }
+
+    /// Creates a tracer for the request with this number.
+    pub(super) fn following(id: u64) -> Self {
         Self {
-            sequence,
+            sequence: Some(Sequence {
+                id,
+                ..Sequence::default()
+            }),
             in_flight: Vec::new(),
         }
     }
@@ -71,7 +76,10 @@ pub(crate) fn versions(record: &Siblings) -> Vec<KeyVersion> {
         counter: dot.counter,
     };
     let convert = |version: &Version| {
-        let value = version.value.as_ref().map(|value| value.bytes());
+        let value = version
+            .value
+            .as_ref()
+            .map(|value| envelope::decode(value.bytes()).1);
         KeyVersion {
             value: value.map(|value| value[..value.len().min(VALUE_BYTES_SHOWN)].to_vec()),
             value_bytes: value.map_or(0, |value| value.len() as u64),
@@ -176,7 +184,7 @@ fn record_label(record: &Siblings) -> String {
     match record.values().collect::<Vec<_>>()[..] {
         [] if record.is_empty() => "not found".to_owned(),
         [] => "deleted".to_owned(),
-        [value] => format!("\"{}\"", shorten(value.bytes())),
+        [value] => format!("\"{}\"", shorten(envelope::decode(value.bytes()).1)),
         ref values => format!("{} siblings", values.len()),
     }
 }
