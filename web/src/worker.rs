@@ -42,7 +42,11 @@ pub fn start() {
         };
         let data = event.data();
         if let Some(file) = data.dyn_ref::<File>() {
-            loading::load_file(&worker, file.clone(), Default::default());
+            if link::is_run_file(file) {
+                link::open_file(&worker, file.clone());
+            } else {
+                loading::load_file(&worker, file.clone(), Default::default());
+            }
         } else if let Some(parts) = data.dyn_ref::<Array>()
             && let Some(bytes) = parts.get(0).dyn_ref::<Uint8Array>()
             && let Some(message) = decode(&bytes.to_vec())

@@ -1,4 +1,5 @@
-//! Sends a file that is dropped on the page to Plan if it is a topology, and else loads it as keys.
+//! Sends a file that is dropped on the page to Plan if it is a topology, and else to the worker, which
+//! loads it as keys or opens it as a run.
 
 use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
@@ -44,7 +45,7 @@ pub(super) fn FileDrop() -> Html {
     }));
     html! {
         if is_dragging {
-            <div class="drop-target" aria-hidden="true">{ "Drop keys or a topology" }</div>
+            <div class="drop-target" aria-hidden="true">{ "Drop keys, a topology or a run" }</div>
         }
     }
 }

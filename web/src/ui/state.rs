@@ -53,15 +53,18 @@ pub enum Panel {
     Keys,
     /// The store's settings.
     Settings,
+    /// The requests of an application's test. Only a run from `ringlab/testing` has this tab.
+    Test,
 }
 
 impl Panel {
-    pub(crate) const ALL: [Self; 5] = [
+    pub(crate) const ALL: [Self; 6] = [
         Self::Nodes,
         Self::Traffic,
         Self::Request,
         Self::Keys,
         Self::Settings,
+        Self::Test,
     ];
 
     pub(crate) const fn title(self) -> &'static str {
@@ -71,6 +74,7 @@ impl Panel {
             Self::Request => "Request",
             Self::Keys => "Keys",
             Self::Settings => "Settings",
+            Self::Test => "Test",
         }
     }
 }

@@ -13,6 +13,7 @@ pub mod request;
 mod ring;
 pub mod settings;
 mod summary;
+mod test;
 mod tour;
 mod traffic;
 
@@ -25,6 +26,7 @@ use self::nodes::{Nodes, use_selection};
 use self::playback::PlaybackBar;
 use self::request::Request;
 use self::settings::Settings;
+use self::test::{Test, use_test_tab};
 use self::tour::Tour;
 use self::traffic::Traffic;
 use super::keys::KeyPicker;
@@ -95,6 +97,7 @@ fn Charts(props: &PanelProps) -> Html {
 fn SidePanel(props: &PanelProps) -> Html {
     let dispatch = use_dispatch();
     use_selection(props);
+    let has_test = use_test_tab(props);
     let current = props.view.panel;
     // A panel that the user has left keeps its last rendering, and with it any unsent input.
     let rendered = use_mut_ref(<[Html; Panel::ALL.len()]>::default);
@@ -104,11 +107,13 @@ fn SidePanel(props: &PanelProps) -> Html {
         Panel::Request => html! { <Request ..props.clone() /> },
         Panel::Keys => html! { <KeyPicker id="cluster-keys" /> },
         Panel::Settings => html! { <Settings ..props.clone() /> },
+        Panel::Test => html! { <Test ..props.clone() /> },
     };
     let panels = Panel::ALL.into_iter().zip(rendered.borrow().clone());
-    let options = Panel::ALL
-        .map(|panel| (panel, panel.title().into()))
-        .to_vec();
+    let offered = Panel::ALL
+        .into_iter()
+        .filter(|&panel| has_test || panel != Panel::Test);
+    let options: Vec<_> = offered.map(|panel| (panel, panel.title().into())).collect();
     let on_change = move |panel| dispatch.dispatch(Action::Panel(panel));
     html! {
         <section class="card cluster-side" aria-label="Controls">

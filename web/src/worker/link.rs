@@ -4,8 +4,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use ringlab_sim::engine::protocol::{Command, KeySource};
-use ringlab_sim::lab::protocol::{Action, Link, LinkError};
+use ringlab_sim::lab::protocol::{Action, FILE_BYTES_MAX, FILE_EXTENSION, Link, LinkError};
 use ringlab_sim::spec::Write;
+use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::File;
 
 use super::plan;
@@ -56,6 +57,38 @@ impl Service for Links {
             }
         }
     }
+}
+
+/// Returns whether a file holds a run that was too long for a link, rather than keys.
+pub(super) fn is_run_file(file: &File) -> bool {
+    file.name()
+        .rsplit_once('.')
+        .is_some_and(|(_, extension)| extension == FILE_EXTENSION)
+}
+
+pub(super) fn open_file(worker: &Rc<WorkerState>, file: File) {
+    if file.size() > FILE_BYTES_MAX as f64 {
+        return reject(worker, LinkError::FileTooLarge.to_string());
+    }
+    let worker = Rc::clone(worker);
+    spawn_local(async move {
+        let text = JsFuture::from(file.text())
+            .await
+            .ok()
+            .and_then(|text| text.as_string());
+        match text.as_deref().map(Link::from_file) {
+            Some(Ok(link)) => open(&worker, link, None),
+            Some(Err(LinkError::Broken)) => reject(
+                &worker,
+                format!("the file {} is incomplete or has been changed", file.name()),
+            ),
+            Some(Err(error)) => reject(&worker, error.to_string()),
+            None => reject(
+                &worker,
+                format!("the browser could not read {}", file.name()),
+            ),
+        }
+    });
 }
 
 fn first_visit() -> Link {

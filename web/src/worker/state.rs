@@ -184,6 +184,9 @@ impl WorkerState {
     }
 
     pub(super) fn cached_keys(&self, source: &KeySource) -> Option<Arc<Keyspace>> {
+        if *source == KeySource::none() {
+            return Some(Arc::new(KeyspaceBuilder::new(0).finish()));
+        }
         let loaded = self.loaded.borrow();
         if let Some((_, keyspace)) = loaded.as_ref().filter(|(cached, _)| cached == source) {
             return Some(Arc::clone(keyspace));

@@ -52,9 +52,14 @@ fn sentences(
 ) -> Html {
     let (frame, change) = (&state.frame, state.change.get());
     let tone = health::tone(&frame.health, &frame.impairments);
+    let has_failed_test = frame
+        .test
+        .as_ref()
+        .is_some_and(|test| test.failure.is_some());
     let second = match change {
         _ if tone != Tone::Good => health::impact(&frame.health),
         Some(change) => change::cost(change),
+        None if has_failed_test => "The application's test failed: see the Test tab.".to_owned(),
         None => balance::fullest(table),
     };
     let mut details = health::details(&frame.health);

@@ -16,6 +16,9 @@ pub(crate) fn current(shared: &Shared) -> String {
     let (Some(spec), Some(keys)) = (&shared.spec, shared.key_count) else {
         return String::new();
     };
+    if spec.keys == KeySource::none() {
+        return "This cluster started without keys.".to_owned();
+    }
     let source = match &spec.keys {
         KeySource::Sample => "the sample of npm package names",
         small if *small == KeySource::small_sample() => "the sample of npm package names",

@@ -1,0 +1,163 @@
+//! The Test tab: why a test from `ringlab/testing` failed, and what its clients did to one key.
+
+mod text;
+
+use ringlab_sim::engine::COORDINATOR;
+use ringlab_sim::lab::protocol::{LostUpdate, OperationSummary, TestReport};
+use yew::prelude::*;
+
+use super::PanelProps;
+use super::figures::names;
+use super::playback::seek;
+use crate::hooks::{use_dispatch, use_engine};
+use crate::ownership::RequestDiagram;
+use crate::ui::numbers::count;
+use crate::ui::state::{Action, Panel};
+use crate::ui::text::plural;
+use crate::ui::widgets::{Notice, Select, Table, Tone};
+
+/// Opens the tab when a run with a test arrives, and leaves it when one without arrives. Returns
+/// whether to offer it, which stays true when the run is rewound to before its first request.
+#[hook]
+pub(super) fn use_test_tab(props: &PanelProps) -> bool {
+    let PanelProps { state, view } = props;
+    let (engine, dispatch) = (use_engine(), use_dispatch());
+    let tested_run = use_mut_ref(|| None);
+    if state.frame.test.is_some() {
+        tested_run.replace(Some(state.generation));
+    }
+    let has_test = *tested_run.borrow() == Some(state.generation);
+    let is_open = view.panel == Panel::Test;
+    use_effect_with((has_test, state.generation), move |&(has_test, _)| {
+        if has_test {
+            engine.watch(|watch| watch.operation = None);
+            dispatch.dispatch(Action::Panel(Panel::Test));
+        } else if is_open {
+            dispatch.dispatch(Action::Panel(Panel::default()));
+        }
+    });
+    has_test
+}
+
+#[component]
+pub(super) fn Test(PanelProps { state, .. }: &PanelProps) -> Html {
+    let (engine, dispatch) = (use_engine(), use_dispatch());
+    let Some(report) = &state.frame.test else {
+        return html! { <p class="muted">{ "The test has sent no request yet. Play or step to its first one." }</p> };
+    };
+    let on_seek = seek(&engine, &dispatch);
+    let select = Callback::from(move |number| engine.watch(|watch| watch.operation = Some(number)));
+    let selected = report
+        .operations
+        .iter()
+        .find(|operation| operation.number == report.selected);
+    html! {
+        <>
+            if report.has_diverged {
+                <Notice tone={Tone::Warn}>
+                    { "This replay differs from the test's run. Open the link in a dashboard of the same release as the npm package." }
+                </Notice>
+            }
+            if let Some(failure) = &report.failure {
+                <section class="test-failure" aria-label="Failure">
+                    if let Some(operation) = selected.filter(|selected| failure.operation == Some(selected.number)) {
+                        <h3>{ format!("The test failed after request #{}", operation.number) }</h3>
+                        <p>{ format!("{} {}: {}", operation.client, text::request(operation), text::result(operation).0) }</p>
+                    } else if let Some(number) = failure.operation {
+                        <h3>
+                            { "The test failed after " }
+                            <button class="link" onclick={select.reform(move |_| number)}>{ format!("request #{number}") }</button>
+                        </h3>
+                    } else {
+                        <h3>{ "The test failed" }</h3>
+                    }
+                    <pre tabindex="0">{ &failure.message }</pre>
+                </section>
+            }
+            for lost in &report.lost_updates { { lost_update(lost) } }
+            if let Some(selected) = selected {
+                if let Some(siblings) = text::siblings(selected) {
+                    <Notice tone={Tone::Warn}>{ siblings }</Notice>
+                }
+                { key_picker(report, &select) }
+                { operations(report, &select) }
+                <h3>{ format!("Request #{} in the cluster", selected.number) }</h3>
+                if let Some(sequence) = report.sequence.clone() {
+                    <RequestDiagram {sequence} coordinator={COORDINATOR} names={names(state)} />
+                } else if let Some(ended) = selected.ended.filter(|&ended| ended < state.now && text::reached_cluster(selected)) {
+                    <p class="row muted">
+                        { "Only the latest requests keep their messages." }
+                        <button class="button" onclick={on_seek.reform(move |_| ended)}>{ "Rewind to it" }</button>
+                    </p>
+                } else {
+                    <p class="muted">{ "There are no messages to show." }</p>
+                }
+            }
+        </>
+    }
+}
+
+fn lost_update(lost: &LostUpdate) -> Html {
+    html! {
+        <section class="test-finding" aria-label="Probable lost update">
+            <h3>{ "Probable lost update" }</h3>
+            <ol>
+                for step in text::lost_update(lost) { <li>{ step }</li> }
+            </ol>
+        </section>
+    }
+}
+
+fn key_picker(report: &TestReport, select: &Callback<u32>) -> Html {
+    let options = report.keys.iter().map(|key| {
+        let note = if key.has_lost_update {
+            " (lost update)"
+        } else {
+            ""
+        };
+        (key.latest, format!("\"{}\"{note}", key.label).into())
+    });
+    let options: Vec<(u32, AttrValue)> = options.collect();
+    let value = report.keys.first().map_or(0, |key| key.latest);
+    let (shown, total) = (
+        report.operations.len() as u64,
+        report.total_operations.into(),
+    );
+    let requests = plural(total, "request", "requests");
+    html! {
+        <div class="row test-key">
+            <h3>{ if shown < total { format!("{} of {requests} on", count(shown)) } else { format!("{requests} on") } }</h3>
+            <Select<u32> label="Key" {options} {value} on_change={select} />
+        </div>
+    }
+}
+
+fn operations(report: &TestReport, select: &Callback<u32>) -> Html {
+    let row = |operation: &OperationSummary| {
+        let number = operation.number;
+        let is_selected = number == report.selected;
+        let (result, tone) = text::result(operation);
+        html! {
+            <tr key={number} class={classes!(is_selected.then_some("test-selected"))}>
+                <th scope="row">
+                    <button class="link" aria-pressed={is_selected.to_string()} onclick={select.reform(move |_| number)}>
+                        { format!("#{number}") }
+                    </button>
+                </th>
+                <td class="muted small">{ text::period(operation) }</td>
+                <td>
+                    <strong>{ &operation.client }</strong>{ " " }{ text::request(operation) }
+                    <div class={classes!("test-result", tone.class())}>{ result }</div>
+                </td>
+            </tr>
+        }
+    };
+    html! {
+        <div class="test-operations">
+            <Table label="Requests on the key">
+                <thead><tr><th>{ "No." }</th><th>{ "Time (ms)" }</th><th>{ "Request and result" }</th></tr></thead>
+                <tbody>{ for report.operations.iter().map(row) }</tbody>
+            </Table>
+        </div>
+    }
+}

@@ -1,0 +1,153 @@
+//! Describes a test's operations in words.
+
+use ringlab::time::Instant;
+use ringlab_sim::lab::protocol::{Disconnect, LostUpdate, OperationKind, OperationSummary};
+
+use crate::ui::text::plural;
+use crate::ui::widgets::Tone;
+
+/// Gives the time from the request to its response, in milliseconds.
+pub(super) fn period(operation: &OperationSummary) -> String {
+    let millis = |at: Instant| format!("{:.1}", at.0 as f64 / 1e3);
+    let ended = operation.ended.map(millis).unwrap_or_default();
+    format!("{}–{ended}", millis(operation.sent))
+}
+
+pub(super) fn request(operation: &OperationSummary) -> String {
+    let request = match operation.kind {
+        OperationKind::Put => format!("put {}", value(&operation.value)),
+        OperationKind::Delete => "delete".to_owned(),
+        OperationKind::List => "list".to_owned(),
+        _ => "get".to_owned(),
+    };
+    match (operation.is_conditional, operation.has_context) {
+        (true, _) => format!("{request} with a condition"),
+        (_, true) => format!("{request} with a context"),
+        _ => request,
+    }
+}
+
+/// Says what the server did, and what the client learned of it.
+pub(super) fn result(operation: &OperationSummary) -> (String, Tone) {
+    let (outcome, tone) = outcome(operation);
+    match operation.disconnect {
+        None => (outcome, tone),
+        Some(Disconnect::Refused) => ("The connection was refused.".to_owned(), Tone::Warn),
+        Some(Disconnect::RequestLost) => ("The request was lost.".to_owned(), Tone::Warn),
+        Some(_) => {
+            let tone = if tone == Tone::Bad { tone } else { Tone::Warn };
+            (format!("{outcome} The response was lost."), tone)
+        }
+    }
+}
+
+fn outcome(operation: &OperationSummary) -> (String, Tone) {
+    let (replaced, is_lost) = (numbers(&operation.replaced), !operation.lost.is_empty());
+    let tone = if is_lost { Tone::Bad } else { Tone::Neutral };
+    if let Some(error) = &operation.error {
+        let mut text = format!("{} {}: {}.", error.status, error.code, error.message);
+        if !replaced.is_empty() {
+            text += &format!(" A replica stored it all the same, replacing {replaced}.");
+        } else if error.may_be_stored {
+            text += " It may have been stored.";
+        }
+        return (text, if is_lost { tone } else { Tone::Warn });
+    }
+    let text = match operation.kind {
+        _ if !operation.is_finished => "In flight.".to_owned(),
+        OperationKind::Get => format!("Read {}.", found(operation)),
+        OperationKind::List => format!("Found {}.", plural(operation.listed.into(), "key", "keys")),
+        _ if replaced.is_empty() => "Stored.".to_owned(),
+        _ if !is_lost => format!("Stored, replacing {replaced}."),
+        _ if operation.lost == operation.replaced => {
+            format!("Stored, replacing {replaced} without having read it.")
+        }
+        _ => format!(
+            "Stored, replacing {replaced} without having read {}.",
+            numbers(&operation.lost)
+        ),
+    };
+    (text, tone)
+}
+
+/// Returns whether the operation was passed to the coordinator.
+pub(super) fn reached_cluster(operation: &OperationSummary) -> bool {
+    let is_invalid = |status| matches!(status, 400 | 413 | 414 | 501);
+    operation.is_finished
+        && operation.kind != OperationKind::List
+        && !operation
+            .error
+            .as_ref()
+            .is_some_and(|error| is_invalid(error.status))
+}
+
+/// Tells a lost update in three steps.
+pub(super) fn lost_update(
+    LostUpdate {
+        read, lost, write, ..
+    }: &LostUpdate,
+) -> [String; 3] {
+    let wrote = |write: &OperationSummary| match write.kind {
+        OperationKind::Put => format!("wrote {}", value(&write.value)),
+        _ => "deleted the key".to_owned(),
+    };
+    [
+        format!("{} read {} (#{}).", read.client, found(read), read.number),
+        format!(
+            "{} {} (#{}), which that read did not include.",
+            lost.client,
+            wrote(lost),
+            lost.number
+        ),
+        format!(
+            "{} {} (#{}), which replaced #{}.",
+            write.client,
+            wrote(write),
+            write.number,
+            lost.number
+        ),
+    ]
+}
+
+/// Explains a read that found several values.
+pub(super) fn siblings(read: &OperationSummary) -> Option<String> {
+    let writers: Vec<u32> = read
+        .found
+        .iter()
+        .filter_map(|(_, writer)| *writer)
+        .collect();
+    (writers.len() > 1).then(|| {
+        format!(
+            "#{} found siblings. The writes {} were concurrent, so the store kept each value.",
+            read.number,
+            numbers(&writers)
+        )
+    })
+}
+
+fn found(read: &OperationSummary) -> String {
+    let describe = |(text, writer): &(String, Option<u32>)| match writer {
+        Some(writer) => format!("{} from #{writer}", value(text)),
+        None => value(text),
+    };
+    match &read.found[..] {
+        [] => "no value".to_owned(),
+        values => values
+            .iter()
+            .map(describe)
+            .collect::<Vec<_>>()
+            .join(" and "),
+    }
+}
+
+fn value(text: &str) -> String {
+    format!("‘{text}’")
+}
+
+fn numbers(operations: &[u32]) -> String {
+    let numbers: Vec<_> = operations
+        .iter()
+        .map(|number| format!("#{number}"))
+        .collect();
+    numbers.join(" and ")
+}
