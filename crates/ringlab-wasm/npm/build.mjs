@@ -49,6 +49,8 @@ const MODULES = [
     optimise: ['-Oz'],
   },
 ];
+// An entry that uses the wasm of a module above, which saves compiling another.
+const TESTING = { name: 'cluster', entry: 'testing', exported: 'testing.mjs', types: 'testing.d.ts' };
 // Entries without wasm. Each has a source and declarations of its name in src/.
 const SCRIPTS = ['client', 'keyv', 'unstorage'];
 // Declarations that the modules' own import.
@@ -166,7 +168,7 @@ function entry({ name, exported }, source, file, options) {
 }
 
 async function entries(module) {
-  const { name } = module;
+  const name = module.entry ?? module.name;
   await entry(module, 'file.mjs', `${name}.js`, {});
   await entry(module, 'inline.mjs', `${name}.inline.js`, {});
   await entry(module, 'inline.mjs', `${name}.cjs`, { format: 'cjs' });
@@ -188,7 +190,7 @@ export async function buildScripts(outdir = dist) {
 
 // The same declarations for modules of both kinds.
 function declarations() {
-  for (const types of [...MODULES.map((module) => module.types), ...SCRIPTS.map((name) => `${name}.d.ts`), ...SHARED_TYPES]) {
+  for (const types of [...[...MODULES, TESTING].map((module) => module.types), ...SCRIPTS.map((name) => `${name}.d.ts`), ...SHARED_TYPES]) {
     const text = readFileSync(join(here, 'src', types), 'utf8');
     writeFileSync(join(dist, types), text);
     writeFileSync(
@@ -255,6 +257,7 @@ export async function buildPackage({ scriptsOnly = false } = {}) {
     copyFileSync(join(made, module.name, file), join(dist, file));
     await entries(module);
   }
+  await entries(TESTING);
   await buildScripts();
   declarations();
   for (const licence of ['LICENSE-MIT', 'LICENSE-APACHE']) {

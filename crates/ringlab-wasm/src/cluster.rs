@@ -3,6 +3,7 @@
 mod options;
 mod refused;
 mod snapshot;
+mod test_run;
 
 use std::time::Duration;
 
@@ -22,6 +23,7 @@ use wasm_bindgen::prelude::*;
 
 pub use self::options::NewNodes;
 use self::options::{Options, ScenarioResult};
+pub use self::test_run::TestRun;
 use crate::errors::{error, key_error};
 use crate::keyspace::Keyspace;
 

@@ -124,6 +124,7 @@ fn npm(checkout: &Checkout) -> Result<(), Failure> {
         node
     };
     process::run(&mut script("build.mjs"))?;
+    process::run(&mut script("bench/tutorial.mjs"))?;
     let json = checkout.path("target/bench/npm.json");
     process::run(script("bench.mjs").arg(format!("--json={}", json.display())))
 }

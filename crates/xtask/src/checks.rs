@@ -390,6 +390,13 @@ fn e2e(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
     let mut playwright = playwright(checkout, profile, "page")?;
     // A test replays a link natively.
     process::run(&mut build_beside_tests(checkout, "sim"))?;
+    // Others open the failed runs of `ringlab/testing`.
+    let mut package = checkout.command("node");
+    package.arg(format!("{}/build.mjs", node::PACKAGE));
+    if profile == Profile::Test {
+        package.env("RINGLAB_NPM_PROFILE", profile::WASM_TEST);
+    }
+    process::run(&mut package)?;
     process::count(&mut playwright)
 }
 

@@ -42,6 +42,18 @@ export function read({ Placement }) {
   placement.free();
 }
 
+// The simulation finds a lost update, replays it, and passes the fix.
+export async function findRace({ simulate }) {
+  const next = (old) => String(Number(old?.text() ?? 0) + 1);
+  const count = (increment) => simulate(async (sim) => {
+    await Promise.all([increment(sim.connect()), increment(sim.connect())]);
+    if ((await sim.connect().get('visits')).text() !== '2') throw new Error('a visit was lost');
+  }, { seeds: 5 });
+  const error = await count(async (db) => db.put('visits', next(await db.get('visits')))).catch((thrown) => thrown);
+  if (!error?.message.includes('To replay it')) throw new Error(`the race gave: ${error}`);
+  await count((db) => db.update('visits', next));
+}
+
 function history(Cluster) {
   const cluster = new Cluster({ nodes: 5, virtualNodes: 64, seed: 7 });
   cluster.client('ada').put('cart', 'tea');

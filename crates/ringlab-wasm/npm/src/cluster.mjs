@@ -293,7 +293,7 @@ function rawNodes(specs) {
 }
 
 // Their names, and their values as texts.
-function settingsOf(settings) {
+export function settingsOf(settings) {
   const given = Object.entries(named(settings)).filter(([, value]) => value !== undefined);
   return [given.map(([name]) => kebab(name)), given.map(([, value]) => String(value))];
 }

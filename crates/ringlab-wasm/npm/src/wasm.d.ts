@@ -38,6 +38,48 @@ declare module '#wasm' {
     free(): void;
   }
 
+  export interface RawOperation {
+    op: 'get' | 'put' | 'delete' | 'list';
+    key: Uint8Array;
+    value?: Uint8Array;
+    content_type?: string;
+    ttl?: number;
+    expires_at_ms?: number;
+    context?: string;
+    if_match?: string;
+    if_none_match?: string;
+    r?: number;
+    w?: number;
+    cursor?: string;
+    limit?: number;
+  }
+  export interface RawResult {
+    context?: string;
+    etag?: string;
+    siblings: { value: Uint8Array; content_type: string; expires_at_ms?: number }[];
+    keys: Uint8Array[];
+    cursor?: string;
+    error?: { status: number; code: string; message: string; may_be_stored: boolean };
+  }
+  export interface RawResponse {
+    number: number;
+    disconnect?: 'refused' | 'request_lost' | 'response_lost';
+    results: RawResult[];
+  }
+  export interface Recording { fragment?: string; file?: string; digest: string }
+
+  export class TestRun {
+    constructor(seed: number, nodes: number, faults: string[], processes: boolean, names: string[], values: string[]);
+    send(client: string, operations: RawOperation[]): number;
+    advance(untilMicros: number): RawResponse | undefined;
+    heal(): void;
+    isSettled(): boolean;
+    now(): number;
+    random(): number;
+    record(operation: number | undefined, message: string): Recording;
+    free(): void;
+  }
+
   export function render(document: Document, asMarkdown: boolean, maxRows: number): string;
   export function renderCsv(document: Document, table?: string): string;
 }

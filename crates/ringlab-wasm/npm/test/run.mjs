@@ -16,6 +16,8 @@ import { gitInstall } from './git.mjs';
 import { check, report } from './harness.mjs';
 import { placements } from './placements.mjs';
 import { planning } from './plan.mjs';
+import { testing } from './testing.mjs';
+import { tutorial } from './tutorial.mjs';
 import { home, node, otherRuntimes, packed, run, tool } from './workspace.mjs';
 
 if (!process.argv.includes('--built')) await buildPackage();
@@ -42,6 +44,8 @@ placements(apart);
 recovery(apart);
 warnings(apart);
 planning(apart);
+testing(apart);
+tutorial(await install('tutorial'));
 
 gitInstall(project('git', 'consumers/node', 'consumers/typescript'), apart, isExpected);
 

@@ -6,8 +6,9 @@ import * as inline from 'ringlab/inline';
 import * as placement from 'ringlab/placement';
 import * as inlinePlacement from 'ringlab/placement/inline';
 import { Topology, plan } from 'ringlab/plan';
+import * as testing from 'ringlab/testing';
 
-import { exercise, place } from './exercise.mjs';
+import { exercise, findRace, place } from './exercise.mjs';
 
 await ringlab.init();
 exercise(ringlab);
@@ -16,4 +17,5 @@ place(inlinePlacement);
 exercise(inline);
 const { moved } = await plan(new Topology({ nodes: ['a'] }), { file: ['k\n'] }, { add: 'b', remove: 'a' });
 if (moved.keys !== 1) throw new Error(`${moved.keys} keys moved`);
+await findRace(testing);
 console.log(JSON.stringify(exercise(everything)));

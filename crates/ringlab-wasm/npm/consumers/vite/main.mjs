@@ -3,10 +3,12 @@
 import * as ringlab from 'ringlab';
 import * as everything from 'ringlab/cluster';
 import * as placement from 'ringlab/placement';
+import * as testing from 'ringlab/testing';
 
-import { exercise, place } from './exercise.mjs';
+import { exercise, findRace, place } from './exercise.mjs';
 
-await Promise.all([ringlab.init(), everything.init(), placement.init()]);
+await Promise.all([ringlab.init(), everything.init(), placement.init(), testing.init()]);
 exercise(ringlab);
 place(placement);
+await findRace(testing);
 window.told = exercise(everything);

@@ -1,0 +1,19 @@
+// The types of `ringlab/testing`. Its clients are those of `ringlab/client`.
+
+import type { Client } from 'ringlab/client';
+import { type Fault, SimulationError, simulate } from 'ringlab/testing';
+
+export async function failingSeed(faults: Fault[]): Promise<number | undefined> {
+  // @ts-expect-error: there is no such fault.
+  await simulate(() => {}, { faults: ['fire'] });
+  try {
+    await simulate(async ({ connect, sleep, heal }) => {
+      const db: Client = connect({ name: 'phone', retries: 0 });
+      await Promise.all([db.put('key', 'value'), sleep(10)]);
+      await heal();
+    }, { faults, settings: { r: 1 } });
+    return undefined;
+  } catch (error) {
+    return error instanceof SimulationError ? error.seed : undefined;
+  }
+}

@@ -1,0 +1,1 @@
+export function settingsOf(settings: object | undefined): [names: string[], values: string[]];

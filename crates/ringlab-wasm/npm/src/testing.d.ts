@@ -1,0 +1,81 @@
+import type { Client, ClientOptions } from './client.js';
+import type { Settings } from './cluster.js';
+
+export { ClientError } from './client.js';
+export { RingError, init } from './index.js';
+export type { Client, ClientOptions };
+
+/**
+ * - `delay`: late requests and responses, and slow or paused nodes.
+ * - `loss`: lost messages between nodes.
+ * - `partition`: one or two nodes are cut off from the others.
+ * - `crash`: a node stops, and restarts from its disk.
+ * - `disconnect`: a client's connection is refused, or breaks before or after the server has the request.
+ */
+export type Fault = 'delay' | 'loss' | 'partition' | 'crash' | 'disconnect';
+
+export interface SimulateOptions {
+  /** Runs the seeds from 1 to this. Default: 100. */
+  seeds?: number;
+  /** Runs only this seed, from 0 to 4,294,967,295. Default: the environment variable `RINGLAB_SEED`. */
+  seed?: number;
+  /** Default: `['delay']`, which reorders requests and fails none. The others can make a request fail. */
+  faults?: readonly Fault[] | 'all';
+  /** The number of nodes, from 1 to 100. Default: 5. */
+  nodes?: number;
+  /** Settings of the store. Default: three replicas, and strict quorums of two. */
+  settings?: Settings;
+  /** Simulates a cluster of processes, where conditional writes fail with `unsupported`. */
+  processes?: boolean;
+  /** The most virtual milliseconds that one run may take, up to 30 days. Default: one day. */
+  timeLimit?: number;
+  /** The dashboard's address, for the link. Default: `http://127.0.0.1:8080/`. */
+  dashboard?: string;
+  /** Where to save a failed run that is too long for a link. Default: the system's temporary directory. */
+  directory?: string;
+}
+
+/** One run of a test on a new, empty cluster. Its functions can be destructured. */
+export interface Simulation {
+  readonly seed: number;
+  /** Creates a client. The dashboard shows its `name`, which is `client-1`, `client-2` and so on by default. */
+  connect(this: void, options?: ClientOptions & { name?: string }): Client;
+  /** Waits for virtual milliseconds. Use it in place of `setTimeout`. */
+  sleep(this: void, ms: number): Promise<void>;
+  /** Gives the virtual milliseconds since the start, which is the cluster's Unix time. Use it in place of `Date.now`. */
+  now(this: void): number;
+  /** Gives a number in [0, 1) that depends on the seed. Use it in place of `Math.random`. */
+  random(this: void): number;
+  /**
+   * Ends the faults for the rest of the run. Then waits, for up to a virtual minute, until earlier
+   * requests have ended, every node is up and the replicas agree. Call it before the final assertions.
+   */
+  heal(this: void): Promise<void>;
+}
+
+/**
+ * Runs `test` once for each seed, and rejects with a `SimulationError` at the first that fails. That seed
+ * is run a second time, to check that it replays.
+ *
+ * The test may await only the simulation's clients and functions, and promises built from them.
+ */
+export function simulate(test: (simulation: Simulation) => unknown, options?: SimulateOptions): Promise<void>;
+
+export class SimulationError extends Error {
+  private constructor();
+  /**
+   * - `test_failed`: the test threw `cause`.
+   * - `outside_simulation`: it waited for something that the simulation does not control.
+   * - `limit_exceeded`: it did not end within the limits of a run.
+   */
+  readonly code: 'test_failed' | 'outside_simulation' | 'limit_exceeded';
+  readonly seed: number;
+  /** Opens the run in the dashboard. Undefined if the run is too long for a link. */
+  readonly link: string | undefined;
+  /** The path of the saved run, if it is too long for a link and could be saved. */
+  readonly file: string | undefined;
+  /** The contents of such a file, for runtimes that cannot save one. Name it `NAME.ringlab`. */
+  readonly recording: string | undefined;
+  /** The digest that the dashboard shows under Settings > History. */
+  readonly digest: string;
+}

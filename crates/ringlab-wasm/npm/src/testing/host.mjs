@@ -1,0 +1,49 @@
+// What the simulation uses of the runtime. The bundles also load in browsers, so they import no Node module.
+
+/**
+ * Gives a built-in module in Node 20.16 or later, Deno and Bun.
+ * @type {NodeJS.Process['getBuiltinModule']}
+ */
+export const builtin = (/** @type {string} */ name) => /** @type {any} */ (globalThis.process?.getBuiltinModule?.(name));
+
+// Taken when the module loads, so that a test runner's fake timers cannot stop the simulation.
+const setImmediate = builtin('node:timers')?.setImmediate ?? globalThis.setImmediate;
+const { MessageChannel, setTimeout } = globalThis;
+
+/**
+ * Calls `first` in a task of its own, and `second` in the next task. The only code that runs between the
+ * two is that of the promises which `first` settles, directly or through others.
+ * @param {() => void} first
+ * @param {() => void} second
+ */
+export function inAdjacentTasks(first, second) {
+  if (setImmediate) {
+    setImmediate(first);
+    setImmediate(second);
+  } else if (MessageChannel) {
+    // Browsers delay nested timers by 4 ms, but not messages.
+    const { port1, port2 } = new MessageChannel();
+    port1.onmessage = () => {
+      port1.onmessage = () => {
+        port1.close();
+        second();
+      };
+      first();
+    };
+    port2.postMessage(null);
+    port2.postMessage(null);
+  } else {
+    setTimeout(first);
+    setTimeout(second);
+  }
+}
+
+/** @param {string} name */
+export function environmentVariable(name) {
+  try {
+    return globalThis.process?.env?.[name] || undefined;
+  } catch {
+    // Deno throws without --allow-env.
+    return undefined;
+  }
+}

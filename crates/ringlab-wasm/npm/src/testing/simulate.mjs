@@ -1,0 +1,101 @@
+// Runs an application's test on a simulated cluster, once for each seed.
+
+import { TestRun } from '#wasm';
+
+import { Client } from '../client/client.mjs';
+import { ClientError, invalidArgument } from '../client/errors.mjs';
+import { attempt, wrong } from '../errors.mjs';
+import { ready } from '../instance.mjs';
+import { describe, simulationError } from './failure.mjs';
+import { parseOptions } from './options.mjs';
+import { Scheduler } from './scheduler.mjs';
+import { SimulatedTransport } from './transport.mjs';
+
+/** @import * as api from '../testing.js' */
+/** @import { Failure } from '../client/transport.js' */
+/** @import { Options } from './options.mjs' */
+
+const NAME_BYTES_MAX = 64;
+const SETTLE_POLL_MS = 100;
+const SETTLE_MAX_MS = 60_000;
+
+/** @type {typeof api.simulate} */
+export async function simulate(test, given) {
+  if (typeof test !== 'function') throw wrong('BAD_ARGUMENT', 'the test to be a function', test);
+  const options = parseOptions(given);
+  ready();
+  const [first, last] = options.seed === undefined ? [1, options.seeds] : [options.seed, options.seed];
+  for (let seed = first; seed <= last; seed += 1) {
+    const failed = await runSeed(test, seed, options);
+    if (!failed) continue;
+    // Whoever chose the seed is debugging, and wants each breakpoint and log line once.
+    const checksReplay = options.seed === undefined && failed.failure.code === 'test_failed';
+    const replays = checksReplay ? (await runSeed(test, seed, options))?.recording.file === failed.recording.file : undefined;
+    throw simulationError(failed, { seed, replays }, options);
+  }
+}
+
+/**
+ * Gives the failure of one run and its recording, or undefined if it passes.
+ * @param {(simulation: api.Simulation) => unknown} test
+ * @param {number} seed
+ * @param {Options} options
+ */
+async function runSeed(test, seed, { nodes, faults, processes, settings, timeLimit }) {
+  const cluster = attempt(() => new TestRun(seed, nodes, faults, processes, ...settings));
+  try {
+    const scheduler = new Scheduler(cluster, timeLimit);
+    /** @type {number | undefined} */
+    let latest;
+    /** @type {Map<string, number>} The latest operation that failed with each code. */
+    const failures = new Map();
+    const simulation = createSimulation(scheduler, seed, (operation, failure) => {
+      latest = operation;
+      if (failure) failures.set(failure.code, operation);
+    });
+    const failure = await scheduler.run(() => test(simulation));
+    if (!failure) return undefined;
+    const thrown = failure.code === 'test_failed' && failure.cause instanceof ClientError ? failures.get(failure.cause.code) : undefined;
+    return { failure, recording: cluster.record(thrown ?? latest, describe(failure)) };
+  } finally {
+    cluster.free();
+  }
+}
+
+/**
+ * @param {Scheduler} scheduler
+ * @param {number} seed
+ * @param {(operation: number, failure: Failure | undefined) => void} onRequestEnd
+ * @returns {api.Simulation}
+ */
+function createSimulation(scheduler, seed, onRequestEnd) {
+  let clients = 0;
+  /** @type {api.Simulation['sleep']} */
+  const sleep = (ms) => new Promise((resolve) => {
+    if (!Number.isFinite(ms) || ms < 0) throw invalidArgument('the argument of sleep', 'a number of milliseconds, at least 0', ms);
+    scheduler.setTimer(ms, resolve);
+  });
+  return {
+    seed,
+    sleep,
+    now: () => Math.floor(scheduler.use((cluster) => cluster.now()) / 1000),
+    random: () => scheduler.use((cluster) => cluster.random()),
+    connect(given = {}) {
+      if (typeof given !== 'object' || given === null) {
+        throw invalidArgument('the argument of a simulation\'s connect', 'an object of options, such as { name: "phone" }', given);
+      }
+      clients += 1;
+      const { name = `client-${clients}`, ...options } = given;
+      if (typeof name !== 'string' || name === '' || new TextEncoder().encode(name).length > NAME_BYTES_MAX) {
+        throw invalidArgument('name', `a string of 1 to ${NAME_BYTES_MAX} bytes`, name);
+      }
+      return new Client(new SimulatedTransport(scheduler, name, onRequestEnd), options);
+    },
+    async heal() {
+      scheduler.heal();
+      for (let waited = 0; waited < SETTLE_MAX_MS && !scheduler.use((cluster) => cluster.isSettled()); waited += SETTLE_POLL_MS) {
+        await sleep(SETTLE_POLL_MS);
+      }
+    },
+  };
+}

@@ -1,0 +1,152 @@
+// Carries a client's requests to the simulated server. The store's rules are all in the wasm.
+
+import { aborted } from '../client/errors.mjs';
+
+/** @import { RawOperation, RawResponse, RawResult } from '#wasm' */
+/** @import { Failed, Failure, Operation, Request, Result, Transport } from '../client/transport.js' */
+/** @import { Scheduler } from './scheduler.mjs' */
+
+/** What the server sends as Retry-After with a 503. */
+const RETRY_AFTER_MS = 1000;
+const U32_MAX = 0xffff_ffff;
+
+/** @implements {Transport} */
+export class SimulatedTransport {
+  addresses = 1;
+  #scheduler;
+  #client;
+  #onEnd;
+
+  /**
+   * @param {Scheduler} scheduler
+   * @param {string} client The name to show in the dashboard.
+   * @param {(operation: number, failure: Failure | undefined) => void} onEnd
+   *   Told of each request that ends, by its first failed operation or else its first.
+   */
+  constructor(scheduler, client, onEnd) {
+    this.#scheduler = scheduler;
+    this.#client = client;
+    this.#onEnd = onEnd;
+  }
+
+  /** @type {Transport['execute']} */
+  async execute(operations, request) {
+    const results = await this.#call(operations.map(toRawOperation), request);
+    return Array.isArray(results) ? results.map((result, index) => toResult(operations[index], result)) : results;
+  }
+
+  /** @type {Transport['list']} */
+  async list({ prefix, limit, cursor }, request) {
+    const results = await this.#call([{ op: 'list', key: new Uint8Array(prefix), limit, cursor }], request);
+    if (!Array.isArray(results)) return results;
+    const [page] = results;
+    return page.error ? { error: toFailure(page.error) } : { keys: page.keys, cursor: page.cursor };
+  }
+
+  /** @type {Transport['sleep']} */
+  async sleep(ms, signal) {
+    if (!signal?.aborted) await new Promise((resolve) => this.#expire(ms, signal, () => resolve(undefined)));
+  }
+
+  random() {
+    return this.#scheduler.use((cluster) => cluster.random());
+  }
+
+  /**
+   * @param {RawOperation[]} operations
+   * @param {Request} request
+   * @returns {Promise<RawResult[] | Failed>}
+   */
+  #call(operations, { timeout, signal, r, w }) {
+    return new Promise((resolve) => {
+      const quorum = { r: r && Math.min(r, U32_MAX), w: w && Math.min(w, U32_MAX) };
+      /** @param {Failure} error */
+      const fail = (error) => {
+        this.#onEnd(number, error);
+        resolve({ error });
+      };
+      const sent = operations.map((operation) => ({ ...operation, ...quorum }));
+      const number = this.#scheduler.send(this.#client, sent, ({ disconnect, results }) => {
+        cancel();
+        if (disconnect) return fail(disconnected(disconnect));
+        const index = Math.max(0, results.findIndex(({ error }) => error));
+        const { error } = results[index];
+        this.#onEnd(number + index, error && toFailure(error));
+        return resolve(results);
+      });
+      const cancel = this.#expire(timeout, signal, () => {
+        this.#scheduler.abandon(number);
+        fail(signal?.aborted ? aborted(signal, true) : { code: 'timeout', message: `no response within ${timeout} ms`, mayBeStored: true });
+      });
+    });
+  }
+
+  /**
+   * Calls `onExpiry` after `ms` or when `signal` aborts, and gives a function that cancels this.
+   * @param {number} ms
+   * @param {AbortSignal | undefined} signal
+   * @param {() => void} onExpiry
+   */
+  #expire(ms, signal, onExpiry) {
+    const expire = () => {
+      cancel();
+      if (this.#scheduler.checkTurn()) onExpiry();
+    };
+    const cancelTimer = ms === Infinity ? undefined : this.#scheduler.setTimer(ms, expire);
+    const cancel = () => {
+      cancelTimer?.();
+      signal?.removeEventListener('abort', expire);
+    };
+    signal?.addEventListener('abort', expire);
+    return cancel;
+  }
+}
+
+/**
+ * The bytes are copied because the bindings reject arrays of another realm, which some test runners make.
+ * @param {Operation} operation
+ * @returns {RawOperation}
+ */
+function toRawOperation({ op, key, value, contentType, ttl, expiresAt, context, ifMatch, ifAbsent }) {
+  return {
+    op,
+    key: new Uint8Array(key),
+    value: new Uint8Array(value ?? []),
+    content_type: contentType,
+    ttl,
+    expires_at_ms: expiresAt,
+    context,
+    if_match: ifMatch,
+    if_none_match: ifAbsent ? '*' : undefined,
+  };
+}
+
+/**
+ * @param {Operation} operation
+ * @param {RawResult} result
+ * @returns {Result}
+ */
+function toResult({ op }, { error, siblings, context, etag }) {
+  if (error) return { error: toFailure(error) };
+  if (op !== 'get') return { context, etag };
+  const values = siblings.map(({ value, content_type, expires_at_ms }) => ({ value, contentType: content_type, expiresAt: expires_at_ms }));
+  return { siblings: values, context, etag };
+}
+
+/**
+ * @param {NonNullable<RawResult['error']>} error
+ * @returns {Failure}
+ */
+function toFailure({ status, code, message, may_be_stored }) {
+  return { status, code, message, mayBeStored: may_be_stored, retryAfter: status === 503 ? RETRY_AFTER_MS : undefined };
+}
+
+/**
+ * A client cannot tell a lost request from a lost response.
+ * @param {NonNullable<RawResponse['disconnect']>} disconnect
+ * @returns {Failure}
+ */
+function disconnected(disconnect) {
+  const isRefused = disconnect === 'refused';
+  return { code: 'network', message: `the simulated connection was ${isRefused ? 'refused' : 'reset'}`, mayBeStored: !isRefused };
+}

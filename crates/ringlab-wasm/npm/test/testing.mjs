@@ -1,0 +1,232 @@
+// `ringlab/testing`: the client's contract on the simulation, its faults, and how it reports failures.
+
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { mock } from 'node:test';
+import { setTimeout as realSleep } from 'node:timers/promises';
+
+import { CONTRACT } from '../consumers/client/contract.mjs';
+import { check } from './harness.mjs';
+import { node } from './workspace.mjs';
+
+const increment = (old) => String(Number(old?.text() ?? 0) + 1);
+const times = (count, task) => Promise.all(Array.from({ length: count }, (_, index) => task(index)));
+
+export function testing(folder) {
+  const { simulate, SimulationError, ClientError } = createRequire(join(folder, 'main.cjs'))('ringlab/testing');
+  /** Gives the error of a simulation that must fail. */
+  const failure = (test, options) => simulate(test, options).then(() => assert.fail('every seed passed'), (error) => {
+    assert.ok(error instanceof SimulationError, error);
+    return error;
+  });
+  contract(simulate);
+  faults(simulate, ClientError);
+  time(simulate);
+  reports(simulate, failure, folder);
+  misuse(simulate, failure, folder);
+}
+
+function contract(simulate) {
+  for (const processes of [false, true]) {
+    for (const { name, run } of CONTRACT) {
+      check(`contract, simulated ${processes ? 'processes' : 'server'}: ${name}`, () => simulate(
+        ({ connect, sleep }) => run({ connect, sleep, contexts: true, conditions: !processes }),
+        { seeds: 3, processes },
+      ));
+    }
+  }
+}
+
+function faults(simulate, ClientError) {
+  check('simulation: the default faults fail no request of a counter with eight clients', () => simulate(async (sim) => {
+    await times(8, async () => {
+      const db = sim.connect({ retries: 0 });
+      for (let count = 0; count < 5; count += 1) await db.update('visits', increment);
+    });
+    assert.equal((await sim.connect().get('visits')).text(), '40');
+  }, { seeds: 40 }));
+
+  for (const [fault, code] of [
+    ['loss', 'quorum_unreachable'], ['partition', 'quorum_unreachable'], ['crash', 'quorum_unreachable'], ['disconnect', 'network'],
+  ]) {
+    check(`simulation: under ${fault}, writes fail with ${code} and are stored only if they say so`, async () => {
+      const seen = new Set();
+      await simulate(async (sim) => {
+        const db = sim.connect({ retries: 0 });
+        const errors = await times(30, (key) => sim.sleep(20 * key).then(() => db.put(`${key}`, 'x')).then(() => undefined, (error) => error));
+        await sim.heal();
+        for (const [key, error] of errors.entries()) {
+          const isStored = Boolean(await db.get(`${key}`));
+          if (!error?.mayBeStored) assert.equal(isStored, !error);
+          if (!error) continue;
+          assert.ok(error instanceof ClientError);
+          assert.equal(error.code, code);
+          seen.add(isStored ? 'stored' : 'absent');
+        }
+      }, { seeds: 30, faults: [fault] });
+      assert.ok(seen.has('absent'));
+      if (fault === 'disconnect' || fault === 'loss') assert.ok(seen.has('stored'));
+    });
+  }
+
+  check('simulation: of the writes with one ETag at most one succeeds, under every fault', () => simulate(async (sim) => {
+    const winners = new Set();
+    await times(4, async () => {
+      const db = sim.connect({ merge: ([first]) => first });
+      for (let round = 0; round < 8; round += 1) {
+        const etag = await db.get('lock').then((entry) => entry?.etag, () => undefined);
+        const won = await db.put('lock', 'mine', etag ? { ifMatch: etag } : { ifAbsent: true }).then(() => true, () => false);
+        assert.ok(!(won && winners.has(etag)), `two writes won ${etag}`);
+        if (won) winners.add(etag);
+      }
+    });
+  }, { seeds: 40, faults: 'all' }));
+
+  check('simulation: weak quorums give stale reads, and none after heal', async () => {
+    let stale = 0;
+    await simulate(async (sim) => {
+      const db = sim.connect({ merge: (values) => String(Math.max(...values.map((value) => value.json()))) });
+      let stored;
+      for (let count = 0; count < 20; count += 1) {
+        await db.put('key', String(count)).then(() => (stored = count), () => {});
+        stale += await db.get('key').then((entry) => Number((entry?.json() ?? -1) < stored), () => 0);
+      }
+      await sim.heal();
+      const reads = await times(10, async () => (await db.get('key')).text());
+      assert.equal(new Set(reads).size, 1);
+    }, { seeds: 20, faults: ['loss'], settings: { r: 1, w: 1 } });
+    assert.ok(stale > 0);
+  });
+}
+
+function time(simulate) {
+  check('simulation: sleep and expiry use virtual time, also under fake timers', async () => {
+    mock.timers.enable();
+    try {
+      await simulate(async ({ connect, sleep, now }) => {
+        const order = [];
+        await Promise.all([[20, 'c'], [10, 'a'], [10, 'b']].map(([ms, name]) => sleep(ms).then(() => order.push(name))));
+        assert.deepEqual([order, now()], [['a', 'b', 'c'], 20]);
+        const db = connect();
+        await db.put('session', 'ada', { ttl: 1800 });
+        const { expiresAt } = await db.get('session');
+        await sleep(expiresAt - now() - 1000);
+        assert.ok(await db.get('session'));
+        await sleep(1000);
+        assert.equal(await db.get('session'), undefined);
+      }, { seeds: 3 });
+    } finally {
+      mock.timers.reset();
+    }
+  });
+
+  check('simulation: a write that timed out or was aborted still arrives', () => simulate(async (sim) => {
+    const [db, controller] = [sim.connect(), new AbortController()];
+    await assert.rejects(db.put('late', 'x', { timeout: 0.1 }), { code: 'timeout', mayBeStored: true });
+    const put = db.put('aborted', 'x', { signal: controller.signal });
+    controller.abort();
+    await assert.rejects(put, { code: 'aborted', mayBeStored: true });
+    await sim.heal();
+    assert.ok((await db.get('late')) && (await db.get('aborted')));
+  }, { seeds: 10 }));
+}
+
+function reports(simulate, failure, folder) {
+  const racy = async (sim) => {
+    await times(2, async (index) => {
+      const db = sim.connect();
+      await sim.sleep(index * 300 * sim.random());
+      await db.put('visits', increment(await db.get('visits')));
+    });
+    assert.equal((await sim.connect().get('visits')).text(), '2');
+  };
+
+  check('simulation: a failure replays exactly, also beside other simulations', async () => {
+    const error = await failure(racy);
+    assert.equal(error.code, 'test_failed');
+    assert.ok(error.cause instanceof Error);
+    assert.ok(error.message.includes(`RINGLAB_SEED=${error.seed} `) && error.message.endsWith(`\n${error.link}`), error.message);
+    const replays = await times(3, () => failure(racy, { seed: error.seed }));
+    for (const { link, digest } of replays) assert.deepEqual([link, digest], [error.link, error.digest]);
+  });
+
+  check('simulation: a test that depends on more than its seed is not said to replay', async () => {
+    let runs = 0;
+    const { message } = await failure(async (sim) => {
+      runs += 1;
+      await sim.connect().put('key', String(runs));
+      throw new Error('no');
+    });
+    assert.match(message, /behaved differently/);
+    assert.doesNotMatch(message, /RINGLAB_SEED/);
+  });
+
+  check('simulation: a long run is saved as a file', async () => {
+    const test = async (sim) => {
+      await sim.connect().put('noise', Uint8Array.from({ length: 100_000 }, () => 256 * sim.random()));
+      throw 'not an Error';
+    };
+    const saved = await failure(test, { directory: join(folder, 'runs') });
+    assert.equal(saved.link, undefined);
+    assert.ok(saved.message.startsWith('Seed 1 failed: not an Error') && saved.message.endsWith(saved.file));
+    assert.equal(readFileSync(saved.file, 'utf8'), saved.recording);
+    const unsaved = await failure(test, { seed: 1, directory: saved.file });
+    assert.match(unsaved.message, /could not be saved/);
+    assert.equal(unsaved.recording, saved.recording);
+  });
+
+  check('simulation: leftover tasks do not keep the process alive or reject', async () => {
+    writeFileSync(join(folder, 'leftover.mjs'), `
+      import { simulate } from 'ringlab/testing';
+      await simulate(async (sim) => {
+        const db = sim.connect();
+        (async () => { for (;;) await db.put('heartbeat', 'x'); })();
+        await sim.sleep(100);
+      }, { seeds: 3 });
+      console.log('done');`);
+    assert.equal(await node(folder, 'leftover.mjs'), 'done');
+  });
+}
+
+function misuse(simulate, failure, folder) {
+  const forever = async (step) => {
+    for (;;) await step().catch(() => {});
+  };
+  for (const [name, code, message, test, options] of [
+    ['a real timer', 'outside_simulation', /waits for a promise/, () => realSleep(1)],
+    ['a deadlock', 'outside_simulation', /deadlocked/, () => new Promise(() => {})],
+    ['a real task beside virtual ones', 'outside_simulation', /was resumed by/, (sim) => Promise.all([
+      forever(() => sim.sleep(1)),
+      new Promise(setImmediate).then(() => forever(() => sim.connect().get('key'))),
+    ])],
+    ['endless short sleeps', 'limit_exceeded', /slept more than/, (sim) => forever(() => sim.sleep(0))],
+    ['endless long sleeps', 'limit_exceeded', /raise `timeLimit`/, (sim) => forever(() => sim.sleep(1000)), { timeLimit: 5000 }],
+    ['endless retries', 'limit_exceeded', /10,000 requests/, (sim) => {
+      const db = sim.connect();
+      return forever(() => db.get('key'));
+    }],
+  ]) {
+    check(`simulation: a run fails on ${name}`, async () => {
+      const error = await failure(test, { ...options, directory: join(folder, 'runs') });
+      assert.equal(error.code, code);
+      assert.match(error.message, message);
+    });
+  }
+
+  check('simulation: a client does not outlive its run', async () => {
+    let db;
+    await simulate((sim) => (db = sim.connect()), { seeds: 1 });
+    await assert.rejects(db.get('key'), /run of the simulation has ended/);
+  });
+
+  check('simulation: invalid options are refused', async () => {
+    for (const options of [{ seeds: 0 }, { seed: -1 }, { nodes: 101 }, { faults: 'crash' }, { faults: ['fire'] }, { timeLimit: Infinity }]) {
+      await assert.rejects(simulate(() => {}, options), { code: 'BAD_OPTION', message: new RegExp(Object.keys(options)[0]) });
+    }
+    await assert.rejects(simulate(() => {}, { settings: { r: 9 } }), { code: 'BAD_SETTING' });
+    await assert.rejects(simulate({ seeds: 1 }), { code: 'BAD_ARGUMENT' });
+    assert.match((await failure((sim) => sim.connect('http://127.0.0.1:3000'))).message, /an object of options/);
+  });
+}

@@ -1,0 +1,96 @@
+// Failed runs of `ringlab/testing`, opened from their link or file. They are made with the built npm package.
+
+import { createRequire } from 'node:module';
+import { deflateSync, inflateSync } from 'node:zlib';
+
+import { expect, test } from '../support/cluster.mjs';
+import { runLink } from '../support/run-link.mjs';
+import { expectAccessible } from '../support/test.mjs';
+
+/** Gives the error of a failing test. `cargo xtask e2e` builds the package. */
+function failure(body, options) {
+  const { simulate } = createRequire(import.meta.url)('../../../crates/ringlab-wasm/npm/dist/testing.cjs');
+  return simulate(body, { seed: 1, ...options }).catch((error) => error);
+}
+
+async function lostUpdate(sim) {
+  const [phone, laptop] = [sim.connect({ name: 'phone' }), sim.connect({ name: 'laptop' })];
+  await laptop.get('cart');
+  await phone.put('cart', 'tea');
+  await laptop.put('cart', 'milk');
+  await phone.put('theme', 'dark');
+  throw new Error(`the cart holds only ${(await phone.get('cart')).text()}`);
+}
+
+const rows = (cluster) => cluster.role('table', 'Requests on the key').locator('tbody tr');
+
+test('a link opens at the failing request and explains the lost update', async ({ cluster, page }) => {
+  const { link, digest } = await failure(lostUpdate);
+  await cluster.open(new URL(link).hash);
+  await expect(cluster.role('region', 'Failure')).toContainText('the cart holds only milk');
+  await expect(cluster.role('region', 'Failure')).toContainText('after request #5');
+  await expect(cluster.role('region', 'Probable lost update').getByRole('listitem')).toHaveText([
+    'laptop read no value (#1).',
+    'phone wrote ‘tea’ (#2), which that read did not include.',
+    'laptop wrote ‘milk’ (#3), which replaced #2.',
+  ]);
+  await expect(rows(cluster)).toHaveText([/laptop get/, /phone put ‘tea’/, /replacing #2 without having read it/, /Read ‘milk’ from #3/]);
+  await expect(cluster.role('button', '#5')).toHaveAttribute('aria-pressed', 'true');
+  await expect(cluster.controls).not.toContainText('differs');
+  await expectAccessible(page);
+
+  await cluster.click('#3');
+  await expect(cluster.controls).toContainText('Request #3 in the cluster');
+  await expect(cluster.controls.locator('.request-diagram')).toContainText('replicate');
+  await cluster.choose('Key', '"theme"');
+  await expect(rows(cluster)).toHaveText([/phone put ‘dark’/]);
+  await cluster.click('request #5');
+  await expect(rows(cluster)).toHaveCount(4);
+  expect(await cluster.total('Keys')).toBe(2);
+  expect(await cluster.digest()).toBe(digest);
+
+  await cluster.tab('Test');
+  await cluster.paste(runLink({ nodes: 3 }));
+  await expect(cluster.role('tab', 'Test')).toBeHidden();
+  await expect(cluster.table).toBeVisible();
+});
+
+test('a file replays what the clients saw under faults', async ({ cluster }, testInfo) => {
+  const seen = [];
+  const { file, digest } = await failure(async (sim) => {
+    const db = sim.connect({ retries: 0 });
+    for (let count = 0; count < 80; count += 1) {
+      const noise = Uint8Array.from({ length: 1_000 }, () => 256 * sim.random());
+      const outcome = db.put('noise', noise).then(() => /Stored[^.]*\.$/, (error) => new RegExp(error.status ? error.code : 'lost|refused'));
+      seen.push(await outcome);
+    }
+    throw new Error('the end');
+  }, { faults: 'all', directory: testInfo.outputPath() });
+  expect(new Set(seen.map(String)).size).toBeGreaterThan(1);
+
+  await cluster.open();
+  await cluster.tab('Keys');
+  await cluster.controls.locator('input[type=file]').setInputFiles(file);
+  await expect(cluster.role('region', 'Failure')).toContainText('the end');
+  await expect(rows(cluster)).toHaveText(seen);
+  expect(await cluster.digest()).toBe(digest);
+
+  await cluster.tab('Test');
+  const early = seen.findIndex((outcome) => outcome.test('Stored.')) + 1;
+  await cluster.click(`#${early}`);
+  await cluster.click('Rewind to it');
+  await expect(cluster.controls.locator('.request-diagram')).toContainText('stored');
+  await expect(cluster.role('region', 'Failure')).toBeHidden();
+});
+
+test('a replay that differs says so, and a damaged file is refused', async ({ cluster, page }) => {
+  const { recording } = await failure(lostUpdate);
+  const json = inflateSync(Buffer.from(recording.slice('v4.'.length), 'base64url')).toString();
+  await cluster.open(`#v4.${deflateSync(json.replace('"seed":1', '"seed":2')).toString('base64url')}`);
+  await expect(cluster.controls).toContainText("This replay differs from the test's run.");
+
+  await cluster.tab('Keys');
+  const damaged = { name: 'cut.ringlab', mimeType: 'text/plain', buffer: Buffer.from(recording.slice(0, -9)) };
+  await cluster.controls.locator('input[type=file]').setInputFiles(damaged);
+  await expect(page.getByRole('alert')).toContainText('cut.ringlab is incomplete or has been changed. Nothing has changed.');
+});
