@@ -2,8 +2,7 @@
 
 mod text;
 
-use ringlab_sim::engine::COORDINATOR;
-use ringlab_sim::lab::protocol::{LostUpdate, OperationSummary, TestReport};
+use ringlab_sim::lab::protocol::{LostUpdate, OperationSummary, Party, TestReport};
 use yew::prelude::*;
 
 use super::PanelProps;
@@ -51,6 +50,10 @@ pub(super) fn Test(PanelProps { state, .. }: &PanelProps) -> Html {
         .operations
         .iter()
         .find(|operation| operation.number == report.selected);
+    let recipient = report
+        .sequence
+        .as_ref()
+        .and_then(|sequence| Some(sequence.messages.first()?.to));
     html! {
         <>
             if report.has_diverged {
@@ -82,8 +85,8 @@ pub(super) fn Test(PanelProps { state, .. }: &PanelProps) -> Html {
                 { key_picker(report, &select) }
                 { operations(report, &select) }
                 <h3>{ format!("Request #{} in the cluster", selected.number) }</h3>
-                if let Some(sequence) = report.sequence.clone() {
-                    <RequestDiagram {sequence} coordinator={COORDINATOR} names={names(state)} />
+                if let (Some(sequence), Some(Party::Node(coordinator))) = (report.sequence.clone(), recipient) {
+                    <RequestDiagram {sequence} {coordinator} names={names(state)} />
                 } else if let Some(ended) = selected.ended.filter(|&ended| ended < state.now && text::reached_cluster(selected)) {
                     <p class="row muted">
                         { "Only the latest requests keep their messages." }
