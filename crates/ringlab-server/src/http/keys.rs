@@ -9,7 +9,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use ringlab::store::model::pair::VALUE_BYTES_MAX;
-use ringlab_client::Sibling;
+use ringlab_client::{KeyPage, Sibling};
 use serde::Serialize;
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
@@ -41,15 +41,6 @@ pub(super) fn routes() -> Routes {
 struct Siblings<'a> {
     context: &'a str,
     siblings: Vec<Sibling>,
-}
-
-/// A page of keys in hash order. It may be short or empty without being the last.
-#[derive(Serialize, ToSchema)]
-struct KeyPage {
-    /// The keys, percent-encoded.
-    keys: Vec<String>,
-    /// The cursor of the next page, or null after the last.
-    cursor: Option<String>,
 }
 
 /// The headers that say which values a write replaces.
