@@ -4,7 +4,7 @@
 //! later time, or never. As the manual says, it may also surface as a sibling instead.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 
@@ -28,7 +28,7 @@ pub(super) enum Action {
         value: Option<u64>,
         expected: Option<Expected>,
     },
-    /// Adds a value to the others, unless it has been stored before.
+    /// Adds a value to the others.
     Surface(u64),
 }
 
@@ -92,12 +92,16 @@ impl History {
     }
 }
 
+fn reads(records: &[Record]) -> impl Iterator<Item = &Values> {
+    records.iter().filter_map(|record| match &record.outcome {
+        Outcome::Values(values) => Some(values),
+        _ => None,
+    })
+}
+
 /// A write counts as a success if it was acknowledged, or if a read returned its value.
 fn has_unique_successes(records: &[Record]) -> bool {
-    let was_read = |value| {
-        let mut outcomes = records.iter().map(|record| &record.outcome);
-        outcomes.any(|read| matches!(read, Outcome::Values(values) if values.contains(&value)))
-    };
+    let was_read = |value| reads(records).any(|values| values.contains(&value));
     let mut used = HashSet::new();
     records.iter().all(|record| match &record.action {
         Action::Write {
@@ -118,26 +122,41 @@ fn is_linearizable(records: &[Record]) -> bool {
         Unknown(usize),
     }
 
-    let mut operations: Vec<_> = records.iter().map(|r| (r, r.action.clone())).collect();
-    for record in records.iter().filter(|r| r.outcome == Outcome::Unknown) {
-        if let Action::Write { value, .. } = record.action {
-            operations.extend(value.map(|value| (record, Action::Surface(value))));
+    let mut operations: Vec<_> = records
+        .iter()
+        .map(|r| r.action.clone())
+        .enumerate()
+        .collect();
+    for (id, record) in records.iter().enumerate() {
+        if let (
+            Action::Write {
+                value: Some(value), ..
+            },
+            Outcome::Unknown,
+        ) = (&record.action, &record.outcome)
+            && reads(records).any(|values| values.len() > 1 && values.contains(value))
+        {
+            operations.push((id, Action::Surface(*value)));
         }
     }
     let mut events = Vec::new();
-    for (id, (record, action)) in operations.iter().enumerate() {
+    for (index, (id, action)) in operations.iter().enumerate() {
+        let record = &records[*id];
         let (thread, returned) = match record.outcome {
-            Outcome::Unknown => (Thread::Unknown(id), u64::MAX),
+            Outcome::Unknown => (Thread::Unknown(index), u64::MAX),
             _ => (Thread::User(record.user), record.returned),
         };
-        events.push((record.called, thread, Ok((id, action))));
+        events.push((record.called, thread, Ok((*id, action))));
         events.push((returned, thread, Err(&record.outcome)));
     }
     events.sort_by_key(|&(time, ..)| time);
 
     let visited = RefCell::default();
+    let known = (0..records.len()).filter(|&id| records[id].outcome != Outcome::Unknown);
     let mut tester = LinearizabilityTester::new(Register {
-        state: State::default(),
+        values: Values::new(),
+        remaining: known.collect(),
+        spent: Ids::new(),
         visited: &visited,
     });
     for (_, thread, event) in events {
@@ -149,50 +168,62 @@ fn is_linearizable(records: &[Record]) -> bool {
     tester.is_consistent()
 }
 
-#[derive(Clone, Default, PartialEq, Eq, Hash)]
-struct State {
-    values: Values,
-    ever_stored: Values,
-    /// The operations that have been applied.
-    applied: BTreeSet<usize>,
-}
+/// Indexes into a key's records.
+type Ids = BTreeSet<usize>;
+/// For each `values` and `remaining` that the search has reached, the `spent` that it had there.
+type Visited = HashMap<(Values, Ids), Vec<Ids>>;
 
 #[derive(Clone)]
 struct Register<'a> {
-    state: State,
-    /// The states that the search has reached. Stateright would explore each of them again for
-    /// every order that leads to it, which takes exponential time.
-    visited: &'a RefCell<HashSet<State>>,
+    values: Values,
+    /// The operations with a known outcome that are yet to be applied.
+    remaining: Ids,
+    /// The writes with an unknown outcome that have been applied.
+    spent: Ids,
+    visited: &'a RefCell<Visited>,
+}
+
+impl Register<'_> {
+    /// Returns false if the search has been here before, with no other writes spent. Stateright
+    /// would explore a state again for each order that leads to it, which takes exponential time.
+    fn is_first_visit(&self) -> bool {
+        let mut visited = self.visited.borrow_mut();
+        let state = (self.values.clone(), self.remaining.clone());
+        let visits = visited.entry(state).or_default();
+        let is_first = !visits.iter().any(|spent| spent.is_subset(&self.spent));
+        visits.extend(is_first.then(|| self.spent.clone()));
+        is_first
+    }
 }
 
 impl<'a> SequentialSpec for Register<'a> {
     type Op = (usize, &'a Action);
     type Ret = Outcome;
 
-    fn invoke(&mut self, &(id, action): &Self::Op) -> Outcome {
-        let state = &mut self.state;
-        state.applied.insert(id);
+    fn invoke(&mut self, (_, action): &Self::Op) -> Outcome {
         match action {
-            Action::Read => return Outcome::Values(state.values.clone()),
+            Action::Read => return Outcome::Values(self.values.clone()),
             Action::Write {
                 expected: Some(expected),
                 ..
-            } if expected.values != state.values => return Outcome::ConditionFailed,
-            Action::Write { value: None, .. } => state.values.clear(),
-            Action::Write {
-                value: Some(value), ..
-            } if state.ever_stored.insert(*value) => state.values = Values::from([*value]),
-            Action::Surface(value) if state.ever_stored.insert(*value) => {
-                state.values.insert(*value);
-            }
-            _ => {}
+            } if expected.values != self.values => return Outcome::ConditionFailed,
+            Action::Write { value, .. } => self.values = value.iter().copied().collect(),
+            Action::Surface(value) => self.values.extend([value]),
         }
         Outcome::Stored
     }
 
     fn is_valid_step(&mut self, operation: &Self::Op, outcome: &Outcome) -> bool {
-        (self.invoke(operation) == *outcome || *outcome == Outcome::Unknown)
-            && self.visited.borrow_mut().insert(self.state.clone())
+        // The unknown writes that are left at the end never took effect.
+        if self.remaining.is_empty() {
+            return true;
+        }
+        let (id, actual) = (operation.0, self.invoke(operation));
+        let is_allowed = match outcome {
+            Outcome::Unknown => self.spent.insert(id),
+            _ => self.remaining.remove(&id) && actual == *outcome,
+        };
+        is_allowed && self.is_first_visit()
     }
 }
 
