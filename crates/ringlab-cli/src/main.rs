@@ -26,6 +26,10 @@ use ringlab_client::http::Client;
 use crate::connection::Connection;
 use crate::output::Output;
 
+/// A request is allocated on one thread and freed on another, which the system allocator does slowly.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// A replicated key-value store, and a planner for changes to sharded systems
 #[derive(Parser)]
 #[command(name = "ringlab", version)]
