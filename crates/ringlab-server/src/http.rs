@@ -3,6 +3,7 @@
 mod gate;
 mod access;
 mod cors;
+mod duplicates;
 mod keys;
 mod batch;
 mod classic;
@@ -33,6 +34,7 @@ use utoipa_axum::router::OpenApiRouter;
 
 use self::access::{Access, Permission};
 use self::body::Buffers;
+use self::duplicates::RecentRequests;
 pub(crate) use self::gate::Gate;
 use self::metrics::RequestMetrics;
 use self::scheduler::Scheduler;
@@ -48,6 +50,7 @@ struct App {
     store: Store,
     dashboard: BTreeMap<String, &'static [u8]>,
     access: Access,
+    recent_requests: RecentRequests,
     buffers: Buffers,
     scheduler: Scheduler,
     /// How long a batch keeps starting operations.
@@ -77,6 +80,7 @@ pub(crate) fn router(config: &Config, store: Store) -> Router {
         store,
         dashboard: config.dashboard.clone(),
         access: Access::new(config),
+        recent_requests: RecentRequests::default(),
         buffers: Buffers::new(config),
         scheduler: Scheduler::new(BULK_OPERATIONS_MAX),
         batch_time_max: config.client_timeout,
@@ -103,7 +107,12 @@ async fn admit(State(app): AppState, mut request: Request, next: Next) -> Respon
     let method = request.method().clone();
     let matched = request.extensions().get::<MatchedPath>().cloned();
     let route = matched.as_ref().map_or("unknown", MatchedPath::as_str);
-    let response = match app.access.check(&method, route, request.headers()) {
+    let mut permission = app.access.check(&method, route, request.headers());
+    // Only writers may add ids, which push older ones out.
+    if matches!(permission, Ok(Permission::Full)) && !method.is_safe() {
+        permission = app.recent_requests.check(request.headers()).and(permission);
+    }
+    let response = match permission {
         Ok(Permission::Full) => next.run(request).await,
         Ok(limited) => {
             request.extensions_mut().insert(limited);

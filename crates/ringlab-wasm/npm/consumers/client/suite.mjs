@@ -29,6 +29,12 @@ const NETWORK = {
     }
   },
 
+  async 'an update whose response is lost is applied once'(connect, { url, lossy, token }) {
+    const failure = await connect(lossy, { token }).update('lost', (old) => `${old?.text() ?? ''}x`).catch((error) => error);
+    equal(failure.mayBeStored, true);
+    equal((await connect(url, { token }).get('lost')).text(), 'x');
+  },
+
   async 'a timeout'(connect, { silent }) {
     await fails(connect(silent, { timeout: 50 }).put('k', 'x'), 'timeout', true);
   },

@@ -1,7 +1,7 @@
 // The transport of `ringlab/client`: `fetch` and real timers.
 
 import { aborted } from './errors.mjs';
-import { NO_REDIRECTS, STREAMS_WRITES, networkFailure, readBody, redirected, streamed } from './network.mjs';
+import { IDENTIFIES_WRITES, NO_REDIRECTS, STREAMS_WRITES, networkFailure, readBody, redirected, requestId, streamed } from './network.mjs';
 import { batchExchange, keyExchange, listExchange, parseError } from './wire.mjs';
 
 /** @import { ConnectOptions } from '../client.js' */
@@ -32,7 +32,11 @@ export class HttpTransport {
     // A stream prevents a resend only if it has content, which a batch always has.
     const needsBody = STREAMS_WRITES && first.op !== 'get' && !first.value?.length;
     const isAlone = operations.length === 1 && !needsBody;
-    return this.#send((isAlone && keyExchange(first, request)) || batchExchange(operations, request), request);
+    const exchange = (isAlone && keyExchange(first, request)) || batchExchange(operations, request);
+    if (IDENTIFIES_WRITES && operations.some(({ op }) => op !== 'get')) {
+      exchange.headers = { ...exchange.headers, 'ringlab-request-id': requestId() };
+    }
+    return this.#send(exchange, request);
   }
 
   /** @type {Transport['list']} */

@@ -4,12 +4,20 @@
 
 /**
  * When a reused connection breaks, Deno and Bun send the request again, even if the server has received
- * it, and report only the second outcome. They cannot do that with a body that is a stream. Browsers
- * resend too, but cannot stream a request over HTTP/1.1.
+ * it, and report only the second outcome. They cannot do that with a body that is a stream.
  */
 export const STREAMS_WRITES = 'Deno' in globalThis || 'Bun' in globalThis;
 
 const IS_NODE = !STREAMS_WRITES && typeof globalThis.process?.versions?.undici === 'string' && !('WebSocketPair' in globalThis);
+
+/**
+ * Browsers resend too, but cannot stream a request over HTTP/1.1. There, and in any unknown runtime, a
+ * write carries an id by which the server recognizes the second copy.
+ */
+export const IDENTIFIES_WRITES = !STREAMS_WRITES && !IS_NODE;
+
+/** `randomUUID` would need a secure context. */
+export const requestId = () => crypto.getRandomValues(new Uint32Array(4)).join('-');
 
 /**
  * Following a redirect would send a write twice, or turn it into a GET. With its options here, Node also

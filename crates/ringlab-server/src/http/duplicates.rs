@@ -1,0 +1,64 @@
+//! Refuses a request that arrives twice with the same `Ringlab-Request-Id`.
+//!
+//! When a reused connection breaks, a browser sends its request again without telling the page. A
+//! conditional write that was stored the first time would then answer 412, as if it had not been.
+
+use std::collections::HashSet;
+use std::hash::{BuildHasher, RandomState};
+use std::sync::{Mutex, PoisonError};
+
+use axum::http::{HeaderMap, HeaderName};
+
+use crate::api_error::{ApiResult, Code};
+
+const REQUEST_ID: HeaderName = HeaderName::from_static("ringlab-request-id");
+/// The number of latest ids that are always remembered. Up to twice as many are.
+const REMEMBERED_MIN: usize = 100_000;
+
+#[derive(Default)]
+pub(super) struct RecentRequests {
+    hasher: RandomState,
+    ids: Mutex<Generations>,
+}
+
+/// Hashes of ids. When `current` is full, it replaces `previous`.
+#[derive(Default)]
+struct Generations {
+    current: HashSet<u64>,
+    previous: HashSet<u64>,
+}
+
+impl RecentRequests {
+    /// Records the request's id, if it has one. Fails if that has been seen before.
+    pub(super) fn check(&self, headers: &HeaderMap) -> ApiResult<()> {
+        let Some(id) = headers.get(REQUEST_ID) else {
+            return Ok(());
+        };
+        let id = self.hasher.hash_one(id);
+        let mut ids = self.ids.lock().unwrap_or_else(PoisonError::into_inner);
+        if ids.current.len() >= REMEMBERED_MIN {
+            ids.previous = std::mem::take(&mut ids.current);
+        }
+        if !ids.previous.contains(&id) && ids.current.insert(id) {
+            return Ok(());
+        }
+        let message = "a request with this Ringlab-Request-Id has already arrived, and may have \
+                       been stored; read the key to find out";
+        Err(Code::Conflict.error(message).uncertain_if(true))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn remembers_only_the_latest_ids() {
+        let requests = RecentRequests::default();
+        let check = |id: usize| requests.check(&HeaderMap::from_iter([(REQUEST_ID, id.into())]));
+        let last = 2 * REMEMBERED_MIN;
+        assert!((0..=last).all(|id| check(id).is_ok()));
+        assert!(check(last - REMEMBERED_MIN).unwrap_err().may_be_stored);
+        assert!(check(0).is_ok());
+    }
+}
