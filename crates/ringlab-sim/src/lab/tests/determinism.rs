@@ -46,6 +46,7 @@ fn random_control(rng: &mut SimRng, frame: &Frame) -> Control {
 
 fn watch_everything(node: NodeId) -> Watch {
     Watch {
+        operation: None,
         node: Some(node),
         merkle: true,
         key: Some(b"key-499".to_vec()),

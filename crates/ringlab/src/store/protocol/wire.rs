@@ -149,7 +149,7 @@ pub(super) mod written_value {
         Expiring(Value, u64),
     }
 
-    pub(in super::super) fn serialize<S: Serializer>(
+    pub(crate) fn serialize<S: Serializer>(
         value: &Option<Value>,
         serializer: S,
     ) -> Result<S::Ok, S::Error> {
@@ -160,7 +160,7 @@ pub(super) mod written_value {
         written.unwrap_or(Written::Tombstone).serialize(serializer)
     }
 
-    pub(in super::super) fn deserialize<'de, D: Deserializer<'de>>(
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
         deserializer: D,
     ) -> Result<Option<Value>, D::Error> {
         Ok(match Written::deserialize(deserializer)? {
