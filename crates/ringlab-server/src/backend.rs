@@ -57,7 +57,7 @@ pub(crate) struct Object {
 }
 
 impl Object {
-    pub(crate) const DEFAULT_TYPE: &str = "application/octet-stream";
+    pub(crate) const DEFAULT_TYPE: &str = ringlab::store::model::envelope::DEFAULT_TYPE;
 
     pub(crate) fn content_type_or_default(&self) -> &str {
         match self.content_type.as_str() {

@@ -1,21 +1,12 @@
-//! The stored form of a value and its content type.
-//!
-//! ```text
-//! F5 'R' 'L' | version: 1 | length of the content type: u8 | content type | bytes
-//! ```
-//!
-//! A value without the first three bytes has no content type, like those written by the library.
-//! No UTF-8 text contains F5. Version 2 exists only on Valkey: see `valkey::stamp`.
+//! Converts between objects and stored values, which have the core's [`envelope`] format.
 
 use bytes::Bytes;
+use ringlab::store::model::envelope;
 use ringlab::store::model::pair::{VALUE_BYTES_MAX, Value};
 use ringlab::store::model::version::Siblings;
 
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::backend::Object;
-
-pub(crate) const MAGIC: &[u8] = b"\xF5RL";
-const VERSION: u8 = 1;
 
 /// Lets [`Bytes`] share a value's allocation.
 struct Shared(Value);
@@ -27,21 +18,9 @@ impl AsRef<[u8]> for Shared {
 }
 
 pub(crate) fn encode(object: &Object) -> ApiResult<Value> {
-    // An export spells the default type out, which must not make the value larger on import.
-    let content_type = match object.content_type.as_str() {
-        Object::DEFAULT_TYPE => &[],
-        given => given.as_bytes(),
-    };
-    let Ok(length) = u8::try_from(content_type.len()) else {
-        return Err(ApiError::bad_request("the content type exceeds 255 bytes"));
-    };
-    // Untyped bytes need no envelope unless they look like one, and so can use the whole limit.
-    let value = if content_type.is_empty() && !object.bytes.starts_with(MAGIC) {
-        Value::new(&object.bytes)
-    } else {
-        Value::new(&[MAGIC, &[VERSION, length], content_type, &object.bytes].concat())
-    };
-    value.map_err(|error| too_large(error.bytes, VALUE_BYTES_MAX as u64))
+    let stored = envelope::encode(&object.content_type, &object.bytes)
+        .ok_or_else(|| ApiError::bad_request("the content type exceeds 255 bytes"))?;
+    Value::new(&stored).map_err(|error| too_large(error.bytes, VALUE_BYTES_MAX as u64))
 }
 
 /// Decodes a record's distinct values.
@@ -57,19 +36,11 @@ pub(crate) fn decode_all(record: &Siblings) -> ApiResult<Vec<Object>> {
 }
 
 pub(crate) fn decode(stored: Bytes) -> ApiResult<Object> {
-    parse(&stored).ok_or_else(|| {
+    let (content_type, bytes) = envelope::decode(&stored).ok_or_else(|| {
         Code::Internal.error("a stored value has an unknown format; upgrade Ringlab")
-    })
-}
-
-fn parse(stored: &Bytes) -> Option<Object> {
-    let (content_type, bytes) = match stored.strip_prefix(MAGIC) {
-        None => stored.split_at(0),
-        Some([VERSION, length, rest @ ..]) => rest.split_at_checked(usize::from(*length))?,
-        Some(_) => return None,
-    };
-    Some(Object {
-        content_type: str::from_utf8(content_type).ok()?.to_owned(),
+    })?;
+    Ok(Object {
+        content_type: content_type.to_owned(),
         bytes: stored.slice_ref(bytes),
         expires_at: None,
     })

@@ -14,9 +14,8 @@
 //! `write.lua` reads and writes this format too.
 
 use bytes::Bytes;
+use ringlab::store::model::envelope;
 use sha1::{Digest, Sha1};
-
-use crate::backend::envelope;
 
 const PREFIX: &[u8] = b"\xF5RL\x02";
 const STAMP_BYTES: usize = 16;

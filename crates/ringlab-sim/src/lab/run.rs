@@ -2,7 +2,7 @@
 
 mod activity;
 mod application;
-mod envelope;
+mod content;
 mod histogram;
 mod key_chooser;
 mod labels;

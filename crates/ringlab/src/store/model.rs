@@ -2,6 +2,7 @@
 
 pub mod condition;
 pub mod config;
+pub mod envelope;
 pub mod health;
 pub mod level;
 pub(crate) mod checkpoint;

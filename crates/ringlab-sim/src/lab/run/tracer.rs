@@ -5,7 +5,7 @@ use ringlab::store::model::version::{Dot, Siblings, Version};
 use ringlab::store::protocol::message::{Event, Message, Outcome, RequestId, RequestKind};
 use ringlab::time::Instant;
 
-use super::envelope;
+use super::content::content;
 use super::labels::shorten;
 use crate::engine::protocol::Trace;
 use crate::engine::{COORDINATOR, Engine};
@@ -76,10 +76,7 @@ pub(crate) fn versions(record: &Siblings) -> Vec<KeyVersion> {
         counter: dot.counter,
     };
     let convert = |version: &Version| {
-        let value = version
-            .value
-            .as_ref()
-            .map(|value| envelope::decode(value.bytes()).1);
+        let value = version.value.as_ref().map(|value| content(value).1);
         KeyVersion {
             value: value.map(|value| value[..value.len().min(VALUE_BYTES_SHOWN)].to_vec()),
             value_bytes: value.map_or(0, |value| value.len() as u64),
@@ -184,7 +181,7 @@ fn record_label(record: &Siblings) -> String {
     match record.values().collect::<Vec<_>>()[..] {
         [] if record.is_empty() => "not found".to_owned(),
         [] => "deleted".to_owned(),
-        [value] => format!("\"{}\"", shorten(envelope::decode(value.bytes()).1)),
+        [value] => format!("\"{}\"", shorten(content(value).1)),
         ref values => format!("{} siblings", values.len()),
     }
 }

@@ -6,13 +6,14 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ringlab::ring::hash::token;
+use ringlab::store::model::envelope;
 use ringlab::store::model::pair::{Key, VALUE_BYTES_MAX, Value};
 use ringlab::store::model::version::{ClusterId, Siblings, VersionVector};
 use ringlab::store::protocol::Options;
 use ringlab::store::{Condition, Outcome, Refusal, Request};
 
 use crate::lab::protocol::{Operation, OperationError, OperationKind, OperationResult, Sibling};
-use crate::lab::run::envelope;
+use crate::lab::run::content::content;
 
 const KEY_BYTES_MAX: usize = 16 << 10;
 /// Ten years.
@@ -240,7 +241,7 @@ pub(super) fn to_result(
 fn distinct_values(record: &Siblings) -> Vec<Sibling> {
     let mut siblings: Vec<Sibling> = Vec::new();
     for value in record.values() {
-        let (content_type, bytes) = envelope::decode(value.bytes());
+        let (content_type, bytes) = content(value);
         let is_equal =
             |other: &&mut Sibling| other.content_type == content_type && other.value == bytes;
         match siblings.iter_mut().find(is_equal) {

@@ -4,7 +4,7 @@ use super::Application;
 use super::api::Success;
 use super::history::KeyHistory;
 use crate::lab::protocol::{LostUpdate, OperationSummary, TestReport, TestedKey};
-use crate::lab::run::envelope;
+use crate::lab::run::content::content;
 use crate::lab::run::labels::shorten_to;
 
 const KEYS_MAX: usize = 100;
@@ -83,7 +83,7 @@ impl Application {
             .iter()
             .flat_map(|record| record.versions())
             .filter_map(|version| {
-                let (_, bytes) = envelope::decode(version.value.as_ref()?.bytes());
+                let (_, bytes) = content(version.value.as_ref()?);
                 let writer = self.history.key_of(number).writer_of(version.dot);
                 Some((shorten_to(bytes, CHARS_MAX), writer))
             });

@@ -1,0 +1,47 @@
+//! The stored form of a value and its content type, which the server and its simulation share.
+//!
+//! ```text
+//! F5 'R' 'L' | version: 1 | length of the content type: u8 | content type | bytes
+//! ```
+//!
+//! A value without the first three bytes has no content type, like those written by the library.
+//! No UTF-8 text contains F5. Version 2 is taken by the server's Valkey gateway.
+
+use std::borrow::Cow;
+
+/// The first bytes of every envelope.
+pub const MAGIC: &[u8] = b"\xF5RL";
+/// The content type of a value that was stored without one.
+pub const DEFAULT_TYPE: &str = "application/octet-stream";
+const VERSION: u8 = 1;
+
+/// Returns the stored form of `bytes`, or `None` if the content type exceeds 255 bytes.
+#[must_use]
+pub fn encode<'a>(content_type: &str, bytes: &'a [u8]) -> Option<Cow<'a, [u8]>> {
+    // An export spells the default type out, which must not make the value larger on import.
+    let content_type = match content_type {
+        DEFAULT_TYPE => &[],
+        given => given.as_bytes(),
+    };
+    let length = u8::try_from(content_type.len()).ok()?;
+    // Untyped bytes need no envelope unless they look like one, and so can use the whole limit.
+    Some(if content_type.is_empty() && !bytes.starts_with(MAGIC) {
+        bytes.into()
+    } else {
+        [MAGIC, &[VERSION, length], content_type, bytes]
+            .concat()
+            .into()
+    })
+}
+
+/// Returns the content type, which is empty if there is none, and the bytes. Returns `None` if the
+/// envelope is malformed or has another version.
+#[must_use]
+pub fn decode(stored: &[u8]) -> Option<(&str, &[u8])> {
+    let (content_type, bytes) = match stored.strip_prefix(MAGIC) {
+        None => stored.split_at(0),
+        Some([VERSION, length, rest @ ..]) => rest.split_at_checked(usize::from(*length))?,
+        Some(_) => return None,
+    };
+    Some((str::from_utf8(content_type).ok()?, bytes))
+}
