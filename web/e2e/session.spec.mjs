@@ -63,7 +63,8 @@ test('a reload keeps the time', async ({ cluster, page }) => {
   await expect.poll(seconds).toBeGreaterThan(150);
   await page.reload();
   await cluster.idle();
-  expect(await seconds()).toBeGreaterThan(150);
+  // The saved time is that of the panels, which trail the clock by a fraction of a real second.
+  expect(await seconds()).toBeGreaterThan(100);
 });
 
 test('a link to a plan holds the topology and the changes, but not the pasted text', async ({ plan, page }) => {

@@ -74,10 +74,9 @@ test('random wipes and repairs lose exactly the keys whose replicas were all emp
 });
 
 test('with R and W of 1, a stale read is counted and explained', async ({ cluster, page }) => {
-  await cluster.open({ rate: 50, keys: 10, settings: { R: 1, W: 1 } });
-  await cluster.tab('Traffic');
-  await cluster.role('slider', 'Packet loss').fill('4');
-  await cluster.playUntil(cluster.summary, 'Explain the last wrong read');
+  // The link fixes the time, because the last wrong read depends on it.
+  const actions = [{ at: 0, action: { PacketLoss: 10 } }];
+  await cluster.open({ rate: 50, keys: 10, seconds: 20, settings: { R: 1, W: 1 }, actions });
   await cluster.click('Explain the last wrong read');
   const explanation = cluster.role('region', 'Wrong read');
   await expect(explanation).toContainText(/a write was acknowledged by node-\d.* R \+ W = 2 does not exceed N = 3|sloppy quorum/);

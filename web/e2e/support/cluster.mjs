@@ -7,6 +7,26 @@ export { expect };
 
 export const test = base.extend({ cluster: ({ page }, use) => use(new Cluster(page)) });
 
+const IDLE = 'main[data-ready=true][data-busy=false]';
+
+/**
+ * Runs in the page. After 16 ms of work, Yew defers its effects and further updates to a timer, so the
+ * page can look idle before it has handled a click. This lets those timers run until the document stops
+ * changing, or for a limited number of turns, since it never stops while time runs.
+ * @param {string} idle The selector of an idle page.
+ */
+async function isIdleAfterRendering(idle) {
+  let quietTurns = 0;
+  const observer = new MutationObserver(() => (quietTurns = 0));
+  observer.observe(document.body, { subtree: true, childList: true, attributes: true, characterData: true });
+  for (let turn = 0; turn < 12 && quietTurns < 3; turn += 1) {
+    quietTurns += 1;
+    await new Promise((resolve) => setTimeout(resolve));
+  }
+  observer.disconnect();
+  return document.querySelector(idle) !== null;
+}
+
 export class Cluster {
   constructor(page) {
     this.page = page;
@@ -46,7 +66,8 @@ export class Cluster {
 
   /** Waits until the page shows the effect of the last action. */
   async idle() {
-    await this.page.waitForFunction(() => document.querySelector('main[data-ready=true][data-busy=false]'));
+    do await this.page.waitForFunction((idle) => document.querySelector(idle), IDLE);
+    while (!(await this.page.evaluate(isIdleAfterRendering, IDLE)));
   }
 
   async click(name, scope) {
