@@ -59,7 +59,7 @@ pub(crate) async fn valkey(options: &Options, report: &mut Report) -> Result<()>
     }
     let [ours, theirs] = rates(systems, Workload::Put, keys, options, report).await?;
     let name = "put, one node: rate relative to Valkey";
-    report.target(name.into(), Goal::AtLeast(0.5), ours / theirs);
+    report.target(name.into(), Goal::AtLeast(0.75), ours / theirs);
     rates(systems, Workload::Get, keys, options, report).await?;
     Ok(())
 }
