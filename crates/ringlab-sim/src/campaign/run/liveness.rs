@@ -185,8 +185,10 @@ impl Run<'_> {
             && !self.is_taken_over
             && self.cluster.node(dead).is_some_and(has_rejoined)
         {
-            // A change has readmitted the node, which resyncs its data by itself.
+            // The node has rejoined, and resyncs its data by itself. If it was leading a change when
+            // it lost its disk, that change still has to be taken over.
             self.dead = None;
+            self.next_supervision.get_or_insert(self.cluster.now());
             return;
         }
         // A node that is declared lost must not return during the change.

@@ -89,6 +89,12 @@ fn catches_conditional_writes_that_are_not_ordered() {
 }
 
 #[test]
+fn the_operator_takes_over_from_a_wiped_leader_that_has_rejoined() {
+    let verdict = Trial::from_seed(261_418_372).run(&Keep::All);
+    assert_eq!(verdict.violations, []);
+}
+
+#[test]
 fn catches_replacing_write_that_misses_a_version() {
     let misses = |violation: &Violation| violation.what.contains("does not replace");
     let catches = |seed| {
