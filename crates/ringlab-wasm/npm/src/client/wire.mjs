@@ -1,5 +1,7 @@
 // Translates operations into HTTP requests, and responses into results.
 
+import { batchFields } from './fields.mjs';
+
 /** @import { Failed, ListQuery, Operation, Page, Request, Result, Sibling } from './transport.js' */
 
 /**
@@ -115,16 +117,10 @@ function versionOf(headers) {
  * @returns {Exchange<Result[]>}
  */
 export function batchExchange(operations, { r, w }) {
-  const encoded = operations.map(({ op, key, value, contentType, ttl, expiresAt, context, ifMatch, ifAbsent }) => ({
-    op,
-    key: escape(key),
-    value: value && toBase64(value),
-    content_type: contentType,
-    ttl,
-    expires_at_ms: expiresAt,
-    context,
-    if_match: ifMatch,
-    if_none_match: ifAbsent ? '*' : undefined,
+  const encoded = operations.map((operation) => ({
+    ...batchFields(operation),
+    key: escape(operation.key),
+    value: operation.value && toBase64(operation.value),
   }));
   return {
     method: 'POST',

@@ -1,6 +1,7 @@
 // Carries a client's requests to the simulated server. The store's rules are all in the wasm.
 
 import { aborted } from '../client/errors.mjs';
+import { batchFields } from '../client/fields.mjs';
 
 /** @import { RawOperation, RawResponse, RawResult } from '#wasm' */
 /** @import { Failed, Failure, Operation, Request, Result, Transport } from '../client/transport.js' */
@@ -107,18 +108,8 @@ export class SimulatedTransport {
  * @param {Operation} operation
  * @returns {RawOperation}
  */
-function toRawOperation({ op, key, value, contentType, ttl, expiresAt, context, ifMatch, ifAbsent }) {
-  return {
-    op,
-    key: new Uint8Array(key),
-    value: new Uint8Array(value ?? []),
-    content_type: contentType,
-    ttl,
-    expires_at_ms: expiresAt,
-    context,
-    if_match: ifMatch,
-    if_none_match: ifAbsent ? '*' : undefined,
-  };
+function toRawOperation(operation) {
+  return { ...batchFields(operation), key: new Uint8Array(operation.key), value: new Uint8Array(operation.value ?? []) };
 }
 
 /**
