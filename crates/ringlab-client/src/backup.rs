@@ -2,13 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
-/// What an import has done.
+/// The result of an import.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Imported {
     /// The number of records applied, including those whose values had expired.
     pub keys: u64,
-    /// The keys left out because of `skip_siblings`, percent-encoded.
+    /// The percent-encoded keys that were not imported, because they have several values and the
+    /// store keeps only one. Empty unless the request set `skip_siblings`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub skipped: Vec<String>,
 }

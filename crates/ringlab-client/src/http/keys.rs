@@ -26,11 +26,11 @@ impl Quorum {
     }
 }
 
-/// What a key holds.
+/// The current values of a key, with their causal context and ETag.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Versions {
-    /// None if the key is missing, and several after concurrent writes.
+    /// The key's values. Empty if the key is missing; concurrent writes can leave more than one.
     pub values: Vec<Value>,
     /// The context of a write that replaces exactly these values.
     pub context: String,

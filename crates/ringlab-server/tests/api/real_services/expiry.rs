@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::{gateway, put_if};
 
-/// The first millisecond of the year 2100.
+/// An expiry time far in the future: 2100-01-01 UTC, in milliseconds since the Unix epoch.
 const DEADLINE: u64 = 4_102_444_800_000;
 
 #[test]

@@ -125,7 +125,7 @@ pub struct OperationResult {
     pub context: Option<String>,
     /// The ETag, with its quotes.
     pub etag: Option<String>,
-    /// The distinct values that a get found.
+    /// The values that a get returned. Concurrent values with equal content appear once.
     pub siblings: Vec<Sibling>,
     /// The keys in a page of a listing.
     pub keys: Vec<serde_bytes::ByteBuf>,

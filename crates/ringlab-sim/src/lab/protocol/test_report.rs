@@ -1,11 +1,11 @@
-//! What an application under test did to one key.
+//! The report in the dashboard's Test tab: the reads and writes of one key in a `ringlab/testing` run.
 
 use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::{Disconnect, OperationError, OperationKind, Sequence, TestFailure};
 
-/// The operations on the key of one selected operation.
+/// All operations that use the same key as the selected one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct TestReport {

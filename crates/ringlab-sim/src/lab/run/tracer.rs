@@ -27,7 +27,7 @@ impl Tracer {
         trace.map_or_else(Self::default, |trace| Self::following(trace.id))
     }
 
-    /// Creates a tracer for the request with this number.
+    /// Creates a tracer that records the messages of the request whose number is `id`.
     pub(super) fn following(id: u64) -> Self {
         Self {
             sequence: Some(Sequence {
