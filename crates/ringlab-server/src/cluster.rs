@@ -23,6 +23,7 @@ mod status;
 mod peers;
 mod calls;
 mod enrolment;
+mod health;
 mod joining;
 mod warnings;
 
