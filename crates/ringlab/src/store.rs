@@ -15,6 +15,7 @@ pub mod replica;
 pub mod node;
 pub mod membership;
 pub mod gossip;
+pub mod health;
 mod anti_entropy;
 pub mod tombstone_gc;
 pub mod model;
