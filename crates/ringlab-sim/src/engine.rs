@@ -44,6 +44,7 @@ use std::time::Duration;
 use ringlab::keyspace::Keyspace;
 use ringlab::ring::{NodeId, NodeSpec, Ring};
 use ringlab::sorted::SortedMap;
+use ringlab::store::Config;
 use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::protocol::layout::Layout;
 use ringlab::time::Instant;
@@ -56,14 +57,14 @@ use self::picture::Bins;
 use self::primaries::Primaries;
 use self::progress::Progress;
 pub use self::requests::ClientId;
-use self::settings::SettingsTracker;
+use self::settings::{LaterSettings, SettingsTracker};
 use self::takeover::Takeover;
 use self::undo::{Direction, Undo};
 use crate::engine::protocol::{
     ChangeReport, ClusterSpec, Command, CommandError, Flight, Inspect, PollRequest, Refusal,
     Revisions, Snapshot, Trace,
 };
-use crate::world::cluster::{Cluster, Node, TimedEvent, WorldOptions};
+use crate::world::cluster::{Cluster, Node, Startup, TimedEvent};
 
 #[cfg(test)]
 mod tests;
@@ -91,6 +92,8 @@ pub struct Engine {
     /// The spec the cluster will match once the change in progress completes. Its writes are kept
     /// in `contents` instead.
     spec: Arc<ClusterSpec>,
+    /// The settings that a spec cannot hold.
+    later: LaterSettings,
     /// Number of times the cluster has been rebuilt.
     rebuilds: u32,
     /// Number of times the data has been replaced, which invalidates all causal contexts.
@@ -127,7 +130,8 @@ pub struct Engine {
 }
 
 impl Engine {
-    /// Builds the cluster described by `spec`.
+    /// Builds the cluster described by `spec`, with nodes at protocol level 1. Its histories are
+    /// those of earlier releases; use [`like_server`](Self::like_server) to see what a server does.
     ///
     /// The caller must load or generate `keyspace` from `spec.keys`. Takes O(points x replicas +
     /// keys of the bins).
@@ -136,17 +140,44 @@ impl Engine {
     ///
     /// Returns [`CommandError::Situation`] if the spec fails [`ClusterSpec::check`], or
     /// [`CommandError::Ring`] if its nodes do not form a valid ring.
-    pub fn new(mut spec: ClusterSpec, keyspace: Arc<Keyspace>) -> Result<Self, CommandError> {
+    pub fn new(spec: ClusterSpec, keyspace: Arc<Keyspace>) -> Result<Self, CommandError> {
+        Self::start(spec, LaterSettings::default(), keyspace, Startup::Legacy)
+    }
+
+    /// Builds a cluster like [`new`](Self::new), whose nodes start as the server's do: at the latest
+    /// protocol level, and with a present-day [clock](Self::unix_millis).
+    ///
+    /// `config` supplies the settings that are not a [`Setting`](protocol::Setting), and so cannot
+    /// be in `spec`.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`new`](Self::new).
+    pub fn like_server(
+        spec: ClusterSpec,
+        config: &Config,
+        keyspace: Arc<Keyspace>,
+    ) -> Result<Self, CommandError> {
+        Self::start(spec, LaterSettings::of(config), keyspace, Startup::latest())
+    }
+
+    fn start(
+        mut spec: ClusterSpec,
+        later: LaterSettings,
+        keyspace: Arc<Keyspace>,
+        startup: Startup,
+    ) -> Result<Self, CommandError> {
         spec.check().map_err(CommandError::Situation)?;
         let contents = Contents::new(keyspace, &std::mem::take(&mut spec.writes));
         let spec = Arc::new(spec);
         let ring = rebuild::build_ring(&spec).map_err(CommandError::Ring)?;
         let origin = rebuild::initial_state(&spec, &ring, &contents, contents.to_records());
-        let cluster = Cluster::new(origin, WorldOptions::DATA_CENTRE, Instant::ZERO, spec.seed);
+        let cluster = Cluster::running(origin, later.values(), Instant::ZERO, spec.seed, startup);
         Ok(Self {
             primaries: Primaries::count(&ring, &contents),
             bins: Bins::new(&ring),
             spec,
+            later,
             rebuilds: 0,
             data_generation: 0,
             client_names: requests::user_names(),

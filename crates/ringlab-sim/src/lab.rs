@@ -264,7 +264,7 @@ impl Lab {
     fn start_over(&mut self, spec: ClusterSpec, keyspace: Arc<Keyspace>) -> Option<Timeline> {
         let link = Link {
             workload: self.timeline.run.workload(),
-            ..Link::new(spec)
+            ..Link::new(spec).with_config(&self.engine().config())
         };
         match Timeline::new(link, keyspace) {
             Ok(timeline) => Some(self.replace_timeline(timeline)),

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use ringlab::keyspace::Load;
 use ringlab::ring::{NodeId, Ring, TokenRange};
+use ringlab::store::health::Health;
 use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::version::Siblings;
 
@@ -28,6 +29,11 @@ impl Engine {
     /// Returns the ring before the last membership change, if any, and the ring after it.
     pub(crate) fn rings(&self) -> (Option<&Ring>, &Ring) {
         (self.before.as_ref().map(|(ring, _)| &**ring), &self.ring)
+    }
+
+    /// Assesses the cluster by the nodes' actual conditions, whatever gossip has detected.
+    pub(crate) fn health(&self) -> Health {
+        Health::assess(self.layout(), &self.config(), |id| self.node_health(id))
     }
 
     /// Returns a node's name, or its number if it is long gone. O(nodes).

@@ -129,8 +129,8 @@ impl Engine {
         };
         let old = self.record_write(&key, value, answer.siblings.clone());
         let before = Checkpoint {
-            spec: self.spec.clone(),
             data: Data::Key(key, old),
+            ..self.checkpoint()
         };
         self.undo.record(action, before);
     }

@@ -3,13 +3,15 @@
 use ringlab::keyspace::Load;
 use ringlab::ring::NodeId;
 use ringlab::sorted::{SortedMap, SortedSet};
+use ringlab::store::health::NodeHealth;
 use ringlab::store::model::health::Health;
 use ringlab::store::model::settings::Setting;
 use ringlab::store::protocol::message::ExchangeEnd;
+use ringlab::store::storage::RangeSet;
 
 use super::{COORDINATOR, Engine};
 use crate::engine::protocol::{CommandError, Condition, Fault};
-use crate::world::cluster::{Node, Startup};
+use crate::world::cluster::Node;
 use crate::world::fault::Fault as WorldFault;
 use crate::world::network::NetworkFault;
 
@@ -127,6 +129,20 @@ impl Engine {
         }
     }
 
+    /// Describes what a node can do for the coordinator's requests.
+    pub(crate) fn node_health(&self, id: NodeId) -> NodeHealth {
+        let mut health = NodeHealth::default();
+        match self.cluster.node(id) {
+            Some(node) if self.condition(id) != Condition::Wiped => {
+                health.is_up = self.is_reachable(id) && !node.is_verifying();
+                health.has_layout = node.layout().is_some();
+                health.missing = node.corrupt_ranges().clone();
+            }
+            _ => health.missing = RangeSet::default().complement(),
+        }
+        health
+    }
+
     /// Returns whether `node` exists and has its data. A wiped node has none until it has refilled.
     pub(super) fn has_data(&self, node: NodeId) -> bool {
         self.cluster.node(node).is_some_and(|in_cluster| {
@@ -163,7 +179,8 @@ impl Engine {
             // A node that shares no range with another never runs anti-entropy.
             let is_replicated = is_replicated && self.ring.virtual_nodes_of(id) > 0;
             let may_differ = anti_entropy_enabled && is_replicated && self.faults.may_differ(id);
-            !is_healthy || may_differ || node.hints() > 0 || self.detected_health(id) != Health::Up
+            let is_busy = node.hints() > 0 || node.is_verifying();
+            !is_healthy || may_differ || is_busy || self.detected_health(id) != Health::Up
         };
         up_to_date < nodes || self.cluster.nodes().any(needs_recovery)
     }
@@ -291,7 +308,7 @@ impl Engine {
         self.crash(node);
         self.cluster.inject(WorldFault::Wipe(node));
         // No disk accounts for the node's dots any more, so nodes need random actors from now on.
-        self.cluster.set_startup(Startup::Recover);
+        self.cluster.use_random_actors();
         self.faults.wiped.insert(node);
         self.faults.has_erased = true;
         self.faults.differing.remove(&node);

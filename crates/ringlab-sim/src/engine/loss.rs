@@ -1,5 +1,8 @@
 //! Finds the data whose last copy went with an erased disk, and takes it out of the contents.
 
+use std::collections::BTreeMap;
+
+use ringlab::keyspace::Load;
 use ringlab::ring::hash::Token;
 use ringlab::ring::{NodeId, NodeSpec, TokenRange};
 use ringlab::store::model::pair::Key;
@@ -7,7 +10,7 @@ use ringlab::store::model::version::{Dot, Siblings};
 use ringlab::store::storage::RangeSet;
 
 use super::Engine;
-use super::contents::Written;
+use super::contents::{Contents, Written};
 use super::records::Records;
 use crate::world::cluster::Node;
 
@@ -35,6 +38,23 @@ impl Losses {
     /// Returns the ranges whose preloaded rows no node may restore.
     pub(super) fn destroyed_rows(&self) -> RangeSet {
         self.0.iter().flat_map(|loss| loss.rows.ranges()).collect()
+    }
+}
+
+impl Contents {
+    /// Returns the load of the preloaded and written keys in `ranges` that have no copy left.
+    pub(super) fn lost_in(&self, ranges: &[TokenRange]) -> Load {
+        let rows: Load = ranges.iter().map(|range| self.lost_load(*range)).sum();
+        let ranges: RangeSet = ranges.iter().copied().collect();
+        let has_lost_row =
+            |key: &Key| self.is_lost(key.token()) && self.keyspace().find(key.bytes()).is_some();
+        let entries = self.losses.0.iter().flat_map(|loss| &loss.entries);
+        let written: BTreeMap<&Key, Load> = entries
+            .filter(|(key, _)| ranges.contains(key.token()))
+            .filter(|(key, _)| !self.is_written(key.bytes()) && !has_lost_row(key))
+            .map(|(key, entry)| (key, entry.added))
+            .collect();
+        rows + written.into_values().sum()
     }
 }
 

@@ -56,6 +56,7 @@ impl Engine {
         let before = self.restore(Checkpoint {
             spec: Arc::new(spec),
             data,
+            ..self.checkpoint()
         })?;
         self.faults = Faults::default();
         self.undo.record(action, before);
@@ -82,6 +83,7 @@ impl Engine {
         let before = self.restore(Checkpoint {
             spec: Arc::new(spec),
             data,
+            ..self.checkpoint()
         })?;
         self.reapply_faults();
         self.undo.record(action, before);
@@ -94,8 +96,9 @@ impl Engine {
     ///
     /// Queued changes are kept unless the nodes differ. On error the engine is unchanged.
     pub(super) fn restore(&mut self, state: Checkpoint) -> Result<Checkpoint, CommandError> {
-        let Checkpoint { spec, data } = state;
+        let Checkpoint { spec, later, data } = state;
         let ring = build_ring(&spec).map_err(CommandError::Ring)?;
+        let later = std::mem::replace(&mut self.later, later);
         let data = self.replace_cluster(&spec, &ring, data);
         self.settings_tracker = SettingsTracker::new(&self.cluster);
         self.primaries = Primaries::count(&ring, &self.contents);
@@ -111,7 +114,7 @@ impl Engine {
         self.flights.clear();
         self.bump_all_revisions();
         let spec = std::mem::replace(&mut self.spec, spec);
-        Ok(Checkpoint { spec, data })
+        Ok(Checkpoint { spec, later, data })
     }
 
     /// Moves the records, clients, time and history digest to a new cluster. Returns the inverse of
@@ -131,7 +134,7 @@ impl Engine {
         self.rebuilds += 1;
         let seed = spec.seed ^ u64::from(self.rebuilds) << u32::BITS;
         let origin = initial_state(spec, ring, &self.contents, records);
-        let mut successor = self.cluster.successor(origin, seed);
+        let mut successor = self.cluster.successor(origin, self.later.values(), seed);
         successor.destroy_rows(&self.contents.losses.destroyed_rows());
         let mut clients = std::mem::replace(&mut self.cluster, successor).into_clients();
         if matches!(inverse, Data::All(_)) {

@@ -80,8 +80,8 @@ pub(super) fn report(
     let sent = sent(copies, contents);
     let (links, links_left_out) = links(&sent);
     let lost = sum(movement.lost());
-    let lost_earlier = movement.lost().iter();
-    let lost_earlier: Load = lost_earlier.map(|range| contents.lost_load(*range)).sum();
+    // Wiping the nodes has already taken their keys out of the contents.
+    let lost_earlier = contents.lost_in(movement.lost());
     let gained = movement.gains().iter();
     let gained: Load = gained.map(|gained| contents.load(gained.range)).sum();
     // Every new owner gains the lost ranges, but no source can send them.

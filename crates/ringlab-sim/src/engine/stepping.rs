@@ -39,6 +39,13 @@ impl Engine {
         self.cluster.now()
     }
 
+    /// Returns the wall clock by which the nodes expire values, in milliseconds since the Unix
+    /// epoch. It starts in January 2027, or at 0 in an engine made by [`new`](Self::new).
+    #[must_use]
+    pub fn unix_millis(&self) -> u64 {
+        self.cluster.unix_time().as_millis() as u64
+    }
+
     /// Returns the digest of all events so far.
     #[must_use]
     pub const fn history(&self) -> History {

@@ -57,7 +57,7 @@ fn engine() -> Engine {
 }
 
 fn engine_with(spec: ClusterSpec, keys: u32) -> Engine {
-    Engine::new(spec, keyspace(keys)).unwrap()
+    Engine::like_server(spec, &Config::default(), keyspace(keys)).unwrap()
 }
 
 /// Takes a snapshot with all sections.
@@ -200,7 +200,7 @@ fn busy_run(seed: u64) -> Snapshot {
         keys: own_keys(KEYS),
         ..ClusterSpec::fresh(seed)
     };
-    let mut engine = engine_with(spec, KEYS);
+    let mut engine = Engine::new(spec, keyspace(KEYS)).unwrap();
     let millisecond = Duration::from_millis(1);
     let commands = [
         add(1),
@@ -270,7 +270,7 @@ fn interrupted_polls_produce_same_history() {
     );
 }
 
-/// Events of `busy_run(1)` and their digest.
+/// Events of `busy_run(1)` and their digest, which `Engine::new` keeps from release to release.
 const GOLDEN_HISTORY: (u64, u64) = (643, 1_972_664_288_692_730_387);
 
 #[test]

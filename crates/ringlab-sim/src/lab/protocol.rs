@@ -24,7 +24,7 @@ pub use self::call::{
 };
 pub use self::frame::{
     Blocker, BranchId, BranchInfo, ClusterHealth, Frame, Impairments, KeyWindow, MessageKind,
-    MessageSample, Ownership, RequestSample, Seeking,
+    MessageSample, Ownership, RequestSample, Seeking, SettingState,
 };
 pub use self::link::{
     FILE_BYTES_MAX, FILE_EXTENSION, Link, LinkError, TIME_MAX, VIEW_BYTES_MAX, format_digest,

@@ -14,6 +14,7 @@ mod traffic;
 
 use std::rc::Rc;
 
+use ringlab::store::Parameter;
 use ringlab::store::protocol::message::{Event, Outcome, RequestId};
 use ringlab::time::Instant;
 
@@ -145,7 +146,7 @@ impl Run {
         self.engine.cluster_mut().inject(degrade);
         self.observe();
         self.finish_instant();
-        result.map_err(Rejection::Engine)
+        result
     }
 
     /// Drops what the next frame would animate or report as news.
@@ -154,9 +155,19 @@ impl Run {
         self.activity.take_samples();
     }
 
-    fn dispatch(&mut self, action: &Action) -> Result<(), Refusal> {
+    fn dispatch(&mut self, action: &Action) -> Result<(), Rejection> {
         match *action {
             Action::Command(ref command) => self.command(command)?,
+            Action::Set(ref name, value) => {
+                let parameter = Parameter::from_name(name).map_err(LabError::from)?;
+                match parameter.setting() {
+                    Some(setting) => self.command(&Command::Set(vec![(setting, value)]))?,
+                    None => self
+                        .engine
+                        .configure(parameter, value)
+                        .map_err(LabError::from)?,
+                }
+            }
             Action::Call(ref call) => self.application.send(call, self.engine.now()),
             Action::Fail(ref failure) => self.application.record_failure(failure, &self.engine),
             Action::Workload(workload) => {
@@ -275,6 +286,12 @@ impl Rejection {
                 ..
             })
         )
+    }
+}
+
+impl From<Refusal> for Rejection {
+    fn from(refusal: Refusal) -> Self {
+        Self::Engine(refusal)
     }
 }
 

@@ -2,17 +2,20 @@
 
 mod determinism;
 mod faults;
+mod health;
 mod inspection;
 mod links;
 mod loss;
 mod reads;
 mod sample;
+mod settings;
 mod test_run;
 mod timeline;
 
 use ringlab::keyspace::KeyspaceBuilder;
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::token;
+use ringlab::store::{Config, Parameter};
 use ringlab::time::Instant;
 
 use super::protocol::*;

@@ -18,7 +18,7 @@ use self::checkpoints::Checkpoints;
 use super::protocol::{Action, BranchId, LabError, Link, TIME_MAX, TimedAction};
 use super::run::{Rejection, Run, describe};
 use crate::engine::Engine;
-use crate::engine::protocol::{ClusterSpec, CommandError};
+use crate::engine::protocol::CommandError;
 
 const BRANCHES_MAX: usize = 8;
 /// Number of events between checks of the caller's time budget.
@@ -34,7 +34,8 @@ pub(super) struct Timeline {
     /// The other branches, least recently visited first.
     others: Vec<Branch>,
     last_id: BranchId,
-    spec: ClusterSpec,
+    /// The cluster and workload at time zero, without actions.
+    start: Link,
     /// The state before any action, from which every position can be reached.
     origin: Run,
     checkpoints: Checkpoints,
@@ -43,10 +44,12 @@ pub(super) struct Timeline {
 
 impl Timeline {
     /// Creates a timeline at time zero, with the link's actions ahead of it.
-    pub(super) fn new(link: Link, keyspace: Arc<Keyspace>) -> Result<Self, CommandError> {
-        let engine = Engine::new(link.spec.clone(), keyspace)?;
+    pub(super) fn new(mut link: Link, keyspace: Arc<Keyspace>) -> Result<Self, CommandError> {
+        // The engine reports an invalid spec, and `Link::check` any other invalid setting.
+        let config = link.config().unwrap_or_default();
+        let engine = Engine::like_server(link.spec.clone(), &config, keyspace)?;
         let run = Run::new(engine, link.workload, link.spec.seed);
-        let branch = Branch::original(link.actions, link.at);
+        let branch = Branch::original(std::mem::take(&mut link.actions), link.at);
         Ok(Self {
             origin: run.clone(),
             run,
@@ -54,7 +57,11 @@ impl Timeline {
             last_id: branch.info.id,
             branch,
             others: Vec::new(),
-            spec: link.spec,
+            start: Link {
+                view: String::new(),
+                paused: false,
+                ..link
+            },
             checkpoints: Checkpoints::default(),
             saves_checkpoints: true,
         })
@@ -85,10 +92,9 @@ impl Timeline {
     pub(super) fn link(&self) -> Link {
         let actions = self.branch.actions()[..self.applied].iter();
         Link {
-            workload: self.origin.workload(),
             actions: actions.map(|action| TimedAction::clone(action)).collect(),
             at: self.now(),
-            ..Link::new(self.spec.clone())
+            ..self.start.clone()
         }
     }
 

@@ -12,7 +12,9 @@ use ringlab::ring::{NodeId, TokenRange};
 use self::health::HealthCache;
 use self::merkle::MerkleCache;
 use self::sample::SampleCache;
-use super::protocol::{BranchId, Frame, Impairments, KeyWindow, Ownership, Series, Watch};
+use super::protocol::{
+    BranchId, Frame, Impairments, KeyWindow, Ownership, Series, SettingState, Watch,
+};
 use super::run::{Recording, Run};
 use super::timeline::{Branch, Timeline};
 use crate::engine::protocol::{Condition, Revisions};
@@ -63,7 +65,8 @@ impl View {
             details.merkle = self.merkle.differences(engine, details.node);
         }
         let (sample, key_states) = if watch.sample {
-            self.sample.update(engine, &snapshot)
+            self.sample
+                .update(engine, &snapshot, self.health.assess(engine))
         } else {
             self.sample = SampleCache::default();
             (None, Vec::new())
@@ -96,6 +99,7 @@ impl View {
             wrong_read: run.wrong_read.as_deref().cloned(),
             sample,
             key_states,
+            settings: settings(engine),
             test: run.application.report(watch.operation),
             snapshot,
         }
@@ -136,6 +140,16 @@ fn ownership(engine: &Engine) -> Ownership {
             .map(|moved| (moved.range, moved.from, moved.to))
             .collect(),
     }
+}
+
+fn settings(engine: &Engine) -> Vec<SettingState> {
+    let requested = engine.config();
+    let states = engine.settings_in_use().iter().map(|entry| SettingState {
+        requested: requested.get(entry.parameter),
+        value: entry.value,
+        since: entry.since,
+    });
+    states.collect()
 }
 
 fn impairments(run: &Run) -> Impairments {

@@ -236,6 +236,28 @@ fn replacing_several_nodes_reports_data_loss() {
 }
 
 #[test]
+fn replacing_wiped_nodes_reports_the_written_keys_that_were_lost() {
+    // Half of the written keys also have a preloaded row, and must count once.
+    let spec = ClusterSpec {
+        keys: own_keys(100),
+        ..ClusterSpec::with_nodes(7, 5)
+    };
+    let mut engine = engine_with(spec, 100);
+    let keys = || (0..200).map(|key| format!("key-{key}"));
+    run(&mut engine, keys().map(|key| put(&key, "new")));
+    let lost = vec![NodeId(1), NodeId(2), NodeId(3)];
+    engine.advance(Duration::from_secs(1));
+    for &node in &lost {
+        fault(&mut engine, Fault::Wipe(node));
+    }
+    run(&mut engine, [Command::Replace(lost)]);
+    let reported = full_snapshot(&mut engine).change.unwrap().lost.keys;
+    let gone = keys().filter(|key| answer_to(&mut engine, get(key)) == values(&[]));
+    assert_eq!(gone.count() as u64, reported);
+    assert!(reported > 0);
+}
+
+#[test]
 fn change_proceeds_while_wiped_node_refills() {
     let mut engine = engine();
     let node = NodeId(3);
@@ -278,6 +300,7 @@ fn reports_differing_buckets_until_repaired() {
     let node = replicas(&engine, "key-9")[2];
     fault(&mut engine, Fault::Crash(node));
     answer_to(&mut engine, put("key-9", "nine"));
+    engine.advance(Duration::from_millis(10));
     let before = row(&mut engine, node).differing.unwrap_or_default();
     assert_eq!(before, 0);
     fault(&mut engine, Fault::Restart(node));
@@ -286,8 +309,9 @@ fn reports_differing_buckets_until_repaired() {
         "anti-entropy has not run yet"
     );
     let mut max_differing = 0;
-    for _ in 0..600 {
-        engine.advance(Duration::from_millis(100));
+    // The node compares its data with each peer in turn, so a result is soon replaced.
+    let end = engine.now() + Duration::from_secs(3);
+    while engine.step(end) {
         let rows = table(&mut engine).rows;
         max_differing = max_differing.max(
             rows.iter()
@@ -297,6 +321,7 @@ fn reports_differing_buckets_until_repaired() {
         );
     }
     assert_eq!(max_differing, 1, "only the key's bucket differs");
+    engine.advance(CONVERGENCE_TIME);
     assert!(!full_snapshot(&mut engine).is_uneasy);
     let record = engine
         .cluster

@@ -1,6 +1,7 @@
 //! Actions: the inputs that change a run's history. Links store them by variant and field name.
 
 use ringlab::ring::NodeId;
+use ringlab::store::{ConfigError, Parameter};
 use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 
@@ -38,6 +39,9 @@ pub enum Action {
     Call(Box<Call>),
     /// Notes that the application's test failed.
     Fail(TestFailure),
+    /// Changes the setting with this name to a value in its unit. Unlike [`Command::Set`], it can
+    /// name every setting. See [`Action::set`].
+    Set(String, u64),
 }
 
 /// An action and when it was taken.
@@ -102,6 +106,9 @@ pub enum LabError {
     /// The branch has too many actions, or they are too large.
     #[error("the timeline cannot record more actions: rewind it, or clear its history")]
     LogFull,
+    /// A setting is unknown or has an invalid value, as this message explains.
+    #[error("{0}")]
+    Setting(String),
 }
 
 impl Workload {
@@ -143,10 +150,20 @@ impl Default for Workload {
 }
 
 impl Action {
+    /// Returns the action that changes a setting, in the form that the most releases can replay.
+    #[must_use]
+    pub fn set(parameter: Parameter, value: u64) -> Self {
+        match parameter.setting() {
+            Some(setting) => Command::Set(vec![(setting, value)]).into(),
+            None => Self::Set(parameter.name().to_owned(), value),
+        }
+    }
+
     /// Checks the limits that do not depend on the state of the cluster.
     pub(crate) fn check(&self) -> Result<(), LabError> {
         match *self {
             Self::Command(_) | Self::AcceptLoss => Ok(()),
+            Self::Set(ref name, _) => Ok(Parameter::from_name(name).map(drop)?),
             Self::Call(ref call) => call.check(),
             Self::Fail(ref failure) => failure.check(),
             Self::Workload(workload) => workload.check(),
@@ -155,6 +172,12 @@ impl Action {
                 check_range("the delay in milliseconds", ms, 0, DELAY_MS_MAX)
             }
         }
+    }
+}
+
+impl From<ConfigError> for LabError {
+    fn from(error: ConfigError) -> Self {
+        Self::Setting(error.to_string())
     }
 }
 

@@ -72,6 +72,21 @@ pub struct Frame {
     /// What the application under test did, if the run has one.
     #[serde(default)]
     pub test: Option<TestReport>,
+    /// Every setting, in the order of [`Parameter::all`](ringlab::store::Parameter::all).
+    #[serde(default)]
+    pub settings: Vec<SettingState>,
+}
+
+/// The value of one setting, in its unit.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SettingState {
+    /// The value once the change in progress completes.
+    pub requested: u64,
+    /// The value that the coordinator uses.
+    pub value: u64,
+    /// The epoch that set `value`, or the layout version for a layout setting. 0 for an initial value.
+    pub since: u64,
 }
 
 /// One line of history.
@@ -114,7 +129,7 @@ pub struct Impairments {
 
 /// Availability according to the nodes' actual conditions, whatever gossip has detected.
 ///
-/// Key counts refer to the layout that serves reads, and count only a key's own replicas.
+/// This is [`Health`](ringlab::store::health::Health), counted in keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ClusterHealth {
@@ -128,7 +143,7 @@ pub struct ClusterHealth {
     pub under_replicated: u64,
     /// Keys with fewer than R replicas up.
     pub below_read_quorum: u64,
-    /// Keys with fewer than W replicas up.
+    /// Keys with fewer than W replicas up, in either layout of a change.
     pub below_write_quorum: u64,
     /// Keys with no replica up.
     pub without_replica: u64,
@@ -148,6 +163,16 @@ pub struct ClusterHealth {
     pub lost_keys: u64,
     /// Keys that went back to an earlier value since then, because a user's write lost its last copy.
     pub lost_writes: u64,
+    /// Keys for which reads or writes fail, even with fallbacks.
+    #[serde(default)]
+    pub unavailable: u64,
+    /// The nodes that have restarted, and serve nothing until their peers have confirmed that their
+    /// disks are current.
+    #[serde(default)]
+    pub starting: Vec<NodeId>,
+    /// The number of replicas of each key, if there are too few nodes for N of them.
+    #[serde(default)]
+    pub replicas_limit: Option<u32>,
 }
 
 /// A node that a membership change is waiting for.

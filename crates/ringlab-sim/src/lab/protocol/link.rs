@@ -1,12 +1,16 @@
 //! Shareable links. Version 3 is `v3.` followed by zlib-compressed JSON in base64url.
-//! Version 4 adds the actions of an application's test, and is written only for runs that have them.
+//! Version 4 adds the actions of an application's test, and version 5 the settings that a spec cannot
+//! hold. A link has the lowest version that can hold its run.
 //!
 //! The JSON names the fields and variants of [`Link`] and its parts, so renaming one breaks links.
+
+use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_zlib_with_limit};
+use ringlab::store::{Config, ConfigError, Parameter};
 use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 
@@ -28,6 +32,7 @@ pub const FILE_BYTES_MAX: usize = 96 << 20;
 const FILE_JSON_BYTES_MAX: usize = 192 << 20;
 const PREFIX: &str = "v3.";
 const TEST_PREFIX: &str = "v4.";
+const SETTINGS_PREFIX: &str = "v5.";
 const COMPRESSION_LEVEL: u8 = 6;
 
 /// Settings under which hints, repairs and flushes all happen within minutes of light traffic.
@@ -56,6 +61,9 @@ pub struct Link {
     pub actions: Vec<TimedAction>,
     /// The time to replay to. No action is later.
     pub at: Instant,
+    /// The settings at time zero that `spec` cannot hold, where they differ from their defaults.
+    #[serde(default)]
+    pub(crate) later_settings: BTreeMap<String, u64>,
 }
 
 /// The reason a link cannot be written or opened.
@@ -66,7 +74,7 @@ pub enum LinkError {
     #[error("the link exceeds the limit of {FRAGMENT_BYTES_MAX} bytes ({} MiB uncompressed): share a run with fewer actions or smaller values", JSON_BYTES_MAX >> 20)]
     TooLong,
     /// The format version is unsupported.
-    #[error("unsupported link version {0:?}; expected v1 to v4")]
+    #[error("unsupported link version {0:?}; expected v1 to v5")]
     Version(String),
     /// The link is truncated or corrupt.
     #[error("part of the link is missing or changed: copy the whole link again")]
@@ -121,7 +129,33 @@ impl Link {
             workload: Workload::OFF,
             actions: Vec::new(),
             at: Instant::ZERO,
+            later_settings: BTreeMap::new(),
         }
+    }
+
+    /// Returns the link with all settings at time zero taken from `config`.
+    #[must_use]
+    pub fn with_config(mut self, config: &Config) -> Self {
+        self.spec.settings.chosen.clear();
+        self.later_settings.clear();
+        for parameter in Parameter::all() {
+            let value = config.get(parameter);
+            match parameter.setting() {
+                _ if value == parameter.default() => None,
+                Some(setting) => self.spec.settings.chosen.insert(setting, value),
+                None => self.later_settings.insert(parameter.to_string(), value),
+            };
+        }
+        self
+    }
+
+    /// Returns all settings at time zero.
+    pub(crate) fn config(&self) -> Result<Config, LinkError> {
+        let settings = self.spec.settings.store().map_err(SpecError::Setting)?;
+        let parse = |(name, &value): (&String, _)| Ok((Parameter::from_name(name)?, value));
+        let later: Result<Vec<_>, ConfigError> = self.later_settings.iter().map(parse).collect();
+        let config = later.and_then(|later| Config::from(settings).with(&later));
+        Ok(config.map_err(LabError::from)?)
     }
 
     /// Returns the default start: [`ClusterSpec::fresh`] with light traffic, sloppy quorums,
@@ -178,9 +212,7 @@ impl Link {
         if json.len() > limits.json_bytes {
             return Err(limits.error);
         }
-        let mut actions = self.actions.iter().map(|timed| &timed.action);
-        let is_test = actions.any(|action| matches!(action, Action::Call(_) | Action::Fail(_)));
-        let prefix = if is_test { TEST_PREFIX } else { PREFIX };
+        let prefix = self.prefix();
         let packed = URL_SAFE_NO_PAD.encode(compress_to_vec_zlib(&json, COMPRESSION_LEVEL));
         if prefix.len() + packed.len() > limits.text_bytes {
             return Err(limits.error);
@@ -188,11 +220,23 @@ impl Link {
         Ok(format!("{prefix}{packed}"))
     }
 
+    fn prefix(&self) -> &'static str {
+        let has = |is_kind: fn(&Action) -> bool| self.actions.iter().any(|at| is_kind(&at.action));
+        if !self.later_settings.is_empty() || has(|action| matches!(action, Action::Set(..))) {
+            SETTINGS_PREFIX
+        } else if has(|action| matches!(action, Action::Call(_) | Action::Fail(_))) {
+            TEST_PREFIX
+        } else {
+            PREFIX
+        }
+    }
+
     fn decode(text: &str, limits: Limits) -> Result<Self, LinkError> {
         if text.len() > limits.text_bytes {
             return Err(limits.error);
         }
-        let Some(packed) = text.strip_prefix(PREFIX).or(text.strip_prefix(TEST_PREFIX)) else {
+        let mut prefixes = [PREFIX, TEST_PREFIX, SETTINGS_PREFIX].into_iter();
+        let Some(packed) = prefixes.find_map(|prefix| text.strip_prefix(prefix)) else {
             return Ok(Self::new(ClusterSpec::from_fragment(text)?));
         };
         let packed = URL_SAFE_NO_PAD
@@ -211,6 +255,7 @@ impl Link {
     /// Checks the limits. The engine checks each command when it is replayed.
     pub(crate) fn check(&self) -> Result<(), LinkError> {
         self.spec.check()?;
+        self.config()?;
         self.workload.check()?;
         check_range(
             "the length of the view",

@@ -1,6 +1,7 @@
 //! Short descriptions of actions, for markers, branches and buttons.
 
 use ringlab::ring::NodeId;
+use ringlab::store::Parameter;
 
 use crate::engine::Engine;
 use crate::engine::protocol::{Command, Fault, NewNode, Request};
@@ -20,6 +21,7 @@ pub(crate) fn describe(action: &Action, engine: &Engine) -> (String, Option<Mark
         Action::Fail(_) => ("The test fails".to_owned(), Fault),
         Action::Command(Command::Fault(fault)) => describe_fault(fault, engine),
         Action::Command(command) => (command_label(command, engine), Change),
+        Action::Set(name, value) => (set_label(name, *value), Change),
         Action::Workload(workload) => (workload_label(*workload), MarkerKind::Workload),
         Action::Slow(node, 0) => (format!("Stop slowing {}", engine.name_of(*node)), Recovery),
         Action::Slow(node, ms) => (format!("Slow {} by {ms} ms", engine.name_of(*node)), Fault),
@@ -69,11 +71,7 @@ fn command_label(command: &Command, engine: &Engine) -> String {
         }
         Command::Rezone(node, zone) => format!("Move {} to zone {zone}", engine.name_of(*node)),
         Command::Set(values) => match values[..] {
-            [(setting, value)] => format!(
-                "Set {} to {}",
-                setting.row().name,
-                setting.row().unit.text(value)
-            ),
+            [(setting, value)] => set_label(setting.row().name, value),
             _ => format!("Change {} settings", values.len()),
         },
         Command::VirtualNodes(number) => format!("Use {}", count((*number).into(), "virtual node")),
@@ -85,6 +83,13 @@ fn command_label(command: &Command, engine: &Engine) -> String {
         Command::Settle => "Settle".to_owned(),
         Command::Undo => "Undo".to_owned(),
         Command::Redo => "Redo".to_owned(),
+    }
+}
+
+fn set_label(name: &str, value: u64) -> String {
+    match Parameter::from_name(name) {
+        Ok(parameter) => format!("Set {name} to {}", parameter.unit().text(value)),
+        Err(error) => error.to_string(),
     }
 }
 

@@ -53,6 +53,24 @@ impl Tracer {
             message.delivery == Delivery::InFlight
         });
         for entry in tapped {
+            if let Tapped::Event(
+                from,
+                Event::Asked {
+                    request, replicas, ..
+                },
+            ) = entry
+                && request.number == sequence.id
+            {
+                let unsent = replicas.iter().filter(|&&to| is_unsent(to, tapped, engine));
+                sequence.messages.extend(unsent.map(|&to| SequenceMessage {
+                    from: Party::Node(*from),
+                    to: Party::Node(to),
+                    sent: engine.now(),
+                    delivery: Delivery::Lost,
+                    is_reply: false,
+                    label: "no connection".to_owned(),
+                }));
+            }
             if let Tapped::Sent(packet) = entry
                 && request_of(&packet.payload, tapped).is_some_and(|id| id.number == sequence.id)
             {
@@ -67,6 +85,13 @@ impl Tracer {
             }
         }
     }
+}
+
+/// Returns whether a request to `node` was never sent, because the sender knows that it has stopped.
+fn is_unsent(node: NodeId, tapped: &[Tapped], engine: &Engine) -> bool {
+    let is_sent =
+        |entry: &Tapped| matches!(entry, Tapped::Sent(packet) if packet.to == Endpoint::Node(node));
+    !engine.cluster().is_up(node) && !tapped.iter().any(is_sent)
 }
 
 /// Lists a record's versions with their dots and version vectors.

@@ -139,7 +139,8 @@ fn seeking_returns_to_every_earlier_state() {
 #[test]
 fn without_traffic_the_history_is_the_engines() {
     let mut lab = lab(0);
-    let mut engine = Engine::new(lab.link().spec, keyspace(KEYS)).unwrap();
+    let mut engine =
+        Engine::like_server(lab.link().spec, &Config::default(), keyspace(KEYS)).unwrap();
     for command in [put(User::Ada, "cart", "tea"), add_node()] {
         lab.then(command.clone(), 8);
         engine.handle(command);
@@ -159,5 +160,5 @@ fn the_digest_is_the_same_on_every_platform() {
     lab.then(Fault::Heal, 3);
     lab.then(add_node(), 3);
     let frame = lab.then(Command::Undo, 1);
-    assert_eq!(format_digest(frame.snapshot.history), "c07be2e52e5808ca");
+    assert_eq!(format_digest(frame.snapshot.history), "ab80131859cb7338");
 }

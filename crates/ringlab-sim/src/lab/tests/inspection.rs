@@ -119,7 +119,7 @@ fn a_sequence_shows_lost_messages_and_read_repair() {
     lab.control(Fault::Crash(stale));
     assert_eq!(
         sent_to_stale(lab.then(put(User::Ada, "cart", "tea"), 1)),
-        ["read: Lost", "replicate: Lost"]
+        ["no connection: Lost", "replicate: Lost"]
     );
     lab.then(Fault::Heal, 5);
     assert_eq!(

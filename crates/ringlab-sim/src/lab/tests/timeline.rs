@@ -87,6 +87,8 @@ fn a_seek_reports_progress_and_can_be_cancelled() {
 #[test]
 fn a_step_delivers_one_message() {
     let mut lab = lab(0);
+    // Let the messages that nodes send when they start arrive.
+    lab.advance(Duration::from_millis(20));
     let sent = lab.then(get(User::Ada, "key-1"), 0).sequence.unwrap();
     assert_eq!(sent.messages[0].delivery, Delivery::InFlight);
     let stepped = lab.then(Control::Step, 0);

@@ -2,30 +2,48 @@
 
 use std::sync::Arc;
 
-use ringlab::ring::hash::Token;
-use ringlab::ring::{NodeId, TokenRange};
+use ringlab::ring::{NodeId, Ring};
+use ringlab::store::health::{Health, NodeHealth};
 use ringlab::store::model::settings::Strictness;
-use ringlab::store::protocol::layout::Placement;
+use ringlab::store::protocol::layout::Stage;
+use ringlab::store::storage::RangeSet;
 
 use super::{hint_holders, members};
+use crate::engine::Engine;
 use crate::engine::protocol::{Condition, Fault, TransferProgress};
-use crate::engine::{COORDINATOR, Engine};
 use crate::lab::protocol::{Action, Blocker, ClusterHealth};
 use crate::lab::run::{Run, describe};
 
 /// Number of samples that count as recent.
 const RECENT_SECONDS: usize = 5;
 
-/// The key counts for one placement and set of unavailable nodes.
+/// The latest assessment. The view drops it when the settings or the keys change.
 #[derive(Debug, Default)]
-pub(super) struct HealthCache(Option<(Placement, Vec<NodeId>, ClusterHealth)>);
+pub(super) struct HealthCache(Option<Assessment>);
+
+#[derive(Debug)]
+struct Assessment {
+    ring: Arc<Ring>,
+    stage: Stage,
+    nodes: Vec<(NodeId, NodeHealth)>,
+    health: Health,
+    /// `health` as numbers of keys.
+    key_counts: ClusterHealth,
+}
 
 impl HealthCache {
+    pub(super) fn assess(&mut self, engine: &Engine) -> &Health {
+        &self.update(engine).health
+    }
+
     pub(super) fn summarize(&mut self, run: &Run) -> ClusterHealth {
         let engine = &run.engine;
         let recent = || run.metrics.recording().samples().rev().take(RECENT_SECONDS);
-        let conditions = members(engine).map(|node| (node, engine.condition(node)));
-        let coordinator = engine.cluster().node(COORDINATOR);
+        let conditions = || members(engine).map(|node| (node, engine.condition(node)));
+        let is_starting = |&(id, condition): &_| {
+            let node = engine.cluster().node(id);
+            condition == Condition::Well && node.is_some_and(|node| node.is_verifying())
+        };
         let (lost_keys, lost_writes) = engine.unaccepted_loss();
         ClusterHealth {
             lost_keys,
@@ -35,70 +53,59 @@ impl HealthCache {
                 .map(|sample| sample.stale_reads + sample.missing_reads)
                 .sum(),
             nodes: members(engine).count() as u32,
-            down: conditions
+            down: conditions()
                 .filter(|&(_, condition)| condition != Condition::Well)
                 .collect(),
-            is_sloppy: coordinator
-                .is_some_and(|node| node.settings().strictness == Strictness::Sloppy),
+            starting: conditions().filter(is_starting).map(|(id, _)| id).collect(),
             hints: hint_holders(engine).map(|node| node.hints() as u64).sum(),
             recent_requests: recent().map(|sample| sample.ok + sample.errors).sum(),
             recent_errors: recent().map(|sample| sample.errors).sum(),
-            ..self.key_counts(engine)
+            ..self.update(engine).key_counts.clone()
         }
     }
 
-    fn key_counts(&mut self, engine: &Engine) -> ClusterHealth {
-        let placement = engine.layout().placement();
-        // A node that was declared lost has no condition, but is a replica until the change commits.
-        let is_down = |&node: &NodeId| {
-            !engine.cluster().is_up(node) || engine.condition(node) != Condition::Well
-        };
-        let mut down: Vec<_> = placement
-            .ring
-            .nodes()
-            .map(|node| node.id)
-            .filter(is_down)
-            .collect();
-        down.sort_unstable();
-        self.0.take_if(|(old, was_down, _)| {
-            !Arc::ptr_eq(&old.ring, &placement.ring)
-                || old.sizes != placement.sizes
-                || *was_down != down
+    fn update(&mut self, engine: &Engine) -> &Assessment {
+        let layout = engine.layout();
+        let nodes = members(engine).map(|id| (id, engine.node_health(id)));
+        let nodes: Vec<_> = nodes.collect();
+        self.0.take_if(|old| {
+            !Arc::ptr_eq(&old.ring, layout.reads())
+                || old.stage != layout.stage()
+                || old.nodes != nodes
         });
-        let (.., counts) = self.0.get_or_insert_with(|| {
-            let counts = count_keys(engine, placement, &down);
-            (placement.clone(), down, counts)
-        });
-        counts.clone()
+        self.0.get_or_insert_with(|| {
+            let health = engine.health();
+            Assessment {
+                ring: layout.reads().clone(),
+                stage: layout.stage(),
+                nodes,
+                key_counts: count_keys(engine, &health),
+                health,
+            }
+        })
     }
 }
 
-/// Counts keys by how many of their replicas are up. O(virtual nodes) if any node is down.
-fn count_keys(engine: &Engine, placement: &Placement, down: &[NodeId]) -> ClusterHealth {
-    let mut health = ClusterHealth {
-        keys: engine.load_in(TokenRange::whole(Token(0))).keys,
-        ..ClusterHealth::default()
+fn count_keys(engine: &Engine, health: &Health) -> ClusterHealth {
+    let keys = |ranges: &RangeSet| {
+        ranges
+            .ranges()
+            .map(|range| engine.load_in(range).keys)
+            .sum()
     };
-    if down.is_empty() {
-        return health;
+    let replicas = health.quorum.replication.n;
+    let wanted = engine.layout().placement().sizes.replication.n;
+    ClusterHealth {
+        keys: keys(&RangeSet::default().complement()),
+        under_replicated: keys(&health.under_replicated),
+        below_read_quorum: keys(&health.no_read_quorum),
+        below_write_quorum: keys(&health.no_write_quorum),
+        without_replica: keys(&health.no_replica),
+        unavailable: keys(&health.unreadable.union(&health.unwritable)),
+        is_sloppy: engine.config().settings().strictness == Strictness::Sloppy,
+        replicas_limit: (replicas < wanted).then_some(replicas),
+        ..ClusterHealth::default()
     }
-    let quorum = placement.effective_quorum();
-    for (range, _) in placement.ring.ranges() {
-        let replicas = placement.replicas(range.to);
-        let up = replicas
-            .iter()
-            .filter(|node| down.binary_search(node).is_err())
-            .count();
-        if up < replicas.len() {
-            let keys = engine.load_in(range).keys;
-            let below = |needed: u32| if up < needed as usize { keys } else { 0 };
-            health.under_replicated += keys;
-            health.below_read_quorum += below(quorum.r);
-            health.below_write_quorum += below(quorum.w);
-            health.without_replica += below(1);
-        }
-    }
-    health
 }
 
 /// Lists the nodes that the change in progress waits for because of a fault.

@@ -2,11 +2,12 @@
 
 use ringlab::ring::hash::Token;
 use ringlab::ring::{NodeId, Ring, TokenRange};
+use ringlab::store::health::Health;
 use ringlab::store::model::pair::Key;
 
 use super::intact;
 use crate::engine::Engine;
-use crate::engine::protocol::{Condition, Snapshot};
+use crate::engine::protocol::Snapshot;
 use crate::lab::protocol::{KeySample, KeyState, SampledKey};
 use crate::lab::sampling::{select, stride};
 
@@ -23,13 +24,22 @@ impl SampleCache {
         &mut self,
         engine: &Engine,
         snapshot: &Snapshot,
+        health: &Health,
     ) -> (Option<KeySample>, Vec<KeyState>) {
         self.sample.take_if(|_| snapshot.ring.is_some());
         let is_new = self.sample.is_none();
         let sample = self.sample.get_or_insert_with(|| draw(engine));
         // Transfers, faults and repairs all change the node table.
         if is_new || snapshot.nodes.is_some() {
-            self.states = sample.keys.iter().map(|key| state(engine, key)).collect();
+            let states = sample.keys.iter().map(|key| KeyState {
+                is_pending: is_pending(engine, key),
+                ..KeyState::default()
+            });
+            self.states = states.collect();
+        }
+        for (state, key) in self.states.iter_mut().zip(&sample.keys) {
+            state.lacks_quorum = health.no_read_quorum.contains(key.token)
+                || health.no_write_quorum.contains(key.token);
         }
         (is_new.then(|| sample.clone()), self.states.clone())
     }
@@ -85,27 +95,18 @@ fn modulo_owners(before: &Ring, after: &Ring) -> Option<[Vec<NodeId>; 2]> {
     (old != new && !old.is_empty() && !new.is_empty()).then_some([old, owners])
 }
 
-fn state(engine: &Engine, sampled: &SampledKey) -> KeyState {
+/// Returns whether a key has yet to reach its new owners.
+fn is_pending(engine: &Engine, sampled: &SampledKey) -> bool {
     let Ok(key) = Key::new(&sampled.key) else {
-        return KeyState::default();
+        return false;
     };
-    let placement = engine.layout().placement();
-    let (serving, quorum) = (
-        placement.replicas(sampled.token),
-        placement.effective_quorum(),
-    );
+    let serving = engine.layout().placement().replicas(sampled.token);
     let holds = |&node: &NodeId| {
         let record = intact(engine, node).and_then(|node| node.cell(&key));
         record.is_some_and(|record| !record.is_empty())
     };
-    let is_reachable = |&&node: &&NodeId| {
-        engine.cluster().is_up(node) && engine.condition(node) == Condition::Well
-    };
     let gaining = || sampled.replicas.iter().filter(|&id| !serving.contains(id));
     // A key that needs no new copy changes primary at the commit.
     let is_copied = || gaining().next().is_some() && gaining().all(holds);
-    KeyState {
-        is_pending: serving.first() != Some(&sampled.to) && !is_copied(),
-        lacks_quorum: serving.iter().filter(is_reachable).count() < quorum.r.max(quorum.w) as usize,
-    }
+    serving.first() != Some(&sampled.to) && !is_copied()
 }

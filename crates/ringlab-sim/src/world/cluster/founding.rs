@@ -9,7 +9,7 @@ use ringlab::store::client::Client;
 use ringlab::store::node::{format, held_ranges};
 use ringlab::store::protocol::layout::Layout;
 use ringlab::store::storage::{LsmSettings, RangeSet};
-use ringlab::store::{Input, Level};
+use ringlab::store::{Input, Level, Parameter};
 use ringlab::time::Instant;
 
 use super::hosts::cells_by_owner;
@@ -34,8 +34,7 @@ impl Cluster {
         Self::build(origin, world, now, seed, store, 0, Startup::Legacy)
     }
 
-    /// Starts a cluster as the server does. Its nodes share no dataset, so all initial data must be
-    /// in `origin.cells`.
+    /// Starts a cluster as the server does.
     pub(crate) fn like_server(
         origin: InitialState,
         world: WorldOptions,
@@ -48,6 +47,30 @@ impl Cluster {
         Self::build(origin, world, now, seed, store, 1, startup)
     }
 
+    /// Starts a cluster for an engine, as if it had been running for a while: its nodes do not begin
+    /// by comparing their data. `later` has the settings that `origin` lacks.
+    pub(crate) fn running(
+        origin: InitialState,
+        later: &[(Parameter, u64)],
+        now: Instant,
+        seed: u64,
+        startup: Startup,
+    ) -> Self {
+        let (world, store) = (WorldOptions::DATA_CENTRE, LsmSettings::SMALL);
+        let mut cluster = Self::without_nodes(&origin, world, now, seed, store, startup);
+        for id in cluster.add_founders(origin, 0, later) {
+            let mut effects = Vec::new();
+            if let Some(host) = cluster.hosts.get_mut(&id) {
+                host.node
+                    .start_preloaded(now, &mut cluster.rng, &mut effects);
+            }
+            for effect in effects {
+                cluster.apply_effect(id, effect);
+            }
+        }
+        cluster
+    }
+
     pub(super) fn build(
         origin: InitialState,
         world: WorldOptions,
@@ -57,20 +80,57 @@ impl Cluster {
         layout_version: u64,
         startup: Startup,
     ) -> Self {
-        let InitialState {
-            ring,
-            settings,
-            keyspace,
-            cells,
-            coordinators,
-        } = origin;
+        let mut cluster = Self::without_nodes(&origin, world, now, seed, store, startup);
+        let founders = cluster.add_founders(origin, layout_version, &[]);
+        for &id in &founders {
+            cluster.handle(id, Input::Start);
+        }
+        for id in founders {
+            cluster.connect(id);
+        }
+        cluster
+    }
+
+    /// Creates the nodes with their data, and returns their ids. They have yet to be started.
+    fn add_founders(
+        &mut self,
+        origin: InitialState,
+        layout_version: u64,
+        later: &[(Parameter, u64)],
+    ) -> Vec<NodeId> {
+        let (ring, settings) = (Arc::new(origin.ring), origin.settings);
         let mut held = held_ranges(&ring, settings.replication);
-        let mut cells = cells_by_owner(cells, &ring, settings);
-        let ring = Arc::new(ring);
+        let mut cells = cells_by_owner(origin.cells, &ring, settings);
+        let layout = Layout::settled(layout_version, ring.clone(), settings.quorum_config());
+        let mut image = SimulatedDisk::new(self.world.disk, DiskFaults::NONE, self.seed);
+        format(&mut image, &layout).expect("a new disk has no faults");
+        let founders: Vec<NodeId> = ring.nodes().map(|node| node.id).collect();
+        for &id in &founders {
+            let mut host = self.founding_host(id, &image, layout.clone(), later);
+            let ranges = held.remove(&id).unwrap_or_default();
+            let cells = cells.remove(&id).unwrap_or_default();
+            let cells = cells.iter().map(|(key, cell)| (key, cell));
+            let rows = self.shared_rows().map(|keyspace| (keyspace, &ranges));
+            host.node
+                .preload(rows, cells)
+                .expect("a new disk has no faults");
+            self.hosts.insert(id, Box::new(host));
+        }
+        founders
+    }
+
+    fn without_nodes(
+        origin: &InitialState,
+        world: WorldOptions,
+        now: Instant,
+        seed: u64,
+        store: LsmSettings,
+        startup: Startup,
+    ) -> Self {
         let mut cluster = Self {
             now,
             world,
-            settings,
+            settings: origin.settings,
             store,
             startup,
             schedule: Schedule::default(),
@@ -82,7 +142,7 @@ impl Cluster {
             effects: Vec::new(),
             hosts: SortedMap::new(),
             keeps_removed_nodes: false,
-            keyspace,
+            keyspace: origin.keyspace.clone(),
             destroyed_rows: RangeSet::default(),
             seed,
             network: Network::new(world.network),
@@ -100,27 +160,7 @@ impl Cluster {
             interceptor: None,
         };
         for client in &mut cluster.clients {
-            client.set_coordinators(coordinators.iter().copied());
-        }
-        let layout = Layout::settled(layout_version, ring.clone(), settings.quorum_config());
-        let mut image = SimulatedDisk::new(world.disk, DiskFaults::NONE, seed);
-        format(&mut image, &layout).expect("a new disk has no faults");
-        for id in ring.nodes().map(|node| node.id) {
-            let mut host = cluster.founding_host(id, &image, layout.clone());
-            let ranges = held.remove(&id).unwrap_or_default();
-            let cells = cells.remove(&id).unwrap_or_default();
-            let cells = cells.iter().map(|(key, cell)| (key, cell));
-            let rows = (!cluster.is_server()).then_some((&cluster.keyspace, &ranges));
-            host.node
-                .preload(rows, cells)
-                .expect("a new disk has no faults");
-            cluster.hosts.insert(id, Box::new(host));
-        }
-        for id in ring.nodes().map(|node| node.id) {
-            cluster.handle(id, Input::Start);
-        }
-        for id in ring.nodes().map(|node| node.id) {
-            cluster.connect(id);
+            client.set_coordinators(origin.coordinators.iter().copied());
         }
         cluster
     }

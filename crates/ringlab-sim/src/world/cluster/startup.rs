@@ -2,8 +2,10 @@
 
 use std::cell::RefCell;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
+use ringlab::keyspace::Keyspace;
 use ringlab::ring::NodeId;
 use ringlab::sorted::SortedMap;
 use ringlab::store::model::settings::Settings;
@@ -11,7 +13,7 @@ use ringlab::store::model::version::ClusterId;
 use ringlab::store::node::{NodeResources, OpenError, StartError, StartOptions};
 use ringlab::store::protocol::layout::Layout;
 use ringlab::store::protocol::message::Random;
-use ringlab::store::{Input, Level};
+use ringlab::store::{Input, Level, Parameter};
 use ringlab::time::Instant;
 
 use super::hosts::Host;
@@ -28,13 +30,19 @@ const SERVER_SETTINGS: Settings = Settings {
     ..Settings::DEFAULT
 };
 
+/// The most nodes that a starting server polls, and the size of the largest cluster in which it agrees
+/// on a protocol level with each peer. Both take quadratic time or worse. Without an agreement, a node
+/// assumes that its peer has its own level, so only smaller clusters can mix releases.
+const CONTACTS_MAX: usize = 64;
+
 /// The constructors and options that a cluster starts its nodes with.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Startup {
-    /// `Node::bootstrap` and `Node::open`.
+    /// `Node::bootstrap` and `Node::open`, for the released constructors, whose histories must not
+    /// change.
     Legacy,
     /// `Node::create` and `Node::recover`, with the cluster's initial settings and dataset. The
-    /// protocol level stays 1, because such nodes share a cluster with legacy ones.
+    /// protocol level stays 1. A legacy engine switches to this when it wipes a disk or is rebuilt.
     Recover,
     /// `Node::create` and `Node::recover`, exactly as the server calls them. A node knows only
     /// what its disk and its peers tell it, reads its own clock, and is told if its disk was wiped.
@@ -42,6 +50,23 @@ pub(crate) enum Startup {
         /// The nodes that have not been upgraded to the latest protocol level.
         old_releases: SortedMap<NodeId, Level>,
     },
+}
+
+impl Startup {
+    /// Starts servers that all have the latest release.
+    pub(crate) fn latest() -> Self {
+        Self::Server {
+            old_releases: SortedMap::new(),
+        }
+    }
+
+    /// Returns the closest startup whose nodes never repeat the dots of a disk that is gone.
+    pub(super) fn with_random_actors(&self) -> Self {
+        match self {
+            Self::Legacy => Self::Recover,
+            other => other.clone(),
+        }
+    }
 }
 
 impl Cluster {
@@ -64,14 +89,19 @@ impl Cluster {
     /// Fails if the disk is refused or the node cannot recover its state. It then stays down.
     pub fn recover(&mut self, id: NodeId) -> Result<(), StartError> {
         let mut options = self.start_options(id);
-        options.peers = self.hosts.keys().copied().collect();
+        options.peers = self.contacts();
         let settings = self.recovery_settings();
         self.restart_with(id, |resources| Node::recover(&options, settings, resources))
     }
 
-    /// Selects how nodes start from now on.
-    pub(crate) fn set_startup(&mut self, startup: Startup) {
-        self.startup = startup;
+    /// Makes nodes start with random actors from now on, as servers always do.
+    pub(crate) fn use_random_actors(&mut self) {
+        self.startup = self.startup.with_random_actors();
+    }
+
+    /// Returns the time since the Unix epoch on an accurate clock.
+    pub(crate) fn unix_time(&self) -> Duration {
+        self.unix_time_at(self.now)
     }
 
     /// Restarts a crashed node with the cluster's [`Startup`].
@@ -94,7 +124,7 @@ impl Cluster {
         } else {
             let mut options = self.start_options(id);
             if self.is_server() {
-                options.peers = self.hosts.keys().copied().collect();
+                options.peers = self.contacts();
             }
             Node::recover(&options, self.recovery_settings(), resources)
         };
@@ -102,12 +132,14 @@ impl Cluster {
         self.start_host(id, host);
     }
 
-    /// Creates a founding member. `image` is a disk formatted for `layout`.
+    /// Creates a founding member. `image` is a disk formatted for `layout`, and `later` has the
+    /// settings that `Settings` lacks.
     pub(super) fn founding_host(
         &mut self,
         id: NodeId,
         image: &SimulatedDisk,
         layout: Layout,
+        later: &[(Parameter, u64)],
     ) -> Host {
         let (node, disk);
         if self.startup == Startup::Legacy {
@@ -116,7 +148,8 @@ impl Cluster {
             node = Node::bootstrap(id, self.settings, layout, resources).map_err(StartError::from);
         } else {
             disk = self.empty_disk(id);
-            let options = self.start_options(id);
+            let mut options = self.start_options(id);
+            options.settings = later.to_vec();
             node = Node::create(
                 &options,
                 self.settings,
@@ -135,7 +168,7 @@ impl Cluster {
         }
     }
 
-    pub(super) const fn is_server(&self) -> bool {
+    pub(crate) const fn is_server(&self) -> bool {
         matches!(self.startup, Startup::Server { .. })
     }
 
@@ -156,7 +189,7 @@ impl Cluster {
 
     /// Has a server that has started agree on a protocol level with each of its peers.
     pub(super) fn connect(&mut self, id: NodeId) {
-        if !self.is_server() {
+        if !self.is_server() || self.hosts.len() > CONTACTS_MAX {
             return;
         }
         let peers: Vec<NodeId> = self
@@ -201,14 +234,36 @@ impl Cluster {
     }
 
     fn start_options(&mut self, id: NodeId) -> StartOptions {
-        let time = self.now.since(Instant::ZERO);
+        let time = self.unix_time();
         let mut options = StartOptions::new(id, ClusterId(self.seed), time, self.rng.next_u64());
         options.level = self.level_of(id);
         if self.is_server() {
-            options.unix_time = SERVER_EPOCH + self.local_time(id).since(Instant::ZERO);
+            options.unix_time = self.unix_time_at(self.local_time(id));
             options.stale = self.hosts.get(&id).is_some_and(|host| host.is_stale);
         }
         options
+    }
+
+    fn unix_time_at(&self, time: Instant) -> Duration {
+        match self.startup {
+            Startup::Legacy | Startup::Recover => time.since(Instant::ZERO),
+            Startup::Server { .. } => SERVER_EPOCH + time.since(Instant::ZERO),
+        }
+    }
+
+    /// Returns the nodes that a node with an empty disk asks for the layout.
+    fn contacts(&self) -> Vec<NodeId> {
+        let limit = if self.is_server() {
+            CONTACTS_MAX
+        } else {
+            usize::MAX
+        };
+        self.hosts.keys().copied().take(limit).collect()
+    }
+
+    /// Returns the dataset that the nodes share. Servers without one run exactly as real ones do.
+    pub(super) fn shared_rows(&self) -> Option<&Arc<Keyspace>> {
+        (!self.is_server() || !self.keyspace.is_empty()).then_some(&self.keyspace)
     }
 
     /// Returns the settings that a node uses if its disk holds none.
@@ -221,7 +276,7 @@ impl Cluster {
 
     fn resources(&self, disk: NodeDisk) -> NodeResources<NodeDisk> {
         NodeResources {
-            keyspace: (!self.is_server()).then(|| self.keyspace.clone()),
+            keyspace: self.shared_rows().cloned(),
             store: self.store,
             disk,
         }

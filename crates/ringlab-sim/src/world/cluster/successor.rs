@@ -4,24 +4,22 @@
 //! of them again, an old context would supersede a write that its client never read. The nodes of a
 //! successor therefore start as a server's do, with random actors.
 
+use ringlab::store::Parameter;
 use ringlab::store::client::Client;
 use ringlab::time::Instant;
 
-use super::{Cluster, InitialState, Startup};
+use super::{Cluster, InitialState};
 
 impl Cluster {
-    /// Starts a cluster at the current time on the same hardware. `seed` must differ from those of
-    /// all its predecessors.
-    pub(crate) fn successor(&self, origin: InitialState, seed: u64) -> Self {
-        Self::build(
-            origin,
-            self.world,
-            self.now,
-            seed,
-            self.store,
-            0,
-            Startup::Recover,
-        )
+    /// Starts a cluster at the current time. `seed` must differ from those of all its predecessors.
+    pub(crate) fn successor(
+        &self,
+        origin: InitialState,
+        later: &[(Parameter, u64)],
+        seed: u64,
+    ) -> Self {
+        let startup = self.startup.with_random_actors();
+        Self::running(origin, later, self.now, seed, startup)
     }
 
     /// Returns the clients, indexed by user.

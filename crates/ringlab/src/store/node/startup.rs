@@ -13,7 +13,7 @@ use crate::store::model::settings::{Epoch, SettingError, VersionedSettings};
 use crate::store::model::version::{Actor, Siblings};
 use crate::store::protocol::layout::{ChangeError, Layout};
 use crate::store::protocol::outbox::Outbox;
-use crate::store::protocol::{Event, TimerId};
+use crate::store::protocol::{Effect, Event, Random, TimerId};
 use crate::store::replica::journal::{Entry, Journal, JournalError, RecoveredState};
 use crate::store::replica::{
     Replica, Watermarks, actor_epoch, lsm_settings, millionths, single_token,
@@ -24,6 +24,7 @@ use crate::store::storage::{
     ballast,
 };
 use crate::store::tombstone_gc::Collector;
+use crate::time::Instant;
 
 use super::checkpoints::Checkpoints;
 use super::identity::{Identity, check_unused, to_open_error};
@@ -268,6 +269,19 @@ impl<D: Disk> Node<D> {
         }
         storage.engine_mut().sync()?;
         Ok(())
+    }
+
+    /// Starts a node that [`Node::create`] has just made, in place of
+    /// [`Input::Start`](crate::store::Input::Start), without the repair that follows every other
+    /// start. All founders must have been [preloaded](Self::preload) with the same data.
+    ///
+    /// This is for simulators, in which comparing a large dataset between all nodes would be slow.
+    pub fn start_preloaded(&mut self, now: Instant, rng: &mut dyn Random, out: &mut Vec<Effect>) {
+        let out = &mut Outbox::new(self.id, now, rng, out);
+        self.started_at = now;
+        self.update_witnesses(out);
+        self.start(out);
+        self.finish_input(out);
     }
 
     /// Recovers a node from its disk. An empty disk yields a node that is waiting to join. Settings

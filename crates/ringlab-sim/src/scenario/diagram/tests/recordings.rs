@@ -14,7 +14,7 @@ use ringlab::store::protocol::layout::MembershipChange;
 use ringlab::store::protocol::message::{Command, Event, Outcome, RequestId};
 
 use super::Diagram;
-use crate::world::cluster::{Cluster, InitialState, Observation, WorldOptions};
+use crate::world::cluster::{Cluster, InitialState, Observation, Startup};
 use crate::world::origin::START_TIME;
 
 /// A diagram's name in the document and the function that records it.
@@ -55,7 +55,8 @@ impl Recorder {
             cells: Vec::new(),
             coordinators: Vec::new(),
         };
-        let mut cluster = Cluster::new(origin, WorldOptions::DATA_CENTRE, START_TIME, SEED);
+        let mut cluster = Cluster::running(origin, &[], START_TIME, SEED, Startup::latest());
+        cluster.run(DRAIN_TIME);
         cluster.record_observations();
         Self {
             cluster,
@@ -157,7 +158,7 @@ impl Recorder {
         self.cluster.crash(stale);
         let coordinator = self.non_replica();
         self.put(coordinator, text);
-        self.cluster.restart(stale).unwrap();
+        self.cluster.recover(stale).unwrap();
         self.drain();
         stale
     }
@@ -189,7 +190,7 @@ fn sloppy_put() -> Diagram {
     recorder.reset();
     recorder.cluster.crash(crashed);
     recorder.put(recorder.non_replica(), "42");
-    recorder.cluster.restart(crashed).unwrap();
+    recorder.cluster.recover(crashed).unwrap();
     recorder.diagram.note(crashed, "restarts from disk");
     recorder.run_until(|observation| {
         matches!(observation, Observation::Event(_, Event::HintGone { .. }))
@@ -242,30 +243,26 @@ fn read_repair() -> Diagram {
 fn anti_entropy() -> Diagram {
     let mut recorder = Recorder::new(4, Settings::SMALL);
     recorder.put_with_replica_down("42");
-    let config = AntiEntropy::new(Duration::from_secs(1), 16).unwrap();
+    // Only the restarted replica has a reason to start an exchange within this interval.
+    let config = AntiEntropy::new(Duration::from_secs(3_600), 16).unwrap();
     let values: Vec<(Setting, u64)> = AntiEntropy::setting_values(Some(config));
-    recorder.reset();
     recorder.cluster.request_settings(NodeId(0), &values);
-    loop {
-        recorder.run_until(|observation| {
-            matches!(
-                observation,
-                Observation::Event(_, Event::ExchangeBegan { .. })
-            )
-        });
-        let mut repaired = 0;
-        recorder.run_until(|observation| match observation {
-            Observation::Event(_, Event::ExchangeEnded { tally, .. }) => {
-                repaired = tally.sent + tally.received;
-                true
+    let (cluster, end) = (&mut recorder.cluster, START_TIME + TIMEOUT);
+    let mut diagram = Diagram::default();
+    while cluster.step(end) {
+        for observation in cluster.take_observations() {
+            if let Observation::Event(_, Event::ExchangeBegan { .. }) = observation {
+                diagram = Diagram::default();
             }
-            _ => false,
-        });
-        if repaired > 0 {
-            return recorder.diagram;
+            diagram.observe(cluster.now(), &observation);
+            if let Observation::Event(_, Event::ExchangeEnded { tally, .. }) = observation
+                && tally.sent + tally.received > 0
+            {
+                return diagram;
+            }
         }
-        recorder.reset();
     }
+    panic!("no exchange repaired the replica");
 }
 
 fn delete() -> Diagram {
